@@ -9,7 +9,7 @@ namespace {
 
 constexpr uint32_t bit(Operation operation) { return 1U << static_cast<unsigned>(operation); }
 
-// A rule that allows one of them allows to describe as well; a denial says no more than it says.
+// Allowing one of these operations implies DESCRIBE. A denial implies nothing.
 constexpr uint32_t kImplyDescribe =
     bit(Operation::kRead) | bit(Operation::kWrite) | bit(Operation::kDelete) | bit(Operation::kAlter);
 
@@ -106,7 +106,7 @@ void AclIndex::clear() {
   size_ = 0;
 }
 
-// Each set of rules that counts for such a caller.
+// Visits each set of ACLs that applies to the caller.
 template <typename Visit>
 void AclIndex::visit(std::string_view principal, std::string_view host, const Visit& each) const {
   const auto both = [&](const ByText<Acls>& table) {
@@ -139,7 +139,7 @@ bool AclIndex::may_on_any(std::string_view principal, std::string_view host, Ope
   const auto allows = [&](const Grants& grants, std::string_view name, bool prefix) {
     Permissions permissions{.allowed = grants.allowed};
     if (found || !permissions.may(operation)) return;
-    // A denial of the whole name, of a prefix of it or of everything takes it away; one of a part of it does not.
+    // Only a denial of the same name, of a prefix of it, or of "*" cancels the ACL. A denial of a subset does not.
     Permissions denials;
     visit(principal, host, [&](const Acls& rules) {
       const Names& names = rules.types[static_cast<size_t>(type)];

@@ -1,9 +1,12 @@
-// The access rules of a cluster, ordered so that a question costs a few look-ups however many rules there are.
+// An index of the cluster's ACLs. An authorization check takes a few hash lookups, regardless of the number of ACLs.
 //
-// Owner    Authorizer. Shard    one.
-// Holds    what an index built anew from the same rules would hold, after any additions and removals
+// ACLs are keyed by principal and host, then by resource name: the literal name, "*", and each prefix length in use.
 //
-// A rule is found by whom it is for (principal and host), then by its name: literal, "*", or a prefix of a length that is in use.
+// Owner: Authorizer.
+//
+// Shard: the owner's shard.
+//
+// Invariants: after any additions and removals, the index is equivalent to one built from the remaining ACLs.
 #pragma once
 
 #include <cstdint>
@@ -18,11 +21,11 @@
 
 namespace weir::security {
 
-// Bits are 1 << operation.
+// Sets of operations; the bit of an operation is 1 << operation.
 struct Permissions {
   uint32_t allowed = 0;
   uint32_t denied = 0;
-  bool has_acl = false;  // of anybody's, for the resource
+  bool has_acl = false;  // any ACL matched the resource
 
   bool may(Operation operation) const;
 };
@@ -30,15 +33,15 @@ struct Permissions {
 class AclIndex {
  public:
   void add(const metadata::Acl& acl);
-  void remove(const metadata::Acl& acl);  // one that was added
+  void remove(const metadata::Acl& acl);  // `acl` must have been added
   void clear();
 
-  // `principal` is "User:alice"; `host` an address as the peer's.
+  // `principal` has the form "User:alice"; `host` is the client's IP address.
   Permissions permissions(std::string_view principal, std::string_view host, const Resource& resource) const;
-  // Whether any rule at all, of whomever, is about the resource.
+  // Whether an ACL of any principal matches the resource.
   bool has_acl_for(const Resource& resource) const;
-  // Whether `principal` has `operation` on any resource of the type: one rule that allows it, and none that denies all of what
-  // that one names.
+  // Whether `principal` may perform `operation` on at least one resource of `type`: an ACL allows it, and no ACL denies it for
+  // all the resources that the first one matches.
   bool may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type) const;
   size_t size() const { return size_; }
 
@@ -50,11 +53,11 @@ class AclIndex {
   template <typename Value>
   using ByText = std::unordered_map<std::string, Value, Hasher, std::equal_to<>>;
 
-  // What is said of one name.
+  // The operations allowed and denied for one resource name.
   struct Grants {
     uint32_t allowed = 0;
     uint32_t denied = 0;
-    std::vector<int8_t> entries;  // one for each rule: the operation, negative when denied
+    std::vector<int8_t> entries;  // one per ACL: the operation, negated for a denial
 
     void add(int8_t grant);
     void remove(int8_t grant);
@@ -62,8 +65,8 @@ class AclIndex {
   struct Names {
     ByText<Grants> literal;
     ByText<Grants> prefixed;
-    std::vector<std::pair<size_t, size_t>> prefix_lengths;  // ascending, and how many prefixes have each
-    size_t wildcards = 0;                                   // rules for "*": mostly there are none to look for
+    std::vector<std::pair<size_t, size_t>> prefix_lengths;  // (length, number of prefixes), ascending
+    size_t wildcards = 0;                                   // ACLs for "*"; zero saves a lookup
 
     void collect(std::string_view name, Permissions& into) const;
   };
@@ -78,8 +81,8 @@ class AclIndex {
   void visit(std::string_view principal, std::string_view host, const Visit& each) const;
 
   ByText<Acls> for_any_host_;          // by principal
-  ByText<ByText<Acls>> for_one_host_;  // by host, then principal: few
-  Acls for_any_principal_;             // every rule again, without whom it is for
+  ByText<ByText<Acls>> for_one_host_;  // by host, then principal; rare
+  Acls for_any_principal_;             // all ACLs, ignoring principal and host
   size_t size_ = 0;
 };
 

@@ -9,7 +9,7 @@ namespace {
 
 using metadata::Acl;
 
-// The rules as Kafka's documentation has them, one by one: what the index must agree with.
+// The reference for the index: evaluates ACLs one by one, as Kafka's documentation describes.
 struct ReferenceAuthorizer {
   std::vector<Acl> acls;
 
@@ -63,8 +63,8 @@ Acl random_acl(Prng& draw) {
   return acl;
 }
 
-// Property: after any additions and removals each question is answered as the rules read one by one say. Fails when a prefix, a
-// host, an operation that another one gives, or a removal is forgotten.
+// Property: after any additions and removals, the index agrees with the reference on every check. Fails if a prefix, a host, an
+// implied operation or a removal is ignored.
 TEST(AclIndex, matches_the_reference_authorizer) {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     Prng draw(seed);
@@ -95,8 +95,8 @@ TEST(AclIndex, matches_the_reference_authorizer) {
   }
 }
 
-// Property: a right on any topic is found by one rule that gives it, unless a denial covers all that the rule names. Fails when a
-// denial of a part takes the whole away, or one of the whole does not.
+// Property: one allowing ACL authorizes an operation on some topic, unless a denial covers everything that it matches. Fails if a
+// partial denial cancels the ACL, or a complete one does not.
 TEST(AclIndex, authorizes_by_resource_type) {
   const auto rule = [](const char* name, PatternType pattern, Operation operation, Permission permission) {
     return Acl{2,
@@ -121,7 +121,7 @@ TEST(AclIndex, authorizes_by_resource_type) {
   EXPECT_FALSE(may_write({rule("a", PatternType::kLiteral, Operation::kRead, Permission::kAllow)}));
 }
 
-// Property: names of operations and resources are understood as people write them. Fails when "describe_configs" is none.
+// Property: operation and resource type names are parsed in their common spellings. Fails if "describe_configs" is rejected.
 TEST(Operations, names_round_trip) {
   for (int8_t number = 1; number <= kOperationMax; ++number) {
     const auto operation = static_cast<Operation>(number);

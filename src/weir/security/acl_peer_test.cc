@@ -1,4 +1,4 @@
-// Our rules beside Apache Kafka's authorizer, which tests/peers/authorizer_check asked the same questions.
+// Compares the ACL index with the decisions of Apache Kafka's authorizer, recorded by tests/peers/authorizer_check.
 #include <cstdlib>
 #include <fstream>
 #include <sstream>
@@ -27,11 +27,10 @@ metadata::Acl read_acl(std::istream& line) {
   return acl;
 }
 
-// Property: Apache Kafka's authorizer says the same to every question, whatever the rules. Fails with the first that it answers
-// otherwise.
+// Property: the index makes the same decision as Apache Kafka's authorizer, for any ACLs. Fails on the first difference.
 TEST(AclPeer, matches_apache_kafka) {
   const char* const file = std::getenv("WEIR_KAFKA_ANSWERS");
-  if (file == nullptr) GTEST_SKIP() << "NOT COMPARED with Kafka: tests/peers/authorizer_check does";
+  if (file == nullptr) GTEST_SKIP() << "NOT COMPARED with Kafka: run tests/peers/authorizer_check";
   std::ifstream answers(file);
   AclIndex index;
   bool allows_without_acl = false;

@@ -1,10 +1,10 @@
-// The records of __weir_audit, and what ties each to the one before: whoever changes, removes or adds one breaks the chain.
+// The records of __weir_audit, and the hash chain that links them. Modifying, removing or inserting a record breaks the chain.
 //
 //   {"at":"2026-01-31T08:00:00.123Z","node":1,"number":17,"who":"User:alice","from":"10.0.0.7","did":"CreateTopics",
 //    "to":"topic orders","outcome":"done","after":"<SHA-256 of the value of this node's record 16, hexadecimal>"}
 //
-// Each node has a chain of its own. A record may stand there twice, when its writer could not know that it was stored.
-// Who can rewrite the whole topic can make a new chain: the newest hash, kept somewhere else, tells that too.
+// Each node has its own chain. A record may appear twice if its writer retried after an unknown outcome. An attacker who can
+// rewrite the whole topic can build a new chain; keeping the latest hash elsewhere detects that too.
 #pragma once
 
 #include <deque>
@@ -21,16 +21,16 @@ namespace weir::security {
 
 struct AuditLink {
   uint64_t number = 0;  // of the last record
-  std::string hash;     // of its value; empty before the first
+  std::string hash;     // of its value; empty before the first record
 };
 
 std::string audit_hash(std::string_view value);
 
-// One node's end of the chain.
+// Appends records to one node's chain.
 class AuditChain {
  public:
   AuditChain(BrokerId node, AuditLink last) : node_(node), last_(std::move(last)) {}
-  // The value of the next record.
+  // Returns the value of the next record.
   std::string add(const AuditEntry& entry);
   const AuditLink& last() const { return last_; }
 
@@ -41,29 +41,29 @@ class AuditChain {
 
 struct AuditRecord {
   AuditEntry entry;
-  std::string at;  // as it is written
+  std::string at;  // as stored
   int64_t node = 0;
   uint64_t number = 0;
   std::string after;
 };
-// Errors: kInvalidRecord, what is wrong with it.
+// Errors: kInvalidRecord.
 Result<AuditRecord> parse_audit_record(std::string_view value);
 
-// Reads the topic from some record on, in order.
+// Verifies the records of the topic in order, starting at any record.
 class AuditChainVerifier {
  public:
-  static constexpr size_t kRepeatedMax = 50'000;  // so far behind its first place a record may stand again
+  static constexpr size_t kRepeatedMax = 50'000;  // the maximum distance between a record and its duplicate
 
-  // Errors: kInvalidRecord, a sentence: which link is broken. The next record is then taken as the beginning of another chain.
+  // Errors: kInvalidRecord, naming the broken link. Verification then continues from that record.
   Result<void> take(std::string_view value);
-  // By node.
+  // The last link of each node's chain.
   const std::map<int64_t, AuditLink>& ends() const { return ends_; }
   uint64_t checked() const { return checked_; }
 
  private:
   std::map<int64_t, AuditLink> ends_;
-  std::map<int64_t, uint64_t> firsts_;                 // numbers: what stands again from before them is not known
-  std::map<int64_t, std::deque<std::string>> recent_;  // hashes, the last of them that of the end
+  std::map<int64_t, uint64_t> firsts_;                 // first number seen per node; earlier ones are ignored
+  std::map<int64_t, std::deque<std::string>> recent_;  // recent hashes per node, oldest first
   uint64_t checked_ = 0;
 };
 

@@ -33,7 +33,7 @@ std::vector<std::string> errors_in(const std::vector<std::string>& records) {
   return errors;
 }
 
-// Property: a record says who did what, in words that come back as they were. Fails when a text is lost, or breaks the JSON.
+// Property: parsing a record returns the fields that were written. Fails if a string is lost or corrupts the JSON.
 TEST(AuditChain, a_record_round_trips) {
   const std::string value = three_records().front();
   const Result<AuditRecord> record = parse_audit_record(value);
@@ -47,7 +47,7 @@ TEST(AuditChain, a_record_round_trips) {
   EXPECT_FALSE(parse_audit_record("").has_value());
 }
 
-// Property: every change of one byte, and every record that is missing or was put in, is found. Fails when one goes unseen.
+// Property: every single-byte change and every missing or inserted record is detected. Fails if one goes unnoticed.
 TEST(AuditChain, detects_tampering) {
   const std::vector<std::string> records = three_records();
   EXPECT_THAT(errors_in(records), IsEmpty());
@@ -61,8 +61,8 @@ TEST(AuditChain, detects_tampering) {
   EXPECT_THAT(errors_in({records[0], other.add(entry("login")), records[1], records[2]}), Not(IsEmpty()));
 }
 
-// Property: a record that was stored twice is no fault, nodes have chains of their own, and a chain may be read from its middle.
-// Fails when any of these is told as one.
+// Property: duplicate records, interleaved chains of several nodes, and a chain read from the middle are all valid. Fails if any
+// of them is reported as an error.
 TEST(AuditChain, accepts_duplicates_and_partial_chains) {
   std::vector<std::string> records = three_records();
   AuditChain second(BrokerId(2), {});
@@ -72,8 +72,8 @@ TEST(AuditChain, accepts_duplicates_and_partial_chains) {
   EXPECT_THAT(errors_in({records.begin() + 1, records.end()}), IsEmpty());
 }
 
-// Property: what comes often becomes one record a minute with its number; a change is a record of its own at once. Fails when a
-// flood of refusals fills the log, or a change waits.
+// Property: frequent events become one record per minute with a count, and a change gets its own record immediately. Fails if a
+// flood of denials fills the log, or a change is delayed.
 TEST(AuditTrail, aggregates_frequent_events) {
   AuditTrail trail(true);
   for (int i = 0; i < 5; ++i) trail.count(entry("login"));
@@ -87,7 +87,8 @@ TEST(AuditTrail, aggregates_frequent_events) {
   EXPECT_TRUE(trail.is_empty());
 }
 
-// Property: more than the bounds is lost and counted, long texts are cut at a character. Fails when memory grows with a flood.
+// Property: entries beyond the limits are dropped and counted, and long strings are truncated at a character boundary. Fails if
+// memory grows during a flood.
 TEST(AuditTrail, is_bounded) {
   AuditTrail trail(true);
   for (size_t i = 0; i < AuditTrail::kWaitingMax + 3; ++i) trail.note(entry("CreateTopics"));
@@ -106,9 +107,9 @@ TEST(AuditTrail, is_bounded) {
   EXPECT_TRUE(off.is_empty());
 }
 
-// Property: stored() resolves once the log has what was noted before the call, not when it has less. When that takes too long it
-// fails, and then at once, until the log takes something; behind the last writer it fails for good. Fails when a change is made
-// whose record is lost, or each one waits in vain for as long as the first.
+// Property: stored() resolves only when all earlier entries are in the log. After a timeout it fails immediately until a write
+// succeeds, and after close() it always fails. Fails if a change proceeds without its record, or every change waits for the full
+// timeout.
 TEST(AuditTrail, reports_when_entries_are_stored) {
   runtime::SimWorld world(1);
   runtime::SimNode& node = world.add_node("n");

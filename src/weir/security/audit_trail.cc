@@ -5,7 +5,7 @@
 namespace weir::security {
 namespace {
 
-// At a character's beginning, so that what is left is text.
+// Truncates at a character boundary, so that the result is valid UTF-8.
 void shorten(std::string& text) {
   if (text.size() <= AuditTrail::kTextMax) return;
   size_t end = AuditTrail::kTextMax;
@@ -37,7 +37,7 @@ void AuditTrail::count(AuditEntry entry) {
     found->second.times += entry.times;
     return;
   }
-  // Refusals of ever new names leave room for who came in.
+  // Failures may use only half of the slots, so that a flood of them cannot displace successful logins.
   if (counted_.size() >= (entry.outcome.empty() ? kCountedMax : kCountedMax / 2)) {
     lost_ += entry.times;
     return;

@@ -1,9 +1,12 @@
-// What is kept of who did what, on its way to the topic __weir_audit: handlers leave entries here, a writer takes them.
+// The queue of audit entries for the topic __weir_audit. Handlers add entries, and a writer task takes them.
 //
-// Owner    node. Shard    the broker's.
-// Bounds   kWaitingMax entries wait, kCountedMax kinds are counted at a time; what is more is lost and counted. Nobody waits, but
-//          where no change may be missing in the log (weir.audit.required): there a change is noted before it is made, and made
-//          once stored() says that the log has it.
+// Callers do not wait, except with weir.audit.required: a change is then recorded first, and made only once stored() resolves.
+//
+// Owner: the node.
+//
+// Shard: the broker shard.
+//
+// Bounds: kWaitingMax queued entries and kCountedMax aggregated ones. Further entries are dropped and counted.
 #pragma once
 
 #include <cstdint>
@@ -20,13 +23,13 @@ namespace weir::security {
 
 struct AuditEntry {
   TimestampMs at = 0;
-  std::string who;      // "User:alice"
-  std::string from;     // the address
-  std::string did;      // "CreateTopics", "login"
-  std::string to;       // "topic orders"; empty where it has no object
-  std::string how;      // "retention.ms=60000": never a secret
-  std::string outcome;  // empty: done; else why not, "TOPIC_AUTHORIZATION_FAILED"
-  uint64_t times = 1;   // within a minute of `at`
+  std::string who;      // the principal: "User:alice"
+  std::string from;     // the client's address
+  std::string did;      // the action: "CreateTopics", "login"
+  std::string to;       // the resource, if any: "topic orders"
+  std::string how;      // details, never secrets: "retention.ms=60000"
+  std::string outcome;  // empty on success, otherwise the error: "TOPIC_AUTHORIZATION_FAILED"
+  uint64_t times = 1;   // occurrences within a minute of `at`
 };
 
 class AuditTrail {
@@ -34,38 +37,39 @@ class AuditTrail {
   static constexpr size_t kWaitingMax = 20'000;
   static constexpr size_t kCountedMax = 2'000;
   static constexpr int64_t kCountedForMs = 60'000;
-  static constexpr size_t kTextMax = 1'000;  // bytes of each text: names are shorter, and a request may be full of others
+  static constexpr size_t kTextMax = 1'000;  // bytes per string; longer than any valid name
 
-  static constexpr Duration kStoredWithin = std::chrono::seconds(10);  // else changes are refused; a new leader takes less
-  static constexpr const char* kIntentOutcome = "asked";               // the outcome of what is noted before it is done
+  static constexpr Duration kStoredWithin = std::chrono::seconds(10);  // longer than a leader failover
+  static constexpr const char* kIntentOutcome = "asked";               // marks an entry written before its change
 
   explicit AuditTrail(bool is_on, bool is_required = false) : is_on_(is_on), is_required_(is_on && is_required) {}
 
   bool is_on() const { return is_on_; }
-  // No change may be missing in the log.
+  // Whether every change must be in the log (weir.audit.required).
   bool is_required() const { return is_required_; }
-  // A record of its own.
+  // Queues an entry as a record of its own.
   void note(AuditEntry entry);
-  // What may come often (logins, refusals): one record a minute for all that are alike.
+  // Aggregates frequent events, such as logins and denials: equal entries become one record per minute.
   void count(AuditEntry entry);
 
-  // What waits, and what was counted long enough, or all of it. At most kWaitingMax + kCountedMax.
+  // Returns the queued entries and the aggregates whose minute has passed, or all aggregates if `is_last`. The result has at most
+  // kWaitingMax + kCountedMax entries.
   std::vector<AuditEntry> take(TimestampMs now, bool is_last = false);
-  // Woken when there is something to take, or when counting begins.
+  // Notified when an entry is queued or a new aggregate begins.
   runtime::WaitQueue& entries_available() { return available_; }
   bool is_empty() const { return waiting_.empty() && counted_.empty(); }
   uint64_t lost() const { return lost_; }
 
-  // By whoever takes: the log has what take() gave.
+  // Called by the writer when the entries from take() are in the log.
   void mark_stored();
-  // Nobody takes any more.
+  // Called when the writer has stopped for good.
   void close();
-  // How many were noted and are not in the log yet.
+  // The number of entries from note() that are not yet in the log.
   uint64_t unstored() const { return noted_ - stored_; }
-  // The log took nothing for kStoredWithin, or an entry was lost: until it has taken something, stored() fails at once.
+  // True after a wait of kStoredWithin timed out or an entry was dropped. stored() then fails immediately until a write succeeds.
   bool is_stuck() const { return is_stuck_; }
-  // Resolves when the log has all that was noted before the call. Errors: kPolicyViolation, a sentence for whoever wants to
-  // change something; kCancelled.
+  // Resolves when all entries from earlier note() calls are in the log. Errors: kPolicyViolation, with a message for the client;
+  // kCancelled.
   runtime::Task<Result<void>> stored(runtime::Executor& executor, runtime::StopToken stop);
 
  private:
@@ -76,13 +80,13 @@ class AuditTrail {
   bool is_stuck_ = false;
   bool is_closed_ = false;
   uint64_t noted_ = 0;
-  uint64_t taken_ = 0;  // of those that were noted
+  uint64_t taken_ = 0;  // entries from note() only
   uint64_t stored_ = 0;
   std::vector<AuditEntry> waiting_;
   std::map<Kind, AuditEntry> counted_;
   uint64_t lost_ = 0;
   runtime::WaitQueue available_;
-  runtime::WaitQueue storing_;  // who waits for stored()
+  runtime::WaitQueue storing_;  // callers of stored()
 };
 
 }  // namespace weir::security

@@ -8,7 +8,7 @@ namespace {
 
 using Acls = metadata::PersistentMap<Uuid, metadata::Acl>;
 
-// Addresses as sockets tell them: Java writes ::1 as 0:0:0:0:0:0:0:1.
+// Normalizes the host to the form that sockets report. Java writes ::1 as 0:0:0:0:0:0:0:1.
 metadata::Acl with_plain_host(metadata::Acl acl) {
   if (const auto plain = metadata::plain_address(acl.host)) acl.host = *plain;
   return acl;
@@ -55,7 +55,7 @@ int32_t Authorizer::operations(std::string_view principal, std::string_view host
   return static_cast<int32_t>(allowed);
 }
 
-// Both sorted by id: one walk finds what came and what went.
+// Both maps are sorted by ID, so one merge pass finds the added and removed ACLs.
 runtime::Task<void> Authorizer::on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) {
   if (!options_.is_on || (known_ != nullptr && !delta.acls_changed())) co_return;
   static const Acls kNone;

@@ -1,8 +1,9 @@
-// Who may do what: the access rules of the metadata log, asked in the order that Kafka asks them.
+// Authorizes operations with the ACLs in the metadata log, in the same order as Kafka: super users are allowed everything, then a
+// denying ACL wins, and otherwise an allowing ACL is required.
 //
-//   super users may everything; a rule that denies wins; else one that allows must be there
+// Owner: the node.
 //
-// Owner    node. Shard    the broker's: follows the metadata image.
+// Shard: the broker shard. It subscribes to the metadata image.
 #pragma once
 
 #include <set>
@@ -16,12 +17,12 @@
 namespace weir::security {
 
 struct AuthorizerOptions {
-  bool is_on = false;                              // authorizer.class.name; off: everybody may everything
+  bool is_on = false;                              // authorizer.class.name; if off, everything is allowed
   std::set<std::string, std::less<>> super_users;  // "User:admin"
   bool allows_without_acl = false;                 // allow.everyone.if.no.acl.found
 };
 
-// As server.properties says it.
+// Reads the options from the static configuration.
 AuthorizerOptions authorizer_options_of(const metadata::StaticConfig& config);
 
 class Authorizer final : public metadata::MetadataSubscriber {
@@ -29,22 +30,22 @@ class Authorizer final : public metadata::MetadataSubscriber {
   explicit Authorizer(AuthorizerOptions options) : options_(std::move(options)) {}
 
   bool is_on() const { return options_.is_on; }
-  // `principal` is "User:alice", `host` the peer's address.
+  // `principal` has the form "User:alice"; `host` is the client's IP address.
   bool may(std::string_view principal, std::string_view host, Operation operation, const Resource& resource) const;
-  // On some resource of the type, whichever.
+  // Whether `operation` is allowed on at least one resource of `type`.
   bool may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type) const;
-  // Bits are 1 << operation, of those that such a resource knows.
+  // The authorized operations among those valid for the resource type, as bits 1 << operation.
   int32_t operations(std::string_view principal, std::string_view host, const Resource& resource) const;
 
   runtime::Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
  private:
-  // Nobody has a rule before the rules are known.
+  // Applies only once the ACLs are loaded; until then every resource would appear to have none.
   bool allows_without_acl() const { return options_.allows_without_acl && known_ != nullptr; }
 
   AuthorizerOptions options_;
   AclIndex index_;
-  metadata::ImageRef known_;  // whose rules the index has
+  metadata::ImageRef known_;  // the image that the index reflects
 };
 
 }  // namespace weir::security

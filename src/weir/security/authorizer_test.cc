@@ -12,8 +12,8 @@ runtime::Task<void> publish(Authorizer* authorizer, metadata::ImageRef image) {
   co_await authorizer->on_metadata(delta, image);
 }
 
-// Property: before the rules are known nobody may do anything but super users, also where everything is allowed that no rule is
-// about. Fails when a node that is still starting does what a rule forbids.
+// Property: until the ACLs are loaded only super users are authorized, even with allow.everyone.if.no.acl.found. Fails if a
+// starting node allows an operation that an ACL denies.
 TEST(Authorizer, denies_everything_until_acls_are_loaded) {
   runtime::SimWorld world(1);
   runtime::SimNode& node = world.add_node("node");

@@ -63,7 +63,7 @@ Result<TokenParts> parts_of_token(std::string_view token) {
   return parts;
 }
 
-// Errors: those of check_web_token.
+// Errors: those of check_jwt().
 Result<void> check_signature(const TokenParts& parts, const std::vector<SigningKey>& keys, bool accepts_unsecured) {
   const std::string_view algorithm = text_in(parts.header, "alg");
   if (accepts_unsecured) {
@@ -83,9 +83,9 @@ Result<void> check_signature(const TokenParts& parts, const std::vector<SigningK
   return fail(ErrorCode::kNotFound, "the token is signed with a key that is not in the identity provider's key set");
 }
 
-// Seconds since 1970, which may have a fraction, as milliseconds.
+// Converts a claim in seconds since the Unix epoch, possibly fractional, to milliseconds.
 std::optional<TimestampMs> time_in(const JsonValue& claims, std::string_view name) {
-  constexpr double kLatest = 1e14;  // in seconds: beyond any calendar, and its milliseconds fit
+  constexpr double kLatest = 1e14;  // seconds; keeps the milliseconds within 64 bits
   const JsonValue* const found = claims.field(name);
   if (found == nullptr || found->kind != JsonValue::Kind::kNumber) return std::nullopt;
   double seconds = 0;
@@ -113,7 +113,7 @@ bool names_one_of(const JsonValue* claim, const std::vector<std::string>& wanted
   return claim->kind == JsonValue::Kind::kArray ? std::ranges::any_of(claim->items, is_wanted) : is_wanted(*claim);
 }
 
-// Scopes decide nothing here, but a token that has them must have them as text.
+// Scopes are not used for authorization, but they must be strings if present.
 bool is_scope(const JsonValue* claim) {
   const auto is_text = [](const JsonValue& one) { return one.kind == JsonValue::Kind::kText; };
   return claim == nullptr || is_text(*claim) ||

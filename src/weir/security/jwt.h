@@ -1,4 +1,5 @@
-// JSON Web Tokens and the keys that sign them (RFC 7515, 7517, 7519), as far as OAUTHBEARER needs them. Pure.
+// Validation of JSON Web Tokens and parsing of their signing keys (RFC 7515, 7517, 7519), as needed for OAUTHBEARER. Pure
+// functions.
 #pragma once
 
 #include <string>
@@ -15,11 +16,11 @@ struct SigningKey {
   auth::PublicKey key;
 };
 
-// The keys of a set that we can use; others are left out, as are those for encryption. Errors: kInvalidArgument: no key set.
+// Parses a JWK set, skipping encryption keys and unsupported key types. Errors: kInvalidArgument if it has no usable key.
 Result<std::vector<SigningKey>> signing_keys_in(std::string_view text);
 
-// Errors: kSaslAuthenticationFailed with a sentence for the log, which holds nothing of the token; kNotFound: signed with a key
-// that is not among `keys`.
+// Errors: kSaslAuthenticationFailed, with a log message that reveals no part of the token; kNotFound if the signing key is not in
+// `keys`.
 Result<auth::Bearer> check_jwt(std::string_view token, const std::vector<SigningKey>& keys, const auth::BearerRules& rules,
                                TimestampMs now);
 

@@ -10,8 +10,8 @@
 namespace weir::security {
 namespace {
 
-// Keys and tokens that OpenSSL's command line made: of alice, for "kafka" and "other", by https://id.example, from second 1000 to
-// 2000.
+// Keys and tokens generated with the openssl command: subject alice, audiences "kafka" and "other", issuer https://id.example,
+// valid from second 1000 to 2000.
 constexpr std::string_view kKeySet =
     R"({"keys":[{"kty":"RSA","kid":"r1","use":"sig","n":"pVNzJu5S1x5zqAaLrLRFlqxL8WMsdWhv4GnFJObwakSaLeMhVAu1cMgJsaxO)"
     "9woerkml_90aYCMQV4bONuC7JNnyPwKn5V7Y43W5zdIZ7yvfcIlMko1hXwKTHvZXjud01i4ppYTbsmgZwezmoP9NAk9QeLW7AdUD1pd3Y_29pj"
@@ -46,9 +46,9 @@ std::string unsecured(std::string_view header, std::string_view claims) {
   return base64url_encode(as_bytes(header)) + "." + base64url_encode(as_bytes(claims)) + ".";
 }
 
-// Property: tokens signed with either kind of key let in whom they name until they end. Fails when a valid one is refused.
+// Property: a token signed with either key type authenticates its subject until it expires. Fails if a valid token is rejected.
 TEST(Jwt, signed_tokens_identify_their_user) {
-  EXPECT_EQ(keys().size(), 2U) << "the symmetric key is none of a provider";
+  EXPECT_EQ(keys().size(), 2U) << "the symmetric key must be skipped";
   for (const std::string_view token : {kByRsa, kByCurve}) {
     const Result<auth::Bearer> bearer = check_jwt(token, keys(), rules(), kWithin);
     ASSERT_TRUE(bearer.has_value()) << bearer.error().describe();
@@ -57,21 +57,21 @@ TEST(Jwt, signed_tokens_identify_their_user) {
   }
 }
 
-// Property: one changed letter anywhere makes a token worthless. Fails when claims or header are read that nobody signed.
+// Property: changing any character invalidates a token. Fails if an unsigned header or claim is trusted.
 TEST(Jwt, modified_tokens_are_rejected) {
   for (const std::string_view token : {kByRsa, kByCurve}) {
     for (size_t at = 0; at < token.size(); at += 7) {
       std::string changed(token);
       changed[at] = changed[at] == 'A' ? 'B' : 'A';
-      // The last letter of a part has bits that say nothing.
+      // The last character of a part contains padding bits.
       const bool says_something = at + 1 < token.size() && token[at + 1] != '.' && token[at] != '.';
       if (says_something) EXPECT_FALSE(check_jwt(changed, keys(), rules(), kWithin).has_value()) << at;
     }
   }
 }
 
-// Property: each rule is looked at; a key that is not known is told apart, so that the provider can be asked again. Fails when a
-// token for somebody else's service opens this one.
+// Property: every claim is validated, and an unknown key has its own error code so that the keys can be refetched. Fails if a
+// token for another service is accepted.
 TEST(Jwt, claims_are_validated) {
   const auto code = [](const auth::BearerRules& by, TimestampMs now) {
     const auto checked = check_jwt(kByCurve, keys(), by, now);
@@ -93,7 +93,7 @@ TEST(Jwt, claims_are_validated) {
   EXPECT_EQ(check_jwt(kByCurve, {}, rules(), kWithin).error().code(), ErrorCode::kNotFound);
 }
 
-// Property: tokens that nobody signed open only where somebody has said that they do. Fails when "none" counts as a signature.
+// Property: unsigned tokens are accepted only where they are enabled. Fails if "none" counts as a signature.
 TEST(Jwt, unsecured_tokens_must_be_enabled) {
   const std::string token = unsecured(R"({"alg":"none"})", R"({"sub":"alice","iat":1000,"exp":2000})");
   auth::BearerRules by;

@@ -1,4 +1,4 @@
-// What is asked and of what: Kafka's operations, kinds of resources and patterns, with its numbers.
+// Kafka's ACL operations, resource types and pattern types, with their wire values.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ enum class Operation : int8_t {
   kDescribeTokens = 14,
   kTwoPhaseCommit = 15,
 };
-inline constexpr int8_t kOperationMin = 2;  // that a rule can name
+inline constexpr int8_t kOperationMin = 2;  // the lowest that an ACL can contain
 inline constexpr int8_t kOperationMax = 15;
 
 enum class ResourceType : int8_t {
@@ -44,7 +44,7 @@ enum class PatternType : int8_t { kAny = 1, kMatch = 2, kLiteral = 3, kPrefixed 
 enum class Permission : int8_t { kAny = 1, kDeny = 2, kAllow = 3 };
 
 inline constexpr std::string_view kClusterName = "kafka-cluster";
-inline constexpr std::string_view kWildcard = "*";  // as a literal name, and as a host
+inline constexpr std::string_view kWildcard = "*";  // as a literal resource name or a host
 inline constexpr std::string_view kWildcardPrincipal = "User:*";
 
 struct Resource {
@@ -56,14 +56,14 @@ inline Resource group(std::string_view name) { return {ResourceType::kGroup, nam
 inline Resource transactional_id(std::string_view name) { return {ResourceType::kTransactionalId, name}; }
 inline constexpr Resource kCluster{ResourceType::kCluster, kClusterName};
 
-// "Read", "DescribeConfigs"; "Topic", "TransactionalId": as kafka-acls.sh prints them. Empty for a number that is none.
+// The names that kafka-acls.sh prints, such as "DescribeConfigs" and "TransactionalId". Empty for an unknown value.
 std::string_view name_of(Operation operation);
 std::string_view name_of(ResourceType type);
-// In any case, with or without "_" and "-".
+// Ignores case, "_" and "-".
 std::optional<Operation> operation_named(std::string_view name);
 std::optional<ResourceType> resource_type_named(std::string_view name);
 
-// The operations that a resource of this type knows, as bits: 1 << operation.
+// The operations that are valid for a resource type, as bits 1 << operation.
 uint32_t operations_of(ResourceType type);
 
 }  // namespace weir::security

@@ -1,4 +1,4 @@
-// The passwords and delegation tokens of a cluster, as the metadata log has them.
+// The SCRAM credentials and delegation tokens stored in the metadata log.
 #pragma once
 
 #include "weir/auth/credentials.h"
@@ -7,13 +7,14 @@
 
 namespace weir::security {
 
-// Of one image, which outlives it. `token_key`: metadata/controller/tokens.h; without one there are no tokens.
+// The credentials in one image, which must outlive this object. An empty `token_key` (metadata/controller/tokens.h) disables
+// tokens.
 class ImageCredentials final : public auth::Credentials {
  public:
   ImageCredentials(const metadata::MetadataImage& image, std::string_view token_key) : image_(image), token_key_(token_key) {}
 
   std::optional<auth::ScramKeys> scram_keys(auth::Hash hash, std::string_view user) const override;
-  // Those lie in the configuration of each listener.
+  // PLAIN passwords are stored in each listener's configuration.
   std::optional<auth::Secret> plain_password(std::string_view /*user*/) const override { return std::nullopt; }
   Bytes server_secret() const override { return {}; }
   auth::ScramParameters parameters_near(auth::Hash hash, std::string_view near) const override;
@@ -25,12 +26,14 @@ class ImageCredentials final : public auth::Credentials {
   std::string_view token_key_;
 };
 
-// As they are now.
+// The credentials in the current image.
 //
-// Owner    node. Shard    the broker's.
+// Owner: the node.
+//
+// Shard: the broker shard.
 class StoredCredentials final : public auth::Credentials {
  public:
-  // `secret`: what no user can know, the same after each restart.
+  // `secret` must be unknown to users and stable across restarts.
   StoredCredentials(const metadata::MetadataService& metadata, Bytes secret, std::string token_key = {})
       : metadata_(metadata), secret_(std::move(secret)), token_key_(std::move(token_key)) {}
 

@@ -1,4 +1,4 @@
-// What who asks may do to the cluster, as bits: nothing is told to those that may not look at it.
+// The caller's authorized operations on the cluster, as a bit field. Zero unless the caller has DESCRIBE.
 #pragma once
 
 #include "weir/server/context.h"

@@ -1,4 +1,4 @@
-// Requests of this process itself: the same handlers, without a connection, and nothing is encoded.
+// In-process requests: they run the same handlers, without a connection or encoding.
 #pragma once
 
 #include "weir/runtime/task.h"
@@ -8,8 +8,8 @@ namespace weir::server {
 
 struct Services;
 
-// `request` is a message of the API `info.api_key`, which is served, in a version that is served; `response` a default instance
-// of its answer. All outlive the call. Records that lie in files are read into memory. Errors: those of the disk.
+// `request` is a message of a supported API and version, as given in `info`; `response` is a default-constructed response. All
+// arguments must outlive the call. File-backed records are read into memory. Errors: disk errors.
 runtime::Task<Result<void>> call_directly(Services& services, const RequestInfo& info, const void* request, void* response);
 
 }  // namespace weir::server

@@ -1,4 +1,4 @@
-// What an answer says of an error beside its code.
+// The error_message field of a response.
 #pragma once
 
 #include <optional>
@@ -8,7 +8,7 @@
 
 namespace weir::server {
 
-// Null where the code says it all, as with Kafka: Java's clients show an empty sentence in the place of their own.
+// Null if the error has only a code, as in Kafka: Java clients would show an empty string instead of their default message.
 inline std::optional<std::string> error_message_of(const Error& error) {
   return error.message().empty() ? std::nullopt : std::optional(error.message());
 }

@@ -1,5 +1,5 @@
-// Descriptions of groups tell the names of their topics: a group with one that the caller may not DESCRIBE is answered without
-// its members, as with Kafka.
+// Authorization of group descriptions, which reveal topic names. As in Kafka, a group is returned as an error without members if
+// the caller lacks DESCRIBE on one of its topics.
 #pragma once
 
 #include <algorithm>
@@ -14,7 +14,7 @@ inline bool can_describe_topic(const HandlerContext& context, const std::string&
   return context.may(security::Operation::kDescribe, security::topic(name));
 }
 
-// Puts an error in the place of all that was described.
+// Replaces the description with an error.
 template <typename Group>
 void hide_group(Group& group, std::string error_text) {
   Group hidden;
@@ -24,7 +24,7 @@ void hide_group(Group& group, std::string error_text) {
   group = std::move(hidden);
 }
 
-// By what the members have and are to have.
+// Checks the current and target assignments of all members.
 template <typename Group>
 void hide_unauthorized_topics(const HandlerContext& context, Group& group) {
   const auto sees_all = [&](const auto& assignment) {

@@ -27,7 +27,7 @@ Task<Result<void>> IdentityProvider::open() {
   co_return opened;
 }
 
-// What is there stays while nothing better comes.
+// A failed fetch leaves the cached keys in place.
 Task<void> IdentityProvider::fetch_keys() {
   is_fetching_ = true;
   last_fetch_ = environment_.executor.now();

@@ -1,8 +1,12 @@
-// The keys of the identity provider whose tokens a listener takes: read at the start and again and again, over http, https or
-// from a file, as sasl.oauthbearer.jwks.endpoint.url says.
+// The signing keys of the identity provider whose OAUTHBEARER tokens a listener accepts. They are loaded at startup and refreshed
+// periodically from sasl.oauthbearer.jwks.endpoint.url (http, https or file).
 //
-// Owner    node. Shard    the broker's.
-// Bounds   those of oauth::Provider, kAnswerTimeMax; a token with an unknown key makes us ask again, at most every kAskAgainMin
+// Owner: the node.
+//
+// Shard: the broker shard.
+//
+// Bounds: kFetchTimeout and the limits of oauth::Provider. A token with an unknown key triggers a fetch, at most once per
+// kRefetchIntervalMin.
 #pragma once
 
 #include <memory>
@@ -24,13 +28,13 @@ class IdentityProvider final : public auth::BearerTokenValidator {
  public:
   static constexpr Duration kFetchTimeout = 5s;
   static constexpr Duration kRefetchIntervalMin = 10s;
-  static constexpr Duration kInitialRetryInterval = 2s;  // while it has said none
+  static constexpr Duration kInitialRetryInterval = 2s;  // while no keys are loaded
 
   IdentityProvider(const runtime::Environment& environment, std::shared_ptr<const auth::BearerRules> rules);
 
-  // Errors: the URL is none; those of the system's list of authorities, for https.
+  // Errors: an invalid URL; for https, failure to load the trusted CAs.
   runtime::Task<Result<void>> open();
-  // Reads the keys, and again whenever keys_refresh is over, until `stop`.
+  // Loads the keys, then refreshes them every keys_refresh until `stop`.
   runtime::Task<void> watch(runtime::StopToken stop);
 
   Result<auth::Bearer> check(std::string_view token) const override;
@@ -46,7 +50,7 @@ class IdentityProvider final : public auth::BearerTokenValidator {
   std::shared_ptr<const auth::BearerRules> rules_;
   oauth::Provider provider_;
   std::vector<security::SigningKey> keys_;
-  std::string last_error_;  // why there are no new ones, told once
+  std::string last_error_;  // of the last fetch; logged only when it changes
   std::optional<MonoTime> last_fetch_;
   bool is_fetching_ = false;
   runtime::WaitQueue fetched_;

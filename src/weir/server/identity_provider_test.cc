@@ -1,4 +1,4 @@
-// The keys of an identity provider that moves them, sends too much or nothing, in the simulator.
+// Simulated identity providers that rotate their keys, send oversized responses or do not respond.
 #include "weir/server/identity_provider.h"
 
 #include <string>
@@ -18,12 +18,12 @@ using runtime::Task;
 
 std::string url_text(std::string_view bytes) { return base64url_encode(as_bytes(bytes)); }
 
-// Of a key that nobody has the other half of.
+// A key set with a public key for which no private key is known.
 std::string key_set(std::string_view name) {
   return fmt::format(R"({{"keys":[{{"kty":"RSA","kid":"{}","n":"{}","e":"AQAB"}}]}})", name, url_text(std::string(256, '\xc5')));
 }
 
-// A token that says to be signed with the key of that name, and is not.
+// A token whose header names the key `name`, with an invalid signature.
 std::string token_by(std::string_view name) {
   return url_text(fmt::format(R"({{"alg":"RS256","kid":"{}"}})", name)) + "." + url_text("{}") + "." + url_text("signature");
 }
@@ -39,7 +39,7 @@ Task<void> serve_one(std::shared_ptr<runtime::Stream> stream, Script* script) {
   (void)co_await stream->read_some(buffer);
   ++script->requests;
   if (script->is_silent) {
-    (void)co_await stream->read_some(buffer);  // until it gives up
+    (void)co_await stream->read_some(buffer);  // until the client disconnects
     co_return;
   }
   const std::string response = fmt::format("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{}", script->body.size(), script->body);
@@ -72,7 +72,7 @@ struct ProviderWorld {
     EXPECT_TRUE(world.run(broker, provider->open()).has_value());
   }
   void refresh() { world.run(broker, provider->refresh_keys()); }
-  // Every such token is refused; kNotFound says that its key is not known.
+  // The token is always rejected; kNotFound means that its key is unknown.
   ErrorCode rejection(std::string_view key) const { return provider->check(token_by(key)).error().code(); }
 
   Script script;
@@ -82,8 +82,8 @@ struct ProviderWorld {
   std::unique_ptr<IdentityProvider> provider;
 };
 
-// Property: a key that is new at the provider is found when the first token names it, and tokens with made-up keys make us ask at
-// most every ten seconds. Fails when a provider that changes its keys locks everybody out, or strangers can make us flood it.
+// Property: a new key is fetched when a token first names it, and unknown keys trigger at most one fetch every ten seconds. Fails
+// if key rotation locks out all users, or unauthenticated clients can make the broker flood the provider.
 TEST(IdentityProvider, refetches_for_unknown_keys) {
   ProviderWorld w;
   w.script.body = key_set("first");
@@ -99,8 +99,8 @@ TEST(IdentityProvider, refetches_for_unknown_keys) {
   EXPECT_EQ(w.rejection("second"), ErrorCode::kSaslAuthenticationFailed);
 }
 
-// Property: what is no key set, too much or nothing at all leaves the keys that are there, within seconds. Fails when a provider
-// that is down for a while, or was taken over, ends all logins or fills the memory.
+// Property: an invalid, oversized or missing response ends the fetch within seconds and keeps the cached keys. Fails if an
+// unavailable or compromised provider blocks all authentication or exhausts memory.
 TEST(IdentityProvider, keeps_cached_keys_when_a_fetch_fails) {
   ProviderWorld w;
   w.script.body = key_set("first");
@@ -121,8 +121,8 @@ TEST(IdentityProvider, keeps_cached_keys_when_a_fetch_fails) {
   EXPECT_EQ(w.rejection("first"), ErrorCode::kSaslAuthenticationFailed);
 }
 
-// Property: a provider that is down when the node starts lets people in soon after it is there. Fails when the first of them
-// waits for as long as between two questions of strangers.
+// Property: if the provider is down when the node starts, authentication works soon after it recovers. Fails if the first client
+// has to wait for the full refetch interval.
 TEST(IdentityProvider, retries_quickly_while_it_has_no_keys) {
   ProviderWorld w;
   w.script.body = "<html>";

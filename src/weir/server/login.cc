@@ -23,7 +23,7 @@ bool Login::allows(const RequestInfo& request, MonoTime now) {
   switch (key) {
     case protocol::ApiKey::kApiVersions:
       if (phase_ != Phase::kStart) return false;
-      // One that we could not read is asked again in a version that we have.
+      // After an unsupported version the client retries with a supported one.
       if (!request.is_version_unknown) phase_ = Phase::kVersionsSent;
       return true;
     case protocol::ApiKey::kSaslHandshake: return phase_ != Phase::kExchange && phase_ != Phase::kFailed;
@@ -50,7 +50,7 @@ Result<void> Login::select_mechanism(std::string_view mechanism, bool is_bare, r
     phase_ = Phase::kFailed;
     return fail(ErrorCode::kUnsupportedSaslMechanism);
   }
-  // Another one than before is chosen in vain, as in Kafka: what follows ends the connection.
+  // As in Kafka, changing the mechanism succeeds here, but the next request closes the connection.
   phase_ = is_reauth && mechanism != mechanism_ ? Phase::kFailed : Phase::kExchange;
   mechanism_ = mechanism;
   is_bare_ = is_bare;
@@ -60,7 +60,7 @@ Result<void> Login::select_mechanism(std::string_view mechanism, bool is_bare, r
 Task<Result<auth::ExchangeStep>> Login::step(const Bytes& message, runtime::Environment environment, runtime::StopToken stop) {
   using Awaits = auth::ExchangeStep::Awaits;
   WEIR_CO_TRY(auth::ExchangeStep next, exchange_->step(message));
-  // Who has hung up in the place of waiting waits here.
+  // A client that disconnected to avoid its delay waits here.
   const MonoTime allowed = limits_.failures.next_attempt(address_, exchange_->claimed_user());
   if (allowed > environment.executor.now()) (void)co_await runtime::sleep_until(environment.executor, allowed, stop);
   if (next.awaits == Awaits::kNothing) co_return next;

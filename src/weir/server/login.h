@@ -1,14 +1,18 @@
-// The way into a connection whose listener asks who comes: what may be asked before that is known, and the exchange of SASL.
+// The SASL state machine of one connection, and the requests allowed before authentication. KIP-43, 152, 368.
 //
-//   ApiVersions (once) -> SaslHandshake -> SaslAuthenticate ... -> every request
+//   ApiVersions (once) -> SaslHandshake -> SaslAuthenticate ... -> any request
 //
-// After a SaslHandshake of version 0 the exchange goes on in frames without a header. Where logins end
-// (connections.max.reauth.ms, or with a token), who is in begins again with a SaslHandshake before that, with the same mechanism
-// and as the same user. KIP-43, 152, 368.
+// After SaslHandshake version 0 the exchange continues in frames without a header. If the session expires
+// (connections.max.reauth.ms, or a token's expiry), the client must re-authenticate with a new SaslHandshake, using the same
+// mechanism and user.
 //
-// Owner    Session. Shard    the connection's.
-// Holds    - once it has refused somebody, it admits nothing
-//          - who is in stays the same as long as the connection lives
+// Owner: Session.
+//
+// Shard: the connection's shard.
+//
+// Invariants:
+// - After a failure, no further authentication attempt is allowed.
+// - The principal does not change for the lifetime of the connection.
 #pragma once
 
 #include <memory>
@@ -28,7 +32,7 @@ namespace weir::server {
 struct RequestInfo;
 struct Services;
 
-// Those of the cluster, and the listener's own for PLAIN.
+// The cluster's credentials, plus the listener's static users for PLAIN.
 class ListenerCredentials final : public auth::Credentials {
  public:
   ListenerCredentials(const auth::Credentials& cluster, const auth::PlainUsers& own) : cluster_(cluster), own_(own) {}
@@ -56,38 +60,37 @@ class ListenerCredentials final : public auth::Credentials {
 
 class Login {
  public:
-  static constexpr Duration kLoginMax = 30s;           // from the connection to the end of the exchange
-  static constexpr size_t kFrameBytesMax = 16 * 1024;  // before it: names and passwords are short
-  static constexpr size_t kTokenBytesMax = 64 * 1024;  // of OAUTHBEARER, whose tokens are not
-  static constexpr Duration kReauthIntervalMin = 1s;   // between two logins of who is in
+  static constexpr Duration kLoginMax = 30s;           // from connecting to the end of the exchange
+  static constexpr size_t kFrameBytesMax = 16 * 1024;  // before authentication
+  static constexpr size_t kTokenBytesMax = 64 * 1024;  // for OAUTHBEARER, whose tokens are larger
+  static constexpr Duration kReauthIntervalMin = 1s;   // between re-authentications
 
-  // What is given outlives the login. `address` is the client's.
+  // The arguments must outlive this object. `address` is the client's address.
   Login(const ListenerOptions& listener, const auth::Credentials& credentials, LoginLimits& limits, std::string_view address)
       : listener_(listener), credentials_(credentials, listener.plain_users), limits_(limits), address_(address) {}
 
-  // False for a request that may not come now: it ends the connection, without an answer, as in Kafka.
+  // False if the request is not allowed in the current state. The connection is then closed without a response, as in Kafka.
   bool allows(const RequestInfo& request, MonoTime now);
-  // Somebody is in; he may be about to log in again.
+  // Also true during re-authentication.
   bool is_authenticated() const { return principal_.has_value(); }
   bool has_failed() const { return phase_ == Phase::kFailed; }
   bool is_in_progress() const { return phase_ == Phase::kExchange; }
-  // The next frame is a message of the exchange and nothing else.
+  // Whether the next frame is a raw SASL message without a request header.
   bool awaits_bare_message() const { return phase_ == Phase::kExchange && is_bare_; }
   size_t frame_bytes_max() const;
-  // False when what he logged in with is not among them.
+  // False if the credential used to authenticate is no longer in `credentials`.
   bool is_still_valid(const auth::Credentials& credentials) const { return proof_.is_still_valid(credentials); }
 
-  // Errors: kUnsupportedSaslMechanism; kIllegalSaslState, when the exchange is under way, or over and it is not time to begin
-  // again.
+  // Errors: kUnsupportedSaslMechanism; kIllegalSaslState if the client is authenticated and may not re-authenticate yet.
   Result<void> select_mechanism(std::string_view mechanism, bool is_bare, runtime::Environment environment);
 
   struct Reply {
     Bytes message;
-    std::optional<auth::Principal> who = {};  // the login is over
-    Duration lifetime{0};                     // until he must have logged in again; 0: for ever
+    std::optional<auth::Principal> who = {};  // set when the exchange is complete
+    Duration lifetime{0};                     // until re-authentication is required; 0: unlimited
   };
-  // Errors: kSaslAuthenticationFailed, after a while that makes guessing slow; kIllegalSaslState. Either ends the connection.
-  // `pause` is that of the first failure.
+  // Processes one SASL message. Errors: kSaslAuthenticationFailed, after a delay that slows down guessing; kIllegalSaslState.
+  // `pause` is the delay for a first failure.
   runtime::Task<Result<Reply>> authenticate(Bytes message, runtime::Environment environment, Duration pause,
                                             runtime::StopToken stop);
 
@@ -107,14 +110,14 @@ class Login {
   bool is_bare_ = false;
   std::string mechanism_;
   std::unique_ptr<auth::Exchange> exchange_;
-  // Of who is in:
+  // The authenticated session.
   std::optional<auth::Principal> principal_;
   auth::CredentialRef proof_;
   std::optional<MonoTime> expires_;
   std::optional<MonoTime> last_reauth_;
 };
 
-// For which the first login that fails is kept waiting.
+// The delay after a first failed authentication.
 Duration login_pause(const Services& services);
 
 }  // namespace weir::server

@@ -1,7 +1,8 @@
-// What the logins of all connections share: how long whoever fails is kept waiting, and how many passwords are computed at a
-// time.
+// Authentication limits shared by all connections: the delay after a failure, and the number of concurrent password hashes.
 //
-// Owner    BrokerServer. Shard    the connections'.
+// Owner: BrokerServer.
+//
+// Shard: the connections' shard.
 #pragma once
 
 #include <cstdint>
@@ -16,18 +17,18 @@
 
 namespace weir::server {
 
-// Who fails again and again waits twice as long each time, by his address and by the name he tries, whichever is longer. Who
-// hangs up instead waits before his next attempt with that name. So nobody can lock out another one, but who shares his address
-// and his name.
+// Exponential backoff for failed authentication. Failures are counted by address and by user name, and the higher count sets the
+// delay. A client that disconnects instead of waiting is delayed on its next attempt with that name. An attacker can therefore
+// delay a user's valid attempts only from the user's own address.
 class FailedLogins {
  public:
   static constexpr Duration kWaitMax = 5s;
-  static constexpr Duration kRetention = 1min;  // failures count for so long, at most twice that
-  static constexpr size_t kNamesMax = 10'000;   // above it the older half is forgotten
+  static constexpr Duration kRetention = 1min;  // failures count for this long, and at most twice as long
+  static constexpr size_t kNamesMax = 10'000;   // above it, the older half is discarded
 
-  // Counts a failure. Returns how long it is to wait: `first` for the first one.
+  // Counts a failure and returns its delay, which is `first` for a first failure.
   Duration count(std::string_view address, std::string_view user, Duration first, MonoTime now);
-  // When the wait of the last failure of that user at that address is over; in the past for everybody else.
+  // The end of the delay for this user at this address; a time in the past if none applies.
   MonoTime next_attempt(std::string_view address, std::string_view user) const;
   size_t size() const { return recent_.size() + before_.size(); }
 
@@ -36,7 +37,7 @@ class FailedLogins {
     int times = 0;
     MonoTime waits_until;
   };
-  using Failures = std::unordered_map<uint64_t, Failure>;  // by a hash: names may be long, and are a stranger's
+  using Failures = std::unordered_map<uint64_t, Failure>;  // keyed by hash: names are untrusted and may be long
   Failure& failure(uint64_t key);
 
   Failures recent_;
@@ -44,16 +45,15 @@ class FailedLogins {
   MonoTime since_;
 };
 
-// The newest metadata, which may not be published yet (MetadataSubscriber).
 struct LoginLimits {
-  static constexpr int64_t kHashingMax = 8;  // each takes a thread of the pool for milliseconds
+  static constexpr int64_t kHashingMax = 8;  // each occupies an offload thread for milliseconds
 
   FailedLogins failures;
   runtime::Semaphore hashing{kHashingMax};
-  metadata::ImageRef newest;  // none: that of the MetadataService
+  metadata::ImageRef newest;  // the latest image, possibly not yet published; null before the first
   std::string token_key;
 
-  // Whether what somebody logs in with was taken away while he did.
+  // False if the credential was changed or deleted during the exchange.
   bool is_still_valid(const auth::CredentialRef& proof) const;
 };
 

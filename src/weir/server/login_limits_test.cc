@@ -9,8 +9,8 @@ namespace {
 
 constexpr Duration kFirst = 100ms;
 
-// Property: who guesses waits twice as long each time, up to 5 seconds, whether he changes the name or the address; after some
-// quiet he begins anew. Fails when guesses by many addresses, or at many users, go on at full speed.
+// Property: the delay doubles with each failure, up to 5 seconds, even if the user name or the address changes, and resets after
+// a quiet period. Fails if guessing from many addresses or against many users is not slowed down.
 TEST(FailedLogins, each_failure_doubles_the_delay) {
   FailedLogins failures;
   const MonoTime start = MonoTime() + 60min;
@@ -22,8 +22,8 @@ TEST(FailedLogins, each_failure_doubles_the_delay) {
   EXPECT_EQ(failures.count("10.0.0.1", "alice", kFirst, start + 3 * FailedLogins::kRetention), 100ms);
 }
 
-// Property: who hangs up in the place of waiting gains nothing, and nobody else waits for him. Fails when a guesser goes on at
-// once with a new connection, or locks out a user who comes from elsewhere.
+// Property: disconnecting does not avoid the delay, and other clients are not delayed. Fails if an attacker can continue
+// immediately on a new connection, or lock out a user at another address.
 TEST(FailedLogins, disconnecting_does_not_avoid_the_delay) {
   FailedLogins failures;
   const MonoTime now = MonoTime() + 60min;
@@ -33,8 +33,8 @@ TEST(FailedLogins, disconnecting_does_not_avoid_the_delay) {
   EXPECT_LT(failures.next_attempt("10.0.0.1", "bob"), now);
 }
 
-// Property: what is kept of strangers' names is bounded, and a flood of them does not end the waits of those who go on. Fails
-// when memory grows with the names that somebody makes up.
+// Property: the number of tracked names is bounded, and a flood of names does not reset the delay of an active address. Fails if
+// memory grows with the number of invented names.
 TEST(FailedLogins, memory_is_bounded_under_a_flood_of_names) {
   FailedLogins failures;
   const MonoTime now = MonoTime() + 60min;

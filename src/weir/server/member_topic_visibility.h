@@ -1,6 +1,6 @@
-// The topics that a member of a group may know of: those that it may DESCRIBE.
+// The topics visible to a group member: those on which it has DESCRIBE.
 //
-// Owner    a handler, for one request.
+// Owner: a handler, for one request.
 #pragma once
 
 #include <string>

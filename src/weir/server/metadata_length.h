@@ -1,4 +1,4 @@
-// How long the metadata of a position is.
+// The length check for the metadata string of a committed offset.
 #pragma once
 
 #include <cstdint>
@@ -6,9 +6,9 @@
 
 namespace weir::server {
 
-// The limit counts as Java does: in UTF-16 units, so that a text which is no longer than that in characters passes.
+// The length is counted in UTF-16 code units, as in Java, so the same strings pass as in Kafka.
 inline bool is_longer_than(std::string_view metadata, int32_t units_max) {
-  if (metadata.size() <= static_cast<size_t>(units_max)) return false;  // never fewer bytes than units
+  if (metadata.size() <= static_cast<size_t>(units_max)) return false;  // UTF-8 never has fewer bytes than units
   const auto units = [](char c) { return (c & 0xC0) == 0x80 ? 0 : (c & 0xF8) == 0xF0 ? 2 : 1; };
   int64_t length = 0;
   for (const char c : metadata) length += units(c);

@@ -1,4 +1,4 @@
-// Which copy of a partition a consumer had better read: one in its own rack, where the leader stands in another (KIP-392).
+// Selects a replica in the consumer's rack when the leader is in another rack (KIP-392).
 #pragma once
 
 #include <string_view>
@@ -7,7 +7,7 @@
 
 namespace weir::server {
 
-// As Kafka's RackAwareReplicaSelector: in sync, alive, reached by `listener`. kNoBroker: the leader.
+// Like Kafka's RackAwareReplicaSelector, returns an unfenced in-sync replica that has `listener`. kNoBroker means the leader.
 BrokerId preferred_read_replica(const metadata::MetadataImage& image, const metadata::Partition& partition, std::string_view rack,
                                 std::string_view listener);
 

@@ -5,8 +5,8 @@
 namespace weir::server {
 namespace {
 
-// Property: a consumer is sent to a copy in its rack that is in sync, alive and within its reach, and to the leader in any other
-// case. Fails when it is sent away from a leader that stands beside it.
+// Property: a consumer is directed to a reachable, unfenced in-sync replica in its rack, and otherwise to the leader. Fails if it
+// is directed away from a leader in its own rack.
 TEST(PreferredReadReplica, is_selected_by_rack) {
   metadata::MetadataImage image;
   const auto add = [&](int id, const char* rack, bool fenced = false) {

@@ -22,12 +22,12 @@ namespace {
 
 using security::Operation;
 
-// What is left out of an answer, as the handlers do it for who asks them himself. Guards have seen to the rest.
+// Removes what the handlers would omit for this user. The guards cover everything else.
 template <typename Response>
 void filter_response(const HandlerContext& /*context*/, Response& /*answer*/) {}
 
-// A session outlives a right, so each answer is looked at. A topic that this node does not know yet, or no more, is nobody's to
-// read; where the other one does not know it either, that is what a client must hear, to look for it anew.
+// Every response is checked, because a permission can be revoked during a fetch session. A topic ID that this node does not know
+// cannot be authorized; UNKNOWN_TOPIC_ID makes the client refresh its metadata.
 void filter_response(const HandlerContext& context, protocol::FetchResponse& response) {
   for (auto& topic : response.responses) {
     const metadata::Topic* const known = topic.topic_id.is_zero() ? nullptr : context.image().topic(topic.topic_id);
@@ -61,7 +61,7 @@ void filter_response(const HandlerContext& context, protocol::ConsumerGroupDescr
   for (auto& group : response.groups) hide_unauthorized_topics(context, group);
 }
 
-// After a guard has taken something out.
+// Whether the guard removed every item.
 template <typename Request>
 bool is_empty_request(const Request& request) {
   if constexpr (requires { request.topic_data.empty(); }) return request.topic_data.empty();

@@ -1,8 +1,8 @@
-// Requests that another node must answer, of somebody who came to this one by another door (HTTP): this node knows him and his
-// rights. It checks them, asks the other one as itself, and leaves out of the answer what he may not see. So it does not matter
-// how nodes know each other, nor whether the other one is Apache Kafka's.
+// Proxies a request to another broker for a user who authenticated with this node by other means, such as HTTP. This node checks
+// the user's ACLs, sends the request with its own identity, and filters the response. The other broker therefore needs no
+// knowledge of the user, and may be an Apache Kafka broker.
 //
-// Shard    the broker's.
+// Shard: the broker shard.
 #pragma once
 
 #include "weir/rpc/connection.h"
@@ -12,18 +12,18 @@ namespace weir::server {
 
 struct Services;
 
-// The other node, reached as this one itself.
+// A connection to the other broker, authenticated as this node.
 struct RemoteBroker {
   rpc::Connection& broker;
   rpc::Patience patience;
   int16_t version_max = INT16_MAX;
 };
 
-// Whether it depends on the node who can answer it: the leader of a partition, the coordinator of a group. All the rest this
-// node answers itself.
+// Whether a particular broker must handle `api`, such as a partition leader or a group coordinator. This node handles all other
+// APIs itself.
 bool is_node_specific(protocol::ApiKey api);
 
-// `call` is of an API that depends on the node; `session` is that of who asks. Errors: those of rpc::Connection::call.
+// `call` must be of a node-specific API; `session` is the user's. Errors: those of rpc::Connection::call.
 runtime::Task<Result<void>> proxied_request(Services& services, Session& session, rpc::Call call, RemoteBroker remote);
 
 }  // namespace weir::server

@@ -1,9 +1,8 @@
-// Three brokers' replication over the wire on the simulator, and a controller that is a script. For *_test.cc files of this
-// module.
+// A test fixture: three simulated brokers that replicate over the network, with a scripted controller.
 //
 //   ReplicaCluster cluster(seed);
-//   cluster.start(1); ...              a broker: logs on its disk, partitions, a server that answers Fetch
-//   cluster.produce();                 one batch to each leader; who is acknowledged is remembered
+//   cluster.start(1); ...              a broker with logs, partitions and a server for Fetch
+//   cluster.produce();                 one batch to each leader; acknowledged records are recorded
 //   cluster.run_for(5s);
 //   EXPECT_EQ(cluster.difference(), "");
 #pragma once
@@ -28,7 +27,7 @@
 
 namespace weir::server::testing {
 
-// What the three brokers and the script share; lives outside of all of them.
+// State shared by the brokers and the script. It survives broker crashes.
 struct ClusterScript {
   ClusterScript(runtime::SimWorld& world, int partitions, const std::vector<BrokerId>& brokers, int min_insync_replicas)
       : world(world), controller(partitions, brokers, min_insync_replicas), prng(world.stream("cluster", "script")) {}
@@ -39,7 +38,7 @@ struct ClusterScript {
   ScriptedController controller;
   Prng prng;
   BrokerId cut_off = kNoBroker;  // from the controller
-  unsigned lost_percent = 5;     // of answers to AlterPartition
+  unsigned lost_percent = 5;     // of AlterPartition responses
 };
 
 class ScriptedLink final : public metadata::ControllerLink {
@@ -69,12 +68,12 @@ class ScriptedLink final : public metadata::ControllerLink {
   BrokerId self_;
 };
 
-// Nobody has a transaction here.
+// These tests use no transactions.
 class NoPeers final : public coordinator::Peers {
   Task<Result<void>> send(BrokerId, rpc::Call, rpc::Patience) override { co_return fail(ErrorCode::kUnavailable); }
 };
 
-// One life of a broker: all of it lies in the frame of run(), which a crash destroys.
+// One run of a broker. All its state is in the frame of run(), which a crash destroys.
 class ReplicatingBroker {
  public:
   ReplicatingBroker(ClusterScript& script, runtime::Environment environment, BrokerId self)
@@ -83,10 +82,10 @@ class ReplicatingBroker {
   replication::PartitionManager& partitions() { return *partitions_; }
   bool is_serving() const { return is_serving_; }
   void request_stop() { is_stopping_ = true; }
-  // Ends before what it may refer to.
+  // Destroyed before the state that its tasks refer to.
   runtime::TaskGroup& tasks() { return tasks_; }
 
-  // `slot` says where it is while it lives.
+  // `*slot` points to the broker while it runs.
   static Task<void> run(ClusterScript* script, runtime::Environment environment, BrokerId self, ReplicatingBroker** slot) {
     ReplicatingBroker broker(*script, environment, self);
     *slot = &broker;
@@ -142,7 +141,7 @@ class ReplicatingBroker {
     server_ = std::make_unique<BrokerServer>(*services_);
     WEIR_CO_CHECK(co_await server_->listen());
     const BrokerEpoch epoch = script_.controller.register_broker(self_);
-    co_await follow_metadata(script_.controller.changes().size());  // the first image is whole: what it does not know is a stray
+    co_await follow_metadata(script_.controller.changes().size());  // all of it: a log missing from the first image is a stray
     partitions_->start_replication(link_, epoch);
     server_->accept(false);
     is_serving_ = true;
@@ -169,7 +168,7 @@ class ReplicatingBroker {
     co_return co_await logs_->close(epoch);
   }
 
-  // The next changes, at once.
+  // Applies up to `most` further changes as one delta.
   Task<void> follow_metadata(size_t most) {
     metadata::MetadataDelta delta(metadata_.image());
     const auto& changes = script_.controller.changes();
@@ -261,12 +260,12 @@ class ReplicaCluster {
   }
   bool is_serving(BrokerId id) { return slots_.at(id).broker != nullptr && slots_.at(id).broker->is_serving(); }
 
-  // The partition as broker `id` has it; empty when it has none.
+  // The replica on broker `id`; empty if it has none.
   replication::PartitionRef partition(BrokerId id, size_t index) {
     if (!is_serving(id)) return {};
     return slots_.at(id).broker->partitions().find(kReplicatedTopicId, PartitionIndex(static_cast<int32_t>(index)));
   }
-  // One batch to whoever takes itself for the leader of each partition.
+  // Produces one batch to every broker that considers itself the leader of a partition.
   void produce() {
     for (size_t p = 0; p < script.controller.partition_count(); ++p) {
       for (const BrokerId id : brokers()) {
@@ -278,7 +277,7 @@ class ReplicaCluster {
   }
 
   const std::vector<Acknowledged>& acknowledged() const { return acknowledged_; }
-  // Every replica's bytes against the leader's, and what was acknowledged against those; empty when all is well.
+  // Compares every replica's log, and the acknowledged records, with the leader's log. Returns the first difference, or "".
   std::string difference() {
     for (size_t p = 0; p < script.controller.partition_count(); ++p) {
       const metadata::Partition& state = script.controller.partition(p);

@@ -1,8 +1,8 @@
-// A Fetch of another broker that keeps copies of what this one leads (replica id >= 0): Weir's or Apache Kafka's.
+// Fetch requests from followers (replica ID >= 0), which may be Weir or Apache Kafka brokers.
 //
-// It tells how far each copy reaches, which may commit records and change the in-sync set, and is given everything that is
-// written here, committed or not. Where the copy is no prefix of this log it is told where the two part (KIP-595), and nothing
-// else counts.
+// The fetch offset reports the follower's progress, which may advance the high watermark and change the ISR. A follower also
+// receives uncommitted records. If its log is not a prefix of the leader's, it receives the diverging epoch instead (KIP-595),
+// and its progress is ignored.
 #pragma once
 
 #include <optional>
@@ -15,15 +15,15 @@ namespace weir::server {
 
 struct FetchingReplica {
   BrokerId id;
-  BrokerEpoch epoch = kNoBrokerEpoch;  // of its registration; none before Fetch 15
+  BrokerEpoch epoch = kNoBrokerEpoch;  // of its registration; sent from Fetch version 15
 };
 
-// nullopt: a consumer asks.
+// Returns nullopt for a consumer.
 std::optional<FetchingReplica> fetching_replica(const protocol::FetchRequest& request, int16_t version);
 
-// Notes what the replica says of its copy of `partition`: once for each request, not again while that waits.
-// Returns where the logs part; nullopt: they agree. Errors: those of Partition::follower_fetched(), and kNotLeaderOrFollower (it
-// was sent before that broker's last start).
+// Records the follower's position in `partition`. Call it once per request, not again while the request waits. Returns the
+// diverging epoch, or nullopt if the logs agree. Errors: those of Partition::follower_fetched(), and kNotLeaderOrFollower for a
+// stale broker epoch.
 Result<std::optional<storage::EpochEnd>> record_follower_fetch(const HandlerContext& context, const FetchingReplica& replica,
                                                                replication::Partition& partition, const FetchWish& position);
 

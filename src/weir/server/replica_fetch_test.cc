@@ -1,17 +1,17 @@
-// Brokers that follow one another over the wire, through failures.
+// Replication between brokers over the simulated network, with faults.
 #include "weir/server/replica_cluster_test.h"
 
 namespace weir::server::testing {
 namespace {
 
-// WEIR_ROBUST_ROUNDS=20 runs that many times more seeds than a plain ctest does.
+// WEIR_ROBUST_ROUNDS=20 multiplies the number of seeds by 20.
 uint64_t seeds(uint64_t usual) {
   const char* const factor = std::getenv("WEIR_ROBUST_ROUNDS");
   return factor == nullptr ? usual : usual * std::strtoull(factor, nullptr, 10);
 }
 
-// Property: what a leader takes is committed on three brokers, and their logs are the same bytes. Fails when a follower is not
-// told of new records, or patches them.
+// Property: records appended by a leader are committed on three brokers, whose logs are byte-identical. Fails if a follower is
+// not woken for new records, or modifies them.
 TEST(ReplicaCluster, followers_replicate_the_leader_log) {
   ReplicaCluster cluster(1);
   cluster.start_all();
@@ -25,8 +25,8 @@ TEST(ReplicaCluster, followers_replicate_the_leader_log) {
   EXPECT_EQ(cluster.acknowledged().size(), 60u);
 }
 
-// Property: a broker that keeps no copy of a partition any more deletes it, and one that is given one again makes it whole. Fails
-// when its log stays for ever, or what was there before is taken for a part of the new copy.
+// Property: a broker deletes a replica that is reassigned away, and replicates it in full when it is assigned again. Fails if the
+// old log is never deleted, or is mistaken for part of the new replica.
 TEST(ReplicaCluster, follows_reassignments) {
   ReplicaCluster cluster(2);
   cluster.start_all();
@@ -47,8 +47,8 @@ TEST(ReplicaCluster, follows_reassignments) {
   EXPECT_EQ(cluster.acknowledged().size(), 15u);
 }
 
-// What goes wrong for some time, one broker at a time: a power cut, a cut from the controller or from another broker, another
-// leader.
+// Injects one temporary fault at a time: a restart or power failure, a network partition from the controller or another broker,
+// or a leader change.
 class FaultInjector {
  public:
   explicit FaultInjector(ReplicaCluster& cluster) : cluster_(cluster), prng_(cluster.world.stream("cluster", "trouble")) {}
@@ -76,7 +76,7 @@ class FaultInjector {
 
  private:
   Duration some(Duration most) { return Duration(prng_.between(0, most.count())); }
-  // The others have heard that it is back, and synced what they alone had meanwhile.
+  // Waits until the other brokers know that it is back and have synced the records that it lacks.
   void settle() { cluster_.world.run_for(3s); }
   void restart(BrokerId id) {
     if (id == kNoBroker || !cluster_.is_serving(id)) return;
@@ -105,9 +105,9 @@ void keep_producing(ReplicaCluster* cluster, const bool* is_over) {
   cluster->world.at(cluster->script.some(100ms), [=] { keep_producing(cluster, is_over); });
 }
 
-// Property: nothing that was acknowledged with acks=all is missing, and all replicas are the same bytes in the end, after power
-// cuts, lost connections and changes of leaders. Fails when a follower counts for what it has not synced, a demoted leader keeps
-// its own records, or somebody who lags stays in the in-sync set.
+// Property: after power failures, lost connections and leader changes, no record acknowledged with acks=all is missing and all
+// replicas are byte-identical. Fails if a follower is credited with unsynced records, a former leader keeps diverging records, or
+// a lagging replica stays in the ISR.
 TEST(ReplicaCluster, loses_no_acknowledged_record) {
   for (uint64_t seed = 1; seed <= seeds(10); ++seed) {
     SCOPED_TRACE(seed);
@@ -123,7 +123,7 @@ TEST(ReplicaCluster, loses_no_acknowledged_record) {
     }
     is_over = true;
     cluster.world.run_for(40s);
-    // A record of the last epoch, so that every replica knows it.
+    // Write a record in the last epoch, so that every replica knows that epoch.
     cluster.produce();
     cluster.world.run_for(2s);
     EXPECT_EQ(cluster.difference(), "");

@@ -1,5 +1,4 @@
-// Metadata that a test makes up: a controller that is a script, and what it has told a broker. For *_test.cc files of this
-// module.
+// Test doubles for the metadata module: a scripted controller, and a MetadataService whose image the test sets.
 #pragma once
 
 #include <map>
@@ -20,7 +19,7 @@ inline constexpr Uuid kReplicatedTopicId{5, 6};
 inline constexpr std::string_view kReplicatedTopic = "copied";
 inline constexpr uint16_t kBrokerPort = 9092;
 
-// Grants AlterPartition by Kafka's rules, fences who is silent, elects from the in-sync set.
+// Validates AlterPartition by Kafka's rules, fences brokers whose session expires, and elects leaders from the ISR.
 class ScriptedController {
  public:
   static constexpr Duration kSession = 1s;
@@ -45,7 +44,7 @@ class ScriptedController {
     commit();
   }
 
-  // Every change of the metadata so far, in order.
+  // All metadata changes so far, in order.
   const std::vector<std::vector<metadata::MetadataRecord>>& changes() const { return changes_; }
   const metadata::Partition& partition(size_t index) const { return partitions_[index]; }
   size_t partition_count() const { return partitions_.size(); }
@@ -73,12 +72,12 @@ class ScriptedController {
       if (!member.fenced && now - member.last_contact > kSession) fence(id);
     }
   }
-  // Prefers `wanted` where it may lead.
+  // Elects `wanted` wherever it is eligible.
   void move_leaders(BrokerId wanted) {
     for (metadata::Partition& state : partitions_) elect(state, wanted);
     commit();
   }
-  // A reassignment that is over.
+  // Applies a completed reassignment.
   void assign(size_t index, std::vector<BrokerId> replicas) {
     metadata::Partition& state = partitions_[index];
     state.replicas = std::move(replicas);
@@ -130,7 +129,7 @@ class ScriptedController {
     state.isr = std::move(isr);
     return ErrorCode::kNone;
   }
-  // The last one in the set stays in it: nobody else has all that is committed.
+  // The last member stays in the ISR: no other replica has all committed records.
   void fence(BrokerId id) {
     members_[id].fenced = true;
     for (metadata::Partition& state : partitions_) {
@@ -196,7 +195,7 @@ class ScriptedController {
   std::vector<std::vector<metadata::MetadataRecord>> changes_;
 };
 
-// The image that the script has told a broker of; nothing can be changed through it.
+// Holds the image that a broker has received from the script. It rejects all requests.
 class ScriptedMetadata final : public metadata::MetadataService {
  public:
   const metadata::ImageRef& image() const override { return image_; }

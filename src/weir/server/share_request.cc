@@ -14,7 +14,7 @@ using coordinator::share::SharePartitionDriver;
 constexpr size_t kMemberIdMax = 36;
 constexpr Duration kShareStateTimeout = 10s;
 
-// What the keeper of the state says to its leader means something else to a member.
+// Maps the share coordinator's errors, which concern the partition leader, to errors that a member can handle.
 ErrorCode error_for_member(ErrorCode code) {
   switch (code) {
     case ErrorCode::kFencedStateEpoch:
@@ -90,7 +90,7 @@ Task<std::vector<Error>> acknowledge_all(HandlerContext& context, const coordina
     saves[i] = std::move(*save);
     context.services().shares.ack_counts().add(acks[i].batches);
   }
-  // All of them are under way; to wait in their order costs nothing.
+  // The writes run concurrently, so waiting for them in order adds no latency.
   for (size_t i = 0; i < saves.size(); ++i) {
     if (saves[i] == nullptr) continue;
     const Result<void> done = co_await saves[i]->done.wait(context.executor(), patience.deadline, patience.stop);

@@ -1,4 +1,4 @@
-// What ShareFetch and ShareAcknowledge have in common: what members say of the records they had, and who leads what they ask for.
+// Code shared by ShareFetch and ShareAcknowledge: acknowledgements, authorization and leader hints.
 #pragma once
 
 #include <map>
@@ -11,17 +11,18 @@ namespace weir::server {
 
 using SharedTopicPartition = coordinator::modern::TopicPartition;
 
-// The cluster has finalized share.version 1.
+// Whether share.version is finalized at 1 or higher.
 bool share_groups_enabled(const HandlerContext& context);
 inline constexpr std::string_view kShareGroupsDisabled = "Share groups are not enabled; upgrade the feature share.version to 1.";
 
-// Whoever asks may read the topic, or there is none with that id.
+// True if the caller has READ on the topic, or the topic ID is unknown.
 bool may_read_shared(const HandlerContext& context, Uuid topic);
 
-// Errors: kGroupIdNotFound, kNonEmptyGroup, and those of GroupCoordinator::find_share_group().
+// Checks that `group` is an empty share group. Errors: kUnsupportedVersion, kGroupIdNotFound, kNonEmptyGroup, and coordinator
+// errors.
 Result<void> may_change_shares(const HandlerContext& context, const std::string& group);
 
-// The acknowledgements of a request for one partition; they lie in the request.
+// The acknowledgements for one partition. They point into the request.
 struct PartitionAcks {
   SharedTopicPartition partition;
   std::vector<coordinator::share::Acknowledgement> batches;
@@ -43,17 +44,18 @@ std::vector<PartitionAcks> acks_in(const Topics& topics) {
   return all;
 }
 
-// Errors: kInvalidRequest, when the request does not name group or member as it should.
+// Errors: kInvalidRequest for a missing or invalid group ID or member ID.
 Result<coordinator::share::MemberKey> member_of(const std::optional<std::string>& group,
                                                 const std::optional<std::string>& member);
 
-// Resolves when all are saved, or refused: how each ended, in their order. Renewals need `is_renewal`.
+// Resolves when all acknowledgements are persisted or rejected, and returns their outcomes in order. Renewals require
+// `is_renewal`.
 Task<std::vector<Error>> acknowledge_all(HandlerContext& context, const coordinator::share::Session& session,
                                          const std::vector<PartitionAcks>& acks, bool is_renewal);
 
 int32_t lock_ms_of(HandlerContext& context, std::string_view group);
 
-// Where the answer says that this broker does not lead a partition, and who does.
+// If `row` has a leadership error, adds the current leader and its endpoint to the response.
 template <typename Row, typename Response>
 void hint_share_leader(const HandlerContext& context, const SharedTopicPartition& at, Row& row, Response& response) {
   if (row.error_code != ErrorCode::kNotLeaderOrFollower && row.error_code != ErrorCode::kFencedLeaderEpoch) return;

@@ -1,5 +1,5 @@
-// The requests about the kept state of share partitions (83 to 87): each names partitions, and is answered for each when what it
-// wrote is committed.
+// The common handler of the share group state APIs (keys 83 to 87). The response has a result for each partition and is sent when
+// all writes are committed.
 #pragma once
 
 #include <vector>
@@ -12,7 +12,8 @@ namespace weir::server {
 using coordinator::share::ShareKey;
 using coordinator::share::ShareStatePartition;
 
-// `change(ShareStatePartition&, const ShareKey&, const PartitionData& asked, PartitionResult& answer)` returns what to wait for.
+// `change(state_partition, key, request_partition, result)` applies the request to one partition and returns the offset to wait
+// for.
 template <typename Response, typename Request, typename Change>
 Task<Response> change_states(HandlerContext& context, const Request& request, Change change) {
   struct Written {

@@ -1,4 +1,4 @@
-// Which batches of a Produce request are part of a transaction.
+// Identifies the transactional batches of a Produce request.
 #pragma once
 
 #include <optional>
@@ -8,7 +8,7 @@
 
 namespace weir::server {
 
-// The header of a batch in a transaction, valid as long as `records`.
+// The header of the first batch, if it is transactional. It points into `records`.
 inline std::optional<record::BatchHeader> transactional(const SharedBytes& records) {
   if (records.size() < record::kHeaderBytes) return std::nullopt;
   const record::BatchHeader header = record::BatchHeader::unchecked(records);

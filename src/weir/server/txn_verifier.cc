@@ -13,7 +13,7 @@ using protocol::AddPartitionsToTxnRequest;
 using protocol::AddPartitionsToTxnResponse;
 using storage::TopicPartition;
 
-// The last marker may be written by another broker, of which nobody tells us.
+// The first retry delay. Polling is needed because another broker may write the last marker.
 constexpr Duration kFirstPause = std::chrono::milliseconds(1);
 
 AddPartitionsToTxnRequest make_request(const TransactionClient& client, const std::vector<VerifiedPartition*>& partitions) {
@@ -37,7 +37,7 @@ AddPartitionsToTxnRequest make_request(const TransactionClient& client, const st
 ErrorCode to_client_error(const TransactionClient& client, ErrorCode code) {
   switch (code) {
     case ErrorCode::kProducerFenced: return ErrorCode::kInvalidProducerEpoch;
-    case ErrorCode::kClusterAuthorizationFailed: return ErrorCode::kInvalidTxnState;  // ours, not the client's
+    case ErrorCode::kClusterAuthorizationFailed: return ErrorCode::kInvalidTxnState;  // this broker was denied, not the client
     case ErrorCode::kTransactionAbortable: return client.supports_abortable ? code : ErrorCode::kInvalidTxnState;
     default: return code;
   }
@@ -74,7 +74,7 @@ Result<BrokerId> TxnVerifier::coordinator_of(const std::string& transactional_id
   return partition->leader;
 }
 
-// Those that the coordinator must know of.
+// Returns the partitions that need verification.
 std::vector<VerifiedPartition*> TxnVerifier::acquire_guards(const TransactionClient& client,
                                                             std::vector<VerifiedPartition>& partitions) const {
   std::vector<VerifiedPartition*> pending;
@@ -107,7 +107,7 @@ Task<void> TxnVerifier::verify(TransactionClient client, std::vector<VerifiedPar
   const MonoTime latest = executor.now() + kMarkersWaitMax;
   Duration pause = kFirstPause;
   for (;;) {
-    // Each time anew: a marker that came meanwhile has spent the guards.
+    // Take new guards on every attempt: a marker written in the meantime invalidates the old ones.
     const std::vector<VerifiedPartition*> pending = acquire_guards(client, *partitions);
     if (pending.empty()) co_return;
     const Result<void> sent = co_await send_request(client, pending, patience);
@@ -117,7 +117,7 @@ Task<void> TxnVerifier::verify(TransactionClient client, std::vector<VerifiedPar
     if (!awaits_markers(pending) || executor.now() >= latest || patience.stop.stop_requested()) co_return;
     const Deadline next = Deadline::at(std::min(latest, executor.now() + pause));
     const bool is_notified = co_await await_markers(client.producer_id, next, patience.stop);
-    // The coordinator is told at the same time: it may be an instant behind.
+    // The coordinator learns of the markers at the same time and may lag slightly, so retry soon.
     pause = is_notified ? kFirstPause : pause * 2;
   }
 }

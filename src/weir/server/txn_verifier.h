@@ -1,9 +1,14 @@
-// Before the first batch of a transaction goes into a partition that this broker leads, the transaction's coordinator must know
-// of the partition: it is asked to add it (clients of transactions of version 2), or whether its client did (those before).
+// Ensures that the transaction coordinator knows a partition before this broker, its leader, appends the transaction's first
+// batch to it. With transaction version 2 the coordinator adds the partition; with older clients it verifies that the client has
+// added it.
 //
-// Owner    node. Shard    the broker shard.
-// Holds    - only who leads the partition waits; a coordinator answers at once
-//          - what an answer admits is still refused when the transaction has ended meanwhile: storage/transaction_guard.h
+// Owner: the node.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - Only the partition leader waits; the coordinator responds immediately.
+// - A verified batch is still rejected if the transaction ends before the append (storage/transaction_guard.h).
 #pragma once
 
 #include <map>
@@ -19,40 +24,42 @@ namespace weir::server {
 
 using runtime::Task;
 
-// Whose transaction, and what its client understands.
+// The producer of a transaction, and the features of its request version.
 struct TransactionClient {
   std::string transactional_id;
   ProducerId producer_id;
   ProducerEpoch producer_epoch;
-  bool adds_partitions = false;     // its requests do
-  bool supports_abortable = false;  // TRANSACTION_ABORTABLE; before, INVALID_TXN_STATE
+  bool adds_partitions = false;     // its requests add partitions implicitly
+  bool supports_abortable = false;  // TRANSACTION_ABORTABLE; older clients get INVALID_TXN_STATE
 };
 
-// A partition that a request of a transaction writes to.
+// A partition that a transactional request writes to.
 struct VerifiedPartition {
   replication::PartitionRef partition;
   int32_t base_sequence = -1;
-  storage::TransactionGuard guard = storage::TransactionGuard::kNone;  // what to append with
+  storage::TransactionGuard guard = storage::TransactionGuard::kNone;  // pass it to the append
   ErrorCode error = ErrorCode::kNone;
 };
 
 class TxnVerifier {
  public:
-  // Markers of the producer's earlier transaction may be on their way: as long as Kafka's leaders wait for them.
+  // The wait for the markers of the producer's previous transaction; the same as in Kafka.
   static constexpr Duration kMarkersWaitMax = std::chrono::milliseconds(100);
 
   TxnVerifier(runtime::Environment& environment, metadata::MetadataService& metadata)
       : environment_(environment), metadata_(metadata) {}
-  // How coordinators are reached; outlives the last question. Before, no transaction is known.
+  // `peers` reaches the coordinators and must outlive the last verification. Until it is set, every verification fails.
   void set_peers(coordinator::Peers& peers) { peers_ = &peers; }
 
-  // Fills in guards and errors; does not wait where the transaction has begun in each partition. Errors: of the transaction
-  // kInvalidTxnState, kTransactionAbortable, kInvalidProducerEpoch, kInvalidProducerIdMapping, kConcurrentTransactions (an
-  // earlier one lacks markers), kUnknownTopicOrPartition, kOperationNotAttempted (another partition was refused); of its
-  // coordinator kNetworkException, kNotCoordinator, kCoordinatorLoadInProgress, kCoordinatorNotAvailable.
+  // Sets the guard and error of each partition. It does not suspend if the transaction is already open in all of them.
+  //
+  // Errors of the transaction: kInvalidTxnState, kTransactionAbortable, kInvalidProducerEpoch, kInvalidProducerIdMapping,
+  // kConcurrentTransactions (the previous one still lacks markers), kUnknownTopicOrPartition, kOperationNotAttempted (another
+  // partition failed). Errors of the coordinator: kNetworkException, kNotCoordinator, kCoordinatorLoadInProgress,
+  // kCoordinatorNotAvailable.
   Task<void> verify(TransactionClient client, std::vector<VerifiedPartition>* partitions, rpc::Patience patience);
 
-  // Markers of the producer are committed here: its next transaction may be able to begin.
+  // Reports that markers of `producer` were committed on this broker, so its next transaction may be able to begin.
   void markers_written(ProducerId producer);
 
  private:
@@ -61,13 +68,13 @@ class TxnVerifier {
   Task<Result<void>> send_request(const TransactionClient& client, const std::vector<VerifiedPartition*>& partitions,
                                   const rpc::Patience& patience);
   Result<BrokerId> coordinator_of(const std::string& transactional_id) const;
-  // False when the time is over.
+  // Returns false on timeout or cancellation.
   Task<bool> await_markers(ProducerId producer, Deadline deadline, runtime::StopToken stop);
 
   runtime::Environment& environment_;
   metadata::MetadataService& metadata_;
   coordinator::Peers* peers_ = nullptr;
-  std::map<ProducerId, runtime::WaitQueue> awaited_;  // of producers whose next transaction waits
+  std::map<ProducerId, runtime::WaitQueue> awaited_;  // producers waiting for markers
 };
 
 }  // namespace weir::server

@@ -1,7 +1,7 @@
-// Connections whose clients have not said yet who they are, the oldest first: where too many of them wait, that one goes, so that
-// a crowd of silent clients keeps nobody out who logs in at once.
+// The connections that have not yet authenticated, oldest first. When too many are waiting, the server closes the oldest, so idle
+// clients cannot lock out a client that authenticates promptly.
 //
-// Owner    BrokerServer; an entry is its connection's, and leaves with it.
+// Owner: BrokerServer. Each entry belongs to its connection and unlinks itself on destruction.
 #pragma once
 
 #include "weir/base/intrusive_list.h"
@@ -15,7 +15,7 @@ class UnauthenticatedConnection final : public ListHook {
  public:
   explicit UnauthenticatedConnection(Connection& connection) : connection_(connection) {}
   ~UnauthenticatedConnection() { leave(); }
-  // Somebody is in, or gone. May be called twice.
+  // Call it when the client has authenticated or disconnected. Idempotent.
   void leave();
 
  private:
@@ -33,7 +33,7 @@ class UnauthenticatedConnections {
     ++count_;
   }
   size_t size() const { return count_; }
-  // There is one. It counts no more: closing takes a moment, in which many others may come.
+  // The list must not be empty. The entry is removed immediately, because many more clients may connect while it closes.
   Connection& evict_oldest();
 
  private:

@@ -1,5 +1,5 @@
-// Rights to the cluster: ALTER for what changes it, DESCRIBE for who looks, CLUSTER_ACTION for its own nodes; and to
-// configurations.
+// Guards for the cluster resource and for configurations. Changing the cluster requires ALTER, reading its state requires
+// DESCRIBE, and requests between nodes require CLUSTER_ACTION.
 #include <algorithm>
 #include <set>
 #include <string>
@@ -50,7 +50,7 @@ namespace {
 
 constexpr int16_t kFirstElectionWithError = 1;
 
-// Whose right a configuration is under.
+// The resource whose ACLs apply to a configuration, and the error for a denial.
 struct ConfigOwner {
   security::Resource resource;
   ErrorCode missing;
@@ -63,7 +63,7 @@ ConfigOwner owner_of(int8_t type, std::string_view name) {
   }
 }
 
-// The handler refuses resources of other types.
+// The handler rejects other resource types.
 bool is_config_type(int8_t type) {
   using enum metadata::ConfigResourceType;
   const auto types = {kTopic, kBroker, kBrokerLogger, kClientMetrics, kGroup};
@@ -114,7 +114,7 @@ WEIR_REQUIRES(kClusterAction, AssignReplicasToDirs)
 WEIR_REQUIRES(kClusterAction, UpdateRaftVoter)
 #undef WEIR_REQUIRES
 
-// Their answers have no place for an error but beside each partition.
+// These responses have only per-partition error codes.
 #define WEIR_REQUIRES_CLUSTER_ACTION(Name)                                                                  \
   bool guard(HandlerContext& context, protocol::Name##Request& request, protocol::Name##Response& denied) { \
     if (context.may(Operation::kClusterAction, security::kCluster)) return true;                            \
@@ -189,7 +189,7 @@ bool guard(HandlerContext& context, protocol::AlterClientQuotasRequest& request,
 bool guard(HandlerContext& context, protocol::AlterUserScramCredentialsRequest& request,
            protocol::AlterUserScramCredentialsResponse& denied) {
   if (context.may(Operation::kAlter, security::kCluster)) return true;
-  std::set<std::string> users;  // each is answered once
+  std::set<std::string> users;  // one result per user
   for (const auto& removal : request.deletions) users.insert(removal.name);
   for (const auto& upsertion : request.upsertions) users.insert(upsertion.name);
   for (const std::string& user : users) {
@@ -200,7 +200,7 @@ bool guard(HandlerContext& context, protocol::AlterUserScramCredentialsRequest& 
   return false;
 }
 
-// Kafka names no user here.
+// Kafka leaves the user names empty here.
 bool guard(HandlerContext& context, protocol::DescribeUserScramCredentialsRequest& request,
            protocol::DescribeUserScramCredentialsResponse& denied) {
   if (context.may(Operation::kDescribe, security::kCluster)) return true;
@@ -223,7 +223,7 @@ bool guard(HandlerContext& context, protocol::DescribeClientQuotasRequest&, prot
   return false;
 }
 
-// Version 0 has a place for errors beside the partitions alone.
+// Version 0 has only per-partition error codes.
 bool guard(HandlerContext& context, protocol::ElectLeadersRequest& request, protocol::ElectLeadersResponse& denied) {
   if (context.may(Operation::kAlter, security::kCluster)) return true;
   if (context.version() >= kFirstElectionWithError) denied.error_code = kClusterDenied;

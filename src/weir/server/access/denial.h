@@ -1,4 +1,4 @@
-// What guards share: taking items out of a request, and answers that say why.
+// Helpers shared by the guards: removing unauthorized items from a request, and building the errors for them.
 #pragma once
 
 #include <string>
@@ -26,14 +26,14 @@ constexpr std::string_view denial_message(ErrorCode code) {
   }
 }
 
-// The code, and Kafka's sentence where the answer has a place for one.
+// Sets the error code, and Kafka's message if the entry has a field for one.
 template <typename Entry>
 void deny(Entry& entry, ErrorCode code) {
   entry.error_code = code;
   if constexpr (requires { entry.error_message; }) entry.error_message = std::string(denial_message(code));
 }
 
-// Moves out what `may` says no to, and gives each to `entry`.
+// Removes the items that are not allowed and passes each to `report`.
 template <typename Item, typename IsAllowed, typename Report>
 void remove_denied(std::vector<Item>& items, const IsAllowed& is_allowed, const Report& report) {
   std::erase_if(items, [&](const Item& item) {
@@ -43,7 +43,7 @@ void remove_denied(std::vector<Item>& items, const IsAllowed& is_allowed, const 
   });
 }
 
-// The right to the whole cluster; else `denied` says that it is missing.
+// Checks `operation` on the cluster resource. If it is denied, sets the error in `denied`.
 template <typename Response>
 bool require_cluster(const HandlerContext& context, Operation operation, Response& denied) {
   if (context.may(operation, security::kCluster)) return true;
@@ -51,8 +51,7 @@ bool require_cluster(const HandlerContext& context, Operation operation, Respons
   return false;
 }
 
-// By name, or by id where the request has one; false for a topic that is known and hidden. One that does not exist by its id is
-// the handler's to answer.
+// Checks a topic by ID if the request has one, otherwise by name. An unknown ID passes; the handler reports it.
 inline bool is_topic_allowed(const HandlerContext& context, Operation operation, std::string_view name, Uuid id) {
   if (id.is_zero()) return context.may(operation, security::topic(name));
   const metadata::Topic* const topic = context.image().topic(id);

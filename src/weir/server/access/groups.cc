@@ -1,5 +1,5 @@
-// Rights to groups: READ for members and their positions, DESCRIBE for who looks, DELETE for who ends them; and to the topics
-// that a group reads.
+// Guards for groups and the topics they consume. Membership and offset commits require READ, inspection requires DESCRIBE, and
+// deletion requires DELETE.
 #include <algorithm>
 
 #include "weir/base/internal_topics.h"
@@ -44,7 +44,7 @@ bool require_group(const HandlerContext& context, Operation operation, std::stri
   return false;
 }
 
-// With Kafka's sentence.
+// Like require_group(), and also sets Kafka's error message.
 template <typename Response>
 bool require_group_with_message(const HandlerContext& context, Operation operation, std::string_view group, Response& denied) {
   if (context.may(operation, security::group(group))) return true;
@@ -52,7 +52,7 @@ bool require_group_with_message(const HandlerContext& context, Operation operati
   return false;
 }
 
-// Every topic that a member names must be one that it may know of.
+// A member needs DESCRIBE on every topic that it names.
 template <typename Response>
 bool require_topics(const HandlerContext& context, const std::vector<std::string>& names, Response& denied) {
   const bool may_all = std::ranges::all_of(
@@ -72,7 +72,7 @@ void describe_allowed(const HandlerContext& context, std::vector<std::string>& g
       });
 }
 
-// An answer for each partition of a topic whose positions may not be touched.
+// Adds an error for each partition of a topic whose offsets may not be changed.
 template <typename Topic, typename Results>
 void deny_offsets(const Topic& topic, ErrorCode code, Results& results) {
   auto& result = results.emplace_back();
@@ -107,7 +107,7 @@ bool guard(HandlerContext& context, protocol::OffsetCommitRequest& request, prot
   return true;
 }
 
-// The handler looks at the topics of an allowed group.
+// The handler checks the topics of an authorized group.
 bool guard(HandlerContext& context, protocol::OffsetFetchRequest& request, protocol::OffsetFetchResponse& denied) {
   if (request.groups.empty()) {
     if (require_group(context, Operation::kDescribe, request.group_id, denied)) return true;
@@ -126,7 +126,7 @@ bool guard(HandlerContext& context, protocol::OffsetFetchRequest& request, proto
   return true;
 }
 
-// The handler refuses key types that there are not.
+// The handler rejects unknown key types.
 bool guard(HandlerContext& context, protocol::FindCoordinatorRequest& request, protocol::FindCoordinatorResponse& denied) {
   if (request.key_type < 0 || request.key_type > kShareKeys) return true;
   const auto may = [&](const std::string& key) {
@@ -163,7 +163,7 @@ bool guard(HandlerContext& context, protocol::LeaveGroupRequest& request, protoc
 }
 bool guard(HandlerContext& context, protocol::SyncGroupRequest& request, protocol::SyncGroupResponse& denied) {
   const bool is_incomplete = !request.protocol_type || !request.protocol_name;
-  if (context.version() >= kFirstSyncWithProtocol && is_incomplete) return true;  // the handler says so, whoever asks
+  if (context.version() >= kFirstSyncWithProtocol && is_incomplete) return true;  // the handler rejects it for any caller
   return require_group(context, Operation::kRead, request.group_id, denied);
 }
 
@@ -212,7 +212,7 @@ bool guard(HandlerContext& context, protocol::ShareGroupHeartbeatRequest& reques
          require_topics(context, request.subscribed_topic_names.value_or(std::vector<std::string>()), denied);
 }
 
-// An application must be allowed to know of all its topics; those that are missing are made in its name, by the handler.
+// An application needs DESCRIBE on all its topics. The handler creates missing topics with the application's permissions.
 bool guard(HandlerContext& context, protocol::StreamsGroupHeartbeatRequest& request,
            protocol::StreamsGroupHeartbeatResponse& denied) {
   if (!require_group(context, Operation::kRead, request.group_id, denied)) return false;
@@ -226,10 +226,10 @@ bool guard(HandlerContext& context, protocol::StreamsGroupHeartbeatRequest& requ
     }
   }
   const auto is_wrong = [](const std::string& name) { return is_internal_topic(name) || !is_topic_name(name); };
-  return std::ranges::any_of(names, is_wrong) || require_topics(context, names, denied);  // the handler says what is wrong
+  return std::ranges::any_of(names, is_wrong) || require_topics(context, names, denied);  // the handler rejects bad names
 }
 
-// The handler looks at the topics each time it reads them: a session outlives a right.
+// The handler checks the topics on every read, because a permission can be revoked during a session.
 bool guard(HandlerContext& context, protocol::ShareFetchRequest& request, protocol::ShareFetchResponse& denied) {
   return require_group(context, Operation::kRead, request.group_id.value_or(""), denied);
 }

@@ -1,8 +1,7 @@
-// Which right each API needs, in one place. What the caller has none for is taken out of a request and answered here; the handler
-// sees the rest, and never a name that it may not tell. KIP-11, 140, 290.
+// The authorization check (guard) of each API. A guard removes the unauthorized items from a request and builds their errors, so
+// the handler never sees a name that the caller is not authorized for. KIP-11, 140, 290.
 //
-// A request that has no guard does not compile (handler_table.cc). Handlers that list things leave out themselves what may not be
-// seen.
+// An API without a guard does not compile (handler_table.cc). Handlers that list resources filter the list themselves.
 #pragma once
 
 #include <iterator>
@@ -12,11 +11,11 @@
 
 namespace weir::server::access {
 
-// False: `denied` is the whole answer. Else the handler's answer is joined with it.
+// Returns false if `denied` is the complete response. Otherwise the handler runs and `denied` is merged into its response.
 #define WEIR_GUARDED(Name) \
   bool guard(HandlerContext& context, protocol::Name##Request& request, protocol::Name##Response& denied);
 
-// topics.cc: what reads and writes them
+// topics.cc
 WEIR_GUARDED(Produce)
 WEIR_GUARDED(Fetch)
 WEIR_GUARDED(ListOffsets)
@@ -56,7 +55,7 @@ WEIR_GUARDED(EndTxn)
 WEIR_GUARDED(TxnOffsetCommit)
 WEIR_GUARDED(WriteTxnMarkers)
 WEIR_GUARDED(DescribeTransactions)
-// cluster.cc: what concerns all of it
+// cluster.cc
 WEIR_GUARDED(DescribeAcls)
 WEIR_GUARDED(CreateAcls)
 WEIR_GUARDED(DeleteAcls)
@@ -78,7 +77,7 @@ WEIR_GUARDED(UpdateFeatures)
 WEIR_GUARDED(UnregisterBroker)
 WEIR_GUARDED(AddRaftVoter)
 WEIR_GUARDED(RemoveRaftVoter)
-// What nodes ask each other.
+// Requests between nodes.
 WEIR_GUARDED(Envelope)
 WEIR_GUARDED(Vote)
 WEIR_GUARDED(BeginQuorumEpoch)
@@ -98,7 +97,7 @@ WEIR_GUARDED(DeleteShareGroupState)
 WEIR_GUARDED(ReadShareGroupStateSummary)
 #undef WEIR_GUARDED
 
-// Free for everybody, or the handler leaves out what may not be seen.
+// APIs that require no permission, or whose handler does its own checks.
 #define WEIR_UNGUARDED(Name) \
   inline bool guard(HandlerContext&, protocol::Name##Request&, protocol::Name##Response&) { return true; }
 WEIR_UNGUARDED(ApiVersions)
@@ -117,7 +116,7 @@ WEIR_UNGUARDED(ExpireDelegationToken)
 WEIR_UNGUARDED(DescribeDelegationToken)
 #undef WEIR_UNGUARDED
 
-// Whether a guard took something out.
+// Whether a guard removed any item.
 template <typename Response>
 bool has_denials(const Response& denied) {
   bool has = false;
@@ -130,7 +129,7 @@ bool has_denials(const Response& denied) {
   return has;
 }
 
-// Puts what was refused behind what was done. An error of the whole request stands alone.
+// Appends the denied items to the handler's response, unless it has a top-level error.
 template <typename Response>
 void merge_denials(Response& response, Response& denied) {
   if constexpr (requires { response.error_code; }) {

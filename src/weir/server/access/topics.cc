@@ -1,4 +1,5 @@
-// Rights to topics: WRITE for Produce, READ for Fetch, DESCRIBE for what tells of them, and those that make and unmake them.
+// Guards for topics. Produce requires WRITE, Fetch requires READ and offset lookups require DESCRIBE; administration requires
+// CREATE, DELETE or ALTER.
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -25,7 +26,7 @@ namespace {
 constexpr Offset kInvalidOffset = kNoOffset;
 constexpr int16_t kFirstProduceById = 13;
 
-// What nodes write, nobody else does.
+// Topics written by the nodes themselves require CLUSTER_ACTION.
 bool may_write_as_node(const HandlerContext& context, const protocol::ProduceRequest::TopicProduceData& topic) {
   const metadata::Topic* const known = topic.topic_id.is_zero() ? nullptr : context.image().topic(topic.topic_id);
   return !is_written_by_nodes(known == nullptr ? topic.name : known->name) ||
@@ -43,14 +44,14 @@ bool guard(HandlerContext& context, protocol::ProduceRequest& request, protocol:
       result.partition_responses.push_back({.index = partition.index, .error_code = code, .base_offset = kInvalidOffset});
     }
   };
-  // The id alone asks for nothing.
+  // A transactional ID needs no permission unless a batch is transactional.
   if (request.transactional_id && has_transactional_batch(request) &&
       !context.may(Operation::kWrite, security::transactional_id(*request.transactional_id))) {
     remove_denied(
         request.topic_data, [](const auto&) { return false; }, [&](const auto& topic) { deny(topic, kTransactionalIdDenied); });
     return true;
   }
-  // An id of zeros is nobody's: the handler says so.
+  // The handler rejects a topic ID of zero.
   const auto is_by_no_id = [&](const auto& topic) { return context.version() >= kFirstProduceById && topic.topic_id.is_zero(); };
   remove_denied(
       request.topic_data,
@@ -58,19 +59,19 @@ bool guard(HandlerContext& context, protocol::ProduceRequest& request, protocol:
         return is_topic_allowed(context, Operation::kWrite, topic.name, topic.topic_id) || is_by_no_id(topic);
       },
       [&](const auto& topic) { deny(topic, kTopicDenied); });
-  // Here and not in the handler alone: the leader may be another node, which hears it from this one (proxied_request.h).
+  // The handler's own check is not enough: a proxied request reaches the leader with this node's identity (proxied_request.h).
   remove_denied(
       request.topic_data, [&](const auto& topic) { return may_write_as_node(context, topic); },
       [&](const auto& topic) { deny(topic, ErrorCode::kInvalidTopicException); });
-  // The only way to tell a producer that wants no answer.
+  // Closing the connection is the only way to report an error with acks=0.
   if (request.acks == 0 && !denied.responses.empty()) context.close_connection();
   return true;
 }
 
-// A consumer's topics are looked at in each pass (fetch_pass.cc): a session outlives a right. Another broker needs one of its
-// own.
+// A consumer's topics are checked on every pass (fetch_pass.cc), because a permission can be revoked during a session. A replica
+// fetch requires CLUSTER_ACTION.
 bool guard(HandlerContext& context, protocol::FetchRequest& request, protocol::FetchResponse& denied) {
-  // There is only the metadata log, with the keys of users in it.
+  // A controller listener serves only the metadata log, which contains user credentials.
   const bool is_replica_fetch =
       context.on_controller() || request.replica_id >= BrokerId(0) || request.replica_state.replica_id >= BrokerId(0);
   if (!is_replica_fetch || context.may(Operation::kClusterAction, security::kCluster)) return true;
@@ -130,7 +131,7 @@ bool guard(HandlerContext& context, protocol::OffsetForLeaderEpochRequest& reque
   return true;
 }
 
-// What is no name is told first.
+// An invalid topic name is reported before authorization.
 bool guard(HandlerContext& context, protocol::DescribeProducersRequest& request, protocol::DescribeProducersResponse& denied) {
   remove_denied(
       request.topics,
@@ -160,8 +161,8 @@ bool guard(HandlerContext& context, protocol::CreateTopicsRequest& request, prot
   return true;
 }
 
-// DELETE is asked of the topic or the whole cluster. Who may describe a topic hears that it does not exist; one given by its id
-// that may not be described is answered without its name.
+// Requires DELETE on the topic or the cluster. A caller with DESCRIBE learns that a topic does not exist. The error for a topic
+// given by ID omits the name unless the caller has DESCRIBE.
 bool guard(HandlerContext& context, protocol::DeleteTopicsRequest& request, protocol::DeleteTopicsResponse& denied) {
   const bool may_all = context.may(Operation::kDelete, security::kCluster);
   const auto may_delete = [&](std::string_view name) {

@@ -1,4 +1,4 @@
-// Rights to transactional ids: WRITE for their producers, DESCRIBE for who looks.
+// Guards for transactional IDs. Producers need WRITE; inspection requires DESCRIBE.
 #include <algorithm>
 
 #include "weir/protocol/add_offsets_to_txn.h"
@@ -25,7 +25,7 @@ bool require_transactional_id(const HandlerContext& context, std::string_view id
 
 }  // namespace
 
-// Without a transactional id: the right to write to any topic is enough.
+// Without a transactional ID, WRITE on any topic is sufficient.
 bool guard(HandlerContext& context, protocol::InitProducerIdRequest& request, protocol::InitProducerIdResponse& denied) {
   denied.producer_epoch = kNoProducerEpoch;
   if (request.transactional_id) return require_transactional_id(context, *request.transactional_id, denied);
@@ -33,7 +33,7 @@ bool guard(HandlerContext& context, protocol::InitProducerIdRequest& request, pr
   return require_cluster(context, Operation::kIdempotentWrite, denied);
 }
 
-// One topic that may not be written to keeps the others out, as one that does not exist.
+// One unauthorized topic fails the others too, as an unknown topic does.
 bool guard(HandlerContext& context, protocol::AddPartitionsToTxnRequest& request, protocol::AddPartitionsToTxnResponse& denied) {
   if (context.version() >= kFirstAddOfBrokers) return require_cluster(context, Operation::kClusterAction, denied);
   const bool may_id = context.may(Operation::kWrite, security::transactional_id(request.v3_and_below_transactional_id));

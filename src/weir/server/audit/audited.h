@@ -1,8 +1,8 @@
-// The way of every change that somebody asks for: it is noted for the audit log, and where none may be missing there
-// (weir.audit.required) the log has the question before anything is done, and the outcome before the answer.
+// Wraps a handler so that its changes are recorded in the audit log. With weir.audit.required, the intent is stored before the
+// change is made, and the outcome before the response is sent.
 //
-// handler_table.cc puts it around each handler of an API that changes.h knows; handlers that make topics beside what they were
-// asked for use it themselves. Controllers are asked by the broker that noted it.
+// handler_table.cc wraps every API listed in changes.h. Handlers that create topics as a side effect call audited() directly.
+// Requests on a controller listener are not recorded: the forwarding broker has recorded them.
 #pragma once
 
 #include <string_view>
@@ -12,7 +12,7 @@
 
 namespace weir::server::audit {
 
-// "CreateTopics".
+// For example "CreateTopics".
 template <typename Request>
 std::string_view name_of_api() {
   constexpr std::string_view kSuffix = "Request";
@@ -27,13 +27,13 @@ void record_change(const HandlerContext& context, const Request& request, const 
   add_entries(entries, request, response);
 }
 
-// Notes that a change is asked for. False: the log does not take that, so the change must not be made, and `refused` is the
-// answer.
+// Records that a change was requested. Returns false if the record cannot be stored; the change must then not be made, and
+// `rejected` is the response.
 template <typename Request>
 Task<bool> record_intent(HandlerContext& context, const Request& request, typename Request::Response* rejected) {
   security::AuditTrail& trail = context.services().audit;
   const bool is_owner = context.request().session->listener->is_of_owner;
-  const bool is_stuck = trail.is_stuck();  // then what is refused is only counted
+  const bool is_stuck = trail.is_stuck();  // rejections are then only counted
   if (is_stuck && is_owner) co_return true;
   if (is_stuck) {
     count_failure(context, name_of_api<Request>(), "", ErrorCode::kPolicyViolation);
@@ -49,7 +49,7 @@ Task<bool> record_intent(HandlerContext& context, const Request& request, typena
   co_return false;
 }
 
-// What `make` answers, or a refusal: POLICY_VIOLATION, and nothing was changed.
+// Returns the response of `make`, or POLICY_VIOLATION without calling it if the intent cannot be stored.
 template <typename Request>
 Task<typename Request::Response> audited(HandlerContext& context, const Request& request,
                                          Task<typename Request::Response> (*make)(HandlerContext&, const Request&)) {

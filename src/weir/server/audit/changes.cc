@@ -46,7 +46,7 @@ bool is_public(std::string_view option) {
   return is_one(metadata::ConfigScope::kTopic) || is_one(metadata::ConfigScope::kBroker) || is_one(metadata::ConfigScope::kGroup);
 }
 
-// "retention.ms=60000, ssl.key.password": names alone where the value may be a secret.
+// For example "retention.ms=60000, ssl.key.password". Values that may be secret are omitted.
 template <typename Configs>
 std::string options_text(const Configs& configs) {
   std::vector<std::string> texts;
@@ -99,7 +99,7 @@ std::string entity_text(const std::vector<Entity>& entity) {
   return fmt::format("{}", fmt::join(texts, ", "));
 }
 
-// The first that went wrong of the partitions of a topic.
+// The first error among the partitions of a topic.
 template <typename Partitions>
 ErrorCode first_error(const Partitions& partitions) {
   const auto failed = std::ranges::find_if(partitions, [](const auto& one) { return one.error_code != ErrorCode::kNone; });
@@ -232,7 +232,7 @@ void add_entries(AuditEntries& entries, const protocol::CreateDelegationTokenReq
   entries.add(fmt::format("token {}", response.token_id), fmt::format("of {}", owner), response.error_code);
 }
 
-// The request has only what proves the token.
+// The request identifies the token only by its HMAC, which is secret.
 void add_entries(AuditEntries& entries, const protocol::RenewDelegationTokenRequest& /*request*/,
                  const protocol::RenewDelegationTokenResponse& response) {
   entries.add("token", "", response.error_code);

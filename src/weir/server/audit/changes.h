@@ -1,6 +1,6 @@
-// What the audit log keeps of the requests that change something: one entry for each thing that a request names.
+// Audit log entries for the requests that change something: one entry for each resource in the request.
 //
-// handler_table.cc notes them around each handler; APIs that are not here change nothing, or only what their client wrote.
+// APIs that are not listed here change nothing, or only the client's own data.
 #pragma once
 
 #include <string>
@@ -12,18 +12,18 @@
 
 namespace weir::server::audit {
 
-// Where the entries of one request go.
+// Writes the entries of one request to the audit trail.
 class AuditEntries {
  public:
-  static constexpr size_t kResourcesMax = 1'000;  // of one request; how many more there are is one entry
+  static constexpr size_t kResourcesMax = 1'000;  // per request; one further entry counts the rest
 
-  // `outcome`: what each entry has instead of its own.
+  // A non-empty `outcome` replaces the outcome of every entry.
   AuditEntries(const HandlerContext& context, std::string_view action, std::string_view outcome = {})
       : context_(context), action_(action), outcome_(outcome) {}
   ~AuditEntries();
   AuditEntries(const AuditEntries&) = delete;
   AuditEntries& operator=(const AuditEntries&) = delete;
-  // `details` never holds a secret.
+  // `details` must not contain secrets.
   void add(std::string resource, std::string details, ErrorCode outcome);
 
  private:
@@ -69,7 +69,7 @@ concept Audited = requires(AuditEntries& entries, const Request& request, const 
   add_entries(entries, request, response);
 };
 
-// Whether it asks for more than a check. The audit log's own topic is made before there is a log.
+// False for a request that only validates, and for the creation of the audit topic, which precedes the log.
 bool is_change(const protocol::CreateTopicsRequest& request);
 template <typename Request>
 bool is_change(const Request& request) {
@@ -77,9 +77,9 @@ bool is_change(const Request& request) {
   return true;
 }
 
-// That something was not changed, counted by the minute: for what clients ask again and again. `resource` may be empty.
+// Records a failed change, aggregated per minute, for requests that clients retry. `resource` may be empty.
 void count_failure(const HandlerContext& context, std::string_view action, std::string resource, ErrorCode error);
-// That somebody may not do what he asked for, counted by the minute.
+// Records the request's last authorization failure, aggregated per minute.
 void count_denial(const HandlerContext& context);
 
 }  // namespace weir::server::audit

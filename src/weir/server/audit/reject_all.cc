@@ -96,7 +96,7 @@ void reject_all(const protocol::AlterClientQuotasRequest& request, protocol::Alt
 
 void reject_all(const protocol::AlterUserScramCredentialsRequest& request, protocol::AlterUserScramCredentialsResponse& rejected,
                 const Error& error) {
-  std::set<std::string_view> users;  // each is answered once
+  std::set<std::string_view> users;  // one result per user
   for (const auto& one : request.deletions) users.insert(one.name);
   for (const auto& one : request.upsertions) users.insert(one.name);
   for (const std::string_view user : users) add_rejected(rejected.results, error).user = user;
@@ -117,7 +117,7 @@ void reject_all(const protocol::AlterReplicaLogDirsRequest& request, protocol::A
   }
 }
 
-// Version 0 has no place for an error but beside the partitions; without a list the whole answer has it.
+// Version 0 has only per-partition error codes. Without a partition list the error is set at the top level.
 void reject_all(const protocol::ElectLeadersRequest& request, protocol::ElectLeadersResponse& rejected, const Error& error) {
   if (!request.topic_partitions) return reject_one(rejected, error);
   for (const auto& topic : *request.topic_partitions) {

@@ -1,5 +1,5 @@
-// The answers to requests for changes that are not made because the audit log could not keep them: each thing that a request
-// names has the error, and the whole answer where it has a place for one.
+// Builds the response to a change that is rejected as a whole, for example because the audit log is unavailable. The error is set
+// on every resource in the request, or at the top level where the response has an error code there.
 #pragma once
 
 #include "weir/protocol/api_messages.h"

@@ -48,8 +48,8 @@ using Changes =
                    protocol::UnregisterBrokerRequest, protocol::AddRaftVoterRequest, protocol::RemoveRaftVoterRequest>;
 TYPED_TEST_SUITE(RejectAll, Changes);
 
-// Property: whatever a request for a change names, its refusal can be sent in the version that was asked in, and says why. Fails
-// when a client hears nothing, or takes a change for done that was not made.
+// Property: the rejection of any change request can be encoded in the request's version and carries the error. Fails if a client
+// gets no response, or takes a rejected change for a successful one.
 TYPED_TEST(RejectAll, reports_the_error_in_every_version) {
   const protocol::ApiInfo& api = protocol::api_info(TypeParam::kApiKey);
   Prng prng(1);
@@ -59,7 +59,7 @@ TYPED_TEST(RejectAll, reports_the_error_in_every_version) {
       const auto request = protocol::random<TypeParam>(prng, version);
       typename TypeParam::Response rejected;
       reject_all(request, rejected, Error(ErrorCode::kPolicyViolation, "why"));
-      const bool is_old_election = TypeParam::kApiKey == protocol::ApiKey::kElectLeaders && version == 0;  // of every partition
+      const bool is_old_election = TypeParam::kApiKey == protocol::ApiKey::kElectLeaders && version == 0;  // no top-level error
       const auto sent = protocol::write_response(TypeParam::Response::kMessage, &rejected, version, 1);
       EXPECT_TRUE(sent || is_old_election) << api.name << " " << version << ": " << sent.error().describe();
       reported += protocol::describe(rejected).contains("POLICY_VIOLATION") ? 1 : 0;

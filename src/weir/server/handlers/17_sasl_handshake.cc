@@ -1,7 +1,7 @@
-// SaslHandshake 0-1: names the mechanism of the login that follows; the answer lists those that the listener takes.
-//   UNSUPPORTED_SASL_MECHANISM ends the connection. ILLEGAL_SASL_STATE where nobody is asked, or somebody is in already and need
-//   not log in again.
-//   After version 0 the exchange goes on in bare frames; after 1 in SaslAuthenticate.
+// SaslHandshake 0-1: selects the SASL mechanism. The response lists the mechanisms enabled on the listener.
+// - After version 0 the exchange continues in raw frames; after version 1, in SaslAuthenticate requests.
+// - UNSUPPORTED_SASL_MECHANISM closes the connection.
+// - ILLEGAL_SASL_STATE if the listener does not use SASL, or the client is authenticated and need not re-authenticate.
 #include "weir/protocol/sasl_handshake.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/login.h"

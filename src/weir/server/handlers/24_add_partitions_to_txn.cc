@@ -1,8 +1,8 @@
-// AddPartitionsToTxn 0-5: puts partitions into a producer's open transaction, which the first one opens.
-//   0 to 3 come from clients, for one transaction. 4 and 5 come from partition leaders, for several: to add, or only to verify,
-//   where TRANSACTION_ABORTABLE says that the partition is not in the transaction.
-//   One partition that does not exist (UNKNOWN_TOPIC_OR_PARTITION) keeps the others out: OPERATION_NOT_ATTEMPTED.
-//   Below 2 PRODUCER_FENCED is INVALID_PRODUCER_EPOCH.
+// AddPartitionsToTxn 0-5: adds partitions to a producer's transaction. The first partition begins the transaction.
+// - Versions 0-3 come from clients and carry one transaction. Versions 4-5 come from partition leaders, carry several, and may
+//   only verify; TRANSACTION_ABORTABLE then means that the partition is not in the transaction.
+// - If a partition does not exist (UNKNOWN_TOPIC_OR_PARTITION), the others fail with OPERATION_NOT_ATTEMPTED.
+// - Before version 2, PRODUCER_FENCED is returned as INVALID_PRODUCER_EPOCH.
 #include "weir/protocol/add_partitions_to_txn.h"
 
 #include "weir/coordinator/txn/coordinator.h"
@@ -39,7 +39,7 @@ bool partition_exists(const metadata::MetadataImage& image, const std::string& t
   return known != nullptr && known->partition(index) != nullptr;
 }
 
-// The answer when some partition does not exist.
+// The results if any partition does not exist; otherwise nullopt.
 std::optional<Results> reject_unknown_partitions(const metadata::MetadataImage& image, const Topics& topics) {
   bool has_unknown = false;
   Results results = results_for(topics, [&](const std::string& topic, PartitionIndex index) {

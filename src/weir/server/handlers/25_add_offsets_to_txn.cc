@@ -1,6 +1,6 @@
-// AddOffsetsToTxn 0-4: puts a group's positions into a producer's open transaction: the partition of __consumer_offsets that has
-// the group, whose leader is then sent TxnOffsetCommit.
-//   Below 2 PRODUCER_FENCED is INVALID_PRODUCER_EPOCH.
+// AddOffsetsToTxn 0-4: adds a group's partition of __consumer_offsets to a producer's transaction. The producer then sends
+// TxnOffsetCommit to the leader of that partition.
+// - Before version 2, PRODUCER_FENCED is returned as INVALID_PRODUCER_EPOCH.
 #include "weir/protocol/add_offsets_to_txn.h"
 
 #include "weir/coordinator/group_coordinator.h"

@@ -1,7 +1,9 @@
-// EndTxn 0-5: commits or aborts a producer's open transaction; answered when that is decided for good, before readers see it.
-//   From 5 on the producer gets a new epoch with each end, which the answer tells; what is asked again with the epoch before gets
-//   the same answer; an abort needs no open transaction. INVALID_TXN_STATE for a commit of nothing.
-//   Below 2 PRODUCER_FENCED is INVALID_PRODUCER_EPOCH.
+// EndTxn 0-5: commits or aborts a producer's transaction. The response is sent once the decision is durable, before consumers see
+// its effect.
+// - From version 5, every EndTxn bumps the producer epoch and returns it. A retry with the previous epoch gets the same response,
+//   and an abort needs no open transaction.
+// - INVALID_TXN_STATE for a commit without an open transaction.
+// - Before version 2, PRODUCER_FENCED is returned as INVALID_PRODUCER_EPOCH.
 #include "weir/protocol/end_txn.h"
 
 #include "weir/coordinator/txn/coordinator.h"

@@ -1,9 +1,9 @@
-// WriteTxnMarkers 1-2: the coordinator of a transaction ends it in partitions that this broker leads; so does an administrator,
-// where a coordinator knows nothing of it.
-//   Answered when the markers are committed; of __consumer_offsets when the positions they decide about can be read.
-//   2 says the version of the transaction. From 2 on a marker's epoch is above that of its data: one that comes late is
-//   INVALID_PRODUCER_EPOCH, and does not end the transaction that came after its own.
-//   An older coordinator than the one that wrote last: TRANSACTION_COORDINATOR_FENCED. Partitions fail one by one.
+// WriteTxnMarkers 1-2: ends a transaction in partitions that this broker leads. It is sent by the transaction coordinator, or by
+// an administrator for a hanging transaction.
+// - The response is sent when the markers are committed; for __consumer_offsets, when the affected offsets are visible.
+// - Version 2 carries the transaction version. From transaction version 2, a marker's epoch is above that of its data, so a late
+//   marker fails with INVALID_PRODUCER_EPOCH instead of ending the next transaction.
+// - TRANSACTION_COORDINATOR_FENCED for a coordinator epoch older than the last one written. Errors are per partition.
 #include <vector>
 
 #include "weir/base/internal_topics.h"
@@ -20,17 +20,17 @@ using protocol::WriteTxnMarkersResponse;
 
 constexpr int64_t kMarkersTimeoutMs = 30'000;
 
-// A marker that is not committed yet, and where its answer goes.
+// An appended marker that is not yet committed, and the error code to set for it.
 struct WrittenMarker {
   ProducerId producer_id;
   ErrorCode* code;
-  replication::PartitionRef partition;  // or its positions are to be read:
+  replication::PartitionRef partition;  // awaited unless `offsets` is set
   std::shared_ptr<coordinator::WriteOutcome> offsets;
   Offset at = kNoOffset;
   LeaderEpoch epoch = kNoLeaderEpoch;
 };
 
-// Transaction coordinators know brokers that lead a partition and such that do not.
+// Transaction coordinators expect the errors of a partition leader, not those of a group coordinator.
 ErrorCode to_leader_error(ErrorCode code) {
   switch (code) {
     case ErrorCode::kNotCoordinator:
@@ -67,7 +67,7 @@ Result<WrittenMarker> write_marker(HandlerContext& context, const WriteTxnMarker
   return written;
 }
 
-// One answer for each partition named, in the same order; addresses stay valid.
+// One result for each requested partition, in order. The vectors do not grow afterwards, so pointers into them stay valid.
 WriteTxnMarkersResponse outline_markers(const WriteTxnMarkersRequest& request) {
   WriteTxnMarkersResponse response;
   for (const auto& marker : request.markers) {

@@ -1,8 +1,9 @@
-// TxnOffsetCommit 0-5: stores a group's positions as a part of a transaction; readers find them when it is committed.
-//   The group's partition of __consumer_offsets must be in the transaction (server/txn_verifier.h): 5 adds it; below, one that
-//   was not added is TRANSACTION_ABORTABLE (4) or INVALID_TXN_STATE. 3+ may name the member that read: UNKNOWN_MEMBER_ID,
-//   FENCED_INSTANCE_ID, ILLEGAL_GENERATION (also for a group that is not there). Unknown partitions fail alone, and so does
-//   OFFSET_METADATA_TOO_LARGE.
+// TxnOffsetCommit 0-5: commits a group's offsets as part of a transaction. They become visible when it commits.
+// - The group's partition of __consumer_offsets must be in the transaction (server/txn_verifier.h). Version 5 adds it; otherwise
+//   a missing partition is TRANSACTION_ABORTABLE (version 4) or INVALID_TXN_STATE.
+// - From version 3 the request may name the member: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION (also for a group
+//   that does not exist).
+// - UNKNOWN_TOPIC_OR_PARTITION and OFFSET_METADATA_TOO_LARGE affect only their partition.
 #include "weir/base/internal_topics.h"
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/coordinator/partition_of.h"
@@ -16,12 +17,12 @@ namespace {
 using protocol::TxnOffsetCommitRequest;
 using protocol::TxnOffsetCommitResponse;
 
-constexpr int16_t kFirstOffsetsWithLoading = 2;  // before, COORDINATOR_LOAD_IN_PROGRESS ended the producer
+constexpr int16_t kFirstOffsetsWithLoading = 2;  // older producers treat COORDINATOR_LOAD_IN_PROGRESS as fatal
 constexpr int16_t kFirstOffsetsWithAbortable = 4;
 constexpr int16_t kFirstOffsetsThatAdd = 5;
 
-// Puts what can be committed into `commit`, and an answer for each partition into `response`. Returns the answers that the group
-// has a say about.
+// Adds the valid offsets to `commit` and a result for each partition to `response`. Returns the error codes that depend on the
+// outcome of the commit.
 std::vector<ErrorCode*> gather_offsets(const HandlerContext& context, const TxnOffsetCommitRequest& request,
                                        coordinator::Commit& commit, TxnOffsetCommitResponse& response) {
   const int32_t metadata_units_max = context.services().groups.options().metadata_bytes_max;
@@ -57,7 +58,7 @@ std::vector<ErrorCode*> gather_offsets(const HandlerContext& context, const TxnO
   return codes;
 }
 
-// Makes the group's partition a part of the transaction. Errors: those of Admission::admit(), kNotCoordinator.
+// Adds the group's partition to the transaction, or verifies it. Errors: those of TxnVerifier::verify(), kNotCoordinator.
 Task<Result<storage::TransactionGuard>> join_transaction(HandlerContext& context, const TxnOffsetCommitRequest& request) {
   const metadata::Topic* topic = context.image().topic(kOffsetsTopic);
   if (topic == nullptr || topic->partition_count() == 0) co_return fail(ErrorCode::kNotCoordinator);
@@ -78,14 +79,14 @@ Task<Result<storage::TransactionGuard>> join_transaction(HandlerContext& context
 
 Task<Result<void>> commit_txn_offsets(HandlerContext& context, const TxnOffsetCommitRequest& request,
                                       coordinator::Commit commit) {
-  // Who could not store them asks nobody.
+  // Do not contact the transaction coordinator unless this broker coordinates the group.
   if (const auto group = context.services().groups.find(request.group_id); !group) co_return fail(group.error());
   WEIR_CO_TRY(const storage::TransactionGuard guard, co_await join_transaction(context, request));
   commit.transaction = {.producer_id = request.producer_id, .producer_epoch = request.producer_epoch, .guard = guard};
   co_return co_await context.services().groups.offsets().commit(std::move(commit));
 }
 
-// What clients of that version go on after.
+// Maps an error to one that clients of `version` can handle.
 ErrorCode to_txn_commit_error(ErrorCode code, int16_t version) {
   if (code == ErrorCode::kGroupIdNotFound || code == ErrorCode::kStaleMemberEpoch) return ErrorCode::kIllegalGeneration;
   if (code == ErrorCode::kNetworkException) code = ErrorCode::kCoordinatorLoadInProgress;

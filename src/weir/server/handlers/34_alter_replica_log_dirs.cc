@@ -1,9 +1,10 @@
-// AlterReplicaLogDirs 1-2: moves partitions into other log directories of this broker, in the background. DescribeLogDirs shows
-// how far they are.
-//   A later wish replaces an earlier one, also within a request; the directory where a partition lies calls its move off.
-//   What is not here: REPLICA_NOT_AVAILABLE, or UNKNOWN_TOPIC_OR_PARTITION where the cluster has no such partition; its directory
-//   is chosen all the same for when it is created. LOG_DIR_NOT_FOUND. A directory that is offline: KAFKA_STORAGE_ERROR. A topic
-//   whose name leaves no room for that of the copy: INVALID_TOPIC_EXCEPTION.
+// AlterReplicaLogDirs 1-2: moves replicas to other log directories of this broker, in the background. DescribeLogDirs shows the
+// progress.
+// - A later destination replaces an earlier one, also within a request. Naming the current directory cancels a move.
+// - For a replica that is not on this broker: REPLICA_NOT_AVAILABLE, or UNKNOWN_TOPIC_OR_PARTITION if the partition does not
+//   exist. The directory is still used if the replica is created later.
+// - LOG_DIR_NOT_FOUND; KAFKA_STORAGE_ERROR for an offline directory; INVALID_TOPIC_EXCEPTION if the topic name is too long for
+//   the directory name of the future replica.
 #include <map>
 
 #include "weir/protocol/alter_replica_log_dirs.h"

@@ -1,7 +1,7 @@
-// SaslAuthenticate 0-2: one message of a login, and the next one of ours. What follows the last is done as the user who is in.
-//   SASL_AUTHENTICATION_FAILED, the same for a wrong password and for a user that does not exist, ends the connection after
-//   connection.failed.authentication.delay.ms, and later each time.
-//   Where a login does not last (connections.max.reauth.ms, or that of a token), version 1 tells for how long it does.
+// SaslAuthenticate 0-2: one step of the SASL exchange. After the last step, requests run as the authenticated user.
+// - SASL_AUTHENTICATION_FAILED is the same for a wrong password and an unknown user. It closes the connection after
+//   connection.failed.authentication.delay.ms; the delay grows with each failure.
+// - From version 1 the response has the session lifetime, set by connections.max.reauth.ms or by a token's expiry.
 #include "weir/protocol/sasl_authenticate.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/login.h"
@@ -9,7 +9,7 @@
 namespace weir::server {
 namespace {
 
-// Names that do not exist are not kept: people type passwords there.
+// The user name of a failed attempt is not recorded, because users sometimes type their password there.
 void record_login(const HandlerContext& context, bool succeeded) {
   const Session& session = *context.request().session;
   context.services().audit.count({.at = context.wall_ms(),

@@ -1,7 +1,8 @@
-// CreateDelegationToken 1-3: a login with an end, for programs that run for a user. Decided by the controller
+// CreateDelegationToken 1-3: creates an expiring credential for programs that act for a user. Forwarded to the controller
 // (metadata/controller/tokens.h).
-//   DELEGATION_TOKEN_REQUEST_NOT_ALLOWED to who has not logged in, or did with a token; DELEGATION_TOKEN_AUTHORIZATION_FAILED for
-//   another owner without CREATE_TOKENS on him; DELEGATION_TOKEN_AUTH_DISABLED without delegation.token.secret.key.
+// - DELEGATION_TOKEN_REQUEST_NOT_ALLOWED if the caller is anonymous or authenticated with a token.
+// - DELEGATION_TOKEN_AUTHORIZATION_FAILED for another owner, unless the caller has CREATE_TOKENS on that user.
+// - DELEGATION_TOKEN_AUTH_DISABLED without delegation.token.secret.key.
 #include "weir/protocol/create_delegation_token.h"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
-// DescribeDelegationToken 1-3: the tokens of some owners, or of all, with their passwords: those that the caller owns or may
-// renew, and others with DESCRIBE on the token or DESCRIBE_TOKENS on its owner.
-//   DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, DELEGATION_TOKEN_AUTH_DISABLED: as in CreateDelegationToken.
+// DescribeDelegationToken 1-3: lists the tokens of the given owners, or of all, with their HMACs.
+// - The caller sees the tokens that it owns or may renew, and others with DESCRIBE on the token or DESCRIBE_TOKENS on the owner.
+// - DELEGATION_TOKEN_REQUEST_NOT_ALLOWED and DELEGATION_TOKEN_AUTH_DISABLED as in CreateDelegationToken.
 #include "weir/protocol/describe_delegation_token.h"
 
 #include <algorithm>

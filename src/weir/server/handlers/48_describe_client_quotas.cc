@@ -1,6 +1,7 @@
-// DescribeClientQuotas 0-1: the quotas of the entities that match every component: a name, the default, or any of that type;
-// strict ones have no other type. INVALID_REQUEST for a filter that makes no sense, UNSUPPORTED_VERSION for a type that does not
-// exist.
+// DescribeClientQuotas 0-1: returns the quotas of the entities that match every component of the filter.
+// - A component matches an exact name, the default, or any entity of its type. A strict filter excludes entities with other
+//   types.
+// - INVALID_REQUEST for a malformed filter; UNSUPPORTED_VERSION for an unknown entity type.
 #include <algorithm>
 
 #include "weir/protocol/describe_client_quotas.h"

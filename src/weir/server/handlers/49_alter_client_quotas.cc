@@ -1,5 +1,5 @@
-// AlterClientQuotas 0-1: sets and removes quotas, entity by entity. Decided by the controller (metadata/controller/quotas.h);
-// each broker obeys them from the next request on.
+// AlterClientQuotas 0-1: sets and removes quotas, with a result for each entity. Forwarded to the controller
+// (metadata/controller/quotas.h). A broker enforces a change from the next request on.
 #include "weir/protocol/alter_client_quotas.h"
 #include "weir/server/handlers/handlers.h"
 

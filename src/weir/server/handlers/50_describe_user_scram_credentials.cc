@@ -1,5 +1,6 @@
-// DescribeUserScramCredentials 0: who has a password, by which mechanisms, with how many iterations; no secret.
-//   Null or no users: all. RESOURCE_NOT_FOUND for one that has none, DUPLICATE_RESOURCE for one that is named twice.
+// DescribeUserScramCredentials 0: lists users with their mechanisms and iteration counts, never their secrets.
+// - A null or empty list means all users.
+// - RESOURCE_NOT_FOUND for a user without credentials; DUPLICATE_RESOURCE for a user listed twice.
 #include <map>
 
 #include "weir/protocol/describe_user_scram_credentials.h"

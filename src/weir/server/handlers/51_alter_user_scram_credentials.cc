@@ -1,4 +1,4 @@
-// AlterUserScramCredentials 0: sets and takes away passwords, user by user. Decided by the controller
+// AlterUserScramCredentials 0: sets and deletes SCRAM credentials, with a result for each user. Forwarded to the controller
 // (metadata/controller/scram.h).
 #include <set>
 

@@ -1,5 +1,6 @@
-// BrokerHeartbeat 0-2, on controller listeners: a broker says that it lives, and what it wants. The controller decides
-// (metadata/controller/broker_sessions.h), and hears when the connection ends.
+// BrokerHeartbeat 0-2, on controller listeners: renews a broker's session and requests state changes
+// (metadata/controller/broker_sessions.h). The session records the broker, so that the controller is notified when the connection
+// closes.
 #include "weir/protocol/broker_heartbeat.h"
 #include "weir/server/handlers/forwarding.h"
 #include "weir/server/handlers/handlers.h"

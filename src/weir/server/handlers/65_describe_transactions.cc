@@ -1,6 +1,6 @@
-// DescribeTransactions 0: state, producer and partitions of transactions by transactional id.
-//   TRANSACTIONAL_ID_NOT_FOUND for an id that nobody has used, or not for transactional.id.expiration.ms; an empty one is
-//   INVALID_REQUEST. NOT_COORDINATOR where another broker knows it.
+// DescribeTransactions 0: returns the state, producer and partitions of each transactional ID.
+// - TRANSACTIONAL_ID_NOT_FOUND for an ID that was never used or has expired (transactional.id.expiration.ms).
+// - INVALID_REQUEST for an empty ID; NOT_COORDINATOR if another broker coordinates it.
 #include "weir/protocol/describe_transactions.h"
 
 #include "weir/coordinator/txn/coordinator.h"

@@ -1,7 +1,7 @@
-// ListTransactions 0-2: the transactions that this broker coordinates, by state, producer, age (1 on) and a regular expression
-// of their ids (2 on).
-//   Names of states that nobody knows come back in unknown_state_filters. COORDINATOR_LOAD_IN_PROGRESS while some are still
-//   loaded, INVALID_REGULAR_EXPRESSION for the whole request.
+// ListTransactions 0-2: lists the transactions that this broker coordinates, filtered by state, producer ID, duration (version 1)
+// and a regular expression on the ID (version 2).
+// - Unknown state names are returned in unknown_state_filters.
+// - COORDINATOR_LOAD_IN_PROGRESS and INVALID_REGULAR_EXPRESSION fail the whole request.
 #include "weir/protocol/list_transactions.h"
 
 #include <algorithm>
@@ -18,7 +18,7 @@ namespace txn = coordinator::txn;
 using protocol::ListTransactionsRequest;
 using protocol::ListTransactionsResponse;
 
-// States of Kafka that ours is never in: they last no longer than a decision.
+// Transient Kafka states. They are valid filters, but Weir's coordinator is never observed in them.
 bool is_passing_state(std::string_view name) { return name == "Dead" || name == "PrepareEpochFence"; }
 
 bool is_state(std::string_view name) {

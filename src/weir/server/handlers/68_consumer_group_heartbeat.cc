@@ -1,7 +1,8 @@
-// ConsumerGroupHeartbeat 0-1: a member of a consumer group of the new protocol joins, reports, and leaves (KIP-848;
+// ConsumerGroupHeartbeat 0-1: joins a consumer group, reports the member's state, or leaves (KIP-848;
 // coordinator/group/consumer/machine.h).
-//   INVALID_REQUEST for what is missing when it joins. From 1 on the member makes its own id, and may name a pattern of topics.
-//   A member without an id is given one by version 0.
+// - INVALID_REQUEST if a joining member omits a required field.
+// - In version 0 the coordinator assigns the member ID. From version 1 the member generates it, and may subscribe to a regular
+//   expression.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/consumer_group_heartbeat.h"
 #include "weir/server/handlers/handlers.h"
@@ -20,7 +21,7 @@ constexpr int16_t kFirstVersionWithOwnIds = 1;
 
 bool is_blank(const std::optional<std::string>& text) { return text && text->find_first_not_of(" \t\r\n") == std::string::npos; }
 
-// What is wrong with the request by itself; "" when nothing is.
+// The validation error of the request, or "" if it is valid.
 std::string_view fault_of(const ConsumerGroupHeartbeatRequest& request, int16_t version) {
   const int32_t epoch = request.member_epoch;
   const bool needs_id = version >= kFirstVersionWithOwnIds || epoch > kJoinEpoch || epoch == kLeaveEpoch;

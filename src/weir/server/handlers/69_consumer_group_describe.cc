@@ -1,5 +1,7 @@
-// ConsumerGroupDescribe 0-1: state, epochs and members of consumer groups of the new protocol, with what each has and is to have.
-//   GROUP_ID_NOT_FOUND for classic groups too: clients then ask DescribeGroups. 1 tells which protocol a member speaks.
+// ConsumerGroupDescribe 0-1: returns the state, epochs and members of KIP-848 consumer groups, with their current and target
+// assignments.
+// - GROUP_ID_NOT_FOUND for classic groups too; clients then fall back to DescribeGroups.
+// - Version 1 reports each member's protocol.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/consumer_group_describe.h"
 #include "weir/server/error_message.h"
@@ -13,7 +15,7 @@ using Response = protocol::ConsumerGroupDescribeResponse;
 using coordinator::consumer::ConsumerGroup;
 using coordinator::modern::Partitions;
 
-// Topics that are gone have no name and are left out.
+// Deleted topics have no name and are omitted.
 Response::Assignment named(const Partitions& partitions, const metadata::MetadataImage& image) {
   Response::Assignment assignment;
   for (auto& row : coordinator::modern::by_topic<Response::TopicPartitions>(partitions)) {
@@ -25,7 +27,7 @@ Response::Assignment named(const Partitions& partitions, const metadata::Metadat
   return assignment;
 }
 
-// A member answers for what it still has to give up.
+// Partitions pending revocation still belong to the member.
 Partitions all_held(const coordinator::consumer::MemberAssignment& assignment) {
   Partitions partitions;
   for (const auto* list : {&assignment.owned, &assignment.revoking}) {

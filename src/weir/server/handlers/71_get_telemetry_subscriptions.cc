@@ -1,7 +1,8 @@
-// GetTelemetrySubscriptions 0: which of its metrics this client is to push, and how often; from the CLIENT_METRICS resources that
-// match it. A client without an instance id gets one. Before the interval is over: THROTTLING_QUOTA_EXCEEDED, unless its last
-// push was refused.
-//   Counters are asked for as totals: /metrics shows them as they come.
+// GetTelemetrySubscriptions 0: returns the metrics that the client should push and the push interval, from the matching
+// CLIENT_METRICS resources.
+// - A client without an instance ID is assigned one.
+// - THROTTLING_QUOTA_EXCEEDED within the interval, unless the last push was rejected for its subscription ID or compression.
+// - Counters are requested as cumulative values, which /metrics can show unchanged.
 #include "weir/protocol/get_telemetry_subscriptions.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/telemetry/client_telemetry.h"

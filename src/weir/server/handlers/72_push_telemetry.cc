@@ -1,6 +1,7 @@
-// PushTelemetry 0: takes a client's metrics, which /metrics shows until it has been silent for three intervals.
-//   Errors: INVALID_REQUEST (no instance id, or after the push that was to be the last), THROTTLING_QUOTA_EXCEEDED (too soon),
-//   UNKNOWN_SUBSCRIPTION_ID (what is asked for has changed), UNSUPPORTED_COMPRESSION_TYPE, TELEMETRY_TOO_LARGE, INVALID_RECORD.
+// PushTelemetry 0: accepts a client's metrics. /metrics shows them until the client has been inactive for three intervals.
+//
+// Errors: INVALID_REQUEST (no instance ID, or a push after the terminating one), THROTTLING_QUOTA_EXCEEDED (too early),
+// UNKNOWN_SUBSCRIPTION_ID (the subscription changed), UNSUPPORTED_COMPRESSION_TYPE, TELEMETRY_TOO_LARGE, INVALID_RECORD.
 #include "weir/protocol/push_telemetry.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/telemetry/client_telemetry.h"
@@ -8,7 +9,7 @@
 namespace weir::server {
 
 Task<protocol::PushTelemetryResponse> push_telemetry(HandlerContext& context, const protocol::PushTelemetryRequest& request) {
-  constexpr uint64_t kReservedIds = 100;  // as Kafka has them
+  constexpr uint64_t kReservedIds = 100;  // as in Kafka
   protocol::PushTelemetryResponse response;
   const Uuid instance = request.client_instance_id;
   if (instance.high == 0 && instance.low < kReservedIds) {

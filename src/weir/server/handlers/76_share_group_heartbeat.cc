@@ -1,6 +1,6 @@
-// ShareGroupHeartbeat 1: a member of a share group joins, reports and leaves (KIP-932; coordinator/share/membership.h).
-//   INVALID_REQUEST for what is missing. The member makes its own id. The first answer has its partitions already, unless their
-//   state could not be initialised in time.
+// ShareGroupHeartbeat 1: joins a share group, reports the member's state, or leaves (KIP-932; coordinator/share/membership.h).
+// - The member generates its ID. INVALID_REQUEST if a required field is missing.
+// - The first response already has the assignment, unless the partitions' state could not be initialized in time.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/share_group_heartbeat.h"
 #include "weir/server/handlers/handlers.h"
@@ -16,7 +16,7 @@ using protocol::ShareGroupHeartbeatResponse;
 
 bool is_blank_id(const std::string& text) { return text.find_first_not_of(" \t\r\n") == std::string::npos; }
 
-// "" when nothing is wrong with the request by itself.
+// The validation error of the request, or "" if it is valid.
 std::string_view fault_of_share_member(const ShareGroupHeartbeatRequest& request) {
   if (is_blank_id(request.member_id)) return "MemberId can't be empty.";
   if (is_blank_id(request.group_id)) return "GroupId can't be empty.";

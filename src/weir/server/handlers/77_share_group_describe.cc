@@ -1,5 +1,5 @@
-// ShareGroupDescribe 1: state, epochs and members of share groups, with the partitions that each member reads.
-//   GROUP_ID_NOT_FOUND for groups of another kind too.
+// ShareGroupDescribe 1: returns the state, epochs and members of share groups, with each member's assignment.
+// - GROUP_ID_NOT_FOUND for groups of other types too.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/share_group_describe.h"
 #include "weir/server/error_message.h"
@@ -29,7 +29,7 @@ void describe_share_group(const HandlerContext& context, const coordinator::shar
     row.subscribed_topic_names = member.topics;
     for (auto& topic : coordinator::modern::by_topic<ShareDescribed::TopicPartitions>(member.assigned)) {
       const metadata::Topic* const known = context.image().topic(topic.topic_id);
-      if (known == nullptr) continue;  // it is gone
+      if (known == nullptr) continue;  // deleted
       topic.topic_name = known->name;
       row.assignment.topic_partitions.push_back(std::move(topic));
     }

@@ -1,9 +1,10 @@
-// ShareFetch 1-2: acquires records for a member of a share group, after it has said what became of earlier ones.
-//   Session epoch 0 opens a session with the partitions named, -1 closes it; SHARE_SESSION_NOT_FOUND,
-//   INVALID_SHARE_SESSION_EPOCH. Waits up to max_wait_ms until there is a record that nobody has; min_bytes does not make it wait
-//   longer, for what is acquired has a lock that runs. max_records is met by whole batches, or exactly with share_acquire_mode 1
-//   (2+). is_renew_ack (2+) renews locks and fetches nothing; every limit must be 0 then. Partitions with records, errors or
-//   acknowledgements are named, and those that are new to the session.
+// ShareFetch 1-2: applies a share group member's acknowledgements, then acquires records for it.
+// - Session epoch 0 opens a session and -1 closes it. Session errors: SHARE_SESSION_NOT_FOUND, INVALID_SHARE_SESSION_EPOCH.
+// - Waits up to max_wait_ms for an available record. min_bytes does not extend the wait, because the acquisition locks are
+//   already running.
+// - max_records is rounded up to whole batches, or met exactly with share_acquire_mode 1 (version 2).
+// - is_renew_ack (version 2) renews locks and fetches nothing; all fetch limits must then be 0.
+// - The response lists the partitions with records, errors or acknowledgements, and those new to the session.
 #include <deque>
 #include <set>
 
@@ -28,7 +29,7 @@ ShareFetchResponse share_fetch_error(const Error& error) {
   return response;
 }
 
-// A partition of the session in this request. Whoever else waits for it is woken when this one was and did not look.
+// The state of one session partition during this request. A wakeup that this request did not use is passed to the next waiter.
 struct FetchedShare {
   explicit FetchedShare(const SharedTopicPartition& at) : at(at) {}
   FetchedShare(const FetchedShare&) = delete;
@@ -53,12 +54,12 @@ class ShareFetchPass {
     for (const SharedTopicPartition& at : session.partitions) rows_.emplace_back(at);
   }
 
-  // Until something was acquired, or refused, or the wait is over.
+  // Returns when records were acquired, a partition failed, or the wait has timed out.
   Task<void> acquire_or_wait() {
     const Deadline deadline = context_.deadline_in(request_.max_wait_ms);
     for (bool is_last = request_.max_wait_ms <= 0, is_watching = false;;) {
       waiter_.progress.reset();
-      if (is_watching) watch();  // before it looks: what comes meanwhile is told
+      if (is_watching) watch();  // before acquiring, so that no wakeup is missed
       co_await acquire_once();
       if (is_last || records_ > 0 || has_error_ || rows_.empty() || session_.is_closed()) co_return;
       if (!std::exchange(is_watching, true)) continue;
@@ -96,7 +97,7 @@ class ShareFetchPass {
   }
 
   Task<Result<void>> take(FetchedShare& row, size_t room) {
-    // Asked each time: a session outlives a right.
+    // Checked on every read, because a permission can be revoked during a session.
     if (!may_read_shared(context_, row.at.topic)) co_return fail(ErrorCode::kTopicAuthorizationFailed);
     WEIR_CO_TRY(row.shared, context_.services().shares.find({session_.key.group, row.at.topic, row.at.partition}));
     const rpc::Patience patience{Deadline::at(context_.now() + kStateReadTimeout), context_.request().stop};
@@ -147,7 +148,7 @@ void put_share_row(const HandlerContext& context, FetchedShare& row, ShareFetchR
   hint_share_leader(context, row.at, result, response);
 }
 
-// What the request adds to its session and takes from it; returns what is new there.
+// Adds and removes the session's partitions as requested. Returns the new ones.
 std::set<SharedTopicPartition> change_session(const ShareFetchRequest& request, share::Session& session) {
   std::set<SharedTopicPartition> added;
   for (const auto& topic : request.topics) {

@@ -1,7 +1,9 @@
-// ShareAcknowledge 1-2: what a member of a share group says of the records that it has; answered when it is saved.
-//   The session is that of ShareFetch: epoch -1 closes it, and what the member still has goes back; it cannot be opened here.
-//   One verdict for a batch, or one for each record: 0 gap, 1 accept, 2 release, 3 reject, 4 renew (2+, with is_renew_ack).
-//   Partitions fail one by one: INVALID_REQUEST (never acquired), INVALID_RECORD_STATE (not the member's, or its lock is over).
+// ShareAcknowledge 1-2: acknowledges records that a share group member has acquired. The response is sent once the new state is
+// persisted.
+// - It uses the ShareFetch session and cannot open one. Epoch -1 closes the session and releases the member's records.
+// - One type per batch or per record: 0 gap, 1 accept, 2 release, 3 reject, 4 renew (version 2, with is_renew_ack).
+// - Errors are per partition: INVALID_REQUEST (never acquired), INVALID_RECORD_STATE (not held by the member, or the lock
+//   expired).
 #include "weir/protocol/share_acknowledge.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/share_request.h"

@@ -1,5 +1,7 @@
-// InitializeShareGroupState 0: opens the kept state of share partitions, or begins it anew where an administrator sets a start.
-//   NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS; FENCED_STATE_EPOCH for an older epoch than the state has.
+// InitializeShareGroupState 0: creates the persisted state of share partitions, or resets it when an administrator sets a start
+// offset.
+//
+// Errors: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, FENCED_STATE_EPOCH (older than the stored epoch).
 #include "weir/protocol/initialize_share_group_state.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/share_state_request.h"

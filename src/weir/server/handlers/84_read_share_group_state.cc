@@ -1,6 +1,5 @@
-// ReadShareGroupState 0: the kept state of share partitions, for the broker that begins to lead them; later ones of earlier
-// leaders are refused from here on.
-//   Start -1 and no batches where nobody has read yet. FENCED_LEADER_EPOCH.
+// ReadShareGroupState 0: returns the persisted state of share partitions to their new leader, and fences earlier leaders
+// (FENCED_LEADER_EPOCH). A partition that was never consumed has start offset -1 and no batches.
 #include "weir/protocol/read_share_group_state.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/share_state_request.h"

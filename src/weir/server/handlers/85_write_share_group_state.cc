@@ -1,5 +1,6 @@
-// WriteShareGroupState 0-1: keeps what became of records of share partitions; what is newer holds.
-//   FENCED_LEADER_EPOCH, FENCED_STATE_EPOCH; INVALID_REQUEST for a state that was never initialised.
+// WriteShareGroupState 0-1: persists the delivery state of records in share partitions. Newer state overrides older state.
+//
+// Errors: FENCED_LEADER_EPOCH, FENCED_STATE_EPOCH, INVALID_REQUEST (the state was never initialized).
 #include "weir/protocol/write_share_group_state.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/share_state_request.h"

@@ -1,4 +1,4 @@
-// DeleteShareGroupState 0: forgets the kept state of share partitions; none is fine.
+// DeleteShareGroupState 0: deletes the persisted state of share partitions. Missing state is not an error.
 #include "weir/protocol/delete_share_group_state.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/share_state_request.h"

@@ -1,5 +1,5 @@
-// ReadShareGroupStateSummary 0-1: where share partitions begin, without what lies beyond; changes nothing. -1 where nothing is
-// kept.
+// ReadShareGroupStateSummary 0-1: returns the start offset and epochs of share partitions, without the state batches. It changes
+// nothing. The start offset is -1 if no state exists.
 #include "weir/protocol/read_share_group_state_summary.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/share_state_request.h"

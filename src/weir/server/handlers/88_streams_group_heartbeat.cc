@@ -1,7 +1,7 @@
-// StreamsGroupHeartbeat 0: a member of a streams group joins, reports and leaves (KIP-1071; coordinator/group/streams/machine.h).
-//   INVALID_REQUEST, STREAMS_INVALID_TOPOLOGY with a sentence; UNSUPPORTED_VERSION while streams.version is not finalized.
-//   Topics that the application keeps for itself are made here, where it may CREATE them: the member hears that they are missing
-//   until they are there.
+// StreamsGroupHeartbeat 0: joins a streams group, reports the member's state, or leaves (KIP-1071;
+// coordinator/group/streams/machine.h).
+// - INVALID_REQUEST and STREAMS_INVALID_TOPOLOGY carry a message. UNSUPPORTED_VERSION until streams.version is finalized.
+// - The application's internal topics are created here if it has CREATE on them. They are reported as missing until they exist.
 #include <algorithm>
 
 #include "weir/protocol/streams_group_heartbeat.h"
@@ -33,7 +33,7 @@ Task<protocol::CreateTopicsResponse> forward_internal_topics(HandlerContext& con
   co_return failed;
 }
 
-// What went wrong, a topic each.
+// Returns one error message for each topic that could not be created.
 Task<std::vector<std::string>> create_internal_topics(HandlerContext& context, const std::vector<InternalTopic>& missing) {
   protocol::CreateTopicsRequest request;
   for (const InternalTopic& one : missing) {
@@ -52,7 +52,7 @@ Task<std::vector<std::string>> create_internal_topics(HandlerContext& context, c
   co_return errors;
 }
 
-// Those that the member has no right to create: if there is one, none is made.
+// The topics on which the member lacks CREATE. If any does, no topic is created.
 std::vector<std::string> unauthorized_topics(const HandlerContext& context, const std::vector<InternalTopic>& missing) {
   std::vector<std::string> names;
   if (context.may(security::Operation::kCreate, security::kCluster)) return names;

@@ -1,5 +1,5 @@
-// StreamsGroupDescribe 0: streams groups with their topology, members and tasks (KIP-1071).
-//   Each group has its own error: GROUP_ID_NOT_FOUND also when it is of another kind.
+// StreamsGroupDescribe 0: returns the topology, members and tasks of streams groups (KIP-1071).
+// - Errors are per group. GROUP_ID_NOT_FOUND for groups of other types too.
 #include "weir/protocol/streams_group_describe.h"
 
 #include "weir/coordinator/group_coordinator.h"

@@ -1,6 +1,6 @@
-// DescribeShareGroupOffsets 0-1: where share groups begin in each partition; 1 also how many records wait for them. Null topics
-// mean all that the group reads.
-//   GROUP_ID_NOT_FOUND for a group; UNKNOWN_TOPIC_OR_PARTITION for a partition. -1 where nobody has read yet.
+// DescribeShareGroupOffsets 0-1: returns a share group's start offset in each partition and, from version 1, its lag.
+// - A null topic list means all topics of the group. The offset is -1 for a partition that was never consumed.
+// - GROUP_ID_NOT_FOUND for a group; UNKNOWN_TOPIC_OR_PARTITION for a partition.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/coordinator/share/persister.h"
 #include "weir/protocol/describe_share_group_offsets.h"
@@ -21,7 +21,7 @@ using ShareOffsetRow = DescribeShareGroupOffsetsResponse::DescribeShareGroupOffs
 constexpr Duration kDescribeOffsetsTimeout = 10s;
 constexpr int64_t kLatestOffset = -1;
 
-// The end of the partition, as its leader sees it.
+// The latest offset of the partition, from its leader.
 Task<Result<Offset>> end_of(HandlerContext* context, std::string topic, PartitionIndex index, rpc::Patience patience) {
   const metadata::Topic* const known = context->image().topic(topic);
   const metadata::Partition* const partition = known == nullptr ? nullptr : known->partition(index);
@@ -56,7 +56,7 @@ Task<void> describe_one(HandlerContext* context, coordinator::share::ShareKey ke
   if (end) row->lag = std::max<int64_t>(0, *end - state->start - state->settled);
 }
 
-// What is asked about, or all that the group reads.
+// The requested topics, or all topics of the group.
 std::vector<DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestTopic> wanted_topics(
     const DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestGroup& requested,
     const coordinator::share::GroupState& group) {

@@ -1,5 +1,6 @@
-// AlterShareGroupOffsets 0: sets where a share group without members begins; what became of records before is forgotten.
-//   NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND; UNKNOWN_TOPIC_OR_PARTITION for a partition.
+// AlterShareGroupOffsets 0: sets the start offsets of an empty share group and discards its delivery state.
+//
+// Errors: NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND; UNKNOWN_TOPIC_OR_PARTITION for a partition.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/coordinator/share/persister.h"
 #include "weir/protocol/alter_share_group_offsets.h"
@@ -15,7 +16,7 @@ using ShareAlteredRow = AlterShareGroupOffsetsResponse::AlterShareGroupOffsetsRe
 
 constexpr Duration kAlterOffsetsTimeout = 10s;
 
-// A new epoch of the state: whoever still leads with the old one is refused from here on.
+// Bumps the state epoch, which fences a leader that still uses the old state.
 Task<void> alter_one(HandlerContext* context, coordinator::share::ShareKey key, Offset start, ShareAlteredRow* row) {
   const rpc::Patience patience{Deadline::at(context->now() + kAlterOffsetsTimeout), context->request().stop};
   coordinator::share::Persister& persister = context->services().persister;

@@ -1,5 +1,7 @@
-// DeleteShareGroupOffsets 0: a share group without members forgets topics, and begins in them as at first.
-//   NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND; UNKNOWN_TOPIC_OR_PARTITION for a topic.
+// DeleteShareGroupOffsets 0: deletes an empty share group's state for the given topics, which it then consumes as a new group
+// would.
+//
+// Errors: NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND; UNKNOWN_TOPIC_OR_PARTITION for a topic.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/delete_share_group_offsets.h"
 #include "weir/server/error_message.h"

@@ -1,11 +1,11 @@
-// What a producer hears that another one has replaced.
+// The error code for a fenced producer, by request version.
 #pragma once
 
 #include "weir/base/error.h"
 
 namespace weir::server {
 
-// Clients below `first_version` of an API do not know PRODUCER_FENCED: to them it is INVALID_PRODUCER_EPOCH.
+// Versions before `first_version` have no PRODUCER_FENCED and get INVALID_PRODUCER_EPOCH instead.
 inline ErrorCode fenced_for(int16_t version, int16_t first_version, ErrorCode code) {
   return code == ErrorCode::kProducerFenced && version < first_version ? ErrorCode::kInvalidProducerEpoch : code;
 }

@@ -1,5 +1,5 @@
-// Requests that a handler only passes on: to the controller, or to the metadata quorum. What they do is described where it is
-// decided (metadata/controller/, raft/quorum.h).
+// Handlers that forward a request unchanged to the controller or the metadata quorum. The requests are documented where they are
+// handled (metadata/controller/, raft/quorum.h).
 #pragma once
 
 #include "weir/protocol/frame.h"
@@ -7,7 +7,7 @@
 
 namespace weir::server {
 
-// The answer, or one that says why there is none.
+// The response, or a response that carries the error.
 template <typename Response>
 Response response_or_error(Result<Response> response) {
   if (response) return std::move(*response);
@@ -23,7 +23,7 @@ Task<typename Request::Response> forward_to_controller(HandlerContext& context, 
   co_return response_or_error(std::move(response));
 }
 
-// The quorum as this node knows it: it says itself who leads.
+// Handled by this node's replica of the quorum. If it is not the leader, the response names the leader.
 template <typename Request>
 Task<typename Request::Response> forward_to_quorum(HandlerContext& context, const Request& request) {
   Result<typename Request::Response> response =
@@ -31,7 +31,7 @@ Task<typename Request::Response> forward_to_quorum(HandlerContext& context, cons
   co_return response_or_error(std::move(response));
 }
 
-// What people ask of any node, and its leader does.
+// Administrative requests that any node accepts and the quorum's leader handles.
 template <typename Request>
 Task<typename Request::Response> forward_to_quorum_leader(HandlerContext& context, const Request& request) {
   if (context.on_controller() || context.services().metadata.quorum().leads())

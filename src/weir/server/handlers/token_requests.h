@@ -1,4 +1,4 @@
-// What the requests about delegation tokens share: who may make them, and how the controller hears who does.
+// Authorization and forwarding of delegation token requests. The controller receives the caller's principal in an Envelope.
 #pragma once
 
 #include "weir/metadata/envelope.h"
@@ -6,7 +6,7 @@
 
 namespace weir::server {
 
-inline constexpr int16_t kFirstWithRequester = 3;  // version whose answers say who made a token for another one
+inline constexpr int16_t kFirstWithRequester = 3;  // the first version whose responses name the requester
 
 inline auth::Principal caller_of(const HandlerContext& context) {
   const Session& session = *context.request().session;
@@ -15,7 +15,7 @@ inline auth::Principal caller_of(const HandlerContext& context) {
   return caller;
 }
 
-// Not whom nobody has asked who he is; and with a token none is made that outlives it.
+// Anonymous callers are excluded. So are callers authenticated with a token, which could otherwise create one that outlives it.
 inline bool may_use_tokens(const auth::Principal& caller) { return !caller.is_anonymous() && !caller.by_token; }
 
 template <typename Request>

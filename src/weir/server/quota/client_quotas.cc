@@ -8,8 +8,8 @@ using metadata::Quota;
 using metadata::QuotaTable;
 
 namespace {
-constexpr size_t kConnections = metadata::kQuotaCount;  // behind the quotas of clients
-constexpr Duration kSweepPause = 1s;                    // a look at all accounts must not come with each request of a storm
+constexpr size_t kConnections = metadata::kQuotaCount;  // the index after the client quotas
+constexpr Duration kSweepPause = 1s;                    // limits full scans during a burst of new clients
 
 std::string account_key(size_t quota, std::string_view sharing_key) {
   return static_cast<char>('0' + quota) + std::string(sharing_key);
@@ -42,11 +42,11 @@ void ClientQuotas::refresh(const QuotaTable& quotas) {
 
 ClientQuotas::AccountPtr ClientQuotas::open(std::string key, double limit, MonoTime now) {
   if (accounts_.size() >= sweep_at_ && now >= next_sweep_) {
-    // An account that was not used for a whole window remembers nothing.
+    // An account that was idle for a whole window has no usage left.
     const Duration memory = std::max(options_.clients.whole(), options_.changes.whole());
     std::erase_if(accounts_, [&](const auto& entry) { return now - entry.second->last_used > memory; });
     next_sweep_ = now + kSweepPause;
-    ++version_;  // who held one of them finds the one that others use
+    ++version_;  // connections must drop their references to removed accounts
     sweep_at_ = std::clamp<size_t>(accounts_.size() * 2, 1024, kAccountsMax);
   }
   if (accounts_.size() >= kAccountsMax && !accounts_.contains(key)) key.resize(1);

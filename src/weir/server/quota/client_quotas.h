@@ -1,12 +1,14 @@
-// What clients use of this broker, against the quotas that were set for them, and how long each must rest: the answer says it,
-// and the connection takes no request meanwhile. KIP-13, 55, 124, 219, 599, 612.
+// Measures each client's usage of this broker against its quotas and computes the throttle time. The response reports that time,
+// and the connection reads no request until it has passed. KIP-13, 55, 124, 219, 599, 612.
 //
-// Without any quota nothing is counted. With some a connection knows the accounts that its client is charged to, and finds them
-// anew when quotas change.
+// Nothing is measured while no quota is set. Each connection caches its client's accounts and looks them up again when quotas
+// change.
 //
-// Owner    node. Shard    the broker shard.
-// Bounds   kAccountsMax accounts; clients beyond them, which all have used something within the last window, share one for each
-//          quota
+// Owner: the node.
+//
+// Shard: the broker shard.
+//
+// Bounds: kAccountsMax accounts. If all of them were used within the last window, further clients share one account per quota.
 #pragma once
 
 #include <array>
@@ -23,23 +25,23 @@
 
 namespace weir::server {
 
-// What one request used.
+// The resources used by one request.
 struct Usage {
   size_t produced_bytes = 0;  // of a Produce request
-  size_t fetched_bytes = 0;   // of the answer to a consumer's Fetch
-  Duration busy{0};           // of the broker's thread
+  size_t fetched_bytes = 0;   // of the response to a consumer's Fetch
+  Duration busy{0};           // CPU time on the broker's thread
 };
 
 struct QuotaAccount {
   double limit = 0;
   SampleWindow window;
-  TokenBucket changes;  // of metadata
+  TokenBucket changes;  // controller mutations
   MonoTime last_used;
 };
 
-// Those that a connection's client is charged to; none where it has no limit.
+// The accounts that a connection's client is charged to; null for a quota that does not apply.
 struct QuotaAccounts {
-  uint64_t version = 0;  // of the quotas they were found for
+  uint64_t version = 0;  // of the quotas at the time of the lookup
   std::string client_id;
   std::array<std::shared_ptr<QuotaAccount>, metadata::kQuotaCount> by_quota;
 };
@@ -51,28 +53,28 @@ class ClientQuotas {
   struct Options {
     WindowShape clients;  // quota.window.*
     WindowShape changes;  // controller.quota.window.*
-    // Time on the thread that asks; null stands still.
+    // The CPU time of the calling thread. If null, CPU time is not measured.
     Duration (*busy_clock)() = nullptr;
   };
   ClientQuotas(const Options& options, MetricRegistry& metrics);
 
-  // Charges what a request used. Returns how long its client must rest.
+  // Charges the usage of a request and returns the throttle time.
   Duration charge(const metadata::QuotaTable& quotas, const RequestInfo& request, const Usage& use, MonoTime now);
-  // How long a client that comes only now must rest for what others used of the same quota.
+  // The throttle time that earlier usage of the same account imposes on a new request.
   Duration pending_throttle_time(const metadata::QuotaTable& quotas, const RequestInfo& request, metadata::Quota quota,
                                  MonoTime now);
-  // How long `amount` takes at the rate of the quota; zero where there is none.
+  // The time that `amount` takes at the quota's rate; zero if no quota applies.
   Duration time_for(const metadata::QuotaTable& quotas, const RequestInfo& request, metadata::Quota quota, double amount,
                     MonoTime now);
-  // More than this at once would make any consumer of this client rest.
+  // The largest fetch that does not by itself get the client throttled.
   size_t fetch_bytes_max(const metadata::QuotaTable& quotas, const RequestInfo& request, MonoTime now);
 
-  // Partitions made or deleted, or (negative) not after all. Returns how long its client must rest already, and charges nothing
-  // then unless it `may_overdraw`.
+  // Charges created or deleted partitions; a negative number is a refund. If the account is already overdrawn and `may_overdraw`
+  // is false, nothing is charged. Returns the throttle time.
   Duration charge_mutations(const metadata::QuotaTable& quotas, const RequestInfo& request, double partitions, bool may_overdraw,
                             MonoTime now);
 
-  // Zero: the connection may be served. Else it comes too soon after others from there.
+  // Zero if a connection from `address` may be accepted now; otherwise the throttle time.
   Duration admit_connection(const metadata::QuotaTable& quotas, const std::string& address, MonoTime now);
 
   Duration busy_time() const { return options_.busy_clock == nullptr ? 0ns : options_.busy_clock(); }
@@ -92,10 +94,10 @@ class ClientQuotas {
   void count(size_t quota, Duration throttle_time);
 
   Options options_;
-  metadata::QuotaTable known_;  // keeps the tree, so that another one is another
+  metadata::QuotaTable known_;  // holds the tree, so that comparing pointers detects a change
   uint64_t version_ = 1;
   std::map<std::string, double, std::less<>> connection_limits_;
-  std::unordered_map<std::string, AccountPtr> accounts_;  // by quota and who shares it
+  std::unordered_map<std::string, AccountPtr> accounts_;  // by quota and sharing key
   size_t sweep_at_ = 1024;
   MonoTime next_sweep_;
   std::array<ThrottleCounters, metadata::kQuotaCount + 1> throttled_;  // by quota; last: connections

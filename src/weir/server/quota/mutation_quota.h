@@ -1,8 +1,9 @@
-// controller_mutation_rate for one request: partitions that it makes or deletes, topic by topic. From the version on in which
-// clients know the error, a topic is refused while the client has overdrawn; before that it only has to rest. KIP-599.
+// Applies controller_mutation_rate to the partitions that one request creates or deletes, topic by topic (KIP-599). From request
+// version `strict_since`, a topic is rejected while the client's account is overdrawn; older clients are only throttled.
 //
-// Owner    the handler that passes the request on to the controller.
-// Holds    what did not happen after all is given back, when the answers were settled
+// Owner: the handler that forwards the request to the controller.
+//
+// Invariants: settle() refunds the charge for a topic whose change failed.
 #pragma once
 
 #include <map>
@@ -16,13 +17,13 @@ class MutationQuota {
  public:
   MutationQuota(HandlerContext& context, int16_t strict_since);
 
-  // False: nothing is counted.
+  // False if nothing is charged.
   bool applies() const { return applies_; }
-  // Whether the topic may be passed on. Each is asked for once.
+  // Charges a topic and returns whether it may be forwarded. Call it once per topic.
   bool admits(const std::string& topic, int32_t partitions);
-  // What came of it.
+  // Reports the outcome of a topic's change.
   void settle(const std::string& topic, ErrorCode outcome);
-  // For the answer.
+  // For the response.
   int32_t throttle_time_ms() const { return static_cast<int32_t>(throttle_time_ / 1ms); }
   static Error exceeded_error() {
     return {ErrorCode::kThrottlingQuotaExceeded, "The controller mutation quota has been exceeded."};

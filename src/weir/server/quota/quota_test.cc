@@ -1,4 +1,4 @@
-// Accounts of what clients use, without a broker. Expected rests follow from Kafka's formulas.
+// Quota accounting, without a broker. The expected throttle times follow from Kafka's formulas.
 #include <gtest/gtest.h>
 
 #include "weir/base/prng.h"
@@ -10,8 +10,8 @@ namespace {
 
 constexpr MonoTime kQuotaStart = MonoTime{} + 60min;
 
-// Property: the rate is taken over a whole window even at the start, the rest brings it back to the limit, and what is older than
-// the window counts no more. Fails when a first burst counts as a storm, or a debt is never forgiven.
+// Property: the rate is measured over a full window even at the start, the throttle time brings it back to the limit, and usage
+// older than the window is ignored. Fails if a first burst is overestimated, or old usage never expires.
 TEST(SampleWindow, throttles_as_kafka_does) {
   const WindowShape shape;
   SampleWindow window;
@@ -26,18 +26,18 @@ TEST(SampleWindow, throttles_as_kafka_does) {
   EXPECT_EQ(hopeless.throttle_time(1, kQuotaStart, shape), SampleWindow::kThrottleMax);
 }
 
-// Property: a bucket begins full, lets through what overdraws it once, and is open again when the debt is paid. Fails when a
-// burst is refused that the rate has saved up for.
+// Property: a bucket starts full, can be overdrawn once, and throttles until the debt is repaid. Fails if a burst within the
+// accumulated tokens is throttled.
 TEST(TokenBucket, throttles_until_the_debt_is_repaid) {
   const WindowShape shape;
   TokenBucket bucket;
   EXPECT_EQ(bucket.throttle_time(5, kQuotaStart, shape), 0ms);
-  bucket.take(60, 5, kQuotaStart, shape);  // 55 were there
+  bucket.take(60, 5, kQuotaStart, shape);  // it held 55
   EXPECT_EQ(bucket.throttle_time(5, kQuotaStart, shape), 1s);
   EXPECT_EQ(bucket.throttle_time(5, kQuotaStart + 1s, shape), 0ms);
   bucket.take(-1000, 5, kQuotaStart + 1s, shape);
   bucket.take(56, 5, kQuotaStart + 1s, shape);
-  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart + 1s, shape), 200ms);  // nothing above the whole window is saved
+  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart + 1s, shape), 200ms);  // tokens accumulate for at most one window
 }
 
 class ClientQuotasTest : public testing::Test {
@@ -58,9 +58,8 @@ class ClientQuotasTest : public testing::Test {
   ClientQuotas quotas{{}, metrics};
 };
 
-// Property: whatever a thousand clients send, and however they come and go, none gets more than its rate over the time that
-// passed and the window before it, as long as it rests when it is told. Fails when a connection begins with an account of its
-// own, or a change of the quotas forgets what was used.
+// Property: with a thousand clients that reconnect at random and honor their throttle times, none exceeds its rate over the
+// elapsed time plus one window. Fails if a new connection gets a fresh account, or a quota change resets the usage.
 TEST_F(ClientQuotasTest, limits_hold_for_a_thousand_clients) {
   constexpr size_t kClients = 1000;
   constexpr double kRate = 1000;
@@ -82,7 +81,7 @@ TEST_F(ClientQuotasTest, limits_hold_for_a_thousand_clients) {
       for (size_t i = 0; i < kClients; ++i) {
         Client& client = clients[i];
         if (now < client.throttled_until || prng.below(3) == 0) continue;
-        if (prng.below(50) == 0) client.session = std::make_unique<Session>();  // it connects anew
+        if (prng.below(50) == 0) client.session = std::make_unique<Session>();  // reconnect
         const size_t bytes = 1 + prng.below(2000);
         const Duration throttle_time =
             fresh.charge(table, request(*client.session, "c" + std::to_string(i)), {.produced_bytes = bytes}, now);
@@ -93,13 +92,13 @@ TEST_F(ClientQuotasTest, limits_hold_for_a_thousand_clients) {
     }
     for (const Client& client : clients) {
       ASSERT_LE(client.sent, kRate * (60 + 11) + client.largest) << seed;
-      ASSERT_GE(client.sent, kRate * 50) << seed;  // nor is anybody starved
+      ASSERT_GE(client.sent, kRate * 50) << seed;  // no client is starved
     }
   }
 }
 
-// Property: two connections of one client share its quota, and a quota that was taken away limits no more. Fails when each
-// connection may use all of it.
+// Property: two connections of one client share its quota, and a removed quota no longer applies. Fails if each connection gets
+// the full quota.
 TEST_F(ClientQuotasTest, connections_of_a_client_share_its_quota) {
   limit("client-id", "c", "consumer_byte_rate", 1000);
   Session one, other;
@@ -111,7 +110,7 @@ TEST_F(ClientQuotasTest, connections_of_a_client_share_its_quota) {
   EXPECT_EQ(quotas.charge(table, request(one, "c"), {.fetched_bytes = 10'000}, kQuotaStart), 0ms);
 }
 
-// Property: the work of a client counts in percent of one thread, and nobody rests longer for it than a sample. Fails when a slow
+// Property: CPU time is measured as a percentage of one thread, and its throttle time is at most one sample. Fails if a slow
 // request locks a client out.
 TEST_F(ClientQuotasTest, request_quota_is_a_percentage_of_one_thread) {
   limit("user", std::nullopt, "request_percentage", 10);
@@ -121,8 +120,8 @@ TEST_F(ClientQuotasTest, request_quota_is_a_percentage_of_one_thread) {
   EXPECT_EQ(quotas.charge(table, request(session, "d"), {.busy = 5s}, kQuotaStart), 1s);
 }
 
-// Property: an address gets its connections at the rate, those refused do not count, and others have their own. Fails when
-// somebody who tries too often is never let in again.
+// Property: each address is limited to its own connection rate, and rejected connections are not counted. Fails if a client that
+// retries too often is never accepted again.
 TEST_F(ClientQuotasTest, connection_rate_is_limited_per_address) {
   limit("ip", std::nullopt, "connection_creation_rate", 2);
   int served = 0;
@@ -132,7 +131,7 @@ TEST_F(ClientQuotasTest, connection_rate_is_limited_per_address) {
   EXPECT_EQ(quotas.admit_connection(table, "10.0.0.2", kQuotaStart + 100s), 0ms);
 }
 
-// Property: names that come once and never again do not fill the memory. Fails when accounts are kept for ever.
+// Property: client IDs that are used only once do not exhaust memory. Fails if accounts are never removed.
 TEST_F(ClientQuotasTest, accounts_are_bounded) {
   limit("client-id", std::nullopt, "producer_byte_rate", 1000);
   Session session;

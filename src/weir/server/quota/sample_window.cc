@@ -28,7 +28,7 @@ Duration SampleWindow::throttle_time(double limit, MonoTime now, const WindowSha
     amount += sample.amount;
     oldest = std::min(oldest, sample.began);
   }
-  // The rate is over a whole window even when less of it has passed: a first burst is no storm.
+  // The rate is computed over a full window even if less time has passed, so that a first burst is not overestimated.
   Duration elapsed = now - oldest;
   const int64_t whole_samples = elapsed / shape.length;
   const int64_t least_samples = shape.samples - 1;

@@ -1,9 +1,11 @@
-// How much was used lately, in samples of equal length, and how long to rest until the rate is back at its limit: measured and
-// computed as Kafka does it (its Rate), so that the same traffic rests for as long.
+// A rate measured over samples of equal length, and the throttle time that brings it back to a limit. It follows Kafka's Rate, so
+// the same traffic gets the same throttle time.
 //
-// Owner    whoever keeps the account. Pure: time comes in as an argument and never goes back.
-// Holds    - at most one more sample than the shape says
-//          - a sample that nothing was added to for the whole window counts no more
+// Owner: a quota account. Time is passed as an argument and must not decrease.
+//
+// Invariants:
+// - It holds at most one more sample than the shape specifies.
+// - A sample that was not updated for a whole window is ignored.
 #pragma once
 
 #include <cstdint>
@@ -24,16 +26,16 @@ class SampleWindow {
  public:
   static constexpr Duration kThrottleMax = std::chrono::milliseconds(INT32_MAX);
 
-  // `amount` may be negative: what was counted and did not happen.
+  // A negative `amount` undoes an earlier one.
   void record(double amount, MonoTime now, const WindowShape& shape);
-  // Zero while the rate is at most `limit` a second; whole milliseconds.
+  // Zero while the rate is at most `limit` per second. Rounded to milliseconds.
   Duration throttle_time(double limit, MonoTime now, const WindowShape& shape);
 
  private:
   struct Sample {
     double amount = 0;
     MonoTime began;
-    MonoTime last;  // added to
+    MonoTime last;  // of the last update
   };
   std::vector<Sample> samples_;
   size_t current_ = 0;

@@ -1,7 +1,7 @@
-// co_await timed_start(task(), quotas, busy): runs the task as co_await does, and adds to `busy` how long it computed before it
-// waited for the first time: on most ways through the broker that is all of a request's work. Null `busy` measures nothing.
+// `co_await timed_start(task(), quotas, busy)` awaits the task and adds its CPU time up to the first suspension to `*busy`. For
+// most requests that is all of their work. If `busy` is null, nothing is measured.
 //
-// Shard    the one that awaits.
+// Shard: the awaiting coroutine's shard.
 #pragma once
 
 #include "weir/runtime/task.h"
@@ -18,7 +18,7 @@ class [[nodiscard]] TimedStart {
   bool await_ready() const noexcept { return false; }
   std::coroutine_handle<> await_suspend(std::coroutine_handle<> awaiting) {
     if (busy_ == nullptr) return task_.await_suspend(awaiting);
-    // Its end, if it comes at once, leads back here, and not to who waits.
+    // The continuation is not set yet, so a task that completes without suspending returns here.
     const Duration before = quotas_.busy_time();
     task_.handle.resume();
     *busy_ += quotas_.busy_time() - before;
@@ -34,7 +34,7 @@ class [[nodiscard]] TimedStart {
   Duration* busy_;
 };
 
-// `task` must live until the await is over; it does when made in the same expression.
+// `task` must outlive the await, which it does when it is created in the same expression.
 template <typename T>
 TimedStart<T> timed_start(runtime::Task<T>&& task, const ClientQuotas& quotas, Duration* busy) {
   return TimedStart<T>(std::move(task).operator co_await(), quotas, busy);

@@ -1,7 +1,7 @@
-// An allowance that fills up at a steady rate, for changes that come in bursts: nothing is allowed while it is overdrawn. As
-// Kafka's TokenBucket, so that the same changes are refused.
+// A token bucket for bursty operations: it refills at a constant rate and throttles while it is overdrawn. It follows Kafka's
+// TokenBucket, so the same operations are throttled.
 //
-// Owner    whoever keeps the account. Pure: time comes in as an argument and never goes back.
+// Owner: a quota account. Time is passed as an argument and must not decrease.
 #pragma once
 
 #include <algorithm>
@@ -13,12 +13,12 @@ namespace weir::server {
 
 class TokenBucket {
  public:
-  // A new one is full: the whole window's worth at once.
+  // A new bucket is full: it holds the tokens of one whole window.
   void take(double tokens, double rate, MonoTime now, const WindowShape& shape) {
     fill(rate, now, shape);
     tokens_ = std::min(tokens_ - tokens, capacity(rate, shape));
   }
-  // Until nothing is overdrawn; zero when nothing is.
+  // The time until the bucket is no longer overdrawn; zero if it is not.
   Duration throttle_time(double rate, MonoTime now, const WindowShape& shape) {
     fill(rate, now, shape);
     if (tokens_ >= 0) return 0ms;

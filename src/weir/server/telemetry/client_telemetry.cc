@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kKafkaPrefix = "org.apache.kafka.";
 constexpr std::string_view kOwnLabels[] = {"client_id", "client_instance_id"};
 
-// Letters, digits and underscores: what names of metrics and labels may have.
+// Prometheus metric and label names allow only letters, digits and underscores.
 std::string plain_name(std::string_view name) {
   std::string plain(name);
   for (char& c : plain) {
@@ -28,7 +28,7 @@ std::string plain_name(std::string_view name) {
   return plain;
 }
 
-// Prometheus refuses the whole page for a text that is not UTF-8, and nobody says that a client's is.
+// Prometheus rejects the whole page if it contains invalid UTF-8, and client strings are not validated.
 std::string label_text(std::string_view value) {
   std::string plain(value);
   for (char& c : plain) {
@@ -42,7 +42,7 @@ std::string row_name(std::string_view metric) {
 }
 
 std::string row_labels(const ClientPoint& point) {
-  std::map<std::string, std::string> labels;  // each once, in an order of their own
+  std::map<std::string, std::string> labels;  // deduplicated and sorted
   for (const auto& [name, value] : point.attributes) {
     const std::string plain = "_" + plain_name(name);
     if (std::ranges::find(kOwnLabels, std::string_view(plain).substr(1)) == std::end(kOwnLabels)) labels.emplace(plain, value);
@@ -115,7 +115,7 @@ ClientTelemetry::Client& ClientTelemetry::client_of(const metadata::MetadataImag
   }
   Client& client = found->second;
   if (client.version != version_) {
-    // Asked for something else: it may ask and push at once.
+    // The subscriptions changed, so the client may fetch its subscription and push immediately.
     client.version = version_;
     client.subscribed = subscription_for(client.identity, instance);
     client.last_subscription_request.reset();
@@ -133,7 +133,7 @@ Result<ClientTelemetry::Subscription> ClientTelemetry::get_subscription(const me
   Client& client = client_of(image, instance, identity, now);
   const std::optional<MonoTime> last = std::max(client.last_subscription_request, client.last_pushed);
   const bool is_in_time = !last || now - *last >= std::chrono::milliseconds(client.subscribed.interval_ms);
-  // What it has was refused: it must ask to go on.
+  // After these errors the client needs a new subscription to continue.
   const bool must_resubscribe =
       client.last_error == ErrorCode::kUnknownSubscriptionId || client.last_error == ErrorCode::kUnsupportedCompressionType;
   if (!is_in_time && !must_resubscribe) return fail(ErrorCode::kThrottlingQuotaExceeded);
@@ -144,7 +144,7 @@ Result<ClientTelemetry::Subscription> ClientTelemetry::get_subscription(const me
 
 Result<void> ClientTelemetry::check(Client& client, const Push& push, MonoTime now) {
   if (client.is_terminated) return fail(ErrorCode::kInvalidRequest);
-  // The first one after the question comes within the interval: clients spread their pushes.
+  // The first push after a subscription request may come within the interval, because clients add jitter.
   const bool is_first = client.last_subscription_request > client.last_pushed;
   const bool is_in_time =
       is_first || !client.last_pushed || now - *client.last_pushed >= std::chrono::milliseconds(client.subscribed.interval_ms);
@@ -203,15 +203,15 @@ void ClientTelemetry::remove(Uuid instance) {
   clients_.erase(found);
 }
 
-// In the order of their last request, which is nearly that of their ends: who stands behind one with a longer interval waits for
-// it.
+// Clients are ordered by their last request, which approximates the order of expiry. A client behind one with a longer interval
+// is removed late.
 void ClientTelemetry::remove_expired(MonoTime now) {
   while (!by_last_request_.empty() && clients_.at(by_last_request_.front()).expires <= now) remove(by_last_request_.front());
 }
 
 void ClientTelemetry::add_metrics(std::string& text, MonoTime now) {
   remove_expired(now);
-  // A family's rows must stand together.
+  // The series of a metric family must be contiguous.
   struct Row {
     const Client* client;
     const std::string* labels;

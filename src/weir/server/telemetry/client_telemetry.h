@@ -1,12 +1,16 @@
-// The metrics that clients push of themselves: which each was asked for, when the next ones may come, and what it said last,
-// which /metrics shows. KIP-714.
+// Client telemetry (KIP-714): each client's subscription, its push schedule, and its latest metric values, which /metrics
+// exposes.
 //
-// Owner    node. Shard    the broker shard.
-// Format   rows of /metrics: kafka_client_ and the metric's name, with the client's id, its instance and the attributes as labels
-// Bounds   kClientsMax clients, of which the one that was silent for longest goes first; kSeriesMax numbers of all of them: what
-// is
-//          more is counted and not kept
-// Holds    - a client that was silent for three intervals is forgotten with all it said
+// Owner: the node.
+//
+// Shard: the broker shard.
+//
+// Format: a series is named kafka_client_ plus the metric name. Its labels are the client ID, the instance ID and the attributes.
+//
+// Bounds: kClientsMax clients, evicting the least recently active; kSeriesMax series in total, beyond which data points are
+// counted and dropped.
+//
+// Invariants: a client that is inactive for three intervals, and at least kRetentionMin, is removed with its series.
 #pragma once
 
 #include <list>
@@ -30,34 +34,34 @@ class ClientTelemetry {
   static constexpr size_t kSeriesMax = 20'000;
   static constexpr Duration kRetentionMin = 60s;
 
-  // What a client is asked for.
+  // The metrics requested from a client.
   struct Subscription {
     int32_t subscription_id = 0;
-    std::vector<std::string> metrics;  // prefixes; "*" for all; none: nothing
+    std::vector<std::string> metrics;  // name prefixes; "*" for all, empty for none
     int32_t interval_ms = metadata::kMetricsIntervalDefaultMs;
     friend bool operator==(const Subscription&, const Subscription&) = default;
   };
   struct Push {
     int32_t subscription_id = 0;
-    bool is_last = false;  // the client ends
+    bool is_last = false;  // the client is terminating
     int8_t compression = 0;
     ByteView metrics;
   };
 
   ClientTelemetry(size_t push_bytes_max, codec::Codecs& codecs, MetricRegistry& metrics);
 
-  // Errors: kThrottlingQuotaExceeded, before the interval is over.
+  // Errors: kThrottlingQuotaExceeded within the push interval.
   Result<Subscription> get_subscription(const metadata::MetadataImage& image, Uuid instance,
                                         const metadata::MetricsClient& identity, MonoTime now);
-  // Errors: kInvalidRequest (after its last push), kThrottlingQuotaExceeded, kUnknownSubscriptionId (it must ask again),
-  // kUnsupportedCompressionType, kTelemetryTooLarge, kInvalidRecord.
+  // Errors: kInvalidRequest (after the terminating push), kThrottlingQuotaExceeded, kUnknownSubscriptionId (the client must fetch
+  // its subscription again), kUnsupportedCompressionType, kTelemetryTooLarge, kInvalidRecord.
   Result<void> push(const metadata::MetadataImage& image, Uuid instance, const metadata::MetricsClient& identity,
                     const Push& push, MonoTime now);
 
   size_t push_bytes_max() const { return push_bytes_max_; }
   size_t clients() const { return clients_.size(); }
   size_t series() const { return series_; }
-  // Appends the rows of all clients that are still heard of.
+  // Appends the series of all active clients.
   void add_metrics(std::string& text, MonoTime now);
 
  private:
@@ -65,10 +69,10 @@ class ClientTelemetry {
     double value = 0;
     bool is_counter = false;
   };
-  // By metric and attributes as they stand between the braces.
+  // Keyed by metric name and formatted attribute labels.
   using Values = std::map<std::pair<std::string, std::string>, Value>;
   struct Client {
-    std::string labels;  // of every row
+    std::string labels;  // common to all its series
     metadata::MetricsClient identity;
     Subscription subscribed;
     uint64_t version = 0;  // of the subscriptions

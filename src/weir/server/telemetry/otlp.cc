@@ -11,15 +11,15 @@ enum class WireType : uint8_t { kVarint = 0, kFixed64 = 1, kBytes = 2, kFixed32 
 struct WireField {
   uint32_t number = 0;
   WireType type = WireType::kVarint;
-  uint64_t value = 0;  // of a number
-  ByteView bytes;      // of kBytes
+  uint64_t value = 0;  // for the numeric wire types
+  ByteView bytes;      // for kBytes
 };
 
 std::unexpected<Error> not_metrics(const char* why) {
   return fail(ErrorCode::kInvalidRecord, std::string("invalid OTLP metrics: ") + why);
 }
 
-// The fields of one message, in order.
+// Iterates over the fields of one message.
 class WireFields {
  public:
   explicit WireFields(ByteView message) : rest_(message) {}
@@ -73,7 +73,7 @@ std::string text_of(ByteView bytes) {
   return std::string(reinterpret_cast<const char*>(bytes.data()), std::min(bytes.size(), kPointTextMax));
 }
 
-// Calls `take` with each field of `message`; the first error ends it.
+// Calls `take` for each field of `message`, stopping at the first error.
 template <typename Take>
 Result<void> each_field(ByteView message, const Take& take) {
   for (WireFields fields(message); !fields.at_end();) {
@@ -83,10 +83,10 @@ Result<void> each_field(ByteView message, const Take& take) {
   return {};
 }
 
-// A field that is a message; another kind of that number is passed over.
+// A field with the right number but another wire type is skipped.
 bool is_message(const WireField& field, uint32_t number) { return field.number == number && field.type == WireType::kBytes; }
 
-// AnyValue: text 1, truth 2, whole number 3, fraction 4.
+// AnyValue: string 1, bool 2, int 3. Other types yield an empty string.
 Result<std::string> read_value(ByteView message) {
   std::string value;
   WEIR_CHECK(each_field(message, [&](const WireField& field) -> Result<void> {
@@ -113,7 +113,7 @@ Result<std::pair<std::string, std::string>> read_attribute(ByteView message) {
 
 class MetricsReader {
  public:
-  // MetricsData: resource 1; of it: scope 2; of it: metric 2.
+  // MetricsData: resource_metrics 1. ResourceMetrics: scope_metrics 2. ScopeMetrics: metrics 2.
   Result<std::vector<ClientPoint>> read(ByteView data) {
     WEIR_CHECK(each_field(data, [&](const WireField& resource) -> Result<void> {
       if (!is_message(resource, 1)) return {};
@@ -157,7 +157,7 @@ class MetricsReader {
     return {};
   }
 
-  // NumberDataPoint: fraction 4, whole number 6, attribute 7.
+  // NumberDataPoint: as_double 4, as_int 6, attributes 7.
   Result<void> read_point(ByteView message) {
     if (points_.size() >= kPointsMax) return not_metrics("too many data points in one push");
     ClientPoint point;

@@ -1,4 +1,4 @@
-// Clients' metrics without a broker: what is read of them, when they may come, and what is shown.
+// Client telemetry without a broker: decoding, the push schedule, and the exported series.
 #include <gtest/gtest.h>
 
 #include "weir/base/prng.h"
@@ -13,7 +13,7 @@ using metadata::MetricsClient;
 
 constexpr MonoTime kTelemetryStart = MonoTime{} + 60min;
 
-// Protocol buffers, written by hand.
+// A minimal Protocol Buffers encoder.
 std::string message(int number, const std::string& content) {
   std::string out(1, static_cast<char>(number << 3 | 2));
   size_t size = content.size();
@@ -39,8 +39,8 @@ std::string sum(const std::string& name, const std::string& points, int temporal
 }
 std::string push_of(const std::string& metrics) { return message(1, message(1, "") + message(2, metrics)); }
 
-// Property: names, attributes and numbers of gauges and sums are read, other kinds passed over. Fails when one metric's points
-// get the name of another.
+// Property: the names, attributes and values of gauges and sums are read, and other metric types are skipped. Fails if the points
+// of one metric get the name of another.
 TEST(OtlpMetrics, reads_gauges_and_sums) {
   const std::string data = push_of(gauge("a.b", point(1.5, "7") + point(2)) +
                                    message(2, message(1, "h") + message(9, std::string("\x0a\x00", 2))) + sum("c", point(3), 1));
@@ -54,8 +54,8 @@ TEST(OtlpMetrics, reads_gauges_and_sums) {
   EXPECT_TRUE((*points)[2].is_delta && (*points)[2].is_counter);
 }
 
-// Property: whatever bytes come, reading ends, within its bounds, with an answer. Fails with a read beyond the end, or memory
-// that a length in the input promises.
+// Property: decoding arbitrary bytes terminates within its bounds, with a result or an error. Fails on a read past the end, or an
+// allocation sized by a length in the input.
 TEST(OtlpMetrics, handles_arbitrary_input) {
   const std::string good = push_of(gauge("a.b", point(1.5, "7") + point(2)) + sum("c", point(3), 2));
   Prng prng(7);
@@ -99,8 +99,8 @@ class ClientTelemetryTest : public ::testing::Test {
   ClientTelemetry telemetry{1 << 20, codecs, metrics};
 };
 
-// Property: a client is asked for what all subscriptions that match it want, at the shortest interval, and for nothing when none
-// does. Fails when an expression that matches a part of a name is enough.
+// Property: a client's subscription is the union of all matching subscriptions at their shortest interval, and empty if none
+// matches. Fails if a partial match of a regular expression is sufficient.
 TEST_F(ClientTelemetryTest, matching_subscriptions_are_merged) {
   subscribe("a", {{"metrics", "org.apache.kafka.producer., org.apache.kafka.consumer."},
                   {"interval.ms", "5000"},
@@ -114,8 +114,8 @@ TEST_F(ClientTelemetryTest, matching_subscriptions_are_merged) {
   EXPECT_EQ(telemetry.get_subscription(image, Uuid{1, 2}, client("w"), kTelemetryStart)->metrics, std::vector<std::string>{"*"});
 }
 
-// Property: pushes come in their time, with the subscription of now, and none after the last. Fails when a client that must ask
-// anew is told to wait.
+// Property: a push must respect the interval, carry the current subscription ID, and not follow the terminating push. Fails if a
+// client that needs a new subscription is throttled.
 TEST_F(ClientTelemetryTest, pushes_follow_the_interval_and_subscription) {
   subscribe("all", {{"metrics", "*"}, {"interval.ms", "1000"}});
   const Uuid me{5, 5};
@@ -140,8 +140,8 @@ TEST_F(ClientTelemetryTest, pushes_follow_the_interval_and_subscription) {
   EXPECT_EQ(push(me, data, kTelemetryStart + 9s, id).error().code(), ErrorCode::kInvalidRequest);
 }
 
-// Property: /metrics shows what each client said last, sums of differences as totals, in words that Prometheus reads, and forgets
-// who is silent. Fails when a client can break the page by its names, or fill it for ever.
+// Property: /metrics shows each client's latest values in valid Prometheus syntax, accumulates delta sums, and drops inactive
+// clients. Fails if a client's names can corrupt the page, or its series never expire.
 TEST_F(ClientTelemetryTest, exports_the_latest_values) {
   subscribe("all", {{"metrics", "*"}, {"interval.ms", "1000"}});
   const Uuid me{5, 5};
@@ -158,8 +158,7 @@ TEST_F(ClientTelemetryTest, exports_the_latest_values) {
   EXPECT_EQ(telemetry.series(), 0u);
 }
 
-// Property: however many clients come, a bounded number is kept, and the newest are. Fails when names that come once fill the
-// memory.
+// Property: the number of clients is bounded, and the most recent ones are kept. Fails if short-lived clients exhaust memory.
 TEST_F(ClientTelemetryTest, clients_and_series_are_bounded) {
   subscribe("all", {{"metrics", "*"}});
   std::string points;
