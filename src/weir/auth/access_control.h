@@ -1,6 +1,8 @@
-// What the doors that are not Kafka's (HTTP, SQL) ask before they let somebody in, and before they do what he asked for.
+// Authentication, authorization and auditing for the protocols other than Kafka's: HTTP and PostgreSQL.
 //
-// Implemented by node over the broker's access rules. Shard    the broker's.
+// Owner: the node, which implements it with the broker's ACLs.
+//
+// Shard: the broker's.
 #pragma once
 
 #include <cstdint>
@@ -18,11 +20,11 @@ enum class Permission : uint8_t { kDescribe, kRead, kWrite, kCreate, kDelete, kA
 
 struct Caller {
   Principal who;
-  std::string host;       // the address, as access rules know it
-  bool is_owner = false;  // this node itself, or whoever reaches its own socket: may everything
+  std::string host;       // the client address, as matched by ACLs
+  bool is_owner = false;  // the node itself or a client of the owner's socket; has all permissions
 };
 
-// Stands for each user whom an identity provider knows and this cluster does not.
+// The user ID of all users who exist only at an identity provider.
 inline constexpr Uuid kExternalUserId{0, 1};
 
 class BearerTokenValidator;
@@ -30,21 +32,21 @@ class BearerTokenValidator;
 class AccessControl {
  public:
   virtual ~AccessControl() = default;
-  // False: nobody is asked who he is, and everybody may everything.
+  // If false, clients are not authenticated and everything is allowed.
   virtual bool requires_authentication() const = 0;
   virtual const Credentials& credentials() const = 0;
-  // Of an identity provider whose users may come, too; null: there is none.
+  // The validator for tokens of an identity provider, or null if tokens are not accepted.
   virtual BearerTokenValidator* provider() const { return nullptr; }
-  // As Credentials::user_id, or kUserElsewhere where logins of an identity provider are taken.
+  // Like Credentials::user_id, but returns kExternalUserId for an unknown user if tokens are accepted.
   virtual std::optional<Uuid> user_id(std::string_view user) const { return credentials().user_id(user); }
-  // `topic` may also be the name of a view, a table or an alert: they are allowed as a topic of that name is.
+  // `topic` may also name a view, table or alert. These are authorized like a topic of the same name.
   virtual bool may(const Caller& caller, Permission right, std::string_view topic) const = 0;
   virtual bool may_on_cluster(const Caller& caller, Permission right) const = 0;
-  // For the audit log: that somebody came in by `door` ("SQL", "HTTP"), or was refused; and a change that he made, or could not.
+  // Record a login attempt over `protocol` ("SQL", "HTTP"), or a change, in the audit log. `error` is empty on success.
   virtual void audit_login(const Caller& caller, std::string_view protocol, bool succeeded) const = 0;
   virtual void audit_change(const Caller& caller, std::string action, std::string target, std::string error) const = 0;
-  // Around a change: where none may be missing in the audit log (weir.audit.required), the log has first that it is asked for,
-  // and at the end what became of it. Errors: kUnavailable, a sentence: the log takes no records, and nothing may be changed.
+  // Call these around a change. With weir.audit.required, the request is stored in the audit log before the change, and its
+  // outcome afterwards. Errors: kUnavailable if the audit log is not writable; the change must then not be made.
   virtual runtime::Task<Result<void>> begin_change(Caller /*caller*/, std::string /*action*/, std::string /*target*/) const {
     co_return Result<void>();
   }

@@ -1,4 +1,4 @@
-// The tokens of an identity provider, by which OAUTHBEARER lets somebody in. RFC 7628, KIP-255, KIP-768.
+// Validation of the bearer tokens with which OAUTHBEARER clients authenticate (RFC 7628, KIP-255, KIP-768).
 #pragma once
 
 #include <map>
@@ -16,34 +16,35 @@ inline constexpr std::string_view kOauthBearer = "OAUTHBEARER";
 
 struct Bearer {
   std::string user;
-  TimestampMs until;  // the token ends
+  TimestampMs until;  // expiry of the token
 };
 
-// What a configuration says about them. The names are those of Kafka's options, sasl.oauthbearer...
+// Token validation settings. The comments give Kafka's option names after "sasl.oauthbearer.".
 struct BearerRules {
   std::string keys_url;                           // jwks.endpoint.url: https, http or file
   Duration keys_refresh = std::chrono::hours(1);  // jwks.endpoint.refresh.ms
-  std::vector<std::string> audiences;             // expected.audience: a token must be for one of them; none: for anybody
-  std::string issuer;                             // expected.issuer; empty: whoever has a key
+  std::vector<std::string> audiences;             // expected.audience: a token must match one; empty: any
+  std::string issuer;                             // expected.issuer; empty: any
   std::string user_claim = "sub";
   std::string scope_claim = "scope";
   Duration clock_skew = 30s;
-  // Tokens that nobody signed are taken: whoever reaches the listener is who he wants to be.
+  // Accepts unsigned tokens. Any client that can reach the listener can then claim any identity.
   bool accepts_unsecured = false;
-  // Options of sasl.jaas.config that begin with "ssl.": who may have signed the provider's certificate; none: those whom this
-  // machine trusts.
+  // The "ssl." options of sasl.jaas.config, which give the CAs trusted for the provider's certificate. Empty: the system's CAs.
   std::map<std::string, std::string, std::less<>> trust = {};
 };
 
-// Whose tokens a listener takes.
+// Validates the bearer tokens of a listener.
 //
-// Owner    the node. Shard    the broker's.
+// Owner: the node.
+//
+// Shard: the broker's.
 class BearerTokenValidator {
  public:
   virtual ~BearerTokenValidator() = default;
-  // Errors: kSaslAuthenticationFailed, with a sentence for the log; kNotFound: it is signed with a key that we have not seen.
+  // Errors: kSaslAuthenticationFailed, with a message for the log; kNotFound if the signing key is unknown.
   virtual Result<Bearer> check(std::string_view token) const = 0;
-  // Asks for the provider's keys again, unless that was done a moment ago.
+  // Fetches the provider's keys again, unless they were fetched very recently.
   virtual runtime::Task<void> refresh_keys() = 0;
 };
 

@@ -13,7 +13,7 @@ constexpr std::string_view kInvalidToken = R"({"status":"invalid_token"})";
 
 std::unexpected<Error> bearer_rejected(std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); }
 
-// What stands before `end`, which goes too. Nothing when it is not there.
+// Removes the text up to and including `end`, and returns it without `end`. Returns nullopt if `end` does not occur.
 std::optional<std::string_view> take_until(std::string_view& text, char end) {
   const size_t at = text.find(end);
   if (at == std::string_view::npos) return std::nullopt;

@@ -1,10 +1,10 @@
-// OAUTHBEARER on the server's side: one message with a token, and where it is of no use an error that the client acknowledges.
-// RFC 7628.
+// The server side of OAUTHBEARER (RFC 7628). The client sends one message with a token. An invalid token causes an error
+// challenge, which the client acknowledges.
 //
 //   n,a=USER,^Aauth=Bearer TOKEN^A^A  ->
-//                                     <-  nothing: in; else {"status":"invalid_token"}
+//                                     <-  empty on success, otherwise {"status":"invalid_token"}
 //   ^A                                ->
-//                                     <-  refused
+//                                     <-  authentication failure
 #pragma once
 
 #include <string>
@@ -28,7 +28,7 @@ class BearerExchange final : public Exchange {
   const BearerTokenValidator& tokens_;
   Secret token_;
   std::string authorization_id_;
-  std::string error_;  // as the client was told it
+  std::string error_;  // as sent to the client
 };
 
 }  // namespace weir::auth

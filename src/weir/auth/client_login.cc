@@ -16,7 +16,7 @@ ClientLogin::ClientLogin(const Identity& identity, std::string nonce) : identity
   if (hash) scram_.emplace(*hash, identity.user, identity.password, std::move(nonce), identity.by_token);
 }
 
-// Mechanisms of one message. The refusal of a token comes as text first, and as an error once that is acknowledged.
+// Single-message mechanisms. A rejected token first causes an error challenge, and fails once that is acknowledged.
 Result<std::optional<Bytes>> ClientLogin::respond_single_step(int step, ByteView from_server) const {
   constexpr char kSeparator = '\x01';
   const bool is_bearer = identity_.mechanism == kOauthBearer;

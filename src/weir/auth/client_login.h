@@ -1,4 +1,4 @@
-// A login by SASL on the client's side, without I/O: what the server sent in, what it is sent out.
+// The client side of a SASL exchange, without I/O: it takes the server's messages and returns the responses.
 #pragma once
 
 #include <memory>
@@ -13,18 +13,18 @@
 
 namespace weir::auth {
 
-// Who a client says that it is.
+// A client's SASL credentials.
 struct Identity {
   std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER
   std::string user;
-  Secret password;                                // of OAUTHBEARER the token
-  bool by_token = false;                          // user and password are a delegation token's
-  std::shared_ptr<TokenSource> tokens = nullptr;  // of OAUTHBEARER: whence each login gets its password
-  std::string extensions = {};                    // of OAUTHBEARER: "NAME=VALUE^A", any number of times
+  Secret password;                                // for OAUTHBEARER, the token
+  bool by_token = false;                          // user and password are a delegation token's ID and HMAC
+  std::shared_ptr<TokenSource> tokens = nullptr;  // for OAUTHBEARER: provides the token of each login
+  std::string extensions = {};                    // for OAUTHBEARER: a sequence of "NAME=VALUE^A"
 };
 
-// The same with tokens that are asked for by way of `environment`, to be used by clients of its shard. What needs none stays as
-// it is; null too.
+// Returns a copy whose token source uses `environment`, for clients on that shard. An identity without a token source, or null,
+// is returned unchanged.
 std::shared_ptr<const Identity> bind_identity(const runtime::Environment& environment, std::shared_ptr<const Identity> identity);
 
 class ClientLogin {
@@ -32,8 +32,8 @@ class ClientLogin {
   // `nonce` is random base64.
   ClientLogin(const Identity& identity, std::string nonce);
 
-  // The next message; nothing when the server has said all that it must. The first call is given nothing. Takes milliseconds
-  // once: for Offload. Errors: kSaslAuthenticationFailed.
+  // Returns the next message, or nullopt when the exchange is complete. The first call takes an empty message. One step takes
+  // milliseconds: call it through Offload. Errors: kSaslAuthenticationFailed.
   Result<std::optional<Bytes>> respond(ByteView from_server);
 
  private:

@@ -1,4 +1,4 @@
-// What somebody logged in with, kept as long as he is in: it may be taken away from him meanwhile.
+// Refers to the credential with which a session authenticated, so that the session can end when the credential is revoked.
 #pragma once
 
 #include <string>
@@ -9,12 +9,12 @@ namespace weir::auth {
 
 struct CredentialRef {
   enum class Kind : uint8_t { kPermanent, kPassword, kToken };
-  Kind kind = Kind::kPermanent;  // of the configuration, or of somebody who gives out tokens: nothing here takes it away
+  Kind kind = Kind::kPermanent;  // kPermanent: from the configuration or an identity provider; not revocable here
   Hash hash = Hash::kSha256;
-  std::string name = {};  // the user's, or the id of the token
+  std::string name = {};  // the user name or token ID
   Bytes stored_key = {};
 
-  // False once the user is gone, or has another password; once the token is gone.
+  // False once the user is deleted, the password is changed or the token is deleted.
   bool is_still_valid(const Credentials& credentials) const;
 };
 

@@ -11,7 +11,7 @@ std::optional<Uuid> Credentials::user_id(std::string_view user) const {
 
 ScramKeys keys_or_mock(const Credentials& credentials, Hash hash, std::string_view user) {
   if (std::optional<ScramKeys> known = credentials.scram_keys(hash, user)) return std::move(*known);
-  // Always the same of those that are stored, for this name.
+  // Copy the parameters of a stored credential, always the same one for this name. The HMAC input must not change.
   const Bytes secret = credentials.server_secret();
   const Bytes choice = hmac(hash, secret, as_bytes(fmt::format("look of {}", user)));
   std::string near;

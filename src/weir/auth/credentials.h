@@ -1,4 +1,4 @@
-// What logins are checked against.
+// The credential store against which logins are verified.
 #pragma once
 
 #include <optional>
@@ -12,7 +12,7 @@
 
 namespace weir::auth {
 
-// A delegation token, as a login needs it: its password is the base64 of its HMAC. KIP-48.
+// A delegation token (KIP-48). Its password is the base64 encoding of its HMAC.
 struct TokenLogin {
   Principal owner;
   Secret password;
@@ -22,22 +22,22 @@ struct TokenLogin {
 class Credentials {
  public:
   virtual ~Credentials() = default;
-  // Nothing when the user has none for this hash.
+  // Returns nullopt if the user has no credential for this hash.
   virtual std::optional<ScramKeys> scram_keys(Hash hash, std::string_view user) const = 0;
-  // A password that the configuration holds as text, for PLAIN only.
+  // A cleartext password from the configuration, for PLAIN only.
   virtual std::optional<Secret> plain_password(std::string_view user) const = 0;
-  // What no outsider knows, and stays: for the look of users that do not exist.
+  // A stable secret from which the mock credentials of nonexistent users are derived.
   virtual Bytes server_secret() const = 0;
-  // Of a stored credential for this hash: the one whose user's name is `near`, or follows it.
+  // The parameters of the stored credential for this hash whose user name is `near` or the next one in order.
   virtual ScramParameters parameters_near(Hash /*hash*/, std::string_view /*near*/) const { return {}; }
-  // Which user of that name it is: another password changes nothing, one who is removed and made again is another. Zero: nobody
-  // can tell, as of those in the configuration. Nothing: there is none.
+  // Identifies a user across password changes. A user who is deleted and created again gets a new ID. Zero if the user has no ID,
+  // like those in the configuration; nullopt if the user does not exist.
   virtual std::optional<Uuid> user_id(std::string_view user) const;
-  // By its id. It may have ended.
+  // Looks up a delegation token by ID. It may have expired.
   virtual std::optional<TokenLogin> token(std::string_view /*id*/) const { return std::nullopt; }
 };
 
-// For a user that does not exist, made-up ones: nobody can tell them from those of one that does.
+// Returns the user's keys or, for a nonexistent user, mock keys that a client cannot distinguish from real ones.
 ScramKeys keys_or_mock(const Credentials& credentials, Hash hash, std::string_view user);
 
 }  // namespace weir::auth

@@ -1,4 +1,4 @@
-// The few operations of cryptography that logins are made of, over OpenSSL.
+// Cryptographic primitives for authentication, implemented with OpenSSL.
 #pragma once
 
 #include <cstdint>
@@ -13,10 +13,10 @@ enum class Hash : uint8_t { kSha256, kSha512 };
 size_t digest_bytes(Hash hash);
 Bytes digest(Hash hash, ByteView bytes);
 Bytes hmac(Hash hash, ByteView key, ByteView message);
-// PBKDF2 with one block: the Hi() of SCRAM. Milliseconds: for Offload.
+// PBKDF2 with one block, SCRAM's Hi(). Takes milliseconds: call it through Offload.
 Bytes salted_password(Hash hash, std::string_view password, ByteView salt, int32_t iterations);
 
-// Without telling by its duration how much is equal.
+// Compares in a time that does not depend on the contents.
 bool constant_time_equal(ByteView a, ByteView b);
 
 }  // namespace weir::auth

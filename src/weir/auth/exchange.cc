@@ -32,7 +32,7 @@ class ScramExchange final : public Exchange {
     return ExchangeStep{.reply = to_bytes(*signature), .who = who_, .until = until_, .proof = std::move(proof_)};
   }
 
-  // Of a token's password there are no keys yet.
+  // Derives the keys of a delegation token, which are not stored.
   void work() override { keys_ = make_scram_keys(proof_.hash, password_, std::move(keys_.salt), kIterationsMin); }
 
   Result<ExchangeStep> resume() override { return challenge(); }
@@ -43,7 +43,7 @@ class ScramExchange final : public Exchange {
     WEIR_TRY(ScramServer::ClientFirst first, server_.begin(message));
     proof_.kind = first.by_token ? CredentialRef::Kind::kToken : CredentialRef::Kind::kPassword;
     proof_.name = first.user;
-    // The name is a token's: what a user of that name has opens nothing.
+    // The name is a token ID, so the credentials of a user with that name must not be used.
     keys_ = first.by_token ? make_mock_keys(proof_.hash, credentials_.server_secret(), first.user)
                            : keys_or_mock(credentials_, proof_.hash, first.user);
     WEIR_CHECK(check_authorization_id(first.authorization_id, first.user));
@@ -69,14 +69,14 @@ class ScramExchange final : public Exchange {
 
   const Credentials& credentials_;
   ScramServer server_;
-  CredentialRef proof_;  // of a kind that lasts: nothing was said yet
+  CredentialRef proof_;  // kPermanent until the first message
   Principal who_;
   std::optional<TimestampMs> until_;
   ScramKeys keys_;
-  Secret password_;  // a token's
+  Secret password_;  // of a delegation token
 };
 
-// authorization id NUL user NUL password
+// The message is: authorization ID, NUL, user, NUL, password.
 class PlainExchange final : public Exchange {
  public:
   explicit PlainExchange(const Credentials& credentials) : credentials_(credentials) {}
@@ -96,7 +96,7 @@ class PlainExchange final : public Exchange {
     return ExchangeStep{.awaits = ExchangeStep::Awaits::kWork};
   }
 
-  // As much for every user, whether he is known or not, and by whom.
+  // Does the same work whether the user is stored, configured or nonexistent, so that timing reveals nothing.
   void work() override {
     is_password_valid_ = is_password_of(hash_, keys_, password_);
     if (configured_) is_password_valid_ = constant_time_equal(as_bytes(configured_->reveal()), as_bytes(password_.reveal()));
@@ -122,7 +122,7 @@ class PlainExchange final : public Exchange {
   Secret password_;
   Hash hash_ = Hash::kSha512;
   ScramKeys keys_;
-  std::optional<Secret> configured_;  // his password, where the configuration has it
+  std::optional<Secret> configured_;  // the user's password in the configuration, if any
   bool is_password_valid_ = false;
 };
 

@@ -1,11 +1,14 @@
-// One login by SASL on the server's side, without I/O: what the client sends in, what it is answered out.
+// The server side of a SASL exchange, without I/O: it takes the client's messages and returns the responses.
 //
-//   step(message) -> a reply, or somebody is in, or something must be awaited first:
-//     kWork  call work() where it holds up nobody, then go_on()
-//     kKeys  let the listener's BearerTokens look for keys, then go_on()
+// step() returns a reply, the authenticated principal, or something to wait for:
+// - kWork: call work() off the shard, then resume().
+// - kKeys: call refresh_keys() on the listener's BearerTokenValidator, then resume().
 //
-// Owner    the connection's login. Shard    one; work() may run elsewhere while nobody else touches the exchange.
-// Holds    a user that does not exist is answered as one with another password, step by step
+// Owner: the connection's login.
+//
+// Shard: one. work() may run on another thread while nothing else uses the exchange.
+//
+// Invariants: at every step, a nonexistent user gets the same kind of response as a user with a wrong password.
 #pragma once
 
 #include <memory>
@@ -22,15 +25,15 @@ namespace weir::auth {
 
 class BearerTokenValidator;
 
-// Those of users with passwords: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512.
+// The password mechanisms: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512.
 std::span<const std::string_view> mechanisms();
 
 struct ExchangeStep {
   enum class Awaits : uint8_t { kNothing, kWork, kKeys };
 
   Bytes reply = {};
-  std::optional<Principal> who = {};      // the login is over
-  std::optional<TimestampMs> until = {};  // what he logged in with ends then
+  std::optional<Principal> who = {};      // set when authentication is complete
+  std::optional<TimestampMs> until = {};  // expiry of the credential
   CredentialRef proof = {};
   Awaits awaits = Awaits::kNothing;
 };
@@ -38,18 +41,18 @@ struct ExchangeStep {
 class Exchange {
  public:
   virtual ~Exchange() = default;
-  // Errors: kSaslAuthenticationFailed, with a sentence for the client.
+  // Errors: kSaslAuthenticationFailed, with a message for the client.
   virtual Result<ExchangeStep> step(ByteView from_client) = 0;
-  // Takes milliseconds: for Offload.
+  // Takes milliseconds: call it through Offload.
   virtual void work() {}
-  // Once what the last step awaits is done. Errors: those of step.
+  // Continues after the wait that the last step requested. Errors: as for step().
   virtual Result<ExchangeStep> resume();
-  // Who the client says that it is, as far as it has.
+  // The user name that the client has sent so far, not yet verified.
   virtual std::string_view claimed_user() const { return {}; }
 };
 
-// `nonce` is random base64. `credentials` and `bearer`, which is null where no such tokens are taken, outlive the exchange. Null
-// for a mechanism that is none of ours.
+// `nonce` is random base64. `credentials` and `bearer` outlive the exchange; `bearer` is null if OAUTHBEARER is not enabled.
+// Returns null for an unsupported mechanism.
 std::unique_ptr<Exchange> begin_exchange(std::string_view mechanism, const Credentials& credentials,
                                          const BearerTokenValidator* bearer, std::string nonce);
 

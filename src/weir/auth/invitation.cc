@@ -9,7 +9,7 @@ namespace weir::auth {
 namespace {
 
 constexpr size_t kUntilBytes = 4;
-constexpr size_t kHashBytes = 16;  // of fingerprint and proof each: nobody finds another one that begins so
+constexpr size_t kHashBytes = 16;  // for both fingerprint and proof; enough to prevent forgery
 constexpr size_t kInvitationBytes = kUntilBytes + 2 * kHashBytes;
 constexpr int64_t kSecondMs = 1000;
 

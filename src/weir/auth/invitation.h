@@ -1,11 +1,9 @@
-// The secret by which a new node joins a cluster whose nodes know each other by certificates.
+// The secret with which a new node joins a cluster whose nodes authenticate each other with certificates.
 //
-// Whoever has the cluster's key makes one, and whoever has the key knows it again: nothing is stored, and any node takes what
-// another one made. It holds
+// Invitations are stateless: any node that has the cluster's key can issue one, and any such node can verify it. An invitation
+// includes the CA's fingerprint, so that the new node can authenticate the server before it sends anything.
 //
-//   until | beginning of the authority's fingerprint | proof          base64url of 4 + 16 + 16 bytes
-//
-// so that its owner can tell the right server from a wrong one before it says anything.
+// Format: base64url of the expiry (4 bytes), a prefix of the CA's fingerprint (16 bytes) and an HMAC of both (16 bytes).
 #pragma once
 
 #include <memory>
@@ -19,32 +17,32 @@
 
 namespace weir::auth {
 
-// Of SASL, between our own nodes: the client sends the invitation, and is told what the nodes of the cluster share.
+// A SASL mechanism between Weir nodes. The client sends its invitation and receives the cluster's shared files.
 inline constexpr std::string_view kJoinMechanism = "WEIR-JOIN";
 
 struct Invitation {
-  TimestampMs until = 0;       // whole seconds
-  std::string ca_fingerprint;  // the first bytes of its SHA-256
+  TimestampMs until = 0;       // expiry, rounded down to seconds
+  std::string ca_fingerprint;  // a prefix of the SHA-256 fingerprint
   Bytes proof;
 
   Secret text() const;
-  // Errors: kInvalidArgument: it was not made by us, or not copied whole.
+  // Errors: kInvalidArgument if the text is truncated or is not an invitation.
   static Result<Invitation> parse(std::string_view text);
 };
 
-// `key` is known to the nodes alone; `fingerprint` is the authority's.
+// `key` is known only to the nodes. `fingerprint` is the CA's.
 Invitation invite(ByteView key, ByteView fingerprint, TimestampMs until);
 
-// What a node needs to take in others. Shard: any, one at a time.
+// Verifies the invitations of joining nodes. Shard: any, one at a time.
 class Invitations {
  public:
-  // `shared` is what who is taken in is told.
+  // `shared` is sent to a node whose invitation is accepted.
   Invitations(runtime::Clock& clock, Bytes key, Bytes fingerprint, Bytes shared)
       : clock_(clock), key_(std::move(key)), fingerprint_(std::move(fingerprint)), shared_(std::move(shared)) {}
 
-  // Errors: kSaslAuthenticationFailed, with a sentence for whoever starts the new node.
+  // Errors: kSaslAuthenticationFailed, with a message for the operator of the new node.
   Result<Bytes> accept(std::string_view text) const;
-  // The server's side of kJoinMechanism. It never says who somebody is: with the answer all is said.
+  // The server side of kJoinMechanism. It never authenticates a principal: the exchange ends with the response.
   std::unique_ptr<Exchange> begin() const;
 
  private:

@@ -9,7 +9,7 @@ constexpr std::string_view kPackage = "org.apache.kafka.common.security.";
 
 std::unexpected<Error> bad_jaas(std::string why) { return fail(ErrorCode::kInvalidConfig, std::move(why)); }
 
-// Words, "=" and ";" of the line; a text in quotes is a word, with \" and \\ in it.
+// Splits the text into words, "=" and ";". A quoted string is one word and may contain \" and \\.
 class Tokens {
  public:
   explicit Tokens(std::string_view text) : rest_(text) {}

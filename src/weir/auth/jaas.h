@@ -1,4 +1,4 @@
-// The line in which Kafka's clients and brokers keep names and passwords (sasl.jaas.config):
+// Parses and formats sasl.jaas.config, which holds the credentials of Kafka clients and brokers:
 //   org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="...";
 #pragma once
 
@@ -12,19 +12,19 @@
 namespace weir::auth {
 
 struct JaasEntry {
-  std::string module;  // the class, with its package
+  std::string module;  // the fully qualified class name
   std::map<std::string, Secret, std::less<>> options;
 
-  // Empty when there is none.
+  // Empty if the option is not set.
   std::string_view option(std::string_view name) const;
 };
 
-// The first module of the line. Errors: kInvalidConfig; the message holds nothing of the line's values.
+// Parses the first login module. Errors: kInvalidConfig; the message never contains option values.
 Result<JaasEntry> parse_jaas(std::string_view text);
-// user_NAME="PASSWORD" of Kafka's PlainLoginModule, by name.
+// The user_NAME="PASSWORD" options of Kafka's PlainLoginModule, by user name.
 using PlainUsers = std::map<std::string, Secret, std::less<>>;
 Result<PlainUsers> plain_users_in(std::string_view text);
-// A line that Kafka's clients take, for a login with SCRAM or PLAIN.
+// Formats a sasl.jaas.config value for SCRAM or PLAIN.
 std::string jaas_line(std::string_view mechanism, std::string_view user, std::string_view password);
 
 }  // namespace weir::auth

@@ -1,4 +1,4 @@
-// Who asks: the name that rules, quotas and the audit log know.
+// The identity of a client, as used by ACLs, quotas and the audit log.
 #pragma once
 
 #include <algorithm>
@@ -8,15 +8,15 @@
 namespace weir::auth {
 
 inline constexpr std::string_view kUser = "User";
-inline constexpr std::string_view kAnonymous = "ANONYMOUS";  // nobody logged in: Kafka's name for it
+inline constexpr std::string_view kAnonymous = "ANONYMOUS";  // Kafka's name for an unauthenticated client
 
 struct Principal {
   std::string type{kUser};
   std::string name{kAnonymous};
-  bool by_token = false;  // logged in with a delegation token, which cannot make further ones
+  bool by_token = false;  // authenticated with a delegation token, so it cannot create tokens
 
   std::string text() const { return type + ':' + name; }
-  // What text() made.
+  // The inverse of text().
   static Principal parse(std::string_view text) {
     const size_t colon = std::min(text.find(':'), text.size());
     return {.type = std::string(text.substr(0, colon)), .name = std::string(text.substr(std::min(colon + 1, text.size())))};

@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view kNoBinding = "n,,";
 constexpr std::string_view kEndPoint = "tls-server-end-point";
 constexpr std::string_view kSaltLetters = "0123456789abcdefghijklmnopqrstuvwxyz";
-constexpr int32_t kClientIterationsMax = 10'000'000;  // a server that asks for more wants to keep the client busy
+constexpr int32_t kClientIterationsMax = 10'000'000;  // keeps a malicious server from tying up the client
 
 std::unexpected<Error> scram_failed(std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); }
 
@@ -29,7 +29,7 @@ Bytes exclusive_or(ByteView a, ByteView b) {
 Bytes client_key_of(Hash hash, ByteView salted) { return hmac(hash, salted, as_bytes("Client Key")); }
 Bytes server_key_of(Hash hash, ByteView salted) { return hmac(hash, salted, as_bytes("Server Key")); }
 
-// The comma-separated parts of a message, one after the other.
+// Iterates over the comma-separated attributes of a message.
 class Parts {
  public:
   explicit Parts(std::string_view text) : rest_(text) {}
@@ -39,7 +39,7 @@ class Parts {
     rest_.remove_prefix(std::min(comma + 1, rest_.size()));
     return part;
   }
-  // The value of the next part when its letter is `name`.
+  // The value of the next attribute, if its name is `name`.
   std::optional<std::string_view> value(char name) {
     const std::string_view part = next();
     if (part.size() < 2 || part[0] != name || part[1] != '=') return std::nullopt;
@@ -51,7 +51,7 @@ class Parts {
   std::string_view rest_;
 };
 
-// "=2C" is a comma and "=3D" an equals sign; nothing when another "=" is there.
+// Decodes "=2C" as a comma and "=3D" as an equals sign. Returns nullopt for any other "=".
 std::optional<std::string> unescaped(std::string_view text) {
   std::string result;
   for (size_t i = 0; i < text.size(); ++i) {
@@ -131,7 +131,8 @@ ScramKeys make_mock_keys(Hash hash, ByteView server_secret, std::string_view use
   return keys;
 }
 
-// "n": the client cannot be bound to a channel; "y": it could, and thinks that we cannot; "p=...": it is.
+// Flags: "n", the client does not support channel binding; "y", it does but assumes that the server does not; "p=...", it uses
+// it.
 Result<void> ScramServer::check_flag(std::string_view flag) const {
   if (flag == "n") {
     if (binding_.is_required)
@@ -139,7 +140,7 @@ Result<void> ScramServer::check_flag(std::string_view flag) const {
     return {};
   }
   if (flag == "y") {
-    // Somebody between us took the PLUS form out of our list.
+    // A downgrade attack may have removed the PLUS mechanism from the server's list.
     if (binding_.end_point || binding_.is_required)
       return scram_failed("channel binding negotiation failed: the client assumes that the server does not support it");
     return {};

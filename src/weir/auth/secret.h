@@ -1,4 +1,4 @@
-// A text that must be seen nowhere: no formatter prints it, and its bytes are wiped when it goes.
+// A sensitive string. No formatter prints it, and its bytes are wiped on destruction.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ class Secret {
   explicit Secret(std::string text) : text_(std::move(text)) {}
   Secret(const Secret&) = default;
   Secret(Secret&& other) noexcept {
-    text_ = other.text_;  // a move would leave a short text where it was
+    text_ = other.text_;  // a move would leave a short string in the source's buffer
     other.wipe();
   }
   Secret& operator=(const Secret& other) {
@@ -31,7 +31,7 @@ class Secret {
   }
   ~Secret() { wipe(); }
 
-  // For the moment in which it is used; never kept, logged or answered.
+  // For immediate use only. Never store, log or return the result.
   std::string_view reveal() const { return text_; }
   bool empty() const { return text_.empty(); }
 

@@ -43,7 +43,7 @@ Result<std::shared_ptr<void>> key_from(const char* type, OSSL_PARAM_BLD* numbers
   return std::shared_ptr<void>(key, [](void* one) { EVP_PKEY_free(static_cast<EVP_PKEY*>(one)); });
 }
 
-// Web tokens have both numbers one behind the other, OpenSSL wants them as ASN.1. Empty when they are none.
+// Converts a JWT signature (r followed by s) to the ASN.1 form that OpenSSL expects. Empty if it is malformed.
 Bytes as_asn1(ByteView signature) {
   if (signature.size() != 2 * kCoordinateBytes) return {};
   const EcSignature parts(ECDSA_SIG_new());

@@ -1,4 +1,4 @@
-// The signatures of web tokens: RS256 and ES256 (RFC 7518), over OpenSSL.
+// Verifies JWT signatures with OpenSSL: RS256 and ES256 (RFC 7518).
 #pragma once
 
 #include <memory>
@@ -10,13 +10,13 @@
 
 namespace weir::auth {
 
-// Any thread.
+// Thread-safe.
 class PublicKey {
  public:
   static constexpr size_t kModulusBytesMin = 256;
-  static constexpr size_t kModulusBytesMax = 1024;  // a larger one would keep a shard busy
+  static constexpr size_t kModulusBytesMax = 1024;  // verifying with a larger key would block the shard
 
-  // Errors: kInvalidArgument: these numbers are no key, or one that is too short or too long.
+  // Errors: kInvalidArgument if the key is invalid, too short or too long.
   static Result<PublicKey> rsa(ByteView modulus, ByteView exponent);
   static Result<PublicKey> p256(ByteView x, ByteView y);
 

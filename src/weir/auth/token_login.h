@@ -1,4 +1,5 @@
-// Logins by HTTP and SQL with a token of an identity provider in the place of a password: their clients know names and passwords.
+// Token authentication for HTTP and PostgreSQL clients, which only support a user name and a password. The token of an identity
+// provider is sent as the password.
 #pragma once
 
 #include <string_view>
@@ -8,13 +9,14 @@
 
 namespace weir::auth {
 
-// Whoever has a token comes by this name, and becomes whom the token names.
+// The user name for token logins. The session's principal is the token's subject.
 inline constexpr std::string_view kTokenUser = "token";
 
-// Decided by the name alone: so nobody learns who is a user here. A user of that very name goes on to have a password.
+// Depends only on the name, so that it does not reveal which users exist. A real user named "token" still logs in with a
+// password.
 bool is_token_login(const AccessControl& access_control, std::string_view user);
 
-// Errors: kSaslAuthenticationFailed: it is not taken here, or has ended.
+// Errors: kSaslAuthenticationFailed if the token is invalid or has expired.
 runtime::Task<Result<Bearer>> check_token(BearerTokenValidator& provider, std::string_view token, TimestampMs now);
 
 }  // namespace weir::auth

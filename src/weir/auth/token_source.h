@@ -1,6 +1,8 @@
-// Whence a client's logins by OAUTHBEARER get their tokens. oauth/login_tokens.h asks an identity provider.
+// Provides the tokens for a client's OAUTHBEARER logins. oauth/login_tokens.h obtains them from an identity provider.
 //
-// Owner    auth::Identity. Shard    that of the environment it asks from
+// Owner: auth::Identity.
+//
+// Shard: that of the environment that it is bound to.
 #pragma once
 
 #include <memory>
@@ -16,10 +18,10 @@ namespace weir::auth {
 class TokenSource {
  public:
   virtual ~TokenSource() = default;
-  // The same, asking by way of `environment`. What a configuration made asks nowhere yet.
+  // Returns a copy that is bound to `environment`. A source created from the configuration is not bound yet.
   virtual std::shared_ptr<TokenSource> on(const runtime::Environment& environment) const = 0;
-  // One that has not ended. Errors: kSaslAuthenticationFailed: there is none for this client; kUnavailable, when it may be had
-  // later; kCancelled.
+  // Returns an unexpired token. Errors: kSaslAuthenticationFailed if the client cannot get one; kUnavailable if a retry may
+  // succeed; kCancelled.
   virtual runtime::Task<Result<Secret>> next(Deadline deadline, runtime::StopToken stop) = 0;
 };
 

@@ -1,7 +1,8 @@
-// What answers one caller over HTTP: a console and an intake of his own. They see and do what he may, since the cluster and the
-// engine that they have ask as him.
+// The web console and HTTP ingestion of one user. Their Kafka client and SQL engine act as that user, so the user's permissions
+// apply to every route.
 //
-// Owner    Rooms. All that it is given outlives it, but what is in RoomMeans. close() before it goes, with no request under way.
+// Owner: UserContextCache. Everything passed to it outlives it, except the UserBackends, which it owns. Call close() before
+// destruction, with no request in progress.
 #pragma once
 
 #include <memory>
@@ -16,36 +17,36 @@ namespace weir::console {
 
 using runtime::Task;
 
-// The host names by which the process is known to clients: requests that change something must name one.
+// The host names under which clients know this process. A request that changes state must use one of them.
 using HostNames = std::vector<std::string>;
 
-// A way to the brokers that is one caller's.
+// A transport to the brokers for one user.
 class UserTransport : public rpc::Transport {
  public:
-  // When the client that used it has shut down.
+  // Call after the client that used the transport has shut down.
   virtual Task<void> close() = 0;
 };
 
 struct UserBackends {
   client::ClientOptions client;
-  std::unique_ptr<UserTransport> transport = nullptr;  // of `client`, when it has one of its own
+  std::unique_ptr<UserTransport> transport = nullptr;  // used by `client`, if set
   std::unique_ptr<EngineReader> engine;
   std::unique_ptr<SqlRoutes> sql;
 };
 class UserBackendFactory {
  public:
   virtual ~UserBackendFactory() = default;
-  // How a caller reaches the cluster and the engine.
+  // Creates the cluster client options and the engine for `caller`.
   virtual UserBackends backends_for(const auth::Caller& caller) = 0;
 };
 
-// What all rooms share.
+// Services shared by all user contexts.
 struct SharedServices {
   runtime::Environment& environment;
   const auth::AccessControl& access_control;
   UserBackendFactory& backends;
   NodeWatch& watch;
-  http::Handler& plain;  // pages about the node
+  http::Handler& plain;  // the node's status pages
   HostNames names;
 };
 
@@ -59,7 +60,7 @@ class UserContext final : public http::Handler {
   Task<void> close();
 
  private:
-  // The plain pages tell of the whole node.
+  // The status pages describe the whole node, so they require DESCRIBE on the cluster.
   struct NodePages final : http::Handler {
     NodePages(http::Handler& pages, Visitor visitor) : pages(pages), visitor(std::move(visitor)) {}
     Task<http::Response> handle(http::Request request) override;

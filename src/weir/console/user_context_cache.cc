@@ -4,7 +4,7 @@
 
 namespace weir::console {
 
-// Somebody is in the room.
+// Marks a context as in use.
 class UserContextCache::Lease {
  public:
   Lease(std::shared_ptr<Entry> entry, runtime::Executor& executor) : entry_(std::move(entry)), executor_(executor) {
@@ -30,7 +30,7 @@ class UserContextCache::LeasedBody final : public http::BodySource {
   Task<std::string> next(runtime::StopToken gone) override { return source_->next(std::move(gone)); }
 
  private:
-  std::shared_ptr<Lease> lease_;  // ends after the source, which is of the room
+  std::shared_ptr<Lease> lease_;  // destroyed after the source, which belongs to the context
   std::unique_ptr<http::BodySource> source_;
 };
 
@@ -51,7 +51,7 @@ Task<http::Response> UserContextCache::handle_as(auth::Caller caller, http::Requ
   co_return response;
 }
 
-// Rules may be for one address.
+// The key includes the client address, because ACLs can depend on it.
 std::shared_ptr<UserContextCache::Entry> UserContextCache::entry_for(const auth::Caller& caller) {
   const std::string key = caller.who.text() + '\n' + caller.host;
   const auto found = contexts_.find(key);

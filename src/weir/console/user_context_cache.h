@@ -1,9 +1,11 @@
-// Finds the room of each caller, or makes it.
+// Routes each request to its user's UserContext, creating the context on first use.
 //
-// Owner    Door. Shard    the HTTP server's. close() once the server has stopped.
-// Bounds   kRoomsMax, beside the owner's: when there are so many, the one that nobody has been in for longest goes. Nobody finds
-// all
-//          of them taken: there are no more connections.
+// Owner: the HTTP service. Call close() after the server has stopped.
+//
+// Shard: the HTTP server's.
+//
+// Invariants: at most kContextsMax contexts exist besides the owner's. At the limit, the least recently used idle context is
+// evicted. One is always idle, because the server accepts no more connections than that.
 #pragma once
 
 #include <map>
@@ -21,7 +23,7 @@ namespace weir::console {
 class UserContextCache final : public AuthenticatedHandler {
  public:
   static constexpr size_t kContextsMax = http::Server::kConnectionsMax;
-  static constexpr Duration kIdleTimeout = 5min;  // with nobody in it
+  static constexpr Duration kIdleTimeout = 5min;  // an unused context is evicted after this time
 
   explicit UserContextCache(SharedServices services);
   ~UserContextCache() override;
@@ -36,7 +38,7 @@ class UserContextCache final : public AuthenticatedHandler {
   struct Entry {
     Entry(const SharedServices& services, auth::Caller caller) : context(services, std::move(caller)) {}
     UserContext context;
-    int active_requests = 0;  // requests, and answers that go on
+    int active_requests = 0;  // including streamed responses
     MonoTime last_used;
   };
   class Lease;

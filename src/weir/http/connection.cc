@@ -11,11 +11,12 @@ using runtime::Task;
 namespace {
 
 constexpr size_t kReadStepBytes = 8 << 10;
-constexpr size_t kBodyStepBytes = 64 << 10;  // of a body in pieces
+constexpr size_t kBodyStepBytes = 64 << 10;  // read size for a streamed body
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
-// Who still sends what was refused is listened to for a while: a connection that closes on unread bytes takes the answer with it.
+// How long the rest of a rejected request is drained. Closing a socket with unread data resets it, which can discard the
+// response.
 constexpr Duration kDrainTime = 2s;
-// A client may close its side right after its request and still read the response: quick handlers are not told.
+// A client may half-close right after its request and still read the response, so fast handlers are not cancelled.
 constexpr Duration kDisconnectGrace = 1s;
 
 std::string_view reason_phrase(int status) {
@@ -44,7 +45,7 @@ bool has_body(int status) { return status != 204 && status != 304; }
 
 std::string response_head(const Response& response, bool keep_alive, bool in_chunks) {
   std::string head = fmt::format("HTTP/1.1 {} {}\r\n", response.status, reason_phrase(response.status));
-  // A browser takes what we call text for text, whatever somebody has put into it.
+  // nosniff keeps a browser from interpreting user-supplied text as another content type.
   if (has_body(response.status))
     head += fmt::format("Content-Type: {}\r\nX-Content-Type-Options: nosniff\r\n", response.content_type);
   if (in_chunks)
@@ -79,7 +80,7 @@ Task<Result<size_t>> Connection::read_some() {
   co_return std::exchange(ahead_, {}).size();
 }
 
-// Only a read notices a disconnect. What it gets instead is the beginning of the next request.
+// A disconnect can only be detected by reading. Any bytes read are the start of the next request.
 Task<void> Connection::read_ahead(Connection* self, runtime::StopToken handled) {
   const Result<void> slept = co_await runtime::sleep_until(self->executor_, self->executor_.now() + kDisconnectGrace, handled);
   if (!slept || std::exchange(self->is_reading_ahead_, true)) co_return;  // the read for an earlier request may be pending
@@ -110,7 +111,7 @@ Task<void> Connection::serve_requests() {
   }
 }
 
-// Until a request can be answered or is refused; false when the peer is gone.
+// Reads until a request is ready or rejected. Returns false if the peer has disconnected.
 Task<bool> Connection::receive() {
   executor_.arm(*this, executor_.now() + Server::kIdleTimeout);
   idle_since_ = executor_.now();
@@ -183,7 +184,7 @@ Task<Response> Connection::respond(Exchange& exchange) {
   co_return response;
 }
 
-// False when the connection is over.
+// Returns false if the connection must be closed.
 Task<bool> Connection::send(Response response, const Exchange& exchange) {
   const bool streams = response.source != nullptr && exchange.wants_body;
   const bool in_chunks = response.source != nullptr && exchange.takes_chunks;
@@ -203,19 +204,19 @@ Task<void> Connection::send_stream(BodySource& source, bool in_chunks) {
   for (bool continues = true; continues;) {
     const std::string piece = co_await source.next(gone.token());
     if (gone.stop_requested()) break;
-    // A chunk without bytes ends the body.
+    // An empty chunk ends the body.
     const std::string size = in_chunks ? fmt::format("{:x}\r\n", piece.size()) : "";
     const ByteView parts[] = {as_bytes(size), as_bytes(piece), as_bytes(in_chunks ? "\r\n" : "")};
     const bool sent = co_await write(parts);
     continues = sent && !piece.empty();
-    co_await runtime::yield(executor_);  // a quick reader is not the only one here
+    co_await runtime::yield(executor_);  // a fast reader must not starve other connections
   }
   close();
   (void)co_await watching.join();
   --server_.streams_;
 }
 
-// Hears that the browser is gone while there is nothing to send. What it says meanwhile is nobody's business.
+// Detects a disconnect while there is nothing to send. Anything that the client sends is discarded.
 Task<void> Connection::watch(Connection* self, runtime::StopSource* gone) {
   Result<size_t> count = 1;
   while (count && *count > 0) count = co_await self->read_some();

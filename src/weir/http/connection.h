@@ -1,4 +1,4 @@
-// One HTTP connection: requests in, answers out, one after the other. For server.cc only.
+// One HTTP connection, which serves its requests sequentially. Internal to server.cc.
 #pragma once
 
 #include <memory>
@@ -9,15 +9,15 @@
 
 namespace weir::http {
 
-// Closes its stream when the peer is idle for too long.
+// Closes its stream when the peer has been idle for too long.
 class Connection final : public ListHook, runtime::Timer, BodyReader {
  public:
   Connection(Server& server, std::unique_ptr<runtime::Stream> stream);
 
   runtime::Task<void> serve();
   void close() { stream_->close(); }
-  // Since when it has been without a whole request, or has taken an answer that anybody gets; none while it does anything else,
-  // or is closed.
+  // The time since which the connection has been waiting for a complete request, or sending a response that needs no
+  // authentication. Nullopt while it does anything else, or is closed.
   std::optional<MonoTime> idle_since() const { return idle_since_; }
   void make_room() {
     idle_since_.reset();
@@ -25,18 +25,18 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
   }
 
  private:
-  // What the request asks of the way in which it is answered.
+  // How the response to the current request must be sent.
   struct Exchange {
     bool keeps_alive = false;
     bool takes_chunks = true;
     bool wants_body = true;
-    bool is_rejected = false;  // nobody was asked
+    bool is_rejected = false;  // the parser rejected it, so no handler ran
     bool in_pieces = false;
   };
   void on_fire() override { stream_->close(); }
   runtime::Task<Result<std::string>> next() override;
   runtime::Task<void> serve_requests();
-  // Into buffer_. Every read goes through it, because read_ahead() may have begun one.
+  // Reads into buffer_. Every read must use it, because read_ahead() may have a read pending.
   runtime::Task<Result<size_t>> read_some();
   static runtime::Task<void> read_ahead(Connection* self, runtime::StopToken handled);
   runtime::Task<bool> receive();
@@ -54,9 +54,9 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
   RequestParser parser_;
   Bytes buffer_;
   std::optional<MonoTime> idle_since_;
-  bool is_continued_ = false;  // the client of this request was told that it may send the body
-  Bytes ahead_;                // what read_ahead() got; no longer than buffer_
-  bool is_handling_ = false;   // a request that has `gone`
+  bool is_continued_ = false;  // 100 Continue was sent for this request
+  Bytes ahead_;                // bytes from read_ahead(); never larger than buffer_
+  bool is_handling_ = false;   // a handler is running for a request that has `gone`
   bool is_reading_ahead_ = false;
   runtime::StopSource gone_;
   runtime::TaskGroup reading_ahead_{executor_};

@@ -13,7 +13,7 @@ namespace {
 
 constexpr uint16_t kHttpPort = 80;
 
-// "weir:8080"; without a port it is HTTP's own.
+// Parses "weir:8080". The port defaults to 80.
 std::optional<runtime::Endpoint> parse_host(std::string_view text) {
   if (auto endpoint = runtime::Endpoint::parse(text)) return endpoint;
   return runtime::Endpoint::parse(fmt::format("{}:{}", text, kHttpPort));

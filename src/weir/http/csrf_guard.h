@@ -1,12 +1,13 @@
-// Keeps web pages of others from changing something here through the browser of somebody who may.
+// Protects against cross-site request forgery and DNS rebinding.
 //
-// A browser sends what any page tells it to, and a name that belongs to somebody else may lead to this address. So a request that
-// changes something passes only when
-//   - Host is a name this node is known by, localhost, or the address where the request arrived; the port may be another one,
-//     which a container's or a tunnel's leads here
-//   - Origin, which browsers send with such requests, is our own: the same host and port
-//   - Sec-Fetch-Site, which newer browsers send, does not speak of another site
-// Programs send a Host and neither of the others.
+// Any web page can make a browser send a request, and an attacker's host name can resolve to this node. A request that changes
+// state is therefore accepted only if:
+// - Host is one of this node's names, localhost, or the local address of the connection. The port may differ, as it does behind a
+//   container's port mapping or a tunnel.
+// - Origin, if present, has the same host and port as Host.
+// - Sec-Fetch-Site, if present, does not indicate another site.
+//
+// Clients other than browsers send only Host.
 #pragma once
 
 #include <string>
@@ -19,12 +20,12 @@ namespace weir::http {
 
 class CsrfGuard {
  public:
-  // Host names, as clients are told them.
+  // `names` are the host names advertised to clients.
   explicit CsrfGuard(std::vector<std::string> names = {}) : names_(std::move(names)) {}
 
-  // Errors: kPermissionDenied, a sentence for the person who sent it.
+  // Errors: kPermissionDenied, with a message for the user.
   Result<void> check(const Request& request) const;
-  // Only what Host says. Errors: the same.
+  // Checks only the Host header. Errors: as for check().
   Result<void> check_host(const Request& request) const;
 
  private:

@@ -8,7 +8,7 @@ using runtime::Task;
 
 namespace {
 
-// Proxies and browsers give up on connections that are silent for a minute.
+// Proxies and browsers close connections that are silent for a minute.
 constexpr Duration kHeartbeat = 15s;
 
 class EventBody final : public BodySource {
@@ -35,7 +35,7 @@ std::string text_of(const Event& event) {
   std::string text;
   if (!event.id.empty()) text += "id: " + event.id + "\n";
   if (!event.name.empty()) text += "event: " + event.name + "\n";
-  // Each line of the data needs its own field; the browser puts them together again.
+  // Each line of data needs its own field. The browser joins them again.
   std::string_view rest = event.data;
   for (size_t end = rest.find('\n'); end != std::string_view::npos; end = rest.find('\n')) {
     text.append("data: ").append(rest.substr(0, end)).append("\n");
@@ -45,7 +45,7 @@ std::string text_of(const Event& event) {
 }
 
 Response event_stream(runtime::Executor& executor, std::unique_ptr<EventFeed> feed) {
-  // X-Accel-Buffering: nginx would gather events before it passes them on.
+  // X-Accel-Buffering keeps nginx from buffering events.
   return {.content_type = "text/event-stream",
           .fields = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}},
           .body = {},

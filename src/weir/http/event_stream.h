@@ -1,4 +1,4 @@
-// Server-sent events: an answer that goes on for as long as the browser listens (EventSource of the HTML standard).
+// Server-sent events (EventSource in the HTML standard): a response that continues for as long as the browser is connected.
 #pragma once
 
 #include <memory>
@@ -10,24 +10,24 @@
 namespace weir::http {
 
 struct Event {
-  std::string id;    // the browser comes back with it as Last-Event-ID; empty: as before
+  std::string id;    // sent back as Last-Event-ID on reconnection; empty: unchanged
   std::string name;  // empty: "message"
   std::string data;
 };
 
-// What the browser gets to read.
+// The wire format of an event.
 std::string text_of(const Event& event);
 
-// Makes the events of one browser.
+// Produces the events of one connection.
 class EventFeed {
  public:
   virtual ~EventFeed() = default;
-  // Waits for the next one, which is asked for when the browser has taken the one before. Errors: kDeadlineExceeded when there is
-  // none yet: the browser hears that we are alive. Any other ends the stream; a browser comes back after a second.
+  // Waits for the next event. Called after the previous one has been written. Errors: kDeadlineExceeded causes a heartbeat. Any
+  // other error ends the stream, and the browser reconnects after one second.
   virtual runtime::Task<Result<Event>> next(Deadline deadline, runtime::StopToken gone) = 0;
 };
 
-// `executor` is the server's and outlives the answer.
+// `executor` is the server's and outlives the response.
 Response event_stream(runtime::Executor& executor, std::unique_ptr<EventFeed> feed);
 
 }  // namespace weir::http

@@ -17,7 +17,7 @@ namespace {
 constexpr size_t kReadBytes = 64 << 10;
 
 std::string head_of(const Request& request, const runtime::Endpoint& to) {
-  const bool is_file = to.host.starts_with('/');  // a socket of this machine
+  const bool is_file = to.host.starts_with('/');  // a Unix socket
   std::string head = fmt::format("{} {} HTTP/1.1\r\nConnection: close\r\n", request.method, request.target);
   if (request.field("Host") == nullptr) head += fmt::format("Host: {}\r\n", is_file ? "localhost" : to.text());
   for (const Field& field : request.fields) head += fmt::format("{}: {}\r\n", field.name, field.value);
@@ -47,7 +47,7 @@ runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoi
   };
   const std::string head = head_of(request, to);
   const std::array<ByteView, 2> parts{as_bytes(head), as_bytes(request.body)};
-  // A server may answer and close before it has read all: its answer counts.
+  // A server may respond and close before it has read the whole request, so a write error is ignored.
   (void)co_await stream->write_all(parts);
 
   beast::http::response_parser<beast::http::string_body> parser;

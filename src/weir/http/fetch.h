@@ -1,6 +1,7 @@
-// One question to an HTTP/1.1 server over the Network seam: a connection of its own, the whole answer in memory.
+// Sends one HTTP/1.1 request over a new connection of the environment's Network, and reads the whole response into memory.
 //
-// For our own nodes and tests. There is no TLS and no redirect; what goes out to the world goes through alert/sender.h.
+// It follows no redirects and adds no TLS of its own. It is used for Weir nodes, identity providers and tests; alert
+// notifications use alert/sender.h.
 #pragma once
 
 #include <cstddef>
@@ -12,9 +13,10 @@ namespace weir::http {
 
 inline constexpr size_t kResponseBytesMax = 256 << 20;
 
-// `request.target` is the path with its query. Content-Length and Connection are added, and Host where it is missing. Errors:
-// kConnectionRefused, kConnectionClosed (before the answer was whole), kDeadlineExceeded, kMalformedFrame (no HTTP),
-// kOutputTooLarge.
+// `request.target` is the path with its query. Content-Length and Connection are added, and Host if it is missing.
+//
+// Errors: kConnectionRefused, kConnectionClosed (before the response was complete), kDeadlineExceeded, kMalformedFrame (not
+// HTTP), kOutputTooLarge.
 runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoint to, Request request, Deadline deadline,
                                       size_t response_bytes_max = kResponseBytesMax);
 

@@ -1,4 +1,4 @@
-// What answers requests.
+// The interface of HTTP request handlers.
 #pragma once
 
 #include <cstddef>
@@ -8,15 +8,15 @@
 
 namespace weir::http {
 
-inline constexpr size_t kBodyBytesMax = 8 << 20;  // of one that is taken whole, whatever a handler says
+inline constexpr size_t kBodyBytesMax = 8 << 20;  // hard limit for a body that is not streamed
 
-// Called from several connections at once (on one shard). An answer to HEAD is made as for GET: the server sends its head only.
-// While a handler is at work nothing ends its connection but the handler: it bounds its own waits.
+// Called concurrently from several connections on one shard. HEAD is handled like GET, and the server omits the body. The server
+// does not time out a running handler, so a handler must bound its own waits.
 class Handler : public BodyRules {
  public:
   virtual ~Handler() = default;
   virtual runtime::Task<Response> handle(Request request) = 0;
-  // Called before the body is read; above its bound the answer is 413.
+  // Called before the body is read. A body above the limit gets 413.
   BodyRule body_rule(const Request& head) const override { return {}; }
 };
 

@@ -6,7 +6,7 @@
 namespace weir::http {
 namespace {
 
-// Where a broker said no more than its code. Of a topic that is hidden the same as of one that is not there.
+// Supplies a message if the broker returned only an error code. A hidden topic gets the same message as a nonexistent one.
 std::string_view message_of(const Error& error) {
   const std::string_view name = name_of(error.code());
   if (!error.message().empty() && !error.message().contains(name)) return error.message();

@@ -1,4 +1,4 @@
-// Answers that programs read: JSON, and errors as {"error": "a sentence"}.
+// JSON responses. Errors have the form {"error": "message"}.
 #pragma once
 
 #include <string>
@@ -9,13 +9,13 @@
 
 namespace weir::http {
 
-// How long a client should wait before it tries again what failed for reasons that pass.
+// How long a client should wait before it retries after a transient failure.
 inline constexpr int kRetryAfterSeconds = 5;
 
 Response json_response(std::string json, int status = 200);
-// 503 also says when to try again.
+// A 503 response includes Retry-After.
 Response json_error(int status, std::string_view message);
-// 4xx for what the caller can mend, 503 for what passes, 500 for the rest.
+// 4xx for errors that the client can fix, 503 for transient errors, otherwise 500.
 int status_of(ErrorCode code);
 Response json_error(const Error& error);
 

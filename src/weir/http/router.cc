@@ -11,7 +11,7 @@ using runtime::Task;
 
 namespace {
 
-// "/topics/clicks" is "topics", "clicks"; "/" is one empty part.
+// Splits "/topics/clicks" into "topics" and "clicks". "/" has one empty segment.
 std::vector<std::string_view> parts_of(std::string_view path) {
   std::vector<std::string_view> parts;
   if (path.starts_with('/')) path.remove_prefix(1);
@@ -42,7 +42,7 @@ bool changes_nothing(const Request& request) { return request.method == "GET" ||
 }  // namespace
 
 struct Router::Route {
-  // The values of its {names}, when it is this path.
+  // The values of the route's {names} if `path` matches.
   std::optional<std::vector<Field>> fit(std::span<const std::string_view> path) const {
     if (path.size() != parts.size()) return std::nullopt;
     std::vector<Field> values;
@@ -65,7 +65,7 @@ struct Router::Route {
 struct Router::Match {
   Route* route = nullptr;
   std::vector<Field> path_values;
-  std::vector<std::string_view> allowed;  // methods under which the path is known, when not under this one
+  std::vector<std::string_view> allowed;  // the methods that the path supports, if the request's is not one
 };
 
 Router::Router(CsrfGuard guard, Handler* otherwise) : guard_(std::move(guard)), otherwise_(otherwise) {}

@@ -1,14 +1,14 @@
-// Gives each request to the handler of its route, after the checks that all handlers want.
+// Dispatches requests to route handlers after the checks that all routes need.
 //
 //   router.add("POST", "/topics/{name}", intake, &Intake::store, {.content_types = kJsonTypes, .body_bytes_max = 4 << 20});
 //
-// Owner    node; what is added outlives it.
-// Rules    - a {name} stands for one part of the path, which is not empty, and is in path_values decoded; the first route that
-// fits
-//            answers, HEAD as GET
-//          - a path that is known under other methods only: 405 with Allow. One that is not known: `otherwise`, or 404
-//          - whatever is neither GET nor HEAD passes the guard (else 403), and has one of the route's content types (else 415)
-//          - a query that cannot be decoded: 400
+// - A {name} matches one non-empty path segment and is available, decoded, in path_values. The first matching route wins, and
+//   HEAD matches GET routes.
+// - A path that exists only for other methods gets 405 with Allow. An unknown path goes to `otherwise`, or gets 404.
+// - Methods other than GET and HEAD must pass the CsrfGuard (403) and have one of the route's content types (415).
+// - A query string that cannot be decoded gets 400.
+//
+// Owner: the node. The objects of the added routes outlive the router.
 #pragma once
 
 #include <memory>
@@ -23,12 +23,12 @@
 namespace weir::http {
 
 struct RouteOptions {
-  // Media types in lower case that a body may have; "" is for a request that names none. A page of another site can make a
-  // browser send three without asking us first: text/plain and multipart/form-data are never to be taken, and
-  // application/x-www-form-urlencoded (which is also what curl -d says) only where a body that is really a form means nothing.
+  // The accepted media types of the body, in lowercase; "" matches a request without Content-Type. A cross-site page can send
+  // three types without a CORS preflight. Never accept text/plain or multipart/form-data. Accept
+  // application/x-www-form-urlencoded, the default of curl -d, only if a real form body has no effect.
   std::span<const std::string_view> content_types = {};
   uint64_t body_bytes_max = 64 << 10;
-  bool streams_body = false;  // Request::reader
+  bool streams_body = false;  // the handler reads the body from Request::reader
 };
 
 class Router final : public Handler {
@@ -44,9 +44,9 @@ class Router final : public Handler {
 
   runtime::Task<Response> handle(Request request) override;
   BodyRule body_rule(const Request& head) const override;
-  // Whether one of the routes answers it, and not `otherwise`.
+  // True if a route, and not `otherwise`, handles the request.
   bool has_route_for(const Request& head) const;
-  // "GET /views/{name}", for tests that ask all of them.
+  // All routes in the form "GET /views/{name}", for tests.
   std::vector<std::string> routes() const;
 
  private:

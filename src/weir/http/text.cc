@@ -8,7 +8,7 @@
 namespace weir::http {
 namespace {
 
-// The text up to `mark`, which leaves `rest` with what is behind it.
+// Removes the text up to and including `mark` from `rest`, and returns it without `mark`.
 std::string_view next_part(std::string_view& rest, char mark) {
   const size_t end = std::min(rest.find(mark), rest.size());
   const std::string_view part = rest.substr(0, end);
@@ -16,7 +16,7 @@ std::string_view next_part(std::string_view& rest, char mark) {
   return part;
 }
 
-// "0.85" in thousandths; what is no such number counts as 1, as browsers do.
+// Parses "0.85" as thousandths. An invalid value counts as 1, as in browsers.
 int quality(std::string_view text) {
   if (text.starts_with("1")) return 1000;
   if (!text.starts_with("0")) return 1000;
@@ -27,7 +27,7 @@ int quality(std::string_view text) {
   return value;
 }
 
-// How exactly `range` names `type`: 0 not at all.
+// How specifically `range` matches `type`; 0 if it does not.
 int exactness(std::string_view range, std::string_view type) {
   if (equals_ignore_case(range, type)) return 3;
   if (range == "*/*" || range == "*") return 1;
@@ -38,7 +38,7 @@ int exactness(std::string_view range, std::string_view type) {
 
 }  // namespace
 
-// Refuses too long a form, half a pair, and what is beyond the last character.
+// Rejects overlong encodings, surrogates and code points above U+10FFFF.
 size_t utf8_bytes(std::string_view text) {
   const auto byte = [&](size_t i) { return i < text.size() ? static_cast<uint8_t>(text[i]) : 0u; };
   const auto follows = [&](size_t i, unsigned least = 0x80, unsigned most = 0xbf) { return byte(i) >= least && byte(i) <= most; };

@@ -1,4 +1,4 @@
-// The part of adopt.h that finds transactions that nobody has ended: their readers would wait for ever.
+// Finds open transactions for adopt.h. An open transaction blocks read_committed consumers until it ends.
 #include <algorithm>
 #include <map>
 
@@ -16,10 +16,10 @@
 namespace weir::node {
 namespace {
 
-constexpr uint64_t kTransactionSegmentBytesMax = uint64_t{2} << 30;  // a segment of Kafka is no larger
-constexpr size_t kTransactionBatchBytesMax = 256 << 20;              // unpacked
+constexpr uint64_t kTransactionSegmentBytesMax = uint64_t{2} << 30;  // Kafka's maximum segment size
+constexpr size_t kTransactionBatchBytesMax = 256 << 20;              // decompressed
 
-// As Kafka numbers what a transaction can be.
+// The values are Kafka's.
 enum class TransactionStatus : int8_t { kOngoing = 1, kPrepareCommit = 2, kPrepareAbort = 3, kPrepareEpochFence = 7 };
 
 bool is_open(int8_t status) {
@@ -32,7 +32,7 @@ bool is_open(int8_t status) {
   }
 }
 
-// "transfer" (orders-0, orders-1)
+// Formats a transaction as: "transfer" (orders-0, orders-1)
 std::string text_of(const std::string& id, const protocol::TransactionLogValue& value) {
   std::vector<std::string> partitions;
   if (value.transaction_partitions) {
@@ -43,13 +43,13 @@ std::string text_of(const std::string& id, const protocol::TransactionLogValue& 
   return partitions.empty() ? fmt::format("\"{}\"", id) : fmt::format("\"{}\" ({})", id, fmt::join(partitions, ", "));
 }
 
-// Open ones by transactional id; the last record of each id counts.
+// Open transactions by transactional ID. The last record for each ID wins.
 class OpenTransactions {
  public:
   Result<void> take_segment(ByteView bytes) {
     record::Batches batches(bytes);
     for (;;) {
-      // The last batch may be torn: what it said was not acknowledged.
+      // The last batch may be torn. Such a batch was never acknowledged.
       const Result<std::optional<record::AnyBatch>> batch = batches.next();
       if (!batch || !*batch || (*batch)->v2() == nullptr || !(*batch)->crc_matches()) return {};
       const record::BatchView& v2 = *(*batch)->v2();
@@ -91,7 +91,7 @@ class OpenTransactions {
 Task<Result<std::vector<std::string>>> find_open_transactions(runtime::Disk& disk, std::string log_dir) {
   WEIR_CO_TRY(const std::vector<runtime::DirEntry> files, co_await disk.list(log_dir));
   OpenTransactions open;
-  for (const runtime::DirEntry& entry : files) {  // in the order of their names, which is that of their records
+  for (const runtime::DirEntry& entry : files) {  // name order is offset order
     const auto name = storage::parse_segment_file_name(entry.name);
     if (!name || name->suffix != storage::kLogSuffix || !name->mark.empty()) continue;
     const std::string path = fmt::format("{}/{}", log_dir, entry.name);

@@ -13,12 +13,12 @@
 namespace weir::node {
 namespace {
 
-// A stop first gives waiting fetches the time clients usually ask for, then ends them.
+// At shutdown, waiting fetches get the usual fetch.max.wait.ms before they are ended.
 constexpr Duration kLongPollGrace = 500ms;
-// How long a broker that stops waits for others to lead what it led.
+// How long a controlled shutdown waits for partition leadership to move.
 constexpr Duration kHandOverMax = 10s;
 constexpr int kFreePortTries = 20;
-// How often a node looks whether its disks are still good.
+// Interval between checks for failed log directories.
 constexpr Duration kDirectoryCheck = 5s;
 
 Task<void> serve_recovered(storage::LogManager* logs, replication::PartitionManager* partitions, runtime::StopToken stop) {
@@ -66,7 +66,7 @@ Broker::Broker(NodeContext& context, Directories& directories, const Controller&
   WEIR_ASSERT(context.options.advertised.size() == context.options.server.listeners.size());
 }
 
-// The replicas outlive the controller that they talk to.
+// The replicas outlive the controller that they send requests to.
 Broker::~Broker() {
   if (epoch_ != kNoBrokerEpoch) directories_.partitions().abandon_replication();
 }
@@ -76,7 +76,7 @@ Task<Result<void>> Broker::check() {
   std::vector<uint16_t> taken;
   for (server::ListenerOptions& listener : options.server.listeners) {
     WEIR_CO_TRY(runtime::Endpoint found, co_await context_.environment.network.probe(listener.bind));
-    // A port that was only looked at is free for the next one that wants any.
+    // Probing does not reserve a port, so the next listener with port 0 could get the same one.
     const bool takes_any = listener.bind.port == 0 && !listener.is_of_owner;
     for (int i = 0; takes_any && std::ranges::find(taken, found.port) != taken.end() && i < kFreePortTries; ++i) {
       WEIR_CO_TRY(found, co_await context_.environment.network.probe(listener.bind));
@@ -98,7 +98,7 @@ Task<Result<void>> Broker::open() {
   metadata::MetadataService& metadata = controller_.metadata();
   storage::LogManager& logs = directories_.logs();
   replication::PartitionManager& partitions = directories_.partitions();
-  WEIR_CO_CHECK(co_await open_logins());  // first: stop() wants all that follows, or nothing
+  WEIR_CO_CHECK(co_await open_logins());  // first: stop() expects all of the following members, or none
   fetch_sessions_ =
       std::make_unique<server::FetchSessionCache>(options.server.fetch_session_slots, context_.environment.random.word());
   peers_ = std::make_unique<NodePeers>(context_, metadata);
@@ -192,11 +192,11 @@ void Broker::open_shares() {
 Task<Result<void>> Broker::serve() {
   const NodeOptions& options = context_.options;
   metadata::MetadataService& metadata = controller_.metadata();
-  // Other nodes of the quorum must reach this one before it can know who leads.
+  // The other quorum members must be able to reach this node before it can learn the leader.
   server_->accept(true);
   background_.spawn(&Broker::watch_directories, this);
   WEIR_CO_CHECK(co_await metadata.ready({Deadline::never(), context_.give_up.token()}));
-  // Brokers may be told while they run; what they were told counts from here on.
+  // Dynamic broker configuration applies from here on.
   const metadata::ConfigContext configured{*metadata.image(), options.static_config, options.server.node_id};
   WEIR_CO_CHECK(co_await directories_.load(broker_number_set(configured, "num.recovery.threads.per.data.dir")));
   WEIR_CO_CHECK(co_await join_cluster());
@@ -207,8 +207,8 @@ Task<Result<void>> Broker::serve() {
   co_return Result<void>();
 }
 
-// Without the epoch of a life that ended well the controller begins new leader epochs: a consumer that had read what is gone
-// finds that out by them, instead of skipping what is written in its place.
+// Without the broker epoch of a clean shutdown, the controller bumps the leader epochs. A consumer that had read lost records
+// then detects the truncation instead of skipping the records that replace them.
 protocol::BrokerRegistrationRequest Broker::registration() const {
   const std::vector<storage::DirectoryInfo> opened = directories_.logs().directories();
   std::vector<Uuid> online;
@@ -219,7 +219,7 @@ protocol::BrokerRegistrationRequest Broker::registration() const {
   return node::registration(context_, std::move(online), is_whole ? opened.front().previous_broker_epoch : -1);
 }
 
-// Apache Kafka's controllers would give this broker partitions of any topic: who tries it decides which.
+// Apache Kafka's controllers would assign partitions of any topic to this broker. Cordoning leaves that choice to the operator.
 void Broker::cordon() {
   is_cordoned_ = true;
   context_.environment.log.info(
@@ -228,7 +228,7 @@ void Broker::cordon() {
       context_.options.server.node_id);
 }
 
-// Others lead what lies in a directory that has failed.
+// Reports failed directories, so that other brokers take over their partitions.
 void Broker::report_directories() {
   std::vector<Uuid> all;
   std::vector<Uuid> offline;
@@ -247,7 +247,7 @@ Task<Result<void>> Broker::join_cluster() {
   report_directories();
   WEIR_CO_TRY(epoch_, co_await membership_->join(registration(), patience));
   directories_.set_broker_epoch(epoch_);
-  co_await metadata.subscribe(*authorizer_);  // before anybody is served
+  co_await metadata.subscribe(*authorizer_);  // before any request is served
   co_await metadata.subscribe(*server_);
   co_await metadata.subscribe(directories_.partitions());
   directories_.partitions().start_replication(metadata, epoch_);
@@ -262,7 +262,7 @@ Task<Result<void>> Broker::join_cluster() {
 
 void Broker::on_registration_lost(Error why) { context_.fail(std::move(why)); }
 
-// Retention, log.initial.task.delay.ms after the start and then every log.retention.check.interval.ms.
+// Applies retention log.initial.task.delay.ms after startup and then every log.retention.check.interval.ms.
 Task<void> Broker::expire_records(Broker* self) {
   runtime::Executor& executor = self->context_.environment.executor;
   const runtime::StopToken stop = self->background_stop_.token();
@@ -273,8 +273,8 @@ Task<void> Broker::expire_records(Broker* self) {
   }
 }
 
-// Without its metadata log, which lies in the first directory, a node can only say no, and one that starts would wait for ever:
-// better that somebody notices. While it can go on, what could not be made on a full disk is tried again.
+// The first directory holds the metadata log. Without it the node could only reject requests, and startup would hang, so its
+// failure stops the node. Otherwise, logs that could not be created on a full disk are retried.
 Task<void> Broker::watch_directories(Broker* self) {
   runtime::Executor& executor = self->context_.environment.executor;
   const runtime::StopToken stop = self->background_stop_.token();
@@ -292,7 +292,7 @@ Task<void> Broker::watch_directories(Broker* self) {
   }
 }
 
-// Others lead what they can before this broker goes. Alone it goes at once.
+// Controlled shutdown: moves partition leadership to other brokers first. The only broker of a cluster stops at once.
 Task<void> Broker::hand_over() {
   const metadata::MetadataImage& image = *controller_.metadata().image();
   size_t others = 0;
@@ -304,7 +304,7 @@ Task<void> Broker::hand_over() {
     context_.environment.log.warning("controlled shutdown failed; stopping before partition leadership has moved: {}",
                                      left.error().describe());
   co_await membership_->stop();
-  // Before requests under way have ended: the others need a controller meanwhile.
+  // Hand over before in-flight requests are drained: the other nodes need a controller in the meantime.
   co_await controller_.metadata().quorum().hand_over();
 }
 
@@ -321,7 +321,7 @@ Task<void> Broker::end_requests() {
   share_states_->resign();
   co_await directories_.partitions().stop_replication();
   directories_.partitions().retire_all(ErrorCode::kNotLeaderOrFollower);
-  if (!in_time) (void)co_await stopped.wait(executor);  // at the latest when `drain` is over
+  if (!in_time) (void)co_await stopped.wait(executor);  // ends after `drain` at the latest
 }
 
 Task<Result<void>> Broker::stop() {

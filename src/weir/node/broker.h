@@ -1,6 +1,7 @@
-// The broker: the listeners that Kafka clients connect to, and the groups.
+// The broker component: Kafka listeners, coordinators and background log maintenance.
 //
-// Stop     no new connections or requests, what is under way ends (until `drain`), waiters end
+// Shutdown stops accepting connections and requests, waits up to `drain` for in-flight requests, and then ends the remaining
+// waits.
 #pragma once
 
 #include <memory>
@@ -34,7 +35,7 @@ class Broker final : public Component, public metadata::RegistrationObserver {
   Task<Result<void>> serve() override;
   Task<Result<void>> stop() override;
 
-  // For the node's own clients (own_transport.h); once open.
+  // For the node's internal clients (loopback_transport.h). Valid after open().
   server::Services& services() const { return *services_; }
   const storage::Cleaner& cleaner() const { return *cleaner_; }
 

@@ -1,4 +1,4 @@
-// One part of a node. A node is a list of them: check, open and serve go through all parts in order, stop goes back.
+// One component of a node. The node runs check(), open() and serve() on all components in order, and stop() in reverse order.
 #pragma once
 
 #include "weir/base/error.h"
@@ -11,13 +11,13 @@ using runtime::Task;
 class Component {
  public:
   virtual ~Component() = default;
-  // Looks whether open() can succeed, so that a start that cannot leaves everything as it was.
+  // Verifies that open() can succeed, so that a failed startup changes nothing.
   virtual Task<Result<void>> check() { co_return Result<void>(); }
-  // Takes what belongs to one process only: directories, ports.
+  // Acquires exclusive resources: directories and ports.
   virtual Task<Result<void>> open() { co_return Result<void>(); }
-  // Answers from here on.
+  // Starts serving requests.
   virtual Task<Result<void>> serve() { co_return Result<void>(); }
-  // What is under way ends, what must last is stored. Also called after a step that failed, and when none was taken.
+  // Finishes in-flight work and persists state. Also called after a failed step, and when no step has run.
   virtual Task<Result<void>> stop() = 0;
 };
 

@@ -7,7 +7,7 @@
 
 namespace weir::node {
 
-// A node that stopped before it had heard of the cluster that it was to join must not begin one of its own.
+// A node that stopped before it contacted the cluster that it was joining must not bootstrap a cluster of its own.
 Task<Result<void>> Controller::check_origin() const {
   const NodeOptions& options = context_.options;
   if (!options.quorum.bootstrap.empty()) co_return Result<void>();

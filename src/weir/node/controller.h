@@ -1,4 +1,4 @@
-// The metadata of the cluster, as the quorum keeps it.
+// The component that runs the metadata service: this node's member of the KRaft quorum and its metadata image.
 #pragma once
 
 #include <memory>

@@ -9,10 +9,10 @@
 namespace weir::node {
 namespace {
 
-// A node that returns to its cluster asks so long whether somebody knows newer controllers than its own log.
+// How long a restarting node waits for a --join address to report newer controllers than its own metadata log has.
 constexpr Duration kRediscoveryTimeout = 2s;
 
-// The files of a log directory that a crash in the middle of formatting may leave.
+// True for files that an unformatted log directory may contain, such as those left by a crash during formatting.
 bool is_format_leftover(const std::string& name) {
   return name == storage::kLockFile || name == "lost+found" || name == raft::kBootstrapCheckpoint ||
          name == fmt::format("{}{}", raft::kBootstrapCheckpoint, raft::kPartSuffix) || name.ends_with(".tmp");
@@ -86,7 +86,7 @@ Task<Result<void>> Directories::join_cluster() {
   co_return Result<void>();
 }
 
-// The metadata log names the voters. Who was asked to join may know newer ones, or belong to another cluster.
+// The metadata log lists the voters. A node given with --join may know newer ones, or may belong to another cluster.
 Task<Result<void>> Directories::rejoin_cluster() {
   NodeOptions& options = context_.options;
   WEIR_CO_TRY(const auto properties,
@@ -134,10 +134,10 @@ Task<Result<void>> Directories::load(std::optional<int64_t> recoveries_in_parall
 
 Task<Result<void>> Directories::stop() {
   if (logs_ == nullptr) co_return Result<void>();
-  // Also those that the last changes of the metadata made while everything stopped.
+  // This includes partitions that metadata changes created during shutdown.
   if (partitions_ != nullptr) partitions_->retire_all(ErrorCode::kNotLeaderOrFollower);
   if (loaded_) co_return co_await logs_->close(broker_epoch_);
-  // No log was opened: the directories are as clean as they were.
+  // No log was opened, so the directories keep their clean shutdown markers.
   for (const storage::DirectoryInfo& directory : logs_->directories()) {
     if (!directory.was_clean || directory.failure) continue;
     (void)co_await storage::write_clean_shutdown(context_.environment.disk, directory.path, directory.previous_broker_epoch);

@@ -1,4 +1,5 @@
-// The log directories and the partitions in them: locked, formatted when they are new, and at the end marked as cleanly closed.
+// The component that owns the log directories and their partitions. It locks the directories, formats new ones, and records a
+// clean shutdown.
 #pragma once
 
 #include <memory>
@@ -20,7 +21,8 @@ class Directories final : public Component {
   Task<Result<void>> open() override;
   Task<Result<void>> stop() override;
 
-  // Opens the logs, so many at a time; then only close() with the broker's epoch tells the next start that all was well.
+  // Opens the logs, recovering the given number in parallel. From then on, a clean shutdown requires closing them with the broker
+  // epoch.
   Task<Result<void>> load(std::optional<int64_t> recoveries_in_parallel);
   void set_broker_epoch(BrokerEpoch epoch) { broker_epoch_ = epoch; }
   storage::LogManager& logs() const { return *logs_; }
@@ -35,7 +37,7 @@ class Directories final : public Component {
   NodeContext& context_;
   runtime::Environment storage_environment_;
   runtime::Environment replication_environment_;
-  std::vector<storage::MetaProperties> formatted_;  // of each directory
+  std::vector<storage::MetaProperties> formatted_;  // one for each directory
   std::unique_ptr<storage::LogManager> logs_;
   std::unique_ptr<replication::PartitionManager> partitions_;
   BrokerEpoch broker_epoch_ = kNoBrokerEpoch;

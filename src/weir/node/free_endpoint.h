@@ -1,4 +1,4 @@
-// Where to listen when any port near the wanted one will do.
+// Finds a free port at or above a preferred one.
 #pragma once
 
 #include "weir/node/options.h"
@@ -6,7 +6,7 @@
 
 namespace weir::node {
 
-// `options.bind`, or with next_free_port the next one that nobody listens on, of kHttpPortsTried.
+// Returns `options.bind`. With next_free_port, skips up to kHttpPortsTried ports that are in use.
 runtime::Task<runtime::Endpoint> free_endpoint(runtime::Environment* environment, HttpOptions options);
 
 }  // namespace weir::node

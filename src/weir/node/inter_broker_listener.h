@@ -1,5 +1,5 @@
-// The listener that brokers use among themselves, as replication/broker_endpoint.h finds it for others. This node's own clients
-// ask for addresses by it, since they dial as brokers do.
+// Selects this node's inter-broker listener, by the same rule that replication/broker_endpoint.h applies to other brokers. The
+// node's internal clients connect as brokers do, so they request the addresses of this listener.
 #pragma once
 
 #include <algorithm>

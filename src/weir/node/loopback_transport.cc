@@ -14,7 +14,7 @@ namespace {
 
 const runtime::Endpoint kSelf{"localhost", 0};
 
-// One call on its way: when the caller has no more patience, the handler is told.
+// A call in progress. It cancels the handler when the deadline passes, the caller stops or the connection closes.
 class PendingCall final : public runtime::Timer {
  public:
   PendingCall(runtime::Executor& executor, const rpc::Patience& patience, const runtime::StopToken& closing)
@@ -25,7 +25,7 @@ class PendingCall final : public runtime::Timer {
   }
 
   runtime::StopToken token() const { return stop_.token(); }
-  // Why the handler was told to end; none when it was not.
+  // The reason that the handler was cancelled, if it was.
   std::optional<ErrorCode> abort_reason() const { return abort_reason_; }
 
  private:

@@ -1,7 +1,9 @@
-// How parts of a node reach its own broker: by calling its handlers. No address is needed, and
-// nothing is encoded. They ask as the node itself, or as somebody who came through another door: then he gets what he may have.
+// Connects internal clients to the node's own broker by calling its handlers directly, without a socket or encoding. Requests run
+// as the node itself, or as a user who authenticated over another protocol, with that user's permissions.
 //
-// Owner    whoever has the client; outlives it, and ends before the broker stops. Shard    the broker's.
+// Owner: the owner of the client. The transport outlives the client and is destroyed before the broker stops.
+//
+// Shard: the broker's.
 #pragma once
 
 #include "weir/auth/access_control.h"
@@ -16,16 +18,15 @@ namespace weir::node {
 
 class LoopbackTransport final : public rpc::Transport {
  public:
-  // `advertised` is where other clients reach this broker; to the others of the cluster the network leads.
-  // `caller`: as whom it asks.
+  // `advertised` is this broker's address; other addresses are reached over the network. Requests run as `caller`.
   LoopbackTransport(runtime::Executor& executor, server::Services& services, runtime::Endpoint advertised, std::string client_id,
                     auth::Caller caller = {.who = {}, .host = {}, .is_owner = true});
 
-  // What a client is made with to use it.
+  // Options for a client that uses this transport.
   client::ClientOptions client();
-  // Of the caller with this broker, as handlers see it. What it refers to is the transport's.
+  // A broker session for the caller. It refers to members of the transport.
   std::unique_ptr<server::Session> begin_session() const;
-  // Asks as the node itself.
+  // True if requests run as the node itself.
   bool is_node_owner() const { return caller_.is_owner; }
   bool reaches(const runtime::Endpoint& to) const override;
   runtime::Task<Result<rpc::ConnectionPtr>> connect(runtime::Endpoint to, rpc::Patience patience) override;

@@ -9,7 +9,7 @@
 namespace weir::node {
 namespace {
 
-// The least that is of use, whatever the options say.
+// Bounds that apply whatever the configuration.
 constexpr int64_t kKeyBytesMin = 1 << 20;
 constexpr int64_t kBufferBytesMin = 64 << 10;
 constexpr double kLoadMin = 0.1;
@@ -34,7 +34,7 @@ storage::CleanerOptions NodeCleanerConfig::options() const {
   result.pause = storage::duration_of_ms(metadata::effective_broker_number(context, "log.cleaner.backoff.ms"));
   result.io_bytes_per_second_max = std::max(1.0, real_of(context, "log.cleaner.io.max.bytes.per.second"));
   result.pass.key_load = std::clamp(real_of(context, "log.cleaner.io.buffer.load.factor"), kLoadMin, kLoadMax);
-  // Kafka's defaults are more than is of use here; what somebody has set counts.
+  // Kafka's default buffer sizes are larger than necessary here, so only explicit values are used.
   if (const auto bytes = metadata::broker_number_set(context, "log.cleaner.dedupe.buffer.size"))
     result.pass.key_bytes_max = static_cast<size_t>(std::max(*bytes, kKeyBytesMin));
   if (const auto bytes = metadata::broker_number_set(context, "log.cleaner.io.buffer.size"))
@@ -47,7 +47,7 @@ std::optional<storage::CleaningRules> NodeCleanerConfig::rules_of(std::string_vi
   const metadata::Topic* const found = image->topic(topic);
   if (found == nullptr) return std::nullopt;
   const metadata::ConfigContext context{*image, options_.static_config, options_.server.node_id};
-  // Most topics are not, and are asked about again and again.
+  // Fast path: most topics are not compacted, and they are checked repeatedly.
   const metadata::ConfigMap& overrides = image->topic_config(topic);
   const metadata::ConfigOption& policy = *metadata::find_option(metadata::ConfigScope::kTopic, "cleanup.policy");
   if (!metadata::effective_topic_value(context, overrides, policy).value_or("").contains("compact")) return std::nullopt;

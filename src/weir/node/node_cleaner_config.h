@@ -1,6 +1,6 @@
-// Compaction as the node's and its topics' options say, looked up each time it asks.
+// The log cleaner's configuration, read from the current broker and topic configuration on each call.
 //
-// Owner    Broker.
+// Owner: Broker.
 #pragma once
 
 #include "weir/node/controller.h"
@@ -10,7 +10,7 @@ namespace weir::node {
 
 class NodeCleanerConfig final : public storage::CleanerConfig {
  public:
-  // Both outlive it.
+  // Both arguments outlive the object.
   NodeCleanerConfig(const Controller& controller, const NodeOptions& options) : controller_(controller), options_(options) {}
 
   // log.cleaner.enable

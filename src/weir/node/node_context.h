@@ -1,6 +1,8 @@
-// What the parts of a node share.
+// State shared by the components of a node.
 //
-// Owner    Node; outlives its parts. Shard    the broker's.
+// Owner: Node. It outlives the components.
+//
+// Shard: the broker's.
 #pragma once
 
 #include <optional>
@@ -20,19 +22,19 @@ struct NodeContext {
   NodeContext(runtime::Environment env, NodeOptions given)
       : environment(env), to_controllers(env), to_brokers(env), options(std::move(given)), incarnation(env.random.uuid()) {}
 
-  // The environment with the module's name in its log lines.
+  // The environment, with a logger named after `module`.
   runtime::Environment named(std::string_view module) const {
     runtime::Environment copy = environment;
     copy.log = copy.log.named(module);
     return copy;
   }
-  // The same, with the way to other nodes as its network.
+  // The same, with `way` as its network.
   runtime::Environment named(std::string_view module, tls::Dialer& way) const {
     runtime::Environment copy = way.environment();
     copy.log = copy.log.named(module);
     return copy;
   }
-  // The node cannot go on, or start: it stops, and run() says why.
+  // Reports a fatal error. The node stops, or aborts its startup, and Node::run returns the error.
   void fail(Error why) {
     failure = std::move(why);
     failing.notify_all();
@@ -40,18 +42,18 @@ struct NodeContext {
   }
 
   runtime::Environment environment;
-  // The ways to the other nodes, in the clear until Encryption is open.
+  // Connections to other nodes. They are plaintext until Encryption has opened.
   tls::Dialer to_controllers;
   tls::Dialer to_brokers;
-  NodeOptions options;  // ports that were 0 become the real ones
-  Uuid incarnation;     // of this start of the broker
+  NodeOptions options;  // port 0 is replaced by the assigned port
+  Uuid incarnation;     // identifies this run of the broker
   MetricRegistry metrics;
   codec::Codecs codecs;
   runtime::Event ready;
-  runtime::StopToken stop;      // somebody asked the node to stop
-  runtime::StopSource give_up;  // ends a start that cannot succeed, or not in the time that is left for it
+  runtime::StopToken stop;      // requested when the node is asked to stop
+  runtime::StopSource give_up;  // aborts a startup that cannot succeed, or not before shutdown must begin
   std::optional<Error> failure;
-  runtime::WaitQueue failing;  // woken when there is a failure
+  runtime::WaitQueue failing;  // notified when `failure` is set
 };
 
 }  // namespace weir::node

@@ -16,8 +16,8 @@ const runtime::Endpoint kHere{"localhost", 0};
 
 constexpr uint32_t kLanesMax = 8;
 
-// Brokers answer what comes by one connection one by one. Each API has its own, and those of transactions, which know no order
-// among each other, several.
+// A broker processes the requests of one connection sequentially. Each API therefore has its own connection, and the transaction
+// APIs, whose requests need no ordering, have several.
 rpc::Lane lane_of(const protocol::Message& request, uint32_t turn) {
   const auto key = static_cast<protocol::ApiKey>(request.key);
   const bool has_several = key == protocol::ApiKey::kAddPartitionsToTxn || key == protocol::ApiKey::kWriteTxnMarkers;

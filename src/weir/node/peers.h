@@ -1,8 +1,11 @@
-// How the coordinators of this node ask the brokers of the cluster, this one among them.
+// Sends the coordinators' requests to any broker of the cluster, including this one.
 //
-// Owner    Broker; begin() before the first question, stop() after the last. Shard    the broker shard.
-// Holds    a question to this broker is a call of its handler, which ends by itself; to others it goes by connections of its API
-//          alone, so that one that waits holds up no other API
+// Owner: Broker. Call begin() before the first request and stop() after the last.
+//
+// Shard: the broker's.
+//
+// Invariants: a request to this broker is a direct call of its handler, without a deadline. Requests to other brokers use
+// separate connections for each API, so that a slow request does not block other APIs.
 #pragma once
 
 #include "weir/coordinator/peers.h"

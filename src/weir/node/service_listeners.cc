@@ -11,10 +11,10 @@ namespace {
 
 struct Kind {
   std::string_view option;
-  int port;         // when nothing is said
-  int port_offset;  // --port
+  int port;         // the default
+  int port_offset;  // added to --port
   std::string_view warning;
-  bool has_tls_scheme;  // SQL clients ask for it in the middle of a connection, so that their door has no scheme
+  bool has_tls_scheme;  // PostgreSQL clients negotiate TLS after connecting, so their listener has no scheme
 };
 constexpr Kind kHttp{"weir.http.listener", kDefaultHttpPort, 2, "http://{} is reachable from other machines", true};
 constexpr Kind kPostgres{"weir.postgres.listener", kDefaultPostgresPort, 3,

@@ -1,7 +1,8 @@
-// The doors beside Kafka's, HTTP and SQL: where they are, and whether they speak TLS and ask who comes.
+// Derives the HTTP and PostgreSQL listeners from the configuration: their addresses, TLS and authentication.
 //
-//   where Kafka's listeners ask somebody, these ask everybody
-//   a door that asks and that other machines reach speaks TLS; weir.http.listener=https://... or http://... says so itself
+// - They require authentication if any Kafka listener does.
+// - A listener that requires authentication and is reachable from other machines uses TLS. A scheme in weir.http.listener
+//   (https:// or http://) overrides this.
 #pragma once
 
 #include "weir/node/listeners.h"

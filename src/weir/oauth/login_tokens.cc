@@ -14,9 +14,9 @@ using runtime::Task;
 
 namespace {
 
-constexpr size_t kTokenBytesMax = 64 * 1024;  // more than any listener takes
+constexpr size_t kTokenBytesMax = 64 * 1024;  // more than any listener accepts
 
-// Errors: those of the disk; kNotFound: there is none in it.
+// Errors: disk errors; kNotFound if the file contains no token.
 Task<Result<auth::Secret>> secret_in_file(runtime::Disk& disk, std::string path) {
   WEIR_CO_TRY(const Bytes text, co_await runtime::read_file(disk, path, kTokenBytesMax));
   std::string_view token = as_text(text);
@@ -27,7 +27,7 @@ Task<Result<auth::Secret>> secret_in_file(runtime::Disk& disk, std::string path)
   co_return auth::Secret(std::string(token));
 }
 
-// Whether the provider may answer in a moment what it did not answer now.
+// True if a retry may succeed.
 bool is_transient(ErrorCode code) {
   return code == ErrorCode::kUnavailable || code == ErrorCode::kConnectionRefused || code == ErrorCode::kConnectionClosed ||
          code == ErrorCode::kDeadlineExceeded;
@@ -35,7 +35,7 @@ bool is_transient(ErrorCode code) {
 
 }  // namespace
 
-// Says that the question is over however its coroutine ends.
+// Marks the refresh as finished, however its coroutine ends.
 struct LoginTokens::RefreshGuard {
   explicit RefreshGuard(LoginTokens& tokens) : tokens(tokens) { tokens.is_refreshing_ = true; }
   ~RefreshGuard() {
@@ -76,26 +76,26 @@ Task<Result<auth::Secret>> LoginTokens::next(Deadline deadline, runtime::StopTok
   if (is_fresh()) co_return token_.text;
   const RefreshGuard refresh(*this);
   failure_.reset();
-  // However short this caller's patience is: where it ends first, the answer is there for the next attempt.
+  // The caller's deadline is ignored here. If it passes first, the token is cached for the next attempt.
   const Duration patience = is_unexpired() ? kRenewalMax : settings_->retry_timeout;
   Result<Token> response = co_await request_with_retries(Deadline::at(executor.now() + patience), stop);
   if (response) {
     const TimestampMs now = environment_->clock.wall_ms();
-    const bool is_kept = response->until && !provider_is_file();  // others replace files before what is in them ends
+    const bool is_kept = response->until && !provider_is_file();  // a token file is replaced externally, so it is read each time
     token_ = std::move(*response);
     renew_at_ = is_kept ? now + (*token_.until - now) / 5 * 4 : 0;
     co_return token_.text;
   }
   if (is_unexpired()) co_return token_.text;
   Error why = no_token(response.error());
-  // Who calls it off says nothing about the provider.
+  // A cancellation is not a failure of the provider, so it is not shared with other callers.
   if (why.code() != ErrorCode::kCancelled) failure_.emplace(why);
   co_return fail(std::move(why));
 }
 
 Task<Result<Token>> LoginTokens::request_with_retries(Deadline deadline, runtime::StopToken stop) {
   runtime::Executor& executor = environment_->executor;
-  int closed = 0;  // by the provider, or because it is not the one that it should be
+  int closed = 0;  // closed by the provider, or after a failed TLS handshake
   for (Duration pause = settings_->pause;; pause *= 2) {
     Result<Token> token =
         co_await request_once(Deadline::at(std::min(deadline.when, executor.now() + settings_->request_timeout)));
@@ -106,7 +106,7 @@ Task<Result<Token>> LoginTokens::request_with_retries(Deadline deadline, runtime
   }
 }
 
-// What is wrong with our side of it will be wrong the next time.
+// A local configuration error is permanent and is not retried.
 Task<Result<Token>> LoginTokens::request_once(Deadline deadline) {
   if (settings_->url.empty()) {
     const TimestampMs now = environment_->clock.wall_ms();

@@ -1,7 +1,7 @@
-// The tokens by which a client logs in, asked for when a login needs one and kept until most of their time is over: so a
-// connection that must log in again has a new one before the old one ends.
+// Obtains a client's OAUTHBEARER tokens on demand and caches each for most of its lifetime, so that a connection can
+// re-authenticate with a new token before the old one expires.
 //
-// Shard    that of the environment. Callers that come while the provider is asked share its answer.
+// Shard: that of the environment. Concurrent callers share one request to the provider.
 #pragma once
 
 #include <memory>
@@ -15,23 +15,23 @@
 
 namespace weir::oauth {
 
-// By Kafka's options of clients (options.h reads them).
+// Settings from Kafka's client options (options.h).
 struct TokenSettings {
-  std::string url;  // of the token endpoint, or of a file with a token; empty: we make one that nobody signs, of `claims`
+  std::string url;  // the token endpoint or a token file; empty: an unsigned token is built from `claims`
   ClientCredentials client;
-  std::string assertion_file;  // in the place of the applicant's secret
+  std::string assertion_file;  // used instead of the client secret
   std::string claims;
   Duration claims_lifetime = std::chrono::hours(1);
-  tls::Settings trust;             // in the provider's certificate
-  Duration request_timeout = 10s;  // of one question
-  Duration pause = 100ms;          // after one that failed; twice as long after each
-  Duration retry_timeout = 10s;    // from the first question to the last
+  tls::Settings trust;             // for the provider's certificate
+  Duration request_timeout = 10s;  // for one request
+  Duration pause = 100ms;          // backoff after a failure; doubles each time
+  Duration retry_timeout = 10s;    // from the first request to the last
 };
 
 class LoginTokens final : public auth::TokenSource {
  public:
-  static constexpr Duration kRenewalMax = 1s;  // for which a login waits that could have the old token
-  static constexpr int kClosedMax = 3;         // questions that end without an answer, before it is given up
+  static constexpr Duration kRenewalMax = 1s;  // how long a login waits for renewal while the old token is valid
+  static constexpr int kClosedMax = 3;         // connections closed without a response before giving up
 
   explicit LoginTokens(std::shared_ptr<const TokenSettings> settings) : settings_(std::move(settings)) {}
 
@@ -51,11 +51,11 @@ class LoginTokens final : public auth::TokenSource {
 
   std::shared_ptr<const TokenSettings> settings_;
   std::optional<runtime::Environment> environment_;
-  std::unique_ptr<Provider> provider_;  // once it was asked
-  Token token_;                         // the last one
-  TimestampMs renew_at_ = 0;            // it
+  std::unique_ptr<Provider> provider_;  // created on first use
+  Token token_;                         // the most recent token
+  TimestampMs renew_at_ = 0;            // when to renew token_
   bool is_refreshing_ = false;
-  std::optional<Error> failure_;  // of the last question
+  std::optional<Error> failure_;  // of the last request
   runtime::WaitQueue refreshed_;
 };
 

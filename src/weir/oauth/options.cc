@@ -112,7 +112,7 @@ class IdentityReader {
     return {};
   }
 
-  // As Kafka's clients do it where nobody names an identity provider, if the login module is told what to claim.
+  // Without a token endpoint, Kafka's clients build an unsigned token from the login module's claim options. So does Weir.
   Result<void> read_unsigned(TokenSettings& settings) {
     constexpr std::string_view kText = "unsecuredLoginStringClaim_";
     constexpr std::string_view kNumber = "unsecuredLoginNumberClaim_";
@@ -131,7 +131,7 @@ class IdentityReader {
     return bad_login(fmt::format("{} is not set; set it to the token endpoint of your identity provider", kUrl));
   }
 
-  // RFC 7628 says what may stand there.
+  // RFC 7628 defines the allowed characters.
   Result<std::string> extensions(std::string_view prefix) const {
     const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
     const auto is_text = [](char c) { return (c >= ' ' && c <= '~') || c == '\t' || c == '\r' || c == '\n'; };

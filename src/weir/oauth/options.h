@@ -1,5 +1,5 @@
-// Who a client is whose identity provider gives it tokens, by Kafka's options of clients: sasl.oauthbearer.*, sasl.login.*, and
-// what sasl.jaas.config says where these are silent.
+// Builds an OAUTHBEARER client identity from Kafka's client options: sasl.oauthbearer.* and sasl.login.*, with sasl.jaas.config
+// as the fallback.
 #pragma once
 
 #include <map>
@@ -12,7 +12,7 @@ namespace weir::oauth {
 
 using Options = std::map<std::string, std::string, std::less<>>;
 
-// Its tokens are asked for once auth::asking_from says from where. Errors: kInvalidConfig, which names the option and no secret.
+// The identity can obtain tokens after auth::bind_identity. Errors: kInvalidConfig, naming the option but never a secret.
 Result<std::shared_ptr<const auth::Identity>> identity_of(const Options& options);
 
 }  // namespace weir::oauth

@@ -1,7 +1,9 @@
-// What an identity provider says at one URL: its keys, or tokens. Over https or http, or out of a file. Only the host that the
-// URL names is asked: no redirect is followed.
+// One URL of an identity provider: its JWKS or token endpoint, over https or http, or a local file. Redirects are not followed,
+// so only the URL's host is contacted. Responses are limited to kResponseBytesMax.
 //
-// Owner    whoever asks. Shard    that of the environment. Bounds   kAnswerBytesMax
+// Owner: the caller.
+//
+// Shard: that of the environment.
 #pragma once
 
 #include <memory>
@@ -16,7 +18,7 @@
 
 namespace weir::oauth {
 
-// Whether it begins as those that can be read.
+// True if the URL has a supported scheme.
 bool is_provider_url(std::string_view url);
 
 class Provider {
@@ -25,26 +27,26 @@ class Provider {
 
   explicit Provider(const runtime::Environment& environment) : environment_(environment) {}
 
-  // Once. `trust`: who may have signed its certificate; empty: those whom this machine trusts. Errors: kInvalidConfig: the URL
-  // names no host; those of tls::Keeper::open, for https.
+  // Call once. `trust` holds the CAs for the provider's certificate; if empty, the system's CAs are used. Errors: kInvalidConfig
+  // if the URL has no host; for https, those of tls::CertificateReloader::open.
   runtime::Task<Result<void>> open(std::string_view url, tls::Settings trust);
   bool is_file() const { return location_.host.host.empty(); }
-  const std::string& path() const { return location_.target; }  // of the file
-  // Somebody on the way to it could change what it says.
+  const std::string& path() const { return location_.target; }  // for a file URL
+  // True for plain HTTP to another machine, which an attacker on the network could modify.
   bool is_unprotected() const;
 
-  // The target is that of the URL; a file is read whatever is asked. Errors: kUnavailable: it answers with another status than
-  // 200; those of http::fetch, or of the disk.
+  // Sends a GET request for the URL, or reads the file. Errors: kUnavailable for a status other than 200; those of http::fetch;
+  // disk errors.
   runtime::Task<Result<std::string>> read(Deadline deadline);
-  // Errors: those of http::fetch. Not for files.
+  // Sends `request` to the URL, which must not be a file. Errors: those of http::fetch.
   runtime::Task<Result<http::Response>> send(http::Request request, Deadline deadline);
 
  private:
   struct Location {
     bool is_secure = false;
     runtime::Endpoint host;
-    std::string authority;  // as it stands in the URL
-    std::string target;     // of the request; of a file its path
+    std::string authority;  // host and port as written in the URL
+    std::string target;     // the request target, or the file's path
   };
   static Result<Location> parse_location(std::string_view url);
 

@@ -16,9 +16,9 @@ namespace {
 
 using codec::JsonValue;
 
-constexpr size_t kProviderErrorBytesMax = 300;  // of what a provider says about a refusal
+constexpr size_t kProviderErrorBytesMax = 300;  // limit for the provider's error message
 
-// As forms have it.
+// Encodes as application/x-www-form-urlencoded.
 std::string form_encoded(std::string_view text) {
   std::string coded;
   for (const char c : text) {
@@ -47,7 +47,7 @@ std::optional<double> member_number(const JsonValue& object, std::string_view na
   return number;
 }
 
-// For a person: one line, and not too long.
+// The provider's error as one short line.
 std::string provider_error(const http::Response& response) {
   const Result<JsonValue> value = codec::parse_json(response.body);
   std::string said;
@@ -62,7 +62,7 @@ std::string provider_error(const http::Response& response) {
   return said;
 }
 
-// Whether the same question may be answered another time.
+// True if repeating the request may succeed.
 bool is_retriable_status(int status) {
   return status == 408 || status == 425 || status == 429 || (status >= 500 && status != 501);
 }
@@ -115,7 +115,7 @@ std::optional<TimestampMs> expiry_of(std::string_view token) {
   if (!claims) return std::nullopt;
   const Result<JsonValue> value = codec::parse_json(as_text(*claims));
   if (!value || value->kind != JsonValue::Kind::kObject) return std::nullopt;
-  constexpr double kLatest = 1e14;  // in seconds: its milliseconds fit
+  constexpr double kLatest = 1e14;  // in seconds; its value in milliseconds fits in int64
   const std::optional<double> end = member_number(*value, "exp");
   if (!end) return std::nullopt;
   return static_cast<TimestampMs>(std::clamp(*end, 0.0, kLatest) * 1000);

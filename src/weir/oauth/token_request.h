@@ -1,4 +1,4 @@
-// A question for a token, and what comes back (RFC 6749, 7523: client credentials). Pure.
+// Builds client credentials token requests and parses their responses (RFC 6749, 7523). Pure.
 #pragma once
 
 #include <optional>
@@ -11,28 +11,28 @@
 
 namespace weir::oauth {
 
-// Who asks for a token, and for which.
+// The OAuth client and the scope that it requests.
 struct ClientCredentials {
   std::string id;
   auth::Secret secret;
   std::string scope;                // may be empty
-  bool asserts_user = false;        // the assertion is for whom the token is to be, and not for who asks
-  bool url_encodes_header = false;  // id and secret are percent-encoded before they are put together, as the RFC has it
+  bool asserts_user = false;        // the assertion is the authorization grant, not client authentication
+  bool url_encodes_header = false;  // percent-encodes the ID and secret in the header, as RFC 6749 requires
 };
 
-// `assertion`: a signed text in the place of the secret; none: the secret counts.
+// `assertion` is a signed JWT that is sent instead of the client secret.
 http::Request token_request(const ClientCredentials& client, const std::optional<auth::Secret>& assertion);
 
 struct Token {
   auth::Secret text;
-  std::optional<TimestampMs> until;  // none: it does not say
+  std::optional<TimestampMs> until;  // expiry; nullopt if unknown
 };
 
-// Errors: kSaslAuthenticationFailed: the provider refuses; kUnavailable: it may give one later. With what it says.
+// Errors, with the provider's message: kSaslAuthenticationFailed if the request is rejected; kUnavailable if a retry may succeed.
 Result<Token> parse_token_response(const http::Response& response, TimestampMs now);
-// When a web token ends (exp), nothing when it is none.
+// The expiry (exp) of a JWT, or nullopt if `token` is not a JWT with an expiry.
 std::optional<TimestampMs> expiry_of(std::string_view token);
-// A token that nobody signs, for listeners that take them: `claims` are members of a JSON object.
+// An unsigned JWT, for listeners that accept them. `claims` are the members of a JSON object, without braces.
 auth::Secret unsigned_token(std::string_view claims, TimestampMs now, Duration lasts);
 
 }  // namespace weir::oauth

@@ -21,7 +21,7 @@ using protocol::ApiVersionsResponse;
 
 namespace {
 
-// What the network knows, as why there is no TLS; else only that it is so.
+// Keeps the network's message, such as a TLS error, if it has one.
 Error connection_error(const Error& error, const runtime::Endpoint& to) {
   return {error.code(), error.message().empty() ? fmt::format("the connection to {} was lost", to.text()) : error.message()};
 }
@@ -47,8 +47,8 @@ Task<Result<ConnectionPtr>> NetworkConnection::open(runtime::Environment env, ru
 
 NetworkConnection::~NetworkConnection() { close(); }
 
-// A broker that does not know our version of ApiVersions answers in version 0 with error 35 and, since KIP-511, the range
-// it knows.
+// A broker that does not support the requested ApiVersions version responds in version 0 with error 35 and, since KIP-511, its
+// supported range.
 Task<Result<void>> NetworkConnection::negotiate_versions(Patience patience) {
   int16_t version = ApiVersionsRequest::kVersions.last;
   for (int attempt = 0; attempt < 2; ++attempt) {
@@ -59,7 +59,7 @@ Task<Result<void>> NetworkConnection::negotiate_versions(Patience patience) {
     WEIR_CO_TRY(std::vector<SharedBytes> frame, protocol::request_frame(request, version, correlation, options_.client_id));
     WEIR_CO_TRY(const SharedBytes body,
                 co_await exchange({ApiKey::kApiVersions, version, correlation}, std::move(frame), patience));
-    Reader head(body.view());  // in every version the error comes first
+    Reader head(body.view());  // the error code is the first field in every version
     const bool refused = from_wire(head.i16()) == ErrorCode::kUnsupportedVersion;
     WEIR_CO_TRY(const ApiVersionsResponse answer, protocol::decode<ApiVersionsResponse>(body, refused ? int16_t{0} : version));
     for (const auto& row : answer.api_keys) {
@@ -79,7 +79,7 @@ Task<Result<void>> NetworkConnection::negotiate_versions(Patience patience) {
 Task<Result<void>> NetworkConnection::log_in(const auth::Identity& configured, Patience patience) {
   auth::Identity identity = configured;
   if (configured.tokens != nullptr) {
-    // Before the exchange: the peer gives that one little time.
+    // Get the token first: the broker allows little time for the exchange.
     WEIR_CO_TRY(identity.password, co_await configured.tokens->next(patience.deadline, patience.stop));
   }
   protocol::SaslHandshakeRequest handshake;
@@ -109,7 +109,7 @@ Task<Result<void>> NetworkConnection::log_in(const auth::Identity& configured, P
     challenge = answer.auth_bytes;
     lasts = std::chrono::milliseconds(answer.session_lifetime_ms);
   }
-  // As Java's clients: not all at the same moment.
+  // Add jitter, as the Java client does, so that connections do not all re-authenticate at once.
   const int64_t percent = 85 + static_cast<int64_t>(env_.random.word() % 10);
   reauthenticate_at_ = lasts > 0ms ? env_.executor.now() + lasts / 100 * percent : kFarFuture;
   co_return Result<void>();
@@ -161,7 +161,7 @@ Task<Result<SharedBytes>> NetworkConnection::exchange(RequestKey id, std::vector
   const auto mine = std::make_shared<Exchange>(id, std::move(frame));
   (is_login ? unsent_login_ : unsent_).push_back(mine);
   writer_.notify_all();
-  // Behind its place in the line: those that come meanwhile follow it.
+  // The request is already queued, so requests that arrive during re-authentication stay behind it.
   if (!is_login && !is_reauthenticating_ && env_.executor.now() >= reauthenticate_at_) co_await reauthenticate(patience.deadline);
   while (!mine->outcome) {
     const Result<void> woken = co_await mine->waiter.wait(env_.executor, patience.deadline, patience.stop);
@@ -188,7 +188,7 @@ Task<void> NetworkConnection::write_loop(std::shared_ptr<NetworkConnection> self
       const std::shared_ptr<Exchange> next = std::move(due.front());
       due.pop_front();
       for (const SharedBytes& slice : next->frame) parts.push_back(slice.view());
-      if (next->id.key) self->waiting_.push_back(next);  // before the write: the answer may be faster than its return
+      if (next->id.key) self->waiting_.push_back(next);  // before the write: the response may arrive before the write returns
       sending.push_back(next);
     }
     const Result<void> written = co_await self->stream_->write_all(parts);

@@ -1,14 +1,17 @@
-// A connection over the network.
+// A Kafka client connection over the network.
 //
-// Owner    whoever opened it, by shared_ptr; its two loops (one writes, one reads) run in the TaskGroup given to `open` and
-//          hold it too. close() ends them; join the group before destroying what `env` refers to.
-// Format   Kafka's frames (protocol/frame.h).
-// Holds    - requests leave in the order in which their calls began; answers come back in that order or the peer is wrong
-//          - at most kInFlightMax requests wait for answers, and their frames take at most what the callers gave
-//          - where the peer ends logins, the next call after most of that time logs in again first; other calls wait for it, in
-//          order
-//          - a deadline that passes closes the connection: an answer that is late holds up all behind it, and nobody knows
-//            whether it will come. A stop gives up one call only: its answer is dropped when it comes.
+// Owner: the caller of open(), by shared_ptr. The read and write loops run in the TaskGroup passed to open() and also hold a
+// reference. close() ends them; join the group before destroying the services of `env`.
+//
+// Format: Kafka frames (protocol/frame.h).
+//
+// Invariants:
+// - Requests are sent in the order in which their calls began. A response out of that order is a protocol error.
+// - At most kInFlightMax requests wait for responses, and their frames use no more memory than the callers provided.
+// - If the broker limits the session lifetime, the first call after most of it has passed re-authenticates. Other calls wait, in
+//   order.
+// - A missed deadline closes the connection, because a late response blocks all later ones and may never arrive. A stop request
+//   cancels only its own call, whose response is discarded.
 #pragma once
 
 #include <deque>
@@ -24,17 +27,17 @@ namespace weir::rpc {
 
 struct ConnectionOptions {
   std::string client_id = "weir";
-  std::shared_ptr<const auth::Identity> identity = nullptr;  // none: a broker that asks who comes cannot be used
-  size_t frame_bytes_max = 128 << 20;                        // of an answer
+  std::shared_ptr<const auth::Identity> identity = nullptr;  // null: no SASL authentication
+  size_t frame_bytes_max = 128 << 20;                        // limit for a response
 };
 
 class NetworkConnection final : public Connection, public std::enable_shared_from_this<NetworkConnection> {
  public:
   static constexpr size_t kSlicesPerWriteMax = 512;
 
-  // Connects, agrees on versions and logs in. Errors: kSaslAuthenticationFailed, kUnsupportedSaslMechanism; kConnectionRefused,
-  // kConnectionClosed, kDeadlineExceeded, kCancelled, kMalformedFrame, kUnsupportedVersion (the peer's ApiVersions cannot be
-  // understood), each with the address.
+  // Connects, negotiates API versions and authenticates. Errors, each naming the address: kSaslAuthenticationFailed,
+  // kUnsupportedSaslMechanism, kConnectionRefused, kConnectionClosed, kDeadlineExceeded, kCancelled, kMalformedFrame,
+  // kUnsupportedVersion (no common version of ApiVersions).
   static Task<Result<ConnectionPtr>> open(runtime::Environment env, runtime::TaskGroup& group, runtime::Endpoint to,
                                           ConnectionOptions options, Patience patience);
   ~NetworkConnection() override;
@@ -49,13 +52,13 @@ class NetworkConnection final : public Connection, public std::enable_shared_fro
   ByteView certificate() const override { return stream_ == nullptr ? ByteView() : stream_->peer_certificate(); }
 
  private:
-  // What its answer is known by, and read with.
+  // The fields needed to match and decode a request's response.
   struct RequestKey {
-    std::optional<protocol::ApiKey> key;  // none: not answered
+    std::optional<protocol::ApiKey> key;  // nullopt: no response is expected
     int16_t version;
     int32_t correlation;
   };
-  // One request under way: shared by the call that waits and the queue, as either may go first.
+  // An in-flight request. The waiting call and the queue share it, because either may end first.
   struct Exchange {
     Exchange(RequestKey id, std::vector<SharedBytes> frame) : id(id), frame(std::move(frame)) {}
     RequestKey id;
@@ -72,7 +75,7 @@ class NetworkConnection final : public Connection, public std::enable_shared_fro
   NetworkConnection(runtime::Environment env, runtime::Endpoint to, ConnectionOptions options)
       : Connection(std::move(to)), env_(env), options_(std::move(options)) {}
 
-  // Any number does that differs from those under way: it may wrap.
+  // IDs only need to be unique among in-flight requests, so the counter may wrap.
   int32_t next_correlation() { return static_cast<int32_t>(next_correlation_++); }
   Task<Result<SharedBytes>> exchange(RequestKey id, std::vector<SharedBytes> frame, Patience patience);
   Task<Result<void>> negotiate_versions(Patience patience);
@@ -91,9 +94,9 @@ class NetworkConnection final : public Connection, public std::enable_shared_fro
   bool open_ = true;
   uint32_t next_correlation_ = 0;
   std::deque<std::shared_ptr<Exchange>> unsent_;
-  std::deque<std::shared_ptr<Exchange>> unsent_login_;  // steps of a login, which go first
-  MonoTime reauthenticate_at_ = kFarFuture;             // again
-  bool is_reauthenticating_ = false;                    // nothing else may be sent meanwhile
+  std::deque<std::shared_ptr<Exchange>> unsent_login_;  // SASL requests, which are sent first
+  MonoTime reauthenticate_at_ = kFarFuture;
+  bool is_reauthenticating_ = false;  // only SASL requests are sent meanwhile
   std::deque<std::shared_ptr<Exchange>> waiting_;
   runtime::WaitQueue writer_;
 };

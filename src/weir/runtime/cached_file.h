@@ -1,11 +1,11 @@
-// An open file of which parts lie in the system's page cache: a File may be one too.
+// An open file that may have pages in the operating system's page cache. A File may implement this interface.
 #pragma once
 
 namespace weir::runtime {
 
 class CachedFile {
  public:
-  // What was read, or written and synced, leaves memory, since nobody needs it soon: milliseconds for a gigabyte.
+  // Evicts the pages that were read, or written and synced. Takes milliseconds per gigabyte.
   virtual void leave_cache() = 0;
 
  protected:

@@ -1,7 +1,7 @@
 // A child process of the same program, and streams between it and its parent. Real: posix_spawn and Unix socket pairs. Simulated:
 // a second node.
 //
-// Shard    an object is used on the shard that created it
+// Shard: an object is used on the shard that created it.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +36,7 @@ constexpr uint64_t activity_hash(std::string_view name) {
   return hash;
 }
 
-// What a child reported when it crashed. Empty after SIGKILL and after an exit.
+// The report of a crashed child. Empty after SIGKILL and after a normal exit.
 struct CrashReport {
   static constexpr size_t kNameBytesMax = 4096;
 
@@ -63,7 +63,7 @@ class ChildProcess {
   virtual void abort() = 0;
   // SIGKILL. No effect on a process that has exited.
   virtual void kill() = 0;
-  // Resolves when the process has exited. Call it once.
+  // Completes when the process has exited. Call it once.
   virtual Task<ChildExit> wait() = 0;
 };
 

@@ -1,4 +1,4 @@
-// Files that only the user who runs the process may read: keys and secrets.
+// Writes files that only the process's user can read, for keys and secrets.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace weir::runtime {
 
-// As write_file_atomically, with mode 0600 from before the first byte is written. A simulated disk has no modes.
+// Like write_file_atomically, but the file has mode 0600 before any byte is written. A simulated disk has no modes.
 Task<Result<void>> write_private_file(Disk& disk, std::string path, Bytes content);
 
 }  // namespace weir::runtime

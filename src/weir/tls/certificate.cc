@@ -13,7 +13,7 @@ namespace {
 
 constexpr uint32_t kReplacement = 0xfffd;
 
-// Attributes that have a word; of all others Java writes the number.
+// The attributes that Java writes as keywords. It writes all others as OIDs.
 std::string_view keyword_of(int id) {
   switch (id) {
     case NID_commonName: return "CN";
@@ -29,13 +29,13 @@ std::string_view keyword_of(int id) {
   }
 }
 
-// Java calls these text, and reads all of them as UTF-8.
+// Java treats these types as strings and decodes all of them as UTF-8.
 bool is_text(int type) {
   constexpr int kTexts[] = {V_ASN1_PRINTABLESTRING, V_ASN1_T61STRING, V_ASN1_IA5STRING, V_ASN1_BMPSTRING, V_ASN1_UTF8STRING};
   return std::find(std::begin(kTexts), std::end(kTexts), type) != std::end(kTexts);
 }
 
-// Bytes that are not UTF-8 become one mark for each character that was begun.
+// Replaces each invalid UTF-8 sequence with one U+FFFD.
 std::string readable_utf8(std::string_view bytes) {
   std::string text;
   while (!bytes.empty()) {
@@ -108,7 +108,7 @@ std::string attribute_text(const X509_NAME_ENTRY* entry) {
 
 }  // namespace
 
-// The last part comes first; attributes of one part keep their order.
+// RDNs are written in reverse order. The attributes within an RDN keep their order.
 std::string name_text(const X509_NAME* name) {
   std::string text;
   for (int end = X509_NAME_entry_count(name); end > 0;) {

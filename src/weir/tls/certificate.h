@@ -1,4 +1,4 @@
-// What a certificate says of its owner, in the words of Java, which are those of Kafka's ACLs.
+// Reads a certificate's subject and expiry. Subjects are formatted as in Java, because Kafka's ACLs use that form.
 #pragma once
 
 #include <string>
@@ -10,17 +10,17 @@
 
 namespace weir::tls {
 
-// The subject of a certificate (DER, as Stream::peer_certificate() has it) as X500Principal.getName() writes it:
-// "CN=carol,OU=Ops+OU=Data,O=Acme\, Inc.,C=DE". Errors: kInvalidArgument when it is no certificate.
+// The subject of a DER certificate, such as Stream::peer_certificate(), formatted like X500Principal.getName():
+// "CN=carol,OU=Ops+OU=Data,O=Acme\, Inc.,C=DE". Errors: kInvalidArgument if the certificate is invalid.
 Result<std::string> subject_of(ByteView certificate);
-// When it ends. Errors: the same.
+// The expiry time. Errors: as for subject_of().
 Result<TimestampMs> end_of(ByteView certificate);
 
-// Whether an authority of ours made it for a node of a cluster. Means something only where such an authority is the only one that
-// is trusted: others write into subjects what they like.
+// True if the subject marks a cluster node. This is meaningful only if the cluster CA is the only trusted CA, because other CAs
+// can issue any subject.
 bool is_node_certificate(ByteView certificate);
 
-// What the subject of such a certificate has as its OU.
+// The OU in the subject of a node certificate.
 inline constexpr std::string_view kNodeUnit = "Weir node";
 
 }  // namespace weir::tls

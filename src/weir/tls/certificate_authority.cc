@@ -15,7 +15,7 @@ namespace weir::tls {
 namespace {
 
 constexpr int64_t kDayMs = 86'400'000;
-// Certificates begin a day early: the clocks of clients differ.
+// Certificates are backdated by a day to allow for clock skew.
 constexpr int64_t kEarlyDays = 1;
 
 Issued make_ca(const std::string& host, TimestampMs now) {

@@ -1,13 +1,14 @@
-// A certificate authority of our own, so that a node speaks TLS without anybody making certificates.
+// A built-in certificate authority, so that a node can use TLS without manually issued certificates.
 //
-//   state/authority.pem   its key and certificate: P-256, 10 years. Who has the key can be any node and any server of ours: back
-//                         it up, show it nobody. Each node of a cluster has a copy, and makes its own certificates with it
-//   state/server.pem      a node's key and its chain: P-256, 90 days, made anew after 60
+// Owner: the node.
 //
-// Both are PEM, of mode 0600, and replaced as wholes: after a crash the old or the new one is there. A Keeper takes up the second
-// as it takes up any other.
+// Shard: the node's.
 //
-// Owner    the node. Shard: its own.
+// Format: two PEM files with mode 0600. Each is replaced atomically.
+// - authority.pem: the CA's P-256 key and certificate, valid for 10 years. Every node of a cluster has a copy and issues its own
+//   certificate with it. Anyone with this key can impersonate any node: back it up and keep it secret.
+// - server.pem: the node's P-256 key and chain, valid for 90 days and renewed after 60. A CertificateReloader loads it like any
+//   other certificate.
 #pragma once
 
 #include <memory>
@@ -31,25 +32,25 @@ class CertificateAuthority {
   static constexpr int64_t kRenewedAfterDays = 60;
   static constexpr Duration kCheckInterval = 60min;
 
-  // Reads the authority in `directory`, or makes one; `host` goes into its name. A file that cannot be read is never replaced:
-  // clients trust what was in it. Errors: kInvalidArgument, and those of the disk.
+  // Loads the CA in `directory`, or creates one with `host` in its name. An unreadable file is never replaced, because clients
+  // trust the CA in it. Errors: kInvalidArgument, disk errors.
   static runtime::Task<Result<std::unique_ptr<CertificateAuthority>>> open(runtime::Environment env, std::string directory,
                                                                            std::string host);
   ~CertificateAuthority();
 
-  // Puts another node's authority (`copy`) into `directory`, for open. Errors: those of the disk.
+  // Stores another node's CA (from copy()) in `directory`, for open(). Errors: disk errors.
   static runtime::Task<Result<void>> install_copy(runtime::Environment env, std::string directory, std::string copy);
 
-  // Makes server.pem when it is missing, ends soon, is not ours, or lacks one of `names` (of hosts, and addresses). True when it
-  // did.
+  // Issues server.pem if it is missing, expires soon, was not issued by this CA, or lacks one of `names` (host names and IP
+  // addresses). Returns true if it did.
   runtime::Task<Result<bool>> renew(std::vector<std::string> names);
-  // Does so from time to time, until `stop`.
+  // Calls renew() periodically until `stop`.
   runtime::Task<void> watch(std::vector<std::string> names, runtime::StopToken stop);
 
-  // Of a server that shows server.pem, and of who trusts this authority.
+  // Settings for a server that presents server.pem, and for a client that trusts this CA.
   Settings server() const { return {.certificate = {.file = server_file()}}; }
   Settings client() const { return {.trusted = {.text = certificate()}}; }
-  // Between nodes: of a server that learns which of its clients are nodes (certificate.h), and of a node that dials.
+  // Settings between nodes: for a server that recognizes node certificates (certificate.h), and for a connecting node.
   Settings server_of_nodes() const {
     return {.certificate = {.file = server_file()},
             .trusted = {.text = certificate()},
@@ -57,16 +58,16 @@ class CertificateAuthority {
   }
   Settings node() const { return {.certificate = {.file = server_file()}, .trusted = {.text = certificate()}, .is_node = true}; }
 
-  // A new key and its chain as PEM, for somebody who is no node: a client whose name is `common_name`, or a server that is
-  // reached by `names`. It ends after `days`, or with the authority.
+  // Issues a key and chain as PEM that do not identify a node: for a client named `common_name`, or a server with `names`. The
+  // certificate expires after `days`, or with the CA if that is earlier.
   std::string sign(const std::string& common_name, const std::vector<std::string>& names, int64_t days = kServerDays) const {
     return make("", common_name, names, days);
   }
-  std::string certificate() const;  // PEM, for those who are to trust it
-  std::string fingerprint() const;  // SHA-256 of it, for people to compare
-  Bytes digest() const;             // the same as bytes
+  std::string certificate() const;  // PEM, for truststores
+  std::string fingerprint() const;  // SHA-256, formatted for display
+  Bytes digest() const;             // the fingerprint as bytes
   std::string copy() const;         // key and certificate as PEM, for another node of the cluster
-  // A secret that everybody has who has the key, another one for each purpose.
+  // Derives a secret from the CA key. Each purpose gets a different one.
   Bytes secret_for(std::string_view purpose) const;
 
  private:

@@ -1,4 +1,4 @@
-// What a certificate says, for people who look at it.
+// Extracts the fields of certificates for display.
 #pragma once
 
 #include <string>
@@ -11,9 +11,9 @@
 namespace weir::tls {
 
 struct CertificateInfo {
-  std::string subject;             // as certificate.h writes it; so is the issuer
-  std::string issuer;              // who signed it
-  std::vector<std::string> names;  // hosts and addresses that it is for
+  std::string subject;  // subject and issuer are formatted as in certificate.h
+  std::string issuer;
+  std::vector<std::string> names;  // subject alternative names: host names and IP addresses
   TimestampMs from = 0;
   TimestampMs until = 0;
   std::string fingerprint;  // SHA-256: "3F:A0:..."
@@ -22,14 +22,14 @@ struct CertificateInfo {
   bool is_for_clients = false;
 };
 
-// Of a certificate as DER. Errors: kInvalidArgument when it is none.
+// `certificate` is DER. Errors: kInvalidArgument if it is invalid.
 Result<CertificateInfo> certificate_info(ByteView certificate);
 
-// As PEM. Errors: the same.
+// Converts DER to PEM. Errors: as for certificate_info().
 Result<std::string> pem_of(ByteView certificate);
 
-// The certificates in a file (PEM, PKCS12 or DER), each as DER, in its order. Errors: kInvalidArgument, with a sentence that
-// names `file` and, where it needs a password, `option`.
+// The certificates in a PEM, PKCS12 or DER file, as DER and in file order. Errors: kInvalidArgument, naming `file` and, if a
+// password is needed, `option`.
 Result<std::vector<Bytes>> certificates_in(ByteView content, const std::string& password, const std::string& file,
                                            std::string_view option);
 

@@ -23,7 +23,7 @@ runtime::Task<Result<std::unique_ptr<CertificateReloader>>> CertificateReloader:
   co_return reloader;
 }
 
-// What is shown instead and cannot be read stays as it is: the rest may be new, and must not wait for it.
+// An unreadable override certificate is treated as unchanged, so that it does not block changes to the other files.
 runtime::Task<Result<Material>> CertificateReloader::read() {
   WEIR_CO_TRY(Material found, co_await read_material(env_.disk, settings_));
   if (settings_.override_certificate.empty()) co_return found;
@@ -38,11 +38,11 @@ runtime::Task<Result<Material>> CertificateReloader::read() {
   co_return found;
 }
 
-// Makes of seen_ what is of use: in the place of what is to be shown instead and is no good comes what was shown before, else the
-// node's own.
+// Builds a context from seen_. If the override certificate is invalid, falls back to the previous one, and then to the node's
+// own.
 runtime::Task<Result<void>> CertificateReloader::activate(bool is_new) {
   Result<ContextRef> made = co_await make(seen_.get());
-  was_rejected_ = !made;  // its time may come
+  was_rejected_ = !made;  // retried later: it may not be valid yet
   if (made) {
     context_ = std::move(*made);
     active_override_ = seen_->override_certificate;

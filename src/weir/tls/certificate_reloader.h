@@ -1,9 +1,11 @@
-// Keeps the Context of one side, and takes up new files: certificates end, and whoever renews them only replaces files.
+// Holds the Context of one side and reloads it when its files change, so that certificates can be renewed without a restart.
 //
-// Every kLookInterval the files are looked at. What is new is taken when key, certificate and chain fit and are valid; otherwise
-// the old Context stays, and a warning says why, once for each change. Connections under way are left alone.
+// The files are checked every kCheckInterval. A change is applied if the key, certificate and chain match and are valid.
+// Otherwise the old Context remains, and one warning is logged for each change. Open connections are not affected.
 //
-// Owner    the node, or a client. Shard: its own.
+// Owner: the node, or a client.
+//
+// Shard: the owner's.
 #pragma once
 
 #include <cstdint>
@@ -21,21 +23,21 @@ class CertificateReloader {
  public:
   static constexpr Duration kCheckInterval = 10s;
 
-  // Errors: those of read_material and Context::make, with a sentence for the operator.
+  // Errors: those of read_material and Context::make, with a message for the operator.
   static runtime::Task<Result<std::unique_ptr<CertificateReloader>>> open(runtime::Environment env, Side side, Settings settings);
   ~CertificateReloader();
 
-  // For each new connection.
+  // The context for a new connection.
   const ContextRef& context() const { return context_; }
 
-  // Looks at the files until `stop`. Who never calls it keeps what there was.
+  // Checks the files periodically until `stop`. Without this call, the initial context remains.
   runtime::Task<void> watch(runtime::StopToken stop);
-  // One look.
+  // Checks the files once.
   runtime::Task<void> check();
 
-  uint64_t reloads() const { return reloads_; }        // since the start
-  uint64_t rejections() const { return rejections_; }  // changes that were of no use
-  // Until the certificate that is shown ends, rounded down; negative afterwards. Nothing where none is shown.
+  uint64_t reloads() const { return reloads_; }        // since startup
+  uint64_t rejections() const { return rejections_; }  // changes that were invalid
+  // Days until the presented certificate expires, rounded down and negative after expiry. Nullopt without a certificate.
   std::optional<int64_t> days_left() const;
 
  private:
@@ -47,12 +49,12 @@ class CertificateReloader {
   runtime::Environment env_;
   Side side_;
   Settings settings_;
-  std::unique_ptr<Material> seen_;  // by the last look
+  std::unique_ptr<Material> seen_;  // the file contents at the last check
   ContextRef context_;
-  Bytes active_override_;      // Settings::instead, as it is in use; empty when it is not
-  std::string unreadable_;     // why it cannot be read
-  std::string warned_;         // why files could not be read, while that is so
-  bool was_rejected_ = false;  // what seen_ has
+  Bytes active_override_;      // the override certificate in use; empty if none
+  std::string unreadable_;     // the last error from reading the override certificate
+  std::string warned_;         // the logged read error, while it persists
+  bool was_rejected_ = false;  // seen_ was invalid
   uint64_t reloads_ = 0;
   uint64_t rejections_ = 0;
 };

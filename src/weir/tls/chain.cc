@@ -17,14 +17,14 @@ using StorePtr = std::unique_ptr<X509_STORE, FreedBy<X509_STORE_free>>;
 using StoreContextPtr = std::unique_ptr<X509_STORE_CTX, FreedBy<X509_STORE_CTX_free>>;
 
 constexpr size_t kChainReadBytes = 16 << 10;
-constexpr size_t kChainMax = 16;  // certificates; more prove nothing
+constexpr size_t kChainMax = 16;  // certificates; any further ones are ignored
 
 struct FreeStack {
   void operator()(STACK_OF(X509) * all) const { sk_X509_pop_free(all, X509_free); }
 };
 using ChainStackPtr = std::unique_ptr<STACK_OF(X509), FreeStack>;
 
-// One client that takes whatever it is shown. It has no way to send anything but the handshake.
+// A TLS client that accepts any certificate. It can send nothing but the handshake.
 class ChainCollector {
  public:
   explicit ChainCollector(const std::string& host) : context_(SSL_CTX_new(TLS_client_method())), ssl_(SSL_new(context_.get())) {
@@ -36,7 +36,7 @@ class ChainCollector {
     ERR_clear_error();
   }
 
-  // Whether certificates are there, or can come no more.
+  // Continues the handshake. Returns true when certificates have arrived or the handshake has ended.
   bool go_on() {
     ERR_clear_error();
     const int done = SSL_do_handshake(ssl_.get());
@@ -73,7 +73,7 @@ ChainStackPtr stack_of(const Chain& chain) {
   return stack;
 }
 
-// `all` up to one of `trusted`. Errors: what is wrong with it.
+// Builds the chain from `all` to a certificate in `trusted`. Errors: the verification failure.
 Result<Chain> verified(STACK_OF(X509) * all, X509_STORE* trusted, TimestampMs now) {
   const StoreContextPtr check(X509_STORE_CTX_new());
   X509_STORE_CTX_init(check.get(), trusted, sk_X509_value(all, 0), all);
@@ -100,7 +100,7 @@ Task<Result<Chain>> fetch_server_chain(runtime::Environment env, runtime::Endpoi
   while (!collector.go_on()) {
     const Bytes request = collector.to_send();
     const std::array<ByteView, 1> parts{request};
-    if (!request.empty()) (void)co_await stream->write_all(parts);  // what the server says counts
+    if (!request.empty()) (void)co_await stream->write_all(parts);  // the server's reply decides the outcome
     const Result<size_t> count = co_await stream->read_some(buffer);
     if (timeout.has_fired)
       co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("TLS handshake with {} timed out", server.text()));

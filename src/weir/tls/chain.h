@@ -1,4 +1,4 @@
-// Chains of certificates, looked at before anybody trusts them.
+// Fetches and verifies certificate chains that are not trusted yet.
 #pragma once
 
 #include <vector>
@@ -10,18 +10,18 @@
 
 namespace weir::tls {
 
-// As DER: somebody's own first, each signed by the next.
+// DER certificates, leaf first. Each is signed by the next.
 using Chain = std::vector<Bytes>;
 
-// What a server shows whoever connects. Nothing is verified, and nothing said but that we would speak TLS. Errors: those of
-// Network::connect; kUnsupportedFeature: it speaks no TLS; kDeadlineExceeded.
+// The chain that a server presents. It is not verified, and only handshake messages are sent. Errors: those of Network::connect;
+// kUnsupportedFeature if the server does not use TLS; kDeadlineExceeded.
 runtime::Task<Result<Chain>> fetch_server_chain(runtime::Environment env, runtime::Endpoint server, Deadline deadline);
 
 struct VerifiedChain {
-  Chain chain;                     // up to an authority that signed itself
-  bool is_system_trusted = false;  // this machine knows that authority
+  Chain chain;                     // ends with a self-signed CA
+  bool is_system_trusted = false;  // that CA is in the system's trust store
 };
-// Errors: kInvalidArgument, with why `chain` proves nothing: it does not reach an authority, or one has ended.
+// Errors: kInvalidArgument with the reason, such as a missing root CA or an expired certificate.
 Result<VerifiedChain> verify_chain(const Chain& chain, TimestampMs now);
 
 }  // namespace weir::tls

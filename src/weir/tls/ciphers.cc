@@ -7,7 +7,7 @@
 namespace weir::tls {
 namespace {
 
-// A key of its own for each connection, and no cipher that can be changed unnoticed. TLS 1.3 has no others.
+// Forward secrecy and authenticated encryption only, as in TLS 1.3.
 constexpr const char* kSafeCiphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 
 struct CipherLists {
@@ -20,7 +20,7 @@ void add_cipher(std::string& list, std::string_view name) {
   list += name;
 }
 
-// OpenSSL takes a list of which it knows a part.
+// Each name is checked separately, because OpenSSL accepts a list in which it knows only some names.
 bool is_cipher(SSL_CTX* context, const std::string& name) {
   const bool is_rule = std::string_view("!-+@").find(name.front()) != std::string_view::npos;
   const bool is_known = is_rule || SSL_CTX_set_cipher_list(context, name.c_str()) == 1;

@@ -1,4 +1,4 @@
-// Which ciphers a side of TLS takes.
+// Configures the cipher suites of a TLS context.
 #pragma once
 
 #include <string>
@@ -9,8 +9,8 @@ struct ssl_ctx_st;
 
 namespace weir::tls {
 
-// `names` as in Settings::ciphers. When they are all of one version of TLS, only that version is spoken. Errors:
-// kInvalidArgument, which names the one that is unknown.
+// `names` is Settings::ciphers. If all suites belong to one TLS version, only that version is enabled. Errors: kInvalidArgument,
+// naming the unknown suite.
 Result<void> set_ciphers(ssl_ctx_st* context, const std::string& names);
 
 }  // namespace weir::tls

@@ -12,8 +12,8 @@ namespace {
 
 int protocol_of(Version version) { return version == Version::k12 ? TLS1_2_VERSION : TLS1_3_VERSION; }
 
-// No renegotiation and no compression: both have been ways in. No tickets and no cache: a session that is taken up again would
-// pass by a certificate that has been replaced or has expired meanwhile.
+// Renegotiation and compression are disabled because both have enabled attacks. Session resumption is disabled because it would
+// bypass a certificate that has since been replaced or has expired.
 void set_rules(SSL_CTX* context, const Settings& settings) {
   SSL_CTX_set_min_proto_version(context, protocol_of(settings.min_version));
   SSL_CTX_set_max_proto_version(context, protocol_of(settings.max_version));
@@ -22,7 +22,7 @@ void set_rules(SSL_CTX* context, const Settings& settings) {
   SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
-  // As Java: each trusted certificate ends a chain, whether it signed itself or not.
+  // As in Java, any trusted certificate is a trust anchor, even if it is not self-signed.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
 }
 
@@ -37,7 +37,7 @@ Result<void> show(SSL_CTX* context, const Identity& identity, const std::string&
               fmt::format("cannot use the certificate in {} ({}); create a new certificate", from, take_openssl_error()));
 }
 
-// What nodes offer as their protocol (RFC 7301), with its length before it. Servers that know nothing of it take no notice.
+// The length-prefixed ALPN protocol (RFC 7301) that nodes offer. Other servers ignore it.
 constexpr std::string_view kNodeProtocol = "\x09weir-node";
 
 void offer_as_node(SSL_CTX* context) {
@@ -46,7 +46,7 @@ void offer_as_node(SSL_CTX* context) {
   WEIR_ASSERT(failed == 0);
 }
 
-// Before a certificate is chosen: `identity` is the one for nodes.
+// ClientHello callback: presents `identity`, the node certificate, to clients that offer kNodeProtocol.
 int choose_for_nodes(SSL* ssl, int* alert, void* identity) {
   const unsigned char* offered = nullptr;
   size_t size = 0;
@@ -65,7 +65,7 @@ int choose_for_nodes(SSL* ssl, int* alert, void* identity) {
   return SSL_CLIENT_HELLO_ERROR;
 }
 
-// The identity that is shown to all but nodes.
+// The identity presented to clients other than nodes.
 Result<Identity> override_identity(const Settings& settings, const Material& material, TimestampMs now) {
   return identity_of({.certificate = {.file = settings.override_certificate}}, {.certificate = material.override_certificate},
                      now);

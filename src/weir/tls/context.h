@@ -1,7 +1,7 @@
-// One side's keys, certificates and rules, ready for any number of connections. Never changed: what is new is a new Context, and
-// connections under way keep theirs.
+// The keys, certificates and settings of one side of TLS, shared by any number of connections. It is immutable: a reload creates
+// a new Context, and open connections keep the old one.
 //
-// Shard    any; OpenSSL counts references to it by itself.
+// Shard: any. OpenSSL's reference counting is thread-safe.
 #pragma once
 
 #include <memory>
@@ -22,7 +22,8 @@ enum class Side : uint8_t { kServer, kClient };
 
 class Context {
  public:
-  // Errors: kInvalidArgument, with a sentence for the operator. Takes a millisecond: for Offload where connections are served.
+  // Takes about a millisecond: on a serving shard, call it through Offload. Errors: kInvalidArgument, with a message for the
+  // operator.
   static Result<std::shared_ptr<const Context>> make(Side side, const Settings& settings, const Material& material,
                                                      TimestampMs now);
 
@@ -32,10 +33,10 @@ class Context {
 
   Side side() const { return side_; }
   bool verifies_name() const { return verifies_name_; }
-  // Whether the other side may show a certificate that is not trusted; it then counts as none.
+  // True if an untrusted peer certificate is ignored instead of failing the handshake.
   bool allows_untrusted_peer() const { return allows_untrusted_peer_; }
   const std::string& pinned() const { return pinned_; }
-  // When the certificate that this side shows ends; kNoTimestamp where it shows none.
+  // The expiry of this side's certificate, or kNoTimestamp if it has none.
   TimestampMs expires_ms() const { return expires_ms_; }
   ssl_ctx_st* handle() const { return handle_; }
 
@@ -48,7 +49,7 @@ class Context {
   bool allows_untrusted_peer_ = false;
   std::string pinned_;
   TimestampMs expires_ms_ = kNoTimestamp;
-  std::shared_ptr<const Identity> for_nodes_;  // where others are shown another one
+  std::shared_ptr<const Identity> for_nodes_;  // set if clients are presented a different certificate
 };
 
 using ContextRef = std::shared_ptr<const Context>;

@@ -1,9 +1,10 @@
-// A Network that dials hosts over TLS, once it is told how, and sockets of this machine in the clear.
+// A Network that connects to hosts over TLS once secure() has been called. Unix sockets always use plaintext.
 //
-// Who is given one need not know whether there is TLS: before secure(), or without it, all is as the network below does it. It
-// listens like that network, too.
+// Its users need not know whether TLS is enabled. Without secure(), and for listening, it behaves like the underlying network.
 //
-// Owner    whoever wires clients; outlives their connections. Shard    that of the environment.
+// Owner: the code that creates the clients. It outlives their connections.
+//
+// Shard: that of the environment.
 #pragma once
 
 #include <memory>
@@ -20,12 +21,12 @@ class Dialer final : public runtime::Network {
  public:
   explicit Dialer(const runtime::Environment& below) : below_(below) {}
 
-  // Once. Errors: those of Keeper::open.
+  // Call once. Errors: those of CertificateReloader::open.
   runtime::Task<Result<void>> secure(Settings settings);
-  // Takes up new certificates until `stop`; returns at once without TLS.
+  // Reloads changed certificates until `stop`. Returns at once without TLS.
   runtime::Task<void> watch(runtime::StopToken stop);
 
-  // The environment that it was made of, with this network.
+  // The underlying environment, with this object as its network.
   runtime::Environment environment();
 
   runtime::Task<Result<std::unique_ptr<runtime::Listener>>> listen(runtime::Endpoint at) override;

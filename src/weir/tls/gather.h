@@ -1,4 +1,4 @@
-// Cuts the parts of a write into records: small parts share one, large ones are read where they lie.
+// Splits the buffers of a write into TLS records. Small buffers are combined, and large ones are used without copying.
 #pragma once
 
 #include <array>
@@ -14,7 +14,7 @@ class Gather {
 
   bool is_done() const { return part_ == parts_.size(); }
   size_t left() const;
-  // What goes into the next record; `space` is used when it comes from several parts.
+  // The plaintext of the next record. `space` is used if it spans several buffers.
   ByteView next(std::array<std::byte, kRecordBytes>& space);
 
  private:

@@ -12,7 +12,7 @@ namespace {
 constexpr size_t kLoggedNamesMax = 8;
 constexpr size_t kLoggedCharsMax = 300;
 
-// What a stranger wrote, for a line of the log.
+// Truncates peer-supplied text and replaces its control characters.
 std::string sanitize_for_log(std::string text) {
   if (text.size() > kLoggedCharsMax) text = text.substr(0, kLoggedCharsMax) + "...";
   std::replace_if(text.begin(), text.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; }, '?');
@@ -27,7 +27,7 @@ std::string one_line(X509_NAME* name) {
   return sanitize_for_log({text, static_cast<size_t>(size)});
 }
 
-// The names that a certificate is for; where it has none of those, its subject.
+// The certificate's alternative names, or its subject if it has none.
 std::string names_of(X509* certificate) {
   std::vector<std::string> names = names_in(certificate);
   names.resize(std::min(names.size(), kLoggedNamesMax));
@@ -63,7 +63,7 @@ std::string certificate_error(int error, X509* certificate, const std::string& h
   }
 }
 
-// Of a client that knows the authority by its fingerprint alone.
+// True for the errors that a client with a pinned fingerprint gets from another CA.
 bool is_unknown_ca(int error) {
   return error == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN || error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT ||
          error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
@@ -74,7 +74,7 @@ std::string pin_mismatch_error(X509* certificate) {
                      one_line(X509_get_issuer_name(certificate)));
 }
 
-// What the other side said before it hung up.
+// Explains the alert that the peer sent before it closed the connection.
 std::string_view alert_message(int alert) {
   switch (alert) {
     case SSL_AD_UNKNOWN_CA:
@@ -91,10 +91,10 @@ std::string_view alert_message(int alert) {
   }
 }
 
-// The length of a Kafka request begins with a zero, HTTP with a word.
+// A Kafka request starts with a zero byte of its length, and an HTTP request with an uppercase method.
 bool is_http(ByteView first) { return std::isupper(static_cast<unsigned char>(first.front())) != 0; }
 
-// An authority that nobody here trusts yet, but whose fingerprint somebody was told.
+// True if `ca` is untrusted but matches the pinned fingerprint.
 bool is_pinned(int error, X509* ca, const std::string& pinned) {
   if (pinned.empty() || error != X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN) return false;
   unsigned char hash[EVP_MAX_MD_SIZE];

@@ -1,4 +1,4 @@
-// Why a handshake failed, as a sentence for the operator of this side.
+// Explains TLS handshake failures to the operator of this side.
 #pragma once
 
 #include <string>
@@ -7,26 +7,26 @@
 
 namespace weir::tls {
 
-// What is known of the other side, gathered while its certificate is verified.
+// The state of the verification of the peer's certificate.
 struct Verification {
-  std::string host;                    // the name or address that a client dialled
-  std::string pinned;                  // by which a client knows the authority (Settings); may be empty
-  bool allows_untrusted_peer = false;  // a refused certificate counts as none, and the handshake goes on
-  std::string rejection = {};          // why its certificate is not taken; empty when it is
-  bool has_ca_mismatch = false;        // than the pinned one
+  std::string host;                    // the host name or address that the client connected to
+  std::string pinned;                  // Settings::pinned; may be empty
+  bool allows_untrusted_peer = false;  // a rejected certificate is ignored and the handshake continues
+  std::string rejection = {};          // why the certificate was rejected; empty if it was accepted
+  bool has_ca_mismatch = false;        // the CA is not the pinned one
 };
 
-// OpenSSL's callback: writes into the Verification that is the SSL's app data. Refuses a client's certificate without a subject:
-// it would be nobody's.
+// OpenSSL's verification callback. It records the outcome in the Verification that is the SSL's app data, and rejects a client
+// certificate with an empty subject, which identifies no user.
 int verify_callback(int is_good, X509_STORE_CTX* store);
 
-// After a step that failed on this thread; empties OpenSSL's queue of errors. Begins with "it", the other side.
+// Call on the thread of the failed step. Clears OpenSSL's error queue.
 std::string handshake_error(const Verification& verification);
 
-// What a peer speaks that begins with `first` instead of TLS; a sentence as above.
+// Describes a peer whose first bytes, `first`, are not TLS.
 std::string plaintext_peer_error(ByteView first, bool is_server);
 
-// What to tell such a peer before hanging up; empty when it would not understand.
+// The response to send to such a peer before closing, or empty if its protocol has none.
 std::string_view plaintext_response(ByteView first);
 
 }  // namespace weir::tls

@@ -1,4 +1,4 @@
-// Tells the log who was refused, without letting strangers fill it.
+// Logs failed handshakes, with a rate limit so that unauthenticated clients cannot flood the log.
 #pragma once
 
 #include <string_view>
@@ -10,7 +10,7 @@ namespace weir::tls {
 
 class HandshakeFailureLog {
  public:
-  static constexpr int kLinesMax = 20;  // in each kPeriod
+  static constexpr int kLinesMax = 20;  // per kPeriod
   static constexpr Duration kPeriod = 60s;
 
   explicit HandshakeFailureLog(Logger log) : log_(log) {}

@@ -1,9 +1,10 @@
-// A certificate that a node's owner gives it, in the place of the one that it makes itself: for what clients connect to. Nodes
-// of a cluster go on knowing each other by their own.
+// A certificate that the operator imports to replace the node's own for client connections. Nodes continue to authenticate each
+// other with their own certificates.
 //
-//   state/imported.pem   key, certificate and chain up to an authority. A Keeper takes it up, and its end, as Settings::instead
+// Owner: `weir cert import` writes the file, and the node reads it.
 //
-// Owner    `weir cert import` writes it, the node reads it.
+// Format: imported.pem holds the key, the certificate and its chain up to a root CA. A CertificateReloader loads it as
+// Settings::override_certificate and notices its removal.
 #pragma once
 
 #include <string>
@@ -16,15 +17,15 @@
 namespace weir::tls {
 
 inline constexpr std::string_view kImportedFile = "imported.pem";
-// Whom clients are to trust. Not for telling clients by their certificates: others sign what they like.
+// The CAs that clients should trust. Never use it to verify client certificates: an external CA can issue any subject.
 inline constexpr std::string_view kTrustedFile = "trusted.pem";
 
-// What `given` names, as PEM that a node can show to clients that know it as `host`. Errors, each a sentence: those of
-// identity_of, and where `host` is not in it, it is not for servers, or the chain reaches no authority.
+// Returns the key and chain of `given` as PEM, for a node that clients reach as `host`. Errors: those of identity_of;
+// kInvalidArgument if the certificate is not valid for `host` or for servers, or its chain has no root CA.
 runtime::Task<Result<std::string>> prepare_import(runtime::Environment env, Settings given, std::string host);
 
-// Writes that file into `directory`: `own`, the node's authority, and that of a certificate that was imported. Errors: those of
-// the disk.
+// Writes kTrustedFile in `directory`. It contains `own`, the cluster CA, and the root CA of an imported certificate. Errors: disk
+// errors.
 runtime::Task<Result<void>> write_trusted(runtime::Disk& disk, std::string directory, std::string own);
 
 }  // namespace weir::tls

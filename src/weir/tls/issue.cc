@@ -18,7 +18,7 @@ using NamesPtr = std::unique_ptr<GENERAL_NAMES, FreedBy<GENERAL_NAMES_free>>;
 void set_serial(X509* certificate) {
   unsigned char bytes[kSerialBytes];
   WEIR_ASSERT(RAND_bytes(bytes, kSerialBytes) == 1);
-  bytes[0] = static_cast<unsigned char>((bytes[0] & 0x7f) | 0x40);  // positive, and never shorter
+  bytes[0] = static_cast<unsigned char>((bytes[0] & 0x7f) | 0x40);  // positive and of fixed length
   BIGNUM* const number = BN_bin2bn(bytes, kSerialBytes, nullptr);
   BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate));
   BN_free(number);

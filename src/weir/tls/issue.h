@@ -1,6 +1,6 @@
-// Makes keys and certificates.
+// Generates keys and certificates.
 //
-// OpenSSL's own generator makes the keys: seeded_random.h makes it repeat itself in a simulation.
+// Keys come from OpenSSL's random generator, which seeded_random.h makes deterministic in a simulation.
 #pragma once
 
 #include <string>
@@ -16,20 +16,20 @@ struct Issued {
 };
 
 struct Request {
-  std::string common_name;         // empty: no subject at all
+  std::string common_name;         // empty: no subject
   std::string unit = {};           // OU
-  std::vector<std::string> names;  // of hosts, and addresses
+  std::vector<std::string> names;  // host names and IP addresses
   bool is_ca = false;
   TimestampMs from = 0;
   TimestampMs until = 0;
 };
 
-// A P-256 key and a certificate for it, signed by `issuer`, or by itself.
+// Generates a P-256 key and its certificate, signed by `issuer`, or self-signed if that is null.
 Issued issue(const Request& request, const Issued* issuer);
 
 std::string certificate_pem(X509* certificate);
 std::string key_pem(EVP_PKEY* key);  // not encrypted
-// SHA-256, as people compare it: "3F:A0:...".
+// The SHA-256 fingerprint for display: "3F:A0:...".
 std::string fingerprint(X509* certificate);
 
 }  // namespace weir::tls

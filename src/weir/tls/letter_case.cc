@@ -9,7 +9,7 @@
 namespace weir::tls {
 
 std::string in_case(std::string_view text, LetterCase wanted) {
-  // Of the C library, whatever language the system speaks.
+  // Uses the C library's tables, independent of the system locale.
   static const locale_t letters = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
   if (wanted == LetterCase::kKept || letters == nullptr) return std::string(text);
   std::string out;

@@ -1,4 +1,4 @@
-// Letters of all scripts, small and large.
+// Unicode case conversion for principal mapping rules.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@ namespace weir::tls {
 
 enum class LetterCase : uint8_t { kKept, kLower, kUpper };
 
-// One letter for one letter: "ß" stays, where Java writes "SS".
+// Maps one character to one character: "ß" is unchanged, whereas Java produces "SS".
 std::string in_case(std::string_view text, LetterCase wanted);
 
 }  // namespace weir::tls

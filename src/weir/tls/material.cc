@@ -9,7 +9,7 @@
 namespace weir::tls {
 namespace {
 
-// Where an option of Kafka's names a store: its file, its text, its password.
+// The Kafka options of a store: its file, inline PEM and password.
 struct StoreOptions {
   std::string_view file;
   std::string_view text;
@@ -39,7 +39,7 @@ runtime::Task<Result<Bytes>> read_content(runtime::Disk& disk, Store store, Stor
   co_return fail(code, std::move(message));
 }
 
-// Takes out of `certificates` what signed `certificate`.
+// Removes the issuer of `certificate` from `certificates` and returns it.
 CertificatePtr take_issuer(X509* certificate, std::vector<CertificatePtr>& certificates) {
   const auto it = std::find_if(certificates.begin(), certificates.end(), [&](const CertificatePtr& one) {
     return X509_check_issued(one.get(), certificate) == X509_V_OK && X509_verify(certificate, X509_get0_pubkey(one.get())) == 1;

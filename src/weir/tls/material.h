@@ -1,7 +1,6 @@
-// Keys and certificates as they lie in files, and what is made of them.
+// Reads key and certificate files, and parses their contents.
 //
-// Reading is apart from understanding, so that the second runs on Offload, and so that who looks at the files again can see
-// whether anything has changed.
+// Reading is separate from parsing, so that parsing can run on Offload and a reloader can detect changes by comparing bytes.
 #pragma once
 
 #include <vector>
@@ -12,28 +11,28 @@
 
 namespace weir::tls {
 
-// What the files of Settings hold, byte for byte; empty where they are.
+// The raw contents of the stores in Settings. A member is empty if its store is not set.
 struct Material {
   Bytes certificate;
   Bytes key;
   Bytes trusted;
-  Bytes override_certificate;  // read by a Keeper
+  Bytes override_certificate;  // read by CertificateReloader
   friend bool operator==(const Material&, const Material&) = default;
 };
 
-// Errors: kNotFound, kPermissionDenied, kOutputTooLarge, and those of the disk, each naming file and option.
+// Errors, each naming the file and option: kNotFound, kPermissionDenied, kOutputTooLarge, disk errors.
 runtime::Task<Result<Material>> read_material(runtime::Disk& disk, Settings settings);
 
 struct Identity {
   KeyPtr key;
-  std::vector<CertificatePtr> chain;  // ours first, each signed by the next
+  std::vector<CertificatePtr> chain;  // leaf first; each is signed by the next
 };
 
-// Errors: kInvalidArgument, with a sentence for the operator: no certificate, no key, a wrong password, a key that does not fit,
-// a chain that does not, a certificate that is not valid at `now`.
+// Errors: kInvalidArgument, with a message for the operator, for a missing certificate or key, a wrong password, a mismatched key
+// or chain, or a certificate that is not valid at `now`.
 Result<Identity> identity_of(const Settings& settings, const Material& material, TimestampMs now);
 
-// At least one. Errors: kInvalidArgument, as above.
+// Returns at least one certificate. Errors: as for identity_of().
 Result<std::vector<CertificatePtr>> trusted_of(const Settings& settings, const Material& material);
 
 }  // namespace weir::tls

@@ -1,13 +1,15 @@
-// A Network whose streams speak TLS over those of another: servers and clients above it need not know.
+// A Network that adds TLS to the streams of another one, transparently to the servers and clients that use it.
 //
-//   tls::Network secure(env, &server_keeper, nullptr);
+//   tls::Network secure(env, &server_reloader, nullptr);
 //   http::Server server(..., secure, ...);
 //
-// Each stream speaks the Keeper's Context of the moment in which it was made. The handshake runs on its first use, and fails it
-// with a sentence that says what is wrong with whom; on a server the log has it too.
+// A stream uses the Context that was current when the stream was created. The handshake runs on first use. If it fails, that call
+// returns an error that names the peer and the cause, and a server also logs it.
 //
-// Owner    whoever wires servers and clients. Outlives its streams; the keepers and all that `below` names outlive it.
-// Shard    that of `below`.
+// Owner: the code that creates the servers and clients. It outlives its streams. The reloaders and the services of `below`
+// outlive it.
+//
+// Shard: that of `below`.
 #pragma once
 
 #include <memory>
@@ -21,19 +23,19 @@ class CertificateReloader;
 
 class Network final : public runtime::Network {
  public:
-  // Handshakes that compute at the same time, of each Network: a node's offload pool has other work too.
+  // Limit on concurrent handshake computations per Network, because the offload pool has other work too.
   static constexpr int64_t kHandshakesMax = 64;
 
-  // Who only connects needs no `server`, who only listens no `client`.
+  // `server` is needed only to listen, and `client` only to connect.
   Network(const runtime::Environment& below, const CertificateReloader* server, const CertificateReloader* client);
 
-  // As the network below. The name or address in `to` is the one that the server's certificate must be for.
+  // These behave like the underlying network's. The server's certificate must be valid for the host in `to`.
   runtime::Task<Result<std::unique_ptr<runtime::Listener>>> listen(runtime::Endpoint at) override;
   runtime::Task<Result<runtime::Endpoint>> probe(runtime::Endpoint at) override;
   runtime::Task<Result<std::unique_ptr<runtime::Stream>>> connect(runtime::Endpoint to, Deadline deadline) override;
 
-  // For protocols that begin without TLS and agree on it (PostgreSQL's): the rest of `plain`, on the server's side and on the
-  // client's. Nothing of the other side's TLS may have been read from it.
+  // Upgrade a plaintext stream, as server or client, for protocols such as PostgreSQL's that negotiate TLS. No TLS bytes of the
+  // peer may have been read from `plain`.
   std::unique_ptr<runtime::Stream> serve(std::unique_ptr<runtime::Stream> plain);
   std::unique_ptr<runtime::Stream> dial(std::unique_ptr<runtime::Stream> plain, const std::string& host);
 

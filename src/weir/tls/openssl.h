@@ -1,4 +1,4 @@
-// OpenSSL's objects with owners. For sources of this module; its other headers name OpenSSL's types by forward declarations.
+// Owning pointers and helpers for OpenSSL objects. Internal to this module, whose other headers forward-declare OpenSSL's types.
 #pragma once
 
 #include <memory>
@@ -31,15 +31,15 @@ using CertificatePtr = std::unique_ptr<X509, FreedBy<X509_free>>;
 using Pkcs12Ptr = std::unique_ptr<PKCS12, FreedBy<PKCS12_free>>;
 using TimePtr = std::unique_ptr<ASN1_TIME, FreedBy<ASN1_TIME_free>>;
 
-// What OpenSSL says about this thread's last failure; empties its queue.
+// The reason for this thread's last OpenSSL failure. Clears the error queue.
 std::string take_openssl_error();
 
 TimestampMs to_timestamp(const ASN1_TIME* time);
 std::string date_text(TimestampMs when);  // 2031-02-28
 Bytes to_der(X509* certificate);
-// As Java writes it (certificate.h).
+// Formatted as in Java (certificate.h).
 std::string name_text(const X509_NAME* name);
-// The hosts and addresses that it is for.
+// The subject alternative names: host names and IP addresses.
 std::vector<std::string> names_in(X509* certificate);
 // tls-server-end-point of RFC 5929.
 Bytes end_point_hash(X509* certificate);

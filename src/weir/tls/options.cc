@@ -33,7 +33,7 @@ Result<void> read_client_auth(const Options& options, Settings& settings) {
   return {};
 }
 
-// Set to nothing, it turns the check off; that is Kafka's way.
+// As in Kafka, an empty value disables host name verification.
 Result<void> read_name_check(const Options& options, Settings& settings) {
   constexpr std::string_view kName = "ssl.endpoint.identification.algorithm";
   if (options.find(kName) == options.end()) return {};
@@ -43,7 +43,7 @@ Result<void> read_name_check(const Options& options, Settings& settings) {
   return {};
 }
 
-// Versions before 1.2 may be named, and are not spoken.
+// Versions before 1.2 may be listed but are never enabled.
 Result<void> read_versions(const Options& options, Settings& settings) {
   constexpr std::string_view kName = "ssl.enabled.protocols";
   const std::string value = option(options, kName);
@@ -66,7 +66,7 @@ Result<void> check_type(const Options& options, std::string_view name) {
 }  // namespace
 
 Result<Settings> settings_of(const Options& options) {
-  // What a file is, is seen by looking at it: Java's JKS reader takes PKCS12 too, and stock configurations rely on it.
+  // The format is detected from the content: Java's JKS reader also accepts PKCS12, and common configurations rely on that.
   WEIR_CHECK(check_type(options, "ssl.keystore.type"));
   WEIR_CHECK(check_type(options, "ssl.truststore.type"));
   Settings settings;

@@ -1,4 +1,4 @@
-// Kafka's options of TLS, of a server or a client, as Settings.
+// Converts Kafka's ssl.* options, of a server or a client, to Settings.
 #pragma once
 
 #include <map>
@@ -9,9 +9,8 @@
 
 namespace weir::tls {
 
-// Reads the options whose names begin with "ssl."; others are left alone, and what is missing has Kafka's default. What a
-// listener overrides (listener.name.X.ssl...) must have been put in place before. Errors: kInvalidArgument, which names option
-// and value.
+// Ignores options that do not start with "ssl." and uses Kafka's defaults for missing ones. The caller must first apply
+// per-listener overrides (listener.name.X.ssl...). Errors: kInvalidArgument, naming the option and its value.
 Result<Settings> settings_of(const std::map<std::string, std::string, std::less<>>& options);
 
 }  // namespace weir::tls

@@ -23,7 +23,7 @@ std::string with_line_ends(std::string_view text) {
   return lines;
 }
 
-// Old encrypted keys have headers, whose lines matter.
+// Legacy encrypted keys have headers, whose line breaks must be preserved.
 std::string normalize_body(std::string_view body) {
   if (body.find(':') != std::string_view::npos)
     return std::string(body.substr(std::min(body.find_first_not_of(" \n"), body.size())));

@@ -1,4 +1,4 @@
-// PEM as people keep it, made so that OpenSSL reads it.
+// Normalizes PEM text so that OpenSSL can parse it.
 #pragma once
 
 #include <string>
@@ -6,8 +6,8 @@
 
 namespace weir::tls {
 
-// Each block of `text` with lines of its own. Line ends may be Windows', missing altogether (a value in a .properties file is one
-// line), or written as \n. What stands between the blocks is left out.
+// Rewrites each block of `text` with standard line breaks. The input may use CRLF, literal \n sequences, or no line breaks at
+// all, as in a .properties value. Text between blocks is dropped.
 std::string normalize_pem(std::string_view text);
 
 }  // namespace weir::tls

@@ -16,7 +16,7 @@ constexpr std::string_view kBlank = " \t\r\n";
 
 struct Piece {
   std::string text;
-  int group = -1;  // instead of text
+  int group = -1;  // if not negative, a capture group instead of `text`
 };
 
 std::unexpected<Error> bad_rule(std::string_view rule, std::string_view why) {
@@ -25,7 +25,7 @@ std::unexpected<Error> bad_rule(std::string_view rule, std::string_view why) {
 
 void skip_blank(std::string_view& text) { text.remove_prefix(std::min(text.find_first_not_of(kBlank), text.size())); }
 
-// Up to the next slash without a backslash before it, which is taken too; nothing when there is none.
+// Removes the text up to and including the next unescaped slash, and returns it without the slash. Nullopt if there is none.
 std::optional<std::string_view> take_to_slash(std::string_view& text) {
   for (size_t i = 0; i < text.size(); ++i) {
     if (text[i] == '\\')
@@ -39,7 +39,7 @@ std::optional<std::string_view> take_to_slash(std::string_view& text) {
   return std::nullopt;
 }
 
-// The digits behind a '$' that name a group that is there: of "$10" without a tenth group, the first, and "0" is text.
+// Consumes the longest group number after a '$' that exists. Without a tenth group, "$10" is group 1 followed by "0".
 int take_group(std::string_view& text, int groups) {
   int group = text.front() - '0';
   text.remove_prefix(1);
@@ -50,7 +50,7 @@ int take_group(std::string_view& text, int groups) {
   return group;
 }
 
-// As of Java's Matcher. Nothing when a '$' names no group.
+// Parses a replacement as Java's Matcher does. Returns nullopt if a '$' is not followed by a digit.
 std::optional<std::vector<Piece>> pieces_of(std::string_view text, int groups) {
   std::vector<Piece> pieces(1);
   const auto is_group = [&] { return !text.empty() && text.front() >= '0' && text.front() <= '9'; };
@@ -65,7 +65,7 @@ std::optional<std::vector<Piece>> pieces_of(std::string_view text, int groups) {
     } else if (!is_group()) {
       return std::nullopt;
     } else if (text.front() - '0' > groups) {
-      pieces.back().text += c;  // Kafka: a group that is not there is text
+      pieces.back().text += c;  // as in Kafka, a reference to a nonexistent group is literal text
     } else {
       pieces.push_back({.text = "", .group = take_group(text, groups)});
       pieces.emplace_back();
@@ -77,14 +77,14 @@ std::optional<std::vector<Piece>> pieces_of(std::string_view text, int groups) {
 }  // namespace
 
 struct PrincipalMapper::Rule {
-  std::unique_ptr<const re2::RE2> pattern;  // none: DEFAULT
+  std::unique_ptr<const re2::RE2> pattern;  // null for DEFAULT
   std::vector<Piece> pieces;
   LetterCase letters = LetterCase::kKept;
 
   std::optional<std::string> apply(const std::string& subject) const;
 };
 
-// As Java's replaceAll: a pattern that also matches nothing does so once more at the end.
+// As in Java's replaceAll, a pattern that can match the empty string matches once more at the end.
 std::optional<std::string> PrincipalMapper::Rule::apply(const std::string& subject) const {
   if (pattern == nullptr) return subject;
   if (!re2::RE2::FullMatch(subject, *pattern)) return std::nullopt;

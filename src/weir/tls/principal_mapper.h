@@ -1,7 +1,7 @@
-// ssl.principal.mapping.rules: which user a certificate's subject is.
+// Maps a certificate's subject to a user name according to ssl.principal.mapping.rules.
 //
-// Rules are separated by commas: DEFAULT keeps the subject, RULE:pattern/replacement/ takes it when the pattern matches all of
-// it, and L or U behind the last slash changes the case. The first that applies wins.
+// Rules are separated by commas, and the first one that applies wins. DEFAULT keeps the subject. RULE:pattern/replacement/
+// applies if the pattern matches the whole subject; a trailing L or U converts the result to lowercase or uppercase.
 #pragma once
 
 #include <memory>
@@ -16,13 +16,13 @@ namespace weir::tls {
 
 class PrincipalMapper {
  public:
-  // Errors: kInvalidArgument, which names the rule.
+  // Errors: kInvalidArgument, naming the rule.
   static Result<PrincipalMapper> parse(std::string_view text);
   ~PrincipalMapper();
   PrincipalMapper(PrincipalMapper&&) noexcept;
   PrincipalMapper& operator=(PrincipalMapper&&) noexcept;
 
-  // Nothing when no rule applies: then the connection is refused.
+  // Returns nullopt if no rule applies. The connection is then rejected.
   std::optional<std::string> apply(const std::string& subject) const;
 
  private:

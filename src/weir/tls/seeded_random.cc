@@ -22,7 +22,7 @@ int fill_seeded(unsigned char* out, int size) {
 
 int always_ready() { return 1; }
 
-// The only way in that OpenSSL has; it calls it deprecated since there are providers.
+// This is OpenSSL's only hook for the purpose, although it is deprecated in favor of providers.
 void set_openssl_random(const RAND_METHOD* method) {
 #pragma clang diagnostic push
 #pragma clang diagnostic ignored "-Wdeprecated-declarations"

@@ -1,6 +1,6 @@
-// Makes OpenSSL's random numbers those of a seed, so that two runs of a simulation send the same bytes.
+// Makes OpenSSL's random numbers deterministic, so that two runs of a simulation send the same bytes.
 //
-// It holds for the whole process while the object is there, and nothing is secret then: for simulations only.
+// It affects the whole process for the lifetime of the object and makes all keys predictable. Use it only in simulations.
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,7 @@
 
 namespace weir::tls {
 
-// OpenSSL's way to the session's buffers. Its own memory BIO would cost twice the processor time.
+// A BIO over the session's buffers. OpenSSL's memory BIO would double the CPU time.
 struct SessionBio {
   static int write(BIO* bio, const char* data, int size) {
     Bytes& outgoing = static_cast<Session*>(BIO_get_data(bio))->outgoing;

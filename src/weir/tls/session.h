@@ -1,8 +1,11 @@
-// One side of one TLS connection without I/O: ciphertext goes in and comes out as bytes, and so does plaintext.
+// One side of a TLS connection, without I/O. Ciphertext and plaintext are exchanged through buffers.
 //
-// Owner    a Stream. One thread at a time; the handshake may run on another than the rest.
-// Holds    - OpenSSL never waits for room to write: all it has to say stands in `outgoing` at once, so that a read that must say
-//            something (a new key) cannot disturb a write
+// Owner: a Stream.
+//
+// Shard: one thread at a time. The handshake may run on a different thread than the other calls.
+//
+// Invariants: OpenSSL never blocks on a write. All output is appended to `outgoing` at once, so a read that produces output, such
+// as a key update, cannot disturb a write.
 #pragma once
 
 #include <memory>
@@ -17,53 +20,51 @@ namespace weir::tls {
 
 struct Verification;
 
-// What fits into one record.
+// The maximum plaintext size of a record.
 inline constexpr size_t kRecordBytes = 16 << 10;
 
 class Session {
  public:
   enum class Step : uint8_t {
     kDone,
-    kNeedsBytes,  // of the other side
-    kEnded,       // the other side said so
-    kFailed,      // why() says why; there is no way on
+    kNeedsBytes,  // from the peer
+    kEnded,       // the peer sent close_notify
+    kFailed,      // fatal; why() gives the reason
   };
 
-  // `host` is whom a client wants to reach: a name or an address. Certificates are judged as of `now`.
+  // `host` is the name or address that a client connects to. Certificates are verified as of `now`.
   Session(ContextRef context, const std::string& host, TimestampMs now);
   ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
   Step handshake();
-  // As much as there is, up to into.size(): `count` is not 0 when kDone.
+  // Reads the available plaintext, up to into.size(). `count` is nonzero on kDone.
   Step read(MutableBytes into, size_t& count);
-  // kDone when read() would have something.
+  // Returns kDone if read() would return data.
   Step peek();
-  // Makes one record of at most kRecordBytes.
+  // Encrypts one record of at most kRecordBytes.
   Step seal(ByteView plain);
   void send_close_notify();
-  // Whether a read may have something to say without anything being wrong: new keys. In TLS 1.2 it is a refusal of a new
-  // handshake.
+  // True if a read can legitimately produce output, namely a TLS 1.3 key update. In TLS 1.2, such output rejects a renegotiation.
   bool may_write_during_read() const;
 
-  // --- what comes from the other side ------------------------------------------------------------------------------------
-  // Room for at least `bytes`; nothing may wait in it.
+  // A buffer of at least `bytes` for ciphertext from the peer. All earlier input must have been consumed.
   MutableBytes input_buffer(size_t bytes);
   void received(size_t count) { end_ = count; }
   ByteView waiting() const { return {incoming_.get() + begin_, end_ - begin_}; }
   void release_input_buffer();
 
-  // --- what is to be sent to it ------------------------------------------------------------------------------------------
+  // Ciphertext to send to the peer.
   Bytes outgoing;
 
   bool is_server() const { return context_->side() == Side::kServer; }
   const std::string& why() const { return why_; }
-  // After the handshake: why the certificate that the other side showed counts as none; empty when it does not.
+  // After the handshake: why the peer's certificate was ignored, or empty if it was not.
   const std::string& untrusted_reason() const;
-  // Whether a server is none of the authority that its client knows by a fingerprint.
+  // True if the server's CA does not match the client's pinned fingerprint.
   bool has_ca_mismatch() const;
-  // Both after the handshake.
+  // Both are valid after the handshake.
   Bytes peer_certificate() const;
   Bytes channel_binding() const;
 

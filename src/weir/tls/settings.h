@@ -1,5 +1,4 @@
-// What one side of TLS is told: whom it trusts, and with what it shows who it is. The names are those of Kafka's options
-// (options.h reads them).
+// The TLS settings of one side: its certificate and the CAs that it trusts. They follow Kafka's options, which options.h reads.
 #pragma once
 
 #include <cstdint>
@@ -7,42 +6,43 @@
 
 namespace weir::tls {
 
-// The largest file of keys and certificates. A truststore with every public authority has 300 KiB.
+// Size limit for a key or certificate file. A truststore with all public CAs has 300 KiB.
 inline constexpr uint64_t kStoreBytesMax = 4 << 20;
 
-// Certificates, a key, or both: a file (PEM, PKCS12 or one certificate as DER, found out by looking), or PEM text in its place.
+// Certificates, a key, or both, from a file or from inline PEM. The file format (PEM, PKCS12 or a single DER certificate) is
+// detected from the content.
 struct Store {
   std::string file;
   std::string text;
-  std::string password;  // of PKCS12, or of an encrypted key
+  std::string password;  // for PKCS12 or an encrypted key
 
   bool empty() const { return file.empty() && text.empty(); }
 };
 
-// kIfTrusted: asked for, and one that is not trusted counts as none.
+// kIfTrusted requests a certificate and ignores an untrusted one.
 enum class ClientCertificate : uint8_t { kNone, kIfTrusted, kRequested, kRequired };
-// Of a fingerprint, so that nobody makes another authority with the same ones.
+// The minimum length of a pinned fingerprint: enough to prevent forging a CA with the same prefix.
 inline constexpr size_t kPinBytes = 16;
 
 enum class Version : uint8_t { k12, k13 };
 
 struct Settings {
-  Store certificate;  // ours, with those that signed it, in any order; a server must have one
-  Store key;          // empty: the key lies in `certificate`. Its password may be given without file and text
-  Store trusted;      // who may have signed the other side's; empty: those of this system, for clients only
-  // A file with key and chain that a server shows in the place of `certificate` while it is there and good, but not to nodes of
-  // its cluster, which know each other by `certificate`.
+  Store certificate;  // this side's certificate and chain, in any order; required for a server
+  Store key;          // empty: the key is in `certificate`. A password may be set without file or text
+  Store trusted;      // CAs for the peer's certificate; empty: the system's, for clients only
+  // A file with a key and chain that a server presents instead of `certificate` while the file exists and is valid. Nodes of the
+  // cluster are still presented `certificate`.
   std::string override_certificate;
-  bool is_node = false;  // what a client says that it is, so that it is shown that one
+  bool is_node = false;  // the client identifies itself as a node, so that it is presented `certificate`
 
-  ClientCertificate client_certificate = ClientCertificate::kNone;  // what a server asks for
-  bool verifies_name = true;                                        // that the server's certificate is for the name we dialled
-  // The beginning of an authority's SHA-256: a client that does not know it yet trusts it by this alone. At least kPinBytes.
-  // Servers of others are kPermissionDenied.
+  ClientCertificate client_certificate = ClientCertificate::kNone;  // for a server
+  bool verifies_name = true;  // checks that the server's certificate is valid for the host name
+  // A prefix of a CA's SHA-256 fingerprint, at least kPinBytes long. A client that does not have the CA yet trusts it by this
+  // alone. A server with another CA causes kPermissionDenied.
   std::string pinned;
   Version min_version = Version::k12;
   Version max_version = Version::k13;
-  // Names as Java or OpenSSL write them, separated by commas or colons; empty: ECDHE with AEAD, and what TLS 1.3 has.
+  // Java or OpenSSL cipher suite names, separated by commas or colons. Empty: ECDHE with AEAD, and the TLS 1.3 suites.
   std::string ciphers;
 };
 

@@ -20,7 +20,7 @@ std::string converting(std::string_view file) {
   return fmt::format("keytool -importkeystore -srckeystore {} -destkeystore {}.p12 -deststoretype PKCS12", file, file);
 }
 
-// Java's own formats before PKCS12: JKS and JCEKS.
+// Java's formats before PKCS12: JKS and JCEKS.
 bool is_old_java(ByteView content) {
   constexpr std::string_view kMagics[] = {"\xfe\xed\xfe\xed", "\xce\xce\xce\xce"};
   return std::any_of(std::begin(kMagics), std::end(kMagics),

@@ -1,4 +1,4 @@
-// One file of keys and certificates, whatever its format.
+// Parses a keystore or truststore in any supported format.
 #pragma once
 
 #include <string>
@@ -11,17 +11,17 @@
 namespace weir::tls {
 
 struct StoreContent {
-  KeyPtr key;  // the first
+  KeyPtr key;  // the first key
   std::vector<CertificatePtr> certificates;
 };
 
-// How to speak of a store in an error.
+// The names of a store in error messages.
 struct StoreName {
-  std::string_view store;     // the file, or the option with the text
-  std::string_view password;  // the option with its password
+  std::string_view store;     // the file, or the option that holds the PEM text
+  std::string_view password;  // the password option
 };
 
-// Errors: kInvalidArgument, with a sentence for the operator that names the store.
+// Errors: kInvalidArgument, with a message for the operator that names the store.
 Result<StoreContent> read_store(ByteView content, const std::string& password, const StoreName& name);
 
 }  // namespace weir::tls

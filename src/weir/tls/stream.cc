@@ -15,11 +15,11 @@ constexpr size_t kRecordOverhead = 64;                            // more than a
 constexpr size_t kReadBytesMin = kRecordBytes + kRecordOverhead;  // of ciphertext
 constexpr size_t kReadBytesMax = 256 << 10;
 constexpr size_t kHandshakeBytes = 4 << 10;
-// New keys that a peer may ask for without hearing anything from us, and the like.
+// Limit for output, such as key updates, that the peer can trigger between two writes.
 constexpr size_t kUnsentBytesMax = 16 << 10;
 constexpr int kWritesInline = 16;
 
-// A coroutine that runs until its first wait when it is called, and frees itself at its end.
+// A detached coroutine. It runs until its first suspension when called, and frees itself when it ends.
 struct DetachedWrite {
   struct promise_type : runtime::PooledFrame {
     DetachedWrite get_return_object() const noexcept { return {}; }
@@ -30,7 +30,7 @@ struct DetachedWrite {
   };
 };
 
-// The caller closes `to` right after: a peer that takes no more does not get them, and nothing stays behind.
+// Best effort: the caller closes `to` immediately, which ends the write if the peer is not reading.
 DetachedWrite send_final_bytes(std::shared_ptr<runtime::Stream> to, Bytes words) {
   const ByteView part(words);
   (void)co_await to->write_all({&part, 1});
@@ -42,7 +42,7 @@ bool begins_with_tls(ByteView first, bool is_server) {
   return first.front() == kHandshakeRecord || (!is_server && first.front() == kAlertRecord);
 }
 
-// Records until kWriteBytes are full, or all is in them.
+// Encrypts records until the output reaches kWriteBytes or the input is consumed.
 Step seal_some(Session& session, Gather& gather) {
   std::array<std::byte, kRecordBytes> space;
   const size_t bytes = gather.left();
@@ -64,7 +64,7 @@ std::unexpected<Error> Stream::failure(const std::string& why) const {
   return fail(code, fmt::format("TLS connection with {} failed: {}", peer().text(), why));
 }
 
-// --- the handshake ----------------------------------------------------------------------------------------------------
+// --- handshake ---
 
 runtime::Task<Result<void>> Stream::open() {
   if (closed_) co_return failure("");
@@ -110,7 +110,7 @@ runtime::Task<Result<void>> Stream::handshake() {
   if (session_.is_server()) WEIR_CO_CHECK(co_await receive_first_bytes());
   for (bool is_first = !session_.is_server();; is_first = false) {
     WEIR_CO_TRY(const Step step, co_await take_step());
-    // Also after a failure: it says what is wrong.
+    // Send after a failure too: the output is the alert.
     const Result<void> sent = co_await send_outgoing(false);
     if (step == Step::kDone) co_return sent;
     if (step != Step::kNeedsBytes) co_return fail(ErrorCode::kConnectionClosed, session_.why());
@@ -124,7 +124,7 @@ runtime::Task<Result<void>> Stream::handshake() {
   }
 }
 
-// Who connects and says nothing (a probe of a port) is not worth a word.
+// A client that closes without sending anything, such as a port probe, is not logged.
 runtime::Task<Result<void>> Stream::receive_first_bytes() {
   WEIR_CO_TRY(const size_t count, co_await receive(kHandshakeBytes, 1));
   if (count == 0)
@@ -138,7 +138,7 @@ runtime::Task<Result<void>> Stream::receive_first_bytes() {
   co_return fail(ErrorCode::kConnectionClosed, plaintext_peer_error(session_.waiting(), session_.is_server()));
 }
 
-// Keys and signatures take a millisecond: thousands of clients that come back at once must not hold up those that are served.
+// Key exchange and signatures take a millisecond. Offloading keeps thousands of reconnecting clients from stalling the others.
 runtime::Task<Result<Step>> Stream::take_step() {
   runtime::Executor& executor = common_.below.executor;
   WEIR_CO_CHECK(co_await common_.handshakes.acquire(executor));
@@ -148,9 +148,9 @@ runtime::Task<Result<Step>> Stream::take_step() {
   co_return step;
 }
 
-// --- reading ----------------------------------------------------------------------------------------------------------
+// --- reading ---
 
-// Ciphertext; 0 at the end of the connection.
+// Reads ciphertext. Returns 0 at the end of the connection.
 runtime::Task<Result<size_t>> Stream::receive(size_t bytes, size_t worth_waking) {
   WEIR_CO_TRY(const size_t count, co_await below_->read_some(session_.input_buffer(bytes), worth_waking));
   session_.received(count);
@@ -180,26 +180,25 @@ runtime::Task<Result<size_t>> Stream::read_some(MutableBytes into, size_t worth_
     WEIR_CO_CHECK(check_reading(step));
     if (step == Step::kDone) co_return count;
     if (step == Step::kEnded) co_return size_t{0};
-    // Part of what the caller waits for may lie in OpenSSL, as the beginning of a record: the rest of it is less than he asked
-    // for.
+    // OpenSSL may already hold the start of a record, so fewer bytes remain to arrive than the caller asked for.
     const size_t worth = worth_waking > kReadBytesMin ? worth_waking - kReadBytesMin : 1;
     WEIR_CO_TRY(const size_t received, co_await receive(std::clamp(into.size(), kReadBytesMin, kReadBytesMax), worth));
-    if (received == 0) co_return size_t{0};  // without a goodbye: who frames messages knows whether one is missing
+    if (received == 0) co_return size_t{0};  // no close_notify: the message framing detects truncation
   }
 }
 
 runtime::Task<Result<void>> Stream::readable() {
   if (phase_ != Phase::kOpen) WEIR_CO_CHECK(co_await open());
   if (closed_) co_return failure("");
-  // Whatever it is but a lack of bytes, the next read says it.
+  // For any result but kNeedsBytes, the next read returns data or the error.
   if (session_.peek() != Step::kNeedsBytes) co_return Result<void>();
   session_.release_input_buffer();
   co_return co_await below_->readable();
 }
 
-// --- writing ----------------------------------------------------------------------------------------------------------
+// --- writing ---
 
-// One at a time. What reads add meanwhile goes into a new buffer.
+// One call at a time. Output that reads produce meanwhile goes into a new buffer.
 runtime::Task<Result<void>> Stream::send_outgoing(bool more_follows) {
   if (session_.outgoing.empty()) co_return Result<void>();
   Bytes leaving = std::exchange(session_.outgoing, Bytes());
@@ -207,7 +206,7 @@ runtime::Task<Result<void>> Stream::send_outgoing(bool more_follows) {
   Result<void> sent = co_await below_->write_all({&part, 1}, more_follows);
   if (session_.outgoing.empty()) {
     leaving.clear();
-    session_.outgoing = std::move(leaving);  // its room serves the next
+    session_.outgoing = std::move(leaving);  // reuse its capacity
   }
   co_return sent;
 }
@@ -224,19 +223,18 @@ runtime::Task<Result<void>> Stream::write_all(std::span<const ByteView> parts, b
     WEIR_CO_CHECK(sent);
     if (writes % kWritesInline == 0) co_await runtime::yield(common_.below.executor);
   }
-  if (session_.outgoing.empty()) session_.outgoing = Bytes();  // idle connections hold nothing
+  if (session_.outgoing.empty()) session_.outgoing = Bytes();  // idle connections hold no buffer
   if (closed_) co_return failure("");
   co_return Result<void>();
 }
 
-// What OpenSSL still has to say, why there is no way on, say, leaves if nothing else is leaving: it would have to wait behind
-// that.
+// Sends OpenSSL's remaining output, such as an alert, unless a write is in progress and would delay it.
 void Stream::flush_and_close() {
   if (!writing_ && !session_.outgoing.empty()) send_final_bytes(below_, std::exchange(session_.outgoing, Bytes()));
   below_->close();
 }
 
-// A goodbye tells the end of the connection from a cut.
+// close_notify lets the peer distinguish a clean close from truncation.
 void Stream::close() {
   if (closed_) return;
   closed_ = true;

@@ -1,12 +1,12 @@
-// A Stream that speaks TLS over another one.
+// A Stream that adds TLS to another one.
 //
-// Owner    whoever got it from tls::Network, which must outlive it.
-// Holds    - of the operations of one turn none sees OpenSSL's state half changed: it is called only between awaits, and during
-// the
-//            handshake by the handshake alone
-//          - between awaits session_.outgoing holds only what reads had to say; it leaves with the next write, which is early
-//          enough
-//            (RFC 8446, 4.6.3), so that a read never waits for a peer that does not read
+// Owner: the caller of tls::Network, which must outlive the stream.
+//
+// Invariants:
+// - No operation sees OpenSSL's state partly updated. OpenSSL is called only between awaits and, during the handshake, only by
+//   the handshake.
+// - Between awaits, session_.outgoing holds only output that reads produced. It is sent with the next write, which RFC 8446
+//   (4.6.3) permits, so that a read never waits for a peer that is not reading.
 #pragma once
 
 #include <memory>
@@ -20,15 +20,15 @@
 
 namespace weir::tls {
 
-// From the first use of a stream to the end of its handshake.
+// Measured from the first use of a stream to the end of its handshake.
 inline constexpr Duration kHandshakeTimeout = 10s;
-// Ciphertext leaves in writes of so much.
+// The maximum size of a ciphertext write.
 inline constexpr size_t kWriteBytes = 256 << 10;
 
-// What the streams of one Network share.
+// State shared by the streams of one Network.
 struct StreamContext {
   runtime::Environment below;
-  runtime::Semaphore handshakes;  // that compute at the same time
+  runtime::Semaphore handshakes;  // limits concurrent handshake computations
   HandshakeFailureLog failure_log;
 };
 
@@ -50,7 +50,7 @@ class Stream final : public runtime::Stream {
  private:
   enum class Phase : uint8_t { kNew, kHandshake, kOpen, kFailed };
 
-  // Not inline: its frame would be part of each waiting read's.
+  // Not inlined, because its frame would enlarge that of every waiting read.
   [[gnu::noinline]] runtime::Task<Result<void>> open();
   runtime::Task<Result<void>> handshake();
   runtime::Task<Result<Session::Step>> take_step();
@@ -63,12 +63,12 @@ class Stream final : public runtime::Stream {
   std::unexpected<Error> failure(const std::string& why) const;
 
   StreamContext& common_;
-  std::shared_ptr<runtime::Stream> below_;  // shared with the last words of a closed stream
+  std::shared_ptr<runtime::Stream> below_;  // shared with the final write after close()
   Session session_;
   Phase phase_ = Phase::kNew;
   bool closed_ = false;
   bool writing_ = false;
-  runtime::Event settled_;  // the handshake is over, one way or the other
+  runtime::Event settled_;  // the handshake has succeeded or failed
   std::string why_failed_;
   Bytes peer_certificate_;
   Bytes channel_binding_;

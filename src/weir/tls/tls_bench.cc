@@ -1,5 +1,5 @@
-// Processor time of our side for a mebibyte over loopback, with and without TLS. The other side is OpenSSL on a thread of its
-// own, whose time does not count. Times 1024 is what a GiB costs.
+// Measures the CPU time per MiB over loopback, with and without TLS. The peer is OpenSSL on a separate thread, whose time is not
+// counted. Multiply by 1024 for the cost per GiB.
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -14,7 +14,7 @@ namespace {
 
 using runtime::Task;
 
-constexpr size_t kPieceBytes = 1 << 20;  // of a write or read on our side
+constexpr size_t kPieceBytes = 1 << 20;  // size of each write or read
 
 int connected_socket(uint16_t port) {
   const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -26,7 +26,7 @@ int connected_socket(uint16_t port) {
   return fd;
 }
 
-// Reads, or writes, until the other side ends.
+// Reads or writes until the other side closes.
 void play_peer(uint16_t port, bool is_secure, bool is_sender) {
   const int fd = connected_socket(port);
   SSL_CTX* const context = SSL_CTX_new(TLS_client_method());
@@ -96,7 +96,7 @@ void receive_mebibyte(benchmark::State& state) {
 }
 BENCHMARK(receive_mebibyte)->ArgName("tls")->Arg(0)->Arg(1);
 
-// Both sides of a connection that says one word, on one shard and its pool: mostly the handshake.
+// Both sides of a connection that sends one word, on one shard and its offload pool. The handshake dominates.
 void connect_and_greet(benchmark::State& state) {
   runtime::RealProcess process;
   process.run(

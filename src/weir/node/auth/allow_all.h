@@ -1,4 +1,4 @@
-// Where nobody is asked who he is.
+// Access control for a process without authentication: every request is allowed.
 #pragma once
 
 #include "weir/auth/access_control.h"

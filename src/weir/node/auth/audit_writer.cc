@@ -15,17 +15,17 @@ namespace weir::node {
 namespace {
 
 constexpr PartitionIndex kPartition{0};
-constexpr Duration kRequestTimeout = 30s;  // with the cluster, at a time
+constexpr Duration kRequestTimeout = 30s;  // for each request to the cluster
 constexpr Duration kRetryPause = 1s;       // after a failure
-constexpr Duration kFinalFlushMax = 2s;    // that a stop waits for
-constexpr Duration kPollInterval = 5s;     // for what was counted long enough
+constexpr Duration kFinalFlushMax = 2s;    // how long shutdown waits for pending entries
+constexpr Duration kPollInterval = 5s;     // for counted entries whose interval has ended
 constexpr uint64_t kCheckpointBytesMax = 4096;
-constexpr const char* kAuditRetentionMs = "31622400000";  // a year; the topic's own option may say otherwise
+constexpr const char* kAuditRetentionMs = "31622400000";  // one year; the topic's configuration can be changed later
 
 std::string checkpoint_path(const NodeOptions& options) { return options.state_dir + "/audit.json"; }
 
 struct Checkpoint {
-  Offset next{0};  // from where records may be ours
+  Offset next{0};  // first offset that may hold a later record of this node
   security::AuditLink last;
 };
 
@@ -90,7 +90,7 @@ client::Patience AuditWriter::patience() const {
 Task<void> AuditWriter::run(AuditWriter* self) {
   security::AuditTrail& trail = self->broker_.services().audit;
   runtime::Executor& executor = self->environment_.executor;
-  // A node that nobody asks for anything has no such topic.
+  // The topic is not created until there is an entry to write.
   while (trail.is_empty() && !self->stop_.stop_requested()) {
     (void)co_await trail.entries_available().wait(executor, Deadline::never(), self->stop_.token());
   }
@@ -130,7 +130,7 @@ Task<Result<void>> AuditWriter::prepare() {
   co_return Result<void>();
 }
 
-// Again when somebody has deleted it.
+// Also recreates the topic if it was deleted.
 Task<Result<void>> AuditWriter::ensure_topic() {
   cluster_->forget(std::string(kAuditTopic));
   if (co_await cluster_->topic(std::string(kAuditTopic), patience())) co_return Result<void>();
@@ -154,7 +154,7 @@ Task<Result<security::AuditLink>> AuditWriter::find_chain_end() {
               co_await admin.list_offsets(std::string(kAuditTopic), {kPartition}, client::kEarliest, patience()));
   WEIR_CO_TRY(const Offset end, co_await write_marker());
   Offset at = begins.empty() ? Offset(0) : begins.front().offset;
-  if (known.next > end) known = {};  // of a topic before this one
+  if (known.next > end) known = {};  // the topic was recreated
   at = std::max(at, known.next);
   client::Consumer consumer(*cluster_, {});
   consumer.assign(std::string(kAuditTopic), kPartition, {.kind = client::Start::Kind::kOffset, .value = at.value()});
@@ -234,7 +234,7 @@ Task<Result<void>> AuditWriter::store_once(const std::vector<std::string>* value
       outcome = fail(stored.error());
   }
   if (outcome) co_return outcome;
-  // What is behind a record that was not stored was not either; all are sent again.
+  // No record after a failed one was stored. All records are sent again.
   co_await producer_->close();
   producer_.reset();
   co_return outcome;

@@ -1,11 +1,11 @@
-// Takes what the broker's handlers leave in the audit trail, and writes it to the topic __weir_audit, as links of this node's
-// chain.
+// Writes the entries that request handlers add to the audit trail to the topic __weir_audit, as links of this node's hash chain.
 //
-//   STATE_DIR/access/audit.json   where the chain had come to: from there on the topic is read again at the start
+// Owner: Node. It starts after the broker. While the topic is not writable, entries are queued in the trail up to its capacity.
 //
-// Owner    Node, behind the broker. While the topic cannot be written, entries wait in the trail, as many as it takes.
-// Holds    a life's first link is behind the last one of the life before, also when that one died with records under way: they
-//          are committed before the mark is, a record without a value
+// Format: STATE_DIR/access/audit.json is a checkpoint of the chain. At startup the topic is read from that offset.
+//
+// Invariants: the first link after a restart follows the last link of the previous run, even if that run crashed with records in
+// flight. Those records are committed before the marker, a record with a null value.
 #pragma once
 
 #include <memory>
@@ -31,13 +31,13 @@ class AuditWriter final : public Component {
  private:
   static Task<void> run(AuditWriter* self);
   Task<void> write_loop();
-  // The topic, and the end of our chain in it. Errors: those of the cluster.
+  // Creates the topic if necessary and finds the end of this node's chain. Errors: those of the cluster.
   Task<Result<void>> prepare();
   Task<Result<void>> ensure_topic();
   Task<Result<security::AuditLink>> find_chain_end();
-  // Writes a record that says nothing, and returns its offset: what this node wrote in an earlier life lies before it.
+  // Writes an empty record and returns its offset. All records of this node's previous runs precede it.
   Task<Result<Offset>> write_marker();
-  // All of `values`, in order; again and again until they are stored. Errors: kCancelled.
+  // Writes all `values` in order, retrying until they are stored. Errors: kCancelled.
   Task<Result<void>> store(const std::vector<std::string>* values);
   Task<Result<void>> store_once(const std::vector<std::string>* values);
   Task<void> write_checkpoint();
@@ -51,8 +51,8 @@ class AuditWriter final : public Component {
   std::unique_ptr<client::Producer> producer_;
   std::optional<security::AuditChain> chain_;
   Offset written_ = kNoOffset;  // of the last record
-  bool has_warned_ = false;     // that the topic cannot be written
-  runtime::StopSource stop_;    // of waiting for more
+  bool has_warned_ = false;     // that the topic is not writable
+  runtime::StopSource stop_;    // stops waiting for new entries
   runtime::StopSource give_up_;
   runtime::TaskGroup tasks_;
 };

@@ -25,7 +25,7 @@ security::Operation operation_of(auth::Permission right) {
 
 }  // namespace
 
-// One who takes what nobody signed may be reached from fewer places than the doors are, and that of controllers knows no users.
+// A listener that accepts unsigned tokens may be less exposed than HTTP and SQL are, and a controller listener has no users.
 auth::BearerTokenValidator* service_token_validator(const std::vector<server::ListenerOptions>& listeners) {
   const auto is_for_all = [](const server::ListenerOptions& one) {
     return one.bearer != nullptr && !one.serves_controller && !one.bearer_rules->accepts_unsecured;
@@ -41,7 +41,7 @@ Task<Result<void>> BrokerAccessControl::open() {
   co_return Result<void>();
 }
 
-// The broker knows by now who else is a user.
+// The broker has loaded the cluster's users by now.
 Task<Result<void>> BrokerAccessControl::serve() {
   if (!credentials_) co_return Result<void>();
   ConfiguredKeys mock_keys = credentials_->mock_keys_of_configured();
@@ -69,12 +69,12 @@ std::optional<Uuid> BrokerAccessControl::user_id(std::string_view user) const {
 }
 
 bool BrokerAccessControl::may(const auth::Caller& caller, auth::Permission right, std::string_view topic) const {
-  // What SQL writes to topics is written by the node, which may write to its own.
+  // SQL writes to topics as the node, which may write to internal topics. Users must not inherit that permission.
   const bool reads =
       right == auth::Permission::kRead || right == auth::Permission::kDescribe || right == auth::Permission::kDescribeConfigs;
   if (requires_authentication() && !reads && !caller.is_owner && (is_internal_topic(topic) || is_written_by_nodes(topic)))
     return false;
-  // Who may create any topic may create this one.
+  // CREATE on the cluster allows creating any topic.
   return may_on(caller, right, security::topic(topic)) ||
          (right == auth::Permission::kCreate && may_on(caller, right, security::kCluster));
 }
@@ -83,7 +83,7 @@ bool BrokerAccessControl::may_on_cluster(const auth::Caller& caller, auth::Permi
   return may_on(caller, right, security::kCluster);
 }
 
-// Names that do not exist are not kept: people type passwords there.
+// The name of a failed login is not recorded, because users sometimes type a password in its place.
 void BrokerAccessControl::audit_login(const auth::Caller& caller, std::string_view protocol, bool succeeded) const {
   broker_.services().audit.count({.at = context_.environment.clock.wall_ms(),
                                   .who = succeeded ? caller.who.text() : "",
@@ -112,7 +112,7 @@ runtime::Task<Result<void>> BrokerAccessControl::begin_change(auth::Caller calle
   security::AuditTrail& trail = broker_.services().audit;
   if (!trail.is_required()) co_return Result<void>();
   const std::string error(name_of(ErrorCode::kPolicyViolation));
-  const bool is_stuck = trail.is_stuck();  // then what is refused is only counted
+  const bool is_stuck = trail.is_stuck();  // rejections are then only counted
   if (is_stuck) {
     trail.count(entry_of(caller, action, "", error));
   } else {

@@ -1,6 +1,8 @@
-// Who may come through the doors for HTTP and SQL, and what he may there: what the broker's own rules and passwords say.
+// Authenticates and authorizes HTTP and SQL users with the broker's credentials and ACLs.
 //
-// Owner    Node, behind the broker. Shard    the broker's. Once open
+// Owner: Node. It opens after the broker and is usable after open().
+//
+// Shard: the broker's.
 #pragma once
 
 #include <optional>
@@ -13,7 +15,7 @@
 
 namespace weir::node {
 
-// Whose tokens HTTP and SQL take, too: those of Kafka's clients, if somebody signs them. Null: nobody's.
+// The token validator for HTTP and SQL: that of a Kafka client listener that accepts only signed tokens, or null.
 auth::BearerTokenValidator* service_token_validator(const std::vector<server::ListenerOptions>& listeners);
 
 class BrokerAccessControl final : public Component, public auth::AccessControl {
@@ -41,7 +43,7 @@ class BrokerAccessControl final : public Component, public auth::AccessControl {
 
   const NodeContext& context_;
   const Broker& broker_;
-  std::optional<ServiceCredentials> credentials_;  // where some of Kafka's listeners ask who comes
+  std::optional<ServiceCredentials> credentials_;  // set if a Kafka listener uses SASL
 };
 
 }  // namespace weir::node

@@ -9,9 +9,9 @@
 namespace weir::node {
 namespace {
 
-constexpr size_t kSocketPathMax = 107;  // bytes; the system's bound
+constexpr size_t kSocketPathMax = 107;  // bytes; the operating system's limit
 
-// To others that know this node by what our own authority makes.
+// True if this node authenticates to others with its certificate from the cluster CA.
 bool uses_node_certificate(const WayToNodes& way) { return way.tls && way.tls->certificate.empty() && way.tls->trusted.empty(); }
 
 }  // namespace
@@ -25,7 +25,7 @@ Task<Result<void>> Encryption::open() {
   co_await prepare_owner_socket();
   const bool is_node_certificate_for_brokers = uses_node_certificate(options.to_brokers);
   const bool is_among_nodes = uses_node_certificate(options.to_controllers) || is_node_certificate_for_brokers;
-  // Also a node that speaks to others in the clear as yet, of a cluster that becomes secure in turn.
+  // During a rolling migration to TLS, a node enrolls although it still uses plaintext to other nodes.
   const bool is_migrating_to_tls = !options.join_secret.empty() && std::ranges::any_of(options.tls, [](const auto& listener) {
     return listener.second.settings.certificate.empty();
   });
@@ -46,12 +46,12 @@ Task<Result<void>> Encryption::open() {
   co_return Result<void>();
 }
 
-// The directory of the owner's socket. Where it cannot be, the node goes on without that listener.
+// Creates the directory of the owner's socket. If that fails, the node runs without this listener.
 Task<void> Encryption::prepare_owner_socket() {
   NodeOptions& options = context_.options;
   auto& listeners = options.server.listeners;
   const auto owner = std::ranges::find(listeners, true, &server::ListenerOptions::is_of_owner);
-  (void)co_await environment_.disk.remove(fmt::format("{}/{}", options.state_dir, kOwnerSocket));  // of a node before
+  (void)co_await environment_.disk.remove(fmt::format("{}/{}", options.state_dir, kOwnerSocket));  // left by a previous run
   if (owner == listeners.end()) co_return;
   const bool fits = owner->bind.host.size() <= kSocketPathMax;
   const Result<void> made = co_await environment_.disk.create_directories(options.state_dir);
@@ -81,7 +81,8 @@ Task<Result<void>> Encryption::secure(tls::Dialer& dialer, WayToNodes& way) {
   co_return Result<void>();
 }
 
-// Commands of the node's owner reach the other nodes as the node itself. Kafka's tools take the file as well.
+// Writes the client properties with which the owner's commands connect to other nodes as this node. Kafka's tools accept them
+// too.
 Task<void> Encryption::write_node_properties(bool is_node_certificate_for_brokers) {
   const std::string file = fmt::format("{}/{}", context_.options.state_dir, kNodeProperties);
   if (!is_node_certificate_for_brokers) {
@@ -104,7 +105,7 @@ Task<Result<void>> Encryption::enable_node_authentication(server::ListenerOption
   if (wanted.settings.client_certificate == tls::ClientCertificate::kNone)
     wanted.settings.client_certificate = among_nodes.client_certificate;
   if (invitations_ == nullptr) {
-    (void)co_await login_secret(context_);  // so that it is there
+    (void)co_await login_secret(context_);  // creates the file if necessary
     WEIR_CO_TRY(Bytes shared, co_await read_shared_files(environment_.disk, context_.options.state_dir));
     invitations_ = std::make_unique<auth::Invitations>(environment_.clock, ca_->secret_for(auth::kJoinMechanism), ca_->digest(),
                                                        std::move(shared));
@@ -116,7 +117,7 @@ Task<Result<void>> Encryption::enable_node_authentication(server::ListenerOption
 Task<Result<void>> Encryption::secure(server::ListenerOptions& listener, ListenerTls wanted) {
   is_presented_to_clients_ |= wanted.settings.certificate.empty() && !listener.serves_controller;
   if (wanted.settings.certificate.empty() && !listener.serves_controller) wanted.settings.override_certificate = imported_file();
-  // Clients that must show a certificate show one of `weir cert issue`, unless other authorities are named.
+  // Client certificates come from `weir cert issue`, unless other CAs are configured.
   const bool trusts_other_cas =
       wanted.settings.client_certificate != tls::ClientCertificate::kNone && !wanted.settings.trusted.empty();
   if (wanted.settings.certificate.empty() && !trusts_other_cas)
@@ -155,7 +156,7 @@ Task<Result<Encryption::ListenerState*>> Encryption::add_listener_state(std::str
 }
 
 Task<Result<void>> Encryption::ensure_own_certificate(const ListenerTls& wanted) {
-  if (ca_ != nullptr) co_return Result<void>();  // one certificate for all listeners: all have this machine's names
+  if (ca_ != nullptr) co_return Result<void>();  // all listeners share one certificate: they have the same host names
   const std::string& dir = context_.options.state_dir;
   WEIR_CO_TRY(ca_, co_await tls::CertificateAuthority::open(environment_, dir, wanted.names.front()));
   WEIR_CO_TRY(const bool is_new, co_await ca_->renew(wanted.names));
@@ -185,7 +186,7 @@ void Encryption::register_metrics(const std::string& listener, const tls::Certif
 Task<Result<void>> Encryption::stop() {
   stop_.request_stop();
   (void)co_await tasks_.join();
-  // A start that failed before was on another node's directory: the socket is that one's.
+  // If startup failed before open(), the directory may belong to a running node, and so does the socket.
   if (is_open_) (void)co_await environment_.disk.remove(fmt::format("{}/{}", context_.options.state_dir, kOwnerSocket));
   co_return Result<void>();
 }

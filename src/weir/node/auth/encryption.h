@@ -1,9 +1,9 @@
-// TLS for the listeners that speak it, and on the way to other nodes: certificates, looked at again and again, and the networks
-// on which to listen and dial.
+// The component that sets up TLS for listeners and for connections to other nodes. It loads and reloads certificates and provides
+// the networks to listen and connect on.
 //
-// Where no certificates are configured, nodes of a cluster know each other by those of an authority that they share.
+// If no certificates are configured, nodes authenticate each other with certificates from a CA that the cluster shares.
 //
-// Owner    Node, before all parts that listen or dial.
+// Owner: Node. It opens before every component that listens or connects.
 #pragma once
 
 #include <memory>
@@ -25,11 +25,11 @@ class Encryption final : public Component {
  public:
   explicit Encryption(NodeContext& context);
 
-  // Errors: what is wrong with the files of a listener, or with its rules for names.
+  // Errors: invalid certificate files or principal mapping rules of a listener.
   Task<Result<void>> open() override;
   Task<Result<void>> stop() override;
 
-  // For the doors of HTTP and SQL; null where neither speaks TLS. Once open.
+  // The TLS network of the HTTP and PostgreSQL listeners, or null if neither uses TLS. Valid after open().
   tls::Network* service_network() const { return service_network_; }
 
  private:
@@ -45,15 +45,15 @@ class Encryption final : public Component {
   Task<Result<void>> secure(server::ListenerOptions& listener, ListenerTls wanted);
   Task<Result<void>> secure(tls::Dialer& dialer, WayToNodes& way);
   Task<Result<void>> secure_services();
-  // The side of a listener that clients know as `name`.
+  // Creates the TLS state of the listener `name`.
   Task<Result<ListenerState*>> add_listener_state(std::string_view name, const ListenerTls& wanted);
-  // Makes the certificate that nobody configured. Errors: those of the disk, and of files that cannot be read.
+  // Issues a certificate from the cluster CA, for listeners that have none configured. Errors: disk errors, unreadable CA files.
   Task<Result<void>> ensure_own_certificate(const ListenerTls& wanted);
   static Task<void> renew(tls::CertificateAuthority* ca, std::vector<std::string> names, runtime::StopToken stop) {
     co_await ca->watch(std::move(names), std::move(stop));
   }
   Task<void> write_node_properties(bool is_node_certificate_for_brokers);
-  // What our own authority lets the listener do for nodes.
+  // Lets the listener authenticate nodes by the cluster CA and enroll new ones.
   Task<Result<void>> enable_node_authentication(server::ListenerOptions& listener, ListenerTls& wanted);
   static Task<void> watch_dialer(tls::Dialer* dialer, runtime::StopToken stop) { co_await dialer->watch(std::move(stop)); }
   std::string imported_file() const;
@@ -63,10 +63,10 @@ class Encryption final : public Component {
   runtime::Environment environment_;
   std::vector<std::unique_ptr<ListenerState>> listener_states_;
   tls::Network* service_network_ = nullptr;
-  std::unique_ptr<tls::CertificateAuthority> ca_;  // where a listener has no certificate of somebody else's
+  std::unique_ptr<tls::CertificateAuthority> ca_;  // set if a listener has no configured certificate
   std::unique_ptr<auth::Invitations> invitations_;
-  bool is_presented_to_clients_ = false;  // what authority_ signs
-  bool is_open_ = false;                  // and the owner's socket ours
+  bool is_presented_to_clients_ = false;  // clients see a certificate issued by ca_
+  bool is_open_ = false;                  // this process owns the owner's socket
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

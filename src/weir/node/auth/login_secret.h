@@ -1,5 +1,5 @@
-// What is behind the look of users that do not exist: all nodes of a cluster keep the same, so that none of them gives away who
-// does.
+// The secret from which mock SCRAM credentials of nonexistent users are derived. All nodes of a cluster share it, so that
+// comparing their challenges does not reveal which users exist.
 #pragma once
 
 #include "weir/node/node_context.h"
@@ -10,7 +10,7 @@ namespace weir::node {
 // In state_dir.
 inline constexpr std::string_view kLoginSecretFile = "login.secret";
 
-// Makes it where there is none. Where it cannot be kept it lasts until the next start; the log says so.
+// Reads the secret, or creates it. If it cannot be stored, a warning is logged and it lasts until the next restart.
 runtime::Task<Bytes> login_secret(NodeContext& context);
 
 }  // namespace weir::node

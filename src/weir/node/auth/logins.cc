@@ -47,7 +47,7 @@ class LoginChooser {
     problems_.push_back(problem_at(where_set(settings_, name), sentence));
   }
 
-  // Users of PLAIN that the configuration has for this listener.
+  // Reads the PLAIN users configured for this listener.
   void find_plain_users() {
     const std::string name = nearest("PLAIN", kJaas);
     if (name.empty()) return;
@@ -90,8 +90,8 @@ class LoginChooser {
     if (!tls) problem(name, fmt::format("{}: {}", name, tls.error().message()));
   }
 
-  // Kafka takes them where nothing is said about keys. Here somebody must have said so: the options of its login module that are
-  // about such tokens begin with "unsecured".
+  // Kafka accepts unsigned tokens when no keys are configured. Weir requires an explicit opt-in: a login module option whose name
+  // starts with "unsecured".
   void take_unsecured(auth::BearerRules& rules, const std::string& name, const auth::JaasEntry& entry) {
     for (const auto& [option, value] : entry.options) {
       if (!option.starts_with("unsecured")) continue;

@@ -1,12 +1,12 @@
-// How long the logins of a listener last and whose tokens it takes, as the configuration says.
+// Reads a listener's SASL options: session lifetime, PLAIN users and OAUTHBEARER validation.
 #pragma once
 
 #include "weir/node/config.h"
 
 namespace weir::node {
 
-// Fills in session_max, plain_users and bearer_rules; its name and mechanisms are there. Problems: what cannot be, and where it
-// is set.
+// Sets session_max, plain_users and bearer_rules. The listener's name and mechanisms must be set. Returns the configuration
+// errors, each with its location.
 Problems choose_logins(const Settings& settings, server::ListenerOptions& listener);
 
 }  // namespace weir::node

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view kLogin = "sasl.jaas.config";
 
-// What oauth::identity_of reads; each may be set for the listener alone.
+// The options that oauth::identity_of reads. Each can be overridden per listener.
 constexpr std::string_view kBearerOptions[] = {
     "sasl.jaas.config",
     "sasl.login.connect.timeout.ms",

@@ -1,4 +1,4 @@
-// Who this node says that it is where other nodes ask by SASL: sasl.jaas.config of their listener, as Kafka's brokers read it.
+// The SASL identity with which this node authenticates to other nodes, read from the listener's sasl.jaas.config as in Kafka.
 #pragma once
 
 #include <memory>
@@ -8,8 +8,8 @@
 
 namespace weir::node {
 
-// `mechanism` is the option that names it: sasl.mechanism.inter.broker.protocol, or that of controllers. Errors: kInvalidConfig,
-// with a sentence that names the option.
+// `mechanism` is the name of the option that selects the mechanism: sasl.mechanism.inter.broker.protocol or
+// sasl.mechanism.controller.protocol. Errors: kInvalidConfig, naming the option.
 Result<std::shared_ptr<const auth::Identity>> node_identity(const Settings& settings, const std::string& listener,
                                                             std::string_view mechanism);
 

@@ -1,7 +1,9 @@
-// What logins by HTTP and SQL are checked against: the users of the cluster, and those whom a listener's sasl.jaas.config names
-// (user_NAME="PASSWORD"). SQL asks for keys of SCRAM, which follow from a password.
+// Credentials for HTTP and SQL logins: the cluster's users, and the users in a listener's sasl.jaas.config
+// (user_NAME="PASSWORD"). PostgreSQL clients use SCRAM, so SCRAM keys are derived from the configured passwords.
 //
-// Owner    Gatekeeper. Shard    the broker's.
+// Owner: BrokerAccessControl.
+//
+// Shard: the broker's.
 #pragma once
 
 #include <map>
@@ -13,22 +15,22 @@ namespace weir::node {
 
 using ConfiguredKeys = std::map<std::string, auth::ScramKeys, std::less<>>;
 
-// Milliseconds for each user: for Offload. `looks`: with the salts and iterations that they are to have.
+// Derives keys with the salts and iteration counts of `mock_keys`. Takes milliseconds per user: call it through Offload.
 ConfiguredKeys keys_of_configured(const auth::PlainUsers& users, ConfiguredKeys mock_keys);
 
 class ServiceCredentials final : public auth::Credentials {
  public:
-  // Both outlive it.
+  // Both arguments outlive the object.
   ServiceCredentials(const auth::Credentials& cluster, const auth::PlainUsers& configured)
       : cluster_(cluster), configured_(configured) {}
 
   const auth::PlainUsers& configured() const { return configured_; }
-  // As those who do not exist look now, for SCRAM-SHA-256.
+  // The SCRAM-SHA-256 keys that the configured users currently present, so that their salts do not change in set_keys().
   ConfiguredKeys mock_keys_of_configured() const;
-  // Before, SQL knows only those of the cluster.
+  // Until this is called, only the cluster's users can log in to SQL.
   void set_keys(ConfiguredKeys keys) { keys_ = std::move(keys); }
 
-  // Where the cluster knows a user of that name, too, its password counts.
+  // A credential stored in the cluster takes precedence over a configured user of the same name.
   std::optional<auth::ScramKeys> scram_keys(auth::Hash hash, std::string_view user) const override;
   std::optional<auth::Secret> plain_password(std::string_view user) const override;
   std::optional<Uuid> user_id(std::string_view user) const override {

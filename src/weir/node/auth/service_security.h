@@ -1,4 +1,4 @@
-// What the doors for HTTP and SQL are given: who may come, and how they speak TLS.
+// The access control and TLS that the HTTP and PostgreSQL services use.
 #pragma once
 
 #include "weir/auth/access_control.h"
@@ -8,7 +8,7 @@ namespace weir::node {
 
 struct ServiceSecurity {
   const auth::AccessControl& access_control;
-  const Encryption& encryption;  // for_doors(), once open
+  const Encryption& encryption;  // its service_network() is valid after open()
 };
 
 }  // namespace weir::node

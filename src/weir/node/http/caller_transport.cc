@@ -9,7 +9,7 @@ using runtime::Task;
 
 namespace {
 
-// To another node: what any node can answer is asked here.
+// A connection to another node. Requests that any broker can serve go to the local broker.
 class ProxiedConnection final : public rpc::Connection {
  public:
   ProxiedConnection(server::Services& services, rpc::ConnectionPtr here, rpc::ConnectionPtr there, const LoopbackTransport& own)
@@ -30,12 +30,12 @@ class ProxiedConnection final : public rpc::Connection {
   Task<Result<void>> call(rpc::Call call, rpc::Patience patience, int16_t version_max = INT16_MAX) override {
     const auto api = static_cast<protocol::ApiKey>(call.request_type.key);
     if (!server::is_node_specific(api)) co_return co_await here_->call(call, patience, version_max);
-    // The connection may be given up while it is used.
+    // The pool may drop the connection during the call.
     const rpc::ConnectionPtr there = there_;
     const std::shared_ptr<server::Session> session = session_;
     co_return co_await server::proxied_request(services_, *session, call, {*there, patience, version_max});
   }
-  // What is not answered has no place for a refusal.
+  // A request without a response could not report an authorization failure.
   Task<Result<void>> post(rpc::Call /*call*/, rpc::Patience /*patience*/, int16_t /*version_max*/) override {
     co_return fail(ErrorCode::kInvalidRequest, "requests without a response (acks=0) are not supported on this connection");
   }

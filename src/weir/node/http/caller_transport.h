@@ -1,7 +1,9 @@
-// How somebody who came over HTTP reaches the brokers: this node's by its handlers, which know his rights, and others through
-// this node, which checks them itself (server/proxied_request.h).
+// Connects an HTTP user to the brokers. The local broker's handlers are called directly and apply the user's ACLs. Requests for
+// other brokers are authorized here and then sent as this node (server/proxied_request.h).
 //
-// Owner    the caller's room. Shard    the broker's.
+// Owner: the user's UserContext.
+//
+// Shard: the broker's.
 #pragma once
 
 #include "weir/console/user_context.h"
@@ -12,7 +14,7 @@ namespace weir::node {
 
 class CallerTransport final : public console::UserTransport {
  public:
-  // `to_brokers` is the way to other nodes, `node` who this one says there that it is; `own` asks as the caller.
+  // `to_brokers` connects to other nodes, and `node` is this node's identity there. `own` sends requests as the user.
   CallerTransport(runtime::Environment to_brokers, std::shared_ptr<const auth::Identity> node, server::Services& services,
                   std::unique_ptr<LoopbackTransport> own)
       : to_brokers_(to_brokers), node_(std::move(node)), services_(services), own_(std::move(own)), loops_(to_brokers.executor) {}

@@ -31,7 +31,7 @@ http::Field retry_after(Duration throttle) { return {"Retry-After", fmt::format(
 
 }  // namespace
 
-// One request, and what goes on after it.
+// Meters one request and its streamed response.
 class HttpQuotas::RequestMeter {
  public:
   RequestMeter(server::Services& services, const auth::Caller& caller, const http::Request& request)
@@ -41,7 +41,7 @@ class HttpQuotas::RequestMeter {
     info_.session = &session_;
   }
 
-  // For what was used before it came.
+  // The delay caused by usage before this request.
   Duration pending_throttle(Quota bytes) {
     if (is_live_) return 0ms;
     return std::max(quotas().pending_throttle_time(table(), info_, bytes, now()),
@@ -55,7 +55,7 @@ class HttpQuotas::RequestMeter {
     }
     throttled_until_ = now() + throttle;
   }
-  // For what was charged last. Nobody else's use makes it longer.
+  // The remaining delay for the last charge. Usage by other requests does not extend it.
   Duration remaining() const { return std::max<Duration>(throttled_until_ - now(), 0ms); }
   Task<void> throttle(runtime::StopToken gone) {
     const MonoTime until = now() + std::min(remaining(), kThrottleMax);
@@ -83,7 +83,7 @@ class HttpQuotas::MeteredBody final : public http::BodyReader {
 
   Task<Result<std::string>> next() override {
     Result<std::string> piece = co_await reader_.next();
-    if (!piece || piece->empty()) co_return piece;  // whoever has sent all hears at once what became of it
+    if (!piece || piece->empty()) co_return piece;  // a completed upload gets its response without delay
     if (meter_.remaining() > kThrottleMax) co_return fail(ErrorCode::kThrottlingQuotaExceeded, quota_message(meter_.remaining()));
     co_await meter_.throttle(stop_);
     meter_.charge({.produced_bytes = piece->size()});
@@ -102,7 +102,7 @@ class HttpQuotas::MeteredResponse final : public http::BodySource {
       : meter_(std::move(meter)), source_(std::move(source)) {}
 
   Task<std::string> next(runtime::StopToken gone) override {
-    // An event is made when it is sent; the end of a table need not wait.
+    // A live event is built after the delay, so that it is current. The end of a result is not delayed.
     if (meter_->is_live()) co_await meter_->throttle(gone);
     Usage use;
     std::string piece = co_await server::timed_start(source_->next(gone), meter_->quotas(), &use.busy);
@@ -138,7 +138,7 @@ Task<http::Response> HttpQuotas::handle_as(auth::Caller caller, http::Request re
       co_await server::timed_start(next_handler_.handle_as(std::move(caller), std::move(request)), meter->quotas(), &use.busy);
   if (!stores) use.fetched_bytes = response.body.size();
   meter->charge(use);
-  // It ended within its body.
+  // The quota ended the upload partway through the body.
   if (response.status == 429) response.fields.push_back(retry_after(meter->pending_throttle(Quota::kProduce)));
   if (response.source != nullptr) response.source = std::make_unique<MeteredResponse>(meter, std::move(response.source));
   co_return response;

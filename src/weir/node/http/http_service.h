@@ -1,7 +1,6 @@
-// The HTTP side of a process: who comes, and what answers him: the console, records by POST, and the plain pages of its kind.
+// The HTTP server of a process. It authenticates requests and serves the web console, record ingestion and the status pages.
 //
-// Owner    Node, or `weir sql run`. All that it is given outlives it.
-// Order    listen, serve, stop
+// Owner: Node, or `weir sql run`. Everything passed to it outlives it. Call listen(), serve() and stop() in that order.
 #pragma once
 
 #include <optional>
@@ -21,13 +20,13 @@ struct HttpServiceOptions {
   const auth::AccessControl& access_control;
   console::UserBackendFactory& backends;
   const console::NodeFactsSource& facts;
-  http::Handler& plain;  // answers what the console does not, and / for programs
+  http::Handler& plain;  // serves paths that the console does not, and / for non-browser clients
   console::HostNames names = {};
-  const runtime::Event* ready = nullptr;           // the rest waits for it
-  auth::BearerTokenValidator* provider = nullptr;  // of identities, whose tokens are taken
-  console::EndedLogins* ended_logins = nullptr;    // on all nodes
-  server::Services* quotas = nullptr;              // whose quotas count
-  runtime::Network* secure = nullptr;              // on which it listens, where that is not the environment's
+  const runtime::Event* ready = nullptr;           // until it is set, only health checks and metrics are served
+  auth::BearerTokenValidator* provider = nullptr;  // validates the tokens of an identity provider
+  console::EndedLogins* ended_logins = nullptr;    // logouts, shared by all nodes
+  server::Services* quotas = nullptr;              // provides the client quotas
+  runtime::Network* secure = nullptr;              // the TLS network to listen on; null: the environment's network
 };
 
 class HttpService {
@@ -36,7 +35,7 @@ class HttpService {
 
   // Errors: those of Network::listen.
   Task<Result<void>> listen(HttpOptions options);
-  // Also at this socket, which only processes of the node's owner reach: they are asked nothing. Errors: the same.
+  // Also listens on a Unix socket that only the node's owner can open, without authentication. Errors: as for listen().
   Task<Result<void>> listen_for_owner(std::string file);
   const runtime::Endpoint& local() const { return server_.local(); }
   void serve();

@@ -1,4 +1,4 @@
-// What /metrics tells of the process, whatever runs in it.
+// Process-level metrics for /metrics: CPU, memory, file descriptors and the event loop.
 #pragma once
 
 #include <string>

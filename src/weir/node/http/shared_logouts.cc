@@ -15,7 +15,7 @@ namespace {
 constexpr int8_t kSet = 0;
 constexpr int8_t kDelete = 1;
 
-// What cannot be read is kept by nobody's wish.
+// A malformed value counts as expired.
 TimestampMs expiry_of(const std::string& value) {
   TimestampMs until = 0;
   std::from_chars(value.data(), value.data() + value.size(), until);
@@ -49,7 +49,7 @@ Task<Result<void>> SharedLogouts::add(std::string login, TimestampMs until) {
   co_return Result<void>();
 }
 
-// By then no node takes it, whatever its clock says.
+// True once every node rejects the login, allowing for clock skew.
 bool SharedLogouts::is_expired(const std::string& value) const {
   return expiry_of(value) < environment_.clock.wall_ms() - console::Tickets::kSkewMs;
 }
@@ -94,7 +94,7 @@ Task<void> SharedLogouts::publish(SharedLogouts* self) {
         if (change.config_operation == kSet) self->pending_.erase(change.name.substr(metadata::kRevokedLoginPrefix.size()));
       }
       self->published_.notify_all();
-      if (self->pending_.empty()) break;  // more that may go does so with the next logout
+      if (self->pending_.empty()) break;  // remaining expired entries are deleted with the next logout
       continue;
     }
     (void)co_await runtime::sleep_until(executor, executor.now() + kRetryPause, self->stop_.token());

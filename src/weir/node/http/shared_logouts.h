@@ -1,9 +1,14 @@
-// Logins over HTTP that were ended by hand, in the metadata log: so each node knows them, also after a restart. Each goes again a
-// while after it would have ended by itself.
+// Stores HTTP logouts in the metadata log, so that they apply on every node and survive restarts. An entry is removed some time
+// after its login would have expired.
 //
-// Owner    Web. Shard    the broker's. close() before the metadata stops.
-// Format   metadata/revoked_logins.h
-// Bounds   kEndedMax logins, kOfUserMax of one user; above that his other way is a new password
+// Owner: Web. Call close() before the metadata service stops.
+//
+// Shard: the broker's.
+//
+// Format: metadata/ended_logins.h.
+//
+// Invariants: at most kEndedMax entries, and kPerUserMax for one user. Beyond that, a user must change the password to end
+// sessions on all nodes.
 #pragma once
 
 #include <map>
@@ -21,7 +26,7 @@ class SharedLogouts final : public console::EndedLogins {
   static constexpr size_t kEndedMax = 10'000;
   static constexpr size_t kPerUserMax = 1'000;
   static constexpr size_t kBatchMax = 1'000;
-  static constexpr Duration kPublishTimeout = 5s;  // of who logs out; the nodes are told later, then
+  static constexpr Duration kPublishTimeout = 5s;  // how long a logout waits; publishing continues afterwards
   static constexpr Duration kRetryPause = 1s;
 
   SharedLogouts(runtime::Environment environment, metadata::MetadataService& metadata)
@@ -36,10 +41,10 @@ class SharedLogouts final : public console::EndedLogins {
 
   static runtime::Task<void> publish(SharedLogouts* self);
   const metadata::ConfigMap& known() const;
-  // Whether one more may be kept.
+  // True if another entry fits within the limits.
   bool has_room_for(const std::string& login) const;
   bool is_expired(const std::string& value) const;
-  // What is owed, and those that may go.
+  // Adds the pending entries and deletes expired ones.
   Changes next_changes() const;
 
   runtime::Environment environment_;

@@ -69,7 +69,7 @@ console::UserBackends Web::backends_for(const auth::Caller& caller) {
           .sql = sql_.routes_for(caller)};
 }
 
-// Those that clients are told, and those of the certificate.
+// The advertised host names and those in the certificate.
 console::HostNames Web::names() const {
   const NodeOptions& options = context_.options;
   console::HostNames names;
@@ -79,7 +79,7 @@ console::HostNames Web::names() const {
   return names;
 }
 
-// Beside that of Kafka's listeners.
+// The socket is next to the owner's Kafka socket.
 Task<void> Web::listen_for_owner() {
   const std::string& dir = context_.options.state_dir;
   Result<void> listening = co_await context_.environment.disk.create_directories(dir);

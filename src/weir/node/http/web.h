@@ -1,4 +1,4 @@
-// The node's pages: the console, records by POST, metrics and health.
+// The node's HTTP component: the web console, record ingestion, metrics and health checks.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,7 @@
 
 namespace weir::node {
 
-// In the node's state_dir: the HTTP side of its owner.
+// The owner's HTTP socket, in the node's state_dir.
 inline constexpr std::string_view kWebSocket = "web.sock";
 
 class Web final : public Component, public console::NodeFactsSource, console::UserBackendFactory {
@@ -27,10 +27,10 @@ class Web final : public Component, public console::NodeFactsSource, console::Us
   Task<Result<void>> stop() override;
   console::NodeFacts facts() const override;
 
-  // Where it listens; once open.
+  // The listening address. Valid after open().
   std::optional<runtime::Endpoint> endpoint() const;
 
-  // Of the console's rooms, for tests; once open.
+  // The routes of a user context, for tests. Valid after open().
   std::vector<std::string> routes() const { return http_service_->routes(); }
 
  private:

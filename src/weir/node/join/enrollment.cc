@@ -30,7 +30,7 @@ void put_sized(Bytes& out, ByteView content) {
   out.insert(out.end(), content.begin(), content.end());
 }
 
-// Names that we do not know are from a newer node, and left alone.
+// Unknown file names come from a newer node and are ignored.
 Task<Result<void>> store_shared_files(runtime::Disk& disk, std::string state_dir, SharedBytes shared) {
   WEIR_CO_CHECK(co_await disk.create_directories(state_dir));
   std::optional<Bytes> authority;
@@ -41,7 +41,7 @@ Task<Result<void>> store_shared_files(runtime::Disk& disk, std::string state_dir
     if (reader.failed()) co_return fail(ErrorCode::kMalformedFrame, "malformed enrollment response");
     if (std::ranges::find(kSharedFiles, name) == std::end(kSharedFiles)) continue;
     if (name == tls::CertificateAuthority::kFile) {
-      authority.emplace(content.begin(), content.end());  // last: who has it has all
+      authority.emplace(content.begin(), content.end());  // written last: its presence marks enrollment as complete
       continue;
     }
     WEIR_CO_CHECK(
@@ -112,7 +112,7 @@ Task<Result<SharedBytes>> request_from_any_node(NodeContext& context, const auth
   }
 }
 
-// A node that has an authority already is asked again for its invitation when it is started with the same words.
+// A node that is already enrolled may be restarted with the same options. Its CA must then match the invitation.
 Task<Result<void>> check_ca_matches(NodeContext& context, const auth::Invitation& invitation) {
   const std::string& dir = context.options.state_dir;
   WEIR_CO_TRY(const auto own, co_await tls::CertificateAuthority::open(context.environment, dir, ""));

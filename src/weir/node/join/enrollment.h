@@ -1,10 +1,10 @@
-// How a new node is let into a cluster whose nodes know each other by certificates.
+// Enrolls a new node in a cluster whose nodes authenticate each other with certificates.
 //
-//   it has an invitation   (auth/invitation.h, from `weir cluster invite`)
-//   it finds the authority that this names behind a node's TLS, before it says anything
-//   it shows the invitation, and gets the files that nodes of a cluster share
+// 1. The node is given an invitation from `weir cluster invite` (auth/invitation.h).
+// 2. It connects with TLS and verifies that the server's CA matches the invitation before it sends anything.
+// 3. It presents the invitation and receives the files that all nodes of the cluster share.
 //
-// Then it makes its own certificate, as each of them does.
+// The node then issues its own certificate, as every node does.
 #pragma once
 
 #include "weir/auth/invitation.h"
@@ -13,16 +13,17 @@
 
 namespace weir::node {
 
-// What all nodes of a cluster keep in their state_dir, byte for byte the same.
+// Files in state_dir that are identical on all nodes of a cluster.
 inline constexpr std::string_view kSharedFiles[] = {"authority.pem", "login.secret"};
 
-// For auth::Invitations. Errors: those of the disk; a file that is not there is left out.
+// Encodes the shared files for auth::Invitations. Missing files are skipped. Errors: disk errors.
 runtime::Task<Result<Bytes>> read_shared_files(runtime::Disk& disk, std::string state_dir);
 
-// Before a node that joins makes a certificate. Does nothing where the files are there already; else asks the nodes of
-// options.join until one of them answers, and says in the log what it waits for. Errors, each a sentence for who starts the node:
-// kInvalidConfig (no invitation, one that cannot be read, or one of another cluster than the files or the nodes are of),
-// kSaslAuthenticationFailed (a node refuses it), kCancelled; those of the disk.
+// Called before a joining node issues its certificate. Does nothing if the shared files exist. Otherwise contacts the nodes in
+// options.join until one responds, and logs the reason for waiting.
+//
+// Errors, with messages for the operator: kInvalidConfig (the invitation is missing, malformed, or for another cluster than the
+// files or the nodes), kSaslAuthenticationFailed (a node rejected it), kCancelled, and disk errors.
 runtime::Task<Result<void>> enroll(NodeContext& context);
 
 }  // namespace weir::node

@@ -33,13 +33,13 @@ constexpr int8_t kControllers = 2;
 constexpr int16_t kFirstWithFenced = 2;
 constexpr int16_t kFirstWithSoftwareName = 3;
 constexpr int8_t kBrokerResource = 4;
-constexpr std::string_view kOwnOption = "weir.state.dir";  // Apache Kafka has none of that name
+constexpr std::string_view kOwnOption = "weir.state.dir";  // Apache Kafka has no such option
 
 std::unexpected<Error> discovery_error(ErrorCode code, const std::optional<std::string>& message) {
   return message && !message->empty() ? fail(code, *message) : fail(code, std::string(name_of(code)));
 }
 
-// One conversation with a cluster, over connections of its own.
+// One discovery attempt, with its own connections.
 class ClusterDiscovery {
  public:
   ClusterDiscovery(const ClusterAccess& access, Patience patience)
@@ -58,7 +58,7 @@ class ClusterDiscovery {
  private:
   Task<Result<DiscoveredCluster>> discover_at(Endpoint address) {
     auto found = co_await brokers_.connection(address, rpc::Lane::kQuick, patience_);
-    // Nobody has said whether it is a broker's address or a controller's.
+    // The address may be a broker's or a controller's.
     const Error why = found ? Error(ErrorCode::kNone) : found.error();
     if (!found && !patience_.stop.stop_requested())
       found = co_await controllers_.connection(address, rpc::Lane::kQuick, patience_);
@@ -89,7 +89,7 @@ class ClusterDiscovery {
     co_return co_await there->call(request, patience_);
   }
 
-  // Only the leader describes the quorum; every controller knows where it is.
+  // Only the leader can describe the quorum. Every controller knows the leader's address.
   Task<Result<ConnectionPtr>> leading_controller(ConnectionPtr there, DiscoveredCluster& cluster) {
     WEIR_CO_TRY(const DescribeClusterResponse controllers, co_await describe_cluster(there, kControllers));
     if (controllers.error_code != ErrorCode::kNone) co_return discovery_error(controllers.error_code, controllers.error_message);
@@ -141,7 +141,7 @@ class ClusterDiscovery {
     co_return Result<void>();
   }
 
-  // A controller describes its own options, and leaves out those that it does not know.
+  // Detects Weir by one of its options: DescribeConfigs omits options that the controller does not know.
   Task<void> detect_implementation(DiscoveredCluster& cluster) {
     const auto controller = co_await controllers_.connection(cluster.controllers.front(), rpc::Lane::kQuick, patience_);
     if (!controller) co_return;
@@ -158,7 +158,7 @@ class ClusterDiscovery {
   rpc::Pool brokers_;
   rpc::Pool controllers_;
   Patience patience_;
-  std::optional<Endpoint> leader_;  // when a controller told us
+  std::optional<Endpoint> leader_;  // set if a controller reported it
   BrokerId leader_id_ = kNoBroker;
 };
 

@@ -1,11 +1,11 @@
-// The cluster that a new node is to join, found by asking a node of it: Weir's or Apache Kafka's, at its address for clients or
-// at its controller's.
+// Discovers the cluster that a new node joins, through the client or controller address of any Weir or Apache Kafka node.
 //
-//   WEIR_CO_TRY(const ClusterFound cluster, co_await find_cluster(environment, options.join, stop));
+//   WEIR_CO_TRY(const DiscoveredCluster cluster, co_await find_cluster(environment, options.join, stop));
 //   const BrokerId id = options.has_node_id ? options.server.node_id : free_id(cluster);
 //
-// Owner    the start of a node, before a fresh directory is formatted.
-// Shard    any one.
+// Owner: node startup, before a new directory is formatted.
+//
+// Shard: any one.
 #pragma once
 
 #include <map>
@@ -22,42 +22,42 @@ namespace weir::node {
 
 struct DiscoveredCluster {
   std::string cluster_id;
-  std::vector<runtime::Endpoint> controllers;  // the voters', the leader's first; never empty
-  std::set<BrokerId> brokers;                  // that are registered, fenced ones too
+  std::vector<runtime::Endpoint> controllers;  // the voters' endpoints, the leader's first; never empty
+  std::set<BrokerId> brokers;                  // registered brokers, including fenced ones
   std::set<BrokerId> voters;
-  // Controllers do not tell of brokers that are down: one of those may have the id that free_id() gives.
+  // Controllers do not report brokers that are down. If this is false, such a broker may have the ID that free_id() returns.
   bool knows_all_brokers = false;
-  std::optional<bool> is_weir;              // the leading controller; unknown when it does not say
-  std::map<std::string, int16_t> features;  // finalized, by name: "metadata.version" 30
+  std::optional<bool> is_weir;              // whether the active controller is Weir; empty if unknown
+  std::map<std::string, int16_t> features;  // finalized feature levels, such as "metadata.version" = 30
 };
 
-// How to speak to the nodes of that cluster; the two differ where its controllers' listeners and its brokers' do.
+// How to connect to the cluster. The routes differ if its broker and controller listeners use different security settings.
 struct ClusterAccess {
   struct Route {
     runtime::Environment environment;
-    std::shared_ptr<const auth::Identity> identity = nullptr;  // for nodes that ask who comes
+    std::shared_ptr<const auth::Identity> identity = nullptr;  // for listeners that require SASL
   };
-  ClusterAccess(runtime::Environment both)
-      : brokers{both}, controllers{both} {}  // NOLINT(google-explicit-constructor): mostly so
+  // NOLINTNEXTLINE(google-explicit-constructor): both routes are usually the same
+  ClusterAccess(runtime::Environment both) : brokers{both}, controllers{both} {}
   ClusterAccess(Route brokers, Route controllers) : brokers(std::move(brokers)), controllers(std::move(controllers)) {}
   Route brokers;
   Route controllers;
 };
 
-// Asks until one of the addresses knows a cluster whose quorum has a leader; says every few seconds in the log what it waits for.
+// Retries until one of the addresses reports a cluster whose quorum has a leader. Logs the reason for waiting every few seconds.
 // Errors: kCancelled.
 runtime::Task<Result<DiscoveredCluster>> find_cluster(ClusterAccess access, std::vector<runtime::Endpoint> join,
                                                       runtime::StopToken stop);
 
-// The same, each address once: for a directory that has a cluster already. Errors: why the last one did not tell, a sentence.
+// Tries each address once, for a directory that already belongs to a cluster. Errors: the failure at the last address.
 runtime::Task<Result<DiscoveredCluster>> try_find_cluster(ClusterAccess access, std::vector<runtime::Endpoint> join,
                                                           rpc::Patience patience);
 
-// The lowest id above those of all brokers that no node has. Two nodes that ask at once get the same one: who is refused at its
-// registration puts the id among `brokers` and takes the next.
+// The lowest unused ID above those of all brokers. Two nodes that join concurrently get the same ID. The one whose registration
+// is rejected adds the ID to `brokers` and tries the next.
 BrokerId free_id(const DiscoveredCluster& cluster);
 
-// Whether the log directory `dir`, of cluster `cluster_id`, may join. Errors: kInconsistentClusterId, with both names.
+// Checks that the log directory `dir`, formatted for `cluster_id`, may join. Errors: kInconsistentClusterId, naming both IDs.
 Result<void> check_same_cluster(const DiscoveredCluster& cluster, std::string_view cluster_id, std::string_view dir);
 
 }  // namespace weir::node

@@ -1,4 +1,4 @@
-// Says what a start waits for, not more often than every few seconds: somebody looks at a node that does not start.
+// Logs why a joining node is still waiting, at most once every kPause.
 #pragma once
 
 #include <optional>

@@ -13,7 +13,7 @@ using runtime::Task;
 
 namespace {
 
-// Kafka's numbers.
+// The ID of the listener's security protocol, as in Kafka.
 int16_t protocol_number(const server::ListenerOptions& listener) {
   const bool asks = !listener.mechanisms.empty();
   if (listener.is_encrypted) return asks ? 3 : 1;
@@ -23,7 +23,7 @@ int16_t protocol_number(const server::ListenerOptions& listener) {
 constexpr Duration kRegistrationRetryPause = 200ms;
 constexpr Duration kRegistrationTimeout = 5s;
 
-// Whichever of the controllers leads answers.
+// Tries the controllers in turn until the active one responds.
 Task<Result<BrokerRegistrationResponse>> register_with_leader(NodeContext& context, rpc::Pool& pool,
                                                               const DiscoveredCluster& cluster,
                                                               BrokerRegistrationRequest request) {

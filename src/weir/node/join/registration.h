@@ -1,4 +1,4 @@
-// How this node registers as a broker, and how a new one takes an id that nobody has.
+// Builds this node's broker registration, and obtains an unused node ID for a new node.
 #pragma once
 
 #include "weir/node/join/join.h"
@@ -9,12 +9,13 @@ namespace weir::node {
 
 void use_id(NodeOptions& options, BrokerId id);
 
-// `previous_epoch` is that of a life of this broker that ended well, -1 when it may have lost records.
+// `previous_epoch` is the broker epoch of the last clean shutdown, or -1 if records may have been lost.
 protocol::BrokerRegistrationRequest registration(const NodeContext& context, std::vector<Uuid> log_dirs, int64_t previous_epoch);
 
-// Registers a node that has no directory yet with the controllers of `cluster`: with the id that somebody chose for it, else with
-// the first free one, which it takes into its options. Two nodes that join at the same moment get two ids.
-// Errors: kDuplicateBrokerRegistration (the chosen id is taken), those of the controller, kCancelled.
+// Registers a node that is not formatted yet with the controllers of `cluster`. It uses the configured ID, or else the first free
+// one, which it stores in the node's options. Nodes that join concurrently get different IDs.
+//
+// Errors: kDuplicateBrokerRegistration (the configured ID is in use), the controller's errors, kCancelled.
 runtime::Task<Result<void>> register_new_node(NodeContext& context, DiscoveredCluster& cluster, std::vector<Uuid> log_dirs);
 
 }  // namespace weir::node

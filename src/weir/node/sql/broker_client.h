@@ -1,7 +1,9 @@
-// How the engine in the SQL process reaches its own broker: Kafka connections and permission checks, both over the link. Other
-// brokers are reached over the network.
+// Connects the engine in the SQL process to its own broker. Kafka connections and permission checks both use the process link.
+// Other brokers are reached over the network.
 //
-// Owner    SqlChild. Shard    the engine's. close() after the engine has stopped.
+// Owner: SqlChild. Call close() after the engine has stopped.
+//
+// Shard: the engine's.
 #pragma once
 
 #include "weir/client/cluster.h"
@@ -15,7 +17,7 @@ class BrokerClient final : public rpc::Transport, public engine::Authorizer {
   // `address` is the broker's advertised inter-broker address. `environment` and `link` outlive the client.
   BrokerClient(runtime::Environment& environment, runtime::ProcessLink& link, runtime::Endpoint address);
 
-  // Of a Kafka client that uses this transport.
+  // Options for a Kafka client that uses this transport.
   client::ClientOptions client_options();
   Task<void> close();
 

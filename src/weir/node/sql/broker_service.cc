@@ -29,7 +29,7 @@ BrokerService::BrokerService(server::Services& services, const auth::AccessContr
 template <typename Call>
 Task<Result<void>> BrokerService::respond_to(runtime::Stream* stream, Call call) {
   if constexpr (std::is_same_v<Call, OpenKafkaConnection>) {
-    co_return fail(ErrorCode::kInvalidRequest);  // serve_calls takes it
+    co_return fail(ErrorCode::kInvalidRequest);  // handled by serve_calls
   } else {
     Result<typename Call::Response> response = co_await handle(std::move(call));
     co_return co_await send_response(stream, std::move(response));
@@ -78,7 +78,7 @@ Task<Result<void>> BrokerService::handle(BeginChange call) {
   co_return Result<void>();
 }
 
-// A denied query has an end without a beginning.
+// A denied query has no matching BeginChange.
 Task<Result<void>> BrokerService::handle(EndChange call) {
   const auto begun = std::ranges::find_if(unfinished_, [&](const BeginChange& one) {
     return one.caller.who == call.caller.who && one.caller.host == call.caller.host && one.statement == call.statement;

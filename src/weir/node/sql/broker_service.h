@@ -1,7 +1,10 @@
 // Serves the requests of one SQL process in the broker: Kafka connections, permission checks and audit entries.
 //
-// Owner    SqlInstance. Shard    the broker's.
-// Holds    every change that the process began gets an audit entry, with the outcome "unknown" if the process did not end it
+// Owner: SqlInstance.
+//
+// Shard: the broker's.
+//
+// Invariants: every change that the process began gets an audit entry, with the outcome "unknown" if the process did not end it.
 #pragma once
 
 #include <vector>
@@ -22,11 +25,11 @@ class BrokerService {
 
   // Serves requests until the stream ends or `stop` is requested.
   static Task<void> serve_stream(BrokerService* self, std::unique_ptr<runtime::Stream> stream, runtime::StopToken stop);
-  // After the process has exited and all its streams have ended.
+  // Call after the process has exited and all its streams have ended.
   void audit_unfinished_changes();
 
  private:
-  // True: the rest of the stream is a Kafka connection.
+  // Returns true if the rest of the stream is a Kafka connection.
   Task<bool> serve_calls(runtime::Stream* stream, runtime::StopToken stop);
   template <typename Call>
   Task<Result<void>> respond_to(runtime::Stream* stream, Call call);

@@ -1,7 +1,8 @@
-// Requests to the other process. Each request in progress has a stream of its own, and idle streams are reused.
+// Sends requests to the other process. Each request in progress has its own stream, and idle streams are reused.
 //
-// Shard    that of the link
-// Errors   kUnavailable with SQLSTATE 57P02: the other process exited; kDeadlineExceeded; and those of the response
+// Shard: that of the link.
+//
+// Errors: kUnavailable with SQLSTATE 57P02 if the other process exited; kDeadlineExceeded; and the errors in responses.
 #pragma once
 
 #include <memory>
@@ -31,7 +32,7 @@ class CallPool {
 
   // A stream with no request in progress.
   Task<Result<std::unique_ptr<runtime::Stream>>> take();
-  // The response has been read completely.
+  // Returns a stream to the pool after its response has been read completely.
   void give_back(std::unique_ptr<runtime::Stream> stream);
   void close_idle() { idle_.clear(); }
 

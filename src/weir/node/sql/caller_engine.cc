@@ -46,7 +46,7 @@ Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::st
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
   if (!requires_login())
     co_return co_await host_.call([&] { return engine->execute(std::move(sql), std::move(options), caller_); });
-  // A text with a unit takes the place of what the unit held, also one that defines nothing.
+  // SQL with a unit replaces the unit's objects, even if it defines none.
   const bool is_change = !options.dry_run && (!options.unit.empty() || sql::defines_objects(sql));
   const std::string unit = options.unit.empty() ? "" : fmt::format("unit {}: ", options.unit);
   const std::string asked = (options.dry_run ? "dry run: " : "") + unit + sql::masked_sql(sql);
@@ -75,7 +75,7 @@ Task<Result<engine::FetchedRows>> CallerEngine::fetch(uint64_t cursor, Duration 
 
 Task<void> CallerEngine::close_cursor(uint64_t cursor) {
   const Result<engine::Engine*> engine = host_.now();
-  if (!engine) co_return;  // it has closed them all
+  if (!engine) co_return;  // a stopped engine has closed all cursors
   co_await host_.call([&] { return (*engine)->close_cursor(cursor); });
 }
 

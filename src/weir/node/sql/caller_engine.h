@@ -1,10 +1,14 @@
-// The engine as one caller reaches it: what he may not do is refused, and what he may not see does not exist.
+// The SQL engine with the permissions of one caller. Unauthorized operations are denied, and objects that the caller cannot
+// describe appear not to exist.
 //
 //   CallerEngine engine(host, &guard, caller);
-//   auto rows = co_await engine.read({{.view = "sales"}});      // errors: kTopicAuthorizationFailed, else as EngineAccess has
-//   them
+//   auto rows = co_await engine.read({{.view = "sales"}});
 //
-// Owner    a door, for a session or for one request; small enough to be made each time. Shard    that of the EngineHost.
+// Owner: a PostgreSQL session or an HTTP request. It is cheap enough to construct for each request.
+//
+// Shard: that of the EngineHost.
+//
+// Errors: kTopicAuthorizationFailed, and those of EngineAccess.
 #pragma once
 
 #include <string>
@@ -19,10 +23,10 @@ namespace weir::node {
 
 class CallerEngine final : public console::EngineAccess {
  public:
-  // `host` and `guard` outlive it and its calls. Without `guard`, or where no login is required, everything is allowed.
+  // `host` and `guard` outlive the object and its calls. Everything is allowed without `guard` or without authentication.
   CallerEngine(EngineHost& host, StatementGuard* guard, auth::Caller caller)
       : host_(host), guard_(guard), caller_(requires_login() ? std::move(caller) : engine::internal_caller()) {}
-  // For the process itself: everything is allowed.
+  // Acts as the process itself, with all permissions.
   explicit CallerEngine(EngineHost& host) : host_(host), caller_(engine::internal_caller()) {}
 
   bool is_ready() const override { return host_.is_ready(); }

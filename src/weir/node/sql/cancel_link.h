@@ -1,6 +1,8 @@
 // Carries a cancellation from the shard of the sessions to a statement on the engine's shard.
 //
-// Owner    whoever waits for the statement. Shard    that of the sessions.
+// Owner: the coroutine that waits for the statement.
+//
+// Shard: that of the sessions.
 #pragma once
 
 #include "weir/engine/request.h"
@@ -10,7 +12,7 @@ namespace weir::node {
 
 class CancelLink final : private runtime::StopCallback {
  public:
-  // Cancels `request` when `stop` stops, for as long as the link exists.
+  // Cancels `request` when `stop` is requested, for as long as the link exists.
   CancelLink(runtime::Shard& engine_shard, engine::RequestPtr request, const runtime::StopToken& stop);
 
   void cancel();

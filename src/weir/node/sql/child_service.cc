@@ -73,7 +73,7 @@ Task<std::optional<OpenSession>> ChildService::serve_calls(runtime::Stream* stre
 template <typename Call>
 Task<Result<void>> ChildService::respond_to(Exchange exchange, Call call) {
   if constexpr (std::is_same_v<Call, OpenSession>) {
-    co_return fail(ErrorCode::kInvalidRequest);  // serve_calls takes it
+    co_return fail(ErrorCode::kInvalidRequest);  // handled by serve_calls
   } else {
     Result<typename Call::Response> response = co_await handle(std::move(call));
     co_return co_await send_response(exchange.stream, std::move(response));

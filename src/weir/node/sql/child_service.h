@@ -1,6 +1,8 @@
 // Serves the broker's requests in the SQL process: PostgreSQL sessions, the HTTP routes of SQL, and the console's reads.
 //
-// Owner    SqlChild. Shard    that of the sessions, which is not the engine's.
+// Owner: SqlChild.
+//
+// Shard: that of the sessions, which is not the engine's.
 #pragma once
 
 #include "weir/node/sql/caller_engine.h"
@@ -26,7 +28,7 @@ class ChildService {
   static Task<void> serve_stream(ChildService* self, std::unique_ptr<runtime::Stream> stream, runtime::StopToken stop);
 
  private:
-  // A request in progress. `gone`: the broker has closed the stream.
+  // A request in progress. `gone` is requested when the broker closes the stream.
   struct Exchange {
     runtime::Stream* stream;
     runtime::StopToken gone;

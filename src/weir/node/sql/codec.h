@@ -21,7 +21,7 @@
 
 namespace weir::node {
 
-// Specialized with a static `of(value)` that returns std::tie of some fields, for a struct whose other fields stay behind.
+// Specialize with a static `of(value)` that returns std::tie of the fields to send, for a struct that is only partly sent.
 template <typename T>
 struct SentFields {};
 

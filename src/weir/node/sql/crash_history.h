@@ -1,7 +1,9 @@
 // Counts the crashes of the SQL process by what it was executing, and decides what the next process must not run. Pure.
 //
-// Owner    SqlSupervisor. The counts last until the broker stops.
-// Bounds   kSuspectsMax objects and as many statements; above that, the one whose last crash is oldest is forgotten
+// Owner: SqlSupervisor. The counts last until the broker stops.
+//
+// Invariants: at most kSuspectsMax objects and as many statements are tracked. Beyond that, the one with the oldest crash is
+// dropped.
 #pragma once
 
 #include <map>
@@ -27,7 +29,7 @@ class CrashHistory {
   // True if this crash pauses its object or rejects its statement.
   bool record(const runtime::ChildExit& exit, MonoTime now);
 
-  // By name, with the reason.
+  // Maps each object's name to the reason for pausing it.
   std::map<std::string, std::string> objects_to_pause() const;
   // The engine has stored these objects as paused. Their counts start again, so that a restart does not undo a RESUME.
   void forget_paused();

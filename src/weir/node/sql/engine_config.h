@@ -1,4 +1,4 @@
-// The options of SQL, alerts and mail: what a person configured becomes what the engine is started with.
+// Builds the engine's options from the SQL, alert and SMTP configuration.
 #pragma once
 
 #include "weir/engine/engine.h"
@@ -6,8 +6,8 @@
 
 namespace weir::node {
 
-// `state_dir` holds when weir.state.dir is not set. `is_loopback_only`: nobody else reaches this node, so it may reach its own
-// machine.
+// `state_dir` is used unless weir.state.dir is set. `is_loopback_only` means that other machines cannot reach this node; alerts
+// may then connect to loopback addresses.
 engine::EngineOptions choose_engine(const Settings& settings, const ConfigInput& input, const std::string& state_dir,
                                     bool is_loopback_only, Problems& problems);
 

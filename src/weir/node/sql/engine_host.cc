@@ -6,7 +6,7 @@
 namespace weir::node {
 
 namespace {
-// State of many gigabytes takes longer to read: then a caller hears that the views are starting.
+// Recovering many gigabytes of state takes longer. Callers then get an error that the engine is starting.
 constexpr Duration kStartMax = 30s;
 constexpr Duration kLockRetryPause = 20ms;
 }  // namespace

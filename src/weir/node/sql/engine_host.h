@@ -1,7 +1,8 @@
-// The engine on a shard of its own: a heavy query must not hold up sessions and their cancellation.
+// Runs the SQL engine on its own shard, so that an expensive query does not delay sessions or their cancellation.
 //
-// Owner    the SQL process of a node, or `weir sql run`. Shard    `here`; all that is inside is made, touched and destroyed on
-// `there`.
+// Owner: the SQL process of a node, or `weir sql run`.
+//
+// Shard: `here`. The engine and its clients are created, used and destroyed on `there`.
 #pragma once
 
 #include <memory>
@@ -18,25 +19,26 @@ namespace weir::node {
 
 using runtime::Task;
 
-// Calls may come before start() has ended: they wait for it, since a node is ready before its views are. CallerEngine makes them.
+// A node is ready before its views are, so calls may arrive before start() completes. They wait for it. CallerEngine is the
+// caller.
 class EngineHost {
  public:
-  // What is referred to outlives the host; `environment` is that of `there`. start() waits up to `lock_wait` for
-  // another process to release the engine's directory.
+  // The arguments outlive the host. `environment` belongs to `there`. start() waits up to `lock_wait` for another process to
+  // release the engine's directory.
   EngineHost(runtime::Shard& here, runtime::Shard& there, runtime::Environment& environment, Duration lock_wait = 0s);
   ~EngineHost();
 
-  // Opens the engine, which reads and writes the cluster of `client`, over TLS as `tls` says. Errors: those of Engine::open and
-  // of Dialer::secure; then every call ends with it.
+  // Opens the engine on the cluster that `client` and `tls` describe. Errors: those of Engine::open and Dialer::secure. After an
+  // error, every call returns it.
   Task<Result<void>> start(engine::EngineOptions options, client::ClientOptions client, std::optional<tls::Settings> tls = {});
-  // Nodes that are registered with the cluster now (engine/cluster_membership.h). Passes through the engine's shard even without
-  // an engine.
+  // Sets the nodes that are registered with the cluster (engine/cluster_membership.h). Makes a round trip to the engine's shard
+  // even without an engine.
   Task<void> set_nodes(std::set<BrokerId> nodes);
-  // Everything is durable after it. May be called when nothing was started; no call may be under way.
+  // Makes all state durable. May be called if start() was not. No call may be in progress.
   Task<void> stop();
 
   bool is_ready() const { return engine_ != nullptr; }
-  // The engine, once it has started, or as it is now. Errors: why there is none; kCancelled.
+  // started() waits for the engine to start; now() does not. Errors: the reason that the engine is unavailable; kCancelled.
   Task<Result<engine::Engine*>> started(runtime::StopToken stop = {});
   Result<engine::Engine*> now() const;
   // Runs `fn`, which may use the engine, on its shard.
@@ -44,16 +46,16 @@ class EngineHost {
   auto call(Fn fn) {
     return runtime::call(here_, there_, std::move(fn));
   }
-  // The clients of the engine. Unlike the engine, it belongs to `here`.
+  // The sessions connected to the engine. Unlike the engine, the registry belongs to `here`.
   engine::SessionRegistry& sessions() { return sessions_; }
   runtime::Shard& engine_shard() { return there_; }
   int64_t wall_ms() const { return environment_.clock.wall_ms(); }
-  // As the engine counts time.
+  // A deadline on the engine's clock.
   Deadline deadline_in(Duration within) const { return Deadline::at(environment_.executor.now() + within); }
 
  private:
   struct Running;
-  // On `there`.
+  // These run on `there`.
   Task<Result<void>> open(engine::EngineOptions options, client::ClientOptions client, std::optional<tls::Settings> tls);
   Task<void> close();
 
@@ -63,8 +65,8 @@ class EngineHost {
   const Duration lock_wait_;
   engine::SessionRegistry sessions_;
   std::unique_ptr<Running> running_;
-  engine::Engine* engine_ = nullptr;  // while it serves
-  runtime::Event has_started_;        // or will not
+  engine::Engine* engine_ = nullptr;  // null unless it is running
+  runtime::Event has_started_;        // also set when startup fails
   Error unavailable_{ErrorCode::kUnavailable, "the SQL engine is starting"};
 };
 

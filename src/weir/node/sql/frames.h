@@ -1,7 +1,8 @@
 // Messages on a stream between the broker and the SQL process.
 //
-// Format   a frame is a big-endian uint32 size, then that many bytes. Reading never takes bytes beyond the frame
-// Errors   kConnectionClosed; kMalformedFrame; kMessageTooLarge, and then nothing was sent
+// Format: a frame is a big-endian uint32 size followed by that many bytes. A read never consumes bytes beyond the frame.
+//
+// Errors: kConnectionClosed; kMalformedFrame; kMessageTooLarge, in which case nothing was sent.
 #pragma once
 
 #include <memory>
@@ -16,7 +17,7 @@ namespace weir::node {
 
 using runtime::Task;
 
-// Above the largest statement, which an audit entry contains.
+// Larger than the largest statement, because an audit entry contains its statement.
 inline constexpr size_t kLinkFrameBytesMax = 128 << 20;
 
 Task<Result<void>> send_frame(runtime::Stream* stream, ByteView payload);
@@ -42,7 +43,7 @@ Task<Result<void>> send_response(runtime::Stream* stream, Result<T> response) {
   co_return co_await send_message(stream, Result<T>(fail(sent.error())));
 }
 
-// The next stream of the other process, waiting while file descriptors are short. Null when the link is closed.
+// Accepts the next stream from the other process, waiting while no file descriptor is available. Null when the link is closed.
 Task<std::unique_ptr<runtime::Stream>> accept_stream(runtime::Executor* executor, runtime::ProcessLink* link);
 
 // Calls target.close() when `stop` is requested, or at once if it already is. `target` outlives it.

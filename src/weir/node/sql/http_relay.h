@@ -1,8 +1,10 @@
-// The HTTP routes of SQL in the broker: each request goes to the SQL process as it is, and its response comes back piece by
-// piece.
+// The broker's side of the SQL HTTP routes. Each request is forwarded to the SQL process, and the response is streamed back.
 //
-// Owner    a caller's Room. Shard    the broker's.
-// Errors   503 if the process exits before the response begins. If it exits later, the body ends with a line {"error": ...}
+// Owner: a user's UserContext.
+//
+// Shard: the broker's.
+//
+// Errors: 503 if the process exits before the response begins. If it exits later, the body ends with a line {"error": ...}.
 #pragma once
 
 #include "weir/auth/access_control.h"

@@ -1,6 +1,8 @@
 // PostgreSQL sessions in the process that runs the engine.
 //
-// Owner    ChildService, or `weir sql run`. Shard    that of the EngineHost.
+// Owner: ChildService, or `weir sql run`.
+//
+// Shard: that of the EngineHost.
 #pragma once
 
 #include "weir/node/sql/engine_host.h"

@@ -1,4 +1,4 @@
-// What the broker and the SQL process send each other (codec.h), one message per frame (frames.h).
+// Messages between the broker and the SQL process. codec.h encodes them, one message per frame (frames.h).
 //
 // The first stream that the broker opens is the control stream: ChildStart, then a Heartbeat and its response once per second.
 // Closing it stops the SQL process. Every other stream carries requests, one at a time, each followed by a Result of its
@@ -22,13 +22,13 @@
 
 namespace weir::node {
 
-// The watermarks of single sources are a job's internal state.
+// Per-source watermarks are internal to a job and are not sent.
 template <>
 struct SentFields<streams::Frontier> {
   static auto of(auto& frontier) { return std::tie(frontier.epoch, frontier.positions, frontier.watermark, frontier.now); }
 };
 
-// What the SQL process cannot read from the configuration.
+// Startup parameters that the SQL process cannot read from the configuration.
 struct ChildStart {
   engine::ClusterMembership home;
   bool requires_login = false;
@@ -124,7 +124,7 @@ struct GetUserId {
   using Response = std::optional<Uuid>;
   std::string user;
 };
-// For the audit log, as auth::Gate has them. `statement` is masked.
+// Audit log calls, as in auth::AccessControl. `statement` is masked.
 struct BeginChange {
   using Response = void;
   auth::Caller caller;

@@ -7,7 +7,7 @@
 namespace weir::node {
 namespace {
 
-constexpr std::string_view kSocketName = ".s.PGSQL.";  // and the port: where PostgreSQL's clients look in a directory
+constexpr std::string_view kSocketName = ".s.PGSQL.";  // followed by the port, as PostgreSQL clients expect
 
 }  // namespace
 
@@ -30,7 +30,7 @@ Task<Result<void>> PgService::open() {
 }
 
 Task<void> PgService::open_to_owner() {
-  co_await remove_owner_sockets();  // of a process that was killed
+  co_await remove_owner_sockets();  // left by a process that was killed
   const std::string path = fmt::format("{}/{}{}", owner_dir_, kSocketName, server_.local().port);
   const Result<void> opened = co_await server_.listen_on_owner_socket(path);
   if (!opened)

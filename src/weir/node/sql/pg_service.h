@@ -1,6 +1,6 @@
-// The SQL door of a process: PostgreSQL's clients, answered by the engine.
+// The PostgreSQL listener of a process. It authenticates clients and passes their sessions to the SQL engine.
 //
-// Owner    Node, or `weir sql run`. Order   listen, serve, stop
+// Owner: Node, or `weir sql run`. Call open(), serve() and stop() in that order.
 #pragma once
 
 #include <memory>
@@ -17,15 +17,15 @@ namespace weir::node {
 
 class PgService final : public Component, public pgwire::ServerContext {
  public:
-  // Without `where` it stays shut; without `entrance` it asks nobody who he is. Where it asks, the owner of the
-  // process has a socket in `owner_dir`. All outlive it.
+  // Without `options` it does not listen. Without `security` it does not authenticate. With authentication, the owner of the
+  // process gets a Unix socket in `owner_dir`. The arguments outlive the service.
   PgService(runtime::Environment environment, std::optional<HttpOptions> options, pgwire::SessionRunner& backend,
             const ServiceSecurity* security = nullptr, std::string owner_dir = {});
 
   Task<Result<void>> open() override;
   Task<Result<void>> serve() override;
   Task<Result<void>> stop() override;
-  // Where it listens; once open.
+  // The listening address. Valid after open().
   std::optional<runtime::Endpoint> endpoint() const;
 
   const auth::AccessControl* access_control() const override;
@@ -35,7 +35,7 @@ class PgService final : public Component, public pgwire::ServerContext {
 
  private:
   static Task<void> run(PgService* self) { co_await self->server_.serve(); }
-  // Where it cannot be, its owner logs in as others do.
+  // If the socket cannot be opened, the owner authenticates like any other user.
   Task<void> open_to_owner();
   Task<void> remove_owner_sockets();
 

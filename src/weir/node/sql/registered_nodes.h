@@ -1,6 +1,8 @@
-// The brokers that the cluster knows, for a task that acts when one comes or goes.
+// Tracks the set of registered brokers, for a task that reacts when it changes.
 //
-// Owner    whoever subscribes it to the metadata. Shard    the metadata shard.
+// Owner: the component that subscribes it to the metadata.
+//
+// Shard: the metadata shard.
 #pragma once
 
 #include <set>
@@ -22,7 +24,7 @@ class RegisteredNodes final : public metadata::MetadataSubscriber {
     changed_.set();
   }
 
-  // The present set, which is then no change any more.
+  // Returns the current set and clears the change flag.
   std::set<BrokerId> take() {
     changed_.reset();
     return nodes_;

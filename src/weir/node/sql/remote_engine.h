@@ -1,7 +1,10 @@
-// The console's reads, as requests to the SQL process. They never start it: until SQL is used there is nothing to read.
+// Forwards the web console's reads to the SQL process. They never start the process: no objects exist until SQL is used.
 //
-// Owner    a caller's Room. Shard    the broker's.
-// Errors   those of the engine; kUnavailable if the process exits meanwhile
+// Owner: a user's UserContext.
+//
+// Shard: the broker's.
+//
+// Errors: those of the engine; kUnavailable if the process exits during the call.
 #pragma once
 
 #include "weir/console/engine_reader.h"

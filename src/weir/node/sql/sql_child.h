@@ -1,6 +1,6 @@
 // The SQL process of a node: parser, planner, engine, alerts and client sessions. The broker starts it (sql_supervisor.h).
 //
-// Shards   sessions and result formatting run on the first, the engine on the second. A heartbeat passes through both
+// Shard: sessions and result formatting run on the first shard, the engine on the second. A heartbeat passes through both.
 #pragma once
 
 #include <memory>

@@ -1,10 +1,11 @@
 // One run of the SQL process, from its launch to its exit, as the broker sees it.
 //
-// Owner    SqlSupervisor, shared with the requests and sessions that use it. Shard    the broker's.
-// Order    start, wait, close
-// Holds    after kMissedHeartbeatsMax missed heartbeats the process gets SIGABRT, and kAbortHeartbeatsMax later SIGKILL.
-// Heartbeats
-//          are counted, not timed, so a suspended machine is not taken for a hang
+// Owner: SqlSupervisor, shared with the requests and sessions that use it. Call start(), wait() and close() in that order.
+//
+// Shard: the broker's.
+//
+// Invariants: after kMissedHeartbeatsMax missed heartbeats the process gets SIGABRT, and SIGKILL after kAbortHeartbeatsMax more.
+// Heartbeats are counted, not timed, so a suspended machine is not mistaken for a hang.
 #pragma once
 
 #include <memory>
@@ -15,7 +16,7 @@
 
 namespace weir::node {
 
-// What every instance uses of the broker. All of it outlives them.
+// The broker's services that every instance uses. They outlive the instances.
 struct SqlInstanceContext {
   runtime::Environment& environment;
   server::Services& services;
@@ -35,9 +36,9 @@ class SqlInstance {
   Task<void> start(ChildStart start);
   // Asks the process to make everything durable and exit. Heartbeats end, so a process that takes too long is killed.
   void request_stop();
-  // Resolves when the process has exited. Its description says why the broker ended it, if it did.
+  // Completes when the process has exited. If the broker terminated it, the description gives the reason.
   Task<runtime::ChildExit> wait();
-  // Resolves when nothing runs for the process any more.
+  // Completes when all tasks that serve the process have ended.
   Task<void> close();
 
   template <typename Call>

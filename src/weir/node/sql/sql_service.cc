@@ -53,7 +53,7 @@ Task<Result<void>> SqlService::serve() {
 Task<Result<void>> SqlService::stop() {
   if (std::exchange(is_serving_, false)) broker_.services().metadata.unsubscribe(nodes_);
   co_await supervisor_->stop();
-  // The relays tell their clients why the session ends, before the listener closes the connections.
+  // Wait for the relays to send their final error before the listener closes the connections.
   runtime::Executor& executor = context_.environment.executor;
   const Deadline deadline = Deadline::at(executor.now() + kSessionsEndWaitMax);
   for (Result<void> woken; woken && sessions_ > 0;) woken = co_await session_ended_.wait(executor, deadline);

@@ -1,7 +1,8 @@
-// SQL as a part of a node. The engine runs in a child process (sql_child.h); this is everything that the broker has of it.
+// The node's SQL component. The engine runs in a child process (sql_child.h); this class is the broker's interface to it.
 //
 // A node is ready before its views are: their state is recovered while clients are served.
-// Shard    the broker's.
+//
+// Shard: the broker's.
 #pragma once
 
 #include <memory>
@@ -31,19 +32,21 @@ class SqlService final : public Component, public pgwire::SessionRunner {
   SqlService(NodeContext& context, const Broker& broker, const auth::AccessControl& access_control);
   ~SqlService() override;
 
-  // Where other nodes send people who ask them for objects of this one. Before serve(); open by then.
+  // Sets the listener whose address other nodes report for this node's objects. Call it before serve(); the listener is open by
+  // then.
   void advertise(const PgService& listener) { pg_service_ = &listener; }
   Task<Result<void>> serve() override;
   // May be called twice.
   Task<Result<void>> stop() override;
 
-  // With the permissions of `caller`. The service outlives them.
+  // Both act with the permissions of `caller`. The service outlives the results.
   std::unique_ptr<console::EngineReader> engine_for(const auth::Caller& caller);
   std::unique_ptr<console::SqlRoutes> routes_for(const auth::Caller& caller);
   Task<void> serve_session(pgwire::Connection* connection, pgwire::SessionStart start) override;
   Task<void> cancel(int32_t pid, int32_t secret) override;
 
-  // Of the process and of the objects. While the process does not respond, the objects of the last scrape are reported as down.
+  // Adds the metrics of the process and its objects. While the process is unresponsive, the objects of the last scrape are
+  // reported as down.
   Task<void> add_metrics(std::string* text);
   // Adds the CPU time and memory of the process.
   void add_usage(console::NodeFacts& facts) const;
@@ -65,8 +68,8 @@ class SqlService final : public Component, public pgwire::SessionRunner {
   std::unique_ptr<SqlSupervisor> supervisor_;
 };
 
-// The address by which people reach SQL at `door` of a node that others call `host`: "localhost:9095 on n2", when only that
-// machine reaches it.
+// The SQL address to show to users for a node that is advertised as `host`. A loopback address includes the host: "localhost:9095
+// on n2".
 std::string sql_address(const runtime::Endpoint& listener, const std::string& host);
 
 }  // namespace weir::node

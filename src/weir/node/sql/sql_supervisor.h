@@ -1,8 +1,12 @@
 // Keeps the SQL process running: starts it on first use, logs its crashes and restarts it.
 //
-// Owner    SqlService. Shard    the broker's.
-// Holds    - at most one process runs, and launches are at least kLaunchInterval apart
-//          - nothing is launched before start() or after stop()
+// Owner: SqlService.
+//
+// Shard: the broker's.
+//
+// Invariants:
+// - At most one process runs, and launches are at least kLaunchInterval apart.
+// - No process is launched before start() or after stop().
 #pragma once
 
 #include <memory>
@@ -21,11 +25,11 @@ class SqlSupervisor {
   SqlSupervisor(runtime::Environment environment, runtime::ChildLauncher* launcher)
       : environment_(environment), launcher_(launcher), tasks_(environment.executor) {}
 
-  // `start` is what every process gets, apart from its nodes and the crash history. The references outlive the supervisor.
+  // Every process gets `start`, with the current nodes and crash history added. The references outlive the supervisor.
   void start(server::Services& services, const auth::AccessControl& access_control, RegisteredNodes& nodes, ChildStart start);
-  // From now on a process runs.
+  // Starts the process and keeps it running from now on.
   void demand() { is_demanded_.set(); }
-  // Resolves when the process has exited. May be called twice.
+  // Completes when the process has exited. May be called twice.
   Task<void> stop();
 
   // The running process, which is started if necessary. Its engine may still be recovering. Errors: kUnavailable.
@@ -39,7 +43,7 @@ class SqlSupervisor {
   bool is_unused() const { return launcher_ != nullptr && !is_demanded_.is_set(); }
   bool is_stopping() const { return stopping_.stop_requested(); }
   uint64_t restarts() const { return restarts_; }
-  // Of all processes so far.
+  // The total over all processes so far.
   double cpu_seconds() const { return past_cpu_seconds_ + (current_ == nullptr ? 0 : current_->stats().cpu_seconds); }
 
  private:

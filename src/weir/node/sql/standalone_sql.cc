@@ -17,7 +17,7 @@
 namespace weir::node {
 namespace {
 
-// What programs and health checks are answered, and what the console tells of the process.
+// Serves metrics and health checks, and provides the console with process information and its backends.
 class SqlPages final : public http::Handler, public console::NodeFactsSource, public console::UserBackendFactory {
  public:
   SqlPages(runtime::Environment& environment, const StandaloneSqlOptions& options, const runtime::Event& ready, EngineHost& host)

@@ -1,6 +1,8 @@
-// Views and alerts without a broker: the engine and the pages, on any Kafka cluster.
+// Runs views and alerts without a broker: the SQL engine and the web console, connected to any Kafka cluster.
 //
-// Owner    `weir sql run`. Shard    the pages' one; the engine has its own (EngineShards).
+// Owner: `weir sql run`.
+//
+// Shard: the HTTP server's. The engine has its own (EngineShards).
 #pragma once
 
 #include <string>
@@ -17,8 +19,8 @@ struct StandaloneSqlOptions {
   std::vector<runtime::Endpoint> bootstrap;
   HttpOptions http;
   std::optional<HttpOptions> postgres = {};
-  std::string sql;   // becomes one unit
-  std::string unit;  // its name
+  std::string sql;   // executed as one unit
+  std::string unit;  // the unit's name
   const Process* process = nullptr;
 };
 
@@ -26,7 +28,7 @@ class StandaloneSql {
  public:
   StandaloneSql(runtime::Environment environment, StandaloneSqlOptions options);
 
-  // Serves until `stop`. Errors: those of Engine::open, of the SQL, and of the port.
+  // Serves until `stop`. Errors: those of Engine::open, of the SQL statements and of listening.
   Task<Result<void>> run(runtime::StopToken stop);
 
  private:

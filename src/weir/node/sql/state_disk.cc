@@ -49,7 +49,7 @@ Task<Result<std::unique_ptr<runtime::File>>> StateDisk::open(std::string path, r
 Task<Result<void>> StateDisk::admit_write(int64_t bytes) {
   if (bytes > room_bytes_ || executor_.now() - measured_at_ > kFreeSpaceAgeMax) {
     const Result<runtime::DiskSpace> space = co_await below_.space(dir_);
-    if (!space) co_return Result<void>();  // the write reports what is wrong
+    if (!space) co_return Result<void>();  // the write will report the error
     const int64_t reserve =
         reserve_bytes_ >= 0 ? reserve_bytes_ : storage::disk_reserve(static_cast<int64_t>(space->total_bytes));
     const uint64_t kept = static_cast<uint64_t>(reserve) / 2 * 3;

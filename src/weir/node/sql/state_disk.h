@@ -1,9 +1,14 @@
-// The engine's disk, on which jobs run out of space before the broker's logs do. A job that gets kNoSpace waits and tries again.
+// The engine's view of the disk, on which jobs run out of space before the broker's logs do. A job that gets kNoSpace waits and
+// retries.
 //
-// Owner    SqlChild. Shard    the engine's.
-// Holds    - files in subdirectories of `dir` are written only while one and a half times the broker's reserve stays free
-//          - files in `dir` itself are always written, so that DROP can free space
-//          - every read of a job's file yields, so that heartbeats pass while a large state is recovered
+// Owner: SqlChild.
+//
+// Shard: the engine's.
+//
+// Invariants:
+// - Files in subdirectories of `dir` are written only while 1.5 times the broker's reserve remains free.
+// - Files in `dir` itself are always written, so that DROP can free space.
+// - Every read of a job's file yields, so that heartbeats are served while a large state is recovered.
 #pragma once
 
 #include <string>
@@ -16,7 +21,7 @@ using runtime::Task;
 
 class StateDisk final : public runtime::Disk {
  public:
-  // `reserve_bytes` as storage::LogManagerOptions::disk_reserve_bytes. What `below` refers to outlives the disk and its files.
+  // `reserve_bytes` is storage::LogManagerOptions::disk_reserve_bytes. The services of `below` outlive the disk and its files.
   StateDisk(const runtime::Environment& below, std::string dir, int64_t reserve_bytes)
       : executor_(below.executor), below_(below.disk), dir_(std::move(dir)), reserve_bytes_(reserve_bytes) {}
 

@@ -1,6 +1,9 @@
-// What the SQL process does around a statement: rejects one that crashed it, and sends changes to the broker's audit log.
+// Checks and audits statements in the SQL process. It rejects a statement that crashed the process repeatedly, and sends changes
+// to the broker's audit log.
 //
-// Owner    SqlChild. Shard    that of the sessions.
+// Owner: SqlChild.
+//
+// Shard: that of the sessions.
 #pragma once
 
 #include <map>
@@ -20,11 +23,11 @@ class StatementGuard {
   // `executor` and `broker` outlive the guard.
   StatementGuard(runtime::Executor& executor, CallPool& broker, const ChildStart& start);
 
-  // False: every caller has all permissions, and nothing is audited.
+  // If false, every caller has all permissions and nothing is audited.
   bool requires_login() const { return requires_login_; }
   // Errors: SQLSTATE 54000 for a statement that is rejected after crashes.
   Result<void> admit(std::string_view sql) const;
-  // As auth::Gate has them. If the process exits between the two, the broker records the outcome as unknown.
+  // As in auth::AccessControl. If the process exits between the two calls, the broker records the outcome as unknown.
   runtime::Task<Result<void>> begin_change(auth::Caller caller, std::string statement);
   runtime::Task<void> end_change(auth::Caller caller, std::string statement, std::string outcome);
 

@@ -13,7 +13,7 @@ constexpr std::string_view kSink = "sink";
 
 using Objects = std::vector<engine::ObjectStatus>;
 
-// A family with a value for each object that has one.
+// Adds a metric family with one sample for each object that has a value.
 template <typename ValueOf>
 void add_family(std::string& text, const Objects& objects, std::string_view name, std::string_view type, std::string_view help,
                 const ValueOf& value_of) {

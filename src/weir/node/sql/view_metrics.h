@@ -1,4 +1,4 @@
-// How views and alerts do, for /metrics: one value for each of them, under its name.
+// Metrics of the SQL engine for /metrics: memory usage, and one series for each view, alert and sink.
 #pragma once
 
 #include <string>

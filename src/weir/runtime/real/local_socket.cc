@@ -27,7 +27,7 @@ Result<int> open_local_socket(const std::string& path, const SocketOptions& opti
   struct stat there{};
   if (::lstat(path.c_str(), &there) == 0 && S_ISSOCK(there.st_mode)) ::unlink(path.c_str());
   const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  // Nobody can connect before listen().
+  // No client can connect before listen(), so the mode is set in time.
   if (fd >= 0 && ::bind(fd, address.data(), address.size) == 0 && ::chmod(path.c_str(), S_IRUSR | S_IWUSR) == 0 &&
       ::listen(fd, options.backlog) == 0) {
     return fd;

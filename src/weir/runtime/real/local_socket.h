@@ -1,4 +1,4 @@
-// Sockets whose name is a file: an Endpoint whose host is a path. Only processes of the file's owner, and root, can connect.
+// Unix domain sockets, addressed by an Endpoint whose host is a path. Only the file's owner and root can connect.
 #pragma once
 
 #include <string>
@@ -10,10 +10,9 @@ namespace weir::runtime {
 
 inline bool is_socket_path(const std::string& host) { return host.starts_with('/'); }
 
-// Errors: kInvalidArgument: systems have room for some hundred characters.
+// Errors: kInvalidArgument if the path exceeds the system's limit of about 100 bytes.
 Result<SocketAddress> local_socket_address(const std::string& path);
-// Takes the place of a file that a process before us left. Whoever listens must know that no other process does. Errors: as
-// open_listening_socket.
+// Replaces a stale socket file. The caller must ensure that no other process listens on it. Errors: as for open_listening_socket.
 Result<int> open_local_socket(const std::string& path, const SocketOptions& options);
 
 }  // namespace weir::runtime

@@ -12,7 +12,7 @@ namespace {
 
 constexpr mode_t kOwnersOnly = 0600;
 
-// Makes the file, empty and closed to others; its content and its name come after that.
+// Creates an empty file with mode 0600. It is written and renamed afterwards.
 Task<Result<void>> make_private(Disk& disk, std::string path) {
   WEIR_CO_TRY(const std::unique_ptr<File> file, co_await disk.open(path, OpenMode::kCreate));
   const auto* const real = dynamic_cast<const RealFile*>(file.get());

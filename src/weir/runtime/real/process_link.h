@@ -1,6 +1,6 @@
 // A ProcessLink over a SOCK_SEQPACKET socket. Each stream is a new socket pair, one end of which is passed as SCM_RIGHTS.
 //
-// Shard    its loop's. Several links may share duplicates of one socket if only one of them accepts.
+// Shard: that of its loop. Several links may share duplicates of one socket if only one of them accepts.
 #pragma once
 
 #include "weir/runtime/child_process.h"

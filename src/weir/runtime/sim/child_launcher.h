@@ -1,7 +1,8 @@
 // A child process as a second node of the simulated world, with a disk of its own.
 //
-// Owner    a test. It outlives the code on the parent's node, and the world outlives it.
-// Holds    at most one child runs at a time
+// Owner: a test. It outlives the code on the parent's node, and the world outlives it.
+//
+// Invariants: at most one child runs at a time.
 #pragma once
 
 #include <memory>
