@@ -40,7 +40,7 @@ Result<ExchangeStep> whole_step(Exchange& server, ByteView message) {
   return server.resume();
 }
 
-// Both sides by turns. Returns who is in, and how many messages the client sent.
+// Runs both sides in turn. Returns the authenticated principal and the number of client messages.
 std::pair<std::optional<std::string>, int> log_in(const Book& book, const Identity& identity) {
   ClientLogin client(identity, "client");
   const std::unique_ptr<Exchange> server = begin_exchange(identity.mechanism, book, nullptr, "server");
@@ -57,9 +57,9 @@ std::pair<std::optional<std::string>, int> log_in(const Book& book, const Identi
   }
 }
 
-// Property: every mechanism lets in who knows the password, whichever hash it is stored by, and nobody else; and one that does
-// not exist hears it as late as one that mistyped. Fails when users can be told from others by the number of messages.
-TEST(Exchange, passwords_open_by_every_mechanism) {
+// Property: every mechanism accepts the correct password and no other, for either stored hash, and a nonexistent user fails at
+// the same step as a wrong password. Fails if the number of messages reveals which users exist.
+TEST(Exchange, every_mechanism_verifies_passwords) {
   Book book;
   book.add(Hash::kSha256, "alice", "a secret");
   book.add(Hash::kSha512, "alice", "a secret");
@@ -79,8 +79,8 @@ TEST(Exchange, passwords_open_by_every_mechanism) {
   EXPECT_EQ(begin_exchange("GSSAPI", book, nullptr, "x"), nullptr);
 }
 
-// Property: nobody acts as another, and half a message is none. Fails when an authorization id is ignored.
-TEST(Exchange, plain_messages_are_whole_and_honest) {
+// Property: a client cannot act as another user, and an incomplete message is rejected. Fails if the authorization ID is ignored.
+TEST(Exchange, plain_rejects_incomplete_messages_and_impersonation) {
   Book book;
   for (const std::string_view message :
        {""sv, "config"sv, "\0config"sv, "\0config\0"sv, "\0\0in clear"sv, "admin\0config\0in clear"sv}) {
@@ -89,9 +89,9 @@ TEST(Exchange, plain_messages_are_whole_and_honest) {
   EXPECT_TRUE(whole_step(*begin_exchange("PLAIN", book, nullptr, ""), as_bytes("config\0config\0in clear"sv))->who.has_value());
 }
 
-// Property: a delegation token lets in its owner, until it ends; its password is no user's, and a user's is no token's. Fails
-// when a token's id can be used as a user, or the other way round.
-TEST(Exchange, tokens_open_for_their_owner) {
+// Property: a delegation token authenticates its owner until it expires, and token and user credentials are not interchangeable.
+// Fails if a token ID works as a user name, or the reverse.
+TEST(Exchange, delegation_tokens_authenticate_their_owner) {
   Book book;
   book.add(Hash::kSha256, "alice", "a secret");
   const auto enter = [&](const char* name, const char* password, bool by_token) {
@@ -104,9 +104,9 @@ TEST(Exchange, tokens_open_for_their_owner) {
   EXPECT_EQ(enter("token-2", "its hmac", true), std::nullopt);
 }
 
-// Property: what somebody logged in with holds as long as it is stored as it was. Fails when a new password leaves old logins
-// alone, or a user of the configuration is closed by one.
-TEST(CredentialRef, ends_with_the_password) {
+// Property: a login's credential is valid for as long as it is stored unchanged. Fails if a password change leaves old logins
+// valid, or invalidates a configured user.
+TEST(CredentialRef, is_invalidated_by_a_password_change) {
   Book book;
   book.add(Hash::kSha512, "alice", "a secret");
   const auto prove = [&](std::string_view user, std::string_view password) {
@@ -127,7 +127,7 @@ TEST(CredentialRef, ends_with_the_password) {
   EXPECT_TRUE(configured.is_still_valid(book));
 }
 
-// Takes "good" until the end of second 9, and "signed" once it has looked for keys.
+// Accepts "good" until the end of second 9, and "signed" after its keys have been refreshed.
 struct ThreeTokens final : BearerTokenValidator {
   Result<Bearer> check(std::string_view token) const override {
     if (token == "good" || (token == "signed" && has_looked)) return Bearer{.user = "bob", .until = 9'000};
@@ -141,8 +141,9 @@ struct ThreeTokens final : BearerTokenValidator {
   bool has_looked = false;
 };
 
-// Property: a good token lets in whom it names; a bad one is answered with RFC 7628's error, which the client acknowledges before
-// it is refused, as Kafka's clients expect. Fails when a bad token ends the exchange at once, or another's name is taken.
+// Property: a valid token authenticates its subject. An invalid one gets the error challenge of RFC 7628, which the client
+// acknowledges before the failure, as Kafka's clients expect. Fails if an invalid token ends the exchange at once, or another
+// user's name is accepted.
 TEST(Exchange, bearer_tokens) {
   const Book book;
   ThreeTokens tokens;
@@ -188,9 +189,9 @@ TEST(Exchange, bearer_tokens) {
   EXPECT_EQ(begin_exchange("OAUTHBEARER", book, nullptr, ""), nullptr);
 }
 
-// Property: our own clients log in with a token, also with extensions, and hear of a refusal as an error: the server's first
-// answer to a bad one is none. Fails when a client takes a refused token for a login, or waits for ever.
-TEST(Exchange, bearer_tokens_from_our_side) {
+// Property: Weir's client logs in with a token, with or without extensions, and reports a rejection as an error although the
+// server's first response is not one. Fails if the client treats a rejected token as a login, or waits forever.
+TEST(Exchange, client_logs_in_with_bearer_tokens) {
   const Book book;
   const ThreeTokens tokens;
   const auto enter = [&](const char* token) -> Result<std::string> {
@@ -209,9 +210,9 @@ TEST(Exchange, bearer_tokens_from_our_side) {
   EXPECT_EQ(enter("bad").error().message(), R"({"status":"invalid_token"})");
 }
 
-// Property: a line is read as Java reads it, and what is written for a client is read back. Fails when quotes or backslashes in a
+// Property: sasl.jaas.config is parsed as Java parses it, and formatted values parse back. Fails if quotes or backslashes in a
 // password are lost.
-TEST(Jaas, lines_there_and_back) {
+TEST(Jaas, round_trips) {
   const auto entry = parse_jaas(
       "org.apache.kafka.common.security.plain.PlainLoginModule required\n  username=\"admin\"\n  user_bob='x' user_alice = "
       "\"a;b=c\" ;");

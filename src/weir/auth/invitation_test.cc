@@ -18,9 +18,9 @@ class SetClock final : public runtime::Clock {
 const Bytes kKey = to_bytes("known to the nodes alone");
 const Bytes kFingerprint = digest(Hash::kSha256, to_bytes("the authority"));
 
-// Property: an invitation opens the cluster that made it, until its end, and is one word that a shell takes. Fails when its end
-// or its key is not looked at.
-TEST(Invitation, opens_its_cluster_for_its_time) {
+// Property: an invitation is valid for the issuing cluster until it expires, and is a single shell word. Fails if its expiry or
+// key is not checked.
+TEST(Invitation, is_valid_for_its_cluster_until_it_expires) {
   SetClock clock;
   const Invitations ours(clock, kKey, kFingerprint, to_bytes("shared"));
   const Secret secret = invite(kKey, kFingerprint, kNow + kHourMs).text();
@@ -29,7 +29,7 @@ TEST(Invitation, opens_its_cluster_for_its_time) {
   const Result<ExchangeStep> answered = ours.begin()->step(as_bytes(secret.reveal()));
   ASSERT_TRUE(answered);
   EXPECT_EQ(as_text(answered->reply), "shared");
-  EXPECT_FALSE(answered->who) << "who was invited would be logged in";
+  EXPECT_FALSE(answered->who) << "an invitation must not authenticate a principal";
 
   clock.now = kNow + kHourMs;
   EXPECT_THAT(ours.accept(secret.reveal()).error().message(), testing::HasSubstr("has expired"));
@@ -38,9 +38,9 @@ TEST(Invitation, opens_its_cluster_for_its_time) {
   EXPECT_THAT(other.accept(secret.reveal()).error().message(), testing::HasSubstr("wrong"));
 }
 
-// Property: no changed invitation is taken: another end, another authority, another proof, half of it. Fails when the proof does
-// not cover a part.
-TEST(Invitation, cannot_be_changed) {
+// Property: an invitation is rejected if its expiry, CA or proof is modified, or if it is truncated. Fails if the proof does not
+// cover a part.
+TEST(Invitation, modifications_are_rejected) {
   SetClock clock;
   const Invitations ours(clock, kKey, kFingerprint, to_bytes("shared"));
   const std::string good(invite(kKey, kFingerprint, kNow + kHourMs).text().reveal());

@@ -19,9 +19,8 @@ constexpr std::string_view kSignature = "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRs
 
 ScramKeys keys_of(const char* password) { return make_scram_keys(Hash::kSha256, Secret(password), *base64_decode(kSalt), 4096); }
 
-// Property: both sides say byte for byte what the RFC's example says. Fails when a key, the message under the signature or its
-// order is another one.
-TEST(Scram, example_of_the_rfc) {
+// Property: both sides produce the RFC's example byte for byte. Fails if a key, the signed message or its order differs.
+TEST(Scram, matches_the_rfc_example) {
   ScramClient client(Hash::kSha256, "user", Secret("pencil"), std::string(kClientNonce));
   ScramServer server(Hash::kSha256, {}, std::string(kServerNonce));
   const std::string first = client.begin();
@@ -43,9 +42,9 @@ TEST(Scram, example_of_the_rfc) {
   EXPECT_FALSE(client.check("e=other-error").has_value());
 }
 
-// Property: any user and password of any characters get in with either hash, and with one letter changed they do not. Fails when
-// names are not escaped, or when a proof is not compared whole.
-TEST(Scram, right_passwords_open_and_others_do_not) {
+// Property: user names and passwords of any characters work with either hash, and fail with one character changed. Fails if names
+// are not escaped, or a proof is only partly compared.
+TEST(Scram, only_the_correct_password_authenticates) {
   Prng draw(7);
   const auto text = [&] {
     std::string result;
@@ -72,9 +71,9 @@ TEST(Scram, right_passwords_open_and_others_do_not) {
   }
 }
 
-// Property: a proof counts for its own login and channel only. Fails when the nonce or `c=` is not checked: what somebody has
-// overheard would open the door again.
-TEST(Scram, proofs_of_other_logins_are_refused) {
+// Property: a proof is valid only for its own exchange and channel. Fails if the nonce or `c=` is not checked, which would allow
+// replay attacks.
+TEST(Scram, replayed_proofs_are_rejected) {
   ScramServer server(Hash::kSha256, {}, "other");
   ASSERT_TRUE(server.begin("n,,n=user,r=rOprNGfwEbeRWgbNEkqO").has_value());
   (void)server.challenge(keys_of("pencil"));
@@ -87,9 +86,9 @@ TEST(Scram, proofs_of_other_logins_are_refused) {
   EXPECT_FALSE(same.finish(rebound).has_value());
 }
 
-// Property: where we offer the bound form, a client that says it was not offered is refused, and one that is bound must name our
-// certificate. Fails when somebody in the middle can talk both down to the plain form.
-TEST(Scram, channel_binding_cannot_be_talked_away) {
+// Property: if the server offers channel binding, a client that claims it was not offered is rejected, and a client that uses it
+// must bind to the server's certificate. Fails if a man in the middle can downgrade the exchange.
+TEST(Scram, channel_binding_cannot_be_downgraded) {
   const ChannelBinding offered{.is_required = false, .end_point = to_bytes("hash of the certificate")};
   const ChannelBinding chosen{.is_required = true, .end_point = offered.end_point};
   EXPECT_FALSE(ScramServer(Hash::kSha256, offered, "x").begin("y,,n=,r=abc").has_value());
@@ -114,8 +113,8 @@ TEST(Scram, channel_binding_cannot_be_talked_away) {
   }
 }
 
-// Property: a message that is none is refused, never taken for one. Fails when a missing part is read as an empty one.
-TEST(Scram, malformed_messages_are_refused) {
+// Property: malformed messages are rejected. Fails if a missing attribute is read as an empty one.
+TEST(Scram, malformed_messages_are_rejected) {
   for (const char* first :
        {"", "n", "n,,", "n,,n=user", "n,,n=user,r=", "n,x,n=user,r=a", "n,,n=us=er,r=a", "n,,m=e,n=user,r=a", "x,,n=u,r=a"}) {
     EXPECT_FALSE(ScramServer(Hash::kSha256, {}, "x").begin(first).has_value()) << first;
@@ -134,9 +133,9 @@ TEST(Scram, malformed_messages_are_refused) {
   }
 }
 
-// Property: a user that does not exist gets the same salt each time, another than the next one's. Fails when an outsider can tell
-// by the challenge who exists.
-TEST(Scram, unknown_users_look_like_others) {
+// Property: a nonexistent user always gets the same salt, which differs from other users'. Fails if the challenge reveals which
+// users exist.
+TEST(Scram, unknown_users_get_stable_mock_keys) {
   const Bytes secret = to_bytes("secret of the cluster");
   const ScramKeys one = make_mock_keys(Hash::kSha256, secret, "one");
   EXPECT_TRUE(equal(one.salt, make_mock_keys(Hash::kSha256, secret, "one").salt));

@@ -1,4 +1,4 @@
-// One question to a server, in the simulated world.
+// Single HTTP requests on the simulator.
 #include "weir/http/fetch.h"
 
 #include <gmock/gmock.h>
@@ -52,8 +52,9 @@ struct FetchTest : testing::Test {
   Server server{server_environment, handler};
 };
 
-// Property: status, type and a body larger than one read come whole. Fails when the answer ends with its first packet.
-TEST_F(FetchTest, takes_the_whole_answer) {
+// Property: the status, the content type and a body larger than one read arrive complete. Fails if the response ends after its
+// first packet.
+TEST_F(FetchTest, reads_the_whole_response) {
   const std::string body(300'000, 'x');
   const auto answer = fetched({"server", 80}, {.method = "POST", .target = "/", .fields = {}, .body = body});
   ASSERT_TRUE(answer) << answer.error().describe();
@@ -65,9 +66,8 @@ TEST_F(FetchTest, takes_the_whole_answer) {
   EXPECT_EQ(missing->status, 404);
 }
 
-// Property: an answer over the bound and a server that is not there are errors at once. Fails when the caller waits for its
-// deadline.
-TEST_F(FetchTest, names_what_went_wrong) {
+// Property: an oversized response and a refused connection fail immediately. Fails if the caller waits for its deadline.
+TEST_F(FetchTest, reports_errors_without_waiting) {
   const std::string body(10'000, 'x');
   const auto large = fetched({"server", 80}, {.method = "POST", .target = "/", .fields = {}, .body = body}, 100);
   ASSERT_FALSE(large);

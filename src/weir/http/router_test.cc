@@ -54,8 +54,8 @@ struct RouterTest : testing::Test {
   Router router{CsrfGuard({"weir.example"})};
 };
 
-// Property: the route decides, the names in it stand for decoded parts of the path, and what is not there is told apart from what
-// is there under another method.
+// Property: the matching route handles a request, its {names} receive decoded path segments, and an unknown path is distinguished
+// from an unsupported method.
 TEST_F(RouterTest, routes) {
   EXPECT_EQ(ask(request("GET", "/views")), "200 list");
   EXPECT_EQ(ask(request("HEAD", "/views?x=1")), "200 list");
@@ -68,8 +68,8 @@ TEST_F(RouterTest, routes) {
   EXPECT_THAT(ask(request("DELETE", "/views/a", {{"Host", "localhost:8080"}})), HasSubstr("Allow: GET, HEAD, POST"));
 }
 
-// Property: what no route knows goes to the handler that was there before.
-TEST_F(RouterTest, otherwise) {
+// Property: a request that matches no route goes to the fallback handler.
+TEST_F(RouterTest, unmatched_requests_go_to_the_fallback) {
   Otherwise otherwise;
   Router with{CsrfGuard(), &otherwise};
   with.add("GET", "/views", shop, &Shop::list);
@@ -77,9 +77,9 @@ TEST_F(RouterTest, otherwise) {
   EXPECT_EQ(executor.run(with.handle(request("GET", "/views"))).body, "list");
 }
 
-// Property: a request that changes something passes under the names of this node only, and from its own pages only. Fails when a
-// page that somebody happens to look at can write here.
-TEST_F(RouterTest, guard) {
+// Property: a request that changes state is accepted only for this node's host names and from its own origin. Fails if any web
+// page that a user visits can write to the node.
+TEST_F(RouterTest, rejects_cross_site_requests) {
   for (const char* host : {"localhost:8080", "LOCALHOST:8080", "localhost:18080", "localhost", "127.0.0.1:8080", "[::1]:8080",
                            "192.0.2.7:8080", "weir.example:8080"}) {
     EXPECT_EQ(post({{"Host", host}}), "200 store {}") << host;
@@ -99,7 +99,7 @@ TEST_F(RouterTest, guard) {
   EXPECT_THAT(post({{"Host", "localhost:8080"}, {"Sec-Fetch-Site", "cross-site"}}), HasSubstr("403"));
 }
 
-// Property: a plain form of an old browser, which names no origin, does not pass: its types are not the route's.
+// Property: a form from an old browser, which sends no Origin, is rejected because of its content type.
 TEST_F(RouterTest, content_types) {
   for (const char* type : {"text/plain", "application/x-www-form-urlencoded", "multipart/form-data; boundary=x", ""}) {
     EXPECT_THAT(ask(request("POST", "/views/a", {{"Host", "localhost:8080"}, {"Content-Type", type}})), HasSubstr("415")) << type;
@@ -107,7 +107,7 @@ TEST_F(RouterTest, content_types) {
   EXPECT_THAT(ask(request("POST", "/views/a", {{"Host", "localhost:8080"}})), HasSubstr("415"));
 }
 
-// Property: the bound of a body is its route's.
+// Property: each route has its own body size limit.
 TEST_F(RouterTest, body_bounds) {
   EXPECT_EQ(router.body_rule(request("POST", "/views/a")).bytes_max, 10u);
   EXPECT_EQ(router.body_rule(request("POST", "/nowhere")).bytes_max, RouteOptions().body_bytes_max);

@@ -1,4 +1,4 @@
-// Answers that are made while they are sent, in the simulated world.
+// Streamed responses on the simulator.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -18,14 +18,14 @@ using testing::StartsWith;
 
 constexpr size_t kPieceBytes = 64 << 10;
 
-// What became of the sources of a test.
+// Observations of a test's body sources.
 struct Sources {
   int asked = 0;
   int told_gone = 0;
   int alive = 0;
 };
 
-// /count/N: N short pieces. /flood: large pieces without end. /silent: waits for as long as the connection is there.
+// /count/N: N short pieces. /flood: an endless sequence of large pieces. /silent: waits until the connection closes.
 class Source final : public BodySource {
  public:
   Source(std::string path, runtime::Executor& executor, Sources& all) : path_(std::move(path)), executor_(executor), all_(all) {
@@ -116,8 +116,8 @@ struct StreamTest : testing::Test {
   Server server{environment, handler};
 };
 
-// Property: pieces come as chunks, the empty one ends the body, and the connection ends behind it. Fails when the end is missing:
-// clients call the answer cut off.
+// Property: pieces are sent as chunks, an empty chunk ends the body, and the connection then closes. Fails if the last chunk is
+// missing, which clients report as a truncated response.
 TEST_F(StreamTest, pieces_are_chunks) {
   const std::string answer = answer_to("/count");
   EXPECT_THAT(answer, StartsWith("HTTP/1.1 200 OK\r\n"));
@@ -126,19 +126,19 @@ TEST_F(StreamTest, pieces_are_chunks) {
   EXPECT_THAT(answer, EndsWith("\r\n\r\n8\r\npiece 1\n\r\n8\r\npiece 2\n\r\n0\r\n\r\n"));
 }
 
-// Property: HTTP/1.0, which knows no chunks, gets the bytes and the end of the connection.
-TEST_F(StreamTest, old_clients_get_the_bytes) {
+// Property: an HTTP/1.0 client gets an unchunked body that ends when the connection closes.
+TEST_F(StreamTest, http_1_0_gets_an_unchunked_body) {
   EXPECT_THAT(answer_to("/count", "1.0"), EndsWith("Connection: close\r\n\r\npiece 1\npiece 2\n"));
 }
 
-// Property: a browser that does not read holds up its source, and is let go after kIdleTimeout. Fails when pieces are gathered
-// for it: one sleeping laptop then takes the node's memory.
-TEST_F(StreamTest, a_browser_that_stops_reading_holds_up_its_source) {
+// Property: a browser that does not read applies backpressure to its source, and is disconnected after kIdleTimeout. Fails if
+// pieces are buffered for it, so that one suspended laptop can exhaust the node's memory.
+TEST_F(StreamTest, a_stalled_reader_applies_backpressure) {
   const auto stream = open("/flood");
   world.run_for(1s);
   const int asked = handler.sources.asked;
   EXPECT_GT(asked, 0);
-  EXPECT_LT(asked, 20);  // a window of at most 256 KiB, and one piece under way
+  EXPECT_LT(asked, 20);  // a window of at most 256 KiB, and one piece in flight
   world.run_for(30s);
   EXPECT_EQ(handler.sources.asked, asked);
   EXPECT_EQ(handler.sources.alive, 1);
@@ -146,11 +146,11 @@ TEST_F(StreamTest, a_browser_that_stops_reading_holds_up_its_source) {
   EXPECT_EQ(handler.sources.alive, 0);
 }
 
-// Property: a source that waits hears at once that its browser has gone. Fails when it is found out by the next write only:
-// closed windows then keep their places.
-TEST_F(StreamTest, a_source_hears_that_its_browser_is_gone) {
+// Property: a waiting source is notified as soon as its browser disconnects. Fails if only the next write detects it, so that
+// closed tabs keep their slots.
+TEST_F(StreamTest, a_source_is_notified_of_a_disconnect) {
   auto stream = open("/silent");
-  world.run_for(10min);  // silence alone ends nothing
+  world.run_for(10min);  // an idle stream stays open
   EXPECT_EQ(handler.sources.told_gone, 0);
   stream->close();
   world.run_for(1s);
@@ -158,9 +158,9 @@ TEST_F(StreamTest, a_source_hears_that_its_browser_is_gone) {
   EXPECT_EQ(handler.sources.alive, 0);
 }
 
-// Property: however many want to watch, kStreamsMax do, the next is told so, and pages get through. Fails when streams may take
-// all connections: then nobody can ask whether the node is well.
-TEST_F(StreamTest, streams_leave_room_for_pages) {
+// Property: at most kStreamsMax streams are open, the next one gets 503, and ordinary requests still succeed. Fails if streams
+// can use all connections and block health checks.
+TEST_F(StreamTest, streams_leave_connections_for_other_requests) {
   std::vector<std::unique_ptr<runtime::Stream>> watching;
   for (size_t i = 0; i < Server::kStreamsMax; ++i) watching.push_back(open("/silent"));
   const std::string refused = answer_to("/silent", "1.0");
@@ -174,9 +174,9 @@ TEST_F(StreamTest, streams_leave_room_for_pages) {
   EXPECT_EQ(handler.sources.alive, static_cast<int>(Server::kStreamsMax));
 }
 
-// Property: connections that browsers keep for later make room for who comes now, the one that has waited longest first; those at
-// work stay. Fails when a few browsers' spare connections keep out the health check.
-TEST_F(StreamTest, spare_connections_make_room) {
+// Property: idle keep-alive connections are closed for new ones, oldest first, and active connections remain. Fails if a few
+// browsers' idle connections block the health check.
+TEST_F(StreamTest, idle_connections_are_evicted) {
   std::vector<std::unique_ptr<runtime::Stream>> open_ones;
   open_ones.push_back(open("/silent"));
   while (open_ones.size() < Server::kConnectionsMax) open_ones.push_back(open("/plain"));
@@ -186,7 +186,7 @@ TEST_F(StreamTest, spare_connections_make_room) {
   EXPECT_THAT(world.run(client, read_to_end(open_ones[1].get())), EndsWith("plain")) << "the connection ended";
 }
 
-// Gives two events, then waits.
+// Returns two events, then waits.
 class TwoEvents final : public EventFeed {
  public:
   explicit TwoEvents(runtime::Executor& executor) : executor_(executor) {}
@@ -202,8 +202,8 @@ class TwoEvents final : public EventFeed {
   int given_ = 0;
 };
 
-// Property: events are written as the standard wants them, lines of data each with its own name; and silence is broken before a
-// proxy ends the connection. Fails when a line end in the data ends the event.
+// Property: events follow the standard's format, with one field per line of data, and heartbeats are sent before a proxy would
+// time out. Fails if a line break in the data ends the event.
 TEST_F(StreamTest, events_and_heartbeats) {
   runtime::StopToken never;
   Response response = event_stream(node.executor(), std::make_unique<TwoEvents>(node.executor()));

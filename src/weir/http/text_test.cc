@@ -5,16 +5,16 @@
 namespace weir::http {
 namespace {
 
-// Property: what a browser encodes comes back, and half an escape is refused. Fails when "%" passes as it is: then two spellings
-// of one name are two names.
+// Property: browser-encoded text is decoded, and an incomplete escape is rejected. Fails if "%" passes unchanged, which would
+// give one name two spellings.
 TEST(HttpText, percent_encoding) {
   EXPECT_EQ(percent_decoded("a%20b%2Fc+d%c3%A9"), "a b/c+d\u00e9");
   EXPECT_EQ(percent_decoded("a+b", true), "a b");
   for (const char* wrong : {"%", "%2", "%zz", "%-1", "a%2", "%+1"}) EXPECT_FALSE(percent_decoded(wrong)) << wrong;
 }
 
-// Property: what is no UTF-8 never gets into an answer, and what is stays. Fails when half a character passes: the reader's
-// parser then refuses the whole answer.
+// Property: invalid UTF-8 is replaced and valid UTF-8 is preserved. Fails if a truncated character passes, which makes the
+// client's parser reject the whole response.
 TEST(HttpText, utf8) {
   EXPECT_EQ(sanitize_utf8("a\u00e9\u20ac\U0001f98a"), "a\u00e9\u20ac\U0001f98a");
   for (const char* wrong : {"\x80", "\xc0\xaf", "\xe0\x80\x80", "\xed\xa0\x80", "\xf5\x80\x80\x80", "\xe2\x82", "\xc3"}) {
@@ -23,7 +23,7 @@ TEST(HttpText, utf8) {
   }
 }
 
-// Property: the parts of a query come in order, with and without values.
+// Property: query parameters are returned in order, with or without values.
 TEST(HttpText, queries) {
   const auto fields = parse_query("order=-views&limit=2&&note=a%26b=c&flag");
   ASSERT_TRUE(fields);
@@ -33,9 +33,9 @@ TEST(HttpText, queries) {
   EXPECT_FALSE(parse_query("a=%"));
 }
 
-// Property: a type counts as it is named most exactly. Fails when a browser, which wants pages but takes anything, gets text; or
-// curl, which takes anything, gets a page.
-TEST(HttpText, preferences) {
+// Property: the most specific media range determines the quality. Fails if a browser, which prefers HTML but accepts anything,
+// gets plain text, or curl, which accepts anything, gets HTML.
+TEST(HttpText, accept_qualities) {
   constexpr std::string_view kBrowser = "text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,*/*;q=0.8";
   EXPECT_GT(accept_quality(kBrowser, "text/html"), accept_quality(kBrowser, "text/plain"));
   EXPECT_EQ(accept_quality("*/*", "text/html"), accept_quality("*/*", "text/plain"));

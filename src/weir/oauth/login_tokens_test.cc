@@ -1,4 +1,4 @@
-// A client and its identity provider, which is slow, down, or refuses, in the simulator.
+// A client with an identity provider that is slow, down or rejects it, on the simulator.
 #include "weir/oauth/login_tokens.h"
 
 #include <fmt/format.h>
@@ -21,7 +21,7 @@ struct TokenScript {
   bool is_silent = false;
   Duration takes{0};
   int asked = 0;
-  int refuse_first = 0;  // so many questions with 503
+  int refuse_first = 0;  // this many requests get 503
 };
 
 Task<void> answer_token(runtime::Environment environment, std::shared_ptr<runtime::Stream> stream, TokenScript* script) {
@@ -29,7 +29,7 @@ Task<void> answer_token(runtime::Environment environment, std::shared_ptr<runtim
   (void)co_await stream->read_some(buffer);
   const int number = ++script->asked;
   if (script->is_silent) {
-    (void)co_await stream->read_some(buffer);  // until it gives up
+    (void)co_await stream->read_some(buffer);  // until the client disconnects
     co_return;
   }
   (void)co_await runtime::sleep_until(environment.executor, environment.executor.now() + script->takes);
@@ -76,10 +76,9 @@ struct TokenWorld {
   std::shared_ptr<auth::TokenSource> tokens;
 };
 
-// Property: a token serves every login until most of its time is over; then there is a new one while the old one still counts,
-// and the old one while there is none. Fails when each connection asks the provider, or a client comes with a token that has
-// ended.
-TEST(LoginTokens, are_kept_and_renewed) {
+// Property: a token is reused for most of its lifetime and renewed before it expires. If renewal fails, the old token is used
+// while it is valid. Fails if every connection contacts the provider, or a client sends an expired token.
+TEST(LoginTokens, are_cached_and_renewed) {
   TokenWorld w;
   const std::string first = w.text();
   ASSERT_FALSE(first.empty());
@@ -88,18 +87,18 @@ TEST(LoginTokens, are_kept_and_renewed) {
   EXPECT_EQ(w.script.asked, 1);
   w.world.run_for(kTokenLasts * 15 / 100);
   w.script.status = 500;
-  EXPECT_EQ(w.text(), first) << "it has time left, and there is no other";
+  EXPECT_EQ(w.text(), first) << "the old token is still valid";
   w.script.status = 200;
   const std::string second = w.text();
   EXPECT_NE(second, first);
   w.script.status = 500;
   w.world.run_for(kTokenLasts * 2);
-  EXPECT_EQ(w.next().error().code(), ErrorCode::kUnavailable) << "the second has ended";
+  EXPECT_EQ(w.next().error().code(), ErrorCode::kUnavailable) << "the second token has expired";
 }
 
-// Property: a provider that restarts is asked again, one that refuses is not, and one that is silent holds nobody up for longer
-// than he waits. Fails when a client gives up too soon, or floods a provider with a wrong secret.
-TEST(LoginTokens, are_asked_for_again_in_bounds) {
+// Property: requests are retried while the provider restarts but not after a rejection, and a silent provider causes a bounded
+// wait. Fails if a client gives up too soon, or floods the provider with a wrong secret.
+TEST(LoginTokens, retries_are_bounded) {
   TokenWorld restarting;
   restarting.script.refuse_first = 3;
   EXPECT_TRUE(restarting.next().has_value());
@@ -120,10 +119,10 @@ TEST(LoginTokens, are_asked_for_again_in_bounds) {
   EXPECT_LE(down.script.asked, 10);
 }
 
-// Property: a provider that is slower than a connection may take serves the next attempt, and one that is silent costs a client
-// that still has a token a second and no more. Fails when each answer comes too late and is thrown away: controllers, which give
-// a connection one second, would never find each other.
-TEST(LoginTokens, serve_the_next_attempt) {
+// Property: a token that arrives after the connection's deadline serves the next attempt, and a silent provider delays a client
+// with a valid token by at most one second. Fails if late responses are discarded: controllers, whose connection timeout is one
+// second, could never connect.
+TEST(LoginTokens, a_late_token_serves_the_next_attempt) {
   TokenWorld slow;
   slow.script.takes = 3s;
   (void)slow.next(1s);
@@ -142,9 +141,9 @@ TEST(LoginTokens, serve_the_next_attempt) {
   EXPECT_LE(slow.world.now() - ended, 11s);
 }
 
-// Property: a file that is replaced is read anew, and while it is empty or away the last token serves as long as it counts. Fails
-// when a login falls into the moment of a replacement.
-TEST(LoginTokens, in_files_are_replaced) {
+// Property: a replaced token file is read again, and while it is empty or missing the last token is used until it expires. Fails
+// if a login during the replacement fails.
+TEST(LoginTokens, token_files_are_reloaded) {
   TokenWorld w;
   const auto settings = std::make_shared<TokenSettings>();
   settings->url = "file:/token";
@@ -178,9 +177,9 @@ Task<int> ask_together(runtime::Environment environment, auth::TokenSource* toke
   co_return answered;
 }
 
-// Property: connections that are made at the same time share one question, also one that fails. Fails when a client with many
-// brokers asks as often as it has connections, or waits for one failure after the other.
-TEST(LoginTokens, are_shared) {
+// Property: concurrent logins share one request, including a failed one. Fails if a client sends a request for each connection,
+// or waits for the failures in sequence.
+TEST(LoginTokens, concurrent_callers_share_a_request) {
   TokenWorld w;
   EXPECT_EQ(w.world.run(w.us, ask_together(w.us.environment(), w.tokens.get(), 50)), 50);
   EXPECT_EQ(w.script.asked, 1);

@@ -21,9 +21,9 @@ std::string trouble_with(const Options& options) {
   return identity ? "" : std::string(identity.error().message());
 }
 
-// Property: what Kafka's clients take is taken, by the older options of the login module and by the newer ones. Fails when a
-// client.properties that works for Java does not here.
-TEST(BearerOptions, are_those_of_kafka) {
+// Property: the options of Kafka's clients are accepted, both the older login module options and the newer ones. Fails if a
+// client.properties that works for Java does not work for Weir.
+TEST(BearerOptions, accept_kafkas_client_options) {
   EXPECT_EQ(trouble_with(with_jaas(R"(clientId="job" clientSecret="s" scope="kafka")")), "");
   EXPECT_EQ(trouble_with({{"sasl.oauthbearer.token.endpoint.url", "http://id/token"},
                           {"sasl.oauthbearer.client.credentials.client.id", "job"},
@@ -36,9 +36,9 @@ TEST(BearerOptions, are_those_of_kafka) {
   EXPECT_EQ((*extended)->extensions, "logicalCluster=lkc-1\x01");
 }
 
-// Property: what cannot work is said at once, by the name of the option and without a secret. Fails when somebody has to guess,
-// or reads his secret in a terminal.
-TEST(BearerOptions, say_what_is_missing) {
+// Property: an unusable configuration is reported immediately, naming the option but no secret. Fails if the user has to guess,
+// or a secret is printed.
+TEST(BearerOptions, errors_name_the_option) {
   EXPECT_THAT(trouble_with(with_jaas("", {})), HasSubstr("sasl.oauthbearer.token.endpoint.url"));
   EXPECT_THAT(trouble_with(with_jaas("")), HasSubstr("sasl.oauthbearer.client.credentials.client.id"));
   EXPECT_THAT(trouble_with(with_jaas("clientId=job")), HasSubstr("sasl.oauthbearer.client.credentials.client.secret"));

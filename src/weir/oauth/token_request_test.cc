@@ -16,9 +16,9 @@ http::Response said(int status, std::string body) {
   return {.status = status, .content_type = "", .fields = {}, .body = std::move(body)};
 }
 
-// Property: a secret goes into the header and nowhere else, and what is in a scope or an assertion cannot add to the form. Fails
-// when a secret is written into logs of bodies, or "&" ends a value.
-TEST(TokenRequest, says_who_asks) {
+// Property: the secret is sent only in the header, and a scope or an assertion cannot inject form fields. Fails if the secret can
+// reach a log of request bodies, or "&" ends a value.
+TEST(TokenRequest, encodes_client_credentials) {
   const ClientCredentials client{.id = "job", .secret = auth::Secret("a:b&c"), .scope = "read write&x=1"};
   const http::Request request = token_request(client, std::nullopt);
   EXPECT_EQ(*request.field("Authorization"), "Basic " + base64_encode(as_bytes("job:a:b&c")));
@@ -34,9 +34,9 @@ TEST(TokenRequest, says_who_asks) {
             "grant_type=urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer&assertion=x.y.z&scope=read");
 }
 
-// Property: a refusal that time will not mend is told apart from one that it may, with what the provider says, in one line. Fails
-// when a wrong secret is sent again and again, or a provider that restarts ends a client.
-TEST(TokenRequest, reads_answers) {
+// Property: permanent and transient failures are distinguished, and the provider's message is reported on one line. Fails if a
+// wrong secret is retried, or a provider restart is fatal for a client.
+TEST(TokenRequest, parses_responses) {
   const auto refusal = [](int status, std::string body) {
     const Result<Token> token = parse_token_response(said(status, std::move(body)), 0);
     return token ? Error(ErrorCode::kNone) : token.error();
@@ -52,9 +52,8 @@ TEST(TokenRequest, reads_answers) {
   EXPECT_LT(refusal(400, fmt::format(R"({{"error":"{}"}})", std::string(5'000, 'x'))).message().size(), 400u);
 }
 
-// Property: a token says itself when it ends; of one that cannot be read the provider says it. Fails when a client comes with a
-// token that has ended.
-TEST(TokenRequest, knows_when_a_token_ends) {
+// Property: the expiry comes from the JWT, or from expires_in for an opaque token. Fails if a client sends an expired token.
+TEST(TokenRequest, determines_the_expiry) {
   const std::string web(unsigned_token(R"("sub":"a\"b")", 5'000, 60s).reveal());
   EXPECT_EQ(expiry_of(web), 65'000);
   EXPECT_EQ(parse_token_response(said(200, fmt::format(R"({{"access_token":"{}","expires_in":9}})", web)), 1'000)->until, 65'000);

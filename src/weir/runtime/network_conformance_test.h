@@ -1,4 +1,4 @@
-// What network.h promises, of any Network. The file that includes it has made the class that runs the bodies:
+// Tests the contract of network.h for any Network. The including file defines the fixture that runs the test bodies:
 //
 //   namespace weir::runtime {
 //   namespace {
@@ -37,8 +37,8 @@ Task<Ends> both_ends(Environment& env) {
   co_return Ends{std::move(*listener), std::move(*client), std::move(*server)};
 }
 
-// Property: bytes arrive whole and in order through partial reads, and the end comes after the last of them.
-TEST_P(NetworkConformance, bytes_in_order_then_the_end) {
+// Property: bytes arrive complete and in order across partial reads, followed by the end of the stream.
+TEST_P(NetworkConformance, bytes_arrive_in_order_before_eof) {
   run([](Environment env, std::string) -> Task<void> {
     Ends ends = co_await both_ends(env);
     EXPECT_NE(ends.listener->local().port, 0);
@@ -72,9 +72,9 @@ TEST_P(NetworkConformance, bytes_in_order_then_the_end) {
   });
 }
 
-// Property: a range of a file goes out as its bytes would, between what is written before and after it, whether it is in the page
-// cache or not and however slowly the peer reads; one that reaches past the end of its file is an error and no silence.
-TEST_P(NetworkConformance, a_range_of_a_file) {
+// Property: a file range is sent in order with the surrounding writes, whether or not it is cached and however slowly the peer
+// reads. A range beyond the end of the file is an error.
+TEST_P(NetworkConformance, sends_a_file_range) {
   run([](Environment env, std::string dir) -> Task<void> {
     Prng prng(12);
     Bytes content(3'000'000);
@@ -95,7 +95,7 @@ TEST_P(NetworkConformance, a_range_of_a_file) {
           const ByteView tail = as_bytes("tail");
           for (const size_t size : {size_t{1}, size_t{70'000}, size_t{2'900'000}}) {
             if (const auto* real = dynamic_cast<RealFile*>(ranged.get())) {
-              // Half of it has left the page cache: the other way.
+              // Half of it is no longer cached, which exercises the other code path.
               EXPECT_EQ(::posix_fadvise(real->fd(), 0, 1'500'000, POSIX_FADV_DONTNEED), 0);
             }
             const Result<void> before = co_await stream->write_all({&head, 1}, true);
@@ -125,14 +125,14 @@ TEST_P(NetworkConformance, a_range_of_a_file) {
       add(as_bytes("tail"));
     }
     EXPECT_GE(received.size(), expected.size());
-    received.resize(std::min(received.size(), expected.size()));  // what came of the last range
+    received.resize(std::min(received.size(), expected.size()));  // drop the partial last range
     EXPECT_TRUE(received == expected);
     const Result<void> joined = co_await group.join();
     EXPECT_TRUE(joined);
   });
 }
 
-// Property: close ends what is pending and refuses what follows, with kConnectionClosed; twice is fine.
+// Property: close() fails pending and later operations with kConnectionClosed, and is idempotent.
 TEST_P(NetworkConformance, close_ends_everything) {
   run([](Environment env, std::string) -> Task<void> {
     Ends ends = co_await both_ends(env);
@@ -177,7 +177,7 @@ TEST_P(NetworkConformance, close_ends_everything) {
   });
 }
 
-// Property: a port without listener refuses, a taken one says so.
+// Property: connecting to a port without a listener is refused, and listening on a used port fails.
 TEST_P(NetworkConformance, refused_and_in_use) {
   run([](Environment env, std::string) -> Task<void> {
     Result<std::unique_ptr<Listener>> listener = co_await env.network.listen({"localhost", 0});

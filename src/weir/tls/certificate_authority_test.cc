@@ -29,10 +29,9 @@ Task<std::string> greet(runtime::Environment env, Settings server, Settings clie
   co_return heard;
 }
 
-// Property: a node without certificates makes its own, which clients that trust its authority take; they are there after a
-// restart, and nobody else on the machine reads them. Fails when a restart makes a new authority: every client would have to be
-// told.
-TEST_P(TlsAuthority, made_once_and_kept) {
+// Property: a node without certificates issues its own, which clients that trust its CA accept. The files survive a restart and
+// are unreadable to other users. Fails if a restart creates a new CA, which every client would have to trust again.
+TEST_P(TlsAuthority, is_created_once_and_reused) {
   run([](runtime::Environment env, std::string dir) -> Task<void> {
     auto first = co_await CertificateAuthority::open(env, dir + "/state", "kafka1");
     EXPECT_TRUE(first) << first.error().describe();
@@ -62,9 +61,9 @@ Task<bool> renews(CertificateAuthority* ca) {
   co_return made.value_or(false);
 }
 
-// Property: a server's certificate is made anew after 60 of its 90 days, when a name is missing, and when it is damaged; the
-// authority is not, and says so. Fails when a node runs into the end of its certificate.
-TEST(TlsRenewal, in_time_and_for_new_names) {
+// Property: the server certificate is reissued after 60 of its 90 days, when a name is missing and when it is corrupt. A corrupt
+// CA is reported and not replaced. Fails if a node's certificate expires.
+TEST(TlsRenewal, renews_before_expiry_and_for_new_names) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env, SimWorld* world, SimNode* node) -> Task<void> {
@@ -90,7 +89,7 @@ TEST(TlsRenewal, in_time_and_for_new_names) {
   world.run(node, body(node.environment(), &world, &node));
 }
 
-// What a server among nodes took a client for; an error as its text.
+// How a server classifies a client, or the error message.
 Task<std::string> meet(runtime::Environment env, Settings server, Settings client) {
   TestPlace place = co_await make_place(env, std::move(server), std::move(client));
   TestEnds ends = co_await connect_ends(place);
@@ -102,10 +101,10 @@ Task<std::string> meet(runtime::Environment env, Settings server, Settings clien
   co_return is_node_certificate(ends.server->peer_certificate()) ? "a node" : "somebody";
 }
 
-// Property: a node that has a copy of the authority makes certificates by which the first one knows it; a client without one,
-// with one of the same authority for clients, or with one of another authority that calls itself a node, is let in as anybody.
-// Fails when a name in a certificate is enough to be a node.
-TEST(TlsNodes, know_each_other) {
+// Property: a node with a copy of the CA issues certificates that the first node recognizes as a node's. A client with no
+// certificate, a client certificate of the same CA, or a node certificate of another CA is accepted as an ordinary client. Fails
+// if a name in a certificate is enough to be a node.
+TEST(TlsNodes, authenticate_each_other) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
@@ -137,9 +136,9 @@ TEST(TlsNodes, know_each_other) {
   world.run(node, body(node.environment()));
 }
 
-// Property: who knows the first bytes of an authority's fingerprint, and nothing else, trusts its servers and no others, whatever
-// these say of themselves. Fails when a chain is taken that ends elsewhere.
-TEST(TlsNodes, know_an_authority_by_its_fingerprint) {
+// Property: a client that knows only a prefix of the CA's fingerprint trusts that CA's servers and no others, whatever their
+// certificates claim. Fails if a chain with another root is accepted.
+TEST(TlsNodes, trust_a_ca_by_its_fingerprint) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
@@ -156,9 +155,9 @@ TEST(TlsNodes, know_an_authority_by_its_fingerprint) {
   world.run(node, body(node.environment()));
 }
 
-// Property: a power cut at any moment leaves an authority that can be read, or none, and never another one than clients were
-// told. Fails when its file is written in place.
-TEST(TlsRenewal, survives_power_cuts) {
+// Property: a power failure at any moment leaves a readable CA or none, and never a different one than clients were given. Fails
+// if the file is written in place.
+TEST(TlsRenewal, survives_power_failures) {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     SCOPED_TRACE(seed);
     SimWorld world(seed);

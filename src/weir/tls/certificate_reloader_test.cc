@@ -17,9 +17,9 @@ Task<void> put_file(runtime::Environment env, std::string path, std::string cont
   EXPECT_TRUE(written);
 }
 
-// Property: what does not fit is not taken, and is complained of once; what fits is taken, with the authorities that are trusted.
-// Fails when half of a change, key before certificate, turns TLS off or fills the log.
-TEST(TlsKeeper, takes_what_fits) {
+// Property: mismatched files are rejected with one warning, and matching files are loaded together with the trusted CAs. Fails if
+// a partial update, the key before the certificate, disables TLS or floods the log.
+TEST(CertificateReloader, loads_only_valid_changes) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
@@ -89,7 +89,7 @@ Task<void> serve_echo(runtime::Listener* listener, TaskGroup* connections) {
   }
 }
 
-// `rounds` greetings over each connection, then another one, until the load is done.
+// Exchanges `rounds` greetings on each connection and reconnects, until the load ends.
 Task<void> greet_on(Load* load, int rounds) {
   while (!load->done) {
     const auto stream = co_await load->network->connect(load->at, Deadline::never());
@@ -107,9 +107,9 @@ Task<void> greet_on(Load* load, int rounds) {
   }
 }
 
-// Property: a hundred changes of the certificate under load, one in ten of them broken, fail no connection, old or new. Fails
-// when a broken pair is taken, or when connections under way lose theirs.
-TEST(TlsKeeper, a_hundred_changes_under_load) {
+// Property: a hundred certificate changes under load, one in ten of them invalid, fail no existing or new connection. Fails if an
+// invalid pair is loaded, or open connections lose their certificate.
+TEST(CertificateReloader, a_hundred_changes_under_load) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {

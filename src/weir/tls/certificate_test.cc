@@ -1,4 +1,4 @@
-// Names as Java writes them. The vectors are what X500Principal.getName() of Java 17 returns.
+// Subject names in Java's format. The vectors are the results of X500Principal.getName() in Java 17.
 #include "weir/tls/certificate.h"
 
 #include "weir/tls/fixture_test.h"
@@ -58,9 +58,9 @@ std::string from_hex(std::string_view hex) {
   return bytes;
 }
 
-// Property: a subject has the text that Java gives it, to the last escape: ACLs name users so. Fails when OpenSSL's text is
-// taken.
-TEST(TlsCertificate, subjects_as_java_writes_them) {
+// Property: a subject is formatted exactly as in Java, including escapes, because ACLs name users in that form. Fails if
+// OpenSSL's format is used.
+TEST(TlsCertificate, subjects_match_javas_format) {
   for (const NameVector& vector : kNameVectors) {
     const std::string der = from_hex(vector.der);
     const auto* at = reinterpret_cast<const unsigned char*>(der.data());

@@ -13,16 +13,16 @@ using runtime::TaskGroup;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-// Takes one connection, and whatever comes by it until it ends; says how much that was.
+// Accepts one connection, reads until it ends, and reports the number of bytes.
 Task<void> take_one(runtime::Listener* listener, std::string* heard) {
   auto stream = co_await listener->accept();
   EXPECT_TRUE(stream);
   *heard = co_await hear_text(stream->get());
 }
 
-// Property: whoever looks at a server gets its whole chain, whoever signed it, and tells the server nothing. Fails when a look
-// verifies first, so that nobody could be asked about an authority, or when something is sent behind the handshake.
-TEST(TlsChain, is_shown_to_strangers) {
+// Property: fetching a server's chain returns all of it, whoever signed it, and sends no application data. Fails if the chain is
+// verified first, so that an unknown CA could not be shown to the user, or data follows the handshake.
+TEST(TlsChain, is_fetched_without_verification) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
@@ -53,9 +53,9 @@ TEST(TlsChain, is_shown_to_strangers) {
   world.run(node, body(node.environment()));
 }
 
-// Property: a port that speaks no TLS, or says nothing, is an error that comes in time. Fails when somebody who mistyped a port
-// waits for ever.
-TEST(TlsChain, needs_a_server_that_speaks_tls) {
+// Property: a port that does not use TLS, or stays silent, causes an error by the deadline. Fails if a mistyped port blocks
+// forever.
+TEST(TlsChain, fetching_requires_a_tls_server) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
@@ -63,7 +63,7 @@ TEST(TlsChain, needs_a_server_that_speaks_tls) {
     const runtime::Endpoint at{"localhost", (*listener)->local().port};
     std::string heard;
     TaskGroup group(env.executor);
-    group.spawn(&take_one, listener->get(), &heard);  // and hangs up
+    group.spawn(&take_one, listener->get(), &heard);  // and closes the connection
     const auto other = co_await fetch_server_chain(env, at, Deadline::at(env.executor.now() + 5s));
     (void)co_await group.join();
     EXPECT_EQ(other.error().code(), ErrorCode::kUnsupportedFeature);

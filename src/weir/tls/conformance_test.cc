@@ -1,4 +1,4 @@
-// TLS keeps the promises of network.h over both networks, for servers and clients that do not know of it.
+// TLS satisfies the contract of network.h on both the real and the simulated network.
 #include "weir/runtime/conformance_test.h"
 
 #include "weir/tls/fixture_test.h"

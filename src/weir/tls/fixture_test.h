@@ -1,4 +1,4 @@
-// Certificates for tests, and both ends of a connection that speaks TLS.
+// Test certificates, and both ends of a TLS connection.
 #pragma once
 
 #include <string>
@@ -17,7 +17,7 @@ namespace weir::tls {
 
 inline constexpr int64_t kTestDayMs = 86'400'000;
 
-// An authority that is valid from 1970 on, and what it signs.
+// A CA that is valid from 1970, with helpers to issue certificates.
 class TestAuthority {
  public:
   explicit TestAuthority(const std::string& name = "Test Authority")
@@ -25,7 +25,7 @@ class TestAuthority {
 
   Issued sign(const Request& request) const { return issue(request, &own_); }
   std::string pem() const { return certificate_pem(own_.certificate.get()); }
-  // Key and chain in one text.
+  // The key and chain as one PEM text.
   std::string identity(const Request& request) const {
     const Issued issued = sign(request);
     return key_pem(issued.key.get()) + certificate_pem(issued.certificate.get()) + pem();
@@ -44,7 +44,7 @@ class TestAuthority {
   Issued own_;
 };
 
-// Keeps what is logged.
+// Collects log lines.
 class LinesSink final : public LogSink {
  public:
   void write(LogLevel, std::string_view, std::string_view line) override { lines.emplace_back(line); }
@@ -93,7 +93,7 @@ inline runtime::Task<Result<void>> send_text(runtime::Stream* stream, std::strin
   co_return co_await stream->write_all({&part, 1});
 }
 
-// What the first read gets; an error as its text.
+// The result of the first read, or the error message.
 inline runtime::Task<std::string> hear_text(runtime::Stream* stream) {
   Bytes buffer(1000);
   const Result<size_t> count = co_await stream->read_some(buffer);

@@ -20,16 +20,16 @@ Task<void> put_text(runtime::Environment env, std::string path, std::string cont
   EXPECT_TRUE(written);
 }
 
-// Why `text` cannot be imported for kafka1.corp; empty when it can.
+// The error from importing `text` for kafka1.corp, or empty on success.
 Task<std::string> refusal_of_file(runtime::Environment env, std::string text) {
   co_await put_text(env, "/given.pem", std::move(text));
   const auto done = co_await prepare_import(env, {.certificate = {.file = "/given.pem"}}, "kafka1.corp");
   co_return done ? std::string() : done.error().message();
 }
 
-// Property: what clients could not use is refused before it is put in place, with what is wrong. Fails when a node shows a
-// certificate for another host, without its key or its chain, or one that has ended.
-TEST(TlsImported, is_checked_first) {
+// Property: a certificate that clients could not use is rejected before it is installed, with the reason. Fails if a node
+// presents a certificate that is for another host, lacks its key or chain, or has expired.
+TEST(TlsImported, is_validated_before_import) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
@@ -52,7 +52,7 @@ TEST(TlsImported, is_checked_first) {
   world.run(node, body(node.environment()));
 }
 
-// Whom a server shows.
+// Identifies the certificate that a server presents.
 Task<std::string> signer_shown(runtime::Environment env, const CertificateReloader* server, Settings client) {
   const auto dialled = co_await CertificateReloader::open(env, Side::kClient, std::move(client));
   EXPECT_TRUE(dialled) << dialled.error().describe();
@@ -73,9 +73,9 @@ Task<void> until_looked(runtime::Environment env) {
   (void)co_await runtime::sleep_until(env.executor, env.executor.now() + 2 * CertificateReloader::kCheckInterval);
 }
 
-// Property: clients are shown an imported certificate as soon as it is there, also after a restart, and the node's own when it is
-// gone or of no use; nodes, and those that are about to join, see the node's own all the time. Fails when an import cuts a
-// cluster in two, or when a certificate that has ended keeps a node from starting.
+// Property: clients get an imported certificate as soon as it exists, also after a restart, and the node's own if it is missing
+// or invalid. Nodes, including joining ones, always get the node's own. Fails if an import partitions the cluster, or an expired
+// certificate prevents startup.
 TEST(TlsImported, is_for_clients_and_not_for_nodes) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
@@ -117,7 +117,7 @@ TEST(TlsImported, is_for_clients_and_not_for_nodes) {
     EXPECT_EQ(after_restart, "CN=Corporate");
 
     world->jump_wall_clock(*node, 2 * 24 * 60min);
-    // The node's own is renewed all the same.
+    // The node's own certificate is still renewed.
     const std::vector<std::string> more_names = {"localhost", "kafka1.corp"};
     const Result<bool> renewed = co_await (*own)->renew(more_names);
     EXPECT_TRUE(renewed.value_or(false));

@@ -26,7 +26,7 @@ Bytes random_bytes(size_t size, uint64_t seed) {
   return bytes;
 }
 
-// Sends `all` in calls of random parts of random sizes, many of them tiny or empty.
+// Sends `all` in writes of random buffers with random sizes, many of them tiny or empty.
 Task<void> send_in_pieces(runtime::Stream* stream, ByteView all, uint64_t seed) {
   Prng prng(seed);
   while (!all.empty()) {
@@ -79,8 +79,8 @@ Task<void> exchange_pieces(runtime::Environment env, uint64_t seed) {
   (void)co_await group.join();
 }
 
-// Property: whatever the sizes of writes, reads and packets, both directions at once carry what was sent. Fails when decrypted
-// bytes wait in OpenSSL while the stream waits for the network.
+// Property: both directions deliver their data concurrently for any sizes of writes, reads and packets. Fails if decrypted bytes
+// wait in OpenSSL while the stream waits for the network.
 TEST(TlsNetwork, pieces_of_any_size) {
   for (uint64_t seed = 1; seed <= 30; ++seed) {
     SCOPED_TRACE(seed);
@@ -93,8 +93,8 @@ TEST(TlsNetwork, pieces_of_any_size) {
   }
 }
 
-// Property: the same over TCP, whose kernel wakes a reader late when asked to. Fails when the stream asks it for more ciphertext
-// than will come, because the beginning of a record lies in OpenSSL.
+// Property: the same holds over TCP with a receive low-water mark. Fails if the stream waits for more ciphertext than will
+// arrive, because OpenSSL holds the start of a record.
 TEST(TlsNetwork, pieces_of_any_size_over_tcp) {
   runtime::RealProcess process;
   process.run([](runtime::Environment& env) -> Task<int> {
@@ -128,10 +128,9 @@ Task<void> talk_and_close(runtime::Environment env, const TestAuthority* ca, Dur
   EXPECT_TRUE(joined) << "it hangs";
 }
 
-// Property: whenever one side closes, in the handshake or in the middle of all, each pending call of both sides ends; whenever
-// the node loses power, nothing is touched that is gone (which the sanitizers see). Fails when a handshake or a write outlives
-// its stream.
-TEST(TlsNetwork, ends_at_any_moment) {
+// Property: when one side closes, during the handshake or a transfer, all pending calls on both sides end. After a power failure
+// at any moment, no freed memory is touched (checked by the sanitizers). Fails if a handshake or a write outlives its stream.
+TEST(TlsNetwork, can_close_at_any_moment) {
   const TestAuthority ca;
   for (uint64_t seed = 1; seed <= 80; ++seed) {
     SCOPED_TRACE(seed);
@@ -147,9 +146,8 @@ TEST(TlsNetwork, ends_at_any_moment) {
   }
 }
 
-// Property: two requests that arrive in one record are both there without another packet. Fails when readable() asks the network
-// alone.
-TEST(TlsNetwork, readable_knows_what_openssl_holds) {
+// Property: two requests in one record are both readable without another packet. Fails if readable() checks only the network.
+TEST(TlsNetwork, readable_includes_buffered_plaintext) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
@@ -172,14 +170,14 @@ TEST(TlsNetwork, readable_knows_what_openssl_holds) {
 }
 
 struct Meeting {
-  std::string at_server;  // what the first read says
+  std::string at_server;  // the result of the first read
   std::string at_client;
   std::vector<std::string> log;
-  Bytes shown;  // the client's certificate, at the server
+  Bytes shown;  // the client's certificate, as seen by the server
   bool is_bound = false;
 };
 
-// A client and a server with these settings say hello to each other.
+// Exchanges a greeting between a client and a server with these settings.
 Meeting meet(Settings server, Settings client, const std::string& host = "localhost") {
   SimWorld world(7);
   SimNode& node = world.add_node("localhost");
@@ -210,9 +208,9 @@ Meeting meet(Settings server, Settings client, const std::string& host = "localh
   return meeting;
 }
 
-// Property: a server that is who it says it is gets through, under a name and under an address, and both sides agree on the
-// binding of the channel. Fails when names are not compared as what they are.
-TEST(TlsNetwork, a_good_server_is_taken) {
+// Property: a valid server is accepted by host name and by IP address, and both sides compute the same channel binding. Fails if
+// names and addresses are not matched by their type.
+TEST(TlsNetwork, a_valid_server_is_accepted) {
   const TestAuthority ca;
   for (const std::string host : {"localhost", "127.0.0.1"}) {
     const Meeting meeting = meet(ca.server(), ca.client(), host);
@@ -224,9 +222,9 @@ TEST(TlsNetwork, a_good_server_is_taken) {
   }
 }
 
-// Property: a server with a certificate that has expired, is of a stranger, or is for another name gets no byte, and the client
-// says which of these it is and what to do. Fails when any of the checks is off.
-TEST(TlsNetwork, a_bad_server_is_refused) {
+// Property: a server whose certificate has expired, is untrusted or is for another name receives no data, and the client reports
+// the cause and the fix. Fails if any of these checks is disabled.
+TEST(TlsNetwork, an_invalid_server_is_rejected) {
   const TestAuthority ca;
   const TestAuthority stranger("Somebody Else");
   const Meeting foreign = meet(stranger.server(), ca.client());
@@ -244,9 +242,9 @@ TEST(TlsNetwork, a_bad_server_is_refused) {
   EXPECT_EQ(meet(ca.server({"kafka1.corp"}), careless).at_client, "hello from the server");
 }
 
-// Property: certificates are judged by the node's clock, at the moment of the handshake. Fails when OpenSSL looks at the
-// system's.
-TEST(TlsNetwork, an_expired_server_is_refused) {
+// Property: certificates are verified against the node's clock at the time of the handshake. Fails if OpenSSL uses the system
+// clock.
+TEST(TlsNetwork, an_expired_server_is_rejected) {
   SimWorld world(7);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env, SimWorld* world, SimNode* node) -> Task<void> {
@@ -269,9 +267,9 @@ TEST(TlsNetwork, an_expired_server_is_refused) {
   world.run(node, body(node.environment(), &world, &node));
 }
 
-// Property: a client's certificate is asked for, verified and told as it is; without one it depends on the setting. Fails when an
-// unverified one reaches peer_certificate(), or a missing one passes where it is required.
-TEST(TlsNetwork, clients_show_certificates) {
+// Property: a client certificate is requested, verified and exposed unchanged; without one, the outcome depends on the setting.
+// Fails if an unverified certificate reaches peer_certificate(), or a missing one is accepted although it is required.
+TEST(TlsNetwork, client_certificates_are_verified) {
   const TestAuthority ca;
   const TestAuthority stranger("Somebody Else");
   Settings server = ca.server();
@@ -294,8 +292,8 @@ TEST(TlsNetwork, clients_show_certificates) {
   EXPECT_THAT(meet(server, client).at_server, HasSubstr("has an empty subject"));
 }
 
-// Connects to a TLS port without TLS, says `words`, and hears what comes back; the server's log, and how long its first read
-// took.
+// Connects to a TLS port in plaintext and sends `words`. Returns the response, the server's log and the duration of its first
+// read.
 struct Intrusion {
   std::vector<std::string> log;
   std::string at_server;
@@ -325,8 +323,8 @@ Intrusion intrude(std::string_view words) {
   return intrusion;
 }
 
-// Property: who speaks something else than TLS is refused at once, and the log says what it was and what to do there. Fails when
-// the server waits for the rest of a record that is none.
+// Property: a client that uses another protocol is rejected immediately, and the log names the protocol and the fix. Fails if the
+// server waits for the rest of a supposed record.
 TEST(TlsNetwork, other_protocols_are_named) {
   using namespace std::string_view_literals;
   const Intrusion kafka = intrude("\0\0\0\x1a\0\x12\0\3\0\0\0\0\0\7console"sv);
@@ -338,8 +336,8 @@ TEST(TlsNetwork, other_protocols_are_named) {
   EXPECT_THAT(http.at_client, HasSubstr("\r\n\r\nThis port requires TLS; use https://."));
 }
 
-// Property: a client that falls silent, before its first byte or in the middle of the handshake, is dropped after
-// kHandshakeTimeout. Fails when a handshake has no end: such clients would use up all connections.
+// Property: a client that stalls before its first byte or during the handshake is disconnected after kHandshakeTimeout. Fails if
+// handshakes have no timeout, so that such clients can exhaust the connections.
 TEST(TlsNetwork, silent_clients_are_dropped) {
   for (const std::string_view words : {"", "\x16\x03\x01\x02"}) {
     const Intrusion silent = intrude(words);
@@ -349,7 +347,7 @@ TEST(TlsNetwork, silent_clients_are_dropped) {
   }
 }
 
-// OpenSSL itself as a client, over a plain stream.
+// A plain OpenSSL client over a plaintext stream.
 class RawClient {
  public:
   explicit RawClient(runtime::Stream& below)
@@ -398,9 +396,9 @@ class RawClient {
   SSL* ssl_;
 };
 
-// Property: a client may ask for new keys a few times without reading, and not without end. Fails when the answers that wait for
-// the next write have no bound: such a client would fill the memory.
-TEST(TlsNetwork, endless_new_keys_are_refused) {
+// Property: a client may request a limited number of key updates without reading. Fails if the responses that wait for the next
+// write are unbounded, so that a client can exhaust memory.
+TEST(TlsNetwork, key_updates_are_bounded) {
   for (const int times : {10, 2'000}) {
     SimWorld world(5);
     SimNode& node = world.add_node("localhost");
@@ -432,9 +430,9 @@ TEST(TlsNetwork, endless_new_keys_are_refused) {
   }
 }
 
-// Property: a connection that ends is the end of the stream, with a goodbye or without. Fails when a missing one is an error:
-// Kafka's clients and load balancers leave it out.
-TEST(TlsNetwork, the_end_needs_no_goodbye) {
+// Property: a closed connection is the end of the stream, with or without close_notify. Fails if a missing close_notify is an
+// error: Kafka clients and load balancers omit it.
+TEST(TlsNetwork, close_notify_is_optional) {
   for (const bool is_polite : {true, false}) {
     SimWorld world(5);
     SimNode& node = world.add_node("localhost");
@@ -461,9 +459,9 @@ TEST(TlsNetwork, the_end_needs_no_goodbye) {
   }
 }
 
-// Property: two runs of one seed are the same run, TLS included. Fails when OpenSSL draws numbers of its own: signatures then
-// differ in length, and so do packets.
-TEST(TlsNetwork, simulations_repeat) {
+// Property: two runs with one seed are identical, including TLS. Fails if OpenSSL uses its own randomness, which changes the
+// lengths of signatures and packets.
+TEST(TlsNetwork, simulations_are_deterministic) {
   const auto run = [](uint64_t seed) {
     const SeededRandom random(seed);
     SimWorld world(seed);

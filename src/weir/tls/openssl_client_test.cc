@@ -1,4 +1,4 @@
-// The program `openssl s_client` against our server, over TCP.
+// Runs `openssl s_client` against Weir's TLS server over TCP.
 #include <fcntl.h>
 #include <spawn.h>
 #include <sys/wait.h>
@@ -16,9 +16,9 @@ using runtime::Task;
 using runtime::TaskGroup;
 using testing::HasSubstr;
 
-constexpr char kLetter = '~';  // what the server sends; the program says nothing else with it
+constexpr char kLetter = '~';  // the server's payload; the program's own output never contains it
 
-// A program with pipes to its input and from its output and errors.
+// A child process with pipes for its input and its combined output.
 class ClientProgram {
  public:
   explicit ClientProgram(std::vector<std::string> words) {
@@ -50,7 +50,7 @@ class ClientProgram {
   ClientProgram& operator=(const ClientProgram&) = delete;
 
   void say(std::string_view words) { EXPECT_EQ(::write(to_, words.data(), words.size()), static_cast<ssize_t>(words.size())); }
-  // Until it ends. Answers `cue` with `words` when it is heard.
+  // Reads until the program exits. Writes `words` when `cue` appears.
   void hear(std::string_view cue, std::string_view words) {
     std::vector<char> buffer(256 << 10);
     for (;;) {
@@ -65,7 +65,7 @@ class ClientProgram {
     }
   }
   size_t letters = 0;
-  std::string said;  // without the letters
+  std::string said;  // without the payload
 
  private:
   pid_t pid_ = 0;
@@ -79,7 +79,7 @@ std::vector<std::string> s_client(uint16_t port, std::vector<std::string> option
   return words;
 }
 
-// What the program says that connects with `options`, and the server's log.
+// The output of a client that connects with `options`, and the server's log.
 struct Attempt {
   std::string said;
   std::vector<std::string> log;
@@ -110,9 +110,9 @@ Attempt attempt(std::vector<std::string> options, std::string_view words = "") {
   return result;
 }
 
-// Property: TLS 1.1, and ciphers without a key of their own for each connection, are refused, and both sides are told. Fails when
-// the limits of Settings do not reach OpenSSL.
-TEST(TlsWithOpenssl, old_ways_are_refused) {
+// Property: TLS 1.1 and cipher suites without forward secrecy are rejected, and both sides report it. Fails if the limits in
+// Settings do not reach OpenSSL.
+TEST(TlsWithOpenssl, obsolete_protocols_and_ciphers_are_rejected) {
   const Attempt old = attempt({"-tls1_1", "-cipher", "ALL:@SECLEVEL=0"});
   EXPECT_THAT(old.said, HasSubstr("alert protocol version"));
   EXPECT_THAT(old.log, testing::Contains(HasSubstr("the peer supports none of the enabled TLS versions")));
@@ -121,14 +121,14 @@ TEST(TlsWithOpenssl, old_ways_are_refused) {
   EXPECT_THAT(weak.log, testing::Contains(HasSubstr("no cipher suite in common with the peer")));
 }
 
-// Property: a client that begins the handshake anew, which has been a way to wear servers out and to slip words in, is refused
-// and told so. Fails when the refusal waits for the server's next write: the client would wait with it.
+// Property: renegotiation, which has enabled denial-of-service and injection attacks, is rejected with an alert. Fails if the
+// alert waits for the server's next write, which would block the client.
 TEST(TlsWithOpenssl, no_renegotiation) {
   const Attempt again = attempt({"-tls1_2"}, "R\n");
   EXPECT_THAT(again.said, testing::AllOf(HasSubstr("RENEGOTIATING"), HasSubstr("no renegotiation")));
 }
 
-// Sends letters until the client has said "done", and then as many again as it had sent by half way.
+// Sends kHalf bytes, makes the client request a key update, and sends kHalf more after the client has sent "done".
 Task<void> send_letters(runtime::Stream* server, ClientProgram* program, const bool* done, size_t* sent) {
   constexpr size_t kHalf = 8 << 20;
   const std::string letters(100'000, kLetter);
@@ -152,9 +152,9 @@ Task<void> await_done(runtime::Stream* server, bool* done) {
   *done = true;
 }
 
-// Property: a client that asks for new keys in the middle of a large transfer gets them and all of the transfer. Fails when the
-// answer, which a read has to give, disturbs the write under way.
-TEST(TlsWithOpenssl, new_keys_during_a_large_transfer) {
+// Property: a client that requests a key update during a large transfer receives the update and all data. Fails if the response,
+// which a read produces, disturbs the write in progress.
+TEST(TlsWithOpenssl, key_update_during_a_large_transfer) {
   runtime::RealProcess process;
   process.run([](runtime::Environment& env) -> Task<int> {
     const TestAuthority ca;

@@ -1,4 +1,4 @@
-// The expected names are what Kafka's SslPrincipalMapper returns.
+// The expected names are the results of Kafka's SslPrincipalMapper.
 #include "weir/tls/principal_mapper.h"
 
 #include <gmock/gmock.h>
@@ -14,8 +14,8 @@ std::string mapped(std::string_view rules, const std::string& subject) {
 
 constexpr const char* kCarol = "CN=Carol,OU=Ops+OU=Data,O=Acme\\, Inc.,C=DE";
 
-// Property: the first rule whose pattern matches the whole subject names the user. Fails when part of a subject is enough: a
-// certificate of "CN=eve,OU=CN=admin" would do.
+// Property: the first rule whose pattern matches the whole subject determines the user. Fails if a partial match is enough, which
+// would accept a certificate for "CN=eve,OU=CN=admin".
 TEST(TlsNameRules, first_whole_match_wins) {
   const std::string two = "RULE:^CN=(.*?),OU=ServiceUsers.*$/$1/, RULE:^CN=(.*?),OU=Ops.*$/$1/U ,DEFAULT";
   EXPECT_EQ(mapped("DEFAULT", kCarol), kCarol);
@@ -27,8 +27,8 @@ TEST(TlsNameRules, first_whole_match_wins) {
   EXPECT_EQ(mapped(" , DEFAULT", "CN=a"), "CN=a");
 }
 
-// Property: replacements mean what they mean in Java. Fails when groups, escapes, or patterns that also match nothing are read
-// otherwise.
+// Property: replacements behave as in Java. Fails if groups, escapes or patterns that match the empty string are handled
+// differently.
 TEST(TlsNameRules, replacements) {
   EXPECT_EQ(mapped("RULE:^CN=(.*?),OU=(.*?),O=(.*?)$/$1@$2/L", kCarol), "carol@ops+ou=data");
   EXPECT_EQ(mapped("RULE:^CN=((?:\\\\.|[^,\\\\])*).*$/$1/", "CN=a\\,b,O=c"), "a\\,b");
@@ -43,9 +43,9 @@ TEST(TlsNameRules, replacements) {
   EXPECT_EQ(mapped("RULE:^CN=(.*)$/$1/L", "CN=J\xc3\x9cRGEN"), "j\xc3\xbcrgen");
 }
 
-// Property: a rule that cannot be read is refused when the node starts, by its text. Fails when it is passed over: the next would
-// let people in under names that nobody meant.
-TEST(TlsNameRules, bad_rules_are_refused) {
+// Property: an invalid rule fails startup with an error that quotes it. Fails if it is skipped, so that a later rule assigns
+// unintended names.
+TEST(TlsNameRules, invalid_rules_are_rejected) {
   for (const std::string_view rules :
        {"default", "RULE:^CN=(.*?)$/$1", "RULE:^CN=(.*?)$/$1/X", "RULE:^CN=(.*?)$/$1/LU", "RULE:^CN=([/$1/",
         "RULE:a/b/ RULE:c/d/", "DEFAULT DEFAULT", "RULE:a/$/", "RULE:(?=a)a/b/", "RULE:a/b/\nDEFAULT"}) {

@@ -1,4 +1,4 @@
-// Files and texts as operators have them, good and bad.
+// Valid and invalid keystores and options, as they occur in practice.
 #include <openssl/pem.h>
 
 #include "weir/base/text_file.h"
@@ -17,7 +17,7 @@ using testing::HasSubstr;
 
 constexpr TimestampMs kNow = 1'000 * kTestDayMs;
 
-// What a server with these options and files says when it starts; empty when it does.
+// The startup error of a server with these options and files, or empty if it starts.
 std::string start_with(const std::map<std::string, std::string, std::less<>>& options,
                        std::map<std::string, std::string> files = {}) {
   const Result<Settings> settings = settings_of(options);
@@ -71,10 +71,10 @@ struct TestFiles {
   std::string certificate = certificate_pem(node.certificate.get());
 };
 
-// Property: key and chain are found wherever people put them: in one file in any order, in two, with Windows' line ends, a byte
-// order mark or words between, on one line as in a .properties file, with \n written out. Fails when OpenSSL's reader gets them
-// as they are.
-TEST(TlsSettings, pem_as_people_have_it) {
+// Property: the key and chain are found in all common layouts: one file in any order, two files, CRLF line endings, a byte order
+// mark, text between blocks, a single line as in a .properties file, and literal \n. Fails if they are passed to OpenSSL
+// unchanged.
+TEST(TlsSettings, accepts_common_pem_layouts) {
   const TestFiles files;
   const std::string all = files.key + files.certificate + files.ca.pem();
   EXPECT_EQ(start_with_file(all), "");
@@ -89,8 +89,8 @@ TEST(TlsSettings, pem_as_people_have_it) {
   }
 }
 
-// Property: encrypted keys and PKCS12 open with their password, and say what is missing without it. Fails when a wrong password
-// looks like a damaged file.
+// Property: encrypted keys and PKCS12 files open with their password, and the error names a missing one. Fails if a wrong
+// password is reported as a corrupt file.
 TEST(TlsSettings, passwords) {
   const TestFiles files;
   const std::map<std::string, std::string> pem = {
@@ -120,9 +120,9 @@ std::string from_base64(std::string_view text) {
   return bytes;
 }
 
-// Property: stores that Java's keytool wrote are read, whatever type the options give them; one that is encrypted as Java 8 did
-// comes with the command that helps. Fails when certificates without a key are passed over, which is what a truststore holds.
-TEST(TlsSettings, stores_of_keytool) {
+// Property: stores written by Java's keytool are read whatever their configured type. The error for Java 8's encryption includes
+// the conversion command. Fails if certificates without a key, as in a truststore, are skipped.
+TEST(TlsSettings, reads_keytool_stores) {
   std::map<std::string, std::string, std::less<>> options = {
       {"ssl.keystore.type", "JKS"},           {"ssl.keystore.location", "/node.p12"}, {"ssl.keystore.password", "secret"},
       {"ssl.truststore.location", "/ca.p12"}, {"ssl.truststore.password", "secret"},  {"ssl.client.auth", "required"}};
@@ -136,9 +136,9 @@ TEST(TlsSettings, stores_of_keytool) {
               AllOf(HasSubstr("/node.p12 uses an obsolete encryption algorithm"), HasSubstr("keytool")));
 }
 
-// Property: each mistake in a file has a sentence that names the file and what to do. Fails when OpenSSL's words, or nothing,
-// come instead, or when the server starts.
-TEST(TlsSettings, mistakes_are_explained) {
+// Property: every invalid file causes an error that names the file and the fix. Fails if the error is OpenSSL's or is empty, or
+// if the server starts.
+TEST(TlsSettings, invalid_files_are_explained) {
   const TestFiles files;
   const TestFiles others;
   EXPECT_EQ(start_with({}), "TLS requires a certificate and its private key; set ssl.keystore.location to a PEM or PKCS12 file");
@@ -166,9 +166,9 @@ TEST(TlsSettings, mistakes_are_explained) {
       HasSubstr("the certificate in /node.pem is not valid before 2068-"));
 }
 
-// Property: options that would weaken or change TLS are taken as written or refused by name. Fails when a wrong word means a
+// Property: options that weaken or change TLS are applied as written or rejected by name. Fails if an invalid value selects a
 // default.
-TEST(TlsSettings, options_are_taken_or_refused) {
+TEST(TlsSettings, options_are_applied_or_rejected) {
   const Result<Settings> settings = settings_of({{"ssl.client.auth", "required"},
                                                  {"ssl.endpoint.identification.algorithm", ""},
                                                  {"ssl.enabled.protocols", "TLSv1.1,TLSv1.2"},
@@ -186,8 +186,8 @@ TEST(TlsSettings, options_are_taken_or_refused) {
   EXPECT_FALSE(settings_of({{"ssl.keystore.type", "BCFKS"}}));
 }
 
-// Property: ciphers go by Java's names and by OpenSSL's; one that is unknown is named, not passed over. Fails when a list that
-// OpenSSL knows in part is taken.
+// Property: cipher suites are accepted by their Java and OpenSSL names, and an unknown one is reported. Fails if a list that
+// OpenSSL knows only in part is accepted.
 TEST(TlsSettings, cipher_names) {
   const TestFiles files;
   const auto with = [&](const std::string& names) {

@@ -1,5 +1,4 @@
-// Logins on a listener that asks who comes, as a client sees them: what it hears when it is refused, when its session ends, when
-// its password is taken away.
+// SASL logins from a client's point of view: rejection, session expiry and credential revocation.
 #include <algorithm>
 
 #include <gtest/gtest.h>
@@ -22,7 +21,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr uint16_t kOpenPort = 9093;  // the controller's listener asks nobody
+constexpr uint16_t kOpenPort = 9093;  // the controller listener does not authenticate
 
 struct AskingBroker : SimBroker {
   explicit AskingBroker(Duration session = 0ms, size_t connections_max = 100)
@@ -34,7 +33,7 @@ struct AskingBroker : SimBroker {
           options.static_config["delegation.token.secret.key"] = "a secret of the cluster";
         }) {}
 
-  // Without a password: removes the user.
+  // Without a password, deletes the user.
   ErrorCode set_password(const std::string& user, std::optional<std::string> password) {
     protocol::AlterUserScramCredentialsRequest request;
     if (password) {
@@ -71,7 +70,7 @@ protocol::SaslAuthenticateRequest plain(std::string_view user, std::string_view 
   return message_of(message);
 }
 
-// What a login with PLAIN is answered; the error of the wire where it is not.
+// The response to a PLAIN login, or the connection error.
 Result<protocol::SaslAuthenticateResponse> log_in(Wire& wire, std::string_view user, std::string_view password) {
   WEIR_TRY(const auto chosen, wire.call(choose("PLAIN"), 1));
   if (chosen.error_code != ErrorCode::kNone) return fail(chosen.error_code);
@@ -80,9 +79,9 @@ Result<protocol::SaslAuthenticateResponse> log_in(Wire& wire, std::string_view u
 
 bool is_served(Wire& wire) { return wire.call(protocol::ListGroupsRequest(), 4).has_value(); }
 
-// Property: who is refused hears why, also when he has sent more than he may by then. Fails when the connection ends with what
-// follows the login, before the answer has left.
-TEST(Logins, a_refusal_reaches_who_sent_more) {
+// Property: a rejected client receives the reason, even if it has already sent further requests. Fails if those requests close
+// the connection before the response is sent.
+TEST(Logins, a_rejection_reaches_a_pipelining_client) {
   AskingBroker broker;
   ASSERT_TRUE(broker.start());
   Wire wire = broker.connect();
@@ -98,9 +97,9 @@ TEST(Logins, a_refusal_reaches_who_sent_more) {
   EXPECT_EQ(wire.receive().error().code(), ErrorCode::kConnectionClosed);
 }
 
-// Property: connections end whose users are removed or have another password; those of others stay. Fails when somebody who may
-// come no more goes on with what he had open.
-TEST(Logins, connections_end_with_the_password) {
+// Property: connections are closed when their user is deleted or changes the password; other connections remain. Fails if a
+// revoked user can continue on an open connection.
+TEST(Logins, connections_close_when_the_password_changes) {
   AskingBroker broker;
   ASSERT_TRUE(broker.start());
   for (const char* user : {"alice", "bob", "carol"}) ASSERT_EQ(broker.set_password(user, "first"), ErrorCode::kNone);
@@ -120,9 +119,9 @@ TEST(Logins, connections_end_with_the_password) {
   EXPECT_EQ(log_in(again, "bob", "second")->error_code, ErrorCode::kNone);
 }
 
-// Property: of too many clients that do not say who they are the oldest go, one for each that comes, and who logs in is served.
-// Fails when silent clients take all the room there is.
-TEST(Logins, silent_clients_make_room) {
+// Property: at the limit of unauthenticated connections, each new one evicts the oldest, and a client that logs in is served.
+// Fails if silent clients can occupy all slots.
+TEST(Logins, unauthenticated_connections_are_evicted) {
   AskingBroker broker(0ms, 16);
   ASSERT_TRUE(broker.start());
   ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);
@@ -135,9 +134,9 @@ TEST(Logins, silent_clients_make_room) {
   EXPECT_EQ(silent.back().receive(1s).error().code(), ErrorCode::kDeadlineExceeded);
 }
 
-// Property: a login that was begun with an old password does not end after a new one was set. Fails when somebody who knows the
-// old one comes in while it is changed, and stays.
-TEST(Logins, a_password_is_changed_under_a_login) {
+// Property: a login that began with the old password fails after a password change. Fails if a client with the old password can
+// log in during the change and stay connected.
+TEST(Logins, a_password_change_fails_a_login_in_progress) {
   AskingBroker broker;
   ASSERT_TRUE(broker.start());
   ASSERT_EQ(broker.set_password("alice", "first"), ErrorCode::kNone);
@@ -152,8 +151,9 @@ TEST(Logins, a_password_is_changed_under_a_login) {
   EXPECT_EQ(wire.call(message_of(*proof), 2)->error_code, ErrorCode::kSaslAuthenticationFailed);
 }
 
-// Property: a node whose identity provider has no address ends with a sentence. Fails when it crashes, or serves without it.
-TEST(Logins, a_provider_without_an_address) {
+// Property: a node whose identity provider URL has no host fails to start, with a message. Fails if it crashes or serves without
+// the provider.
+TEST(Logins, a_provider_url_without_a_host_fails_startup) {
   SimBroker broker(1, SimBroker::quiet(), [](NodeOptions& options) {
     const auto rules = std::make_shared<auth::BearerRules>();
     rules->keys_url = "https://";
@@ -175,9 +175,9 @@ struct OneUser final : auth::Credentials {
   }
 };
 
-// Property: who stands in a configuration with a password logs in to SQL with it, and looks until then like somebody who does not
-// exist; a password of the cluster goes first. Fails when a salt gives away who is configured.
-TEST(ServiceCredentials, know_configured_users) {
+// Property: a configured user can log in to SQL with the configured password and has the same challenge as a nonexistent user. A
+// password stored in the cluster takes precedence. Fails if a salt reveals which users are configured.
+TEST(ServiceCredentials, include_configured_users) {
   const OneUser cluster;
   const auth::PlainUsers configured{{"app", auth::Secret("in the file")}, {"stored", auth::Secret("in the file")}};
   ServiceCredentials credentials(cluster, configured);
@@ -196,9 +196,9 @@ TEST(ServiceCredentials, know_configured_users) {
   EXPECT_EQ(credentials.scram_keys(auth::Hash::kSha256, "app")->iterations, 8192);
 }
 
-// Property: HTTP and SQL take tokens that somebody signed, from those whom clients of Kafka bring them. Fails when a listener for
-// tests on this machine, which takes any, opens the doors that other machines reach.
-TEST(BrokerAccessControl, takes_only_signed_tokens) {
+// Property: HTTP and SQL accept only signed tokens, from the provider of the Kafka client listeners. Fails if a local test
+// listener that accepts unsigned tokens also opens the externally reachable HTTP and SQL listeners.
+TEST(BrokerAccessControl, accepts_only_signed_tokens) {
   struct NoTokens final : auth::BearerTokenValidator {
     Result<auth::Bearer> check(std::string_view) const override { return fail(ErrorCode::kSaslAuthenticationFailed); }
     Task<void> refresh_keys() override { co_return; }
@@ -216,9 +216,9 @@ TEST(BrokerAccessControl, takes_only_signed_tokens) {
   EXPECT_EQ(service_token_validator({listener(true, false), listener(false, false)}), &tokens);
 }
 
-// Property: a session that ends does so with the next request, and who logs in again in time stays, as the same user only.
-// KIP-368, as measured on Apache Kafka. Fails when an ended session is served, or somebody becomes another one.
-TEST(Logins, sessions_end_and_begin_again) {
+// Property: an expired session is closed at its next request, and a client that re-authenticates in time continues, but only as
+// the same user (KIP-368, as measured on Apache Kafka). Fails if an expired session is served or can change its principal.
+TEST(Logins, sessions_expire_unless_reauthenticated) {
   AskingBroker broker(8s);
   ASSERT_TRUE(broker.start());
   for (const char* user : {"alice", "bob"}) ASSERT_EQ(broker.set_password(user, "secret"), ErrorCode::kNone);
@@ -243,16 +243,16 @@ TEST(Logins, sessions_end_and_begin_again) {
   Wire late = broker.connect();
   EXPECT_EQ(enter(late), 8'000);
   broker.world.run_for(20s);
-  EXPECT_EQ(enter(late), 8'000) << "a login after the end of the session";
+  EXPECT_EQ(enter(late), 8'000) << "a login after the session expired";
   EXPECT_TRUE(is_served(late));
   broker.world.run_for(2s);
   EXPECT_EQ(late.call(choose("SCRAM-SHA-256"), 1)->error_code, ErrorCode::kNone);
-  EXPECT_FALSE(is_served(late)) << "another mechanism than before";
+  EXPECT_FALSE(is_served(late)) << "the mechanism changed";
 }
 
-// Property: a request that comes between two messages of a login is refused by its own answer, and ends the connection. KIP-368,
-// as measured on Apache Kafka. Fails when it is served, or its client never hears why it was cut off.
-TEST(Logins, nothing_comes_between_the_messages_of_a_login) {
+// Property: a request sent between two SASL messages gets an error response and closes the connection (KIP-368, as measured on
+// Apache Kafka). Fails if it is served, or the client gets no reason for the disconnect.
+TEST(Logins, requests_during_a_sasl_exchange_are_rejected) {
   AskingBroker broker(8s);
   ASSERT_TRUE(broker.start());
   ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);
@@ -297,9 +297,9 @@ Task<Result<void>> load_connection(runtime::Environment environment, std::shared
   co_return Result<void>();
 }
 
-// Property: our own connections outlive their sessions while many calls share them. Fails when a request is sent between the
-// steps of a login, or the session ends first.
-TEST(Logins, our_clients_log_in_again_under_load) {
+// Property: Weir's client connections outlive their sessions while many calls share them. Fails if a request is sent during
+// re-authentication, or the session expires first.
+TEST(Logins, clients_reauthenticate_under_load) {
   AskingBroker broker(2s);
   ASSERT_TRUE(broker.start());
   ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);
@@ -311,7 +311,7 @@ TEST(Logins, our_clients_log_in_again_under_load) {
   EXPECT_GT(load.answered, 10'000);
 }
 
-// Gives out tokens of ten seconds, one after the other.
+// Issues a sequence of tokens, each valid for ten seconds.
 struct ShortTokens final : auth::TokenSource {
   explicit ShortTokens(const runtime::Environment& environment) : environment(environment) {}
   std::shared_ptr<TokenSource> on(const runtime::Environment& from) const override { return std::make_shared<ShortTokens>(from); }
@@ -323,9 +323,9 @@ struct ShortTokens final : auth::TokenSource {
   int given = 0;
 };
 
-// Property: our own connections outlive the tokens that they were made with, while many calls share them. Fails when a connection
-// ends with its first token, or comes again with the old one.
-TEST(Logins, our_clients_renew_their_tokens_under_load) {
+// Property: Weir's client connections outlive their first tokens while many calls share them. Fails if a connection ends with its
+// first token, or re-authenticates with it.
+TEST(Logins, clients_renew_their_tokens_under_load) {
   SimBroker broker(1, SimBroker::quiet(), [](NodeOptions& options) {
     const auto rules = std::make_shared<auth::BearerRules>();
     rules->accepts_unsecured = true;
@@ -347,7 +347,7 @@ TEST(Logins, our_clients_renew_their_tokens_under_load) {
   EXPECT_LE(tokens->given, 9);
 }
 
-// As a Java client with tokenauth=true.
+// Logs in like a Java client with tokenauth=true.
 Result<protocol::SaslAuthenticateResponse> log_in_with_token(Wire& wire, const protocol::CreateDelegationTokenResponse& token) {
   WEIR_TRY(const auto chosen, wire.call(choose("SCRAM-SHA-256"), 1));
   if (chosen.error_code != ErrorCode::kNone) return fail(chosen.error_code);
@@ -359,9 +359,9 @@ Result<protocol::SaslAuthenticateResponse> log_in_with_token(Wire& wire, const p
   return say(proof);
 }
 
-// Property: a token lets in its owner at once and until its end, makes no further tokens, and ends with its owner. Fails when
-// somebody who was removed lives on in what he made.
-TEST(Logins, delegation_tokens_end_with_their_owner) {
+// Property: a delegation token authenticates its owner from creation until expiry, cannot create further tokens, and is revoked
+// when its owner is deleted. Fails if a deleted user keeps access through a token.
+TEST(Logins, delegation_tokens_are_revoked_with_their_owner) {
   AskingBroker broker;
   ASSERT_TRUE(broker.start());
   ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);

@@ -1,4 +1,4 @@
-// Quotas of Kafka's clients, held against what comes over HTTP: on a whole node.
+// Kafka client quotas applied to HTTP traffic, on a whole node.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -57,37 +57,37 @@ class HttpQuotasTest : public testing::Test {
   SimBroker broker_{41, SimBroker::quiet(), &adjust};
 };
 
-// Property: records above the quota are stored and acknowledged at once; who sends more is told when to come again, and then
-// served. Others are not concerned. Fails when an acknowledgement waits, which makes its sender send again.
-TEST_F(HttpQuotasTest, who_sent_too_much_comes_again) {
+// Property: records above the quota are stored and acknowledged at once. The next request gets Retry-After and succeeds after
+// that time. Other clients are unaffected. Fails if an acknowledgement is delayed, which makes the client resend.
+TEST_F(HttpQuotasTest, a_client_over_its_quota_gets_retry_after) {
   limit("http", "producer_byte_rate", 1000);
   EXPECT_LT(time_of([&] { EXPECT_EQ(ask("POST", "/topics/t", record(30'000)).status, 200); }), 2s);
   const http::Response refused = ask("POST", "/topics/t", record(10));
   EXPECT_EQ(refused.status, 429) << refused.body;
   EXPECT_GE(retry_after(refused), 15);
   EXPECT_LE(retry_after(refused), 21);
-  EXPECT_EQ(end_of("t"), 1) << "nothing of what was refused is stored";
+  EXPECT_EQ(end_of("t"), 1) << "the rejected record must not be stored";
   EXPECT_EQ(ask("POST", "/topics/t", record(10), {{"Weir-Client", "other"}}).status, 200);
-  EXPECT_EQ(ask("GET", "/api/topics/t/records").status, 200) << "it reads too much, and did not";
+  EXPECT_EQ(ask("GET", "/api/topics/t/records").status, 200) << "the produce quota must not affect reads";
   broker_.world.run_for(std::chrono::seconds(retry_after(refused)));
   EXPECT_EQ(ask("POST", "/topics/t", record(10)).status, 200);
 }
 
-// Property: a long body is taken at the rate of the quota, whole. Fails when a request evades its quota by its length.
-TEST_F(HttpQuotasTest, a_long_body_is_slowed_down) {
+// Property: a long body is read completely, at the rate of the quota. Fails if one large request can evade the quota.
+TEST_F(HttpQuotasTest, a_long_body_is_throttled) {
   limit("http", "producer_byte_rate", 100'000);
   std::string lines;
   while (lines.size() < 3'000'000) lines += record(1000) + "\n";
   const int64_t records = std::ranges::count(lines, '\n');
   const Duration took = time_of([&] { EXPECT_EQ(ask("POST", "/topics/t", lines).status, 200); });
-  EXPECT_GE(took, 17s);  // but for the first ten seconds' worth
+  EXPECT_GE(took, 17s);  // the first ten seconds of quota are available at once
   EXPECT_LE(took, 40s);
   EXPECT_EQ(end_of("t"), records);
 }
 
-// Property: a body that would have to wait for minutes ends, and its sender hears how much of it is stored. Fails when a few slow
-// uploads hold all the connections there are.
-TEST_F(HttpQuotasTest, a_hopeless_body_ends) {
+// Property: an upload that would be throttled for minutes is ended, and the response reports how much was stored. Fails if a few
+// slow uploads can hold all connections.
+TEST_F(HttpQuotasTest, an_upload_far_over_its_quota_is_ended) {
   limit("http", "producer_byte_rate", 1000);
   std::string lines;
   while (lines.size() < 1'000'000) lines += record(1000) + "\n";
@@ -99,20 +99,20 @@ TEST_F(HttpQuotasTest, a_hopeless_body_ends) {
   EXPECT_THAT(ended.body, testing::HasSubstr("\"stored\":" + std::to_string(end_of("t"))));
 }
 
-// Property: what is read counts as consumed, by whichever way. Fails when HTTP is a way around the quota.
-TEST_F(HttpQuotasTest, answers_are_consumed) {
+// Property: data read over any HTTP route counts against the fetch quota. Fails if HTTP bypasses the quota.
+TEST_F(HttpQuotasTest, responses_count_against_the_fetch_quota) {
   EXPECT_EQ(ask("POST", "/topics/t", record(30'000)).status, 200);
   limit("http", "consumer_byte_rate", 1000);
   EXPECT_EQ(ask("GET", "/api/topics/t/records/0/0").status, 200);
   const http::Response refused = ask("GET", "/api/topics/t/records");
   EXPECT_EQ(refused.status, 429);
   EXPECT_GE(retry_after(refused), 15);
-  EXPECT_EQ(ask("POST", "/topics/t", record(10)).status, 200) << "it writes too much, and did not";
+  EXPECT_EQ(ask("POST", "/topics/t", record(10)).status, 200) << "the fetch quota must not affect writes";
   EXPECT_EQ(ask("GET", "/healthz").status, 200);
 }
 
-// Property: pages that somebody watches go on beside a large table. Fails when one request of a user stops all that he looks at.
-TEST_F(HttpQuotasTest, live_events_go_on) {
+// Property: live events continue after a large download. Fails if one request freezes the user's web console.
+TEST_F(HttpQuotasTest, live_events_continue_while_throttled) {
   EXPECT_EQ(ask("POST", "/topics/t", record(100'000)).status, 200);
   limit("http", "consumer_byte_rate", 2000);
   EXPECT_EQ(ask("GET", "/api/topics/t/records/0/0").status, 200);

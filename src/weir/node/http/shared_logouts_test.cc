@@ -1,4 +1,4 @@
-// Logins over HTTP that are ended by hand, on a whole node: as the metadata log keeps them.
+// HTTP logouts in the metadata log, on a whole node.
 #include <gtest/gtest.h>
 
 #include "weir/auth/scram.h"
@@ -15,7 +15,7 @@
 namespace weir::node {
 namespace {
 
-constexpr uint16_t kOpenPort = 9093;  // the controller's listener asks nobody
+constexpr uint16_t kOpenPort = 9093;  // the controller listener does not authenticate
 
 class SharedLogoutsTest : public testing::Test {
  protected:
@@ -36,7 +36,7 @@ class SharedLogoutsTest : public testing::Test {
   static void adjust(NodeOptions& options) {
     options.http = HttpOptions{.bind = {"broker", 8080}};
     options.doors.asks = true;
-    options.server.listeners.front().mechanisms = {"SCRAM-SHA-256"};  // or it keeps no secret for logins
+    options.server.listeners.front().mechanisms = {"SCRAM-SHA-256"};  // otherwise the node stores no login secret
   }
 
   http::Response ask(std::string method, std::string target, std::vector<http::Field> fields, std::string body = "") {
@@ -65,12 +65,11 @@ class SharedLogoutsTest : public testing::Test {
   }
 
   SimBroker broker_{51, SimBroker::quiet(), &adjust};
-  runtime::SimNode& neighbour_ = broker_.world.add_node("127.0.0.2");  // passwords are not taken from other machines in the clear
+  runtime::SimNode& neighbour_ = broker_.world.add_node("127.0.0.2");  // plaintext passwords are rejected from other machines
 };
 
-// Property: a login that was ended stays so when the node loses its power, and no other one ends with it. Fails when what a node
-// remembers of it is in its memory alone.
-TEST_F(SharedLogoutsTest, outlast_a_restart) {
+// Property: a logout survives a power failure and does not affect other logins. Fails if the node keeps it only in memory.
+TEST_F(SharedLogoutsTest, survive_a_restart) {
   const http::Field goes = log_in();
   const http::Field stays = log_in();
   ASSERT_EQ(status_of(goes), 200);
@@ -81,14 +80,12 @@ TEST_F(SharedLogoutsTest, outlast_a_restart) {
   EXPECT_EQ(status_of(stays), 200);
 }
 
-// Property: what would have ended by itself goes with a later logout, and nobody who asks for the cluster's options sees any of
-// it.
-TEST_F(SharedLogoutsTest, are_forgotten_in_time) {
+// Property: expired entries are deleted by a later logout, and DescribeConfigs never shows any entry.
+TEST_F(SharedLogoutsTest, expired_entries_are_deleted) {
   EXPECT_EQ(ask("DELETE", "/api/login", {log_in()}).status, 200);
   const std::vector<std::string> first = kept();
   ASSERT_EQ(first.size(), 1u);
-  broker_.world.run_for(std::chrono::milliseconds(console::Tickets::kLifeMs + console::Tickets::kSkewMs) +
-                        1min);  // clocks differ
+  broker_.world.run_for(std::chrono::milliseconds(console::Tickets::kLifeMs + console::Tickets::kSkewMs) + 1min);  // clock skew
   EXPECT_EQ(ask("DELETE", "/api/login", {log_in()}).status, 200);
   EXPECT_EQ(kept().size(), 1u);
   EXPECT_NE(kept(), first);
@@ -100,9 +97,9 @@ TEST_F(SharedLogoutsTest, are_forgotten_in_time) {
   for (const auto& option : answer->results.front().configs) EXPECT_FALSE(option.name.starts_with("weir.ended")) << option.name;
 }
 
-// Property: one user who logs out all the time does not use up the room of others, hears the truth, and may go on once his first
-// logins are over. Fails when nobody can log out everywhere any more.
-TEST_F(SharedLogoutsTest, have_room) {
+// Property: a user who logs out repeatedly cannot use up the capacity of others, gets an error at the limit, and can continue
+// once the first logins expire. Fails if one user can disable cluster-wide logout.
+TEST_F(SharedLogoutsTest, are_limited_per_user) {
   for (size_t i = 0; i < SharedLogouts::kPerUserMax; ++i) ASSERT_EQ(ask("DELETE", "/api/login", {log_in()}).status, 200) << i;
   const http::Field one_more = log_in();
   EXPECT_EQ(ask("DELETE", "/api/login", {one_more}).status, 503);
@@ -112,9 +109,9 @@ TEST_F(SharedLogoutsTest, have_room) {
   EXPECT_LE(kept().size(), 2u);
 }
 
-// Property: whoever replaces all options of all brokers, as Kafka's older tools do, leaves logins ended. Fails when an
-// administrator lets in whom a user has shut out.
-TEST_F(SharedLogoutsTest, outlast_other_options) {
+// Property: replacing the whole default broker configuration, as Kafka's older tools do, preserves logouts. Fails if an
+// administrator thereby revives ended sessions.
+TEST_F(SharedLogoutsTest, survive_alter_configs) {
   const http::Field goes = log_in();
   EXPECT_EQ(ask("DELETE", "/api/login", {goes}).status, 200);
   protocol::AlterConfigsRequest request;

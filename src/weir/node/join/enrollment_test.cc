@@ -1,4 +1,4 @@
-// Nodes that know each other by certificates: how new ones get in, on simulated machines.
+// Enrollment of new nodes in a cluster that uses node certificates, on the simulator.
 #include "weir/node/join/enrollment.h"
 
 #include <gmock/gmock.h>
@@ -23,7 +23,7 @@ class KeptLines final : public LogSink {
   std::string text;
 };
 
-// Its clients speak in the clear, its controllers' listener asks for certificates.
+// The client listener is plaintext, and the controller listener requires certificates.
 NodeOptions secure_node(const std::string& host) {
   NodeOptions options = simulated_node(host);
   options.quorum.wants_vote = true;
@@ -46,7 +46,7 @@ struct TwoMachines {
     EXPECT_TRUE(start_node(world, first, secure_node("n1"), first_run)) << first_run.why();
   }
   auth::Secret invitation(TimestampMs lasts_ms = kDayMs) { return world.run(first, invite_to(first.environment(), lasts_ms)); }
-  // What the second node wrote until it served, ended, or 30 seconds were over.
+  // The second node's log until it is ready, exits, or 30 seconds pass.
   std::string join(const auth::Secret& secret, NodeRun& run) {
     NodeOptions options = secure_node("n2");
     options.join = {{"n1", 9093}};
@@ -65,9 +65,9 @@ struct TwoMachines {
   SimNode& second;
 };
 
-// Property: who has an invitation gets in, and needs none for the next start; who has none, an old one or a wrong one is told so.
-// Fails when a restart depends on a secret that has ended, or a node without one begins to serve.
-TEST(Enrolment, by_invitation_once) {
+// Property: a node with an invitation enrolls and needs none to restart. A missing, expired or wrong invitation causes an error.
+// Fails if a restart depends on an expired secret, or a node without one starts serving.
+TEST(Enrollment, requires_an_invitation_once) {
   TwoMachines two;
   NodeRun nobody;
   two.join({}, nobody);
@@ -89,8 +89,8 @@ TEST(Enrolment, by_invitation_once) {
   EXPECT_TRUE(stop_node(two.world, two.first_run)) << two.first_run.why();
 }
 
-// Property: a node whose clock is wrong by days is told to look at it. Fails when it only hears that a connection broke.
-TEST(Enrolment, tells_of_wrong_clocks) {
+// Property: a node whose clock is off by days reports a clock problem. Fails if it reports only a lost connection.
+TEST(Enrollment, reports_clock_skew) {
   for (const auto& [off, sentence] :
        {std::pair(-3 * kDay, "check the clocks of both machines"), std::pair(400 * kDay, "expired on")}) {
     TwoMachines two;

@@ -1,4 +1,4 @@
-// Finding a cluster to join, from nodes that answer as those of Apache Kafka 4.3.1 do.
+// Cluster discovery against nodes that respond like Apache Kafka 4.3.1.
 #include "weir/node/join/join.h"
 
 #include <gmock/gmock.h>
@@ -27,7 +27,7 @@ constexpr uint16_t kBrokerPort = 9092;
 constexpr uint16_t kControllerPort = 9093;
 constexpr std::string_view kSimulatedClusterId = "teBPfoPH19GEgl0xDE1A9Q";
 
-// Three combined nodes k1, k2 and k3; broker 5 is down. Node 2 leads the quorum once there is a leader.
+// Three combined nodes, k1, k2 and k3; broker 5 is down. Node 2 becomes the quorum leader.
 struct JoinScript {
   bool has_leader = true;
   int questions = 0;
@@ -108,10 +108,10 @@ Task<Result<void>> answer_questions(JoinScript* script, runtime::Stream* stream,
       WEIR_CO_TRY(const auto asked, protocol::decode<protocol::DescribeClusterRequest>(body, head.api_version));
       answer = framed(cluster_of(*script, is_controller, asked));
     } else if (head.api_key == 55) {
-      answer = framed(quorum_of(*script, !is_controller || leads));  // a broker passes it on
+      answer = framed(quorum_of(*script, !is_controller || leads));  // a broker forwards it
     } else {
       protocol::DescribeConfigsResponse response;
-      response.results.emplace_back();  // without the option that Kafka does not know
+      response.results.emplace_back();  // Kafka omits the unknown option
       answer = framed(response);
     }
     if (!answer) co_return fail(answer.error());
@@ -169,9 +169,8 @@ void expect_three(const DiscoveredCluster& found) {
   EXPECT_EQ(found.features.at("metadata.version"), 30);
 }
 
-// Property: a node's address for clients tells of the whole cluster, and nobody's id is taken, that of a broker that is down
-// neither.
-TEST(Join, by_a_broker) {
+// Property: a client address reveals the whole cluster, and the chosen ID is not in use, even by a broker that is down.
+TEST(Join, through_a_broker) {
   JoinWorld one;
   const auto found = one.ask({{"k1", 9092}});
   ASSERT_TRUE(found) << found.error().message();
@@ -180,8 +179,8 @@ TEST(Join, by_a_broker) {
   EXPECT_EQ(free_id(*found), BrokerId(6));
 }
 
-// Property: any controller does, also one that does not lead. Fails when the leader is not asked in its place.
-TEST(Join, by_a_controller) {
+// Property: any controller address works, including a follower's. Fails if the leader is not contacted instead.
+TEST(Join, through_a_controller) {
   JoinWorld one;
   const auto found = one.ask({{"k3", 9093}});
   ASSERT_TRUE(found) << found.error().message();
@@ -191,8 +190,8 @@ TEST(Join, by_a_controller) {
   EXPECT_EQ(free_id(*found), BrokerId(5));
 }
 
-// Property: one address that answers is enough; when none does, the sentence names it.
-TEST(Join, any_address_that_answers) {
+// Property: one responding address is enough. If none responds, the error names an address.
+TEST(Join, one_responding_address_is_enough) {
   JoinWorld one;
   EXPECT_TRUE(one.ask({{"k1", 1}, {"nowhere", 9092}, {"k1", 9092}}));
   const auto nobody = one.ask({{"k1", 1}});
@@ -205,8 +204,8 @@ Task<void> find_into(runtime::Environment env, std::vector<Endpoint> join, runti
   *into = co_await find_cluster(env, join, stop);
 }
 
-// Property: who comes too early waits for a leader, by either address, and can be stopped. Fails when a cluster id is taken from
-// a node that knows no leader.
+// Property: discovery through either kind of address waits for a quorum leader and can be cancelled. Fails if the cluster ID is
+// taken from a node that knows no leader.
 TEST(Join, waits_for_a_leader) {
   for (const uint16_t port : {kBrokerPort, kControllerPort}) {
     JoinWorld one;
@@ -232,8 +231,8 @@ TEST(Join, waits_for_a_leader) {
   EXPECT_EQ(found->error().code(), ErrorCode::kCancelled);
 }
 
-// Property: a node of Weir is found like any other. Fails when our own answers lack what a joiner needs.
-TEST(Join, a_node_of_weir) {
+// Property: a Weir node is discovered like a Kafka node. Fails if Weir's responses lack something that discovery needs.
+TEST(Join, through_a_weir_node) {
   SimWorld world(1, JoinWorld::quiet());
   SimNode& first = world.add_node("broker");
   SimNode& second = world.add_node("second");
@@ -248,8 +247,8 @@ TEST(Join, a_node_of_weir) {
   EXPECT_TRUE(stop_node(world, run));
 }
 
-// Property: a directory of another cluster is refused by both names.
-TEST(Join, refuses_another_cluster) {
+// Property: a directory of another cluster is rejected with an error that names both clusters.
+TEST(Join, rejects_another_cluster) {
   const DiscoveredCluster found{.cluster_id = "theirs"};
   EXPECT_TRUE(check_same_cluster(found, "theirs", "/d"));
   const auto refused = check_same_cluster(found, "ours", "/d");

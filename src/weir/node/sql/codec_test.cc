@@ -49,7 +49,7 @@ TEST(SqlLinkCodec, values_and_errors_arrive_unchanged) {
 
 // Property: a damaged message from the SQL process cannot crash the broker, and a truncated one is always an error. Fails when a
 // count or a variant index is trusted.
-TEST(SqlLinkCodec, damaged_messages_are_survived) {
+TEST(SqlLinkCodec, corrupt_messages_are_handled_safely) {
   const Bytes whole = encode_message(sample_views());
   for (size_t at = 0; at < whole.size(); ++at) {
     EXPECT_FALSE(decode_message<ReadViews::Response>(ByteView(whole).first(at))) << at;

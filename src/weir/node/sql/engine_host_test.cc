@@ -26,8 +26,8 @@ Task<int> ask_early(runtime::Environment& env, runtime::RealProcess* process, st
   co_return 0;
 }
 
-// Property: SQL that comes while the engine starts is done when it has started. Fails when a script that starts weir and loads
-// its views is told to come again.
+// Property: a statement that arrives while the engine is starting runs once it has started. Fails if a script that starts Weir
+// and loads its views gets an error.
 TEST(EngineHost, early_callers_wait) {
   const std::filesystem::path dir = std::filesystem::temp_directory_path() / ("weir-engine-host-" + std::to_string(getpid()));
   std::string answer;

@@ -146,8 +146,8 @@ class SupervisedSql : public testing::Test {
   runtime::SimChildLauncher launcher_{broker_.world, broker_.machine, program_};
 };
 
-// Property: no process runs until SQL is used or objects are stored, whatever monitoring asks. Fails when a plain broker pays for
-// SQL.
+// Property: no process runs until SQL is used or stored objects exist, whatever monitoring requests. Fails if a plain broker pays
+// for SQL.
 TEST_F(SupervisedSql, starts_on_first_use) {
   start();
   EXPECT_EQ(get("/views"), "{\"objects\":[]}\n");

@@ -1,4 +1,4 @@
-// The audit log of a whole node while its disk is full or its power goes: with weir.audit.required no change is missing there.
+// The audit log of a whole node on a full disk and across power failures. With weir.audit.required, it contains every change.
 #include <gmock/gmock.h>
 
 #include "weir/base/internal_topics.h"
@@ -40,7 +40,7 @@ class AuditRequired : public DataPath {
     return broker().node().metadata().image()->topic(std::string_view(topic)) != nullptr;
   }
 
-  // "topic a: asked" of each record, and each broken link.
+  // Each record in the form "topic a: asked", and each broken link.
   std::vector<std::string> audit_log() {
     Wire wire = broker().connect();
     std::vector<std::string> told;
@@ -71,10 +71,10 @@ class AuditRequired : public DataPath {
   }
 };
 
-// Property: while a full disk takes no records of clients, and metadata still has room, no change is made; each is refused with a
-// sentence, the second one at once, and reads go on. With room there are changes again, and the log has all in order, and is
-// whole. Fails when a change is made that the log does not have, or it takes a restart to go on.
-TEST_F(AuditRequired, nothing_changes_while_the_log_is_full) {
+// Property: while the disk is too full for records but not for metadata, changes are rejected with a message, all but the first
+// immediately, and reads continue. When space is available, changes succeed again and the log is complete and in order. Fails if
+// a change is missing from the log, or recovery needs a restart.
+TEST_F(AuditRequired, changes_are_rejected_while_the_disk_is_full) {
   begin_audited(41);
   Wire wire = broker().connect();
   ASSERT_EQ(create(wire, "before").first, ErrorCode::kNone);
@@ -106,9 +106,9 @@ TEST_F(AuditRequired, nothing_changes_while_the_log_is_full) {
                     Not(Contains(HasSubstr("BROKEN")))));
 }
 
-// Property: a topic that is made because somebody asked where it is lies in the log like any other. Fails when users make topics
-// that the log does not know.
-TEST_F(AuditRequired, topics_that_make_themselves) {
+// Property: a topic that a Metadata request creates automatically is audited like any other. Fails if users can create topics
+// without an audit entry.
+TEST_F(AuditRequired, auto_created_topics_are_audited) {
   begin_audited(43);
   Wire wire = broker().connect();
   protocol::MetadataRequest request;
@@ -119,23 +119,23 @@ TEST_F(AuditRequired, topics_that_make_themselves) {
   EXPECT_THAT(audit_log(), testing::ElementsAre("topic used: asked", "topic used: done"));
 }
 
-// Property: a client that asks for a topic that cannot be made, again and again, leaves one entry a minute. Fails when each try
-// is kept.
-TEST_F(AuditRequired, topics_that_cannot_make_themselves) {
+// Property: repeated requests for a topic that cannot be auto-created cause one entry per minute. Fails if every attempt is
+// recorded.
+TEST_F(AuditRequired, failed_auto_creation_is_audited_once) {
   begin_audited(44, "false");
   Wire wire = broker().connect();
   ASSERT_EQ(create(wire, "a.b").first, ErrorCode::kNone);
   protocol::MetadataRequest request;
-  request.topics.emplace().emplace_back().name = "a_b";  // its metrics would have the names of the other one
+  request.topics.emplace().emplace_back().name = "a_b";  // its metric names would collide with those of "a.b"
   request.allow_auto_topic_creation = true;
   for (int i = 0; i < 5; ++i) ASSERT_TRUE(wire.call(request, 12).has_value());
   broker().world.run_for(100s);
   EXPECT_THAT(audit_log(), testing::ElementsAre("topic a.b: done", "topic a_b: INVALID_TOPIC_EXCEPTION"));
 }
 
-// Property: without the option a full disk refuses no change; what was done waits, and comes in order. Fails when an entry is
-// lost while there is room for it in memory, or the chain breaks.
-TEST_F(AuditRequired, entries_wait_for_room) {
+// Property: without the option, a full disk rejects no change; entries are queued and later written in order. Fails if an entry
+// is lost although the queue has room, or the chain breaks.
+TEST_F(AuditRequired, entries_are_queued_until_space_is_available) {
   begin_audited(42, "false");
   Wire wire = broker().connect();
   ASSERT_EQ(create(wire, "a").first, ErrorCode::kNone);
@@ -150,10 +150,10 @@ TEST_F(AuditRequired, entries_wait_for_room) {
   EXPECT_THAT(audit_log(), testing::ElementsAre("topic a: done", "topic b: done", "topic c: done", "topic d: done"));
 }
 
-// Property: whatever moment the power goes at, each change that was acknowledged is in the log with its outcome, none is there
-// that the log does not name, and the chain is whole. Fails when an answer leaves before its record is on the disk, or a new life
-// links to another record than the last one.
-TEST_F(AuditRequired, power_cuts_take_no_record) {
+// Property: after a power failure at any moment, every acknowledged change is in the log with its outcome, no change exists
+// without an entry, and the chain is intact. Fails if a response is sent before its entry is on disk, or a restart does not link
+// to the last record.
+TEST_F(AuditRequired, power_failures_lose_no_entry) {
   for (uint64_t seed = 1; seed <= rounds(5); ++seed) {
     begin_audited(seed);
     std::vector<std::string> acknowledged;

@@ -1,11 +1,11 @@
-// Heartbeats: of brokers while a large change is under way, and of members.
+// Broker heartbeats during a large metadata change, and group member heartbeats.
 #include "weir/node/broker_fixture_test.h"
 #include "weir/protocol/consumer_group_heartbeat.h"
 
 namespace weir::node {
 namespace {
 
-// Takes up the metadata like a node that makes thousands of logs for one change.
+// Applies metadata as slowly as a node that creates thousands of logs for one change.
 struct BusySubscriber final : metadata::MetadataSubscriber {
   explicit BusySubscriber(runtime::Executor& executor) : executor(executor) {}
   Task<void> on_metadata(const metadata::MetadataDelta&, metadata::ImageRef image) override {
@@ -17,9 +17,9 @@ struct BusySubscriber final : metadata::MetadataSubscriber {
   bool was_fenced = false;
 };
 
-// Property: brokers stay alive for the controller while a change takes longer than their sessions last, also the one that passed
-// it on. Fails when a heartbeat waits for that change, or stands in line behind it on one connection.
-TEST(Heartbeats, are_answered_while_a_large_change_is_under_way) {
+// Property: brokers keep their sessions during a change that takes longer than the session timeout, including the broker that
+// forwarded it. Fails if a heartbeat waits for the change, or is queued behind it on a connection.
+TEST(Heartbeats, are_served_during_a_large_change) {
   runtime::SimWorld world(1, SimBroker::quiet());
   runtime::SimNode& first = world.add_node("broker");
   runtime::SimNode& second = world.add_node("second");
@@ -49,7 +49,7 @@ TEST(Heartbeats, are_answered_while_a_large_change_is_under_way) {
   topic.replication_factor = 2;
   wire.ask(request, 7);
   world.run_for(20s);
-  EXPECT_EQ(first_run.node->metadata().image()->topic("large"), nullptr) << "the change is over already";
+  EXPECT_EQ(first_run.node->metadata().image()->topic("large"), nullptr) << "the change has already completed";
   busy.is_busy = false;
   world.run_for(30s);
   EXPECT_NE(first_run.node->metadata().image()->topic("large"), nullptr);
@@ -59,9 +59,9 @@ TEST(Heartbeats, are_answered_while_a_large_change_is_under_way) {
   EXPECT_TRUE(stop_node(world, first_run));
 }
 
-// Property: a member that asks a broker which is not its coordinator hears the code and no sentence. Fails when the sentence is
-// empty: Java's clients show it in the place of their own.
-TEST(Heartbeats, of_members_hear_no_empty_sentence) {
+// Property: a member that contacts a broker other than its coordinator gets the error code and a null message. Fails if the
+// message is an empty string, which Java clients show instead of their own.
+TEST(Heartbeats, not_coordinator_has_a_null_error_message) {
   SimBroker broker(3);
   ASSERT_TRUE(broker.start()) << broker.outcome().error().describe();
   Wire wire = broker.connect();

@@ -1,4 +1,4 @@
-// Moves between the log directories of a broker, over the wire.
+// Replica moves between a broker's log directories, through the Kafka protocol.
 #include <gmock/gmock.h>
 
 #include "weir/node/data_path_fixture_test.h"
@@ -54,7 +54,7 @@ class LogMoves : public DataPath {
     }
     return found;
   }
-  // The other directory than the one where the topic lies.
+  // The directory that does not hold the topic.
   std::string elsewhere(const std::string& topic) {
     return std::string(places(topic).at(0).directory == kFirstDirectory ? kSecondDirectory : kFirstDirectory);
   }
@@ -77,10 +77,10 @@ class LogMoves : public DataPath {
   }
 };
 
-// Property: a partition moves while an idempotent producer writes to it with several requests on their way: none fails, none is
-// lost or there twice, and the controller learns where it lies. Fails when an append is refused or forgotten during the change,
-// or when the new directory does not know the producer.
-TEST_F(LogMoves, a_producer_notices_nothing) {
+// Property: a partition moves while an idempotent producer has several requests in flight. No request fails, no record is lost or
+// duplicated, and the controller learns the new directory. Fails if an append is rejected or lost during the switch, or the new
+// log lacks the producer's state.
+TEST_F(LogMoves, are_transparent_to_a_producer) {
   begin_with_two(21);
   const Uuid id = broker().create_topic("t");
   Wire wire = broker().connect();
@@ -117,9 +117,9 @@ TEST_F(LogMoves, a_producer_notices_nothing) {
   EXPECT_EQ(moves, 5);
 }
 
-// Property: a move that a limit holds up is shown with its lag, goes on after a power cut, follows deleted records, and is called
-// off by a wish for where the partition lies. Fails when a stop forgets it, or half a copy stays behind.
-TEST_F(LogMoves, goes_on_after_a_stop_and_can_be_called_off) {
+// Property: a throttled move reports its lag, resumes after a power failure, follows record deletion, and is cancelled by a
+// request for the current directory. Fails if a restart forgets the move, or a partial copy remains.
+TEST_F(LogMoves, resume_after_a_restart_and_can_be_cancelled) {
   for (uint64_t seed = 22; seed < 22 + rounds(6); ++seed) {
     SCOPED_TRACE(seed);
     begin_with_two(seed);
@@ -152,9 +152,9 @@ TEST_F(LogMoves, goes_on_after_a_stop_and_can_be_called_off) {
   }
 }
 
-// Property: a topic that is deleted takes its move with it, and a stop waits for none. Fails when the deletion waits for the
-// copy, or the copy is there at the next start.
-TEST_F(LogMoves, a_deleted_topic_takes_its_copy_along) {
+// Property: deleting a topic ends its move, and shutdown does not wait for a move. Fails if the deletion waits for the copy, or
+// the copy exists at the next startup.
+TEST_F(LogMoves, deleting_a_topic_deletes_its_future_replica) {
   begin_with_two(std::getenv("SEED") ? std::atoi(std::getenv("SEED")) : 22);
   (void)broker().create_topic("t");
   Wire wire = broker().connect();
@@ -172,9 +172,9 @@ TEST_F(LogMoves, a_deleted_topic_takes_its_copy_along) {
   EXPECT_TRUE(broker().stop());
 }
 
-// Property: who asks for what cannot be hears why, as Kafka says it; a directory named before the topic is there is where it is
-// made.
-TEST_F(LogMoves, answers_as_kafka_does) {
+// Property: invalid requests get the same errors as in Kafka, and a directory that is requested before the topic exists is used
+// when it is created.
+TEST_F(LogMoves, errors_match_kafka) {
   begin_with_two(24);
   (void)broker().create_topic("t");
   EXPECT_EQ(move("t", "/elsewhere"), ErrorCode::kLogDirNotFound);

@@ -1,4 +1,4 @@
-// What readers are told when a power cut took records that they had read.
+// How consumers detect that a power failure lost records that they had read.
 #include "weir/node/data_path_fixture_test.h"
 #include "weir/protocol/offset_for_leader_epoch.h"
 
@@ -8,7 +8,7 @@ namespace {
 class LostTail : public DataPath {
  protected:
   const metadata::Partition& partition() { return *broker().node().metadata().image()->topic("t")->partition(PartitionIndex(0)); }
-  // Where the records of `epoch` end.
+  // The end offset of `epoch`.
   Offset end_of(LeaderEpoch epoch) {
     Wire wire = broker().connect();
     protocol::OffsetForLeaderEpochRequest request;
@@ -19,7 +19,7 @@ class LostTail : public DataPath {
     EXPECT_TRUE(answer.has_value());
     return answer ? answer->topics.at(0).partitions.at(0).end_offset : kNoOffset;
   }
-  // A topic with 50 records, none of them synced.
+  // Creates a topic with 50 records, none of them flushed.
   void write_unsynced() {
     (void)broker().create_topic("t", 1, {{"weir.flush.on.ack", "false"}});
     Wire wire = broker().connect();
@@ -27,9 +27,9 @@ class LostTail : public DataPath {
   }
 };
 
-// Property: a reader that had read 50 records, of which a power cut took the end, learns from the epoch of its last record where
-// the log parted from what it knows. Fails when the epoch stays: it would go on at 50 and never see what is written below.
-TEST_F(LostTail, a_new_epoch_tells_readers_where_records_were_lost) {
+// Property: a consumer that had read 50 records, some of which a power failure lost, finds the divergence point from the epoch of
+// its last record. Fails if the epoch is unchanged: the consumer would resume at offset 50 and miss the new records below it.
+TEST_F(LostTail, a_new_epoch_reveals_the_truncation) {
   begin(1);
   write_unsynced();
   const LeaderEpoch before = partition().leader_epoch;
@@ -43,11 +43,12 @@ TEST_F(LostTail, a_new_epoch_tells_readers_where_records_were_lost) {
   EXPECT_EQ(end_of(before), Offset(static_cast<int64_t>(left)));
   FetchRequest request = SimBroker::fetch("t", Offset(50), 0);
   request.topics[0].partitions[0].current_leader_epoch = before;
-  EXPECT_EQ(fetched(wire.call(request, kByName)).error_code, ErrorCode::kFencedLeaderEpoch) << "which makes it ask";
+  EXPECT_EQ(fetched(wire.call(request, kByName)).error_code, ErrorCode::kFencedLeaderEpoch)
+      << "this makes the consumer validate its offset";
 }
 
-// Property: a clean restart leaves leader epochs alone and writes nothing about partitions; one that finds a log missing does
-// not. Fails when every restart costs a record for each partition, or when a directory that somebody removed goes unnoticed.
+// Property: a clean restart keeps the leader epochs and writes no partition records, unless a log is missing. Fails if every
+// restart costs a record per partition, or a deleted directory goes unnoticed.
 TEST_F(LostTail, a_clean_restart_keeps_the_epoch) {
   begin(2);
   write_unsynced();

@@ -1,4 +1,4 @@
-// Quotas against the whole broker on the simulator: what clients hear of them, and how fast they get on.
+// Quotas on a whole simulated broker: the throttle times that clients get, and their effective rates.
 #include <gtest/gtest.h>
 
 #include "weir/node/broker_fixture_test.h"
@@ -32,9 +32,9 @@ class Quotas : public testing::Test {
   std::unique_ptr<SimBroker> broker_;
 };
 
-// Property: a producer above its rate is answered at once and told how long to rest, and what it sends all the same waits for as
-// long; a client without a quota does not. Fails when the answer is held back instead, or the connection is not.
-TEST_F(Quotas, the_answer_comes_at_once_and_the_connection_rests) {
+// Property: a producer above its quota gets an immediate response with a throttle time, and its next request is delayed by that
+// time. A client without a quota is not. Fails if the response is delayed instead, or the connection is not muted.
+TEST_F(Quotas, respond_at_once_and_mute_the_connection) {
   begin();
   broker_->create_topic("t");
   limit("client-id", "robust", "producer_byte_rate", 1000);
@@ -45,7 +45,7 @@ TEST_F(Quotas, the_answer_comes_at_once_and_the_connection_rests) {
   EXPECT_EQ(first->responses.at(0).partition_responses.at(0).error_code, ErrorCode::kNone);
   EXPECT_LE(broker_->world.now() - began, 1s);
   EXPECT_GE(first->throttle_time_ms, 10'000);
-  EXPECT_LE(first->throttle_time_ms, 10'300);  // of what is around the record
+  EXPECT_LE(first->throttle_time_ms, 10'300);  // including the request's overhead
   const auto second = wire.call(SimBroker::fetch("t", Offset(0), 0), 12);
   ASSERT_TRUE(second.has_value());
   EXPECT_GE(broker_->world.now() - began, 10s);
@@ -53,9 +53,9 @@ TEST_F(Quotas, the_answer_comes_at_once_and_the_connection_rests) {
   EXPECT_EQ(second->throttle_time_ms, 0);
 }
 
-// Property: a consumer gets no more at once than its quota has room for, and rests for what it got. Fails when one large fetch
-// makes a small consumer rest for minutes.
-TEST_F(Quotas, a_consumer_gets_what_it_may) {
+// Property: a fetch returns no more than the consumer's quota allows, and is throttled for what it returned. Fails if one large
+// fetch throttles a consumer with a small quota for minutes.
+TEST_F(Quotas, limit_the_size_of_a_fetch) {
   begin();
   broker_->create_topic("t");
   Wire producer = broker_->connect();
@@ -75,11 +75,11 @@ TEST_F(Quotas, a_consumer_gets_what_it_may) {
   EXPECT_GE(second->throttle_time_ms, 7'000);
 }
 
-// Property: topics above the rate of changes are refused by name with the time to wait, older clients get all of them and rest,
-// and what failed costs nothing. Fails when a quota takes effect only at the next request.
-TEST_F(Quotas, changes_of_metadata) {
+// Property: topics above the mutation rate are rejected individually with a throttle time, older clients get all topics and are
+// throttled, and failed mutations are free. Fails if the quota applies only from the next request.
+TEST_F(Quotas, limit_controller_mutations) {
   begin();
-  limit("client-id", "robust", "controller_mutation_rate", 1);  // eleven at once
+  limit("client-id", "robust", "controller_mutation_rate", 1);  // a burst of eleven
   protocol::CreateTopicsRequest request;
   for (const char* const name : {"a", "b", "c"}) {
     auto& topic = request.topics.emplace_back();
@@ -105,13 +105,13 @@ TEST_F(Quotas, changes_of_metadata) {
   EXPECT_GE(permitted->throttle_time_ms, 17'000);
 }
 
-// Property: what brokers ask of each other is charged to nobody, and a client pays for its own. Fails when a quota for all users
-// holds up the markers of transactions.
-TEST_F(Quotas, brokers_among_themselves_do_not_pay) {
+// Property: inter-broker requests are not charged to any quota, and client requests are. Fails if a default user quota delays
+// transaction markers.
+TEST_F(Quotas, exempt_inter_broker_requests) {
   begin([](NodeOptions& options) {
     options.server.busy_clock = [] {
       static Duration now{0};
-      return now += 1s;  // each request computes that long
+      return now += 1s;  // the CPU time of each request
     };
   });
   limit("user", std::nullopt, "request_percentage", 10);
@@ -125,9 +125,9 @@ TEST_F(Quotas, brokers_among_themselves_do_not_pay) {
   EXPECT_GT(wire.call(protocol::MetadataRequest(), 12)->throttle_time_ms, 0);
 }
 
-// Property: connections above the rate of their address are closed, and not served before. Fails when a quota of addresses is
-// only kept.
-TEST_F(Quotas, connections_of_an_address) {
+// Property: connections above the rate for their IP address are closed without being served. Fails if an IP quota is stored but
+// not enforced.
+TEST_F(Quotas, limit_connections_per_ip) {
   begin();
   broker_->world.run_for(1s);
   limit("ip", std::nullopt, "connection_creation_rate", 1);
@@ -137,9 +137,9 @@ TEST_F(Quotas, connections_of_an_address) {
   EXPECT_LE(served, 15);
 }
 
-// Property: quotas are found again by name, by default and by type, and outlive a restart. Fails when the default and a client of
-// the empty name are one.
-TEST_F(Quotas, described) {
+// Property: quotas can be described by name, by default and by entity type, and survive a restart. Fails if the default is
+// confused with the empty client ID.
+TEST_F(Quotas, can_be_described) {
   begin();
   limit("client-id", "a", "producer_byte_rate", 5);
   limit("client-id", std::nullopt, "consumer_byte_rate", 6);

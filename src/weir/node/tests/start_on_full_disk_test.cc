@@ -1,4 +1,4 @@
-// A node that is started on a disk that others have filled to the last byte.
+// Startup on a disk that other programs have filled completely.
 #include <gmock/gmock.h>
 
 #include "weir/node/data_path_fixture_test.h"
@@ -11,9 +11,9 @@ class StartOnFullDisk : public DataPath {
   void fill_the_disk() { disk().capacity_bytes = broker().machine.disk().used_bytes(); }
 };
 
-// Property: a node starts on a disk without a free byte, several times if need be, serves what it has, and takes records again
-// when there is space. Fails when nothing was spared for what a start writes: the node is gone until somebody makes room.
-TEST_F(StartOnFullDisk, a_start_needs_no_free_byte) {
+// Property: a node starts on a completely full disk, repeatedly, serves its existing records, and accepts new ones when space is
+// available. Fails if no space was reserved for startup, leaving the node down until an operator frees some.
+TEST_F(StartOnFullDisk, startup_needs_no_free_space) {
   begin(1);
   (void)broker().create_topic("t");
   Wire wire = broker().connect();

@@ -1,5 +1,5 @@
-// The partition's side of transactions, over the wire against the whole broker on the simulator. The transactions' coordinator is
-// a script: what it answers is the test's.
+// The partition's side of transactions, through the Kafka protocol on a whole simulated broker. The transaction coordinator is
+// scripted by the test.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -27,13 +27,13 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 
 constexpr ProducerId kProducer{77};
-constexpr int16_t kWithoutAbortable = 10;  // of Produce
+constexpr int16_t kWithoutAbortable = 10;  // a Produce version
 constexpr int16_t kThatVerifies = 11;
 
 class ScriptedCoordinator final : public coordinator::Peers {
  public:
   std::function<ErrorCode(const AddPartitionsToTxnRequest&)> say = [](const auto&) { return ErrorCode::kNone; };
-  Duration delay = 0ms;  // of the next answer alone
+  Duration delay = 0ms;  // applies to the next response only
   runtime::Executor* executor = nullptr;
   std::vector<AddPartitionsToTxnRequest> asked;
 
@@ -64,7 +64,7 @@ class TransactionPartition : public DataPath {
     (void)broker().create_topic("t");
     (void)broker().create_topic("__transaction_state");
   }
-  // After each start.
+  // Call after each startup.
   void attach_coordinator() {
     coordinator_.executor = &broker().machine.executor();
     broker().node().txn_verifier().set_peers(coordinator_);
@@ -104,9 +104,9 @@ class TransactionPartition : public DataPath {
   codec::Codecs codecs_;
 };
 
-// Property: the first batch of a transaction in a partition asks for it, those after it do not; readers of committed records see
-// it from the marker on, and administrators who has it open before. Fails when a partition is in a transaction that its
-// coordinator does not know of, or when every batch costs a question.
+// Property: only the first batch of a transaction in a partition contacts the coordinator. read_committed consumers see the
+// transaction after its marker, and DescribeProducers shows it before. Fails if a partition is in a transaction that its
+// coordinator does not know, or every batch costs a request.
 TEST_F(TransactionPartition, is_added_by_its_first_batch) {
   begin_with_coordinator(1);
   EXPECT_EQ(write("a", 0), ErrorCode::kNone);
@@ -135,8 +135,8 @@ TEST_F(TransactionPartition, is_added_by_its_first_batch) {
   EXPECT_EQ(read_committed().aborted_transactions->size(), 1u);
 }
 
-// Property: what a partition that is not in the transaction is told depends on what its client knows (measured with Kafka 4.3.1).
-// Fails when an old client hears of an error it does not know, or a partition is added that its client did not add.
+// Property: the error for a partition that is not in the transaction depends on the client's version (measured with Kafka 4.3.1).
+// Fails if an old client gets an error that it does not know, or a partition is added that its client did not add.
 TEST_F(TransactionPartition, clients_before_version_2_add_it_themselves) {
   begin_with_coordinator(2);
   coordinator_.say = [](const AddPartitionsToTxnRequest& request) {
@@ -151,8 +151,8 @@ TEST_F(TransactionPartition, clients_before_version_2_add_it_themselves) {
   EXPECT_THAT(read_all("t"), IsEmpty());
 }
 
-// Property: batches in flight keep their order, though the first waits for a slow coordinator, and though it alone is refused.
-// Fails when the second is taken sooner: the producer hears OUT_OF_ORDER_SEQUENCE_NUMBER of the first, or records change places.
+// Property: in-flight batches keep their order even if the first waits for a slow coordinator, or is the only one rejected. Fails
+// if the second is appended first, which causes OUT_OF_ORDER_SEQUENCE_NUMBER or reorders records.
 TEST_F(TransactionPartition, five_in_flight_keep_their_order) {
   begin_with_coordinator(3);
   coordinator_.say = [&](const auto&) {
@@ -176,9 +176,9 @@ TEST_F(TransactionPartition, five_in_flight_keep_their_order) {
   EXPECT_THAT(send_all(1), testing::Each(ErrorCode::kNone));
 }
 
-// Property (KIP-890): a batch that was admitted and comes after its transaction's marker is refused. Fails when it begins a
-// transaction that nobody ends: readers of committed records stand there for ever.
-TEST_F(TransactionPartition, nothing_lands_behind_the_marker) {
+// Property (KIP-890): a verified batch that arrives after its transaction's marker is rejected. Fails if it starts a hanging
+// transaction, which blocks read_committed consumers forever.
+TEST_F(TransactionPartition, a_batch_after_the_marker_is_rejected) {
   begin_with_coordinator(4);
   coordinator_.delay = 1s;
   Wire wire = broker().connect();
@@ -189,8 +189,8 @@ TEST_F(TransactionPartition, nothing_lands_behind_the_marker) {
   EXPECT_EQ(read_committed().last_stable_offset, Offset(1));
 }
 
-// Property: the first batch after a commit waits for the markers of the transaction before, and no longer. Fails when the
-// producer has to try again, or when a marker wakes nobody.
+// Property: the first batch after a commit waits for the previous transaction's markers, and no longer. Fails if the producer
+// must retry, or a marker does not wake the batch.
 TEST_F(TransactionPartition, next_transaction_begins_with_the_last_marker) {
   begin_with_coordinator(5);
   EXPECT_EQ(write("a", 0), ErrorCode::kNone);
@@ -213,8 +213,8 @@ TEST_F(TransactionPartition, next_transaction_begins_with_the_last_marker) {
   EXPECT_EQ(write("c", 0, 2, kThatVerifies), ErrorCode::kNotEnoughReplicas);
 }
 
-// Property: what is written in an open transaction does not wake readers of committed records, its end does. Fails when each
-// batch costs a look by every such reader, or when one sleeps over a commit.
+// Property: appends in an open transaction do not wake read_committed fetches, but its end does. Fails if every batch wakes every
+// such fetch, or a fetch misses a commit.
 TEST_F(TransactionPartition, wakes_readers_when_it_ends) {
   begin_with_coordinator(8);
   EXPECT_EQ(write("a", 0), ErrorCode::kNone);
@@ -259,7 +259,7 @@ class TransactionalPositions : public TransactionPartition {
     const auto answer = wire.call(request, version);
     return answer ? answer->topics.at(0).partitions.at(0).error_code : answer.error().code();
   }
-  // What a reader that wants a stable position hears; a group's error in place of the partition's.
+  // The result of an OffsetFetch with require_stable. A group error takes the place of the partition's.
   std::pair<int64_t, ErrorCode> position(bool require_stable = true) {
     protocol::OffsetFetchRequest request;
     request.require_stable = require_stable;
@@ -273,7 +273,7 @@ class TransactionalPositions : public TransactionPartition {
     const auto& partition = answer->groups[0].topics.at(0).partitions.at(0);
     return {partition.committed_offset.value(), partition.error_code};
   }
-  // Of whichever partition the group lies in.
+  // For whichever partition of __consumer_offsets holds the group.
   ErrorCode end_positions(bool commit, int16_t epoch) {
     const PartitionIndex index = coordinator_.asked.back().transactions.at(0).topics.at(0).partitions.at(0);
     return end(commit, epoch, "__consumer_offsets", index);
@@ -283,9 +283,9 @@ class TransactionalPositions : public TransactionPartition {
 constexpr std::pair<int64_t, ErrorCode> kUndecided{-1, ErrorCode::kUnstableOffsetCommit};
 constexpr std::pair<int64_t, ErrorCode> found(int64_t offset) { return {offset, ErrorCode::kNone}; }
 
-// Property: who hears that a transaction has ended finds its positions, and before it who wants a stable one is
-// told to wait. Fails when a marker is answered before the positions are visible: a consumer begins anew.
-TEST_F(TransactionalPositions, are_there_when_the_marker_is_answered) {
+// Property: a transaction's offsets are visible once its marker is acknowledged, and before that a fetch with require_stable must
+// retry. Fails if the marker is acknowledged first, so that a consumer reprocesses records.
+TEST_F(TransactionalPositions, are_visible_when_the_marker_is_acknowledged) {
   runtime::SimOptions sim = SimBroker::quiet();
   sim.disk.slow_ppm = 300'000;
   sim.disk.slow_max = 100ms;
@@ -303,9 +303,8 @@ TEST_F(TransactionalPositions, are_there_when_the_marker_is_answered) {
   EXPECT_EQ(commit(500, 11, 3), ErrorCode::kUnknownMemberId);
 }
 
-// Property: positions are decided though the group's members change meanwhile. Fails when a marker waits for the group, or passes
-// it over.
-TEST_F(TransactionalPositions, are_decided_during_a_rebalance) {
+// Property: transactional offsets are completed during a rebalance. Fails if a marker waits for the group or skips it.
+TEST_F(TransactionalPositions, are_completed_during_a_rebalance) {
   begin_with_group(9);
   EXPECT_EQ(commit(100), ErrorCode::kNone);
   protocol::JoinGroupRequest join;
@@ -315,16 +314,16 @@ TEST_F(TransactionalPositions, are_decided_during_a_rebalance) {
   join.protocol_type = "consumer";
   join.protocols.push_back({"range", SharedBytes::copy_of(as_bytes("m"))});
   Wire member = broker().connect();
-  member.ask(join, 3);  // answered when the first round is over
+  member.ask(join, 3);  // the response arrives when the first rebalance completes
   broker().world.run_for(100ms);
   EXPECT_EQ(position(), kUndecided);
   EXPECT_EQ(end_positions(true, 1), ErrorCode::kNone);
   EXPECT_EQ(position(), found(100));
 }
 
-// Property: what is deleted while its transaction is open does not come back with the marker, nor with a restart. Fails when the
-// tombstones cover decided positions alone.
-TEST_F(TransactionalPositions, deletions_cover_what_is_undecided) {
+// Property: offsets deleted during their transaction are not restored by the marker or by a restart. Fails if the tombstones
+// cover only committed offsets.
+TEST_F(TransactionalPositions, deletions_cover_pending_offsets) {
   begin_with_group(10);
   EXPECT_EQ(commit(100), ErrorCode::kNone);
   Wire wire = broker().connect();
@@ -348,14 +347,14 @@ TEST_F(TransactionalPositions, deletions_cover_what_is_undecided) {
   EXPECT_EQ(position(), found(-1));
 }
 
-// Property: positions that were undecided at a power cut are so after it, and end with the marker that comes while they are
-// loaded or later. Fails when a group hears UNSTABLE_OFFSET_COMMIT for ever.
-TEST_F(TransactionalPositions, are_decided_across_a_restart) {
+// Property: offsets that were pending at a power failure are still pending afterwards, and are completed by a marker that arrives
+// during or after loading. Fails if a group gets UNSTABLE_OFFSET_COMMIT forever.
+TEST_F(TransactionalPositions, are_completed_across_a_restart) {
   begin_with_group(7);
   EXPECT_EQ(commit(100), ErrorCode::kNone);
   ASSERT_TRUE(broker().power_cycle());
   attach_coordinator();
-  ErrorCode ended = end_positions(true, 1);  // at once: the groups may still be loaded
+  ErrorCode ended = end_positions(true, 1);  // immediately: the groups may still be loading
   for (int i = 0; i < 100 && ended == ErrorCode::kNotLeaderOrFollower; ++i) {
     broker().world.run_for(10ms);
     ended = end_positions(true, 1);

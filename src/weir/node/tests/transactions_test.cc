@@ -1,4 +1,4 @@
-// Transactions over the wire against the whole broker on the simulator: what readers see of them, and when.
+// Transaction visibility, through the Kafka protocol on a whole simulated broker.
 #include <map>
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ constexpr int16_t kEndOfVersion2 = 5;
 constexpr int16_t kLastProduceOfVersion1 = 11;
 constexpr int16_t kProduceOfVersion2 = 12;
 
-// A transactional producer that says each request itself.
+// A transactional producer that sends each request explicitly.
 struct TxnProducer {
   Wire wire;
   std::string id;
@@ -28,7 +28,7 @@ struct TxnProducer {
 
 class Transactions : public DataPath {
  protected:
-  // Asks until the answer is another than "not yet".
+  // Retries while the error is transient.
   template <typename Request, typename CodeOf>
   typename Request::Response settled(Wire& wire, const Request& request, int16_t version, CodeOf code_of) {
     for (int i = 0; i < 1'000; ++i) {
@@ -41,7 +41,7 @@ class Transactions : public DataPath {
       if (is_settled) return std::move(*answer);
       broker().world.run_for(20ms);
     }
-    ADD_FAILURE() << "no answer but: not yet";
+    ADD_FAILURE() << "the transient error persisted";
     return {};
   }
   TxnProducer come(const std::string& id, int32_t timeout_ms = 60'000) {
@@ -108,14 +108,14 @@ class Transactions : public DataPath {
     const auto answer = wire.call(request, 0);
     return answer ? answer->transaction_states.at(0).transaction_state : "";
   }
-  // How many records a reader with read_committed may see, markers among them.
+  // The number of records, including markers, that a read_committed consumer may see.
   Offset stable_end(const std::string& topic) {
     Wire wire = broker().connect();
     FetchRequest request = SimBroker::fetch(topic, Offset(0), 0);
     request.isolation_level = 1;
     return fetched(wire.call(request, kByName)).last_stable_offset;
   }
-  // After a restart the coordinator may write a marker that is there already once more.
+  // After a restart, the coordinator may write a marker a second time.
   void expect_all_decided(const std::string& topic, int64_t end_min) {
     const auto is_decided = [&] {
       Wire wire = broker().connect();
@@ -133,9 +133,9 @@ class Transactions : public DataPath {
   }
 };
 
-// Property: readers see a transaction of several partitions when it is committed, not before; version 1 and 2 alike, one
-// transaction after the other. Fails when a marker is missing, or when the next transaction cannot begin.
-TEST_F(Transactions, are_seen_when_they_are_committed) {
+// Property: consumers see a transaction over several partitions when it commits and not before, for consecutive transactions of
+// versions 1 and 2. Fails if a marker is missing, or the next transaction cannot begin.
+TEST_F(Transactions, are_visible_after_commit) {
   begin(1);
   (void)broker().create_topic("a");
   (void)broker().create_topic("b");
@@ -158,9 +158,9 @@ TEST_F(Transactions, are_seen_when_they_are_committed) {
   }
 }
 
-// Property: a commit that was answered survives a power cut at any moment after it, and readers see all of it; a transaction that
-// was open is aborted when its time is up. Fails when the decision is not on disk before its answer, or nobody goes on with it.
-TEST_F(Transactions, survive_a_power_cut) {
+// Property: an acknowledged commit survives a power failure at any later moment and is fully visible, and an open transaction is
+// aborted at its timeout. Fails if the decision is not on disk before the response, or is not completed after the restart.
+TEST_F(Transactions, survive_a_power_failure) {
   for (uint64_t seed = 1; seed <= rounds(4); ++seed) {
     begin(seed);
     for (const std::string topic : {"a", "b", "open"}) (void)broker().create_topic(topic);
@@ -179,8 +179,8 @@ TEST_F(Transactions, survive_a_power_cut) {
   }
 }
 
-// Property: a topic that is deleted within a transaction holds up neither its end nor the next one.
-TEST_F(Transactions, outlive_their_topics) {
+// Property: deleting a topic during a transaction blocks neither that transaction nor the next.
+TEST_F(Transactions, survive_topic_deletion) {
   begin(1);
   (void)broker().create_topic("stays");
   (void)broker().create_topic("goes");

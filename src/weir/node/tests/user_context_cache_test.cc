@@ -1,4 +1,4 @@
-// Rooms of callers: made when they come, and gone when nobody is in them.
+// User contexts are created on first use and evicted when idle.
 #include "weir/console/user_context_cache.h"
 
 #include <gtest/gtest.h>
@@ -25,7 +25,7 @@ class AuthenticatingAccessControl final : public auth::AccessControl {
   AllowAll open_;
 };
 
-// All that rooms need, and nothing behind it.
+// Stubs for everything that a user context needs.
 class StubServices final : public console::UserBackendFactory, public console::NodeFactsSource, public http::Handler {
  public:
   explicit StubServices(const runtime::Environment& environment) : no_sql_(environment, nullptr) {}
@@ -73,16 +73,16 @@ class UserContextCacheTest : public testing::Test {
   console::UserContextCache contexts_{{environment_, access_control_, services_, watch_, services_, {}}};
 };
 
-// Property: a caller comes back to his room, and finds none of another one's. Fails when two share one.
-TEST_F(UserContextCacheTest, each_has_his_own) {
+// Property: each user gets a separate context, which later requests reuse. Fails if two users share one.
+TEST_F(UserContextCacheTest, each_user_has_a_separate_context) {
   EXPECT_EQ(get("alice", "/x").body, "plain /x");
   EXPECT_EQ(get("bob", "/x").body, "plain /x");
   EXPECT_EQ(get("alice", "/y").body, "plain /y");
-  EXPECT_EQ(services_.asked, (std::vector<std::string>{"ANONYMOUS", "alice", "bob"}));  // first the owner's
+  EXPECT_EQ(services_.asked, (std::vector<std::string>{"ANONYMOUS", "alice", "bob"}));  // the owner's is created first
 }
 
-// Property: rooms that nobody is in go, in time and when there are too many; one with an answer that goes on stays.
-TEST_F(UserContextCacheTest, empty_ones_go) {
+// Property: idle contexts are evicted after the timeout and at the size limit. A context with a streamed response remains.
+TEST_F(UserContextCacheTest, idle_contexts_are_evicted) {
   std::optional<http::Response> live = get("alice", "/api/live?panel=a=~about");
   ASSERT_NE(live->source, nullptr) << live->body;
   for (size_t i = 0; i < console::UserContextCache::kContextsMax + 10; ++i) (void)get("user" + std::to_string(i), "/x");

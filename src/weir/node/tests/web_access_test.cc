@@ -1,4 +1,4 @@
-// HTTP on a whole node that asks who comes: each caller sees and does what access rules give him, whatever the route.
+// HTTP on a whole node that requires authentication: ACLs apply to every route.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -21,7 +21,7 @@ using testing::HasSubstr;
 using testing::Not;
 
 constexpr const char* kHidden = "hidden-canary";
-constexpr const char* kAbsent = "absent-canary";  // as long
+constexpr const char* kAbsent = "absent-canary";  // the same length as kHidden
 
 class WebAccess : public testing::Test {
  protected:
@@ -82,7 +82,7 @@ class WebAccess : public testing::Test {
   }
   http::Response get(const std::string& user, std::string target) { return ask(user, "GET", std::move(target)); }
 
-  // A route as somebody would ask it who wants to know of `topic`.
+  // Requests a route with `topic` as its parameter.
   http::Response ask_route(const std::string& user, const std::string& route, const std::string& topic) {
     const size_t space = route.find(' ');
     std::string target = route.substr(space + 1);
@@ -90,11 +90,11 @@ class WebAccess : public testing::Test {
          {std::pair<std::string, std::string>{"{name}", topic}, {"{partition}", "0"}, {"{offset}", "0"}, {"{id}", "1"}}) {
       if (const size_t at = target.find(name); at != std::string::npos) target.replace(at, name.size(), value);
     }
-    if (target == "/api/live") return {};  // goes on: topics_seen_by
+    if (target == "/api/live") return {};  // streams indefinitely; see topics_seen_by
     const bool is_sql = !target.starts_with("/topics/");
     return ask(user, route.substr(0, space), target, is_sql ? "SELECT * FROM topics.\"" + topic + "\"" : "{\"a\":1}");
   }
-  // The first of the live events that shows topics.
+  // The first live event that lists topics.
   std::string topics_seen_by(const std::string& user) {
     runtime::Environment environment = neighbour_.environment();
     return broker_.world.run(neighbour_, read_topics(environment, base64_encode(as_bytes(user + ":secret"))));
@@ -121,12 +121,12 @@ class WebAccess : public testing::Test {
   }
 
   SimBroker broker_{31, SimBroker::quiet(), &adjust};
-  runtime::SimNode& neighbour_ = broker_.world.add_node("127.0.0.2");  // passwords are not taken from other machines in the clear
+  runtime::SimNode& neighbour_ = broker_.world.add_node("127.0.0.2");  // plaintext passwords are rejected from other machines
 };
 
-// Property: somebody without rights asks every route: nothing is changed, no name is told, and what is hidden is answered as what
-// is not there. Fails when a route reaches past its caller's rights, a new one too.
-TEST_F(WebAccess, without_rights_nothing_is_there) {
+// Property: for a user without permissions, no route changes anything or reveals a name, and a hidden topic gets the same
+// response as a nonexistent one. Fails if any route, including a new one, exceeds the user's permissions.
+TEST_F(WebAccess, no_route_exceeds_the_users_permissions) {
   const std::vector<std::string> routes = broker_.node().http_routes();
   ASSERT_GT(routes.size(), 10u);
   for (const std::string& route : routes) {
@@ -145,8 +145,8 @@ TEST_F(WebAccess, without_rights_nothing_is_there) {
   for (const char* page : {"/healthz", "/readyz"}) EXPECT_EQ(get("", page).status, 200) << page;
 }
 
-// Property: each right gives what it says, at once, and no more.
-TEST_F(WebAccess, rights) {
+// Property: each ACL grants its operation immediately, and nothing else.
+TEST_F(WebAccess, acls_grant_exactly_their_operations) {
   EXPECT_EQ(get("alice", "/api/topics/seen/records").status, 403);
   allow("alice", Operation::kRead, ResourceType::kTopic, "seen");
   EXPECT_THAT(get("alice", "/api/topics/seen/records").body, HasSubstr("from"));

@@ -26,8 +26,8 @@ int listening(uint16_t* port) {
   return fd;
 }
 
-// Property: the ports of another process are found by its name, and ours are left out. Fails when a socket is given to the wrong
-// process, or one that does not listen is taken for a door.
+// Property: another process's listening ports are found by its name, and this process's are excluded. Fails if a socket is
+// attributed to the wrong process, or a connected socket is reported as listening.
 TEST(Holder, local_ports_by_name) {
   uint16_t theirs = 0;
   uint16_t ours = 0;

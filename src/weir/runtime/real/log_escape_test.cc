@@ -22,7 +22,7 @@ std::string entry_for_message(LogFormat format, std::string_view message) {
   return entry;
 }
 
-// Property: a message that quotes a record neither controls the terminal that shows the log, nor begins an entry of its own.
+// Property: a message that quotes a record can neither control the terminal nor forge a log entry.
 TEST(RealLogSink, escapes_record_text) {
   constexpr std::string_view kMessage = "bad \x1b[2J\xc2\x9b\n2026-01-01 INFO";
   EXPECT_THAT(entry_for_message(LogFormat::kText, kMessage), testing::EndsWith("bad \\x1b[2J\\xc2\\x9b\n    2026-01-01 INFO\n"));
