@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-struct Book final : Credentials {
+struct FakeCredentials final : Credentials {
   std::optional<ScramKeys> scram_keys(Hash hash, std::string_view user) const override {
     const auto found = keys.find({hash, std::string(user)});
     return found == keys.end() ? std::nullopt : std::optional(found->second);
@@ -41,9 +41,9 @@ Result<ExchangeStep> whole_step(Exchange& server, ByteView message) {
 }
 
 // Runs both sides in turn. Returns the authenticated principal and the number of client messages.
-std::pair<std::optional<std::string>, int> log_in(const Book& book, const Identity& identity) {
+std::pair<std::optional<std::string>, int> log_in(const FakeCredentials& credentials, const Identity& identity) {
   ClientLogin client(identity, "client");
-  const std::unique_ptr<Exchange> server = begin_exchange(identity.mechanism, book, nullptr, "server");
+  const std::unique_ptr<Exchange> server = begin_exchange(identity.mechanism, credentials, nullptr, "server");
   Bytes from_server;
   std::optional<std::string> who;
   for (int sent = 0;; ++sent) {
@@ -60,42 +60,44 @@ std::pair<std::optional<std::string>, int> log_in(const Book& book, const Identi
 // Property: every mechanism accepts the correct password and no other, for either stored hash, and a nonexistent user fails at
 // the same step as a wrong password. Fails if the number of messages reveals which users exist.
 TEST(Exchange, every_mechanism_verifies_passwords) {
-  Book book;
-  book.add(Hash::kSha256, "alice", "a secret");
-  book.add(Hash::kSha512, "alice", "a secret");
-  book.add(Hash::kSha512, "bob", "another");
+  FakeCredentials credentials;
+  credentials.add(Hash::kSha256, "alice", "a secret");
+  credentials.add(Hash::kSha512, "alice", "a secret");
+  credentials.add(Hash::kSha512, "bob", "another");
   for (const std::string_view mechanism : mechanisms()) {
     const std::string name(mechanism);
-    EXPECT_EQ(log_in(book, {name, "alice", Secret("a secret")}).first, "User:alice") << name;
-    const auto mistyped = log_in(book, {name, "alice", Secret("a Secret")});
-    const auto unknown = log_in(book, {name, "nobody", Secret("a secret")});
+    EXPECT_EQ(log_in(credentials, {name, "alice", Secret("a secret")}).first, "User:alice") << name;
+    const auto mistyped = log_in(credentials, {name, "alice", Secret("a Secret")});
+    const auto unknown = log_in(credentials, {name, "nobody", Secret("a secret")});
     EXPECT_EQ(mistyped.first, std::nullopt) << name;
     EXPECT_EQ(unknown, mistyped) << name;
   }
-  EXPECT_EQ(log_in(book, {"PLAIN", "bob", Secret("another")}).first, "User:bob");
-  EXPECT_EQ(log_in(book, {"SCRAM-SHA-256", "bob", Secret("another")}).first, std::nullopt) << "stored for SHA-512 only";
-  EXPECT_EQ(log_in(book, {"PLAIN", "config", Secret("in clear")}).first, "User:config");
-  EXPECT_EQ(log_in(book, {"PLAIN", "config", Secret("in Clear")}).first, std::nullopt);
-  EXPECT_EQ(begin_exchange("GSSAPI", book, nullptr, "x"), nullptr);
+  EXPECT_EQ(log_in(credentials, {"PLAIN", "bob", Secret("another")}).first, "User:bob");
+  EXPECT_EQ(log_in(credentials, {"SCRAM-SHA-256", "bob", Secret("another")}).first, std::nullopt) << "stored for SHA-512 only";
+  EXPECT_EQ(log_in(credentials, {"PLAIN", "config", Secret("in clear")}).first, "User:config");
+  EXPECT_EQ(log_in(credentials, {"PLAIN", "config", Secret("in Clear")}).first, std::nullopt);
+  EXPECT_EQ(begin_exchange("GSSAPI", credentials, nullptr, "x"), nullptr);
 }
 
 // Property: a client cannot act as another user, and an incomplete message is rejected. Fails if the authorization ID is ignored.
 TEST(Exchange, plain_rejects_incomplete_messages_and_impersonation) {
-  Book book;
+  FakeCredentials credentials;
   for (const std::string_view message :
        {""sv, "config"sv, "\0config"sv, "\0config\0"sv, "\0\0in clear"sv, "admin\0config\0in clear"sv}) {
-    EXPECT_FALSE(begin_exchange("PLAIN", book, nullptr, "")->step(as_bytes(message)).has_value()) << message;
+    EXPECT_FALSE(begin_exchange("PLAIN", credentials, nullptr, "")->step(as_bytes(message)).has_value()) << message;
   }
-  EXPECT_TRUE(whole_step(*begin_exchange("PLAIN", book, nullptr, ""), as_bytes("config\0config\0in clear"sv))->who.has_value());
+  EXPECT_TRUE(
+      whole_step(*begin_exchange("PLAIN", credentials, nullptr, ""), as_bytes("config\0config\0in clear"sv))->who.has_value());
 }
 
 // Property: a delegation token authenticates its owner until it expires, and token and user credentials are not interchangeable.
 // Fails if a token ID works as a user name, or the reverse.
 TEST(Exchange, delegation_tokens_authenticate_their_owner) {
-  Book book;
-  book.add(Hash::kSha256, "alice", "a secret");
+  FakeCredentials credentials;
+  credentials.add(Hash::kSha256, "alice", "a secret");
   const auto enter = [&](const char* name, const char* password, bool by_token) {
-    return log_in(book, {.mechanism = "SCRAM-SHA-256", .user = name, .password = Secret(password), .by_token = by_token}).first;
+    return log_in(credentials, {.mechanism = "SCRAM-SHA-256", .user = name, .password = Secret(password), .by_token = by_token})
+        .first;
   };
   EXPECT_EQ(enter("token-1", "its hmac", true), "User:alice");
   EXPECT_EQ(enter("token-1", "its hmac", false), std::nullopt);
@@ -107,24 +109,24 @@ TEST(Exchange, delegation_tokens_authenticate_their_owner) {
 // Property: a login's credential is valid for as long as it is stored unchanged. Fails if a password change leaves old logins
 // valid, or invalidates a configured user.
 TEST(CredentialRef, is_invalidated_by_a_password_change) {
-  Book book;
-  book.add(Hash::kSha512, "alice", "a secret");
+  FakeCredentials credentials;
+  credentials.add(Hash::kSha512, "alice", "a secret");
   const auto prove = [&](std::string_view user, std::string_view password) {
-    const auto exchange = begin_exchange("PLAIN", book, nullptr, "");
+    const auto exchange = begin_exchange("PLAIN", credentials, nullptr, "");
     std::string message(1, '\0');
     message.append(user).append(1, '\0').append(password);
     return whole_step(*exchange, as_bytes(message))->proof;
   };
   const CredentialRef alice = prove("alice", "a secret");
   const CredentialRef configured = prove("config", "in clear");
-  EXPECT_TRUE(alice.is_still_valid(book));
-  book.add(Hash::kSha256, "alice", "for another hash");
-  EXPECT_TRUE(alice.is_still_valid(book));
-  book.add(Hash::kSha512, "alice", "a new secret");
-  EXPECT_FALSE(alice.is_still_valid(book));
-  book.keys.clear();
-  EXPECT_FALSE(alice.is_still_valid(book));
-  EXPECT_TRUE(configured.is_still_valid(book));
+  EXPECT_TRUE(alice.is_still_valid(credentials));
+  credentials.add(Hash::kSha256, "alice", "for another hash");
+  EXPECT_TRUE(alice.is_still_valid(credentials));
+  credentials.add(Hash::kSha512, "alice", "a new secret");
+  EXPECT_FALSE(alice.is_still_valid(credentials));
+  credentials.keys.clear();
+  EXPECT_FALSE(alice.is_still_valid(credentials));
+  EXPECT_TRUE(configured.is_still_valid(credentials));
 }
 
 // Accepts "good" until the end of second 9, and "signed" after its keys have been refreshed.
@@ -145,9 +147,9 @@ struct ThreeTokens final : BearerTokenValidator {
 // acknowledges before the failure, as Kafka's clients expect. Fails if an invalid token ends the exchange at once, or another
 // user's name is accepted.
 TEST(Exchange, bearer_tokens) {
-  const Book book;
+  const FakeCredentials credentials;
   ThreeTokens tokens;
-  const auto begin = [&] { return begin_exchange("OAUTHBEARER", book, &tokens, ""); };
+  const auto begin = [&] { return begin_exchange("OAUTHBEARER", credentials, &tokens, ""); };
   const auto good =
       begin()->step(as_bytes("n,,\x01"
                              "auth=Bearer good\x01\x01"sv));
@@ -186,19 +188,19 @@ TEST(Exchange, bearer_tokens) {
                                          "auth=Bearer good"sv}) {
     EXPECT_FALSE(begin()->step(as_bytes(message)).has_value()) << message;
   }
-  EXPECT_EQ(begin_exchange("OAUTHBEARER", book, nullptr, ""), nullptr);
+  EXPECT_EQ(begin_exchange("OAUTHBEARER", credentials, nullptr, ""), nullptr);
 }
 
 // Property: Weir's client logs in with a token, with or without extensions, and reports a rejection as an error although the
 // server's first response is not one. Fails if the client treats a rejected token as a login, or waits forever.
 TEST(Exchange, client_logs_in_with_bearer_tokens) {
-  const Book book;
+  const FakeCredentials credentials;
   const ThreeTokens tokens;
   const auto enter = [&](const char* token) -> Result<std::string> {
     const Identity identity{
         .mechanism = "OAUTHBEARER", .user = "", .password = Secret(token), .extensions = "team=a\x01shift=night\x01"};
     ClientLogin client(identity, "");
-    const auto server = begin_exchange(identity.mechanism, book, &tokens, "");
+    const auto server = begin_exchange(identity.mechanism, credentials, &tokens, "");
     WEIR_TRY(const auto first, client.respond({}));
     WEIR_TRY(const ExchangeStep step, server->step(*first));
     if (step.who) return step.who->text();

@@ -12,7 +12,7 @@ namespace {
 
 using runtime::Task;
 
-class Mirror final : public Handler {
+class EchoHandler final : public Handler {
  public:
   Task<Response> handle(Request request) override {
     Response response;
@@ -48,7 +48,7 @@ struct FetchTest : testing::Test {
   runtime::SimNode& client = world.add_node("client");
   runtime::Environment server_environment = node.environment();
   runtime::Environment environment = client.environment();
-  Mirror handler;
+  EchoHandler handler;
   Server server{server_environment, handler};
 };
 

@@ -22,7 +22,7 @@ struct Shop {
   Task<Response> store(Request request) { co_return Response{.fields = {}, .body = "store " + request.body}; }
 };
 
-struct Otherwise final : Handler {
+struct FallbackHandler final : Handler {
   Task<Response> handle(Request request) override { co_return Response{.fields = {}, .body = "otherwise"}; }
 };
 
@@ -70,7 +70,7 @@ TEST_F(RouterTest, routes) {
 
 // Property: a request that matches no route goes to the fallback handler.
 TEST_F(RouterTest, unmatched_requests_go_to_the_fallback) {
-  Otherwise otherwise;
+  FallbackHandler otherwise;
   Router with{CsrfGuard(), &otherwise};
   with.add("GET", "/views", shop, &Shop::list);
   EXPECT_EQ(executor.run(with.handle(request("GET", "/metrics"))).body, "otherwise");

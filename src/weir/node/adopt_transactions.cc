@@ -33,7 +33,7 @@ bool is_open(int8_t status) {
 }
 
 // Formats a transaction as: "transfer" (orders-0, orders-1)
-std::string text_of(const std::string& id, const protocol::TransactionLogValue& value) {
+std::string transaction_text(const std::string& id, const protocol::TransactionLogValue& value) {
   std::vector<std::string> partitions;
   if (value.transaction_partitions) {
     for (const auto& topic : *value.transaction_partitions) {
@@ -77,7 +77,7 @@ class OpenTransactions {
     open_.erase(key.transactional_id);
     if (!record.value) return {};
     WEIR_TRY(const auto value, protocol::decode_value<protocol::TransactionLogValue>(*record.value));
-    if (is_open(value.transaction_status)) open_.emplace(key.transactional_id, text_of(key.transactional_id, value));
+    if (is_open(value.transaction_status)) open_.emplace(key.transactional_id, transaction_text(key.transactional_id, value));
     return {};
   }
 

@@ -16,22 +16,22 @@ using runtime::TaskGroup;
 
 const std::vector<std::string> kHostNames = {"localhost", "127.0.0.1"};
 
-class TlsAuthority : public runtime::Conformance {};
-INSTANTIATE_TEST_SUITE_P(Seams, TlsAuthority, runtime::conformance_places(), runtime::conformance_name);
+class TlsCa : public runtime::Conformance {};
+INSTANTIATE_TEST_SUITE_P(Seams, TlsCa, runtime::conformance_places(), runtime::conformance_name);
 
 Task<std::string> greet(runtime::Environment env, Settings server, Settings client, std::string host) {
-  TestPlace place = co_await make_place(env, std::move(server), std::move(client));
-  TestEnds ends = co_await connect_ends(place, std::move(host));
+  TestTlsNode place = co_await make_place(env, std::move(server), std::move(client));
+  TestConnection ends = co_await connect_ends(place, std::move(host));
   TaskGroup group(env.executor);
   group.spawn([](runtime::Stream* stream) -> Task<void> { (void)co_await send_text(stream, "hello"); }, ends.client.get());
-  std::string heard = co_await hear_text(ends.server.get());
+  std::string heard = co_await read_text(ends.server.get());
   (void)co_await group.join();
   co_return heard;
 }
 
 // Property: a node without certificates issues its own, which clients that trust its CA accept. The files survive a restart and
 // are unreadable to other users. Fails if a restart creates a new CA, which every client would have to trust again.
-TEST_P(TlsAuthority, is_created_once_and_reused) {
+TEST_P(TlsCa, is_created_once_and_reused) {
   run([](runtime::Environment env, std::string dir) -> Task<void> {
     auto first = co_await CertificateAuthority::open(env, dir + "/state", "kafka1");
     EXPECT_TRUE(first) << first.error().describe();
@@ -90,12 +90,12 @@ TEST(TlsRenewal, renews_before_expiry_and_for_new_names) {
 }
 
 // How a server classifies a client, or the error message.
-Task<std::string> meet(runtime::Environment env, Settings server, Settings client) {
-  TestPlace place = co_await make_place(env, std::move(server), std::move(client));
-  TestEnds ends = co_await connect_ends(place);
+Task<std::string> greet(runtime::Environment env, Settings server, Settings client) {
+  TestTlsNode place = co_await make_place(env, std::move(server), std::move(client));
+  TestConnection ends = co_await connect_ends(place);
   TaskGroup group(env.executor);
   group.spawn([](runtime::Stream* stream) -> Task<void> { (void)co_await send_text(stream, "hello"); }, ends.client.get());
-  const std::string heard = co_await hear_text(ends.server.get());
+  const std::string heard = co_await read_text(ends.server.get());
   (void)co_await group.join();
   if (heard != "hello") co_return heard;
   co_return is_node_certificate(ends.server->peer_certificate()) ? "a node" : "somebody";
@@ -120,17 +120,17 @@ TEST(TlsNodes, authenticate_each_other) {
     (void)co_await (*other)->renew(kHostNames);
 
     const Settings server = (*first)->server_of_nodes();
-    const std::string as_node = co_await meet(env, server, (*second)->node());
+    const std::string as_node = co_await greet(env, server, (*second)->node());
     EXPECT_EQ(as_node, "a node");
-    const std::string without = co_await meet(env, server, (*first)->client());
+    const std::string without = co_await greet(env, server, (*first)->client());
     EXPECT_EQ(without, "somebody");
     Settings client = (*first)->client();
     client.certificate.text = (*first)->sign("Weir node", {});
-    const std::string as_client = co_await meet(env, server, client);
+    const std::string as_client = co_await greet(env, server, client);
     EXPECT_EQ(as_client, "somebody");
     Settings stranger = (*other)->node();
     stranger.trusted = (*first)->client().trusted;
-    const std::string as_stranger = co_await meet(env, server, stranger);
+    const std::string as_stranger = co_await greet(env, server, stranger);
     EXPECT_EQ(as_stranger, "somebody");
   };
   world.run(node, body(node.environment()));
@@ -147,9 +147,9 @@ TEST(TlsNodes, trust_a_ca_by_its_fingerprint) {
     const auto other = co_await CertificateAuthority::open(env, "/other", "n1");
     (void)co_await (*other)->renew(kHostNames);
     const Settings knows{.pinned = std::string(as_text((*ours)->digest()).substr(0, kPinBytes))};
-    const std::string right = co_await meet(env, (*ours)->server_of_nodes(), knows);
+    const std::string right = co_await greet(env, (*ours)->server_of_nodes(), knows);
     EXPECT_EQ(right, "somebody");
-    const std::string wrong = co_await meet(env, (*other)->server_of_nodes(), knows);
+    const std::string wrong = co_await greet(env, (*other)->server_of_nodes(), knows);
     EXPECT_THAT(wrong, testing::HasSubstr("error"));
   };
   world.run(node, body(node.environment()));

@@ -25,8 +25,8 @@ TEST(CertificateReloader, loads_only_valid_changes) {
   const auto body = [](runtime::Environment env) -> Task<void> {
     LinesSink sink;
     env.log = Logger(sink, "test");
-    const TestAuthority ca;
-    const Issued old = ca.sign({.common_name = "old", .names = {"localhost"}, .from = 0, .until = TestAuthority::kFarMs});
+    const TestCa ca;
+    const Issued old = ca.sign({.common_name = "old", .names = {"localhost"}, .from = 0, .until = TestCa::kFarMs});
     const Issued renewed =
         ca.sign({.common_name = "new", .names = {"localhost"}, .from = 0, .until = env.clock.wall_ms() + 90 * kTestDayMs});
     co_await put_file(env, "/node.key", key_pem(old.key.get()));
@@ -98,7 +98,7 @@ Task<void> greet_on(Load* load, int rounds) {
     for (int i = 0; i < rounds && (i == 0 || !load->done); ++i) {
       const Result<void> sent = co_await send_text(stream->get(), "hello");
       EXPECT_TRUE(sent) << sent.error().describe();
-      const std::string heard = co_await hear_text(stream->get());
+      const std::string heard = co_await read_text(stream->get());
       EXPECT_EQ(heard, "hello");
       if (heard != "hello") co_return;
       ++load->greetings;
@@ -113,9 +113,9 @@ TEST(CertificateReloader, a_hundred_changes_under_load) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
-    const TestAuthority ca;
+    const TestCa ca;
     co_await put_file(env, "/node.pem", ca.identity_for({"localhost"}));
-    TestPlace place = co_await make_place(env, {.certificate = {.file = "/node.pem"}}, ca.client());
+    TestTlsNode place = co_await make_place(env, {.certificate = {.file = "/node.pem"}}, ca.client());
     const auto listener = co_await place.network->listen({"localhost", 0});
     TaskGroup connections(env.executor);
     TaskGroup clients(env.executor);

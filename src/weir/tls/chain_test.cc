@@ -17,7 +17,7 @@ using testing::HasSubstr;
 Task<void> take_one(runtime::Listener* listener, std::string* heard) {
   auto stream = co_await listener->accept();
   EXPECT_TRUE(stream);
-  *heard = co_await hear_text(stream->get());
+  *heard = co_await read_text(stream->get());
 }
 
 // Property: fetching a server's chain returns all of it, whoever signed it, and sends no application data. Fails if the chain is
@@ -26,8 +26,8 @@ TEST(TlsChain, is_fetched_without_verification) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
-    const TestAuthority ca("Nobody's");
-    const TestPlace place = co_await make_place(env, ca.server({"elsewhere"}), ca.client());
+    const TestCa ca("Nobody's");
+    const TestTlsNode place = co_await make_place(env, ca.server({"elsewhere"}), ca.client());
     auto listener = co_await place.network->listen({"localhost", 0});
     std::string heard;
     TaskGroup group(env.executor);
@@ -47,7 +47,7 @@ TEST(TlsChain, is_fetched_without_verification) {
     EXPECT_FALSE(judged->is_system_trusted);
     const auto alone = verify_chain({chain->front()}, env.clock.wall_ms());
     EXPECT_FALSE(alone);
-    const auto later = verify_chain(*chain, TestAuthority::kFarMs + 1000);
+    const auto later = verify_chain(*chain, TestCa::kFarMs + 1000);
     EXPECT_THAT(later.error().message(), HasSubstr("expired"));
   };
   world.run(node, body(node.environment()));

@@ -11,8 +11,8 @@ class NetworkConformance : public Conformance {
   void run(ConformanceBody body) {
     body_ = body;
     Conformance::run([](Environment env, std::string dir) -> Task<void> {
-      const tls::TestAuthority ca;
-      tls::TestPlace place = co_await tls::make_place(env, ca.server(), ca.client());
+      const tls::TestCa ca;
+      tls::TestTlsNode place = co_await tls::make_place(env, ca.server(), ca.client());
       const Environment secure{env.executor, env.clock, env.random, *place.network, env.disk, env.offload, env.log};
       co_await body_(secure, dir);
     });

@@ -18,9 +18,9 @@ namespace weir::tls {
 inline constexpr int64_t kTestDayMs = 86'400'000;
 
 // A CA that is valid from 1970, with helpers to issue certificates.
-class TestAuthority {
+class TestCa {
  public:
-  explicit TestAuthority(const std::string& name = "Test Authority")
+  explicit TestCa(const std::string& name = "Test Authority")
       : own_(issue({.common_name = name, .is_ca = true, .from = 0, .until = kFarMs}, nullptr)) {}
 
   Issued sign(const Request& request) const { return issue(request, &own_); }
@@ -52,15 +52,15 @@ class LinesSink final : public LogSink {
 };
 
 // A node with TLS on both sides.
-struct TestPlace {
+struct TestTlsNode {
   runtime::Environment env;
   std::unique_ptr<CertificateReloader> server;
   std::unique_ptr<CertificateReloader> client;
   std::unique_ptr<Network> network;
 };
 
-inline runtime::Task<TestPlace> make_place(runtime::Environment env, Settings server, Settings client) {
-  TestPlace place{.env = env};
+inline runtime::Task<TestTlsNode> make_place(runtime::Environment env, Settings server, Settings client) {
+  TestTlsNode place{.env = env};
   auto served = co_await CertificateReloader::open(env, Side::kServer, std::move(server));
   EXPECT_TRUE(served) << served.error().describe();
   auto dialled = co_await CertificateReloader::open(env, Side::kClient, std::move(client));
@@ -71,21 +71,21 @@ inline runtime::Task<TestPlace> make_place(runtime::Environment env, Settings se
   co_return place;
 }
 
-struct TestEnds {
+struct TestConnection {
   std::unique_ptr<runtime::Listener> listener;
   std::unique_ptr<runtime::Stream> client;
   std::unique_ptr<runtime::Stream> server;
 };
 
-inline runtime::Task<TestEnds> connect_ends(TestPlace& place, std::string host = "localhost") {
-  TestEnds ends;
+inline runtime::Task<TestConnection> connect_ends(TestTlsNode& place, std::string host = "localhost") {
+  TestConnection ends;
   auto listener = co_await place.network->listen({"localhost", 0});
   EXPECT_TRUE(listener) << listener.error().describe();
   auto client = co_await place.network->connect({std::move(host), (*listener)->local().port}, Deadline::never());
   EXPECT_TRUE(client) << client.error().describe();
   auto server = co_await (*listener)->accept();
   EXPECT_TRUE(server) << server.error().describe();
-  co_return TestEnds{std::move(*listener), std::move(*client), std::move(*server)};
+  co_return TestConnection{std::move(*listener), std::move(*client), std::move(*server)};
 }
 
 inline runtime::Task<Result<void>> send_text(runtime::Stream* stream, std::string_view text) {
@@ -94,7 +94,7 @@ inline runtime::Task<Result<void>> send_text(runtime::Stream* stream, std::strin
 }
 
 // The result of the first read, or the error message.
-inline runtime::Task<std::string> hear_text(runtime::Stream* stream) {
+inline runtime::Task<std::string> read_text(runtime::Stream* stream) {
   Bytes buffer(1000);
   const Result<size_t> count = co_await stream->read_some(buffer);
   if (!count) co_return "error: " + count.error().message();

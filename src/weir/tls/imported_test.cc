@@ -21,7 +21,7 @@ Task<void> put_text(runtime::Environment env, std::string path, std::string cont
 }
 
 // The error from importing `text` for kafka1.corp, or empty on success.
-Task<std::string> refusal_of_file(runtime::Environment env, std::string text) {
+Task<std::string> import_error(runtime::Environment env, std::string text) {
   co_await put_text(env, "/given.pem", std::move(text));
   const auto done = co_await prepare_import(env, {.certificate = {.file = "/given.pem"}}, "kafka1.corp");
   co_return done ? std::string() : done.error().message();
@@ -33,20 +33,20 @@ TEST(TlsImported, is_validated_before_import) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
-    const TestAuthority ca;
-    const Issued good = ca.sign({.common_name = "a", .names = {"kafka1.corp"}, .from = 0, .until = TestAuthority::kFarMs});
+    const TestCa ca;
+    const Issued good = ca.sign({.common_name = "a", .names = {"kafka1.corp"}, .from = 0, .until = TestCa::kFarMs});
     const std::string key = key_pem(good.key.get());
     const std::string certificate = certificate_pem(good.certificate.get());
-    const std::string whole = co_await refusal_of_file(env, key + certificate + ca.pem());
+    const std::string whole = co_await import_error(env, key + certificate + ca.pem());
     EXPECT_EQ(whole, "");
-    const std::string keyless = co_await refusal_of_file(env, certificate + ca.pem());
+    const std::string keyless = co_await import_error(env, certificate + ca.pem());
     EXPECT_THAT(keyless, HasSubstr("no private key"));
-    const std::string alone = co_await refusal_of_file(env, key + certificate);
+    const std::string alone = co_await import_error(env, key + certificate);
     EXPECT_THAT(alone, HasSubstr("does not lead to a root CA"));
-    const std::string elsewhere = co_await refusal_of_file(env, ca.identity_for({"kafka2.corp"}));
+    const std::string elsewhere = co_await import_error(env, ca.identity_for({"kafka2.corp"}));
     EXPECT_THAT(elsewhere, HasSubstr("is valid for kafka2.corp, but clients connect to this node as kafka1.corp"));
     const std::string ended =
-        co_await refusal_of_file(env, ca.identity({.common_name = "a", .names = {"kafka1.corp"}, .until = 1000}));
+        co_await import_error(env, ca.identity({.common_name = "a", .names = {"kafka1.corp"}, .until = 1000}));
     EXPECT_THAT(ended, HasSubstr("expired on 1970-01-01"));
   };
   world.run(node, body(node.environment()));
@@ -62,7 +62,7 @@ Task<std::string> signer_shown(runtime::Environment env, const CertificateReload
   auto here = co_await (*listener)->accept();
   TaskGroup group(env.executor);
   group.spawn([](runtime::Stream* stream) -> Task<void> { (void)co_await send_text(stream, "hello"); }, here->get());
-  const std::string heard = co_await hear_text(there->get());
+  const std::string heard = co_await read_text(there->get());
   (*here)->close();
   (void)co_await group.join();
   if (heard != "hello") co_return heard;
@@ -83,7 +83,7 @@ TEST(TlsImported, is_for_clients_and_not_for_nodes) {
     const auto own = co_await CertificateAuthority::open(env, "/state", "kafka1");
     EXPECT_TRUE((co_await (*own)->renew({"localhost"})).value_or(false));
     const std::string own_name = "CN=Weir authority of kafka1";
-    const TestAuthority corporate("Corporate");
+    const TestCa corporate("Corporate");
     const std::string file = fmt::format("/state/{}", kImportedFile);
     Settings settings = (*own)->server_of_nodes();
     settings.override_certificate = file;

@@ -62,9 +62,9 @@ Task<void> receive_in_pieces(runtime::Stream* stream, ByteView expected, uint64_
 }
 
 Task<void> exchange_pieces(runtime::Environment env, uint64_t seed) {
-  const TestAuthority ca;
-  TestPlace place = co_await make_place(env, ca.server(), ca.client());
-  TestEnds ends = co_await connect_ends(place);
+  const TestCa ca;
+  TestTlsNode place = co_await make_place(env, ca.server(), ca.client());
+  TestConnection ends = co_await connect_ends(place);
   const Bytes up = random_bytes(400'000, seed);
   const Bytes down = random_bytes(600'000, seed + 1);
   TaskGroup group(env.executor);
@@ -114,9 +114,9 @@ Task<void> receive_until_closed(runtime::Stream* stream) {
   for (Result<size_t> count = 1; count && *count > 0;) count = co_await stream->read_some(buffer);
 }
 
-Task<void> talk_and_close(runtime::Environment env, const TestAuthority* ca, Duration until, bool client_closes) {
-  TestPlace place = co_await make_place(env, ca->server(), ca->client());
-  TestEnds ends = co_await connect_ends(place);
+Task<void> talk_and_close(runtime::Environment env, const TestCa* ca, Duration until, bool client_closes) {
+  TestTlsNode place = co_await make_place(env, ca->server(), ca->client());
+  TestConnection ends = co_await connect_ends(place);
   TaskGroup group(env.executor);
   for (runtime::Stream* const stream : {ends.client.get(), ends.server.get()}) {
     group.spawn(send_until_closed, stream);
@@ -131,7 +131,7 @@ Task<void> talk_and_close(runtime::Environment env, const TestAuthority* ca, Dur
 // Property: when one side closes, during the handshake or a transfer, all pending calls on both sides end. After a power failure
 // at any moment, no freed memory is touched (checked by the sanitizers). Fails if a handshake or a write outlives its stream.
 TEST(TlsNetwork, can_close_at_any_moment) {
-  const TestAuthority ca;
+  const TestCa ca;
   for (uint64_t seed = 1; seed <= 80; ++seed) {
     SCOPED_TRACE(seed);
     SimWorld world(seed);
@@ -151,9 +151,9 @@ TEST(TlsNetwork, readable_includes_buffered_plaintext) {
   SimWorld world(1);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
-    const TestAuthority ca;
-    TestPlace place = co_await make_place(env, ca.server(), ca.client());
-    TestEnds ends = co_await connect_ends(place);
+    const TestCa ca;
+    TestTlsNode place = co_await make_place(env, ca.server(), ca.client());
+    TestConnection ends = co_await connect_ends(place);
     TaskGroup group(env.executor);
     group.spawn([](runtime::Stream* client) -> Task<void> { (void)co_await send_text(client, "onetwo"); }, ends.client.get());
     for (const std::string_view expected : {"one", "two"}) {
@@ -169,7 +169,7 @@ TEST(TlsNetwork, readable_includes_buffered_plaintext) {
   EXPECT_TRUE(world.try_run(node, body(node.environment())).has_value());
 }
 
-struct Meeting {
+struct GreetingResult {
   std::string at_server;  // the result of the first read
   std::string at_client;
   std::vector<std::string> log;
@@ -178,68 +178,68 @@ struct Meeting {
 };
 
 // Exchanges a greeting between a client and a server with these settings.
-Meeting meet(Settings server, Settings client, const std::string& host = "localhost") {
+GreetingResult exchange_greetings(Settings server, Settings client, const std::string& host = "localhost") {
   SimWorld world(7);
   SimNode& node = world.add_node("localhost");
-  Meeting meeting;
+  GreetingResult result;
   const auto body = [](runtime::Environment env, Settings server, Settings client, std::string host,
-                       Meeting* meeting) -> Task<void> {
+                       GreetingResult* result) -> Task<void> {
     LinesSink sink;
     env.log = Logger(sink, "test");
-    TestPlace place = co_await make_place(env, std::move(server), std::move(client));
-    TestEnds ends = co_await connect_ends(place, host);
+    TestTlsNode place = co_await make_place(env, std::move(server), std::move(client));
+    TestConnection ends = co_await connect_ends(place, host);
     TaskGroup group(env.executor);
     group.spawn(
         [](runtime::Stream* stream, std::string* heard) -> Task<void> {
           (void)co_await send_text(stream, "hello from the client");
-          *heard = co_await hear_text(stream);
+          *heard = co_await read_text(stream);
         },
-        ends.client.get(), &meeting->at_client);
-    meeting->at_server = co_await hear_text(ends.server.get());
+        ends.client.get(), &result->at_client);
+    result->at_server = co_await read_text(ends.server.get());
     (void)co_await send_text(ends.server.get(), "hello from the server");
     (void)co_await group.join();
     const ByteView shown = ends.server->peer_certificate();
-    meeting->shown.assign(shown.begin(), shown.end());
-    meeting->is_bound =
+    result->shown.assign(shown.begin(), shown.end());
+    result->is_bound =
         !ends.server->channel_binding().empty() && equal(ends.server->channel_binding(), ends.client->channel_binding());
-    meeting->log = sink.lines;
+    result->log = sink.lines;
   };
-  world.run(node, body(node.environment(), std::move(server), std::move(client), host, &meeting));
-  return meeting;
+  world.run(node, body(node.environment(), std::move(server), std::move(client), host, &result));
+  return result;
 }
 
 // Property: a valid server is accepted by host name and by IP address, and both sides compute the same channel binding. Fails if
 // names and addresses are not matched by their type.
 TEST(TlsNetwork, a_valid_server_is_accepted) {
-  const TestAuthority ca;
+  const TestCa ca;
   for (const std::string host : {"localhost", "127.0.0.1"}) {
-    const Meeting meeting = meet(ca.server(), ca.client(), host);
-    EXPECT_EQ(meeting.at_server, "hello from the client");
-    EXPECT_EQ(meeting.at_client, "hello from the server");
-    EXPECT_TRUE(meeting.is_bound);
-    EXPECT_THAT(meeting.shown, IsEmpty());
-    EXPECT_THAT(meeting.log, IsEmpty());
+    const GreetingResult result = exchange_greetings(ca.server(), ca.client(), host);
+    EXPECT_EQ(result.at_server, "hello from the client");
+    EXPECT_EQ(result.at_client, "hello from the server");
+    EXPECT_TRUE(result.is_bound);
+    EXPECT_THAT(result.shown, IsEmpty());
+    EXPECT_THAT(result.log, IsEmpty());
   }
 }
 
 // Property: a server whose certificate has expired, is untrusted or is for another name receives no data, and the client reports
 // the cause and the fix. Fails if any of these checks is disabled.
 TEST(TlsNetwork, an_invalid_server_is_rejected) {
-  const TestAuthority ca;
-  const TestAuthority stranger("Somebody Else");
-  const Meeting foreign = meet(stranger.server(), ca.client());
+  const TestCa ca;
+  const TestCa stranger("Somebody Else");
+  const GreetingResult foreign = exchange_greetings(stranger.server(), ca.client());
   EXPECT_THAT(foreign.at_client,
               AllOf(HasSubstr("signed by untrusted CA \"CN = Somebody Else\""), HasSubstr("ssl.truststore.location")));
   EXPECT_THAT(foreign.at_server, HasSubstr("rejected our certificate"));
   EXPECT_THAT(foreign.log, ElementsAre(HasSubstr("rejected our certificate")));
 
-  const Meeting misnamed = meet(ca.server({"kafka1.corp", "10.1.2.3"}), ca.client());
+  const GreetingResult misnamed = exchange_greetings(ca.server({"kafka1.corp", "10.1.2.3"}), ca.client());
   EXPECT_THAT(misnamed.at_client, HasSubstr("not valid for localhost, only for kafka1.corp, 10.1.2.3"));
-  const Meeting misaddressed = meet(ca.server({"localhost"}), ca.client(), "127.0.0.1");
+  const GreetingResult misaddressed = exchange_greetings(ca.server({"localhost"}), ca.client(), "127.0.0.1");
   EXPECT_THAT(misaddressed.at_client, HasSubstr("not valid for 127.0.0.1, only for localhost"));
   Settings careless = ca.client();
   careless.verifies_name = false;
-  EXPECT_EQ(meet(ca.server({"kafka1.corp"}), careless).at_client, "hello from the server");
+  EXPECT_EQ(exchange_greetings(ca.server({"kafka1.corp"}), careless).at_client, "hello from the server");
 }
 
 // Property: certificates are verified against the node's clock at the time of the handshake. Fails if OpenSSL uses the system
@@ -248,19 +248,19 @@ TEST(TlsNetwork, an_expired_server_is_rejected) {
   SimWorld world(7);
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env, SimWorld* world, SimNode* node) -> Task<void> {
-    const TestAuthority ca;
+    const TestCa ca;
     const Request brief{.common_name = "brief",
                         .names = {"localhost"},
                         .from = 0,
                         .until = env.clock.wall_ms() + 10 * kTestDayMs + kTestDayMs / 2};
-    TestPlace place = co_await make_place(env, {.certificate = {.text = ca.identity(brief)}}, ca.client());
+    TestTlsNode place = co_await make_place(env, {.certificate = {.text = ca.identity(brief)}}, ca.client());
     EXPECT_EQ(place.server->days_left(), 10);
     world->jump_wall_clock(*node, 11 * 24 * 60min);
     EXPECT_EQ(place.server->days_left(), -1);
-    TestEnds ends = co_await connect_ends(place);
+    TestConnection ends = co_await connect_ends(place);
     TaskGroup group(env.executor);
-    group.spawn([](runtime::Stream* server) -> Task<void> { (void)co_await hear_text(server); }, ends.server.get());
-    const std::string heard = co_await hear_text(ends.client.get());
+    group.spawn([](runtime::Stream* server) -> Task<void> { (void)co_await read_text(server); }, ends.server.get());
+    const std::string heard = co_await read_text(ends.client.get());
     EXPECT_THAT(heard, HasSubstr("the peer's certificate (CN = brief) expired on 2025-12-0"));
     (void)co_await group.join();
   };
@@ -270,53 +270,53 @@ TEST(TlsNetwork, an_expired_server_is_rejected) {
 // Property: a client certificate is requested, verified and exposed unchanged; without one, the outcome depends on the setting.
 // Fails if an unverified certificate reaches peer_certificate(), or a missing one is accepted although it is required.
 TEST(TlsNetwork, client_certificates_are_verified) {
-  const TestAuthority ca;
-  const TestAuthority stranger("Somebody Else");
+  const TestCa ca;
+  const TestCa stranger("Somebody Else");
   Settings server = ca.server();
   server.trusted.text = ca.pem();
   server.client_certificate = ClientCertificate::kRequired;
   Settings client = ca.client();
-  client.certificate.text = ca.identity({.common_name = "carol", .from = 0, .until = TestAuthority::kFarMs});
-  const Meeting known = meet(server, client);
+  client.certificate.text = ca.identity({.common_name = "carol", .from = 0, .until = TestCa::kFarMs});
+  const GreetingResult known = exchange_greetings(server, client);
   EXPECT_EQ(known.at_server, "hello from the client");
   EXPECT_EQ(known.shown, to_der(identity_of(client, {.certificate = to_bytes(client.certificate.text)}, 1)->chain.front().get()));
-  EXPECT_THAT(meet(server, ca.client()).at_server, HasSubstr("sent no certificate, but ssl.client.auth=required"));
-  EXPECT_THAT(meet(server, ca.client()).at_client,
+  EXPECT_THAT(exchange_greetings(server, ca.client()).at_server, HasSubstr("sent no certificate, but ssl.client.auth=required"));
+  EXPECT_THAT(exchange_greetings(server, ca.client()).at_client,
               HasSubstr("the peer requires a client certificate; set ssl.keystore.location"));
 
   server.client_certificate = ClientCertificate::kRequested;
-  EXPECT_EQ(meet(server, ca.client()).at_server, "hello from the client");
-  client.certificate.text = stranger.identity({.common_name = "carol", .from = 0, .until = TestAuthority::kFarMs});
-  EXPECT_THAT(meet(server, client).at_server, HasSubstr("signed by untrusted CA \"CN = Somebody Else\""));
-  client.certificate.text = ca.identity({.common_name = "", .from = 0, .until = TestAuthority::kFarMs});
-  EXPECT_THAT(meet(server, client).at_server, HasSubstr("has an empty subject"));
+  EXPECT_EQ(exchange_greetings(server, ca.client()).at_server, "hello from the client");
+  client.certificate.text = stranger.identity({.common_name = "carol", .from = 0, .until = TestCa::kFarMs});
+  EXPECT_THAT(exchange_greetings(server, client).at_server, HasSubstr("signed by untrusted CA \"CN = Somebody Else\""));
+  client.certificate.text = ca.identity({.common_name = "", .from = 0, .until = TestCa::kFarMs});
+  EXPECT_THAT(exchange_greetings(server, client).at_server, HasSubstr("has an empty subject"));
 }
 
 // Connects to a TLS port in plaintext and sends `words`. Returns the response, the server's log and the duration of its first
 // read.
-struct Intrusion {
+struct PlaintextAttempt {
   std::vector<std::string> log;
   std::string at_server;
   std::string at_client;
   Duration took{};
 };
-Intrusion intrude(std::string_view words) {
+PlaintextAttempt connect_in_plaintext(std::string_view words) {
   SimWorld world(3);
   SimNode& node = world.add_node("localhost");
-  Intrusion intrusion;
-  const auto body = [](runtime::Environment env, std::string_view words, Intrusion* intrusion) -> Task<void> {
+  PlaintextAttempt intrusion;
+  const auto body = [](runtime::Environment env, std::string_view words, PlaintextAttempt* intrusion) -> Task<void> {
     LinesSink sink;
     env.log = Logger(sink, "test");
-    const TestAuthority ca;
-    TestPlace place = co_await make_place(env, ca.server(), ca.client());
+    const TestCa ca;
+    TestTlsNode place = co_await make_place(env, ca.server(), ca.client());
     const auto listener = co_await place.network->listen({"localhost", 9093});
     const auto plain = co_await env.network.connect({"localhost", 9093}, Deadline::never());
     const auto server = co_await (*listener)->accept();
     if (!words.empty()) (void)co_await send_text(plain->get(), words);
     const MonoTime before = env.executor.now();
-    intrusion->at_server = co_await hear_text(server->get());
+    intrusion->at_server = co_await read_text(server->get());
     intrusion->took = env.executor.now() - before;
-    intrusion->at_client = co_await hear_text(plain->get());
+    intrusion->at_client = co_await read_text(plain->get());
     intrusion->log = sink.lines;
   };
   world.run(node, body(node.environment(), words, &intrusion));
@@ -327,11 +327,11 @@ Intrusion intrude(std::string_view words) {
 // server waits for the rest of a supposed record.
 TEST(TlsNetwork, other_protocols_are_named) {
   using namespace std::string_view_literals;
-  const Intrusion kafka = intrude("\0\0\0\x1a\0\x12\0\3\0\0\0\0\0\7console"sv);
+  const PlaintextAttempt kafka = connect_in_plaintext("\0\0\0\x1a\0\x12\0\3\0\0\0\0\0\7console"sv);
   EXPECT_THAT(kafka.log, ElementsAre(HasSubstr("plaintext Kafka request; set security.protocol=SSL or SASL_SSL on the client")));
   EXPECT_LT(kafka.took, Duration(1s));
   EXPECT_EQ(kafka.at_client, "");
-  const Intrusion http = intrude("GET / HTTP/1.1\r\n\r\n");
+  const PlaintextAttempt http = connect_in_plaintext("GET / HTTP/1.1\r\n\r\n");
   EXPECT_THAT(http.log, ElementsAre(HasSubstr("plaintext HTTP request")));
   EXPECT_THAT(http.at_client, HasSubstr("\r\n\r\nThis port requires TLS; use https://."));
 }
@@ -340,7 +340,7 @@ TEST(TlsNetwork, other_protocols_are_named) {
 // handshakes have no timeout, so that such clients can exhaust the connections.
 TEST(TlsNetwork, silent_clients_are_dropped) {
   for (const std::string_view words : {"", "\x16\x03\x01\x02"}) {
-    const Intrusion silent = intrude(words);
+    const PlaintextAttempt silent = connect_in_plaintext(words);
     EXPECT_THAT(silent.at_server, HasSubstr("the handshake timed out"));
     EXPECT_GE(silent.took, kHandshakeTimeout);
     EXPECT_LT(silent.took, kHandshakeTimeout + 1s);
@@ -403,8 +403,8 @@ TEST(TlsNetwork, key_updates_are_bounded) {
     SimWorld world(5);
     SimNode& node = world.add_node("localhost");
     const auto body = [](runtime::Environment env, int times) -> Task<void> {
-      const TestAuthority ca;
-      TestPlace place = co_await make_place(env, ca.server(), ca.client());
+      const TestCa ca;
+      TestTlsNode place = co_await make_place(env, ca.server(), ca.client());
       const auto listener = co_await place.network->listen({"localhost", 0});
       const auto plain = co_await env.network.connect((*listener)->local(), Deadline::never());
       const auto server = co_await (*listener)->accept();
@@ -418,7 +418,7 @@ TEST(TlsNetwork, key_updates_are_bounded) {
             (void)co_await client.flush();
           },
           plain->get(), times);
-      const std::string heard = co_await hear_text(server->get());
+      const std::string heard = co_await read_text(server->get());
       if (times == 10)
         EXPECT_EQ(heard, "hello");
       else
@@ -437,8 +437,8 @@ TEST(TlsNetwork, close_notify_is_optional) {
     SimWorld world(5);
     SimNode& node = world.add_node("localhost");
     const auto body = [](runtime::Environment env, bool is_polite) -> Task<void> {
-      const TestAuthority ca;
-      TestPlace place = co_await make_place(env, ca.server(), ca.client());
+      const TestCa ca;
+      TestTlsNode place = co_await make_place(env, ca.server(), ca.client());
       const auto listener = co_await place.network->listen({"localhost", 0});
       auto plain = co_await env.network.connect((*listener)->local(), Deadline::never());
       runtime::Stream* const below = plain->get();
@@ -446,12 +446,12 @@ TEST(TlsNetwork, close_notify_is_optional) {
       const auto server = co_await (*listener)->accept();
       TaskGroup group(env.executor);
       group.spawn([](runtime::Stream* client) -> Task<void> { (void)co_await send_text(client, "last words"); }, client.get());
-      const std::string heard = co_await hear_text(server->get());
+      const std::string heard = co_await read_text(server->get());
       EXPECT_EQ(heard, "last words");
       (void)co_await group.join();
       (is_polite ? client.get() : below)->close();
       for (int i = 0; i < 2; ++i) {
-        const std::string end = co_await hear_text(server->get());
+        const std::string end = co_await read_text(server->get());
         EXPECT_EQ(end, "");
       }
     };
@@ -467,13 +467,13 @@ TEST(TlsNetwork, simulations_are_deterministic) {
     SimWorld world(seed);
     SimNode& node = world.add_node("localhost");
     const auto body = [](runtime::Environment env) -> Task<void> {
-      const TestAuthority ca;
-      TestPlace place = co_await make_place(env, ca.server(), ca.client());
+      const TestCa ca;
+      TestTlsNode place = co_await make_place(env, ca.server(), ca.client());
       for (int i = 0; i < 10; ++i) {
-        TestEnds ends = co_await connect_ends(place);
+        TestConnection ends = co_await connect_ends(place);
         TaskGroup group(env.executor);
         group.spawn([](runtime::Stream* client) -> Task<void> { (void)co_await send_text(client, "hello"); }, ends.client.get());
-        const std::string heard = co_await hear_text(ends.server.get());
+        const std::string heard = co_await read_text(ends.server.get());
         EXPECT_EQ(heard, "hello");
         (void)co_await group.join();
       }

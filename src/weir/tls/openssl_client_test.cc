@@ -90,13 +90,13 @@ Attempt attempt(std::vector<std::string> options, std::string_view words = "") {
   runtime::RealProcess process({.log_sink = &sink});
   process.run(
       [](runtime::Environment& env, std::vector<std::string> options, std::string_view words, Attempt* result) -> Task<int> {
-        const TestAuthority ca;
-        TestPlace place = co_await make_place(env, ca.server(), ca.client());
+        const TestCa ca;
+        TestTlsNode place = co_await make_place(env, ca.server(), ca.client());
         const auto listener = co_await place.network->listen({"127.0.0.1", 0});
         ClientProgram program(s_client((*listener)->local().port, std::move(options)));
         if (!words.empty()) program.say(words);
         const auto server = co_await (*listener)->accept();
-        (void)co_await hear_text(server->get());
+        (void)co_await read_text(server->get());
         (*server)->close();
         co_await env.offload.run(env.executor, [&] {
           program.hear("", "");
@@ -147,7 +147,7 @@ Task<void> send_letters(runtime::Stream* server, ClientProgram* program, const b
 }
 
 Task<void> await_done(runtime::Stream* server, bool* done) {
-  const std::string heard = co_await hear_text(server);
+  const std::string heard = co_await read_text(server);
   EXPECT_EQ(heard, "done\n");
   *done = true;
 }
@@ -157,8 +157,8 @@ Task<void> await_done(runtime::Stream* server, bool* done) {
 TEST(TlsWithOpenssl, key_update_during_a_large_transfer) {
   runtime::RealProcess process;
   process.run([](runtime::Environment& env) -> Task<int> {
-    const TestAuthority ca;
-    TestPlace place = co_await make_place(env, ca.server(), ca.client());
+    const TestCa ca;
+    TestTlsNode place = co_await make_place(env, ca.server(), ca.client());
     const auto listener = co_await place.network->listen({"127.0.0.1", 0});
     ClientProgram program(s_client((*listener)->local().port, {"-tls1_3"}));
     const auto server = co_await (*listener)->accept();

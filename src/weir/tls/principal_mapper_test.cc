@@ -16,7 +16,7 @@ constexpr const char* kCarol = "CN=Carol,OU=Ops+OU=Data,O=Acme\\, Inc.,C=DE";
 
 // Property: the first rule whose pattern matches the whole subject determines the user. Fails if a partial match is enough, which
 // would accept a certificate for "CN=eve,OU=CN=admin".
-TEST(TlsNameRules, first_whole_match_wins) {
+TEST(TlsPrincipalMapper, first_whole_match_wins) {
   const std::string two = "RULE:^CN=(.*?),OU=ServiceUsers.*$/$1/, RULE:^CN=(.*?),OU=Ops.*$/$1/U ,DEFAULT";
   EXPECT_EQ(mapped("DEFAULT", kCarol), kCarol);
   EXPECT_EQ(mapped(two, kCarol), "CAROL");
@@ -29,7 +29,7 @@ TEST(TlsNameRules, first_whole_match_wins) {
 
 // Property: replacements behave as in Java. Fails if groups, escapes or patterns that match the empty string are handled
 // differently.
-TEST(TlsNameRules, replacements) {
+TEST(TlsPrincipalMapper, replacements) {
   EXPECT_EQ(mapped("RULE:^CN=(.*?),OU=(.*?),O=(.*?)$/$1@$2/L", kCarol), "carol@ops+ou=data");
   EXPECT_EQ(mapped("RULE:^CN=((?:\\\\.|[^,\\\\])*).*$/$1/", "CN=a\\,b,O=c"), "a\\,b");
   EXPECT_EQ(mapped("RULE:^CN=(.*?)$/$1$2/", "CN=a"), "a$2");
@@ -45,7 +45,7 @@ TEST(TlsNameRules, replacements) {
 
 // Property: an invalid rule fails startup with an error that quotes it. Fails if it is skipped, so that a later rule assigns
 // unintended names.
-TEST(TlsNameRules, invalid_rules_are_rejected) {
+TEST(TlsPrincipalMapper, invalid_rules_are_rejected) {
   for (const std::string_view rules :
        {"default", "RULE:^CN=(.*?)$/$1", "RULE:^CN=(.*?)$/$1/X", "RULE:^CN=(.*?)$/$1/LU", "RULE:^CN=([/$1/",
         "RULE:a/b/ RULE:c/d/", "DEFAULT DEFAULT", "RULE:a/$/", "RULE:(?=a)a/b/", "RULE:a/b/\nDEFAULT"}) {

@@ -65,8 +65,8 @@ std::string replaced(std::string text, std::string_view from, std::string_view t
 }
 
 struct TestFiles {
-  TestAuthority ca;
-  Issued node = ca.sign({.common_name = "node", .names = {"localhost"}, .from = 0, .until = TestAuthority::kFarMs});
+  TestCa ca;
+  Issued node = ca.sign({.common_name = "node", .names = {"localhost"}, .from = 0, .until = TestCa::kFarMs});
   std::string key = key_pem(node.key.get());
   std::string certificate = certificate_pem(node.certificate.get());
 };
@@ -161,9 +161,8 @@ TEST(TlsSettings, invalid_files_are_explained) {
               HasSubstr("cannot read /node.pem (from ssl.keystore.location)"));
   EXPECT_EQ(start_with_file(files.ca.identity({.common_name = "old", .from = 0, .until = kNow})),
             "the certificate in /node.pem expired on 1972-09-27; renew it");
-  EXPECT_THAT(
-      start_with_file(files.ca.identity({.common_name = "new", .from = 99 * 365 * kTestDayMs, .until = TestAuthority::kFarMs})),
-      HasSubstr("the certificate in /node.pem is not valid before 2068-"));
+  EXPECT_THAT(start_with_file(files.ca.identity({.common_name = "new", .from = 99 * 365 * kTestDayMs, .until = TestCa::kFarMs})),
+              HasSubstr("the certificate in /node.pem is not valid before 2068-"));
 }
 
 // Property: options that weaken or change TLS are applied as written or rejected by name. Fails if an invalid value selects a

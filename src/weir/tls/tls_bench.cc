@@ -52,8 +52,8 @@ void with_peer(benchmark::State& state, bool peer_sends, Fn each) {
   process.run(
       [](runtime::Environment& env, benchmark::State* state, bool peer_sends, Fn each) -> Task<int> {
         const bool is_secure = state->range(0) != 0;
-        const TestAuthority ca;
-        TestPlace place = co_await make_place(env, ca.server(), ca.client());
+        const TestCa ca;
+        TestTlsNode place = co_await make_place(env, ca.server(), ca.client());
         runtime::Network& network = is_secure ? static_cast<runtime::Network&>(*place.network) : env.network;
         const auto listener = co_await network.listen({"127.0.0.1", 0});
         runtime::TaskGroup group(env.executor);
@@ -101,14 +101,14 @@ void connect_and_greet(benchmark::State& state) {
   runtime::RealProcess process;
   process.run(
       [](runtime::Environment& env, benchmark::State* state) -> Task<int> {
-        const TestAuthority ca;
-        TestPlace place = co_await make_place(env, ca.server(), ca.client());
+        const TestCa ca;
+        TestTlsNode place = co_await make_place(env, ca.server(), ca.client());
         for ([[maybe_unused]] const auto round : *state) {
-          TestEnds ends = co_await connect_ends(place);
+          TestConnection ends = co_await connect_ends(place);
           runtime::TaskGroup group(env.executor);
           group.spawn([](runtime::Stream* client) -> Task<void> { (void)co_await send_text(client, "hello"); },
                       ends.client.get());
-          const std::string heard = co_await hear_text(ends.server.get());
+          const std::string heard = co_await read_text(ends.server.get());
           WEIR_ASSERT(heard == "hello");
           (void)co_await group.join();
         }

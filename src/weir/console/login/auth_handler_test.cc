@@ -7,8 +7,8 @@ namespace {
 
 using testing::HasSubstr;
 
-struct EntranceTest : ConsoleTest {
-  EntranceTest() {
+struct AuthHandlerTest : ConsoleTest {
+  AuthHandlerTest() {
     gate.is_shut = true;
     gate.passwords = {{"alice", "p:w"}};
     sealed.is_on = true;
@@ -37,7 +37,7 @@ struct EntranceTest : ConsoleTest {
 };
 
 // Property: a stranger gets the page that asks him to log in, health, and nothing else. Fails when a route answers him.
-TEST_F(EntranceTest, strangers_see_nothing) {
+TEST_F(AuthHandlerTest, strangers_see_nothing) {
   EXPECT_EQ(get("/healthz").body, "plain /healthz");
   EXPECT_EQ(get("/", {{"Accept", "text/html"}}).body, "<!doctype html>");
   EXPECT_EQ(get("/").status, 401);
@@ -55,7 +55,7 @@ TEST_F(EntranceTest, strangers_see_nothing) {
 
 // Property: user and password let in, as that user. Fails when a wrong password does, or the answer tells which of the two is
 // wrong.
-TEST_F(EntranceTest, basic) {
+TEST_F(AuthHandlerTest, basic) {
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 200);
   EXPECT_EQ(room.last.who.text(), "User:alice");
   EXPECT_FALSE(room.last.is_owner);
@@ -69,7 +69,7 @@ TEST_F(EntranceTest, basic) {
 }
 
 // Property: each failure is answered later than the one before, up to a bound, and the right password at once.
-TEST_F(EntranceTest, guessing_is_slow) {
+TEST_F(AuthHandlerTest, guessing_is_slow) {
   const auto time_of = [&](std::string_view login) {
     const MonoTime began = world.now();
     (void)get("/views", {basic(login)});
@@ -87,7 +87,7 @@ TEST_F(EntranceTest, guessing_is_slow) {
 }
 
 // Property: failures of one address keep out nobody else. Fails when a few guessers shut the door.
-TEST_F(EntranceTest, guessers_are_counted_by_address) {
+TEST_F(AuthHandlerTest, guessers_are_counted_by_address) {
   runtime::SimNode& guesser = world.add_node("guesser");
   for (size_t i = 0; i < 100; ++i) {
     guesser.spawn(
@@ -102,7 +102,7 @@ TEST_F(EntranceTest, guessers_are_counted_by_address) {
 }
 
 // Property: a body is read once it is known who sent it, and whole.
-TEST_F(EntranceTest, bodies_of_strangers_are_not_read) {
+TEST_F(AuthHandlerTest, bodies_of_strangers_are_not_read) {
   const std::string sql = "SHOW " + std::string(200'000, 'x');
   const auto post = [&](http::Field login) {
     return ask(
@@ -113,7 +113,7 @@ TEST_F(EntranceTest, bodies_of_strangers_are_not_read) {
 }
 
 // Property: a name of somebody else's that leads to this machine opens nothing, where nobody is asked who he is.
-TEST_F(EntranceTest, names_of_others) {
+TEST_F(AuthHandlerTest, names_of_others) {
   gate.is_shut = false;
   const auto status = [&](std::string path, std::string host) {
     http::Request request{.method = "GET", .target = std::move(path), .fields = {{"Host", std::move(host)}}, .body = ""};
@@ -127,7 +127,7 @@ TEST_F(EntranceTest, names_of_others) {
 }
 
 // Property: a password that was changed is refused at once, though the old one was right a moment ago.
-TEST_F(EntranceTest, a_changed_password_counts_at_once) {
+TEST_F(AuthHandlerTest, a_changed_password_counts_at_once) {
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 200);
   gate.passwords["alice"] = "new";
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 401);
@@ -135,7 +135,7 @@ TEST_F(EntranceTest, a_changed_password_counts_at_once) {
 }
 
 // Property: no password, token or cookie is taken that somebody on the way could read.
-TEST_F(EntranceTest, not_in_the_clear) {
+TEST_F(AuthHandlerTest, not_in_the_clear) {
   const std::vector<http::Field> browser = log_in_browser();
   sealed.is_on = false;
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 403);
@@ -145,7 +145,7 @@ TEST_F(EntranceTest, not_in_the_clear) {
 
 // Property: the console's login needs both halves, tells who it is, and ends by hand. Fails when the cookie alone lets in:
 // browsers send it to whoever listens on another port of the host.
-TEST_F(EntranceTest, browser) {
+TEST_F(AuthHandlerTest, browser) {
   EXPECT_EQ(log_in(R"({"user":"alice","password":"no"})", {{"Weir-Login", ""}}).status, 401);
   EXPECT_EQ(log_in(R"({"user":"alice"})", {{"Weir-Login", ""}}).status, 400);
   const std::vector<http::Field> both = log_in_browser();
@@ -165,7 +165,7 @@ TEST_F(EntranceTest, browser) {
 }
 
 // Property: a program's token is a login of its own.
-TEST_F(EntranceTest, bearer) {
+TEST_F(AuthHandlerTest, bearer) {
   const http::Response in = log_in(kAlice);
   EXPECT_EQ(http::find_field(in.fields, "Set-Cookie"), nullptr);
   const auto said = codec::parse_json(in.body);
@@ -178,7 +178,7 @@ TEST_F(EntranceTest, bearer) {
 
 // Property: a login that is ended by hand ends on every node, and no other one of the same user does. Fails when another node
 // takes it on, or a browser that logs out ends what programs do.
-TEST_F(EntranceTest, a_login_ends_everywhere) {
+TEST_F(AuthHandlerTest, a_login_ends_everywhere) {
   const auto token_of = [&] {
     const auto said = codec::parse_json(log_in(kAlice).body);
     return http::Field{"Authorization", "Bearer " + (said && said->field("token") ? said->field("token")->text : "")};
@@ -199,7 +199,7 @@ TEST_F(EntranceTest, a_login_ends_everywhere) {
 }
 
 // Property: a login that other nodes could not be told of has ended here, and whoever ends it hears the truth.
-TEST_F(EntranceTest, others_cannot_be_told) {
+TEST_F(AuthHandlerTest, others_cannot_be_told) {
   const std::vector<http::Field> both = log_in_browser();
   ended.is_there = false;
   EXPECT_EQ(ask({.method = "DELETE", .target = "/api/login", .fields = both, .body = ""}).status, 503);
@@ -208,7 +208,7 @@ TEST_F(EntranceTest, others_cannot_be_told) {
 
 // Property: a delegation token's id and HMAC let in its owner, until it ends; it cannot be changed into a login that lasts
 // longer.
-TEST_F(EntranceTest, delegation_tokens) {
+TEST_F(AuthHandlerTest, delegation_tokens) {
   gate.tokens.emplace("id", auth::TokenLogin{.owner = {.name = "alice", .by_token = true},
                                              .password = auth::Secret("hmac"),
                                              .until = environment.clock.wall_ms() + 60'000});
@@ -221,7 +221,7 @@ TEST_F(EntranceTest, delegation_tokens) {
 }
 
 // Property: a token of the identity provider lets in whom it names, until it ends; no other does.
-TEST_F(EntranceTest, tokens_of_a_provider) {
+TEST_F(AuthHandlerTest, tokens_of_a_provider) {
   provider.tokens = {{"a.b.c", {.user = "carol", .until = environment.clock.wall_ms() + 60'000}}};
   const auto with = [](const char* token) { return std::vector<http::Field>{{"Authorization", std::string("Bearer ") + token}}; };
   EXPECT_EQ(get("/views", with("a.b.c")).status, 200);
@@ -235,7 +235,7 @@ TEST_F(EntranceTest, tokens_of_a_provider) {
 // Property: who has a token of the identity provider and a browser, or a client that knows names and passwords only, comes as
 // "token" and is whom the token names; without a provider that is a name like others. Fails when he stays "token", or anybody
 // comes in so.
-TEST_F(EntranceTest, a_token_in_the_place_of_a_password) {
+TEST_F(AuthHandlerTest, a_token_in_the_place_of_a_password) {
   provider.tokens = {{"a.b.c", {.user = "carol", .until = environment.clock.wall_ms() + 60'000}}};
   const std::string with_token = R"({"user":"token","password":"a.b.c"})";
   EXPECT_EQ(log_in(with_token).status, 401);
@@ -253,7 +253,7 @@ TEST_F(EntranceTest, a_token_in_the_place_of_a_password) {
 }
 
 // Property: what goes on ends with the login that it was opened with. Fails when live events reach somebody who was shut out.
-TEST_F(EntranceTest, live_events_end) {
+TEST_F(AuthHandlerTest, live_events_end) {
   std::vector<http::Field> fields = log_in_browser();
   bool is_over = false;
   visitor.spawn(
@@ -272,7 +272,7 @@ TEST_F(EntranceTest, live_events_end) {
 }
 
 // Property: where nobody is asked, everybody is the owner, and nothing is different.
-TEST_F(EntranceTest, an_open_node_asks_nobody) {
+TEST_F(AuthHandlerTest, an_open_node_asks_nobody) {
   gate.is_shut = false;
   sealed.is_on = false;
   EXPECT_EQ(get("/views").status, 200);

@@ -21,10 +21,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr uint16_t kOpenPort = 9093;  // the controller listener does not authenticate
+constexpr uint16_t kPlaintextControllerPort = 9093;  // the controller listener does not authenticate
 
-struct AskingBroker : SimBroker {
-  explicit AskingBroker(Duration session = 0ms, size_t connections_max = 100)
+struct SaslBroker : SimBroker {
+  explicit SaslBroker(Duration session = 0ms, size_t connections_max = 100)
       : SimBroker(1, quiet(), [=](NodeOptions& options) {
           options.server.max_connections = connections_max;
           server::ListenerOptions& clients = options.server.listeners.front();
@@ -47,7 +47,7 @@ struct AskingBroker : SimBroker {
     } else {
       request.deletions.push_back({.name = user, .mechanism = 1});
     }
-    const auto answer = connect(kOpenPort).call(request, 0);
+    const auto answer = connect(kPlaintextControllerPort).call(request, 0);
     return answer ? answer->results.at(0).error_code : answer.error().code();
   }
 };
@@ -58,7 +58,7 @@ protocol::SaslHandshakeRequest choose(const std::string& mechanism) {
   return request;
 }
 
-protocol::SaslAuthenticateRequest message_of(std::string_view text) {
+protocol::SaslAuthenticateRequest sasl_message_of(std::string_view text) {
   protocol::SaslAuthenticateRequest request;
   request.auth_bytes = SharedBytes::copy_of(as_bytes(text));
   return request;
@@ -67,7 +67,7 @@ protocol::SaslAuthenticateRequest message_of(std::string_view text) {
 protocol::SaslAuthenticateRequest plain(std::string_view user, std::string_view password) {
   std::string message(1, '\0');
   message.append(user).append(1, '\0').append(password);
-  return message_of(message);
+  return sasl_message_of(message);
 }
 
 // The response to a PLAIN login, or the connection error.
@@ -82,7 +82,7 @@ bool is_served(Wire& wire) { return wire.call(protocol::ListGroupsRequest(), 4).
 // Property: a rejected client receives the reason, even if it has already sent further requests. Fails if those requests close
 // the connection before the response is sent.
 TEST(Logins, a_rejection_reaches_a_pipelining_client) {
-  AskingBroker broker;
+  SaslBroker broker;
   ASSERT_TRUE(broker.start());
   Wire wire = broker.connect();
   wire.ask(protocol::ApiVersionsRequest(), 0);
@@ -100,7 +100,7 @@ TEST(Logins, a_rejection_reaches_a_pipelining_client) {
 // Property: connections are closed when their user is deleted or changes the password; other connections remain. Fails if a
 // revoked user can continue on an open connection.
 TEST(Logins, connections_close_when_the_password_changes) {
-  AskingBroker broker;
+  SaslBroker broker;
   ASSERT_TRUE(broker.start());
   for (const char* user : {"alice", "bob", "carol"}) ASSERT_EQ(broker.set_password(user, "first"), ErrorCode::kNone);
   Wire alice = broker.connect();
@@ -122,7 +122,7 @@ TEST(Logins, connections_close_when_the_password_changes) {
 // Property: at the limit of unauthenticated connections, each new one evicts the oldest, and a client that logs in is served.
 // Fails if silent clients can occupy all slots.
 TEST(Logins, unauthenticated_connections_are_evicted) {
-  AskingBroker broker(0ms, 16);
+  SaslBroker broker(0ms, 16);
   ASSERT_TRUE(broker.start());
   ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);
   std::vector<Wire> silent;
@@ -137,18 +137,18 @@ TEST(Logins, unauthenticated_connections_are_evicted) {
 // Property: a login that began with the old password fails after a password change. Fails if a client with the old password can
 // log in during the change and stay connected.
 TEST(Logins, a_password_change_fails_a_login_in_progress) {
-  AskingBroker broker;
+  SaslBroker broker;
   ASSERT_TRUE(broker.start());
   ASSERT_EQ(broker.set_password("alice", "first"), ErrorCode::kNone);
   Wire wire = broker.connect();
   auth::ScramClient client(auth::Hash::kSha256, "alice", auth::Secret("first"), "client");
   ASSERT_TRUE(wire.call(choose("SCRAM-SHA-256"), 1).has_value());
-  const auto challenge = wire.call(message_of(client.begin()), 2);
+  const auto challenge = wire.call(sasl_message_of(client.begin()), 2);
   ASSERT_EQ(challenge->error_code, ErrorCode::kNone);
   const auto proof = client.respond(as_text(challenge->auth_bytes.view()));
   ASSERT_TRUE(proof.has_value());
   ASSERT_EQ(broker.set_password("alice", "second"), ErrorCode::kNone);
-  EXPECT_EQ(wire.call(message_of(*proof), 2)->error_code, ErrorCode::kSaslAuthenticationFailed);
+  EXPECT_EQ(wire.call(sasl_message_of(*proof), 2)->error_code, ErrorCode::kSaslAuthenticationFailed);
 }
 
 // Property: a node whose identity provider URL has no host fails to start, with a message. Fails if it crashes or serves without
@@ -219,7 +219,7 @@ TEST(BrokerAccessControl, accepts_only_signed_tokens) {
 // Property: an expired session is closed at its next request, and a client that re-authenticates in time continues, but only as
 // the same user (KIP-368, as measured on Apache Kafka). Fails if an expired session is served or can change its principal.
 TEST(Logins, sessions_expire_unless_reauthenticated) {
-  AskingBroker broker(8s);
+  SaslBroker broker(8s);
   ASSERT_TRUE(broker.start());
   for (const char* user : {"alice", "bob"}) ASSERT_EQ(broker.set_password(user, "secret"), ErrorCode::kNone);
   const auto enter = [&](Wire& wire) {
@@ -253,7 +253,7 @@ TEST(Logins, sessions_expire_unless_reauthenticated) {
 // Property: a request sent between two SASL messages gets an error response and closes the connection (KIP-368, as measured on
 // Apache Kafka). Fails if it is served, or the client gets no reason for the disconnect.
 TEST(Logins, requests_during_a_sasl_exchange_are_rejected) {
-  AskingBroker broker(8s);
+  SaslBroker broker(8s);
   ASSERT_TRUE(broker.start());
   ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);
   Wire first = broker.connect();
@@ -300,7 +300,7 @@ Task<Result<void>> load_connection(runtime::Environment environment, std::shared
 // Property: Weir's client connections outlive their sessions while many calls share them. Fails if a request is sent during
 // re-authentication, or the session expires first.
 TEST(Logins, clients_reauthenticate_under_load) {
-  AskingBroker broker(2s);
+  SaslBroker broker(2s);
   ASSERT_TRUE(broker.start());
   ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);
   const auto identity = std::make_shared<auth::Identity>(auth::Identity{"SCRAM-SHA-256", "alice", auth::Secret("secret")});
@@ -351,7 +351,7 @@ TEST(Logins, clients_renew_their_tokens_under_load) {
 Result<protocol::SaslAuthenticateResponse> log_in_with_token(Wire& wire, const protocol::CreateDelegationTokenResponse& token) {
   WEIR_TRY(const auto chosen, wire.call(choose("SCRAM-SHA-256"), 1));
   if (chosen.error_code != ErrorCode::kNone) return fail(chosen.error_code);
-  const auto say = [&](std::string_view message) { return wire.call(message_of(message), 2); };
+  const auto say = [&](std::string_view message) { return wire.call(sasl_message_of(message), 2); };
   auth::ScramClient client(auth::Hash::kSha256, token.token_id, auth::Secret(base64_encode(token.hmac.view())), "client", true);
   WEIR_TRY(const auto challenge, say(client.begin()));
   if (challenge.error_code != ErrorCode::kNone) return challenge;
@@ -362,10 +362,10 @@ Result<protocol::SaslAuthenticateResponse> log_in_with_token(Wire& wire, const p
 // Property: a delegation token authenticates its owner from creation until expiry, cannot create further tokens, and is revoked
 // when its owner is deleted. Fails if a deleted user keeps access through a token.
 TEST(Logins, delegation_tokens_are_revoked_with_their_owner) {
-  AskingBroker broker;
+  SaslBroker broker;
   ASSERT_TRUE(broker.start());
   ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);
-  EXPECT_EQ(broker.connect(kOpenPort).call(protocol::CreateDelegationTokenRequest(), 3)->error_code,
+  EXPECT_EQ(broker.connect(kPlaintextControllerPort).call(protocol::CreateDelegationTokenRequest(), 3)->error_code,
             ErrorCode::kDelegationTokenRequestNotAllowed);
   Wire owner = broker.connect();
   ASSERT_EQ(log_in(owner, "alice", "secret")->error_code, ErrorCode::kNone);

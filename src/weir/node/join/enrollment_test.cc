@@ -17,7 +17,7 @@ using testing::HasSubstr;
 constexpr auto kDay = std::chrono::hours(24);
 constexpr TimestampMs kDayMs = 86'400'000;
 
-class KeptLines final : public LogSink {
+class LogCapture final : public LogSink {
  public:
   void write(LogLevel, std::string_view, std::string_view line) override { text += std::string(line) + "\n"; }
   std::string text;
@@ -58,7 +58,7 @@ struct TwoMachines {
     return std::exchange(lines.text, "");
   }
 
-  KeptLines lines;
+  LogCapture lines;
   NodeRun first_run;
   SimWorld world{1};
   SimNode& first;

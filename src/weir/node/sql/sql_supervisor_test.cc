@@ -43,11 +43,11 @@ struct SimSqlChild final : runtime::SimProgram {
 };
 
 // Sends a startup message and `query`, and collects everything that the server sends.
-struct PostgresVisit {
+struct PostgresSession {
   std::string received;
   bool is_closed = false;
 
-  static Task<void> run(runtime::Environment environment, std::string query, std::shared_ptr<PostgresVisit> visit) {
+  static Task<void> run(runtime::Environment environment, std::string query, std::shared_ptr<PostgresSession> visit) {
     auto stream = co_await environment.network.connect({"broker", 5433}, Deadline::never());
     const std::string_view parameters("user\0me\0\0", 9);
     Writer out;
@@ -123,9 +123,9 @@ class SupervisedSql : public testing::Test {
     for (int i = 0; i < 100 && !get(target).contains(part); ++i) broker_.world.run_for(100ms);
     EXPECT_THAT(get(target), HasSubstr(part));
   }
-  std::shared_ptr<PostgresVisit> open_session(std::string query) {
-    auto visit = std::make_shared<PostgresVisit>();
-    client_.spawn(&PostgresVisit::run, client_.environment(), std::move(query), visit);
+  std::shared_ptr<PostgresSession> open_session(std::string query) {
+    auto visit = std::make_shared<PostgresSession>();
+    client_.spawn(&PostgresSession::run, client_.environment(), std::move(query), visit);
     broker_.world.run_for(2s);
     return visit;
   }

@@ -16,11 +16,11 @@ using protocol::DescribeLogDirsRequest;
 constexpr std::string_view kFirstDirectory = "/data/log";
 constexpr std::string_view kSecondDirectory = "/data/more";
 
-struct Place {
+struct ReplicaLocation {
   std::string directory;
   bool is_future = false;
   int64_t lag = 0;
-  friend bool operator==(const Place&, const Place&) = default;
+  friend bool operator==(const ReplicaLocation&, const ReplicaLocation&) = default;
 };
 
 class LogMoves : public DataPath {
@@ -40,12 +40,12 @@ class LogMoves : public DataPath {
     const auto answer = wire.call(request, 2);
     return answer ? answer->results.at(0).partitions.at(0).error_code : answer.error().code();
   }
-  std::vector<Place> places(const std::string& topic) {
+  std::vector<ReplicaLocation> places(const std::string& topic) {
     Wire wire = broker().connect();
     DescribeLogDirsRequest request;
     request.topics.emplace().push_back({.topic = topic, .partitions = {PartitionIndex(0)}});
     const auto answer = wire.call(request, 4);
-    std::vector<Place> found;
+    std::vector<ReplicaLocation> found;
     if (!answer) return found;
     for (const auto& directory : answer->results) {
       for (const auto& described : directory.topics) {
@@ -60,7 +60,7 @@ class LogMoves : public DataPath {
   }
   bool comes_to(const std::string& topic, const std::string& directory) {
     for (int i = 0; i < 100; ++i) {
-      if (places(topic) == std::vector<Place>{{directory}}) return true;
+      if (places(topic) == std::vector<ReplicaLocation>{{directory}}) return true;
       broker().world.run_for(100ms);
     }
     return false;
@@ -135,10 +135,12 @@ TEST_F(LogMoves, resume_after_a_restart_and_can_be_cancelled) {
     const std::string to = elsewhere("t");
     ASSERT_EQ(move("t", to), ErrorCode::kNone);
     broker().world.run_for(3s);
-    EXPECT_THAT(places("t"), testing::UnorderedElementsAre(Place{from}, testing::Field(&Place::is_future, true)));
+    EXPECT_THAT(places("t"),
+                testing::UnorderedElementsAre(ReplicaLocation{from}, testing::Field(&ReplicaLocation::is_future, true)));
     ASSERT_TRUE(broker().power_cycle());
     broker().world.run_for(3s);
-    EXPECT_THAT(places("t"), testing::UnorderedElementsAre(Place{from}, testing::Field(&Place::is_future, true)));
+    EXPECT_THAT(places("t"),
+                testing::UnorderedElementsAre(ReplicaLocation{from}, testing::Field(&ReplicaLocation::is_future, true)));
     EXPECT_EQ(move("t", from), ErrorCode::kNone);
     EXPECT_TRUE(comes_to("t", from));
     EXPECT_EQ(move("t", to), ErrorCode::kNone);

@@ -232,7 +232,7 @@ TEST_F(TransactionPartition, wakes_readers_when_it_ends) {
   EXPECT_TRUE(reader.progress.is_set());
 }
 
-class TransactionalPositions : public TransactionPartition {
+class TransactionalOffsets : public TransactionPartition {
  protected:
   void begin_with_group(uint64_t seed, runtime::SimOptions sim = SimBroker::quiet()) {
     begin_with_coordinator(seed, sim);
@@ -274,7 +274,7 @@ class TransactionalPositions : public TransactionPartition {
     return {partition.committed_offset.value(), partition.error_code};
   }
   // For whichever partition of __consumer_offsets holds the group.
-  ErrorCode end_positions(bool commit, int16_t epoch) {
+  ErrorCode end_offsets(bool commit, int16_t epoch) {
     const PartitionIndex index = coordinator_.asked.back().transactions.at(0).topics.at(0).partitions.at(0);
     return end(commit, epoch, "__consumer_offsets", index);
   }
@@ -285,7 +285,7 @@ constexpr std::pair<int64_t, ErrorCode> found(int64_t offset) { return {offset, 
 
 // Property: a transaction's offsets are visible once its marker is acknowledged, and before that a fetch with require_stable must
 // retry. Fails if the marker is acknowledged first, so that a consumer reprocesses records.
-TEST_F(TransactionalPositions, are_visible_when_the_marker_is_acknowledged) {
+TEST_F(TransactionalOffsets, are_visible_when_the_marker_is_acknowledged) {
   runtime::SimOptions sim = SimBroker::quiet();
   sim.disk.slow_ppm = 300'000;
   sim.disk.slow_max = 100ms;
@@ -294,17 +294,17 @@ TEST_F(TransactionalPositions, are_visible_when_the_marker_is_acknowledged) {
     EXPECT_EQ(commit(epoch + 100, epoch), ErrorCode::kNone);
     EXPECT_EQ(position(), kUndecided);
     EXPECT_EQ(position(false), found(epoch == 0 ? -1 : epoch + 99));
-    EXPECT_EQ(end_positions(true, static_cast<int16_t>(epoch + 1)), ErrorCode::kNone);
+    EXPECT_EQ(end_offsets(true, static_cast<int16_t>(epoch + 1)), ErrorCode::kNone);
     EXPECT_EQ(position(), found(epoch + 100));
   }
   EXPECT_EQ(commit(500, 10), ErrorCode::kNone);
-  EXPECT_EQ(end_positions(false, 11), ErrorCode::kNone);
+  EXPECT_EQ(end_offsets(false, 11), ErrorCode::kNone);
   EXPECT_EQ(position(), found(109));
   EXPECT_EQ(commit(500, 11, 3), ErrorCode::kUnknownMemberId);
 }
 
 // Property: transactional offsets are completed during a rebalance. Fails if a marker waits for the group or skips it.
-TEST_F(TransactionalPositions, are_completed_during_a_rebalance) {
+TEST_F(TransactionalOffsets, are_completed_during_a_rebalance) {
   begin_with_group(9);
   EXPECT_EQ(commit(100), ErrorCode::kNone);
   protocol::JoinGroupRequest join;
@@ -317,13 +317,13 @@ TEST_F(TransactionalPositions, are_completed_during_a_rebalance) {
   member.ask(join, 3);  // the response arrives when the first rebalance completes
   broker().world.run_for(100ms);
   EXPECT_EQ(position(), kUndecided);
-  EXPECT_EQ(end_positions(true, 1), ErrorCode::kNone);
+  EXPECT_EQ(end_offsets(true, 1), ErrorCode::kNone);
   EXPECT_EQ(position(), found(100));
 }
 
 // Property: offsets deleted during their transaction are not restored by the marker or by a restart. Fails if the tombstones
 // cover only committed offsets.
-TEST_F(TransactionalPositions, deletions_cover_pending_offsets) {
+TEST_F(TransactionalOffsets, deletions_cover_pending_offsets) {
   begin_with_group(10);
   EXPECT_EQ(commit(100), ErrorCode::kNone);
   Wire wire = broker().connect();
@@ -331,7 +331,7 @@ TEST_F(TransactionalPositions, deletions_cover_pending_offsets) {
   delete_group.groups_names = {"g"};
   const auto deleted = wire.call(delete_group, 2);
   ASSERT_TRUE(deleted && deleted->results.at(0).error_code == ErrorCode::kNone);
-  EXPECT_EQ(end_positions(true, 1), ErrorCode::kNone);
+  EXPECT_EQ(end_offsets(true, 1), ErrorCode::kNone);
   EXPECT_EQ(position(), found(-1));
 
   EXPECT_EQ(commit(200, 1), ErrorCode::kNone);
@@ -341,7 +341,7 @@ TEST_F(TransactionalPositions, deletions_cover_pending_offsets) {
   const auto forgotten = wire.call(delete_position, 0);
   ASSERT_TRUE(forgotten && forgotten->topics.at(0).partitions.at(0).error_code == ErrorCode::kNone);
   EXPECT_EQ(position(), found(-1));
-  EXPECT_EQ(end_positions(true, 2), ErrorCode::kNone);
+  EXPECT_EQ(end_offsets(true, 2), ErrorCode::kNone);
   ASSERT_TRUE(broker().power_cycle());
   await_group();
   EXPECT_EQ(position(), found(-1));
@@ -349,15 +349,15 @@ TEST_F(TransactionalPositions, deletions_cover_pending_offsets) {
 
 // Property: offsets that were pending at a power failure are still pending afterwards, and are completed by a marker that arrives
 // during or after loading. Fails if a group gets UNSTABLE_OFFSET_COMMIT forever.
-TEST_F(TransactionalPositions, are_completed_across_a_restart) {
+TEST_F(TransactionalOffsets, are_completed_across_a_restart) {
   begin_with_group(7);
   EXPECT_EQ(commit(100), ErrorCode::kNone);
   ASSERT_TRUE(broker().power_cycle());
   attach_coordinator();
-  ErrorCode ended = end_positions(true, 1);  // immediately: the groups may still be loading
+  ErrorCode ended = end_offsets(true, 1);  // immediately: the groups may still be loading
   for (int i = 0; i < 100 && ended == ErrorCode::kNotLeaderOrFollower; ++i) {
     broker().world.run_for(10ms);
-    ended = end_positions(true, 1);
+    ended = end_offsets(true, 1);
   }
   EXPECT_EQ(ended, ErrorCode::kNone);
   EXPECT_EQ(position(), found(100));
