@@ -1,4 +1,4 @@
-// What stands for offsets without records.
+// A placeholder batch for a range of offsets without records.
 #pragma once
 
 #include "weir/base/bytes.h"
@@ -6,8 +6,8 @@
 
 namespace weir::record {
 
-// A batch as compaction leaves it where it has removed all records: a reader goes on behind it. It reaches from `from` to `end`,
-// or as far as a batch can.
+// Returns an empty batch, like one from which compaction removed all records, so that a reader advances past it. It covers the
+// offsets from `from` to `end`, or as many of them as one batch can.
 SharedBytes batch_without_records(Offset from, Offset end, LeaderEpoch epoch);
 
 }  // namespace weir::record

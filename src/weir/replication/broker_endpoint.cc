@@ -6,7 +6,7 @@
 namespace weir::replication {
 namespace {
 
-// Kafka's list: names with commas between them.
+// The list is comma-separated, as in Kafka.
 bool is_listed(std::string_view list, std::string_view name) {
   for (size_t at = 0; at <= list.size();) {
     const size_t comma = std::min(list.find(',', at), list.size());

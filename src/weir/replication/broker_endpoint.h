@@ -1,5 +1,5 @@
-// Where brokers reach one another: by the listener that inter.broker.listener.name names, or the first that is none of the
-// controllers'.
+// Finds the inter-broker endpoint of a broker: the listener named by inter.broker.listener.name, or else its first listener that
+// is not a controller listener.
 #pragma once
 
 #include <optional>
@@ -10,7 +10,7 @@
 
 namespace weir::replication {
 
-// None when the broker is not known, or has no such listener.
+// Returns nullopt if the broker is unknown or has no such listener.
 std::optional<runtime::Endpoint> broker_endpoint(const metadata::StaticConfig& config, const metadata::MetadataImage& image,
                                                  BrokerId id);
 

@@ -42,7 +42,7 @@ Task<void> DirectoryAssignments::run(metadata::ControllerLink& controller, runti
   }
 }
 
-// What is answered, with whatever result, is not asked again: a change of the image is compared anew.
+// An assignment is not retried once it has a response, whatever its result. The next metadata change is compared again.
 Task<bool> DirectoryAssignments::report(metadata::ControllerLink& controller, runtime::StopToken stop) {
   std::map<Uuid, std::map<Uuid, std::vector<PartitionIndex>>> found;
   std::vector<PartitionId> requested;

@@ -1,9 +1,12 @@
-// Tells the controller in which log directory each replica here lies, where it says otherwise: AssignReplicasToDirs (KIP-858).
+// Reports the log directory of each local replica to the controller when the metadata disagrees: AssignReplicasToDirs (KIP-858).
 //
-// Owner    Replication.
-// Shard    the broker shard.
-// Holds    - with one directory there is nothing to tell: the controller knows it from the registration
-//          - what is asked is looked up when it is asked: a replica that has gone meanwhile is not reported
+// Owner: Replication.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - With a single log directory nothing is reported, because the controller knows it from the broker registration.
+// - Directories are looked up when the request is built, so a replica that was deleted meanwhile is not reported.
 #pragma once
 
 #include <set>
@@ -31,14 +34,14 @@ class DirectoryAssignments {
         self_(self),
         has_multiple_dirs_(logs.directories().size() > 1) {}
 
-  // `state` is the image's of a partition that is here.
+  // Schedules a report if `state`, the metadata of a local partition, names another directory.
   void compare(const Partition& partition, const metadata::Partition& state);
-  // It lies in another directory than before.
+  // Schedules a report for a partition whose log has moved.
   void moved(const PartitionId& partition);
   void forget(const PartitionId& partition) { due_.erase(partition); }
   void set_epoch(BrokerEpoch epoch) { epoch_ = epoch; }
   bool empty() const { return due_.empty(); }
-  // Until `stop`.
+  // Runs until `stop`.
   runtime::Task<void> run(metadata::ControllerLink& controller, runtime::StopToken stop);
 
  private:

@@ -7,8 +7,8 @@
 namespace weir::replication {
 namespace {
 
-// Up to the smaller of the two ends of that epoch the logs are the same. Where this log does not have the epoch, the next
-// question leads further back.
+// The logs match up to the smaller of their two ends of that epoch. If the local log lacks the epoch, the next fetch goes further
+// back.
 Offset shared_end(const Divergence& divergence) {
   const auto& [leader, here] = divergence;
   return here.end_offset == kNoOffset ? leader.end_offset : std::min(leader.end_offset, here.end_offset);
@@ -47,18 +47,18 @@ LogChange FetchPlan::accept(const FetchPosition& requested, const FetchOutcome& 
   }
   if (kind_ == RequestKind::kRange) return accept_range(response, log, now);
   if (response.diverging) {
-    // To be done even where no record goes: an epoch that began here without one has to be forgotten.
+    // Truncate even if no record is removed, to drop a local epoch that has no records.
     return {.truncate_to = std::min(shared_end(*response.diverging), log.end)};
   }
   return accept_records(response, log, now);
 }
 
-// The leader could not answer from our end: its log was trimmed beyond it, or is shorter than ours.
+// The fetch offset was out of range: the leader's log starts after the local log ends, or ends before it.
 LogChange FetchPlan::accept_range(const FetchOutcome& response, const FollowerLog& log, MonoTime now) {
   kind_ = RequestKind::kRecords;
   if (response.log_start > log.end) return {.restart_at = response.log_start, .high_watermark = response.log_start};
   if (response.log_end < log.end) return {.truncate_to = response.log_end};
-  back_off(now);  // in range by now
+  back_off(now);  // the offset is in range by now
   return {};
 }
 
@@ -66,10 +66,10 @@ LogChange FetchPlan::accept_records(const FetchOutcome& response, const Follower
   LogChange change;
   Offset end = log.end;
   for (const FetchedBatch& batch : response.batches) {
-    // A leader that has just lost its place may read what its successor wrote. The next leader epoch asks for it again.
+    // A deposed leader can return records that its successor wrote. They are fetched again in the next leader epoch.
     if (batch.leader_epoch > leader_epoch_ || batch.next_offset <= batch.base_offset) break;
     if (batch.base_offset < end) {
-      // A log start within a batch: the batch is kept whole, as the leader has it.
+      // The log start offset is inside this batch. Store the whole batch, as the leader does.
       if (log.start != log.end || change.append > 0 || batch.next_offset <= end) break;
       change.restart_at = batch.base_offset;
     }
@@ -83,7 +83,7 @@ LogChange FetchPlan::accept_records(const FetchOutcome& response, const Follower
   }
   const Offset start = std::max(log.start, std::min(response.log_start, end));
   if (start > log.start || change.restart_at) change.log_start = start;
-  // The leader's may lie further back than ours just after an election. What was committed stays committed.
+  // Just after an election, the leader's high watermark can be below the local one. Committed records stay committed.
   const Offset high_watermark = std::max({log.high_watermark, start, std::min(response.high_watermark, end)});
   if (high_watermark > log.high_watermark || change.restart_at) change.high_watermark = high_watermark;
   return change;

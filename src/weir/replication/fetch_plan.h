@@ -1,14 +1,18 @@
-// How a follower makes its log equal to its leader's: what it asks next, and what an answer means for its log.
+// The follower side of the replication protocol: the next request, and the log changes that a response requires.
 //
-//   begin() -> next() -> the leader -> accept() -> truncate, or append; move log start and high watermark -> next() ...
+//   begin() -> next() -> leader -> accept() -> truncate or append; advance log start and high watermark -> next() ...
 //
-// Owner    the follower's side of a partition; made anew with every leader epoch. Pure: it sees the log as it is given and says
-//          what to do with it; who drives it does that in full before the next call.
-// Shard    the partition's.
-// Format   Fetch (KIP-101, KIP-595's DivergingEpoch); ListOffsets only after OFFSET_OUT_OF_RANGE.
-// Holds    - what is below the high watermark here is the leader's, record for record
-//          - nothing of an answer that tells of a divergence is used but where to cut
-//          - what to ask comes from the log alone: nothing that a lost or empty answer could make it forget
+// Owner: FollowerState. The class does no I/O. The caller passes in the log's offsets and applies each LogChange completely
+// before the next call.
+//
+// Shard: the partition's.
+//
+// Format: Fetch (KIP-101, DivergingEpoch of KIP-595); ListOffsets only after OFFSET_OUT_OF_RANGE.
+//
+// Invariants:
+// - Below the local high watermark, the log is identical to the leader's.
+// - Of a response that reports a divergence, only the truncation offset is used.
+// - The fetch position is derived from the log alone, so a lost or empty response cannot change it.
 #pragma once
 
 #include <optional>
@@ -20,7 +24,7 @@
 
 namespace weir::replication {
 
-// This replica's log at one moment.
+// A snapshot of the offsets of the local log.
 struct FollowerLog {
   Offset start;
   Offset end;
@@ -31,45 +35,45 @@ struct FollowerLog {
 
 enum class RequestKind : uint8_t {
   kRecords,  // Fetch
-  kRange,    // ListOffsets: where the leader's log starts and ends
+  kRange,    // ListOffsets, for the leader's log start and end offsets
 };
 
 struct FetchPosition {
   RequestKind kind = RequestKind::kRecords;
   LeaderEpoch leader_epoch;  // current_leader_epoch
-  Offset offset;             // the end of this log
+  Offset offset;             // the local log end offset
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;
   friend bool operator==(const FetchPosition&, const FetchPosition&) = default;
 };
 
-// A batch of an answer whose CRC is right.
+// The offsets and epoch of one batch of a response.
 struct FetchedBatch {
   Offset base_offset;
   Offset next_offset;
   LeaderEpoch leader_epoch;
 };
 
-// The newest epoch of the leader's that is not above the one asked with.
+// The leader's latest epoch that is not above the requested one.
 struct Divergence {
-  storage::EpochEnd leader;  // the answer's DivergingEpoch
+  storage::EpochEnd leader;  // DivergingEpoch of the response
   storage::EpochEnd here;    // Log::end_offset_for_epoch(leader.leader_epoch) of this replica
 };
 
 struct FetchOutcome {
-  ErrorCode error = ErrorCode::kNone;  // also why there was no answer
+  ErrorCode error = ErrorCode::kNone;  // also the reason for a missing response
   std::optional<Divergence> diverging;
   std::vector<FetchedBatch> batches;
   Offset log_start = kNoOffset;
-  Offset log_end = kNoOffset;  // only of kRange
+  Offset log_end = kNoOffset;  // only for kRange
   Offset high_watermark = kNoOffset;
 };
 
-// What to do with the log, in this order. Empty: nothing.
+// The changes to apply to the log, in this order.
 struct LogChange {
-  std::optional<Offset> truncate_to;  // Log::truncate_to(), and the high watermark goes no further than the new end
+  std::optional<Offset> truncate_to;  // Log::truncate_to(); also caps the high watermark at the new end
   std::optional<Offset> restart_at;   // Log::truncate_fully_and_start_at()
-  size_t append = 0;                  // so many batches of the answer, from the first
-  std::optional<Offset> log_start;    // moves up to here
+  size_t append = 0;                  // the number of batches to append, from the start of the response
+  std::optional<Offset> log_start;    // the new log start offset
   std::optional<Offset> high_watermark;
 };
 
@@ -80,15 +84,15 @@ class FetchPlan {
 
   explicit FetchPlan(LeaderEpoch leader_epoch) : leader_epoch_(leader_epoch) {}
 
-  // Before the first question. A log that knows no epochs cannot be compared: it keeps what is committed.
+  // Call before the first request. A log without leader epochs cannot be compared, so it is truncated to its high watermark.
   LogChange begin(const FollowerLog& log) const;
 
-  // nullopt: not before ready_at(), or, with `synced_only` (see counts_synced_end), not before all of the log is synced. The
-  // offset of a question tells the leader what this replica has.
+  // Returns nullopt before ready_at(), and with `synced_only` (see requires_sync()) until the whole log is fsynced, because the
+  // fetch offset acknowledges the records below it.
   std::optional<FetchPosition> next(const FollowerLog& log, bool synced_only, MonoTime now) const;
   MonoTime ready_at() const { return ready_at_; }
 
-  // An answer to a question that is no longer what would be asked changes nothing.
+  // Ignores the response if `requested` is no longer the current position.
   LogChange accept(const FetchPosition& requested, const FetchOutcome& response, const FollowerLog& log, MonoTime now);
 
  private:

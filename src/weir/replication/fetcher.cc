@@ -62,7 +62,7 @@ void Fetcher::forget(const PartitionId& partition) {
   make_due(partition, found->second);
 }
 
-// The next request opens a new one, with everything in it.
+// The next request opens a new session with all partitions.
 void Fetcher::reset_session() {
   session_id_ = session_epoch_ = 0;
   session_size_ = 0;
@@ -131,7 +131,7 @@ Fetcher::Round Fetcher::next_round() {
     add(round, id, found->second);
     if (!found->second.is_wanted) followed_.erase(found);
   }
-  changed_.reset();  // what is due again was looked at
+  changed_.reset();  // the partitions that are due again were just examined
   return round;
 }
 
@@ -146,7 +146,7 @@ void Fetcher::add(Round& round, const PartitionId& id, Followed& followed) {
   if (!position) {
     const MonoTime at = is_throttled ? now + kThrottleBackoff : partition->next_fetch_time();
     if (at == kFarFuture) return;
-    // Else it waits for its disk.
+    // The partition is backing off, throttled or waiting for its disk.
     round.wait = std::clamp<Duration>(at - now, kRetryBackoff, round.wait);
     make_due(id, followed);
     return;
@@ -179,7 +179,7 @@ void Fetcher::drop(Round& round, const PartitionId& id, Followed& followed) {
   topics.back().partitions.push_back(id.index);
 }
 
-// False: nothing was answered, or the session is over; then the next request begins another.
+// Returns false if the request failed or the session is invalid. The next request then opens a new session.
 Task<bool> Fetcher::fetch(rpc::Connection& connection, FetchRequest request, runtime::StopToken stop) {
   const Result<int16_t> version = connection.version_of(protocol::ApiKey::kFetch);
   if (!version || *version < kFirstFetchWithReplicaState) {
@@ -196,7 +196,7 @@ Task<bool> Fetcher::fetch(rpc::Connection& connection, FetchRequest request, run
   session_id_ = response->session_id;
   session_epoch_ = session_epoch_ == INT32_MAX ? 1 : session_epoch_ + 1;
   co_await take(std::move(*response));
-  if (session_id_ == 0) reset_session();  // the leader keeps none
+  if (session_id_ == 0) reset_session();  // the leader did not create a session
   co_return true;
 }
 

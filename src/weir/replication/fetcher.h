@@ -1,13 +1,16 @@
-// Fetches, from one other broker, all partitions that it leads and that this broker keeps copies of.
+// Replicates all partitions that this broker follows from one leader.
 //
-//   what changed is asked anew -> Fetch (long poll) -> each partition takes its answer -> written, or synced -> ...
+//   update changed positions -> Fetch (long poll) -> apply the responses -> wait for the write or fsync -> ...
 //
-// Owner    Replication, one for each broker that leads something we follow.
-// Shard    the broker shard.
-// Format   Fetch with a session (KIP-227) and the replica's state (KIP-903); ListOffsets after OFFSET_OUT_OF_RANGE.
-// Holds    - a partition that cannot be asked for now is not in the leader's session: what an old question would bring is not
-// sent
-//          - the leader is told of nothing that a crash here could take back (see counts_synced_end())
+// Owner: Replication, which has one for each leader.
+//
+// Shard: the broker shard.
+//
+// Format: Fetch with a session (KIP-227) and the replica state (KIP-903); ListOffsets after OFFSET_OUT_OF_RANGE.
+//
+// Invariants:
+// - A partition that cannot be fetched now is removed from the fetch session, so the leader sends nothing for a stale position.
+// - A fetch offset never acknowledges records that a local crash could lose (see requires_sync()).
 #pragma once
 
 #include <map>
@@ -25,7 +28,7 @@ namespace weir::replication {
 
 class PartitionManager;
 
-// This broker, as it presents itself to leaders.
+// The identity that this broker sends to leaders.
 struct ReplicaIdentity {
   BrokerId id;
   BrokerEpoch epoch = kNoBrokerEpoch;
@@ -37,17 +40,17 @@ class Fetcher {
   static constexpr int32_t kBytesMin = 1;                 // replica.fetch.min.bytes
   static constexpr int32_t kBytesMax = 10 << 20;          // replica.fetch.response.max.bytes
   static constexpr int32_t kPartitionBytesMax = 1 << 20;  // replica.fetch.max.bytes
-  static constexpr Duration kRequestTimeout = 30s;        // with an answer: replica.socket.timeout.ms
-  static constexpr Duration kRetryBackoff = 50ms;         // after an error of the whole answer
-  static constexpr Duration kThrottleBackoff = 100ms;     // before a copy that is held back is looked at again
-  static constexpr Duration kSyncTimeout = 500ms;         // others wait no longer for a slow disk
+  static constexpr Duration kRequestTimeout = 30s;        // replica.socket.timeout.ms
+  static constexpr Duration kRetryBackoff = 50ms;         // after a top-level error
+  static constexpr Duration kThrottleBackoff = 100ms;     // before a throttled replica is checked again
+  static constexpr Duration kSyncTimeout = 500ms;         // how long a slow disk may delay other partitions
 
   Fetcher(runtime::Environment& environment, PartitionManager& partitions, rpc::Pool& pool, const ReplicaIdentity& self,
           BrokerId leader);
 
-  // Where the leader is; nullopt: nobody knows, nothing is asked.
+  // Sets the leader's endpoint. Nothing is fetched while it is unknown.
   void set_endpoint(std::optional<runtime::Endpoint> endpoint);
-  // The partition follows this leader, perhaps in a new epoch; or does not any more.
+  // Start or stop following this leader. Call follow() again for each new leader epoch.
   void follow(const PartitionId& partition);
   void forget(const PartitionId& partition);
 
@@ -57,9 +60,9 @@ class Fetcher {
   struct Followed {
     bool is_wanted = true;
     bool is_due = false;                     // in due_
-    std::optional<FetchPosition> requested;  // as the leader's session has it
+    std::optional<FetchPosition> requested;  // the position in the leader's fetch session
   };
-  // What the next request takes up.
+  // The requests of one iteration.
   struct Round {
     protocol::FetchRequest fetch;
     std::vector<std::pair<PartitionId, FetchPosition>> ranges;
@@ -86,7 +89,7 @@ class Fetcher {
   std::map<PartitionId, Followed> followed_;
   std::vector<PartitionId> due_;
   runtime::Event changed_;
-  rpc::ConnectionPtr connection_;  // that the session was opened on
+  rpc::ConnectionPtr connection_;  // the connection of the fetch session
   int32_t session_id_ = 0;
   int32_t session_epoch_ = 0;
   size_t session_size_ = 0;  // partitions in the session

@@ -61,12 +61,13 @@ Result<std::optional<storage::EpochEnd>> Followers::fetched(const FollowerFetch&
   }
   if (fetch.offset > log.end) return fail(ErrorCode::kOffsetOutOfRange);
 
-  // It came back with less than it had: it is no longer caught up, however recently it was.
+  // A follower that has lost records is no longer caught up, however recently it was.
   if (fetch.offset < follower->end) {
     follower->caught_up.reset();
     follower->leader_end = kNoOffset;
   }
-  // Who never reaches a moving end is caught up as of the fetch before, when it has now what there was then.
+  // A follower that never reaches a moving log end counts as caught up as of its previous fetch if it has reached the end of that
+  // time.
   if (fetch.offset >= log.end) {
     follower->caught_up = now;
   } else if (follower->leader_end != kNoOffset && fetch.offset >= follower->leader_end) {

@@ -1,9 +1,12 @@
-// What the leader of a partition knows of its followers, all of it from their fetches.
+// The leader's view of the progress of its followers, derived from their fetch requests.
 //
-// Owner    the leader's side of a partition; made anew with every leader epoch, so that nothing is carried over.
-// Shard    the partition's.
-// Holds    - an end is one that the follower itself named, in this epoch, and up to which its log is the leader's
-//          - no broker goes back to an older broker epoch
+// Owner: LeaderState, so nothing carries over to the next leader epoch.
+//
+// Shard: the partition's.
+//
+// Invariants:
+// - A follower's end offset was sent by that follower in this epoch, and its log matches the leader's up to there.
+// - The broker epoch of a follower never decreases.
 #pragma once
 
 #include <algorithm>
@@ -21,7 +24,7 @@ inline bool contains_broker(const std::vector<BrokerId>& brokers, BrokerId broke
   return std::ranges::find(brokers, broker) != brokers.end();
 }
 
-// The brokers that an in-sync set may take in: registered, neither fenced nor shutting down, each with its broker epoch.
+// The brokers that may join an ISR, with their broker epochs: registered, not fenced and not shutting down.
 class EligibleBrokers {
  public:
   EligibleBrokers() = default;
@@ -38,53 +41,55 @@ class EligibleBrokers {
   std::vector<Broker> brokers_;
 };
 
-// The leader's log when a follower asks.
+// The offsets of the leader's log at the time of a fetch.
 struct LeaderLog {
   Offset start;
   Offset end;
 };
 
-// What the follower's Fetch says of itself.
+// The follower's state, as sent in its Fetch request.
 struct FollowerFetch {
   BrokerId broker;
   BrokerEpoch broker_epoch;
-  Offset offset;                                    // where its log ends
-  LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;  // of the last record before it; none: an empty log
+  Offset offset;                                    // its log end offset
+  LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;  // of its last record; kNoLeaderEpoch for an empty log
 };
 
 struct Follower {
   BrokerId id;
   BrokerEpoch epoch = kNoBrokerEpoch;  // of its last fetch
   Offset end = kNoOffset;              // kNoOffset before its first fetch
-  std::optional<MonoTime> caught_up;   // when it last had all that the leader had
+  std::optional<MonoTime> caught_up;   // when it last had all of the leader's records
   MonoTime last_fetch;
-  Offset leader_end = kNoOffset;  // at its last fetch
+  Offset leader_end = kNoOffset;  // the leader's log end offset at its last fetch
 
-  // Whether it has everything, or had within `lag_max` (replica.lag.time.max.ms).
+  // Whether it has all records, or had them within `lag_max` (replica.lag.time.max.ms).
   bool is_caught_up(Offset log_end, MonoTime now, Duration lag_max) const;
 };
 
 class Followers {
  public:
-  // Those in the in-sync set begin as caught up: a new leader gives them time for their first fetch.
+  // ISR members start as caught up, which gives them time for their first fetch.
   Followers(const metadata::Partition& state, BrokerId leader, MonoTime now);
 
-  // The replicas changed in the same leader epoch. Who stays keeps what is known of it.
+  // Applies a change of the replica set within the leader epoch. Remaining followers keep their state.
   void apply(const metadata::Partition& state);
 
-  // A fetch in this leader epoch. `known` is Log::end_offset_for_epoch(fetch.last_fetched_epoch).
-  // Returns where the two logs diverge, to be told to the follower: then the fetch counts for nothing. nullopt: they agree, and
-  // the follower's end is noted. Errors, which note nothing either: kUnknownTopicOrPartition (no replica of this partition),
-  // kNotLeaderOrFollower (sent before that broker's last start), kOffsetOutOfRange.
+  // Handles a fetch in this leader epoch. `known` is Log::end_offset_for_epoch(fetch.last_fetched_epoch). If the logs diverge,
+  // returns the diverging epoch for the response and ignores the fetch. Otherwise records the follower's end offset and returns
+  // nullopt.
+  //
+  // Errors, which change nothing: kUnknownTopicOrPartition (the broker is not a replica), kNotLeaderOrFollower (stale broker
+  // epoch), kOffsetOutOfRange.
   Result<std::optional<storage::EpochEnd>> fetched(const FollowerFetch& fetch, const storage::EpochEnd& known, LeaderLog log,
                                                    MonoTime now);
 
-  // More was written behind `end`: who had all until then was caught up until now. A follower that waits for records says nothing
-  // meanwhile.
+  // Call when the log grows beyond `end`. Followers at `end` were caught up until now, although they send nothing during a long
+  // poll.
   void on_log_growth(Offset end, MonoTime now);
 
   const std::vector<Follower>& all() const { return followers_; }
-  // nullptr when it is none.
+  // Returns null if the broker is not a follower.
   const Follower* find(BrokerId broker) const;
 
  private:

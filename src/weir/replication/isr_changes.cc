@@ -82,7 +82,7 @@ Task<bool> IsrChanges::send(metadata::ControllerLink& controller, const std::vec
     const PartitionRef partition = partitions_.find(id.topic_id, id.index);
     if (partition) partition->on_isr_response(proposal, error, response.has_value());
     if (error == ErrorCode::kNone) continue;
-    // It knows whether there is anything to ask before the image says more.
+    // The partition decides whether to retry or to wait for new metadata.
     consider(id);
     is_done = false;
   }

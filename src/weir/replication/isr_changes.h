@@ -1,10 +1,14 @@
-// Puts what leaders here want of their in-sync sets to the controller: AlterPartition, one request at a time for all partitions.
+// Sends the ISR proposals of the partitions that this broker leads to the controller, batched in AlterPartition requests.
 //
-// Owner    Replication.
-// Shard    the broker shard.
-// Format   AlterPartition 3 (KIP-497, KIP-903)
-// Holds    - at most one request is under way: a later one cannot overtake it
-//          - the answer changes no in-sync set: the image does
+// Owner: Replication.
+//
+// Shard: the broker shard.
+//
+// Format: AlterPartition version 3 (KIP-497, KIP-903).
+//
+// Invariants:
+// - At most one request is in flight, so requests cannot be reordered.
+// - An ISR changes only through the metadata image, never through a response.
 #pragma once
 
 #include <set>
@@ -20,7 +24,7 @@ class PartitionManager;
 class IsrChanges final : public IsrProposer {
  public:
   static constexpr size_t kPartitionsPerRequest = 1000;
-  static constexpr Duration kRequestTimeout = 10s;  // with the controller
+  static constexpr Duration kRequestTimeout = 10s;
   static constexpr Duration kInitialBackoff = 50ms;
   static constexpr Duration kMaxBackoff = 1s;
 
@@ -29,7 +33,7 @@ class IsrChanges final : public IsrProposer {
 
   void consider(const PartitionId& partition) override;
   void set_epoch(BrokerEpoch epoch) { epoch_ = epoch; }
-  // Until `stop`.
+  // Runs until `stop`.
   runtime::Task<void> run(metadata::ControllerLink& controller, runtime::StopToken stop);
 
  private:
@@ -38,7 +42,7 @@ class IsrChanges final : public IsrProposer {
     IsrProposal proposal;
   };
   std::vector<PendingProposal> collect();
-  // Whether nobody has to be asked again because of an error.
+  // Returns false if a partition failed and may need a retry.
   runtime::Task<bool> send(metadata::ControllerLink& controller, const std::vector<PendingProposal>& requested,
                            runtime::StopToken stop);
 

@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kIsrSizeWithoutSync = 3;
 
-// The controller will not grant the proposal, because the partition has moved on: the image is about to say how.
+// Whether the proposal was accepted or is obsolete. Either way, a metadata update will follow.
 bool awaits_image(ErrorCode error) {
   switch (error) {
     case ErrorCode::kNone:
@@ -50,7 +50,7 @@ void IsrState::apply(const metadata::Partition& state) {
   replicas_ = state.replicas.size();
   committed_ = state.isr;
   target_size_ = committed_.size();
-  // Granted, or asked of a partition epoch that is over: it cannot be granted any more.
+  // The pending proposal was accepted, or names an old partition epoch and can no longer be accepted.
   pending_.reset();
   joining_ = last_rejected_ = kNoBroker;
   must_retry_ = false;
@@ -66,7 +66,7 @@ std::vector<BrokerId> IsrState::without_laggards(const LeaderView& view) const {
   return kept;
 }
 
-// One at a time: the controller refuses a set for any single member.
+// Adds one replica at a time, because the controller rejects the whole ISR if any member is ineligible.
 BrokerId IsrState::next_joining_replica(const LeaderView& view) const {
   BrokerId found = kNoBroker;
   for (const Follower& follower : view.followers.all()) {
@@ -94,8 +94,8 @@ std::optional<IsrProposal> IsrState::propose(const LeaderView& view) {
     std::vector<BrokerId> wanted = without_laggards(view);
     target_size_ = wanted.size();
     const bool shrinks = wanted.size() < committed_.size();
-    // Else a power cut of this broker, just when it is the last one in the set, takes what three copies in memory had vouched
-    // for.
+    // Fsync first. Otherwise a power failure on the last in-sync replica could lose records that were committed in the memory of
+    // three replicas.
     if (shrinks && requires_sync(view.flush) && view.durable_end < view.high_watermark) return std::nullopt;
     if (!shrinks) {
       joining_ = next_joining_replica(view);
@@ -131,7 +131,7 @@ Offset IsrState::high_watermark(const LeaderView& view, int min_insync_replicas)
   if (!meets_min_isr(min_insync_replicas)) return view.high_watermark;
   Offset end = requires_sync(view.flush) ? view.durable_end : view.written_end;
   for (const Follower& follower : view.followers.all()) {
-    // Who is about to join is waited for already: else it would never reach a high watermark that runs ahead of it.
+    // Also wait for a replica that is about to join. Otherwise it could never reach a high watermark that keeps advancing.
     const bool about_to_join =
         view.eligible.contains(follower.id, follower.epoch) && follower.is_caught_up(view.written_end, view.now, view.lag_max);
     if (is_in_maximal(follower.id) || about_to_join) end = std::min(end, follower.end);

@@ -1,15 +1,19 @@
-// The in-sync set (ISR) of a partition that this broker leads: who must have a record before it is committed, and how the set
-// changes through the controller, one proposal at a time.
+// The in-sync replica set (ISR) of a partition that this broker leads: the replicas that must have a record before it is
+// committed. The controller changes the set, on one proposal at a time.
 //
 //   committed --propose()--> expanding or shrinking --apply(): a newer partition epoch--> committed
-//                                       +--answered(INELIGIBLE_REPLICA)-----------------> committed
+//                                       +--on_response(INELIGIBLE_REPLICA)--------------> committed
 //
-// Owner    the leader's side of a partition; made anew with every leader epoch. Pure: time and events come in by call.
-// Shard    the partition's.
-// Format   AlterPartition (KIP-497, KIP-903) carries the proposals.
-// Holds    - whoever the controller may elect by now is in the maximal set: the committed one and a newcomer asked for
-//          - the leader is in every set
-//          - only the metadata image changes the committed set; the controller's answers never do
+// Owner: LeaderState. The class does no I/O; time and events are passed in.
+//
+// Shard: the partition's.
+//
+// Format: AlterPartition (KIP-497, KIP-903) carries the proposals.
+//
+// Invariants:
+// - Every replica that the controller might elect is in the maximal ISR: the committed ISR plus the replica proposed to join.
+// - The leader is in every ISR.
+// - The committed ISR changes only through the metadata image, never through a response.
 #pragma once
 
 #include <cstdint>
@@ -24,19 +28,19 @@
 
 namespace weir::replication {
 
-// Whether a copy counts only as far as it is synced (weir.flush.on.ack): followers ask with the ISR of the image, the leader has
-// InSync::counts_synced_end(). `auto` goes by the size of the ISR: with three copies, a power cut of one takes nothing that the
-// others do not have.
+// Whether a replica counts only as far as it is fsynced (weir.flush.on.ack). Followers pass the ISR size from the metadata; the
+// leader uses IsrState::requires_sync(). `auto` requires fsync below three in-sync replicas: with three, a power failure on one
+// loses nothing that the others do not have.
 bool requires_sync(metadata::FlushOnAck setting, size_t isr);
 
-// What the leader decides by at one moment.
+// A snapshot of the inputs to the leader's decisions.
 struct LeaderView {
   const Followers& followers;
   const EligibleBrokers& eligible;
-  Offset epoch_start;  // where the log ended when this leadership began
+  Offset epoch_start;  // the log end offset at the start of this leader epoch
   Offset written_end;
   Offset durable_end;
-  Offset high_watermark;  // as it is
+  Offset high_watermark;  // the current value
   metadata::FlushOnAck flush;
   MonoTime now;
   Duration lag_max = 30s;  // replica.lag.time.max.ms
@@ -44,13 +48,13 @@ struct LeaderView {
 
 struct IsrMember {
   BrokerId id;
-  BrokerEpoch epoch;  // kNoBrokerEpoch: it has not fetched yet; the controller then checks the id alone
+  BrokerEpoch epoch;  // kNoBrokerEpoch before its first fetch; the controller then checks only the id
   friend bool operator==(const IsrMember&, const IsrMember&) = default;
 };
 
 // One partition of an AlterPartition request, whose recovery state is always RECOVERED.
 struct IsrProposal {
-  uint64_t attempt = 0;  // tells the answers of repeated requests apart
+  uint64_t attempt = 0;  // distinguishes the responses to retries
   LeaderEpoch leader_epoch;
   int32_t partition_epoch = 0;
   std::vector<IsrMember> isr;
@@ -58,28 +62,29 @@ struct IsrProposal {
 
 class IsrState {
  public:
-  // `state` is the image's, with `leader` as its leader.
+  // `state` must name `leader` as its leader.
   IsrState(const metadata::Partition& state, IsrMember leader);
 
-  // The image's newer state of the same leader epoch. An older one, or the same again, changes nothing.
+  // Applies metadata of the same leader epoch. Ignores it unless its partition epoch is newer.
   void apply(const metadata::Partition& state);
 
-  // What to ask of the controller now. Nothing while a proposal is with it, or waits for the image; nor before the leader has
-  // synced what is committed, where the set shrinks below the size that does without (see counts_synced_end()).
-  // Who repeats a request must know that the earlier one will not be handled any more.
+  // Returns the next proposal for the controller. Returns nullopt while a proposal is in flight or waits for metadata. Also
+  // returns nullopt if the ISR would shrink to a size that requires fsync (see requires_sync()) and the committed records are not
+  // yet durable. Before a retry, the caller must know that the earlier request can no longer be processed.
   std::optional<IsrProposal> propose(const LeaderView& view);
-  // The partition's error in the answer to `asked`, or why there was no answer. Answers to earlier attempts change nothing.
+  // `error` is the partition's error code, or the reason for a missing response. Responses to earlier attempts are ignored.
   void on_response(const IsrProposal& requested, ErrorCode error);
 
   const std::vector<BrokerId>& committed() const { return committed_; }
   bool is_in_maximal(BrokerId broker) const { return broker == joining_ || contains_broker(committed_, broker); }
   bool is_pending() const { return pending_.has_value(); }
-  // Whether this copy is to be synced at once, and counts only as far as it is: by the committed set, or the smaller one to come.
+  // Whether the leader must fsync at once and counts only its durable records. Uses the smaller of the committed and proposed
+  // ISR.
   bool requires_sync(metadata::FlushOnAck setting) const;
 
-  // Whether the committed set is large enough for acks=all, and for the high watermark to move.
+  // Whether the committed ISR is large enough to accept acks=all and to advance the high watermark.
   bool meets_min_isr(int min_insync_replicas) const;
-  // Where the high watermark stands now: never below view.high_watermark.
+  // Returns the new high watermark, which is never below view.high_watermark.
   Offset high_watermark(const LeaderView& view, int min_insync_replicas) const;
 
  private:
@@ -93,10 +98,10 @@ class IsrState {
   size_t replicas_ = 0;
   std::vector<BrokerId> committed_;
   std::optional<IsrProposal> pending_;
-  size_t target_size_ = 0;              // of the set that is asked for, or will be
-  BrokerId joining_ = kNoBroker;        // whom the pending proposal adds
-  BrokerId last_rejected_ = kNoBroker;  // whom the controller refused last: others go first
-  bool must_retry_ = false;             // nobody knows what became of the pending proposal: ask the same again
+  size_t target_size_ = 0;              // the size of the proposed or upcoming ISR
+  BrokerId joining_ = kNoBroker;        // the replica that the pending proposal adds
+  BrokerId last_rejected_ = kNoBroker;  // rejected by the controller; other candidates go first
+  bool must_retry_ = false;             // the outcome of the pending proposal is unknown
   uint64_t attempts_ = 0;
 };
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr Duration kPaceTick = 100ms;
 
-// Whether the name of its copy's directory has room for all of the partition's.
+// Whether the name of the copy's directory can hold the full topic name.
 bool fits_directory_name(const storage::TopicPartition& partition) {
   const auto& [topic, index] = partition;
   const std::string name = storage::directory_name(topic, index, kZeroUuid, storage::DirectoryKind::kFuture);
@@ -54,7 +54,7 @@ Result<void> LogMoves::move(const storage::TopicPartition& partition, std::strin
   if (held->log().failure()) return fail(ErrorCode::kKafkaStorageError, held->log().failure()->message());
   const bool is_there = logs_.directory_of(partition.topic, partition.partition) == directory;
   if (is_there && !targets_.contains(partition)) return {};
-  // One that is offline may hold another copy.
+  // An offline directory could contain another copy of the partition.
   if (!is_there && std::ranges::any_of(directories, [](const auto& one) { return one.failure.has_value(); })) {
     return fail(ErrorCode::kKafkaStorageError, "a log directory is offline");
   }
@@ -84,7 +84,7 @@ void LogMoves::start_next() {
   }
 }
 
-// Until the partition has no wish any more, which may change on the way.
+// Runs until the partition has no target. The target can change at any time.
 Task<void> LogMoves::run(LogMoves* self, storage::TopicPartition partition) {
   for (auto target = self->targets_.find(partition); target != self->targets_.end(); target = self->targets_.find(partition)) {
     const size_t directory = target->second;
@@ -103,7 +103,7 @@ Task<void> LogMoves::run(LogMoves* self, storage::TopicPartition partition) {
 Task<Result<void>> LogMoves::execute(storage::TopicPartition partition, size_t directory) {
   const PartitionRef held = partitions_.find(partition.topic, partition.partition);
   if (!held) {
-    // Else it is being recovered, or cannot be read: the copy waits.
+    // The copy is kept if the log is only being recovered or is unreadable.
     const bool is_gone = partitions_.absence(partition.topic, partition.partition) == ErrorCode::kUnknownTopicOrPartition;
     if (is_gone) co_await logs_.drop_move(partition);
     co_return Result<void>();
@@ -126,26 +126,26 @@ Task<Result<void>> LogMoves::execute(storage::TopicPartition partition, size_t d
       co_return done;
     }
   }
-  // Of a partition that has just failed the copy may be all that is left.
+  // If the log has just failed, the copy may be the only data left.
   const bool is_to_go = !stop_.stop_requested() && !held->log().failure();
   if (is_to_go) co_await logs_.drop_move(partition);
   co_return done;
 }
 
-// The wish may have changed and changed back while its first copy was given up.
+// The target may have changed and changed back while the first copy was being dropped.
 bool LogMoves::has_arrived(const storage::TopicPartition& partition, size_t directory) const {
   const PartitionRef held = partitions_.find(partition.topic, partition.partition);
   return !held || held->is_retired() || logs_.directory_of(partition.topic, partition.partition) == directory;
 }
 
-// Ends early, and without an error, when the wish has changed or the partition goes.
+// Returns early, without an error, if the target changes or the partition is removed.
 Task<Result<void>> LogMoves::fill(Partition& partition, size_t directory, storage::Log& copy) {
   size_t unsynced = 0;
   int flushes = 0;
   while (should_continue(partition, directory)) {
     WEIR_CO_TRY(const storage::CopyStep step, co_await storage::copy_some(partition.log(), copy, step_bytes()));
     unsynced += step.bytes;
-    co_await runtime::yield(environment_.executor);  // the disk may have answered at once, all the time
+    co_await runtime::yield(environment_.executor);  // the disk calls may all have completed without suspending
     co_await pace(step.bytes, partition, directory);
     if (!step.is_caught_up || !should_continue(partition, directory)) continue;
     if (unsynced <= kUnsyncedBytesMax || flushes == kFlushesMax) co_return co_await logs_.finish_move(partition.name());
@@ -162,7 +162,7 @@ int64_t LogMoves::limit() const {
 
 size_t LogMoves::step_bytes() const { return static_cast<size_t>(std::clamp<int64_t>(limit(), 1, kStepBytes)); }
 
-// Waits until what was copied is allowed. The limit may change meanwhile; what was not used lasts for a second.
+// Waits until `bytes` fit the rate limit, which can change meanwhile. Unused allowance is kept for one second.
 Task<void> LogMoves::pace(size_t bytes, const Partition& partition, size_t directory) {
   allowance_ -= static_cast<double>(bytes);
   while (should_continue(partition, directory)) {

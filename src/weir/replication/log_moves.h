@@ -1,11 +1,15 @@
-// Moves of partitions between the log directories of this broker, as AlterReplicaLogDirs wishes them (KIP-113).
+// Moves partitions between the log directories of this broker, for AlterReplicaLogDirs (KIP-113).
 //
-// Owner    PartitionManager.
-// Shard    the broker shard.
-// Holds    - a partition has one wish, the last one; it ends when its log lies there, cannot, or is gone
-//          - so many copies at a time are filled as num.replica.alter.log.dirs.threads says, by default one for each directory,
-//            and all together as fast as replica.alter.log.dirs.io.max.bytes.per.second allows
-//          - a stop leaves copies as they are: the next run goes on with them
+// Owner: PartitionManager.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - A partition has at most one target, the last one requested. It is cleared when the move completes or fails, or the log is
+//   deleted.
+// - At most num.replica.alter.log.dirs.threads moves run at a time, by default one per directory. Together they stay within
+//   replica.alter.log.dirs.io.max.bytes.per.second.
+// - A shutdown leaves the copies on disk, and the next run resumes them.
 #pragma once
 
 #include <map>
@@ -25,22 +29,24 @@ class Replication;
 class LogMoves {
  public:
   static constexpr size_t kConcurrentMovesMax = 16;
-  static constexpr size_t kStepBytes = size_t{1} << 20;          // copied before others get their turn
-  static constexpr size_t kUnsyncedBytesMax = size_t{16} << 20;  // that a partition may have to wait for when it changes over
-  static constexpr int kFlushesMax = 20;                         // before it changes over with more
+  static constexpr size_t kStepBytes = size_t{1} << 20;          // copied between yields
+  static constexpr size_t kUnsyncedBytesMax = size_t{16} << 20;  // the most that a partition should wait to fsync at the switch
+  static constexpr int kFlushesMax = 20;                         // after this many, the switch accepts more unsynced data
 
   LogMoves(runtime::Environment& environment, PartitionManager& partitions, storage::LogManager& logs, Replication& replication);
 
-  // Into the directory of that path; where it lies already, a move under way is called off. What is not here is remembered for
-  // when it is created. Errors: kInvalidTopicException (its name is too long for a directory's), kLogDirNotFound,
-  // kKafkaStorageError (a directory is offline), and what PartitionManager::absence() says.
+  // Requests a move to the directory `path`. Requesting the current directory cancels a move in progress. For a partition that is
+  // not on this broker, the directory is remembered for its creation.
+  //
+  // Errors: kInvalidTopicException (the topic name is too long for the copy's directory name), kLogDirNotFound,
+  // kKafkaStorageError (a directory is offline), and the result of PartitionManager::absence().
   Result<void> move(const storage::TopicPartition& partition, std::string_view path);
-  // What is under way or in line: the directories' indexes.
+  // The running and queued moves, each with the index of its target directory.
   const std::map<storage::TopicPartition, size_t>& targets() const { return targets_; }
 
-  // Goes on with what the last run left, as far as its partitions are here.
+  // Resumes the moves that the previous run left unfinished.
   void resume_interrupted();
-  // Resolves when nothing is under way. For good.
+  // Stops permanently. Returns when no move is running.
   runtime::Task<void> stop();
 
  private:
@@ -48,7 +54,7 @@ class LogMoves {
   static runtime::Task<void> run(LogMoves* self, storage::TopicPartition partition);
   runtime::Task<Result<void>> execute(storage::TopicPartition partition, size_t directory);
   runtime::Task<Result<void>> fill(Partition& partition, size_t directory, storage::Log& copy);
-  int64_t limit() const;  // bytes a second
+  int64_t limit() const;  // bytes per second
   size_t step_bytes() const;
   runtime::Task<void> pace(size_t bytes, const Partition& partition, size_t directory);
   bool has_arrived(const storage::TopicPartition& partition, size_t directory) const;
@@ -61,7 +67,7 @@ class LogMoves {
   Replication& replication_;
   std::map<storage::TopicPartition, size_t> targets_;
   std::set<storage::TopicPartition> running_;
-  double allowance_ = 0;  // bytes that may be copied now; less than none: how many were too many
+  double allowance_ = 0;  // bytes that may be copied now; negative after an overshoot
   MonoTime allowed_at_{};
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;

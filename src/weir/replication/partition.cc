@@ -19,7 +19,7 @@ Partition::Partition(runtime::Environment& environment, storage::TopicPartition 
 
 Partition::~Partition() {
   WEIR_ASSERT(references_ == 0, references_);
-  // A partition whose log is gone was retired first and does not touch it any more.
+  // A retired partition must not touch its log, which may already be destroyed.
   if (!retired_) log_.observe(nullptr);
 }
 
@@ -42,7 +42,7 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
     leader_state_.reset();
     follower_state_.reset();
   }
-  // What was known to be committed, here or by a leader, before the last stop.
+  // Restore the high watermark that was checkpointed before the last shutdown.
   high_watermark_ = std::max(high_watermark_, std::min(log_.noted_high_watermark(), log_.written_end()));
   if (is_leader()) {
     if (has_new_role) log_.begin_epoch(leader_epoch_);
@@ -68,7 +68,7 @@ void Partition::configure(const PartitionConfig& config) {
   advance_high_watermark();
 }
 
-// The log syncs at once for as long as this copy counts only as far as it is synced.
+// The log flushes after every write for as long as this replica counts only its durable records.
 void Partition::update_flush_mode() {
   const bool is_needed = leader_state_ ? leader_state_->requires_sync() : requires_sync(commit_rules_.flush_on_ack, isr_);
   if (log_.options().flush_on_ack == is_needed) return;
@@ -131,7 +131,7 @@ Result<void> Partition::check_leads_in(LeaderEpoch epoch) const {
   return {};
 }
 
-// The epoch is looked at before the offset: in another epoch the offset may be another record's.
+// Check the epoch before the offset: in another epoch, a different record can have that offset.
 Task<Result<void>> Partition::committed(Offset last, LeaderEpoch epoch, Deadline deadline) {
   WEIR_ASSERT(epoch <= leader_epoch_, epoch, leader_epoch_);
   while (leader_epoch_ != epoch || high_watermark_ <= last) {
@@ -145,7 +145,7 @@ Task<Result<void>> Partition::committed(Offset last, LeaderEpoch epoch, Deadline
 }
 
 Task<Result<void>> Partition::written(Offset last, LeaderEpoch epoch, Deadline deadline) {
-  // Nobody else will have it: what acks=1 promises here is that a consumer finds it, and that is the high watermark.
+  // Without followers, acks=1 promises that a consumer can read the record, so wait for the high watermark.
   if (leader_state_ == nullptr) co_return co_await committed(last, epoch, deadline);
   while (leader_epoch_ != epoch || log_.written_end() <= last) {
     WEIR_CO_CHECK(check_leads_in(epoch));
@@ -201,7 +201,7 @@ Task<Result<FetchedRecords>> Partition::read(Offset from, ReadBounds bounds, siz
 
 Task<Result<Offset>> Partition::delete_records(Offset target, Deadline deadline) {
   WEIR_CO_CHECK(check_leader(kNoLeaderEpoch));
-  // An empty policy, which keeps everything, does not forbid it: Kafka refuses where compaction alone decides what goes.
+  // An empty cleanup.policy allows it: Kafka rejects the request only for topics that are compacted and not deleted.
   if (!log_.options().cleanup_delete && rules().keys_required) {
     co_return fail(ErrorCode::kPolicyViolation,
                    fmt::format("cannot delete records from compacted topic {}: its cleanup.policy does not include \"delete\"",
@@ -242,7 +242,7 @@ void Partition::on_failed(const Error& error) {
 void Partition::advance_high_watermark() {
   if (!is_leader()) return;
   if (leader_state_) return raise_high_watermark(leader_state_->high_watermark(high_watermark_));
-  // A log that this broker alone holds is committed as far as it reaches.
+  // A sole replica commits everything that it has stored.
   raise_high_watermark(log_.options().flush_on_ack ? log_.durable_end() : log_.written_end());
 }
 

@@ -1,16 +1,19 @@
-// One replica of a partition on this broker: its role, its high watermark, and everybody who waits for it to move.
-//   partition.cc            what is the same for every partition
-//   partition_leader.cc     leading while others keep copies
-//   partition_follower.cc   keeping a copy
+// The local replica of a partition: its role, its high watermark, and the requests that wait for it to advance.
+// - partition.cc: the code common to all roles.
+// - partition_leader.cc: a leader with followers; see also LeaderState.
+// - partition_follower.cc: a follower; see also FollowerState.
 //
-// Owner    PartitionManager, which tells it its role from the metadata image. It is the only writer of its log.
-// Shard    the broker shard.
-// Holds    - log_start_offset() <= last_stable_offset() <= high_watermark() <= log_end_offset()
-//          - the high watermark never moves back while this broker leads; as a follower only with the log that it cuts
-//          - with weir.flush.on.ack nothing above the durable end is ever shown to a consumer, so that an offset a consumer
-//            has seen keeps its record through a power cut
-//          - appends are taken only while this broker leads
-//          - without other replicas there is neither `leading_` nor `following_`: what is written, or synced, is committed
+// Owner: PartitionManager, which sets the role from the metadata image. The partition is the only writer of its log.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - log_start_offset() <= last_stable_offset() <= high_watermark() <= log_end_offset().
+// - The high watermark never decreases on a leader. On a follower it decreases only when the log is truncated.
+// - With weir.flush.on.ack, consumers see only durable records, so a record that was consumed survives a power failure.
+// - Only a leader accepts appends.
+// - A partition has a LeaderState or a FollowerState, never both. A sole replica has neither, and commits records as soon as they
+//   are written or fsynced.
 #pragma once
 
 #include <cstdint>
@@ -39,17 +42,17 @@ class FollowerState;
 struct LeaderResponse;
 struct LogUpdate;
 
-// By its topic's id: a topic of the same name may come after it.
+// Uses the topic id, because a topic name can be reused.
 struct PartitionId {
   Uuid topic_id;
   PartitionIndex index;
   friend auto operator<=>(const PartitionId&, const PartitionId&) = default;
 };
 
-// Puts the proposals of leaders to the controller.
+// Sends the ISR proposals of leaders to the controller.
 class IsrProposer {
  public:
-  // The partition's in-sync set may have to change: ask its propose_isr().
+  // Schedules a call of the partition's propose_isr(), because its ISR may have to change.
   virtual void consider(const PartitionId& partition) = 0;
 
  protected:
@@ -58,7 +61,7 @@ class IsrProposer {
 
 enum class Isolation : int8_t { kReadUncommitted = 0, kReadCommitted = 1 };
 
-// What went through since the broker started; read by metrics.
+// Traffic since the broker started, for metrics.
 struct PartitionTraffic {
   uint64_t records_in = 0;
   uint64_t bytes_in = 0;
@@ -77,13 +80,12 @@ struct PartitionTraffic {
 
 class Partition;
 
-// Somebody who wants to hear that a partition moved: a slot of a fetch session. Leaves when destroyed.
+// A subscriber to changes of a partition, such as an entry of a fetch session. Unsubscribes when destroyed.
 class PartitionWatch : public ListHook {
  public:
-  // The high watermark or the log start moved, or the partition's role, epoch or health changed: whatever a fetch is told.
-  // Must not destroy any watch.
+  // Called when the high watermark, log start offset, role, epoch or health changes. Must not destroy any watch.
   virtual void on_progress() = 0;
-  // Nothing but the high watermark of `partition` moved.
+  // Called instead when only the high watermark has advanced.
   virtual void on_committed(const Partition& partition);
 
  protected:
@@ -92,7 +94,7 @@ class PartitionWatch : public ListHook {
 
 struct FetchedRecords {
   std::vector<SharedBytes> slices;  // whole batches
-  std::optional<FileRange> file;    // or they lie here, to be sent without being read
+  std::optional<FileRange> file;    // instead of `slices`: a file range to send without reading it
   size_t bytes = 0;
   Offset high_watermark;
   Offset last_stable_offset;
@@ -123,7 +125,7 @@ class PartitionRef {
 
 class Partition final : private storage::LogObserver {
  public:
-  // `proposer` outlives the partition; without one its in-sync set stays as it is.
+  // `proposer` must outlive the partition. Without one, the ISR never changes.
   Partition(runtime::Environment& environment, storage::TopicPartition name, Uuid topic_id, storage::Log& log,
             IsrProposer* proposer = nullptr);
   ~Partition();
@@ -132,16 +134,16 @@ class Partition final : private storage::LogObserver {
   Uuid topic_id() const { return topic_id_; }
   PartitionId id() const { return {topic_id_, name_.partition}; }
 
-  // Takes the role the image gives: leader or follower of `state`, in its epoch. Not while its log is being cut.
+  // Becomes leader or follower as `state` specifies. Must not be called during a truncation.
   void apply(const metadata::Partition& state, BrokerId self);
-  // The log is being cut to follow a leader; the role waits for settled().
+  // Whether the follower's log is being truncated. A role change must call wait_for_truncation() first.
   bool is_truncating() const { return truncating_; }
   Task<void> wait_for_truncation();
   void configure(const PartitionConfig& config);
   const record::ValidationRules& rules() const { return rules_; }
-  // The topic is going away, or the process: every waiter ends with `reason`; nothing is taken any more.
+  // Called on topic deletion or shutdown. All waiting and later requests fail with `reason`.
   void retire(ErrorCode reason);
-  // Resolves when no PartitionRef is left; only after retire().
+  // Waits until no PartitionRef is left. Call only after retire().
   Task<void> unused();
 
   bool is_retired() const { return retired_; }
@@ -149,37 +151,41 @@ class Partition final : private storage::LogObserver {
   BrokerId leader() const { return leader_; }
   LeaderEpoch leader_epoch() const { return leader_epoch_; }
 
-  // Whether the caller's view of leadership agrees. kNoLeaderEpoch skips the epoch check.
+  // Checks that this broker is the leader in epoch `expected`. kNoLeaderEpoch skips the epoch check.
+  //
   // Errors: kNotLeaderOrFollower, kFencedLeaderEpoch, kUnknownLeaderEpoch, kKafkaStorageError (the log failed).
   Result<void> check_leader(LeaderEpoch expected) const;
 
-  // Queues one validated batch (see storage::Log::append). With acks = -1, kNotEnoughReplicas when the ISR is too small.
+  // Queues one validated batch (see storage::Log::append). With acks = -1, fails with kNotEnoughReplicas if the ISR is too small.
   Result<storage::AppendResult> append(SharedBytes batch, const storage::AppendInfo& info, int acks);
-  // Resolves when `last`, which was appended in the leadership of `epoch`, is below the high watermark. Errors:
-  // kRequestTimedOut, kNotLeaderOrFollower (also when this broker leads again, in a later epoch: what it had appended may be
-  // gone, and another's record stand at its offset), kNotEnoughReplicasAfterAppend (the ISR became too small meanwhile),
-  // kKafkaStorageError, and what retire() said.
+  // Waits until `last`, which was appended in leader epoch `epoch`, is below the high watermark.
+  //
+  // Errors: kRequestTimedOut; kNotLeaderOrFollower (even if this broker leads again in a later epoch, because another record may
+  // have the offset by then); kNotEnoughReplicasAfterAppend (the ISR has become too small); kKafkaStorageError; the reason given
+  // to retire().
   Task<Result<void>> committed(Offset last, LeaderEpoch epoch, Deadline deadline);
-  // Resolves when it is written here (acks = 1); where there is no other replica, when it is committed. Errors as above.
+  // Waits until `last` is written locally (acks = 1), or committed if there are no other replicas. Errors: as for committed().
   Task<Result<void>> written(Offset last, LeaderEpoch epoch, Deadline deadline);
 
   Offset log_start_offset() const;
   Offset log_end_offset() const;
   Offset high_watermark() const { return high_watermark_; }
   Offset last_stable_offset() const;
-  // The first offset that a reader of that isolation may not see yet.
+  // The first offset that is not yet visible at that isolation level.
   Offset readable_end(Isolation isolation) const;
 
-  // Moves the log start to `target`, kNoOffset for the high watermark, and returns where it is now: a lower target changes
-  // nothing. It is safe once storage::LogManager::save_start_offsets() has returned. Errors: kPolicyViolation (the topic's
-  // cleanup.policy is compact alone), kOffsetOutOfRange, those of check_leader(), kKafkaStorageError; kRequestTimedOut (others
-  // have the files of the log until `deadline`).
+  // Advances the log start offset to `target` (kNoOffset: the high watermark) and returns it. A lower target changes nothing. The
+  // new offset is durable after storage::LogManager::save_start_offsets().
+  //
+  // Errors: kPolicyViolation (cleanup.policy is only compact), kOffsetOutOfRange, kKafkaStorageError, kRequestTimedOut (other
+  // operations hold the log until `deadline`), and those of check_leader().
   Task<Result<Offset>> delete_records(Offset target, Deadline deadline);
 
-  // Whole batches from `from` that a reader of that isolation may see. Empty at the end. Where a gap reaches up to the end, one
-  // batch without records stands for it: else a reader that wants to come to the end never does.
+  // Reads whole batches from `from` that are visible at that isolation level; the result is empty at the end of the log. A gap
+  // that extends to the end is returned as one empty batch, so that the reader can reach the end. With `by_file`, the result can
+  // be a file range instead of slices.
+  //
   // Errors: kOffsetOutOfRange, kKafkaStorageError, kCorruptMessage.
-  // `by_file` allows a range of a file in place of slices.
   Task<Result<FetchedRecords>> fetch(Offset from, Isolation isolation, size_t bytes_max, bool at_least_one_batch,
                                      bool by_file = false) {
     const Offset below = readable_end(isolation);
@@ -187,37 +193,37 @@ class Partition final : private storage::LogObserver {
                 at_least_one_batch);
   }
 
-  // --- leading while others keep copies ---
-  // Errors: kOffsetNotAvailable: a leader that has just begun does not know yet which of its records are committed.
+  // --- Leader with followers ---
+  // Errors: kOffsetNotAvailable (a new leader does not know yet which of its records are committed).
   Result<void> check_committed_end_known() const;
   bool has_followers() const { return leader_state_ != nullptr; }
-  // Copies that are on their way to a new broker are not missing yet (KIP-352).
+  // Replicas that a reassignment is adding do not count as missing (KIP-352).
   bool is_under_replicated() const { return is_leader() && isr_ + adding_ < replicas_; }
-  // Records with acks=all are refused.
+  // Whether appends with acks=all are rejected.
   bool is_under_min_isr() const { return is_leader() && !meets_min_isr(); }
   void set_eligible(EligibleBrokers eligible);
-  // A follower's fetch came: see Followers::fetched(). It may commit something.
+  // Handles a follower's fetch, which can advance the high watermark. See Followers::fetched().
   Result<std::optional<storage::EpochEnd>> follower_fetched(const FollowerFetch& fetch);
-  // Whole batches from `from`, up to what is written. Errors as fetch().
+  // Reads whole batches from `from` up to the written end. Errors: as for fetch().
   Task<Result<FetchedRecords>> fetch_for_follower(Offset from, size_t bytes_max, bool at_least_one_batch);
-  // What to ask of the controller now, and what it said: see InSync.
+  // See IsrState.
   std::optional<IsrProposal> propose_isr();
   void on_isr_response(const IsrProposal& requested, ErrorCode error, bool has_response);
 
-  // --- keeping a copy ---
-  // Before the first question of a leader epoch.
+  // --- Follower ---
+  // begin_following() must run before the first fetch of each leader epoch.
   bool must_begin_following() const;
   Task<void> begin_following();
-  // What to ask the leader now. Nothing: it leads itself, or see FetchPlan::next(); asks_at() is then the earliest.
+  // Returns nullopt if this broker is not a follower or must not fetch yet. next_fetch_time() gives the earliest retry.
   std::optional<FetchPosition> next_fetch() const;
   MonoTime next_fetch_time() const;
-  // Makes of the log what the answer says; one at a time. What was appended may not be written yet.
+  // Applies the leader's response to the log. Calls must not overlap. Appended records may still be unwritten on return.
   Task<void> apply_response(FetchPosition requested, LeaderResponse response);
-  // Resolves when all of the copy counts, so that the leader may be told. Errors: kDeadlineExceeded, those of the log.
+  // Waits until the whole log may be acknowledged to the leader. Errors: kDeadlineExceeded, and those of the log.
   Task<Result<void>> wait_persisted(Deadline deadline);
 
   void watch(PartitionWatch& watch) { watches_.push_back(watch); }
-  // Of a follower: also told when something was written.
+  // A follower's watch is also notified when records are written.
   void watch_as_follower(PartitionWatch& watch) { follower_watches_.push_back(watch); }
   PartitionTraffic& traffic() { return traffic_; }
   const PartitionTraffic& traffic() const { return traffic_; }
@@ -235,7 +241,7 @@ class Partition final : private storage::LogObserver {
   Result<void> check_usable() const;
   Result<void> check_leads_in(LeaderEpoch epoch) const;
   bool meets_min_isr() const;
-  // What a reader may have: batches below `below`; below `by_file_below` also as a range of a file.
+  // A read returns batches below `below`. Those below `by_file_below` may be returned as a file range.
   struct ReadBounds {
     Offset below;
     Offset by_file_below;
@@ -257,7 +263,7 @@ class Partition final : private storage::LogObserver {
   BrokerId leader_ = kNoBroker;
   LeaderEpoch leader_epoch_ = kNoLeaderEpoch;
   size_t replicas_ = 1;
-  size_t adding_ = 0;  // of them: by a reassignment that is under way
+  size_t adding_ = 0;  // the replicas that a reassignment is adding
   size_t isr_ = 1;
   CommitRules commit_rules_;
   record::ValidationRules rules_;

@@ -1,9 +1,12 @@
-// Everything about other brokers' copies: who is fetched from whom, and what goes to the controller about it.
+// Runs the background work of replication: one Fetcher per leader, ISR changes and directory assignments.
 //
-// Owner    PartitionManager, which says what the metadata image says.
-// Shard    the broker shard.
-// Holds    - nothing runs before start(), nor while no partition here has several replicas
-//          - a partition is followed by at most one fetcher
+// Owner: PartitionManager, which passes on the changes of the metadata image.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - No task runs before start(), and each starts only when a partition first needs it.
+// - A partition belongs to at most one fetcher.
 #pragma once
 
 #include <map>
@@ -20,7 +23,7 @@ namespace weir::replication {
 
 class Replication {
  public:
-  // How often leaders look for followers that lag: half of replica.lag.time.max.ms.
+  // How often leaders check for lagging followers: half of replica.lag.time.max.ms.
   static constexpr Duration kLagCheck = 15s;
 
   Replication(runtime::Environment& environment, PartitionManager& partitions, const storage::LogManager& logs,
@@ -29,16 +32,16 @@ class Replication {
 
   void start(metadata::ControllerLink& controller, BrokerEpoch epoch);
   runtime::Task<void> stop();
-  // Instead of stop(), when everything goes at once: nothing waits for the controller any more.
+  // Replaces stop() when the whole node is destroyed at once. Destroys the tasks that wait for the controller.
   void abandon() { tasks_.abandon(); }
 
-  // `partition` has taken the role that `state` gives it, which is in `image`.
+  // Call after `partition` has applied `state`, which belongs to `image`.
   void follow(Partition& partition, const metadata::Partition& state, const metadata::MetadataImage& image);
-  // Its log lies in another directory now.
+  // Call after the partition's log has moved to another directory.
   void moved(const PartitionId& partition);
-  // It is not here any more.
+  // Call after the partition has been removed from this broker.
   void forget(const PartitionId& partition);
-  // Brokers came, went or moved.
+  // Call after brokers were added, removed or changed.
   void update_brokers(const metadata::MetadataImage& image);
 
   IsrProposer& proposer() { return isr_changes_; }
@@ -64,11 +67,11 @@ class Replication {
   metadata::ControllerLink* controller_ = nullptr;  // from start() to stop()
   IsrChanges isr_changes_;
   DirectoryAssignments assignments_;
-  const std::shared_ptr<const auth::Identity> identity_;  // for brokers that ask who comes
+  const std::shared_ptr<const auth::Identity> identity_;  // for brokers that require authentication
   std::unique_ptr<rpc::Pool> pool_;
   std::map<BrokerId, Peer> peers_;
-  std::map<PartitionId, BrokerId> leaders_;  // of the partitions that are followed
-  bool has_led_replicated_ = false;          // some partition here was led while others have copies of it
+  std::map<PartitionId, BrokerId> leaders_;  // the leader of each followed partition
+  bool has_led_replicated_ = false;          // this broker has led a partition with followers
   bool leader_tasks_running_ = false;
   bool assignments_running_ = false;
   runtime::StopSource stop_;

@@ -8,7 +8,7 @@
 namespace weir::replication {
 namespace {
 
-// The partition of "partition:broker", when that broker is `self`. The option was checked when it was set.
+// Returns the partition of "partition:broker" if the broker is `self`. The option was validated when it was set.
 std::optional<PartitionIndex> throttled_here(std::string_view word, BrokerId self) {
   while (word.starts_with(' ')) word.remove_prefix(1);
   const size_t colon = word.find(':');

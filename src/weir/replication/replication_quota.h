@@ -1,9 +1,13 @@
-// How fast copies are made that have yet to catch up (KIP-73): one for what this broker sends as leader, one for what it fetches.
+// Throttles replicas that are catching up (KIP-73). A broker has one quota for what it sends as a leader and one for what it
+// fetches.
 //
-// Owner    PartitionManager, which says what the metadata image says. Time comes in as an argument and never goes back.
-// Shard    the broker shard.
-// Holds    - a copy in sync is counted, so that both together stay below the rate, and never waits
-//          - the rate is that of the whole window, or of as much of it as has passed, but at least one sample: no burst at first
+// Owner: PartitionManager, which passes on the configuration. Time is passed in and never decreases.
+//
+// Shard: the broker shard.
+//
+// Invariants:
+// - The traffic of an in-sync replica counts toward the rate but is never delayed.
+// - The rate is averaged over the elapsed part of the window, and over at least one sample, so there is no initial burst.
 #pragma once
 
 #include <deque>
@@ -26,14 +30,14 @@ class ReplicationQuota {
   };
   void set_rule(const Rule& rule) { rule_ = rule; }
 
-  // `replicas` as the topic's option has it: partition:broker,... or * for all; those of `self` count.
+  // `replicas` is the value of the topic option: "partition:broker,..." or "*". Only the entries for `self` apply.
   void set_throttled_replicas(Uuid topic, std::string_view replicas, BrokerId self);
   void forget(Uuid topic) { throttled_.erase(topic); }
   bool is_throttled(const PartitionId& id) const;
 
-  // Copied, of whatever partition: what is not marked does not count.
+  // Records replicated bytes. Partitions that are not throttled are ignored.
   void count(const PartitionId& id, size_t bytes, MonoTime now);
-  // Whether the copy that `replica` makes of the partition, which is in `state`, must wait.
+  // Whether `replica` must wait before it replicates more of the partition, whose metadata is `state`.
   bool must_wait(const PartitionId& id, const metadata::Partition* state, BrokerId replica, MonoTime now) const;
   double bytes_per_second(MonoTime now) const;
 

@@ -11,7 +11,7 @@
 namespace weir::storage {
 namespace {
 
-constexpr size_t kQueuedBatchesMax = 1 << 20;  // of one log; the server's limits on requests come much earlier
+constexpr size_t kQueuedBatchesMax = 1 << 20;  // per log; the server's request limits apply much earlier
 
 }  // namespace
 

@@ -8,7 +8,7 @@
 namespace weir::storage {
 namespace {
 
-// The offset at which the first batch of `read` begins.
+// Returns the base offset of the first batch of `read`.
 Result<Offset> first_offset(const ReadResult& read) {
   record::Batches batches(read.slices.front().view());
   WEIR_TRY(const std::optional<record::AnyBatch> batch, batches.next());
@@ -16,7 +16,7 @@ Result<Offset> first_offset(const ReadResult& read) {
   return batch->first_offset();
 }
 
-// The start and the end of the copy go where the log's are.
+// Aligns the start and end offsets of the copy with those of the log.
 Task<Result<void>> follow_cuts(const Log& log, Log& copy) {
   const Offset shared = shared_end(log, copy);
   if (shared < copy.end_offset()) WEIR_CO_CHECK(co_await copy.truncate_to(shared));
@@ -26,7 +26,7 @@ Task<Result<void>> follow_cuts(const Log& log, Log& copy) {
   co_return Result<void>();
 }
 
-// The next batch of the log begins at `next`: the copy must end there, or before it where the log has a gap.
+// Makes the copy ready for the batch at `next`. The copy must end there, or earlier if the log has a gap.
 Task<Result<void>> begin_at(const Log& log, Log& copy, Offset next) {
   const bool is_empty = copy.start_offset() == copy.end_offset();
   if (!is_empty && copy.end_offset() >= log.start_offset()) co_return co_await copy.truncate_to(next);
@@ -38,7 +38,7 @@ Result<void> append_all(const Log& log, Log& copy, const ReadResult& read) {
   return {};
 }
 
-// Where the log ends with a gap, a batch without records stands for it, so that both end at the same offset.
+// Fills a gap at the end of the log with empty batches, so that both logs have the same end offset.
 Result<void> append_gap(const Log& log, Log& copy, Offset end) {
   while (copy.end_offset() < end) {
     WEIR_CHECK(copy.append_replicated(record::batch_without_records(copy.end_offset(), end, log.epoch_at(copy.end_offset())),
@@ -49,7 +49,7 @@ Result<void> append_gap(const Log& log, Log& copy, Offset end) {
 
 }  // namespace
 
-// By leader epochs: one leader writes one record at an offset.
+// Compares leader epochs: a leader writes only one record at each offset.
 Offset shared_end(const Log& log, const Log& copy) {
   const Offset shorter = std::min(log.end_offset(), copy.end_offset());
   LeaderEpoch epoch = std::min(log.latest_epoch(), copy.latest_epoch());
@@ -67,7 +67,7 @@ Task<Result<CopyStep>> copy_some(Log& log, Log& copy, size_t bytes_max) {
   const Offset below = log.written_end();
   const Offset from = std::max(copy.end_offset(), log.start_offset());
   const Result<ReadResult> read = co_await log.read(from, below, bytes_max, true);
-  // Cut or trimmed meanwhile: the next step finds out how.
+  // If the log was truncated or trimmed during the read, the next step handles it.
   const bool is_stale = shared_end(log, copy) < copy.end_offset() || log.start_offset() > from;
   if (is_stale || (!read && read.error().code() == ErrorCode::kOffsetOutOfRange)) co_return CopyStep{};
   if (!read) co_return fail(read.error());

@@ -23,7 +23,7 @@ bool is_swapped_log(std::string_view file) { return is_swap(file) && parse_segme
 
 std::string without_mark(std::string_view file) { return std::string(file.substr(0, file.size() - kSwapSuffix.size())); }
 
-// The offset behind the last batch of a .log file; nullopt when it is empty or not whole.
+// Returns the offset after the last batch of a .log file, or nullopt if the file is empty, truncated or corrupt.
 Task<Result<std::optional<Offset>>> end_offset_if_complete(runtime::Disk& disk, std::string path, uint64_t bytes) {
   WEIR_CO_TRY(std::shared_ptr<runtime::File> file, co_await disk.open(std::move(path), runtime::OpenMode::kRead));
   SegmentScan scan(std::move(file), 0, static_cast<int64_t>(bytes), kSwapChunkBytes);
@@ -39,7 +39,7 @@ Task<Result<std::optional<Offset>>> end_offset_if_complete(runtime::Disk& disk, 
   co_return end;
 }
 
-// Removes those of `files` for which `goes`; the directory is synced when there were any.
+// Deletes the matching `files`, and fsyncs the directory if there were any.
 template <typename Predicate>
 Task<Result<void>> remove_files_if(const LogContext& context, std::vector<runtime::DirEntry>& files, Predicate matches) {
   std::vector<runtime::DirEntry> remaining;
@@ -54,7 +54,7 @@ Task<Result<void>> remove_files_if(const LogContext& context, std::vector<runtim
   co_return co_await context.files.disk().sync_directory(context.path());
 }
 
-// Takes the mark off those of `files` for which `is_meant`.
+// Removes the .swap suffix from the matching `files`.
 Task<Result<void>> rename_swapped(const LogContext& context, std::vector<runtime::DirEntry>& files,
                                   bool (*matches)(std::string_view)) {
   std::vector<runtime::DirEntry> remaining;
@@ -72,8 +72,8 @@ Task<Result<void>> rename_swapped(const LogContext& context, std::vector<runtime
   co_return co_await context.files.disk().sync_directory(context.path());
 }
 
-// Segments marked .swap hold all that is to be kept of those whose base offsets lie between the beginning of the first and the
-// end of the last: a cleaner merges several into one. What stayed of the old ones would be read instead of the new one's records.
+// The .swap segments replace all segments whose base offsets are in their offset range, because the cleaner merges several
+// segments into one. A remaining old segment would be read instead of the new one.
 Task<Result<void>> finish_swap(const LogContext& context, std::vector<runtime::DirEntry>& files) {
   Offset first(INT64_MAX);
   Offset end = kNoOffset;
@@ -87,7 +87,7 @@ Task<Result<void>> finish_swap(const LogContext& context, std::vector<runtime::D
     first = std::min(first, base);
     end = std::max(end, next.value_or(base));
   }
-  // The oldest of the segments that are replaced goes first: while it is there, nothing is lost with the new ones.
+  // The oldest replaced segment is deleted first. While it exists, the .swap files can be discarded without losing data.
   const bool has_old = std::ranges::find(files, segment_file_name(first, kLogSuffix), &runtime::DirEntry::name) != files.end();
   if (!is_complete && has_old) {
     context.logger().warning("log {}: deleting incomplete .swap segments from offset {}", context.path(), first);
@@ -98,7 +98,7 @@ Task<Result<void>> finish_swap(const LogContext& context, std::vector<runtime::D
     return name && name->mark.empty() && name->suffix != kSnapshotSuffix && name->base >= first && name->base < end;
   };
   WEIR_CO_CHECK(co_await remove_files_if(context, files, is_replaced));
-  // The .log files first: while one is called .swap, what has its base offset and no mark counts as replaced.
+  // Rename the .log files first: while a .log.swap file exists, unsuffixed files with its base offset count as replaced.
   WEIR_CO_CHECK(co_await rename_swapped(context, files, is_swapped_log));
   co_return co_await rename_swapped(context, files, is_swap);
 }
@@ -112,7 +112,7 @@ Task<Result<std::vector<runtime::DirEntry>>> clear_leftovers(const LogContext& c
     const auto name = parse_segment_file_name(file.name);
     if (name && name->mark == kCleanedSuffix) least_cleaned = std::min(least_cleaned.value_or(name->base), name->base);
   }
-  // A swap that had begun before every file of it was ready is dropped; one that was complete is finished.
+  // Roll back a swap that began before all of its files were ready. Complete any other.
   const auto is_obsolete = [&](const runtime::DirEntry& file) {
     const auto name = parse_segment_file_name(file.name);
     if (!name || name->mark.empty()) return false;

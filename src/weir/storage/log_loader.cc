@@ -20,7 +20,7 @@ namespace {
 constexpr Duration kReportInterval = 1s;
 constexpr std::string_view kKnownOtherDirectory = "remote-log-index-cache";
 
-// 0 where the file says nothing, or what cannot be.
+// Returns 0 if the entry is missing or negative.
 Offset checkpointed(const Checkpoint& checkpoint, const TopicPartition& partition) {
   const auto found = checkpoint.find(partition);
   return found == checkpoint.end() ? Offset(0) : std::max(Offset(0), found->second);
@@ -49,10 +49,10 @@ Task<Result<void>> LogLoader::load() {
   recovery_left_.assign(directories_.size(), RecoveryLeft{});
   std::vector<LoadJob> deferred;
   co_await load_all(jobs, &deferred);
-  // The smallest first: taken from the back.
+  // Workers take from the back, so the smallest log comes first.
   std::sort(deferred.begin(), deferred.end(), [](const LoadJob& a, const LoadJob& b) { return a.left.bytes > b.left.bytes; });
   if (!deferred.empty()) tasks_.spawn(&LogLoader::report_recovery, this);
-  std::vector<LoadJob> foreground;  // whose readers do not ask twice
+  std::vector<LoadJob> foreground;  // includes internal topics, whose coordinators do not retry
   const auto is_foreground = [this](const LoadJob& job) {
     return !options_.serve_while_recovering || is_internal_topic(job.partition.topic);
   };
@@ -61,7 +61,7 @@ Task<Result<void>> LogLoader::load() {
   leave_for_background(std::move(deferred));
   co_await load_all(foreground, nullptr);
   logs_.mark_loaded();
-  // Recovery may have cut what an old recovery point vouches for: the new ones come before the first append.
+  // Recovery may have truncated below an old recovery point, so write the new ones before the first append.
   const Result<void> written = co_await directories_.write_checkpoints();
   if (!written) environment_.log.warning("checkpoint: {}", written.error().describe());
   if (directories_.offline_count() == directories_.size()) co_return fail(directories_[0].health().offline_error());
@@ -72,7 +72,7 @@ void LogLoader::start_background_recovery() {
   for (int i = workers_for(background_jobs_.size()); i > 0; --i) tasks_.spawn(&LogLoader::background_worker, this);
 }
 
-// No more than there is to do: the option goes up to 2^31 - 1.
+// The option can be as large as 2^31 - 1, so limit it to the number of jobs.
 int LogLoader::workers_for(size_t jobs) const {
   return static_cast<int>(std::min<size_t>(jobs, static_cast<size_t>(std::max(1, options_.recoveries_in_parallel_max))));
 }
@@ -85,7 +85,7 @@ Task<void> LogLoader::load_all(std::vector<LoadJob>& jobs, std::vector<LoadJob>*
 }
 
 void LogLoader::leave_for_background(std::vector<LoadJob> jobs) {
-  // The same partition in two directories: the second fails as it does without this.
+  // If a partition is in two directories, the second one fails to load, as in the foreground.
   for (const LoadJob& job : jobs) logs_.begin_recovery(job.partition, job.dir);
   background_jobs_ = std::move(jobs);
   background_unfinished_ = background_jobs_.size();
@@ -130,7 +130,7 @@ Task<void> LogLoader::resolve_interrupted_moves(std::vector<LoadJob>& jobs) {
     std::optional<DirectoryKind> kind = co_await disposition_after_move(environment_.disk, path, other);
     if (!kind) {
       kind = co_await disposition_after_move(environment_.disk, other, path);
-      if (!kind) continue;  // load_one() tells of it
+      if (!kind) continue;  // load_one() reports the duplicate
       superseded = std::exchange(entry->second, i);
     }
     is_superseded[superseded] = true;
@@ -149,13 +149,13 @@ Task<void> LogLoader::resolve_interrupted_moves(std::vector<LoadJob>& jobs) {
   jobs = std::move(current);
 }
 
-// With `later`, a log that has much to recover goes there.
+// If `deferred` is given, logs with much to recover are added to it instead of being loaded.
 Task<void> LogLoader::load_worker(LogLoader* self, std::vector<LoadJob>* jobs, std::vector<LoadJob>* deferred) {
   while (!jobs->empty()) {
     LoadJob job = jobs->back();
     jobs->pop_back();
     if (deferred != nullptr && !self->directories_[job.dir].was_clean() && !self->directories_[job.dir].is_offline()) {
-      // What goes wrong here goes wrong again below, and is dealt with there.
+      // An error here occurs again in load_job(), which handles it.
       const Result<void> estimated = co_await self->estimate_recovery(job);
       if (estimated && job.left.bytes > self->options_.recover_at_once_bytes) {
         RecoveryLeft& left = self->recovery_left_[job.dir];
@@ -169,7 +169,7 @@ Task<void> LogLoader::load_worker(LogLoader* self, std::vector<LoadJob>* jobs, s
   }
 }
 
-// How much recovery would read: the segments from the one that holds the recovery point on.
+// Counts what recovery would read: the segments from the one with the recovery point on.
 Task<Result<void>> LogLoader::estimate_recovery(LoadJob& job) {
   ManagedDirectory& dir = directories_[job.dir];
   const Offset recovery_point = checkpointed(dir.checkpoint(kRecoveryPointFile), job.partition);
@@ -206,7 +206,7 @@ Task<void> LogLoader::load_job(LoadJob job) {
     dir.health().take_offline(loaded.error());
 }
 
-// What load() left, one after another. A log is given out when its new recovery point is on disk, as in load().
+// Recovers the logs that load() left. As in load(), a log is served only after its new recovery point is written.
 Task<void> LogLoader::background_worker(LogLoader* self) {
   while (!self->background_jobs_.empty() && !self->stop_.stop_requested()) {
     const LoadJob job = self->background_jobs_.back();
@@ -273,7 +273,7 @@ Task<Result<void>> LogLoader::load_one(LoadJob& job) {
   recovery.log_start = checkpointed(dir.checkpoint(kLogStartFile), job.partition);
   recovery.high_watermark = checkpointed(dir.checkpoint(kReplicationFile), job.partition);
   WEIR_CO_TRY(std::unique_ptr<Log> log, co_await Log::open(logs_.services(job.dir), path, options_.defaults, recovery));
-  WEIR_CO_CHECK(check_not_loaded(job.partition));  // both may have been opened at once
+  WEIR_CO_CHECK(check_not_loaded(job.partition));  // both may have been opened concurrently
   const Checkpoint& cleaned = dir.checkpoint(kCleanerFile);
   if (const auto row = cleaned.find(job.partition); row != cleaned.end()) CleanableLog(*log).note_cleaned(row->second);
   if (log->end_offset() < recovery.high_watermark) dir.note_lost_records();

@@ -10,13 +10,13 @@
 namespace weir::storage {
 namespace {
 
-constexpr size_t kDecompressedBytesMax = size_t{1} << 30;  // of one batch that a timestamp is looked for in
+constexpr size_t kDecompressedBytesMax = size_t{1} << 30;  // of one batch during a timestamp lookup
 
 std::unexpected<Error> out_of_range(Offset from, Offset start, Offset end) {
   return fail(ErrorCode::kOffsetOutOfRange, fmt::format("offset {} is out of range [{}, {}]", from, start, end));
 }
 
-// Joins neighbours in memory, which batches of one arena or one frame are.
+// Merges slices that are adjacent in memory, as batches from one arena or request are.
 void add_slice(ReadResult& result, const SharedBytes& bytes) {
   result.bytes += bytes.size();
   if (!result.slices.empty()) {
@@ -54,7 +54,7 @@ Result<std::optional<ReadResult>> LogReader::read_tail(Offset from, Offset below
   below = std::min(below, context_.offsets.written);
   if (from >= below) return result;
   if (tail_.empty() || from < tail_.begin_offset()) return std::nullopt;
-  bool is_gap = true;  // as a truncation within a gap leaves one at the end
+  bool is_gap = true;  // a truncation inside a gap leaves a gap at the end
   tail_.visit(from, [&](Offset, Offset last_offset, const SharedBytes& bytes) {
     is_gap = false;
     if (last_offset >= below) return false;
@@ -68,14 +68,14 @@ Result<std::optional<ReadResult>> LogReader::read_tail(Offset from, Offset below
   return result;
 }
 
-// Until nobody has the files to himself.
+// Waits for the operation that holds the maintenance lock.
 Task<void> LogReader::wait_for_maintenance() {
   const Result<void> locked = co_await context_.maintenance.acquire(context_.executor());
   WEIR_ASSERT(locked.has_value());
   context_.maintenance.release();
 }
 
-// What `look` finds in files that were not cut or exchanged while it looked.
+// Repeats `lookup` until no truncation or segment replacement has overlapped it.
 template <typename Lookup>
 auto LogReader::retry_until_stable(Lookup lookup) -> decltype(lookup()) {
   for (;;) {
@@ -89,14 +89,14 @@ auto LogReader::retry_until_stable(Lookup lookup) -> decltype(lookup()) {
 Task<Result<ReadResult>> LogReader::read(Offset from, Offset below, size_t bytes_max, bool at_least_one_batch) {
   WEIR_CO_TRY(std::optional<ReadResult> cached, read_tail(from, below, bytes_max, at_least_one_batch));
   if (cached) co_return std::move(*cached);
-  if (segments_.is_truncating()) {  // the files are not yet what the offsets say
+  if (segments_.is_truncating()) {  // the files do not match the offsets yet
     co_await wait_for_maintenance();
     co_return co_await read(from, below, bytes_max, at_least_one_batch);
   }
   const uint64_t generation = segments_.generation();
   below = std::min(below, context_.offsets.written);
   Offset cursor = from;
-  bool is_gap = true;  // from `from` to `below`
+  bool is_gap = true;  // no batch was found in [from, below)
   while (cursor < below) {
     const size_t index = segments_.index_of(cursor);
     const std::shared_ptr<Segment> segment = segments_[index];
@@ -106,7 +106,7 @@ Task<Result<ReadResult>> LogReader::read(Offset from, Offset below, size_t bytes
     repair_index_if_corrupt(segment);
     if (const std::optional<Error>& failure = context_.status.failure()) co_return fail(*failure);
     if (from < context_.offsets.start || from > context_.offsets.end)
-      co_return out_of_range(from, context_.offsets.start, context_.offsets.end);  // removed or cut while we read
+      co_return out_of_range(from, context_.offsets.start, context_.offsets.end);  // deleted or truncated during the read
     if (generation != segments_.generation()) co_return co_await read(from, below, bytes_max, at_least_one_batch);
     if (!found && segments_.is_renaming()) {
       co_await wait_for_maintenance();
@@ -142,7 +142,7 @@ Task<std::optional<LogRange>> LogReader::find_range(Offset from, Offset below, s
   Result<std::optional<LogRange>> range =
       co_await segment->reader().find_range(from, below, segment_end, bytes_max, context_.services.range_bytes_min);
   repair_index_if_corrupt(segment);
-  // Removed or cut while we looked, damaged, no descriptor: read() meets it too and tells them apart.
+  // Deletion, truncation, corruption or lack of file descriptors: the caller falls back to read(), which reports the cause.
   if (!range || context_.status.has_failed() || segment->is_removed() || generation != segments_.generation() ||
       from < context_.offsets.start)
     co_return std::nullopt;
@@ -222,11 +222,11 @@ Task<Result<std::optional<TimestampOffset>>> LogReader::find_max_timestamp(codec
   }
   if (holder == nullptr) co_return std::nullopt;
   WEIR_CO_CHECK(co_await writer_.wait_written(std::min(context_.offsets.end, largest.offset.next()), deadline));
-  // Its batch is known by its last offset; the record is the first in it with that timestamp.
+  // The segment knows the last offset of the batch. The result is the first record in that batch with the timestamp.
   WEIR_CO_TRY(SegmentScan scan, co_await holder->reader().scan_from(largest.offset));
   for (;;) {
     WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, co_await scan.next());
-    if (!batch || batch->first_offset() > largest.offset) co_return std::nullopt;  // compacted or cut meanwhile
+    if (!batch || batch->first_offset() > largest.offset) co_return std::nullopt;  // compacted or truncated meanwhile
     if (batch->last_offset() < largest.offset || batch->max_timestamp() < largest.timestamp) continue;
     WEIR_CO_TRY(const std::optional<TimestampOffset> found,
                 first_at(*batch, largest.timestamp, Offset(0), Offset(INT64_MAX), codecs));
@@ -247,7 +247,7 @@ Task<Result<std::vector<AbortedTransaction>>> LogReader::find_aborted(Offset fro
     bool complete = false;
     for (const AbortedTransaction& entry : entries) {
       if (entry.last_offset >= from && entry.first_offset < below) found.push_back(entry);
-      // Nothing that was decided later can reach below this.
+      // No transaction that ended later can start below `below`.
       if (entry.last_stable_offset >= below) complete = true;
     }
     if (complete) break;

@@ -16,10 +16,10 @@ namespace {
 
 constexpr size_t kRecoveryChunkBytes = 1 << 20;
 
-// How far a run of bytes is made of whole batches with right CRCs.
+// The prefix of a buffer that consists of whole batches with valid CRCs.
 struct Checked {
   size_t good_bytes = 0;
-  std::string problem;  // empty: the bytes ended, perhaps inside a batch
+  std::string problem;  // empty if the buffer simply ended, possibly inside a batch
 };
 
 Checked check_batches(ByteView bytes) {
@@ -40,7 +40,7 @@ Checked check_batches(ByteView bytes) {
   }
 }
 
-// Accounts for the good batches `bytes` at the end of `segment`; returns how many bytes of them, all unless `wrong` is set.
+// Appends the valid batches `bytes` to the accounting of `segment`. Returns the bytes accepted: all, unless it sets `problem`.
 Result<size_t> recover_batches(LogContext& context, LogContents contents, Segment& segment, ByteView bytes,
                                std::string& problem) {
   Offset& end = context.offsets.end;
@@ -49,7 +49,7 @@ Result<size_t> recover_batches(LogContext& context, LogContents contents, Segmen
     const size_t position = batches.position();
     WEIR_TRY(const std::optional<record::AnyBatch> batch, batches.next());
     if (!batch) return position;
-    // first_offset() is the last offset of a legacy message, which tells no other.
+    // For a legacy message, first_offset() is its last offset, the only one that it stores.
     if (batch->first_offset() < end || batch->last_offset() - segment.base_offset() > INT32_MAX ||
         segment.size_bytes() + static_cast<int64_t>(batch->size_bytes()) > INT32_MAX) {
       problem = fmt::format("offset {} does not follow {}", batch->first_offset(), end);
@@ -66,21 +66,21 @@ Result<size_t> recover_batches(LogContext& context, LogContents contents, Segmen
   }
 }
 
-// Reads all of a segment, rebuilds its indexes and what producers and epochs say, and cuts it behind the last whole batch.
-// False when something was cut.
+// Reads a whole segment, rebuilds its indexes, producer state and epochs, and truncates it after the last valid batch. Returns
+// false if it truncated the file.
 Task<Result<bool>> recover_segment(LogContext& context, LogContents contents, Segment& segment, bool is_first) {
   Offset& end = context.offsets.end;
   WEIR_CO_TRY(const auto file, co_await segment.log_file());
   WEIR_CO_TRY(const uint64_t file_bytes, file->size());
   segment.begin_recovery();
   if (is_first || end < segment.base_offset()) end = segment.base_offset();
-  Bytes buffer;  // of the file from segment.size_bytes() on
+  Bytes buffer;  // the file contents from segment.size_bytes() on
   std::string problem;
   size_t wanted = std::min<uint64_t>(kRecoveryChunkBytes, file_bytes);
   while (problem.empty()) {
     const size_t have = buffer.size();
     const uint64_t left = file_bytes - static_cast<uint64_t>(segment.size_bytes()) - have;
-    if (left == 0 || wanted > have + left) break;  // the file ends, perhaps inside a batch
+    if (left == 0 || wanted > have + left) break;  // the file ends, possibly inside a batch
     buffer.resize(wanted);
     WEIR_CO_CHECK(
         co_await read_fully(*file, static_cast<uint64_t>(segment.size_bytes()) + have, MutableBytes(buffer).subspan(have)));
@@ -90,7 +90,7 @@ Task<Result<bool>> recover_segment(LogContext& context, LogContents contents, Se
     WEIR_CO_TRY(const size_t taken,
                 recover_batches(context, contents, segment, ByteView(buffer).first(checked.good_bytes), problem));
     buffer.erase(buffer.begin(), buffer.begin() + static_cast<ptrdiff_t>(taken));
-    // A batch larger than the chunk needs a larger one.
+    // Grow the buffer for a batch that is larger than a chunk.
     const Result<std::optional<size_t>> size = record::peek_size(buffer);
     const uint64_t ahead = file_bytes - static_cast<uint64_t>(segment.size_bytes());
     wanted = size && *size ? std::max(**size, std::min<uint64_t>(kRecoveryChunkBytes, ahead))
@@ -119,7 +119,7 @@ Task<Result<LoadedLog>> recover_log(LogContext& context, LogContents contents, O
   LoadedLog loaded;
   size_t first = segments.index_of(recovery_point);
   for (size_t i = 0; i < first; ++i) {
-    // A segment whose indexes did not survive is read again too.
+    // Also recover from an earlier segment whose indexes are missing or corrupt.
     WEIR_CO_TRY(const bool survived, co_await segments[i]->check_indexes_after_crash());
     if (!survived) first = i;
   }
@@ -135,8 +135,8 @@ Task<Result<LoadedLog>> recover_log(LogContext& context, LogContents contents, O
       WEIR_CO_CHECK(co_await segments.delete_from(i + 1));
     }
     if (i + 1 == segments.size()) {
-      WEIR_CO_CHECK(
-          co_await context.files.disk().remove(segment->path(kTxnIndexSuffix)));  // it is written when the segment is complete
+      // The transaction index is written when the segment is complete.
+      WEIR_CO_CHECK(co_await context.files.disk().remove(segment->path(kTxnIndexSuffix)));
     } else {
       segment->seal();
       WEIR_CO_CHECK(co_await segment->rewrite_aborted());

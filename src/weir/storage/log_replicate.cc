@@ -13,7 +13,7 @@ std::unexpected<Error> not_as_a_leader_sends(const record::AnyBatch& batch, std:
   return fail(ErrorCode::kCorruptMessage, fmt::format("the leader's batch with last offset {} {}", batch.last_offset(), what));
 }
 
-// Whether `batches` can lie behind `end`, in this order.
+// Checks that `batches` are valid and can be appended at `end`.
 Result<void> check_replicated(ByteView batches, Offset end, LeaderEpoch current) {
   record::Batches rest(batches);
   for (;;) {

@@ -1,4 +1,4 @@
-// The log start: who moves it (DeleteRecords, retention, snapshots of the quorum), and the segments that go behind it.
+// Advancing the log start offset, for DeleteRecords, retention and snapshots of the metadata log.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -27,15 +27,14 @@ Task<Result<void>> Log::Core::advance_start_offset(Offset offset, Offset high_wa
   co_return Result<void>();
 }
 
-// What lies below the new start goes in the background: nobody who asked for it, and no flush, waits for the files of many
-// segments to be renamed.
+// The segments below the new start are removed in the background, so that neither the caller nor a flush waits for the renames.
 void Log::Core::move_start(Offset offset) {
   WEIR_ASSERT(offset >= context_.offsets.start && offset <= context_.offsets.end, offset, context_.offsets.start,
               context_.offsets.end);
   const bool moves = offset > context_.offsets.start;
   context_.offsets.start = offset;
   if (moves && context_.observer != nullptr) context_.observer->on_start_moved(context_.offsets.start);
-  epochs_.truncate_from_start(context_.offsets.start);  // not worth a file: a start does the same again
+  epochs_.truncate_from_start(context_.offsets.start);
   remover_.start();
 }
 
@@ -44,7 +43,7 @@ Task<Result<int>> Log::Core::apply_retention(Offset high_watermark, TimestampMs 
   WEIR_CO_CHECK(co_await context_.maintenance.acquire(context_.executor()));
   const runtime::HeldPermit lock(context_.maintenance);
   WEIR_CO_CHECK(context_.status.check_open());
-  if (remover_.is_running()) co_return 0;  // what the last call found is still on its way out
+  if (remover_.is_running()) co_return 0;  // the segments from the last call are still being removed
   std::vector<SegmentSummary> summaries;
   const SegmentList::Segments segments = segments_.all();
   for (size_t i = 0; i < segments.size(); ++i) {
@@ -61,7 +60,7 @@ Task<Result<int>> Log::Core::apply_retention(Offset high_watermark, TimestampMs 
   for (size_t i = 0; i < count; ++i) {
     if (rules[i] == RetentionRule::kTime) summaries[i].written_ms = co_await segments[i]->last_write_ms();
   }
-  // Appends went on meanwhile, at the end only. The newest segment goes when it is no longer the newest: a roll comes first.
+  // The active segment can be removed only after a roll, and only if nothing was appended to it meanwhile.
   if (count == segments_.size()) {
     if (writer_.is_stalled() || context_.offsets.written != context_.offsets.end ||
         summaries.back().next_offset != context_.offsets.end)
@@ -70,7 +69,7 @@ Task<Result<int>> Log::Core::apply_retention(Offset high_watermark, TimestampMs 
       co_await writer_.write_roll(roll(context_.offsets.end, now));
   }
   WEIR_CO_CHECK(context_.status.check_open());
-  // The writer may not have come to the newest segments yet.
+  // The writer may not have reached the newest segments yet.
   count = std::min(count, segments_.count_behind_writer());
   if (count == 0) co_return 0;
   for (const RemovalMessage& message :

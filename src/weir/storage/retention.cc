@@ -10,7 +10,7 @@
 namespace weir::storage {
 namespace {
 
-// "1970-01-21 07:52:39 UTC"; what no calendar reaches stays a number.
+// Formats as "1970-01-21 07:52:39 UTC", or as a number outside the years 1970 to 9999.
 std::string date_text(TimestampMs timestamp) {
   using namespace std::chrono;
   constexpr TimestampMs kYear10000 = 253'402'300'800'000;
@@ -29,12 +29,12 @@ int64_t total_bytes(std::span<const SegmentSummary> segments) {
   return size;
 }
 
-// Of segments that go by time.
+// Describes segments that expired by time.
 RemovalMessage describe_old(std::span<const SegmentSummary> gone, int64_t retention_ms) {
   const SegmentSummary& newest = *std::ranges::max_element(gone, {}, &SegmentSummary::largest_timestamp);
   RemovalMessage note{
       fmt::format("the newest record is from {}, retention.ms = {}", date_text(newest.largest_timestamp), retention_ms)};
-  // In 128 bits: a producer's timestamp may be anything.
+  // Use 128 bits, because a producer can send any timestamp.
   const auto came_old = [&](const SegmentSummary& segment) {
     return segment.written_ms >= 0 && static_cast<__int128>(segment.written_ms) - segment.largest_timestamp > retention_ms;
   };
@@ -56,7 +56,7 @@ std::vector<RetentionRule> expired_segments(std::span<const SegmentSummary> segm
     if (segment.next_offset > high_watermark || (is_last && segment.size_bytes == 0)) break;
     const bool too_old =
         options.cleanup_delete && options.retention_ms >= 0 && now - segment.largest_timestamp > options.retention_ms;
-    // By size only what is beyond the bound as a whole: the log never falls below retention.bytes.
+    // A segment expires by size only if the log still has at least retention.bytes without it.
     const bool too_much =
         options.cleanup_delete && options.retention_bytes >= 0 && size - segment.size_bytes >= options.retention_bytes;
     const bool below_start = !is_last && segment.next_offset <= log_start;

@@ -1,4 +1,4 @@
-// Which segments of a log retention.ms and retention.bytes no longer protect, and the sentences about it. Pure.
+// Decides which segments have expired under retention.ms and retention.bytes, and formats the log messages. Does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -13,25 +13,25 @@ namespace weir::storage {
 
 struct SegmentSummary {
   Offset base_offset;
-  Offset next_offset;  // of the segment after it, or the end of the log
+  Offset next_offset;  // the base offset of the next segment, or the log end offset
   int64_t size_bytes = 0;
-  TimestampMs largest_timestamp = kNoTimestamp;  // the file's time where records have none
-  TimestampMs written_ms = kNoTimestamp;         // when its last record came, where that is known
+  TimestampMs largest_timestamp = kNoTimestamp;  // the file's modification time if records have no timestamps
+  TimestampMs written_ms = kNoTimestamp;         // when its last record was written, if known
 };
 
 enum class RetentionRule : uint8_t { kTime, kSize, kLogStart };
 
-// Those of `segments`, oldest first, that may go: by which rule, one for each. All of them are never proposed unless the last one
-// holds records that have expired too: it must then be rolled first. Segments that end above `high_watermark` stay.
+// Returns the rule under which each of the oldest `segments` may be deleted. The last segment is included only if it has records
+// and they have expired; the caller must then roll it first. Segments that end above `high_watermark` are retained.
 std::vector<RetentionRule> expired_segments(std::span<const SegmentSummary> segments, const LogOptions& options, Offset log_start,
                                             Offset high_watermark, TimestampMs now);
 
 struct RemovalMessage {
   std::string text;
-  bool is_warning = false;  // records were older than retention.ms when they came: they are lost to who expected them to stay
+  bool is_warning = false;  // records had expired on arrival, so their deletion is probably unexpected
 };
 
-// Why the first segments go, a note for each run of one rule; `rules` may name fewer than there are.
+// Returns one message for each run of segments that is deleted under the same rule. `rules` can be shorter than `segments`.
 std::vector<RemovalMessage> describe_removal(std::span<const SegmentSummary> segments, std::span<const RetentionRule> rules,
                                              const LogOptions& options, Offset log_start);
 

@@ -8,15 +8,15 @@
 namespace weir::storage {
 namespace {
 
-constexpr size_t kIndexSpillEntries = 256;  // in memory of one index before the writer moves them to the file
-constexpr size_t kCopyBytes = 1 << 20;      // at once
+constexpr size_t kIndexSpillEntries = 256;  // entries of one index in memory before the writer writes them
+constexpr size_t kCopyBytes = 1 << 20;      // the chunk size for copying a segment
 constexpr std::string_view kAllSuffixes[] = {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix};
 
 }  // namespace
 
 bool Segment::must_roll(const LogOptions& options, size_t bytes, TimestampMs max_timestamp, Offset last_offset,
                         TimestampMs now) const {
-  if (size_bytes_ == 0) return last_offset - data_.base_offset > INT32_MAX;  // a leader's log may begin with a large gap
+  if (size_bytes_ == 0) return last_offset - data_.base_offset > INT32_MAX;  // a leader's log can start with a large gap
   if (size_bytes_ > options.segment_bytes - static_cast<int64_t>(bytes)) return true;
   if (last_offset - data_.base_offset > INT32_MAX) return true;
   if (static_cast<int64_t>(data_.offset_index.entries()) >=
@@ -25,9 +25,9 @@ bool Segment::must_roll(const LogOptions& options, size_t bytes, TimestampMs max
   if (static_cast<int64_t>(data_.time_index.entries()) >=
       options.segment_index_bytes / static_cast<int64_t>(TimeEntry::kBytes) - 1)
     return true;
-  // Age by the records' own clock where they have one, so that a replica rolls where its leader did.
+  // Measure age by record timestamps where they exist, so that a follower rolls at the same offset as its leader.
   const bool has_time = first_timestamp_.value_or(kNoTimestamp) >= 0;
-  // In 128 bits: a producer's timestamp may be anything.
+  // Use 128 bits, because a producer can send any timestamp.
   const __int128 age =
       has_time ? static_cast<__int128>(max_timestamp) - *first_timestamp_ : static_cast<__int128>(now) - created_ms_;
   return age > options.segment_ms - roll_jitter_ms_;
@@ -92,10 +92,10 @@ runtime::Task<Result<TruncationPoint>> Segment::find_truncation_point(Offset off
   }
 }
 
-// The old file has no name afterwards and goes with the last range that was lent.
+// The old file is unlinked by the rename and disappears when the last file range releases it.
 runtime::Task<Result<void>> Segment::replace_with_prefix_copy(std::shared_ptr<runtime::File> file, int64_t bytes) {
   const std::string name = path(kLogSuffix);
-  const std::string copy_name = name + std::string(kCleanedSuffix);  // what a stop leaves of it is dropped at the next start
+  const std::string copy_name = name + std::string(kCleanedSuffix);  // after a crash, the next load deletes this file
   WEIR_CO_TRY(const std::unique_ptr<runtime::File> copy, co_await data_.files.disk().open(copy_name, runtime::OpenMode::kCreate));
   WEIR_CO_CHECK(co_await copy->truncate(0));
   const auto end = static_cast<uint64_t>(bytes);
@@ -140,7 +140,7 @@ runtime::Task<Result<void>> Segment::truncate(TruncationPoint at) {
 runtime::Task<TimestampMs> Segment::last_write_ms() {
   if (size_bytes_ == 0) co_return created_ms_;
   const Result<runtime::DirEntry> file = co_await data_.files.disk().stat(path(kLogSuffix));
-  co_return file ? file->modified_ms : created_ms_;  // what is wrong with the disk shows elsewhere
+  co_return file ? file->modified_ms : created_ms_;  // other operations report disk errors
 }
 
 void Segment::close_files() {
@@ -180,7 +180,7 @@ runtime::Task<Result<void>> Segment::mark_files(std::string_view mark) {
   for (const std::string_view suffix : kAllSuffixes) {
     const std::string from = path(suffix);
     Result<void> renamed = co_await data_.files.disk().rename(from, from.substr(0, from.size() - data_.mark.size()).append(mark));
-    // A full disk may have no room for a name; and it is now that space is wanted.
+    // A full disk may have no space for the new name, and that is when deletion matters most.
     const bool is_deletion = mark == kDeletedSuffix;
     if (!renamed && is_deletion && renamed.error().code() == ErrorCode::kNoSpace)
       renamed = co_await data_.files.disk().remove(from);
@@ -193,7 +193,7 @@ runtime::Task<Result<void>> Segment::mark_files(std::string_view mark) {
 runtime::Task<Result<void>> Segment::mark_deleted() {
   close_files();
   WEIR_CO_CHECK(co_await mark_files(kDeletedSuffix));
-  close_files();  // a read may have opened one meanwhile, under its old name
+  close_files();  // a read may have reopened a file under its old name
   co_return Result<void>();
 }
 

@@ -1,5 +1,5 @@
-// What a segment's index files say, compared with what the log says: they have no checksums, and an entry that is believed
-// though it is wrong makes a reader skip records, or retention drop a segment before its time.
+// Loading the largest timestamp of a segment, and rebuilding its indexes. Index files have no checksums, and a wrong entry would
+// make a reader skip records or retention delete a segment too early, so entries are verified against the log.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -15,12 +15,12 @@ runtime::Task<Result<TimestampOffset>> Segment::load_largest_timestamp() {
   if (!newest && newest.error().code() != ErrorCode::kCorruptMessage) co_return fail(newest.error());
   TimestampOffset found;
   if (newest && *newest) found = {(*newest)->timestamp, data_.base_offset + (*newest)->relative_offset, kNoLeaderEpoch};
-  // The newest segment's index has no entry for its end yet; what lies there was accounted for when it was loaded.
+  // The time index of the newest segment has no final entry yet. load_end() accounts for the batches after its last entry.
   bool is_valid = newest.has_value();
   if (is_valid && sealed_ && *newest) {
     WEIR_CO_TRY(is_valid, co_await reader_.verify_newest(**newest));
   } else if (is_valid && sealed_ && data_.written_bytes > 0) {
-    is_valid = false;  // no timestamps at all, or all entries are lost
+    is_valid = false;  // the records have no timestamps, or all entries are lost
   }
   if (!is_valid) {
     WEIR_CO_TRY(found, co_await reader_.find_largest_timestamp());

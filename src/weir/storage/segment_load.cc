@@ -1,11 +1,11 @@
-// What is believed of a segment that is found on disk, and what recovery does to its accounting.
+// Checking a segment that is found on disk, and resetting its accounting for recovery.
 #include "weir/base/assert.h"
 #include "weir/storage/segment.h"
 
 namespace weir::storage {
 namespace {
 
-// The file is not what it was: no reason to fail, but to read the log instead.
+// A corrupt or missing index is not fatal, because it can be rebuilt from the log.
 bool is_damage(const Error& error) { return error.code() == ErrorCode::kCorruptMessage || error.code() == ErrorCode::kNotFound; }
 
 }  // namespace
@@ -16,7 +16,7 @@ void Segment::on_log_found(uint64_t bytes) {
   index_files_ = 0;
   txn_index_.found(false);
   largest_ = {};
-  largest_known_ = false;  // its time index knows
+  largest_known_ = false;  // loaded from the time index on demand
 }
 
 void Segment::on_index_found(std::string_view suffix, uint64_t bytes) {

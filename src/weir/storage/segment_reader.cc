@@ -9,15 +9,15 @@
 namespace weir::storage {
 namespace {
 
-constexpr size_t kSlackBytes = 8 << 10;  // read beyond what was asked for, to step over batches before `from`
-constexpr size_t kStepBytes = 4 << 10;   // read at once while only stepping: index entries lie about so far apart
+constexpr size_t kSlackBytes = 8 << 10;  // read in addition to the request, to skip batches before `from`
+constexpr size_t kStepBytes = 4 << 10;   // the read size while skipping: the usual index interval
 
 struct SteppedOver {
-  size_t bytes = 0;                       // of batches that end before `from`; the last may reach beyond the chunk
-  std::optional<record::BatchSpan> span;  // of the one behind them, unless the chunk ends before its header does
+  size_t bytes = 0;                       // of the batches that end before `from`; can exceed the chunk
+  std::optional<record::BatchSpan> span;  // the next batch, if its header is in the chunk
 };
 
-// Steps over the batches at the beginning of `chunk` that end before `from`.
+// Skips the batches at the start of `chunk` that end before `from`.
 Result<SteppedOver> step_over(ByteView chunk, Offset from) {
   SteppedOver over;
   while (over.bytes < chunk.size()) {
@@ -33,21 +33,21 @@ Result<SteppedOver> step_over(ByteView chunk, Offset from) {
 }
 
 struct Taken {
-  size_t begin = 0;          // of the reader's batches, behind what is stepped over
-  size_t bytes = 0;          // of them; 0 when there is none in this chunk
-  Offset next_offset;        // behind them
-  bool is_excluded = false;  // there is one, but it is not below `below`, or larger than the reader has room for
-  size_t bytes_needed = 0;   // from `begin` on, by a batch that is not whole in this chunk
+  size_t begin = 0;          // the position of the selected batches, after the skipped ones
+  size_t bytes = 0;          // their size; 0 if this chunk has none
+  Offset next_offset;        // the offset after them
+  bool is_excluded = false;  // the next batch is not below `below`, or exceeds the size limit
+  size_t bytes_needed = 0;   // counted from `begin`, for a batch that is incomplete in this chunk
 };
 
-// The reader's batches in a chunk of a .log file that begins where a batch begins.
+// Selects the batches to return from a chunk of a .log file that starts at a batch boundary.
 Result<Taken> take(ByteView chunk, Offset from, Offset below, size_t bytes_max, bool at_least_one_batch) {
   WEIR_TRY(const SteppedOver over, step_over(chunk, from));
   Taken taken{.begin = over.bytes};
   std::optional<record::BatchSpan> span = over.span;
   for (;;) {
     const size_t at = taken.begin + taken.bytes;
-    if (!span) {  // the next chunk begins with it, and with more of it
+    if (!span) {  // the header is incomplete; the next chunk starts with it
       if (at < chunk.size())
         taken.bytes_needed = chunk.size() - at <= record::kMagicAt ? record::kMagicAt + 1 : record::kHeaderBytes;
       return taken;
@@ -115,12 +115,12 @@ Task<Result<std::optional<int64_t>>> SegmentReader::position_of(runtime::File& f
     WEIR_CO_TRY(const SteppedOver stepped, step_over(ByteView(chunk).first(count), from));
     position += static_cast<int64_t>(stepped.bytes);
     if (stepped.span) co_return position;
-    if (stepped.bytes == 0) break;  // the end of the file cuts a header short: the reading path says so
+    if (stepped.bytes == 0) break;  // the file ends inside a header, which read() reports
   }
   co_return std::nullopt;
 }
 
-// The end of a range is the end of what is written, or a batch that the offset index names: nobody steps over those in between.
+// A range ends at the end of the written data or at an offset index entry, so the batches in between need not be read.
 Task<Result<std::optional<LogRange>>> SegmentReader::find_range(Offset from, Offset below, Offset written_end, size_t bytes_max,
                                                                 size_t bytes_min) {
   WEIR_ASSERT(from < below && below <= written_end, from, below, written_end);
@@ -141,14 +141,14 @@ Task<Result<std::optional<LogRange>>> SegmentReader::find_range(Offset from, Off
   };
   if (below == written_end && limit >= end) co_return range_to(end, written_end);
 
-  // The last batch that an entry names, begins within the limit, and has nothing before it that may not be seen.
+  // Find the last indexed batch that starts within the limit and has only visible batches before it.
   const int64_t relative = below - data_.base_offset;
   const auto fits = [&](const OffsetEntry& entry) { return entry.position <= limit && entry.relative_offset <= relative; };
   const Result<std::optional<OffsetEntry>> entry =
       co_await data_.offset_index.last_where(data_.files, data_.path(kOffsetIndexSuffix), fits);
   if (!entry || !*entry || (*entry)->position <= *begin) co_return std::nullopt;
   WEIR_CO_TRY(const std::optional<record::BatchSpan> named, co_await verified_span(**entry));
-  if (!named || !named->first_offset) co_return std::nullopt;  // a legacy message does not say where it begins
+  if (!named || !named->first_offset) co_return std::nullopt;  // a legacy message does not store its first offset
   co_return range_to((*entry)->position, *named->first_offset);
 }
 
@@ -166,7 +166,7 @@ Task<Result<std::optional<record::BatchSpan>>> SegmentReader::span_at(int64_t po
 
 Task<Result<std::optional<record::BatchSpan>>> SegmentReader::verified_span(OffsetEntry entry) {
   WEIR_CO_TRY(const std::optional<record::BatchSpan> span, co_await span_at(entry.position));
-  // Followers of Kafka 3 make one entry for all batches they append at once: the offset of the last, the position of the first.
+  // Kafka 3 followers write one entry for all batches of an append: the offset of the last and the position of the first.
   if (span && span->last_offset <= data_.base_offset + entry.relative_offset) co_return span;
   indexes_damaged_ = true;
   co_return std::nullopt;
@@ -178,7 +178,7 @@ Task<Result<int64_t>> SegmentReader::position_before(Offset offset) {
   const Result<std::optional<OffsetEntry>> entry = co_await data_.offset_index.last_where(
       data_.files, data_.path(kOffsetIndexSuffix), [relative](const OffsetEntry& e) { return e.relative_offset <= relative; });
   if (!entry && entry.error().code() != ErrorCode::kCorruptMessage) co_return fail(entry.error());
-  if (!entry) {  // the file is shorter than it was
+  if (!entry) {  // the index file was truncated
     indexes_damaged_ = true;
     co_return int64_t{0};
   }
@@ -199,7 +199,7 @@ Task<Result<bool>> SegmentReader::verify(TimeEntry entry) {
       if (!batch && batch.error().code() != ErrorCode::kCorruptMessage) co_return fail(batch.error());
       if (!batch || !*batch) break;
       if ((*batch)->last_offset() < named) continue;
-      // Some leaders of Kafka name the record that has the timestamp, not the last of its batch.
+      // Some Kafka leaders index the offset of the record with the timestamp, not the last offset of its batch.
       if ((*batch)->first_offset() <= named && (*batch)->max_timestamp() == entry.timestamp) co_return true;
       break;
     }
@@ -232,7 +232,7 @@ Task<Result<TimestampOffset>> SegmentReader::find_largest_timestamp() {
 }
 
 Task<Result<Offset>> SegmentReader::offset_before(TimestampMs target) {
-  // Everything up to the last time entry before `target` is too old.
+  // All records up to the last time index entry before `target` are older than `target`.
   WEIR_CO_TRY(const std::optional<TimeEntry> older,
               co_await data_.time_index.last_where(data_.files, data_.path(kTimeIndexSuffix),
                                                    [target](const TimeEntry& entry) { return entry.timestamp < target; }));

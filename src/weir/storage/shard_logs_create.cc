@@ -12,20 +12,21 @@
 namespace weir::storage {
 namespace {
 
-constexpr size_t kSyncedOneByOneMax = 4;  // more new directories are made durable by one sync of the file system
-constexpr size_t kPerBatch = 1000;        // of one sync
-constexpr size_t kPerTurn = 8;            // made before others run: a directory and a file in it take about 0.1 ms
+constexpr size_t kSyncedOneByOneMax = 4;  // larger batches are made durable with syncfs
+constexpr size_t kPerBatch = 1000;        // logs per syncfs
+constexpr size_t kPerTurn = 8;            // logs between yields; each takes about 0.1 ms
 
 }  // namespace
 
-// How many logs lie in each directory.
+// Returns the number of logs in each directory.
 std::vector<size_t> ShardLogs::count_logs() const {
   std::vector<size_t> counts(directories_.size(), 0);
   for (const auto& [partition, entry] : logs_) ++counts[entry.dir];
   return counts;
 }
 
-// The directory that somebody wished for, else the online one with the fewest logs; dirs.size() when all are offline.
+// Returns the preferred directory, or else the online one with the fewest logs. Returns the number of directories if all are
+// offline.
 size_t ShardLogs::choose_dir(const TopicPartition& partition, const std::vector<size_t>& counts) const {
   const auto preferred = preferred_.find(partition);
   if (preferred != preferred_.end() && !directories_[preferred->second].is_offline()) return preferred->second;
@@ -37,7 +38,7 @@ size_t ShardLogs::choose_dir(const TopicPartition& partition, const std::vector<
   return best;
 }
 
-// The log that is there already, nullptr when one may be made.
+// Returns the existing log, or null if a new one may be created.
 Task<Result<Log*>> ShardLogs::existing_log(const LogManager::NewLog& wanted) {
   const auto& [topic, partition, topic_id, options_wanted, existence] = wanted;
   if (!is_topic_name(topic) || partition < PartitionIndex(0)) {
@@ -54,7 +55,7 @@ Task<Result<Log*>> ShardLogs::existing_log(const LogManager::NewLog& wanted) {
                      fmt::format("the existing log of {}-{} has topic id {}", topic, partition, existing->topic_id.text()));
     }
     if (!topic_id.is_zero() && existing->topic_id.is_zero()) {
-      // A crash between the directory and the file in it, or a log from before topics had ids.
+      // The node crashed before it wrote partition.metadata, or the log predates topic ids.
       const Result<void> written = co_await write_partition_metadata(environment_.disk, existing->log->path(), topic_id);
       if (!written) co_return fail(ErrorCode::kKafkaStorageError, written.error().describe());
       existing->topic_id = topic_id;
@@ -79,7 +80,7 @@ Task<Result<Log*>> ShardLogs::existing_log(const LogManager::NewLog& wanted) {
   co_return nullptr;
 }
 
-// Somebody removed a directory by hand, or a disk lost it: the log begins anew, and that must not go unnoticed.
+// Reports a log that a checkpoint lists but that was deleted externally or lost by the disk. Returns whether it did.
 bool ShardLogs::report_if_lost(const TopicPartition& partition) const {
   bool is_reported = false;
   for (const auto& dir : directories_.all()) {
@@ -92,7 +93,7 @@ bool ShardLogs::report_if_lost(const TopicPartition& partition) const {
   return is_reported;
 }
 
-// No checkpoint knows them, as when a disk was replaced. One line, however many there are.
+// Reports, in one line, the expected logs that no checkpoint lists, as after a disk replacement.
 void ShardLogs::report_missing(const std::vector<TopicPartition>& partitions) const {
   constexpr size_t kNamed = 5;
   if (partitions.empty()) return;
@@ -106,7 +107,7 @@ void ShardLogs::report_missing(const std::vector<TopicPartition>& partitions) co
       partitions.size(), names, partitions.size() > kNamed ? ", ..." : "");
 }
 
-// A log of the same name may have lain here before: what checkpoints say of it must go first, those too that are being written.
+// Removes the checkpoint entries of earlier logs with the same names, including entries that are being written now.
 Task<Result<void>> ShardLogs::forget_checkpointed(ManagedDirectory& dir, const std::vector<Creation*>& batch) {
   WEIR_CO_CHECK(co_await dir.wait_for_checkpoints());
   for (const std::string_view file : kCheckpointFiles) {
@@ -116,8 +117,8 @@ Task<Result<void>> ShardLogs::forget_checkpointed(ManagedDirectory& dir, const s
   co_return Result<void>();
 }
 
-// The directory of one log with its partition.metadata. One by one each step is durable before the next; in a batch the name
-// of the file comes when the file is durable (make_batch()), so that a crash leaves no half of it.
+// Creates the directory of one log with its partition.metadata. Outside a batch, each step is durable before the next. In a
+// batch, make_directories() renames the file once its contents are durable, so that a crash cannot leave it incomplete.
 Task<Result<void>> ShardLogs::make_directory(Creation& creation, bool in_batch) {
   runtime::Disk& disk = environment_.disk;
   const Result<void> made = co_await disk.create_directory(creation.path);
@@ -184,8 +185,8 @@ Task<std::vector<Result<Log*>>> ShardLogs::create_logs(std::vector<LogManager::N
   std::vector<Creation> creations(wanted.size());
   std::vector<size_t> counts = count_logs();
   std::vector<std::vector<Creation*>> missing(directories_.size());
-  std::vector<TopicPartition> unknown;     // that should have been here
-  std::map<TopicPartition, size_t> first;  // of those to be made: a partition named twice is made once
+  std::vector<TopicPartition> unknown;     // expected on this node but not found
+  std::map<TopicPartition, size_t> first;  // the first request for each new log, so that duplicates share it
   for (size_t i = 0; i < wanted.size(); ++i) {
     Creation& creation = creations[i];
     creation.result = co_await existing_log(wanted[i]);

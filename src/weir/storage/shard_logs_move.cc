@@ -17,7 +17,7 @@ constexpr size_t kFinalCopyStepBytes = size_t{1} << 20;
 
 Error as_storage_error(const Error& error) { return {ErrorCode::kKafkaStorageError, error.describe()}; }
 
-// All that is written to `log`, which is held, is in `copy` afterwards, and synced.
+// Copies all remaining written data of `log`, which is held, and fsyncs the copy.
 Task<Result<void>> copy_remainder(runtime::Executor& executor, Log& log, Log& copy) {
   for (;;) {
     WEIR_CO_TRY(const CopyStep step, co_await copy_some(log, copy, kFinalCopyStepBytes));
@@ -76,7 +76,7 @@ Task<Result<Log*>> ShardLogs::begin_move(TopicPartition partition, size_t direct
   co_return fail(as_storage_error(done.error()));
 }
 
-// One that can be gone on with: not half made by the last run, and not of an earlier topic of that name.
+// A copy can be resumed unless the previous run left it half created or it belongs to an earlier topic of the same name.
 Task<bool> ShardLogs::has_resumable_copy(const TopicPartition& partition, const Entry& log, size_t directory) {
   const auto found = copies_.find(partition);
   if (found == copies_.end() || found->second.entry.dir != directory) co_return false;
@@ -96,11 +96,11 @@ Task<Result<void>> ShardLogs::make_copy(const TopicPartition& partition, const E
   std::vector<Creation*> batch{&creation};
   const Result<void> made = co_await make_directories(directories_[directory], batch);
   if (!made && !is_passing(made.error())) directories_[directory].health().take_offline(made.error());
-  copies_.emplace(partition, Copy{{nullptr, log.topic_id, directory}, creation.path});  // also half of it, to be removed
+  copies_.emplace(partition, Copy{{nullptr, log.topic_id, directory}, creation.path});  // even on failure, so it is removed
   co_return made;
 }
 
-// Of one that the last run left all behind its recovery point is looked through: nobody vouches for it.
+// A copy that the previous run left is never trusted: it is recovered from its recovery point.
 Task<Result<void>> ShardLogs::open_copy(const TopicPartition& partition, const Entry& log, Copy& copy) {
   LogRecovery recovery;
   const Checkpoint& points = directories_[copy.entry.dir].checkpoint(kRecoveryPointFile);
@@ -140,7 +140,7 @@ Task<Result<void>> ShardLogs::finish_move(TopicPartition partition) {
   co_await old_files->abandon();
   const Result<void> checkpointed = co_await directories_[entry->second.dir].write_checkpoint(kRecoveryPointFile);
   if (!checkpointed) environment_.log.warning("checkpoint: {}", checkpointed.error().describe());
-  // What cannot be renamed now is known by its token at the next start.
+  // If the rename fails, the next start identifies the old directory by its token.
   Result<std::string> renamed = co_await rename_away(old, partition, DirectoryKind::kDelete);
   if (renamed)
     delete_later(std::move(*renamed), duration_of_ms(log.options().file_delete_delay_ms));
@@ -150,11 +150,11 @@ Task<Result<void>> ShardLogs::finish_move(TopicPartition partition) {
   co_return Result<void>();
 }
 
-// Gives the copy the partition's name. When it fails both logs are as before, but that the copy may have its name already.
+// Renames the copy to the partition's name. On failure both logs are unchanged, except that the copy may already have that name.
 Task<Result<void>> ShardLogs::promote_copy(const TopicPartition& partition, const Entry& log, const Entry& moved) {
   ManagedDirectory& dir = directories_[moved.dir];
   Log& copy = *moved.log;
-  // What was deleted stays deleted, and what consumers have seen is known.
+  // Checkpoint the log start offset and high watermark in the new directory first, so that a crash loses neither.
   copy.note_high_watermark(log.log->noted_high_watermark());
   WEIR_CO_CHECK(co_await dir.write_checkpoint(kLogStartFile));
   WEIR_CO_CHECK(co_await dir.write_checkpoint(kReplicationFile));
@@ -168,7 +168,7 @@ Task<Result<void>> ShardLogs::promote_copy(const TopicPartition& partition, cons
   if (renamed) renamed = co_await environment_.disk.sync_directory(dir.path());
   copy.directory_renamed(path);
   if (renamed) co_return renamed;
-  // Nobody knows which name a later start will find: the old log goes on, and must be the one that counts.
+  // It is unknown which name the next start will find. The old log continues and must be marked as the current one.
   dir.health().take_offline(renamed.error());
   const Result<void> aborted = co_await mark_move_aborted(environment_.disk, log.log->path());
   if (!aborted) directories_[log.dir].health().take_offline(aborted.error());

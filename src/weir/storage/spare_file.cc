@@ -10,7 +10,7 @@
 namespace weir::storage {
 namespace {
 
-constexpr int64_t kSpareStepBytes = 4 << 10;  // a block of most file systems
+constexpr int64_t kSpareStepBytes = 4 << 10;  // the block size of most file systems
 
 }  // namespace
 
@@ -33,7 +33,7 @@ runtime::Task<void> SpareFile::renew(int64_t usable_bytes, size_t logs) {
   const int64_t wanted = std::min(needed, most) / kSpareStepBytes * kSpareStepBytes;
   if (wanted <= bytes_) co_return;
   const Result<void> grown = co_await grow_to(wanted);
-  // Only the space counts: without it there is none, and the next look tries again.
+  // A failure only leaves less space reserved, and the next call retries.
   if (!grown) environment_.log.warning("cannot reserve disk space for the next start: {}", grown.error().describe());
 }
 

@@ -1,8 +1,9 @@
-// Space that a log directory keeps for its next start: a start must write, also on a disk that others have filled to the last
-// byte.
+// Disk space that a log directory reserves for the next start, which must be able to write even if other programs have filled the
+// disk. The space is a file of random bytes, which a file system cannot compress. The file is never read.
 //
-// Owner    LogManager. The space is a file of random bytes, which no file system makes smaller; nobody reads it.
-// Format   docs/formats/log-directory.md
+// Owner: ManagedDirectory.
+//
+// Format: docs/formats/log-directory.md.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +16,7 @@
 namespace weir::storage {
 
 inline constexpr std::string_view kSpareFile = "weir-spare";
-// What a start writes grows with its logs: their rows in checkpoints, a metadata record and a small file each.
+// A start writes more with each log: checkpoint entries, a metadata record and a small file.
 inline constexpr int64_t kSpareBytes = 256 << 10;
 inline constexpr int64_t kSpareBytesPerLog = 512;
 
@@ -23,10 +24,10 @@ class SpareFile {
  public:
   SpareFile(runtime::Environment& environment, const std::string& dir) : environment_(environment), dir_(dir) {}
 
-  // At a start, before anything is written: gives the space back when no more than that is usable.
+  // Call at startup, before any write. Deletes the file if less space than its size is free.
   runtime::Task<void> open();
-  // While the node runs: lets it grow to what `logs` need; on a full disk to 3/4 of what is left, so that the next start has
-  // some too.
+  // Call periodically. Grows the file to what `logs` logs need, but to at most 3/4 of the available space, so that later starts
+  // have some too.
   runtime::Task<void> renew(int64_t usable_bytes, size_t logs);
 
  private:

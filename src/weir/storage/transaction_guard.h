@@ -1,9 +1,9 @@
-// The first batch of a producer's transaction in a log: the transaction's coordinator must know of the log before it comes, or
-// nobody would end the transaction there.
+// Guards the first batch of a transaction in a log. The transaction coordinator must know about the partition before that batch
+// is appended, or the transaction would never be ended there.
 //
-// Who appends takes a guard (Log::guard_transaction), asks the coordinator, and appends with the guard. It is good until the
-// producer writes in a transaction here or is sent a marker: an answer about a transaction that has ended meanwhile admits
-// nothing.
+// The caller gets a guard from Log::guard_transaction(), verifies the transaction with the coordinator, and passes the guard to
+// the append. The guard is valid until the producer writes a transactional batch to this log or receives a marker, so a late
+// response about a transaction that has ended admits nothing.
 #pragma once
 
 #include <cstdint>
@@ -13,15 +13,15 @@
 namespace weir::storage {
 
 enum class TransactionGuard : uint64_t {
-  kNone = 0,               // the transaction must have begun here
-  kNotAsked = UINT64_MAX,  // whoever appends answers for it
+  kNone = 0,               // the transaction must already be open in this log
+  kNotAsked = UINT64_MAX,  // no check; the caller is responsible
 };
 
 struct TransactionOpening {
   ProducerId producer_id;
   ProducerEpoch producer_epoch;
-  int32_t base_sequence = -1;   // -1 where batches have none: positions of groups
-  bool begins_at_zero = false;  // transactions of version 2: each has an epoch of its own
+  int32_t base_sequence = -1;   // -1 for batches without sequence numbers (offset commits)
+  bool begins_at_zero = false;  // transaction version 2, where each transaction has its own epoch
 };
 
 }  // namespace weir::storage

@@ -1,6 +1,6 @@
-// The batches of a .log file, as many at once as fit a buffer.
+// Reads the batches of a .log file, as many at a time as fit in a buffer.
 //
-// Owner    one pass of the cleaner; keeps the file open. The buffer is the pass's, for one file after another.
+// Owner: a CleaningPass, which reuses the buffer for each file. The reader keeps the file open.
 #pragma once
 
 #include <memory>
@@ -13,26 +13,26 @@ namespace weir::storage {
 
 class ChunkReader {
  public:
-  // `end` is the size of the file. `buffer` grows for a batch that is larger.
+  // `end` is the file size. `buffer` grows if a batch does not fit.
   ChunkReader(std::shared_ptr<runtime::File> file, int64_t end, Bytes& buffer)
       : file_(std::move(file)), end_(end), buffer_(buffer) {}
 
-  // Bytes that begin where a batch begins and hold at least one; none at the end. Errors: kCorruptMessage (one is cut short), and
-  // what reading says.
+  // Returns bytes that start with at least one whole batch, or nothing at the end of the file. Errors: kCorruptMessage (a
+  // truncated batch), and read errors.
   runtime::Task<Result<ByteView>> read();
-  // Of them, so many are done with: whole batches.
+  // Consumes `bytes` of them, which must be whole batches.
   void take(size_t bytes);
-  // Of the file, behind what was taken.
+  // The bytes of the file that have not been consumed.
   int64_t left() const { return end_ - position_; }
-  // Read since the last call.
+  // Returns the bytes read since the last call.
   size_t take_count() { return std::exchange(read_, 0); }
 
  private:
   std::shared_ptr<runtime::File> file_;
   int64_t end_;
-  int64_t position_ = 0;  // of buffer_[begin_] in the file
+  int64_t position_ = 0;  // the file position of buffer_[begin_]
   Bytes& buffer_;
-  size_t begin_ = 0;  // what is in the buffer and not taken
+  size_t begin_ = 0;  // [begin_, filled_) of the buffer has not been consumed
   size_t filled_ = 0;
   size_t read_ = 0;
 };

@@ -25,7 +25,7 @@ const LogOptions& CleanableLog::options() const { return core_->context().option
 uint64_t CleanableLog::generation() const { return core_->segments().generation(); }
 
 Offset CleanableLog::cleaned_end(const Log& log) { return log.core_->cleaned_end; }
-// A checkpoint beyond the end is of records that are lost: others will have their offsets.
+// A checkpoint beyond the log end refers to lost records, whose offsets will be reused.
 void CleanableLog::note_cleaned(Offset end) { core_->cleaned_end = end <= core_->context().offsets.end ? end : kNoOffset; }
 Offset CleanableLog::dirty() const { return std::max(core_->cleaned_end, core_->context().offsets.start); }
 

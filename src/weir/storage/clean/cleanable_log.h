@@ -1,12 +1,15 @@
-// A log as compaction sees it: its sealed segments, and the exchange of some of them for one that a pass has written.
+// The compaction interface of a log: lists its sealed segments and replaces a run of them with a cleaned segment.
 //
-// Owner    whoever has the log; a value that must not outlive it.
-// Shard    the log's.
-// Format   docs/formats/segment.md, "Suffixes".
-// Holds    - the files of one segment stand for all it was made of at every moment, whatever a power cut leaves
-//          - readers go on: those that were at an old segment look again in the new one, and ranges that were lent keep the old
-//          file
-//          - a pass is one of the log's own tasks: whoever closes, moves or deletes the log ends it first
+// Owner: the caller. The object is a handle that must not outlive the log.
+//
+// Shard: the log's.
+//
+// Format: docs/formats/segment.md, "Suffixes".
+//
+// Invariants:
+// - After a crash at any point, either the old segments or the cleaned segment are complete.
+// - Reads continue. A read of a replaced segment is repeated on the new one, and file ranges in use keep the old file open.
+// - A pass runs as a task of the log, so closing, moving or deleting the log ends it first.
 #pragma once
 
 #include <memory>
@@ -22,47 +25,49 @@
 
 namespace weir::storage {
 
-// Something that takes a while and needs the log to be there. The one who begins it waits for `over`, not for the log.
+// A long-running task that needs the log to stay alive. The caller waits for `finished` instead of holding on to the log.
 class LogTask {
  public:
   virtual ~LogTask() = default;
   virtual Task<void> run(CleanableLog log) = 0;
-  runtime::Event finished;  // also when the log went meanwhile
+  runtime::Event finished;  // also set if the log was closed meanwhile
 };
 
 class CleanableLog {
  public:
   explicit CleanableLog(Log& log) : core_(log.core_.get()) {}
 
-  // False when the log is closed or has failed.
+  // Starts `task`. Returns false if the log is closed or has failed.
   bool begin(std::shared_ptr<LogTask> task);
   runtime::StopToken stop() const;
   const LogServices& services() const;
   const std::string& path() const;
   const LogOptions& options() const;
 
-  // Where the last pass ended; the log start where none ever did, or what it left behind is gone.
+  // The first dirty offset: where the last pass ended, or the log start offset if that is higher.
   Offset dirty() const;
-  static Offset cleaned_end(const Log& log);  // as the checkpoint has it; kNoOffset: not there
+  static Offset cleaned_end(const Log& log);  // the checkpoint value; kNoOffset if there is none
   void note_cleaned(Offset end);
-  // Every record below is decided, replicated and durable: what it replaces may go.
+  // Records below this offset are replicated, durable and not in an open transaction, so the records that they supersede can be
+  // removed.
   Offset stable_end() const;
 
-  // Those that take no more records, oldest first; and where the last of them ends.
+  // The sealed segments, oldest first, and the offset where the last one ends.
   std::vector<std::shared_ptr<Segment>> sealed() const;
   Offset sealed_end() const;
   ProducerLastBatches producers() const;
   Task<Result<std::vector<AbortedTransaction>>> aborted(Offset below) const;
 
-  // Changes with each truncation and exchange; what was read before one may not be true.
+  // Changes with each truncation and segment replacement, which invalidates earlier reads.
   uint64_t generation() const;
-  // A segment that is to replace others, from `base` on: its files are called .cleaned, and there is none of them.
+  // Creates an empty .cleaned segment at `base`, after deleting any leftover files.
   Task<Result<std::shared_ptr<Segment>>> begin_segment(Offset base);
-  // Removes the files of one that came to nothing; not after exchange(), which does it where it must.
+  // Deletes the files of an abandoned .cleaned segment. Do not call it after replace_segments(), which cleans up itself.
   Task<void> discard(Offset base);
-  // Puts `cleaned`, whose files are whole and synced, in the place of `old`, a run of sealed() as it was at `cuts`; returns the
-  // new cuts(). Errors: kCancelled (the log is another one since: truncated, or some of them are gone), kKafkaStorageError,
-  // kNoSpace, kUnavailable.
+  // Replaces `old`, a run of sealed() at `generation`, with `cleaned`, whose files are complete and fsynced. Returns the new
+  // generation().
+  //
+  // Errors: kCancelled (the log was truncated, or one of the segments was deleted), kKafkaStorageError, kNoSpace, kUnavailable.
   Task<Result<uint64_t>> replace_segments(std::vector<std::shared_ptr<Segment>> old, std::shared_ptr<Segment> cleaned,
                                           uint64_t generation);
 

@@ -9,22 +9,22 @@
 namespace weir::storage {
 namespace {
 
-constexpr size_t kTopicsPerTurn = 64;  // whose options are looked up before others run
+constexpr size_t kTopicsPerTurn = 64;  // topics whose options are looked up between yields
 constexpr Duration kRetryFailed = 10min;
-constexpr Duration kRetryTransient = 30s;  // a full disk: compaction is what gives space back
-constexpr Duration kRetryChanged = 5s;     // a log that was truncated meanwhile may be again
-constexpr Duration kPauseMin = 100ms;      // a pause of 0 would be a loop without one
-constexpr Duration kConfigInterval = 1s;   // while a pass runs
-constexpr double kUnthrottled = 1e18;      // bytes a second
-constexpr size_t kCandidatesPerTurn = 16;  // looked at before others run: some microseconds each
+constexpr Duration kRetryTransient = 30s;  // short, because compaction frees space on a full disk
+constexpr Duration kRetryChanged = 5s;     // a log that was just truncated may be truncated again
+constexpr Duration kPauseMin = 100ms;      // a pause of 0 would be a busy loop
+constexpr Duration kConfigInterval = 1s;   // how often the rate is reread during a pass
+constexpr double kUnthrottled = 1e18;      // bytes per second
+constexpr size_t kCandidatesPerTurn = 16;  // examined between yields; each takes a few microseconds
 
-// Reads the timestamps of sealed segments, which the log then remembers.
+// Loads the timestamps of the sealed segments, which then cache them.
 class LoadTimestampsTask final : public LogTask {
  public:
   Task<void> run(CleanableLog log) override {
     const std::vector<std::shared_ptr<Segment>> segments = log.sealed();
     for (size_t i = 0; i < segments.size() && !log.stop().stop_requested(); ++i) {
-      // What cannot be read stays unknown, and the pass that reads it says why.
+      // Errors are ignored here. The pass that reads the segment reports them.
       (void)co_await segments[i]->load_first_timestamp();
       (void)co_await segments[i]->load_largest_timestamp();
     }
@@ -51,7 +51,7 @@ Task<std::vector<Cleaner::CompactedLog>> Cleaner::compacted() const {
   std::string topic;
   std::optional<CleaningRules> rules;
   size_t topics = 0;
-  for (const FoundLog& log : logs_.logs()) {  // by topic; of each only the name, since logs come and go meanwhile
+  for (const FoundLog& log : logs_.logs()) {  // sorted by topic; use only the names, because logs can be removed
     if (log.partition.topic != topic) {
       if (++topics % kTopicsPerTurn == 0) co_await runtime::yield(environment_.executor);
       topic = log.partition.topic;
@@ -94,8 +94,8 @@ Task<std::optional<Cleaner::CompactedLog>> Cleaner::choose_next() {
   for (const CompactedLog& found : all) {
     if (candidates.size() % kCandidatesPerTurn == kCandidatesPerTurn - 1) co_await runtime::yield(environment_.executor);
     co_await load_timestamps(found);
-    Log* log = logs_.find(found.partition.topic, found.partition.partition);  // logs come and go meanwhile
-    // A copy on its way to another disk takes the log's place: it would bring back keys whose end was compacted away meanwhile.
+    Log* log = logs_.find(found.partition.topic, found.partition.partition);  // the log may have been removed meanwhile
+    // Skip a log that is being moved. Its copy would restore keys whose tombstones were compacted away meanwhile.
     const bool may_be_cleaned =
         log != nullptr && !log->failure() && !retry_at_.contains(found.partition) && !logs_.has_copy(found.partition);
     candidates.push_back(may_be_cleaned ? candidate_of(found, *log) : Candidate{});
@@ -121,7 +121,7 @@ Task<Result<void>> Cleaner::clean(CompactedLog next, CleanerOptions options, run
   while (!co_await pass->finished.wait(executor, Deadline::at(executor.now() + kConfigInterval), stop)) {
     if (stop.stop_requested()) {
       pass->cancel();
-      throttle_->set_rate(kUnthrottled);  // nothing more is read, and what was read need not be waited for
+      throttle_->set_rate(kUnthrottled);  // the pass reads nothing more, so it need not wait
       (void)co_await pass->finished.wait(executor);
     }
     throttle_->set_rate(config_.options().io_bytes_per_second_max);
@@ -129,7 +129,8 @@ Task<Result<void>> Cleaner::clean(CompactedLog next, CleanerOptions options, run
   record_pass(next, *pass, executor.now() - begun);
   WEIR_CO_CHECK(pass->result);
   const Result<void> saved = co_await logs_.write_checkpoints();
-  if (!saved) environment_.log.warning("checkpoint: {}", saved.error().describe());  // the next pass does a part of it again
+  // Without the checkpoint, the next pass repeats some work.
+  if (!saved) environment_.log.warning("checkpoint: {}", saved.error().describe());
   if (pass->counts.bytes_read == 0) co_return fail(ErrorCode::kCancelled, "nothing to compact");
   co_return Result<void>();
 }

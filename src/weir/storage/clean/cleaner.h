@@ -1,11 +1,14 @@
-// The one cleaner of a node: looks which compacted log is the dirtiest, cleans it, looks again.
+// The log cleaner of a node. It repeatedly selects the dirtiest compacted log and compacts it.
 //
-// Owner    node, beside the retention of the same logs.
-// Shard    the logs'; what costs time runs on Offload.
-// Bounds   one log at a time; log.cleaner.io.max.bytes.per.second; see pass.h for memory.
-// Holds    - internal topics come first
-//          - a log that cannot be cleaned is left alone for a while and holds up no other
-//          - cleaner-offset-checkpoint names an offset only when all below it is clean, durably
+// Owner: the node.
+//
+// Shard: the logs'. CPU-heavy work runs on offload threads.
+//
+// Invariants:
+// - One log is compacted at a time, within log.cleaner.io.max.bytes.per.second. See cleaning_pass.h for memory limits.
+// - Internal topics have priority.
+// - A log whose compaction fails is skipped for a while and does not delay other logs.
+// - cleaner-offset-checkpoint lists an offset only when everything below it is durably compacted.
 #pragma once
 
 #include <map>
@@ -20,23 +23,23 @@
 namespace weir::storage {
 
 struct CleanerOptions {
-  Duration pause = 15s;                    // log.cleaner.backoff.ms, when nothing is dirty enough
+  Duration pause = 15s;                    // log.cleaner.backoff.ms: the wait when no log is dirty enough
   double io_bytes_per_second_max = 1e300;  // log.cleaner.io.max.bytes.per.second
-  PassOptions pass;                        // but for the rules, which are the topic's
+  PassOptions pass;                        // `pass.rules` is replaced with the topic's rules
 };
 
-// What is configured, asked each time: a change acts at once.
+// Supplies the current configuration. It is read on each use, so changes apply at once.
 class CleanerConfig {
  public:
   virtual CleanerOptions options() const = 0;
-  // nullopt: the topic is not compacted.
+  // Returns nullopt if the topic is not compacted.
   virtual std::optional<CleaningRules> rules_of(std::string_view topic) const = 0;
 
  protected:
   ~CleanerConfig() = default;
 };
 
-// For /metrics; of all passes, or of the last one.
+// Metrics: totals, and the figures of the last pass.
 struct CleanerStats {
   uint64_t passes = 0;
   uint64_t failures = 0;
@@ -45,24 +48,24 @@ struct CleanerStats {
   uint64_t bytes_reclaimed = 0;
   PassCounts last;
   Duration last_duration{};
-  double max_dirty_ratio = 0;  // share that is dirty of the log where it is the largest
-  int64_t overdue_ms = 0;      // since max.compaction.lag.ms asked for a pass, of the log where it is the longest
-  MonoTime last_scan;          // when it looked for work last
+  double max_dirty_ratio = 0;  // of the dirtiest log
+  int64_t overdue_ms = 0;      // the longest time by which a log exceeds max.compaction.lag.ms
+  MonoTime last_scan;          // when the cleaner last checked for work
 };
 
 class Cleaner {
  public:
-  // All outlive it.
+  // All arguments must outlive the cleaner.
   Cleaner(runtime::Environment& environment, LogManager& logs, const CleanerConfig& config);
 
-  // Cleans until `stop`; what is under way then ends soon.
+  // Runs until `stop`, which also cancels the current pass.
   Task<void> run(runtime::StopToken stop);
 
-  // Logs that could not be cleaned when it was tried last, and why.
+  // The logs whose last compaction failed, with the error.
   const std::map<TopicPartition, Error>& failures() const { return failures_; }
   const CleanerStats& stats() const { return stats_; }
   const LogManager& logs() const { return logs_; }
-  // Bytes that wait to be cleaned in it.
+  // The bytes of the log that await compaction.
   int64_t dirty_bytes(const TopicPartition& partition) const;
 
  private:
@@ -83,7 +86,7 @@ class Cleaner {
   const CleanerConfig& config_;
   std::shared_ptr<Throttle> throttle_ = std::make_shared<Throttle>();
   std::map<TopicPartition, Error> failures_;
-  std::map<TopicPartition, MonoTime> retry_at_;  // until then
+  std::map<TopicPartition, MonoTime> retry_at_;  // logs to skip until the given time
   std::set<TopicPartition> partially_cleaned_;
   CleanerStats stats_;
 };

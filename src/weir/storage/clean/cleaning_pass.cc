@@ -12,7 +12,7 @@
 namespace weir::storage {
 namespace {
 
-// Takes whole batches from the beginning of `bytes` until `take` says no; returns how many bytes.
+// Passes the whole batches at the start of `bytes` to `take` until it returns false. Returns the bytes consumed.
 template <typename Take>
 Result<size_t> take_batches(ByteView bytes, Take take) {
   record::Batches batches(bytes);
@@ -24,7 +24,7 @@ Result<size_t> take_batches(ByteView bytes, Take take) {
   }
 }
 
-// Of a segment that is not read soon.
+// Evicts a segment that will not be read soon from the page cache.
 Task<void> leave_cache(runtime::Environment& environment, std::shared_ptr<runtime::File> file) {
   auto* const cached = dynamic_cast<runtime::CachedFile*>(file.get());
   if (cached == nullptr) co_return;
@@ -32,7 +32,7 @@ Task<void> leave_cache(runtime::Environment& environment, std::shared_ptr<runtim
   (void)co_await environment.offload.run(environment.executor, leave);
 }
 
-// Where a batch lies is under no checksum.
+// Validates base offsets, which the CRC does not cover.
 class RisingOffsets {
  public:
   RisingOffsets(Offset from, Offset below) : next_(from), below_(below) {}
@@ -102,7 +102,7 @@ Task<Result<void>> CleaningPass::clean(CleanableLog& log) {
   const double room = static_cast<double>(slots) * options_.key_load;
   const size_t keys_max = std::max<size_t>(1, std::min(static_cast<size_t>(room), static_cast<size_t>(target_end - dirty)));
   const HashSecret secret{environment.random.word(), environment.random.word()};
-  const auto make_table = [&] { return KeyTable(secret, dirty, keys_max, options_.key_load); };  // megabytes of zeros
+  const auto make_table = [&] { return KeyTable(secret, dirty, keys_max, options_.key_load); };  // zeroes megabytes
   KeyTable keys = co_await environment.offload.run(environment.executor, make_table);
   KeyScan scan(dirty, keys, TransactionTracker(aborted), producers, codecs_);
   scan.planted_aborted_key_wins = options_.planted_aborted_key_wins;
@@ -164,18 +164,18 @@ Task<Result<bool>> CleaningPass::scan_segment(CleanableLog& log, Segment& segmen
   co_return has_room;
 }
 
-// As many of `rest`, from the first on, as what stays of them leaves room for become one segment; how many were looked at.
+// Merges as many segments from the start of `rest` as fit in one after cleaning. Returns how many it processed.
 Task<Result<size_t>> CleaningPass::clean_group(CleanableLog& log, Segments rest, std::span<const SegmentToClean> infos,
                                                RecordFilter& filter) {
   const auto is_empty = [](const SegmentToClean& segment) { return segment.bytes == 0; };
-  if (std::ranges::all_of(infos, is_empty)) co_return infos.size();  // nothing in them, and nothing to gain
+  if (std::ranges::all_of(infos, is_empty)) co_return infos.size();  // nothing to gain
   const SegmentLimits room{.bytes = log.options().segment_bytes,
                            .index_entries = static_cast<size_t>(log.options().segment_index_bytes) / TimeEntry::kBytes};
   WEIR_CO_TRY(const std::shared_ptr<Segment> cleaned, co_await log.begin_segment(rest.front()->base_offset()));
   Result<void> done;
   int64_t bytes_before = 0;
   size_t at = 0;
-  size_t end = 0;  // of what is exchanged: behind it are empty ones
+  size_t end = 0;  // the number of segments to replace; trailing empty ones are excluded
   for (; done && at < infos.size(); ++at) {
     const SegmentToClean copied{
         .base_offset = cleaned->base_offset(), .bytes = cleaned->written_bytes(), .index_entries = cleaned->index_entries()};

@@ -1,12 +1,15 @@
-// One pass of compaction over one log: a walk through what is dirty, which finds the last record of each key, then a copy of the
-// log up to there without the records that do not count.
+// One compaction of one log. It scans the dirty section for the last offset of each key, then rewrites the log up to there
+// without the superseded records.
 //
-// Owner    the cleaner, and the log whose task it is.
-// Shard    the log's; what costs time runs on Offload.
-// Bounds   key_bytes_max for the keys, two buffers of buffer_bytes, and a large batch where there is one.
-// Holds    - segments are exchanged from the oldest on, each group durably before the next: no marker and no tombstone is gone
-//            before what it speaks of
-//          - a pass that ends early, for whatever reason, leaves a log that reads as before
+// Owner: shared by the Cleaner and the log that runs it as a task.
+//
+// Shard: the log's. CPU-heavy work runs on offload threads.
+//
+// Invariants:
+// - Memory is limited to key_bytes_max for the keys, two buffers of buffer_bytes, and any single larger batch.
+// - Segments are replaced oldest first, each group durably before the next, so a marker or tombstone is never removed before the
+//   records that it applies to.
+// - A pass that ends early, for any reason, leaves a log that is equivalent for consumers.
 #pragma once
 
 #include "weir/storage/clean/chunk_reader.h"
@@ -22,7 +25,7 @@ struct PassOptions {
   size_t key_bytes_max = 48 << 20;
   double key_load = 0.9;
   size_t buffer_bytes = 1 << 20;
-  // Tests of the tests.
+  // Planted bugs, which the tests must detect.
   bool planted_marker_before_data = false;
   bool planted_aborted_key_wins = false;
   bool planted_swap_before_sync = false;
@@ -31,13 +34,13 @@ struct PassOptions {
 struct PassCounts {
   int64_t bytes_read = 0;
   int64_t bytes_written = 0;
-  int64_t bytes_before = 0;  // of the segments that were exchanged
+  int64_t bytes_before = 0;  // the size of the replaced segments
   int64_t bytes_after = 0;
   FilterCounts records;
-  double key_table_used = 0;  // of its keys_max
+  double key_table_used = 0;  // as a fraction of its capacity
 };
 
-// The sealed segments of a log, as far as they are known without a look at the files.
+// Describes the sealed segments of a log without reading their files.
 std::vector<SegmentToClean> sealed_segment_info(const CleanableLog& log);
 
 class CleaningPass final : public LogTask {
@@ -46,13 +49,13 @@ class CleaningPass final : public LogTask {
       : options_(options), throttle_(std::move(throttle)) {}
 
   Task<void> run(CleanableLog log) override;
-  // Ends it soon, with kCancelled.
+  // Makes the pass end soon with kCancelled.
   void cancel() { stop_.request_stop(); }
 
-  // Once it is over. Errors: kCancelled (the log was truncated, closed or deleted meanwhile), kCorruptMessage, what its disk
-  // says.
+  // Valid once `finished` is set. Errors: kCancelled (the log was truncated, closed or deleted), kCorruptMessage, and disk
+  // errors.
   Result<void> result = fail(ErrorCode::kCancelled);
-  bool is_partial = false;  // for want of room for the keys: the next pass goes on there
+  bool is_partial = false;  // the key table filled up; the next pass continues from there
   PassCounts counts;
 
  private:
@@ -65,17 +68,17 @@ class CleaningPass final : public LogTask {
   Task<Result<void>> copy(CleanableLog& log, Segment& from, RecordFilter& filter, Segment& to);
   Task<Result<void>> write(CleanableLog& log, RecordFilter& filter, Segment& to);
   Task<Result<void>> finish(runtime::Environment& environment, Segment& cleaned);
-  // After each piece of work: waits its turn, and says when there is no more use in going on.
+  // Called after each chunk. Waits for the throttle, and fails with kCancelled if the pass should end.
   Task<Result<void>> throttle_and_check(CleanableLog& log, size_t bytes);
 
   PassOptions options_;
   std::shared_ptr<Throttle> throttle_;
   runtime::StopSource stop_;
   uint64_t generation_ = 0;
-  Offset target_end_;  // all that is read lies below
+  Offset target_end_;  // the pass reads only below this offset
   codec::Codecs codecs_;
-  Bytes buffer_;                         // what is read
-  Bytes out_;                            // what is written
+  Bytes buffer_;                         // input
+  Bytes out_;                            // output
   std::vector<RetainedBatch> retained_;  // the batches in out_
 };
 

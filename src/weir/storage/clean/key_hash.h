@@ -1,6 +1,6 @@
-// SipHash-2-4 with 128 bits of result: who does not know the secret cannot find two keys that look the same.
+// SipHash-2-4 with a 128-bit result. Without the secret, a producer cannot construct colliding keys.
 //
-// Source   J.-P. Aumasson, D. J. Bernstein, "SipHash: a fast short-input PRF", and its reference code for 128 bits.
+// Source: J.-P. Aumasson, D. J. Bernstein, "SipHash: a fast short-input PRF", and its reference code for 128 bits.
 #pragma once
 
 #include <bit>

@@ -1,8 +1,10 @@
-// The first walk of a pass: fills the table of keys from what no pass has looked at yet. Pure.
+// The first phase of a pass: fills the key table from the dirty section of the log. Does no I/O.
 //
-// Owner    one pass of the cleaner.
-// Holds    - records of aborted transactions count for nothing
-//          - everything in [from, end()) is in the table
+// Owner: a CleaningPass.
+//
+// Invariants:
+// - Records of aborted transactions are ignored.
+// - All other keys in [from, end()) are in the table.
 #pragma once
 
 #include <unordered_map>
@@ -13,10 +15,10 @@
 
 namespace weir::storage {
 
-// What is known of a producer that may go on writing: the batch that says so stays in the log, however empty.
+// Identifies the batch that preserves the state of an active producer. That batch stays in the log even if it becomes empty.
 struct ProducerLastBatch {
   Offset data = kNoOffset;  // last offset of its last batch
-  ProducerEpoch epoch;      // without one: the last marker of this epoch says what it may write with
+  ProducerEpoch epoch;      // without a data batch, the last marker of this epoch is preserved
   Offset marker = kNoOffset;
 };
 using ProducerLastBatches = std::unordered_map<ProducerId, ProducerLastBatch>;
@@ -26,12 +28,11 @@ class KeyScan {
   KeyScan(Offset from, KeyTable& keys, TransactionTracker transactions, ProducerLastBatches& producers, codec::Codecs& codecs)
       : from_(from), end_(from), keys_(keys), transactions_(std::move(transactions)), producers_(producers), codecs_(codecs) {}
 
-  // Takes the next batch. False when the table is full: then end() is the first offset that is not in it.
-  // Errors: kCorruptMessage.
+  // Adds the next batch. Returns false if the table is full; end() is then the first offset not in it. Errors: kCorruptMessage.
   Result<bool> add(const record::AnyBatch& batch);
   Offset end() const { return end_; }
 
-  bool planted_aborted_key_wins = false;  // tests of the tests
+  bool planted_aborted_key_wins = false;  // a planted bug, which the tests must detect
 
  private:
   Result<bool> add_records(const record::BatchView& batch);
@@ -43,7 +44,7 @@ class KeyScan {
   TransactionTracker transactions_;
   ProducerLastBatches& producers_;
   codec::Codecs& codecs_;
-  std::vector<std::pair<KeyHash, Offset>> found_;  // in one batch
+  std::vector<std::pair<KeyHash, Offset>> found_;  // the keys of the current batch
   Bytes scratch_;
 };
 

@@ -1,8 +1,10 @@
-// The last offset of each key in a stretch of a log: what tells a record that was written over from one that counts. Pure.
+// A hash table from each key in a section of a log to its last offset, like Kafka's offset map. Does no I/O.
 //
-// Owner    one pass of the cleaner, which asks it from one thread at a time.
-// Holds    - 20 bytes a slot: 128 bits of a keyed hash in place of the key, and 32 of the distance from the stretch's beginning
-//          - never more than `keys_max` keys: then put() says no, and the pass ends there
+// Owner: a CleaningPass, which uses it from one thread at a time.
+//
+// Invariants:
+// - A slot has 20 bytes: a 128-bit keyed hash instead of the key, and a 32-bit offset relative to the start of the section.
+// - The table holds at most `keys_max` keys. When it is full, put() fails and the pass ends at that offset.
 #pragma once
 
 #include <cstdint>
@@ -18,16 +20,15 @@ class KeyTable {
  public:
   static constexpr size_t kSlotBytes = 20;
 
-  // For offsets from `begin` on. `load` is how full the table gets: below 1, or a search would never end.
+  // Holds offsets from `begin` on. `load` is the maximum load factor. One slot always stays empty, so that a search terminates.
   KeyTable(HashSecret secret, Offset begin, size_t keys_max, double load);
 
-  // Notes that `key` was written at `offset`, which is above all before. False when there is no room for another key, or the
-  // offset is too far from the beginning.
+  // Records that `key` was written at `offset`, which must exceed all earlier offsets. Returns false if the table is full or the
+  // offset is too far from `begin`.
   bool put(const KeyHash& key, Offset offset);
-  // Where `key` was written last; kNoOffset when it was not.
+  // Returns the last offset of `key`, or kNoOffset.
   Offset last(const KeyHash& key) const;
-  // What the two ask for. Its place in the table comes near meanwhile: to hash the keys of a whole batch first saves the wait for
-  // memory at each.
+  // Hashes a key for put() and last(), and prefetches its slot. Hashing all keys of a batch first hides the memory latency.
   KeyHash hash(ByteView key) const;
 
   size_t size() const { return size_; }
@@ -35,12 +36,12 @@ class KeyTable {
 
  private:
   struct Slot {
-    uint32_t distance = 0;  // from begin_, and 1 more: 0 is an empty slot
+    uint32_t distance = 0;  // offset - begin_ + 1; 0 marks an empty slot
     uint32_t hash[4] = {};
   };
   static_assert(sizeof(Slot) == kSlotBytes);
   const Slot& find(const KeyHash& hash) const;
-  // Without a division.
+  // Maps the hash to a slot without a division.
   size_t slot_of(const KeyHash& hash) const {
     return static_cast<size_t>(static_cast<unsigned __int128>(hash.high) * slots_.size() >> 64);
   }

@@ -1,5 +1,7 @@
-// The exchange of segments, step by step: .cleaned, synced; .swap, from where on a start finishes it (log_leftovers.cc); the old
-// files go; the new ones get their names. The directory is synced after each.
+// Replaces segments in crash-safe steps, with an fsync of the directory after each:
+// - The fsynced .cleaned files are renamed to .swap. From here on, loading the log completes the swap (log_leftovers.cc).
+// - The old files are renamed to .deleted.
+// - The .swap files get their final names.
 #include "weir/base/assert.h"
 #include "weir/storage/clean/cleanable_log.h"
 #include "weir/storage/log_core.h"
@@ -7,7 +9,7 @@
 namespace weir::storage {
 namespace {
 
-constexpr Duration kRenameRetry = 1s;  // after an error that passes
+constexpr Duration kRenameRetry = 1s;  // after a transient error
 
 }  // namespace
 
@@ -30,7 +32,7 @@ Task<void> CleanableLog::discard(Offset base) {
   files().note_changed();
 }
 
-// A start believes no .swap beside a .cleaned one: nothing of the kind may be left of an earlier pass.
+// Loading rolls back a .swap segment if a .cleaned file exists, so the leftovers of earlier passes must be deleted first.
 Task<Result<void>> CleanableLog::drop_unfinished(const Segment& but) {
   WEIR_CO_TRY(const std::vector<runtime::DirEntry> entries, co_await files().disk().list(path()));
   for (const runtime::DirEntry& file : entries) {
@@ -47,14 +49,15 @@ Task<Result<void>> CleanableLog::rename_into_place(const std::vector<std::shared
     if (!segment->is_removed()) WEIR_CO_CHECK(co_await segment->mark_deleted());
   }
   files().note_changed();
-  // All of them are gone for good before the new one has a name: beside it they would be read again after a power cut.
+  // The removal must be durable before the new segment gets its name. Otherwise the old segments could reappear beside it after a
+  // crash.
   WEIR_CO_CHECK(co_await files().sync_changes());
   WEIR_CO_CHECK(co_await core_->segments().rename_into_place(cleaned));
   files().note_changed();
   co_return co_await files().sync_changes();
 }
 
-// Until it is done, or the log closes: then the next start does it.
+// Retries until it succeeds or the log closes, in which case the next load completes the swap.
 Task<Result<void>> CleanableLog::finish_swap(const std::vector<std::shared_ptr<Segment>>& old, Segment& cleaned) {
   for (;;) {
     const Result<void> named = co_await rename_into_place(old, cleaned);
@@ -66,7 +69,7 @@ Task<Result<void>> CleanableLog::finish_swap(const std::vector<std::shared_ptr<S
   }
 }
 
-// From here on a start finishes the exchange.
+// After this step, loading the log completes the swap.
 Task<Result<void>> CleanableLog::commit(Segment& cleaned) {
   WEIR_CO_CHECK(co_await drop_unfinished(cleaned));
   WEIR_CO_CHECK(co_await cleaned.mark_files(kSwapSuffix));
@@ -93,10 +96,10 @@ Task<Result<uint64_t>> CleanableLog::replace_segments(std::vector<std::shared_pt
     co_return fail(committed.error());
   }
   if (const std::optional<Error>& failure = context.status.failure()) co_return fail(*failure);
-  WEIR_ASSERT(generation == core_->segments().generation(), cleaned->base_offset());  // nobody else has the files
+  WEIR_ASSERT(generation == core_->segments().generation(), cleaned->base_offset());  // the lock is held
 
   core_->segments().replace(old, cleaned);
-  core_->reader().clear_cache();  // it has records that were aborted, and soon nobody will remember that
+  core_->reader().clear_cache();  // it can hold aborted records whose index entries will soon be removed
   Result<void> done = co_await finish_swap(old, *cleaned);
   if (done) done = co_await core_->snapshots().delete_stray();
   if (!done && !is_passing(done.error())) context.status.on_io_error(done.error());

@@ -7,7 +7,7 @@ namespace {
 
 int percent(double share) { return static_cast<int>(share * 100); }
 
-// By directory, as Kafka has it.
+// Labeled by log directory, as in Kafka.
 void add_failures(std::string& text, const Cleaner& cleaner) {
   const std::vector<DirectoryInfo> directories = cleaner.logs().directories();
   std::vector<int64_t> partitions(directories.size());

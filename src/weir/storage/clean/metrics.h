@@ -1,4 +1,4 @@
-// What /metrics says of compaction, under Kafka's names where it has them.
+// Compaction metrics, with Kafka's names where Kafka has the metric.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace weir::storage {
 
-// Appends the rows, looked up now.
+// Appends the current values to `text`.
 void add_cleaner_metrics(std::string& text, const Cleaner& cleaner, MonoTime now);
 
 }  // namespace weir::storage

@@ -10,7 +10,7 @@ std::unexpected<Error> RawRecords::corrupt(const char* what) const {
 
 Result<RawRecords> RawRecords::open(const record::BatchView& batch, codec::Codecs& codecs, Bytes& scratch) {
   RawRecords records(batch, batch.body());
-  // A new checksum would vouch for what a bad disk made of it.
+  // Rewriting the batch with a new CRC would hide disk corruption.
   if (!batch.crc_matches()) return records.corrupt("CRC mismatch");
   if (batch.compression() == codec::Compression::kNone || batch.record_count() == 0) return records;
   WEIR_CHECK(codecs.decompress_into(batch.compression(), batch.body(), kDecompressedBatchBytesMax, scratch));

@@ -1,7 +1,8 @@
-// The records of a batch as compaction sees them: where each lies, its key, and whether it has a value. Pure.
+// Iterates over the records of a batch for compaction, decoding only their position, key and whether they have a value.
 //
-// Owner    the caller's stack; views over the batch, or over the scratch buffer that it was decompressed into.
-// Format   docs/formats/record-batch.md, "Record".
+// Owner: the caller. Records are views into the batch, or into the scratch buffer that holds the decompressed batch.
+//
+// Format: docs/formats/record-batch.md, "Record".
 #pragma once
 
 #include <optional>
@@ -12,11 +13,11 @@
 
 namespace weir::storage {
 
-inline constexpr size_t kDecompressedBatchBytesMax = size_t{1} << 30;  // of one batch
+inline constexpr size_t kDecompressedBatchBytesMax = size_t{1} << 30;
 
 struct RawRecord {
-  ByteView whole;            // with its length before it
-  ByteView after_timestamp;  // from its offset delta on
+  ByteView whole;            // including the length prefix
+  ByteView after_timestamp;  // from the offset delta on
   int64_t timestamp_delta = 0;
   int32_t offset_delta = 0;
   std::optional<ByteView> key;
@@ -25,10 +26,10 @@ struct RawRecord {
 
 class RawRecords {
  public:
-  // Errors: kCorruptMessage (the checksum is wrong, or the codec says so), kOutputTooLarge.
+  // Errors: kCorruptMessage (CRC mismatch or invalid compressed data), kOutputTooLarge.
   static Result<RawRecords> open(const record::BatchView& batch, codec::Codecs& codecs, Bytes& scratch);
 
-  // The next one; nullopt behind the last. Errors: kCorruptMessage.
+  // Returns nullopt after the last record. Errors: kCorruptMessage.
   Result<std::optional<RawRecord>> next();
 
  private:
@@ -36,7 +37,7 @@ class RawRecords {
   std::unexpected<Error> corrupt(const char* what) const;
 
   record::BatchView batch_;
-  ByteView body_;  // what is left of it
+  ByteView body_;  // the unread part
   int32_t left_;
   int32_t last_delta_ = -1;
 };

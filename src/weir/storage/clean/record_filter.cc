@@ -13,7 +13,7 @@ namespace {
 
 void append(Bytes& out, ByteView bytes) { out.insert(out.end(), bytes.begin(), bytes.end()); }
 
-// The record with another distance from the batch's timestamp.
+// Appends the record with a new timestamp delta.
 void append_moved(Bytes& out, const RawRecord& record, int64_t timestamp_delta) {
   const size_t length = 1 + varint_size(timestamp_delta) + record.after_timestamp.size();
   std::byte front[kVarintBytesMax + 1 + kVarlongBytesMax];
@@ -66,7 +66,7 @@ RetainedBatch RecordFilter::put_empty(const record::BatchView& batch, TimestampM
                     out);
 }
 
-// Those in kept_.
+// Writes a batch of the records in retained_.
 Result<RetainedBatch> RecordFilter::put_chosen(const record::BatchView& batch, bool sets_horizon, Bytes& out) {
   WEIR_ASSERT(!retained_.empty(), batch.base_offset());
   Header header{.attributes = batch.attributes(),
@@ -151,7 +151,8 @@ Result<std::optional<RetainedBatch>> RecordFilter::add_data(const record::BatchV
     if (!is_last_of_producer(batch)) return std::nullopt;
     return put_empty(batch, batch.max_timestamp(), out);
   }
-  // One that reaches beyond the end gets its horizon from the next pass: something older of a key may be left until then.
+  // A batch that extends beyond the end gets its horizon in the next pass, because older records of its keys may remain until
+  // then.
   const bool has_tombstones = std::ranges::any_of(retained_, [](const RawRecord& record) { return !record.has_value; });
   const bool sets_horizon = has_tombstones && !batch.has_delete_horizon() && batch.next_offset() <= rules_.end;
   if (is_whole && !sets_horizon) return put_whole(batch, out);
@@ -213,7 +214,7 @@ Result<std::optional<RetainedBatch>> RecordFilter::add(const record::AnyBatch& b
     WEIR_TRY(const std::optional<RetainedBatch> retained, view.is_control() ? add_control(view, out) : add_data(view, out));
     if (retained) return retained;
     dropped_header_.clear();
-    dropped_ = put_empty(view, kNoTimestamp, dropped_header_);  // the time index names records
+    dropped_ = put_empty(view, kNoTimestamp, dropped_header_);  // no timestamp: the time index refers only to records
     return std::nullopt;
   }
   if (view.is_control()) {

@@ -1,14 +1,17 @@
-// What compaction keeps of a batch, and the bytes of it. Pure.
+// Decides which records of a batch compaction retains, and encodes the resulting batch. Does no I/O.
 //
-// Owner    one pass of the cleaner; one object for all batches of a log, from its first one on.
-// Format   docs/formats/record-batch.md, "After compaction".
-// Holds    - offsets, sequences, timestamps, headers and codec of what stays are what they were
-//          - of a key the last record stays, and a record without a value until its delete horizon, which it gets when it is
-//            copied for the first time: nothing older of its key is left then
-//          - records of aborted transactions go at once; a marker gets its horizon when nothing of its transaction is left
-//          - the last batch of a producer that may go on writing stays, if need be without records; so does the last one of a
-//            file, which says how far the file reaches
-//          - messages of magic 0 and 1 become batches of magic 2
+// Owner: a CleaningPass, which passes it all batches of the log, in order from the first.
+//
+// Format: docs/formats/record-batch.md, "After compaction".
+//
+// Invariants:
+// - Retained records keep their offsets, sequence numbers, timestamps, headers and compression type.
+// - The last record of each key is retained. A tombstone gets a delete horizon when it is first copied, at which point no older
+//   record of its key remains, and is retained until then.
+// - Records of aborted transactions are removed at once. A marker gets a delete horizon once no data of its transaction remains.
+// - The last batch of an active producer is retained, empty if necessary. So is the last batch of a file, which records its end
+//   offset.
+// - Messages with magic 0 or 1 are converted to batches with magic 2.
 #pragma once
 
 #include <optional>
@@ -20,10 +23,10 @@
 namespace weir::storage {
 
 struct FilterRules {
-  Offset end;  // of what `keys` knows: from here on everything stays as it is
+  Offset end;  // the end of the section in `keys`; later records are copied unchanged
   TimestampMs now = kNoTimestamp;
   int64_t delete_retention_ms = 0;
-  bool planted_marker_before_data = false;  // tests of the tests
+  bool planted_marker_before_data = false;  // a planted bug, which the tests must detect
 };
 
 struct RetainedBatch {
@@ -35,7 +38,7 @@ struct RetainedBatch {
 struct FilterCounts {
   int64_t records = 0;
   int64_t retained = 0;
-  int64_t without_key = 0;  // which go: nobody could say what they replace
+  int64_t without_key = 0;  // records that were discarded because they have no key
 };
 
 class RecordFilter {
@@ -44,22 +47,23 @@ class RecordFilter {
                TransactionTracker transactions, codec::Codecs& codecs)
       : rules_(rules), keys_(keys), producers_(producers), transactions_(std::move(transactions)), codecs_(codecs) {}
 
-  // Appends what stays of the next batch to `out`; nullopt when nothing does. Errors: kCorruptMessage, kInternal (a codec).
+  // Appends the retained part of the next batch to `out`. Returns nullopt if nothing is retained. Errors: kCorruptMessage,
+  // kInternal (compression failed).
   Result<std::optional<RetainedBatch>> add(const record::AnyBatch& batch, Bytes& out);
-  // Ends a file: appends the header of its last batch when nothing of that stayed.
+  // Ends a file. If its last batch was dropped, appends that batch's header as an empty batch.
   std::optional<RetainedBatch> end_file(Bytes& out);
 
-  // Of the abort markers that were kept since the last call, those that a reader must know about.
+  // Returns the transaction index entries for the abort markers retained since the last call.
   std::vector<AbortedTransaction> take_aborted() { return std::exchange(aborted_, {}); }
   const FilterCounts& counts() const { return counts_; }
 
  private:
-  struct Header;  // what changes in one
+  struct Header;  // the header fields that compaction changes
   bool is_last_of_producer(const record::BatchHeader& batch) const;
   bool should_retain(const record::BatchView& batch, const RawRecord& record, const KeyHash& key);
   Result<std::optional<RetainedBatch>> add_control(const record::BatchView& batch, Bytes& out);
   Result<std::optional<RetainedBatch>> add_data(const record::BatchView& batch, Bytes& out);
-  // All records of `batch` that are wanted, in kept_; false when some are not.
+  // Collects the records to retain in retained_. Returns whether that is all of them.
   Result<bool> choose(const record::BatchView& batch);
   Result<Bytes> converted(const record::AnyBatch& batch);
 
@@ -77,7 +81,7 @@ class RecordFilter {
   std::vector<AbortedTransaction> aborted_;
   std::vector<RawRecord> retained_;
   std::vector<KeyHash> hashes_;
-  std::optional<RetainedBatch> dropped_;  // the last batch, when nothing of it stayed
+  std::optional<RetainedBatch> dropped_;  // the last batch, if it was dropped
   Bytes dropped_header_;
   Bytes scratch_;
   Bytes body_;

@@ -10,7 +10,7 @@ Offset cleanable_end(std::span<const SegmentToClean> segments, Offset dirty, Off
   for (const SegmentToClean& segment : segments) {
     if (segment.next_offset <= dirty) continue;
     if (segment.next_offset > stable_end) break;
-    // In 128 bits: a producer's timestamp may be anything.
+    // Use 128 bits, because a producer can send any timestamp.
     const __int128 age = static_cast<__int128>(now) - segment.largest_timestamp;
     if (rules.lag_ms_min > 0 && age < rules.lag_ms_min) break;
     end = segment.next_offset;

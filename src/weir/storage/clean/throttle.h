@@ -1,6 +1,6 @@
-// Bytes that may be read and written in a second: log.cleaner.io.max.bytes.per.second.
+// Limits the read and write rate of compaction (log.cleaner.io.max.bytes.per.second).
 //
-// Owner    the cleaner, shared with the pass under way.
+// Owner: the Cleaner, which shares it with the running pass.
 #pragma once
 
 #include "weir/runtime/executor.h"
@@ -11,7 +11,7 @@ namespace weir::storage {
 
 class Throttle {
  public:
-  // Acts at once, on who waits too.
+  // Takes effect at once, also for a caller that is waiting.
   void set_rate(double bytes_per_second) { rate_ = bytes_per_second; }
 
   // Counts `bytes` that were read or written, and waits until they fit the rate. Errors: kCancelled.

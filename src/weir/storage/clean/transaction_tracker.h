@@ -1,8 +1,10 @@
-// What became of the transactions on a way through a log, from its first batch on. Pure.
+// Tracks the outcomes of transactions during one scan of a log. Does no I/O.
 //
-// Owner    one walk of the cleaner.
-// Holds    - a marker is of no use any more when the walk has met no data batch of its transaction, however empty
-//          - data belongs to an aborted transaction by its offset: another one of the same producer may follow at once
+// Owner: a KeyScan or RecordFilter.
+//
+// Invariants:
+// - A marker is obsolete if the scan has seen no data batch of its transaction, not even an empty one.
+// - Batches are matched to aborted transactions by offset, because the producer's next transaction can follow immediately.
 #pragma once
 
 #include <unordered_set>
@@ -15,21 +17,21 @@ namespace weir::storage {
 
 class TransactionTracker {
  public:
-  // Of all transactions that were aborted and have data in the stretch that is walked.
+  // `aborted` lists all aborted transactions with data in the scanned section.
   explicit TransactionTracker(std::vector<AbortedTransaction> aborted);
 
-  // To be told of each data batch; whether its records were aborted.
+  // Call for each data batch. Returns whether its transaction was aborted.
   bool on_data_batch(const record::BatchHeader& batch);
-  // To be told of each marker; whether data of its transaction was met.
+  // Call for each marker. Returns whether the scan has seen data of its transaction.
   bool on_marker(const record::BatchHeader& batch) { return with_data_.erase(batch.producer_id()) > 0; }
-  // The aborted transaction that the marker at `offset` ended; nullptr when it ended none.
+  // Returns the aborted transaction that the marker at `offset` ends, or null.
   const AbortedTransaction* ended_at(ProducerId producer, Offset offset) const;
 
  private:
-  // The last one of `producer` that begins at or before `offset`.
+  // Returns the last aborted transaction of `producer` that starts at or before `offset`, or null.
   const AbortedTransaction* begun_before(ProducerId producer, Offset offset) const;
 
-  std::vector<AbortedTransaction> aborted_;  // by producer and first offset
+  std::vector<AbortedTransaction> aborted_;  // sorted by producer and first offset
   std::unordered_set<ProducerId> with_data_;
 };
 
