@@ -1,9 +1,9 @@
-# Weir in a container, from the Debian package of ./dev package:
+# A container image of Weir, built from the Debian package that ./dev package creates:
 #
 #   docker build -f packaging/container/Dockerfile -t weir .
 #   docker run -p 127.0.0.1:9092:9092 -p 127.0.0.1:8080:8080 -v weir:/var/lib/weir weir
 #
-# Options are environment variables: WEIR_LOG_RETENTION_HOURS is log.retention.hours. Or put a file over /etc/weir/server.properties.
+# Set options with environment variables (WEIR_LOG_RETENTION_HOURS is log.retention.hours), or mount /etc/weir/server.properties.
 FROM debian:12-slim
 
 COPY build/package/weir_*.deb /tmp/
@@ -11,7 +11,7 @@ RUN apt-get update \
     && apt-get install -y --no-install-recommends ca-certificates /tmp/weir_*.deb \
     && rm -rf /var/lib/apt/lists/* /tmp/weir_*.deb
 
-# Clients on the host see localhost: whoever is elsewhere needs another advertised address.
+# The advertised address works for clients on the host. Change it for clients on other machines.
 ENV WEIR_LISTENERS=PLAINTEXT://:9092,CONTROLLER://localhost:9093 \
     WEIR_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092 \
     WEIR_WEIR_HTTP_LISTENER=0.0.0.0:8080

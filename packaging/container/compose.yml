@@ -1,4 +1,4 @@
-# One node, for clients on this machine (localhost:9092) and in containers beside it (weir:9094). Pages: http://localhost:8080/
+# A single node for clients on the host (localhost:9092) and in other containers (weir:9094). Web console: http://localhost:8080/
 #
 #   ./dev package && docker compose -f packaging/container/compose.yml up
 services:
@@ -11,7 +11,7 @@ services:
       WEIR_LISTENERS: PLAINTEXT://:9092,INSIDE://:9094,CONTROLLER://localhost:9093
       WEIR_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9092,INSIDE://weir:9094
       WEIR_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT
-    ports:  # on loopback: nobody is asked who he is
+    ports:  # loopback only, because these listeners do not require authentication
       - 127.0.0.1:9092:9092
       - 127.0.0.1:8080:8080
     volumes:

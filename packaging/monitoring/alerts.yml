@@ -1,4 +1,4 @@
-# Alert rules for Prometheus; docs/monitoring.md says what to do. The job that scrapes Weir is called weir.
+# Prometheus alerting rules. They assume that the scrape job is named weir. docs/monitoring.md has the action for each alert.
 groups:
   - name: weir
     rules:
@@ -7,62 +7,62 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is not responding"
 
-      - alert: WeirPartitionsFailed
+      - alert: WeirOfflinePartitions
         expr: kafka_server_replicamanager_offlinereplicacount > 0 or kafka_controller_kafkacontroller_offlinepartitionscount > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot serve {{ $value }} partitions: a disk failed, or a log cannot be read"
+          summary: "{{ $labels.instance }} has {{ $value }} offline partitions: a disk failed or a log is unreadable"
 
-      - alert: WeirNotEnoughCopies
+      - alert: WeirUnderMinIsrPartitions
         expr: kafka_server_replicamanager_underminisrpartitioncount > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} refuses acks=all for {{ $value }} partitions: too few copies are in sync"
+          summary: "{{ $labels.instance }} rejects acks=all for {{ $value }} partitions that are below min.insync.replicas"
 
-      - alert: WeirCopiesMissing
+      - alert: WeirUnderReplicatedPartitions
         expr: kafka_server_replicamanager_underreplicatedpartitions > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} leads {{ $value }} partitions of which copies are missing"
+          summary: "{{ $labels.instance }} leads {{ $value }} under-replicated partitions"
 
-      - alert: WeirRestartsAgainAndAgain
+      - alert: WeirFrequentRestarts
         expr: changes(process_start_time_seconds{job="weir"}[15m]) > 2
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has started {{ $value }} times in 15 minutes"
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times in 15 minutes"
 
-      - alert: WeirFewDescriptors
+      - alert: WeirFileDescriptorsLow
         expr: process_open_fds{job="weir"} / process_max_fds{job="weir"} > 0.9
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its descriptors open"
+          summary: "{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its file descriptor limit"
 
-      - alert: WeirHeldUp
+      - alert: WeirEventLoopStalls
         expr: rate(weir_loop_stalls_total[5m]) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} serves nobody for over 10 ms, {{ $value | humanize }} times a second"
+          summary: "{{ $labels.instance }} has {{ $value | humanize }} event loop stalls of over 10 ms per second"
 
-      - alert: WeirDiskFillsUp
+      - alert: WeirDiskSpaceLow
         expr: weir_disk_usable_bytes / weir_disk_total_bytes < 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the disk of {{ $labels.dir }} left"
+          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} free disk space for {{ $labels.dir }}"
 
       - alert: WeirViewStopped
         expr: weir_view_up == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.name }} on {{ $labels.instance }} takes no more records"
+          summary: "{{ $labels.name }} on {{ $labels.instance }} has stopped processing records"
 
       - alert: WeirSqlProcessRestarts
         expr: increase(weir_sql_process_restarts_total[15m]) > 0
@@ -70,22 +70,22 @@ groups:
         annotations:
           summary: "The SQL process of {{ $labels.instance }} crashed, hung or was killed in the last 15 minutes"
 
-      - alert: WeirCertificateEnds
+      - alert: WeirCertificateExpiring
         expr: weir_tls_certificate_days_left < 14
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "the certificate of {{ $labels.listener }} on {{ $labels.instance }} ends in {{ $value }} days"
+          summary: "The certificate of listener {{ $labels.listener }} on {{ $labels.instance }} expires in {{ $value }} days"
 
-      - alert: WeirChangesRefused
-        expr: weir_audit_refuses_changes == 1
+      - alert: WeirAuditLogUnwritable
+        expr: weir_audit_rejecting_changes == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} refuses changes: its audit log cannot be written"
+          summary: "{{ $labels.instance }} is rejecting changes because its audit log is not writable"
 
       - alert: WeirAuditLost
         expr: increase(weir_audit_lost[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} could not keep {{ $value | humanize }} entries of who did what"
+          summary: "{{ $labels.instance }} dropped {{ $value | humanize }} audit entries"

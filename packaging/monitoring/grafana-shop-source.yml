@@ -1,4 +1,4 @@
-# Grafana reads Weir's views as it reads a PostgreSQL: put this file into /etc/grafana/provisioning/datasources.
+# A PostgreSQL data source for Weir's views. Copy this file to /etc/grafana/provisioning/datasources.
 apiVersion: 1
 datasources:
   - name: Weir

@@ -88,17 +88,17 @@ def sql_grafana(t):
         shown = {title: rows(as_sent(sql, begin, end, 120)) for title, sql in panels.items()}
         noon = int(NOON.timestamp())
         wanted = {
-            "In the carts now": ["1|2|25.00"],
-            "Shoppers of the last hour": ["3|1|1"],
-            "What happens": [f"{noon}|2|0|0", f"{noon + 120}|1|1|0", f"{noon + 240}|0|1|1"],
+            "Open carts": ["1|2|25.00"],
+            "Shoppers in the last hour": ["3|1|1"],
+            "Activity": [f"{noon}|2|0|0", f"{noon + 120}|1|1|0", f"{noon + 240}|0|1|1"],
             "Products": ["lamp|3|2|1"],
-            "Latest looks": ["3|1|1|2026-03-29 12:02:00+00", "2|1|1|2026-03-29 12:01:00+00", "1|1|1|2026-03-29 12:00:00+00"],
+            "Recent visitors": ["3|1|1|2026-03-29 12:02:00+00", "2|1|1|2026-03-29 12:01:00+00", "1|1|1|2026-03-29 12:00:00+00"],
         }
         assert shown == wanted, shown
         before = {
             title: rows(as_sent(sql, NOON - datetime.timedelta(hours=2), NOON - datetime.timedelta(hours=1), 120))
             for title, sql in panels.items()
         }
-        assert before["What happens"] == [], before
+        assert before["Activity"] == [], before
     finally:
         psql(t, "-qc", "DROP SOURCE events CASCADE", check=False)
