@@ -38,8 +38,8 @@ struct RelayDirection {
   }
 };
 
-// When the client has gone, closing the other stream cancels its statement. When the process has gone, its last bytes are still
-// to be read.
+// When the client disconnects, closing the other stream cancels its statement. When the process exits, its last bytes must still
+// be read.
 Task<void> relay_requests(runtime::Executor* executor, pgwire::Connection* client, RelayDirection* requests,
                           bool* has_client_ended) {
   const Result<void> sent = co_await requests->forward(client->unread());

@@ -18,16 +18,16 @@ runtime::Task<void> relay_session(runtime::Executor* executor, SqlSupervisor* su
 class MessageBoundaries {
  public:
   void feed(ByteView bytes);
-  // The bytes so far are whole messages.
+  // True if the bytes so far are complete messages.
   bool is_at_boundary() const { return header_bytes_ == 0 && body_left_ == 0; }
-  // Of the last message that has begun; 0 before the first.
+  // The type of the most recently started message, or 0 before the first.
   char last_type() const { return last_type_; }
 
  private:
   static constexpr size_t kHeaderBytes = 5;  // the type, and a length that includes itself
 
   char last_type_ = 0;
-  size_t header_bytes_ = 0;  // seen of an incomplete header
+  size_t header_bytes_ = 0;  // bytes seen of an incomplete header
   uint32_t length_ = 0;
   size_t body_left_ = 0;
 };
