@@ -33,7 +33,7 @@ bool AclFilter::matches(const Acl& acl) const {
 
 template <typename Request>
 Result<AclFilter> acl_filter_of(const Request& request) {
-  // Who only looks finds nothing by a number that has no meaning yet.
+  // DescribeAcls accepts values that this version does not know; they match nothing.
   constexpr bool kIsDescribe = std::is_same_v<Request, protocol::DescribeAclsRequest>;
   const auto is_known = [](int8_t number, int8_t max) {
     return kIsDescribe ? number != kAclUnknown : number >= kAclAny && number <= max;

@@ -1,4 +1,4 @@
-// Which access rules a filter of DescribeAcls or DeleteAcls means. KIP-140, 290.
+// The ACL filters of DescribeAcls and DeleteAcls. KIP-140, 290.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace weir::metadata {
 
-// Kafka's numbers that stand for more than one thing.
+// Kafka's wire values for ACL fields.
 inline constexpr int8_t kAclAny = 1;
 inline constexpr int8_t kPatternMatch = 2;
 inline constexpr int8_t kPatternLiteral = 3;
@@ -23,8 +23,8 @@ inline constexpr int8_t kAclOperationMax = 15;
 
 struct AclFilter {
   int8_t resource_type = kAclAny;
-  std::optional<std::string> name;  // none: every name
-  int8_t pattern_type = kAclAny;    // kPatternMatch: every rule that holds for `name`
+  std::optional<std::string> name;  // nullopt matches every name
+  int8_t pattern_type = kAclAny;    // kPatternMatch: every ACL that applies to `name`
   std::optional<std::string> principal;
   std::optional<std::string> host;
   int8_t operation = kAclAny;
@@ -33,7 +33,7 @@ struct AclFilter {
   bool matches(const Acl& acl) const;
 };
 
-// Of either request. Errors: kInvalidRequest, for a number that stands for nothing.
+// Accepts a DescribeAcls request or a DeleteAcls filter. Errors: kInvalidRequest for an unknown enum value.
 template <typename Request>
 Result<AclFilter> acl_filter_of(const Request& request);
 

@@ -16,11 +16,11 @@ constexpr std::string_view kMappedIpv4("\0\0\0\0\0\0\0\0\0\0\xff\xff", 12);  // 
 const double* quota_of(const QuotaTable& quotas, const QuotaEntity& entity, std::string_view name) {
   const QuotaMap* found = quotas.find(entity);
   const double* const rate = found == nullptr ? nullptr : found->find(name);
-  // Kafka's controllers take one that is no number, and it limits nobody.
+  // Kafka's controllers accept NaN, which imposes no limit.
   return rate != nullptr && *rate > 0 ? rate : nullptr;
 }
 
-// Whose name the entity has: none of the kind, any of it, or this one.
+// How an entity refers to a type: not at all, by the default, or by name.
 enum class Match : uint8_t { kAbsent, kAny, kNamed };
 
 QuotaEntity entity_of(Match user_match, std::string_view user, Match client_match, std::string_view client_id) {
@@ -51,10 +51,10 @@ std::optional<ClientLimit> client_limit(const QuotaTable& quotas, Quota quota, s
                                         std::string_view client_id) {
   if (quotas.empty()) return std::nullopt;
   for (const Precedence& level : kPrecedence) {
-    if (client_id.empty() && level.client != Match::kAbsent) continue;  // a client without a name has no quota by name
+    if (client_id.empty() && level.client != Match::kAbsent) continue;  // client ID quotas do not apply to an empty client ID
     const double* rate = quota_of(quotas, entity_of(level.user, user, level.client, client_id), name_of(quota));
     if (rate == nullptr) continue;
-    // Lengths keep a user "a" with client id "b" apart from a user "ab".
+    // The length prefix distinguishes user "a" with client ID "b" from user "ab".
     const std::string_view sharing_user = level.user == Match::kAbsent ? std::string_view() : user;
     const std::string_view sharing_client = level.client == Match::kAbsent ? std::string_view() : client_id;
     std::string sharing_key = std::to_string(sharing_user.size()) + ":";
@@ -92,7 +92,7 @@ std::map<std::string, double, std::less<>> connection_limits(const QuotaTable& q
   for (const auto& [entity, values] : quotas) {
     if (entity.size() != 1 || entity.front().type != kQuotaIp) continue;
     const double* rate = values.find(kConnectionRateQuota);
-    // A name that somebody else's controller has taken is no address, and limits nobody.
+    // A Kafka controller may have accepted a host name. It is ignored.
     const std::optional<std::string> address = entity.front().name ? plain_address(*entity.front().name) : std::string();
     if (rate != nullptr && *rate > 0 && address) limits[*address] = *rate;
   }

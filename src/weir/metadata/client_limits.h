@@ -1,8 +1,9 @@
-// Which quota holds for a client, and with whom it shares what the quota allows. The most specific one that was set wins, by
-// Kafka's order: user and client id, user with any client id, user, any user with the client id, any user with any client id, any
-// user, client id, any client id. KIP-13, 55, 546.
+// Resolves the quota that applies to a client, and the clients that share it. KIP-13, 55, 546.
 //
-// Shard    any: pure functions of the image.
+// The most specific quota applies, in Kafka's order: (user, client ID), (user, default client ID), user, (default user, client
+// ID), (default user, default client ID), default user, client ID, default client ID.
+//
+// Shard: any; these are pure functions of the image.
 #pragma once
 
 #include <cstdint>
@@ -23,25 +24,26 @@ inline constexpr std::string_view kConnectionRateQuota = "connection_creation_ra
 enum class Quota : uint8_t { kProduce, kFetch, kRequest, kMutation };
 inline constexpr size_t kQuotaCount = 4;
 
-// As it is set: "producer_byte_rate".
+// The configuration name, such as "producer_byte_rate".
 std::string_view name_of(Quota quota);
 
 struct ClientLimit {
-  double rate = 0;          // bytes a second, percent of one thread, partitions a second
-  std::string sharing_key;  // the same for all who share it
+  double rate = 0;          // bytes per second, percent of one thread, or partitions per second
+  std::string sharing_key;  // equal for all clients that share the quota
   friend bool operator==(const ClientLimit&, const ClientLimit&) = default;
 };
 
 using QuotaTable = PersistentMap<QuotaEntity, QuotaMap>;
 
-// None: no limit.
+// Returns nullopt if no quota applies.
 std::optional<ClientLimit> client_limit(const QuotaTable& quotas, Quota quota, std::string_view user, std::string_view client_id);
 
-// The address as a socket tells it; none when `text` is no address.
+// Normalizes an IP address to the form that sockets report. Returns nullopt if `text` is not an IP address.
 std::optional<std::string> plain_address(std::string_view text);
-// Its 4 or 16 bytes; those of 127.0.0.1 when `text` is none.
+// The 4 or 16 bytes of an IP address, or those of 127.0.0.1 if `text` is not one.
 Bytes address_bytes(std::string_view text);
-// New connections a second by address, which each has for itself; "" stands for any other address.
+// The limit on new connections per second for each address. The key "" holds the default, which applies to each other address
+// separately.
 std::map<std::string, double, std::less<>> connection_limits(const QuotaTable& quotas);
 
 }  // namespace weir::metadata

@@ -13,8 +13,8 @@ QuotaEntity limits_entity(const char* client, const char* user) {
   return entity;
 }
 
-// Property: of all quotas that fit, the one that stands first in Kafka's order holds, and when it is taken away the next one
-// does. Fails when a quota for a client id beats one for a user, or a default beats a name.
+// Property: the first matching quota in Kafka's order applies, and the next one once it is removed. Fails if a client ID quota
+// overrides a user quota, or a default overrides a name.
 TEST(ClientLimits, the_most_specific_quota_applies) {
   const QuotaEntity order[] = {limits_entity("c", "u"),     limits_entity("*", "u"),    limits_entity(nullptr, "u"),
                                limits_entity("c", "*"),     limits_entity("*", "*"),    limits_entity(nullptr, "*"),
@@ -35,8 +35,8 @@ TEST(ClientLimits, the_most_specific_quota_applies) {
   EXPECT_FALSE(client_limit(quotas, Quota::kProduce, "u", "c").has_value());
 }
 
-// Property: clients share a user's quota, and each has that for any client id for itself. Fails when the default of client ids is
-// one allowance for all, or a user gets more by naming its clients differently.
+// Property: the clients of a user share the user's quota, and the default client ID quota applies to each client ID separately.
+// Fails if all client IDs share the default, or a user gains by varying its client IDs.
 TEST(ClientLimits, quotas_are_shared_by_entity) {
   QuotaMap map;
   map.set("consumer_byte_rate", 10.0);
@@ -55,8 +55,8 @@ TEST(ClientLimits, quotas_are_shared_by_entity) {
             client_limit(by_user, Quota::kFetch, "v", "a")->sharing_key);
 }
 
-// Property: an address has its own limit however it is written, and all others one of their own. Fails when ::1 and
-// 0:0:0:0:0:0:0:1 are two addresses, or a name counts as one.
+// Property: an address has one limit in any notation, and other addresses get the default. Fails if ::1 and 0:0:0:0:0:0:0:1 are
+// treated as different, or a host name is treated as an address.
 TEST(ClientLimits, connections_by_address) {
   QuotaTable quotas;
   const auto set = [&](std::optional<std::string> name, double rate) {

@@ -13,7 +13,7 @@ namespace {
 
 constexpr int64_t kMatchMemoryMax = int64_t{1} << 20;
 
-// The next of a list that commas divide, taken off its front.
+// Removes and returns the first item of a comma-separated list.
 std::string_view next_item(std::string_view& rest) {
   const size_t comma = rest.find(',');
   const std::string_view item = trim(rest.substr(0, comma), " ");
@@ -71,7 +71,7 @@ std::vector<MetricsSubscription> metrics_subscriptions(const MetadataImage& imag
     }
     const std::string* const match = setting(at->value, "match");
     Result<MetricsMatch> parsed = MetricsMatch::parse(match == nullptr ? "" : *match);
-    if (!parsed) continue;  // of another controller, whose expressions are Java's
+    if (!parsed) continue;  // a Kafka controller accepted Java-only syntax
     one.match = std::move(*parsed);
     all.push_back(std::move(one));
   }

@@ -1,6 +1,6 @@
-// Who is to push which of his own metrics: the CLIENT_METRICS resources. KIP-714.
+// Client metrics subscriptions, parsed from the CLIENT_METRICS configuration resources. KIP-714.
 //
-// Shard    any: what is parsed never changes.
+// Shard: any; parsed subscriptions are immutable.
 #pragma once
 
 #include <array>
@@ -18,18 +18,19 @@ class RE2;
 
 namespace weir::metadata {
 
-// What a client is selected by, in the order of kMetricsSelectors; an empty text is not known.
+// A client's attributes, in the order of kMetricsSelectors. An empty string means unknown.
 using MetricsClient = std::array<std::string, 6>;
 inline constexpr std::string_view kMetricsSelectors[] = {"client_instance_id",    "client_id",
                                                          "client_software_name",  "client_software_version",
                                                          "client_source_address", "client_source_port"};
 
-// "client_id=web.*,client_software_name=librdkafka": regular expressions (RE2's), each of which must match a whole text.
+// A list of selectors such as "client_id=web.*,client_software_name=librdkafka". Each RE2 expression must match the whole
+// attribute.
 class MetricsMatch {
  public:
-  // Errors: kInvalidConfig, a sentence.
+  // Errors: kInvalidConfig.
   static Result<MetricsMatch> parse(std::string_view text);
-  // Without any expression every client is meant.
+  // An empty list matches every client.
   bool matches(const MetricsClient& client) const;
 
  private:
@@ -42,14 +43,14 @@ class MetricsMatch {
 
 struct MetricsSubscription {
   std::string name;
-  std::vector<std::string> metrics;  // prefixes of names; "*" for all
+  std::vector<std::string> metrics;  // name prefixes; "*" for all
   int32_t interval_ms = 0;
   MetricsMatch match;
 };
 
 inline constexpr int32_t kMetricsIntervalDefaultMs = 300'000;
 
-// Every one that can be read.
+// All subscriptions whose match expression can be parsed.
 std::vector<MetricsSubscription> metrics_subscriptions(const MetadataImage& image);
 
 }  // namespace weir::metadata

@@ -1,26 +1,26 @@
-// The active controller, wherever it is: in this process, or on another node, Weir's or Apache Kafka's.
+// Sends requests to the active controller, which may be in this process or on another Weir or Apache Kafka node. MetadataService
+// implements it.
 //
-// Owner    MetadataService is one.
-// Shard    the metadata shard.
+// Shard: the metadata shard.
 #pragma once
 
 #include "weir/rpc/connection.h"
 
 namespace weir::metadata {
 
-// A request that may have to be put more than once.
+// A call that may be sent more than once.
 struct RetriableCall {
   rpc::Call call;
-  void (*clear)(void* response);  // makes it a default instance again
+  void (*clear)(void* response);  // resets the response before a retry
 };
 
 class ControllerLink {
  public:
   virtual ~ControllerLink() = default;
 
-  // Puts `request` to the controller that leads, again when it moves. The answer's own errors are the caller's, except that
-  // NOT_CONTROLLER is never among them. Errors: kNotController (nobody leads, until the deadline), kDeadlineExceeded, kCancelled,
-  // kUnsupportedVersion, kUnavailable (this node is stopping), kThrottlingQuotaExceeded.
+  // Sends `request` to the active controller, retrying when the controller changes. The caller handles the errors in the
+  // response, which never include NOT_CONTROLLER. Errors: kNotController (no active controller before the deadline),
+  // kDeadlineExceeded, kCancelled, kUnsupportedVersion, kUnavailable (this node is shutting down), kThrottlingQuotaExceeded.
   template <protocol::WireMessage Request>
   runtime::Task<Result<typename Request::Response>> send(Request request, rpc::Patience patience = {}) {
     using Response = Request::Response;
@@ -35,7 +35,7 @@ class ControllerLink {
   virtual runtime::Task<Result<void>> dispatch(RetriableCall retriable, rpc::Patience patience) = 0;
 };
 
-// Whether some error in the answer, its own or an item's, is `code`.
+// Whether any error code in the response, at any depth, equals `code`.
 bool has_error(const protocol::Struct& type, const void* response, ErrorCode code);
 
 }  // namespace weir::metadata

@@ -28,7 +28,7 @@ Result<Decision<Response>> as_result(Result<Decision<Response>> decision) {
   return decision;
 }
 
-// Puts what was decided where the caller waits for it.
+// Stores the decision's response, or its error, in the caller's response.
 template <typename Request>
 Result<ControllerResult> store_response(Result<Decision<typename Request::Response>> decision, void* result) {
   auto& response = *static_cast<Request::Response*>(result);
@@ -49,7 +49,7 @@ Result<ControllerResult> by_image(DecisionInputs& inputs, const void* request, v
   return store_response<Request>(as_result(kFunction(inputs.context, *static_cast<const Request*>(request))), result);
 }
 
-// What depends on which brokers have been heard of lately.
+// For requests that also depend on the broker sessions.
 template <typename Request, auto kFunction>
 Result<ControllerResult> by_sessions(DecisionInputs& inputs, const void* request, void* result) {
   const auto& requested = *static_cast<const Request*>(request);

@@ -1,6 +1,4 @@
-// Which requests the active controller answers, and the function that decides each. A new one is a line in the table.
-//
-// Owner    Controller asks it.
+// The table of the requests that the active controller handles, with the function that decides each.
 #pragma once
 
 #include <optional>
@@ -11,7 +9,7 @@
 
 namespace weir::metadata {
 
-// What a decision may look at, beside its request.
+// The inputs of a decision other than its request.
 struct DecisionInputs {
   const ControllerContext& context;
   BrokerSessions& sessions;
@@ -21,13 +19,14 @@ struct DecisionInputs {
 struct ControllerResult {
   std::vector<MetadataRecord> records;
   bool atomic = true;               // as in Decision
-  std::optional<Error> error = {};  // its code is in the answer, which has no place for the sentence
+  std::optional<Error> error = {};  // a failed request's error, for logging
 };
 
-// Fills in `response` and returns what to append. Errors, of requests whose answer has no code of its own: nothing was decided.
+// Fills in `response` and returns the records to append. A failure is returned as an error only if the response has no top-level
+// error code; nothing is appended then.
 using DecideFunction = Result<ControllerResult> (*)(DecisionInputs& inputs, const void* request, void* response);
 
-// Null when the request is not the controller's.
+// Null if the controller does not handle the API.
 DecideFunction find_controller_request(int16_t api_key);
 
 }  // namespace weir::metadata

@@ -8,7 +8,7 @@
 namespace weir::metadata {
 namespace {
 
-constexpr int16_t kPrincipalVersion = 0;  // stands before the principal
+constexpr int16_t kPrincipalVersion = 0;  // precedes the serialized principal
 
 SharedBytes joined(const std::vector<SharedBytes>& parts, size_t without) {
   size_t size = 0;

@@ -1,5 +1,5 @@
-// Requests that the controller decides by who asks. A broker wraps them in an Envelope, as Kafka's brokers do with all that they
-// pass on. KIP-590.
+// Forwarding of requests whose outcome depends on the caller's identity. The broker wraps them in an Envelope with the principal,
+// as Kafka's brokers do with every forwarded request. KIP-590.
 #pragma once
 
 #include "weir/auth/principal.h"
@@ -11,15 +11,15 @@ namespace weir::metadata {
 
 struct EnvelopeCaller {
   auth::Principal who;
-  std::string address;  // of his client
+  std::string address;  // the client's IP address
 };
 
-// An Envelope with the request in its highest version. Errors: those of encoding it.
+// Wraps the request, encoded at its highest version. Errors: encoding errors.
 Result<protocol::EnvelopeRequest> envelope_of(const EnvelopeCaller& caller, const rpc::Call& call);
-// The answer that came in one. Errors: the envelope's own, kMalformedFrame.
+// Decodes the wrapped response into `call`. Errors: the Envelope's error code, kMalformedFrame.
 Result<void> unwrap_response(const protocol::EnvelopeResponse& envelope, const rpc::Call& call);
 
-// As ControllerLink::send, with its errors.
+// Like ControllerLink::send, with the same errors.
 template <protocol::WireMessage Request>
 runtime::Task<Result<typename Request::Response>> send_in_envelope(ControllerLink& controller, EnvelopeCaller caller,
                                                                    Request request, rpc::Patience patience) {
@@ -31,8 +31,8 @@ runtime::Task<Result<typename Request::Response>> send_in_envelope(ControllerLin
   co_return response;
 }
 
-// The controller's side: decides what is in an Envelope. Of requests that do not depend on who asks there is no need to wrap
-// them, and they are refused.
+// The controller's side: decides the wrapped request. Only delegation token requests are supported; all others are forwarded
+// without an Envelope.
 Result<ControllerResult> decide_envelope(DecisionInputs& inputs, const void* request, void* response);
 
 }  // namespace weir::metadata

@@ -8,11 +8,11 @@ using runtime::Task;
 
 namespace {
 
-constexpr Duration kRegistrationTimeout = 5s;  // of one attempt
+constexpr Duration kRegistrationTimeout = 5s;  // per attempt
 constexpr Duration kHeartbeatTimeout = 2s;
 constexpr Duration kWaitingLogInterval = 5s;
 
-// What a controller's refusal means to the person who starts the broker.
+// Explains a registration error to the operator.
 std::string registration_error_message(ErrorCode code, const protocol::BrokerRegistrationRequest& request) {
   const BrokerId id = request.broker_id;
   switch (code) {

@@ -1,11 +1,14 @@
-// This broker's life in the cluster: it registers, says that it is alive, asks to be let in, and at the end leaves in order.
+// This broker's lifecycle in the cluster: registration, heartbeats, unfencing and controlled shutdown.
 //
-//   register            caught up with the registration        controller lets it in          leaders have moved
-//   ---------> fenced ---------------------------------> asks ----------------------> serves --------------------> left
+//   join()            unfence(), once caught up             leave(), once its leaders have moved
+//   ------> fenced ----------------------------> unfenced -------------------------------------> shut down
 //
-// Owner    node.
-// Shard    the metadata shard.
-// Holds    - from join() to stop() a heartbeat goes out every kHeartbeat, and every kImpatient while an answer is awaited
+// Owner: the node.
+//
+// Shard: the metadata shard.
+//
+// Invariants: from join() to stop() a heartbeat is sent every kHeartbeat, or every kFastHeartbeat while a state change is
+// pending.
 #pragma once
 
 #include <optional>
@@ -18,7 +21,7 @@
 
 namespace weir::metadata {
 
-// Told when the cluster does not want this broker any more: it was unregistered, or another one took its id.
+// Notified when this broker was unregistered, or another broker has registered with its ID.
 class RegistrationObserver {
  public:
   virtual void on_registration_lost(Error why) = 0;
@@ -29,23 +32,23 @@ class RegistrationObserver {
 
 class Membership {
  public:
-  static constexpr Duration kHeartbeat = 500ms;  // a controller of ours notices sooner for it that a broker is gone
+  static constexpr Duration kHeartbeat = 500ms;  // short, so that a Weir controller detects a failure quickly
   static constexpr Duration kFastHeartbeat = 10ms;
   static constexpr Duration kRegistrationBackoff = 250ms;
 
   Membership(runtime::Environment environment, MetadataService& metadata, RegistrationObserver& observer);
 
-  // Registers, again while an earlier life of this broker is still in session, and returns when the image here holds the
-  // registration. Errors: kInconsistentClusterId, kUnsupportedVersion (of a feature), kInvalidRegistration, each with a sentence;
-  // kCancelled, kDeadlineExceeded.
+  // Registers, retrying while a previous incarnation has a session, and returns when the local image contains the registration.
+  // Errors: kInconsistentClusterId, kUnsupportedVersion (of a feature) and kInvalidRegistration, each with a message; kCancelled,
+  // kDeadlineExceeded.
   runtime::Task<Result<BrokerEpoch>> join(protocol::BrokerRegistrationRequest request, rpc::Patience patience);
-  // Reported with each heartbeat; a broker whose directories are all cordoned is given no partitions unasked.
+  // Reported with each heartbeat. A broker whose directories are all cordoned is excluded from automatic placement.
   void set_directories(std::vector<Uuid> offline, std::optional<std::vector<Uuid>> cordoned);
-  // Resolves when the controller counts on this broker. Errors: kDeadlineExceeded, kCancelled.
+  // Resolves when the controller has unfenced this broker. Errors: kDeadlineExceeded, kCancelled.
   runtime::Task<Result<void>> unfence(rpc::Patience patience);
-  // Hands leaderships over; resolves when others lead all that can be led, or at the deadline.
+  // Requests a controlled shutdown. Resolves when the controller has moved the leaders and granted it, or fails at the deadline.
   runtime::Task<Result<void>> leave(rpc::Patience patience);
-  // No heartbeat goes out any more.
+  // Stops the heartbeats.
   runtime::Task<void> stop();
 
   BrokerEpoch epoch() const { return epoch_; }
@@ -68,7 +71,7 @@ class Membership {
   bool is_fenced_ = true;
   bool may_shut_down_ = false;
   bool is_unregistered_ = false;
-  runtime::WaitQueue changed_;  // what this broker wants
+  runtime::WaitQueue changed_;  // the requested state or the directories changed
   runtime::WaitQueue responded_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;  // last: its task uses all of the above

@@ -1,12 +1,12 @@
-// Where the metadata log keeps logins over HTTP that were ended by hand: as options of all brokers whose names no broker knows,
-// one for each login. Apache Kafka's nodes take and keep them without a meaning. docs/formats/metadata-log.md.
+// Revoked HTTP logins are stored in the metadata log as cluster-wide broker configurations, one per login. No broker knows these
+// names, and Apache Kafka nodes store them without interpreting them. See docs/formats/metadata-log.md.
 #pragma once
 
 #include <string_view>
 
 namespace weir::metadata {
 
-// Then the login's name; the value is when it would have ended by itself, in ms.
+// Followed by the login's name. The value is the time at which the login would have expired, in milliseconds.
 inline constexpr std::string_view kRevokedLoginPrefix = "weir.ended.login.";
 
 }  // namespace weir::metadata

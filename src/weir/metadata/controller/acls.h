@@ -1,4 +1,4 @@
-// CreateAcls and DeleteAcls: access rules are added and removed one by one. KIP-140, 801.
+// CreateAcls and DeleteAcls. KIP-140, 801.
 #pragma once
 
 #include "weir/metadata/controller/decision.h"
@@ -7,10 +7,10 @@
 
 namespace weir::metadata {
 
-// A rule that is there already succeeds and adds nothing. Errors per rule: kInvalidRequest.
+// Creating an existing ACL succeeds and writes nothing. Errors per ACL: kInvalidRequest.
 Decision<protocol::CreateAclsResponse> create_acls(const ControllerContext& context, const protocol::CreateAclsRequest& request);
 
-// All that matches any filter goes at once, or nothing. Errors per filter: kInvalidRequest.
+// Atomically deletes all ACLs that match any filter. Errors per filter: kInvalidRequest.
 Decision<protocol::DeleteAclsResponse> delete_acls(const ControllerContext& context, const protocol::DeleteAclsRequest& request);
 
 }  // namespace weir::metadata

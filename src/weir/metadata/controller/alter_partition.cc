@@ -14,7 +14,7 @@ using PartitionRequest = protocol::AlterPartitionRequest::PartitionData;
 using PartitionResult = protocol::AlterPartitionResponse::PartitionData;
 using Member = protocol::AlterPartitionRequest::BrokerState;
 
-// Version 2 gives the brokers without their epochs.
+// Version 2 lists the brokers without their epochs.
 std::vector<Member> members_of(const PartitionRequest& requested) {
   std::vector<Member> members = requested.new_isr_with_epochs;
   for (const BrokerId id : requested.new_isr) members.push_back({id, kNoBrokerEpoch});
@@ -101,7 +101,7 @@ Result<Decision<protocol::AlterPartitionResponse>> alter_partition(const Control
     auto& result = response.topics.emplace_back();
     result.topic_id = requested.topic_id;
     for (const PartitionRequest& partition : requested.partitions) {
-      // Looked up each time: a change makes a new topic.
+      // Look the topic up again: each change replaces it in the draft.
       if (const TopicRef* topic = draft.image().topics_by_id.find(requested.topic_id)) {
         const TopicRef held = *topic;
         result.partitions.push_back(alter(draft, request.broker_id, *held, partition));

@@ -1,4 +1,4 @@
-// AlterPartition: the leader of a partition asks for another in-sync set. KIP-497, 704, 841, 903.
+// AlterPartition: a partition leader requests a change of the ISR. KIP-497, 704, 841, 903.
 #pragma once
 
 #include "weir/metadata/controller/decision.h"
@@ -6,14 +6,15 @@
 
 namespace weir::metadata {
 
-// Versions 2 and 3. One result per partition; a good one carries the state as it is then. Errors per partition:
-//   kUnknownTopicId, kUnknownTopicOrPartition
-//   kNotController        the leader knows a later epoch than this controller
-//   kFencedLeaderEpoch, kInvalidUpdateVersion (its partition epoch is old)
-//   kInvalidRequest       it does not lead; a set that lacks it or has others than replicas; several in sync while recovering
-//   kIneligibleReplica    a broker that is fenced, leaves, or was restarted since
-//   kNewLeaderElected     the change ended a reassignment, and the leader is not among the new replicas
-// Errors: kStaleBrokerEpoch.
+// Handles versions 2 and 3. A successful result carries the new state of the partition. The request fails with kStaleBrokerEpoch;
+// a partition fails with:
+// - kUnknownTopicId, kUnknownTopicOrPartition.
+// - kNotController: the leader has a later epoch than this controller knows.
+// - kFencedLeaderEpoch, kInvalidUpdateVersion: the leader epoch or the partition epoch is stale.
+// - kInvalidRequest: the sender is not the leader, the ISR omits it or contains a non-replica, or the ISR has several members
+//   during recovery.
+// - kIneligibleReplica: a member is fenced, is shutting down, or has restarted.
+// - kNewLeaderElected: the change completed a reassignment that removes the leader.
 Result<Decision<protocol::AlterPartitionResponse>> alter_partition(const ControllerContext& context,
                                                                    const protocol::AlterPartitionRequest& request);
 

@@ -1,4 +1,4 @@
-// What a leader may make of the in-sync set, and what he is told.
+// The ISR changes that a leader may request, and the responses.
 #include "weir/metadata/controller/alter_partition.h"
 
 #include <functional>
@@ -11,7 +11,7 @@ namespace {
 
 using RequestedPartition = AlterPartitionRequest::PartitionData;
 
-// A topic "t" of one partition on brokers 1, 2, 3, led by 1.
+// Topic "t" has one partition on brokers 1, 2 and 3, with leader 1.
 struct LedCluster : Cluster {
   LedCluster() : Cluster(4) {
     apply({FeatureLevelRecord{"metadata.version", 30}});
@@ -38,7 +38,7 @@ struct LedCluster : Cluster {
   }
 };
 
-// Property: a set that the leader may have is in the image, and the answer says the state as it is then, in both versions.
+// Property: a valid ISR is applied to the image and the response has the new state, in both request versions.
 TEST(AlterPartition, returns_the_accepted_isr) {
   LedCluster cluster;
   const auto smaller = cluster.send(cluster.request_for({1, 3}));
@@ -46,7 +46,7 @@ TEST(AlterPartition, returns_the_accepted_isr) {
   EXPECT_EQ(smaller.isr, brokers_of({1, 3}));
   EXPECT_EQ(smaller.partition_epoch, 1);
   EXPECT_EQ(cluster.now().isr, smaller.isr);
-  EXPECT_EQ(cluster.now().leader_epoch, LeaderEpoch(0)) << "nobody need read anew";
+  EXPECT_EQ(cluster.now().leader_epoch, LeaderEpoch(0)) << "an ISR change keeps the leader epoch";
   AlterPartitionRequest version_2 = cluster.request_for({});
   version_2.topics[0].partitions[0].new_isr = brokers_of({1, 3, 2});
   EXPECT_EQ(cluster.send(version_2).isr, brokers_of({1, 3, 2}));
@@ -59,8 +59,7 @@ struct Rejection {
   ErrorCode code;
 };
 
-// Property: each mistake has its code, by which the leader knows whether to wait, to ask again or to give up; and changes
-// nothing.
+// Property: each invalid request changes nothing and gets the error code that tells the leader whether to wait, retry or give up.
 TEST(AlterPartition, each_rejection_has_its_error_code) {
   const Rejection rejections[] = {
       {"later leader epoch", [](auto&, auto& requested) { requested.leader_epoch = LeaderEpoch(2); }, ErrorCode::kNotController},
@@ -78,8 +77,8 @@ TEST(AlterPartition, each_rejection_has_its_error_code) {
       {"without the leader",
        [](auto&, auto& requested) { requested.new_isr_with_epochs.erase(requested.new_isr_with_epochs.begin()); },
        ErrorCode::kInvalidRequest},
-      {"nobody", [](auto&, auto& requested) { requested.new_isr_with_epochs.clear(); }, ErrorCode::kInvalidRequest},
-      {"no replica", [](auto&, auto& requested) { requested.new_isr_with_epochs.push_back({BrokerId(4), BrokerEpoch(4)}); },
+      {"empty ISR", [](auto&, auto& requested) { requested.new_isr_with_epochs.clear(); }, ErrorCode::kInvalidRequest},
+      {"not a replica", [](auto&, auto& requested) { requested.new_isr_with_epochs.push_back({BrokerId(4), BrokerEpoch(4)}); },
        ErrorCode::kInvalidRequest},
       {"twice", [](auto&, auto& requested) { requested.new_isr_with_epochs.push_back({BrokerId(2), BrokerEpoch(2)}); },
        ErrorCode::kInvalidRequest},
@@ -111,7 +110,8 @@ TEST(AlterPartition, each_rejection_has_its_error_code) {
   EXPECT_EQ(alter_partition(cluster.context(), stale).error().code(), ErrorCode::kStaleBrokerEpoch);
 }
 
-// Property: a leader who is not among the new replicas loses the partition with the set that ends the move, and hears it.
+// Property: the ISR change that completes a reassignment replaces a leader that is not a target replica, and the response reports
+// it.
 TEST(AlterPartition, completing_a_reassignment_can_change_the_leader) {
   LedCluster cluster;
   PartitionChangeRecord move;

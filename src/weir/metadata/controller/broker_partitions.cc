@@ -9,10 +9,10 @@ namespace {
 
 bool is_listed(const std::vector<BrokerId>& brokers, BrokerId id) { return std::ranges::find(brokers, id) != brokers.end(); }
 
-// `update` says of each partition what is to be different, or nothing.
+// `update` returns the change for a partition, or nullopt to skip it.
 template <typename UpdateOf>
 void change_where(Draft& draft, BrokerId leaving, BrokerId arriving, UpdateOf update) {
-  const auto topics = draft.image().topics_by_id;  // as it is now: each partition is judged once
+  const auto topics = draft.image().topics_by_id;  // a copy, so each partition is visited once
   for (const auto& [id, topic] : topics) {
     std::optional<PartitionRules> rules;
     for (const auto& [index, partition] : topic->partitions) {
@@ -35,7 +35,7 @@ PartitionUpdate isr_without(const Partition& partition, BrokerId broker) {
   return update;
 }
 
-// `fenced`: 1 or -1, as the record has it.
+// `fenced` is 1 to fence and -1 to unfence, as in the record.
 protocol::BrokerRegistrationChangeRecord state_change(const Broker& broker, int8_t fenced) {
   protocol::BrokerRegistrationChangeRecord change;
   change.broker_id = broker.id;
@@ -44,8 +44,8 @@ protocol::BrokerRegistrationChangeRecord state_change(const Broker& broker, int8
   return change;
 }
 
-// Partitions that nobody else has a copy of begin a new leader epoch: what was acknowledged in the present one may be gone, and a
-// consumer that has read it finds that out by the epoch alone.
+// Bumps the leader epoch of the broker's single-replica partitions. Records acknowledged in the current epoch may be lost, and a
+// consumer that has read them can detect that only by the epoch.
 void bump_single_replica_epochs(Draft& draft, BrokerId broker) {
   const auto topics = draft.image().topics_by_id;
   for (const auto& [id, topic] : topics) {
@@ -98,7 +98,7 @@ void elect_missing_leaders(Draft& draft, BrokerId arriving) {
 
 void recompute_elr(Draft& draft) {
   change_where(draft, kNoBroker, kNoBroker, [](const Partition& partition) -> std::optional<PartitionUpdate> {
-    // Without a leader nothing is committed, whatever the number is.
+    // Nothing commits without a leader, so the ELR stays valid.
     if (partition.leader == kNoBroker || partition.elr.empty()) return std::nullopt;
     return PartitionUpdate();
   });

@@ -1,5 +1,5 @@
-// What the coming and going of a broker does to the partitions that it has copies of. Each adds the records to `draft`; repeated,
-// it adds none.
+// The partition changes that follow when a broker is fenced, unfenced or restarted. Each function adds records to `draft` and is
+// idempotent.
 #pragma once
 
 #include <vector>
@@ -10,24 +10,24 @@ namespace weir::metadata {
 
 enum class Departure : uint8_t {
   kFenced,
-  kCleanRestart,    // it has all that it had
-  kUncleanRestart,  // it may have lost what it had not synced: it is no eligible leader either
+  kCleanRestart,    // it has all its records
+  kUncleanRestart,  // it may have lost unsynced records, so it also leaves the ELR
 };
 
-// The broker leaves every in-sync set and leads nothing. Without eligible leaders (KIP-966) the last one in sync stays, and what
-// has no other copy stays with it through a restart, and while no other broker is there to see it: nobody else could lead it.
-// After an unclean restart it is led in a new epoch.
+// Removes the broker from every ISR and leadership. Without eligible leader replicas (ELR, KIP-966) there are two exceptions. The
+// last ISR member stays in the ISR. A partition with a single replica keeps its leader across a restart, and while no other
+// broker is unfenced; an unclean restart only bumps its leader epoch.
 void remove_from_partitions(Draft& draft, BrokerId broker, Departure departure);
-// The same for its replicas in these directories.
+// The same, for the broker's replicas in `directories`.
 void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uuid>& directories);
-// Partitions without a leader get one; `arriving` counts as alive.
+// Elects leaders for leaderless partitions, treating `arriving` as unfenced.
 void elect_missing_leaders(Draft& draft, BrokerId arriving = kNoBroker);
 
-// Eligible leaders by the present min.insync.replicas: where enough are in sync there are none.
+// Recomputes the ELRs for the current min.insync.replicas. A partition with enough in-sync replicas has an empty ELR.
 void recompute_elr(Draft& draft);
 
-// The broker's own state and that of its partitions. Fencing ends with the broker's record and unfencing begins with it: who
-// finds half of the records in the log, fences it again, or has a leader elected by lead_the_leaderless.
+// Change the broker's state and its partitions. The broker's own record comes last when fencing and first when unfencing. If only
+// a prefix is committed, the next controller fences the broker again or calls elect_missing_leaders().
 void fence(Draft& draft, const Broker& broker);
 void unfence(Draft& draft, const Broker& broker);
 

@@ -10,7 +10,7 @@
 namespace weir::metadata {
 namespace {
 
-// A node of Weir's holds a lock on each of its log directories: who has them is the only one that lives.
+// A Weir node locks its log directories, so a registration with the same directories proves that the old process has exited.
 bool has_its_directories(const Broker& known, const protocol::BrokerRegistrationRequest& request) {
   using Feature = protocol::BrokerRegistrationRequest::Feature;
   const bool locks = std::ranges::find(request.features, kQuickSessions, &Feature::name) != request.features.end();
@@ -34,14 +34,14 @@ void BrokerSessions::begin(const MetadataImage& image, MonoTime now, BrokerId re
   sessions_.clear();
   for (const auto& [id, broker] : image.brokers) {
     Session& session = session_of(*broker);
-    session.registered = image.offset;  // at the latest
+    session.registered = image.offset;  // an upper bound
     session.open = !broker->fenced;
     session.last_contact = now;
     session.replaceable = id == restarted;
   }
 }
 
-// Else it may be this controller that nobody can reach.
+// Without a majority, the controller itself may be the unreachable node.
 bool BrokerSessions::majority_has_contact() const {
   const auto open = std::ranges::count_if(sessions_, [](const auto& entry) { return entry.second.open; });
   const auto in_contact =

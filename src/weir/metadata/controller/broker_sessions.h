@@ -1,14 +1,19 @@
-// Which brokers live: what the active controller remembers of their heartbeats. It is in no log. A controller that takes over
-// begins a session for every broker that is not fenced.
+// The active controller's record of broker heartbeats. It is not stored in the log: a new controller starts a session for every
+// unfenced broker.
 //
-// A session ends broker.session.timeout.ms after the last heartbeat. That of a broker that says so (kQuickSessions) ends early:
-// after 2 s of silence, or 500 ms after its connection ended and the next heartbeat is overdue. Only once a minute in one life,
-// so that a bad network does not move leaders to and fro. Of a broker that this controller has not heard yet it ends after 1 s,
-// once most brokers have found the controller.
+// A session expires broker.session.timeout.ms after the last heartbeat. For a broker that registered with kQuickSessions it
+// expires early:
+// - after 2 s without a heartbeat;
+// - 500 ms after its connection closed, once the next heartbeat is overdue;
+// - after 1 s if it has not contacted this controller but a majority of the brokers has.
 //
-// Owner    the controller, from the beginning of its leadership to the end.
-// Shard    the metadata shard.
-// Holds    - a broker whose shutdown was granted is never unfenced in the same incarnation
+// An incarnation expires early at most once per minute, so that an unreliable network does not make leaders flap.
+//
+// Owner: ClusterControl.
+//
+// Shard: the metadata shard.
+//
+// Invariants: a broker whose shutdown was granted is never unfenced in the same incarnation.
 #pragma once
 
 #include <map>
@@ -24,13 +29,13 @@ namespace weir::metadata {
 
 class BrokerSessions {
  public:
-  static constexpr Duration kQuickTimeout = 2s;           // of a quick broker
-  static constexpr Duration kDisconnectTimeout = 500ms;   // of a quick broker, since it closed its connection
-  static constexpr Duration kOverdue = 750ms;             // a heartbeat that has not come: one follows the other by 500 ms
-  static constexpr Duration kNoContactTimeout = 1s;       // of a quick broker, since a leadership began that others have found
-  static constexpr Duration kEarlyExpiryInterval = 1min;  // from one early end to the next
-  static constexpr Duration kLate = 100ms;   // who looks later than this was away himself: heartbeats may wait unread
-  static constexpr Duration kGrace = 200ms;  // in which they are read
+  static constexpr Duration kQuickTimeout = 2s;           // since the last heartbeat
+  static constexpr Duration kDisconnectTimeout = 500ms;   // since the connection closed
+  static constexpr Duration kOverdue = 750ms;             // since the last heartbeat; the interval is 500 ms
+  static constexpr Duration kNoContactTimeout = 1s;       // since this controller became active
+  static constexpr Duration kEarlyExpiryInterval = 1min;  // between early expiries
+  static constexpr Duration kLate = 100ms;                // a check this late means the controller itself was stalled
+  static constexpr Duration kGrace = 200ms;               // extra time to read the heartbeats queued during a stall
 
   struct Lost {
     BrokerId id;
@@ -40,42 +45,43 @@ class BrokerSessions {
 
   explicit BrokerSessions(Duration timeout) : timeout_(timeout) {}
 
-  // A leadership begins on `image`, all of which is committed. `restarted` is this node's own broker while it has not registered
-  // since the process started: its new incarnation need not wait for the end of the old one.
+  // Starts the sessions from `image`, which must be fully committed. `restarted` is this node's own broker if it has not
+  // registered since the process started; its new incarnation need not wait for the old session to expire.
   void begin(const MetadataImage& image, MonoTime now, BrokerId restarted = kNoBroker);
 
-  // Errors: kDuplicateBrokerRegistration while another incarnation is in session, and those of metadata::register_broker.
+  // Errors: kDuplicateBrokerRegistration while another incarnation has a session, and those of metadata::register_broker.
   Result<Decision<protocol::BrokerRegistrationResponse>> register_broker(const ControllerContext& context,
                                                                          const protocol::BrokerRegistrationRequest& request,
                                                                          MonoTime now);
 
-  // Unfences who wants it and has applied its own registration; fences; moves leaders away from who wants to shut down, and lets
-  // it go when every other broker has heard of that. Errors: kStaleBrokerEpoch (replaced or unregistered).
+  // Renews the session and applies the requested state change (heartbeat.cc). A broker is unfenced once it has applied its own
+  // registration. Shutdown is granted once all other brokers have seen its leaders move. Errors: kStaleBrokerEpoch (replaced or
+  // unregistered).
   Result<Decision<protocol::BrokerHeartbeatResponse>> heartbeat(const ControllerContext& context,
                                                                 const protocol::BrokerHeartbeatRequest& request, MonoTime now);
 
-  // A connection that brought heartbeats of the broker has ended. It may have been an old one: it counts when the next heartbeat
-  // is overdue.
+  // A connection that carried the broker's heartbeats was closed. It may be a stale one, so it counts only when the next
+  // heartbeat is overdue.
   void closed_connection(BrokerId broker, MonoTime now);
 
-  // Whom to fence (set_broker_fenced), at once: their sessions are over. Look again at wake_at().
+  // Closes the expired sessions and returns their brokers, which the caller must fence. Call it again at wake_at().
   std::vector<Lost> expired(MonoTime now);
-  MonoTime wake_at() const;  // kFarFuture when there is no session
+  MonoTime wake_at() const;  // kFarFuture if no session is open
 
  private:
   struct Session {
     BrokerEpoch epoch = kNoBrokerEpoch;
     bool open = false;
     bool quick = false;
-    bool has_contact = false;  // in this leadership
+    bool has_contact = false;  // with this controller
     bool replaceable = false;
     MonoTime last_contact;
     std::optional<MonoTime> closed;
     std::optional<MonoTime> grace;
-    std::optional<MonoTime> early_expiry;  // the latest
+    std::optional<MonoTime> early_expiry;  // the most recent one
     Offset registered = kNoOffset;         // of its latest registration record
-    Offset applied = kNoOffset;            // of the metadata log, as it said last
-    Offset leaders_moved = kNoOffset;      // by then its shutdown had begun
+    Offset applied = kNoOffset;            // the metadata offset in its last heartbeat
+    Offset leaders_moved = kNoOffset;      // the last record that moved its leaders for shutdown
   };
   class Heartbeat;
 
@@ -86,7 +92,7 @@ class BrokerSessions {
   bool all_have_applied(const MetadataImage& image, Offset offset) const;
 
   Duration timeout_;
-  std::map<BrokerId, Session> sessions_;  // one for each registered broker that was heard of
+  std::map<BrokerId, Session> sessions_;  // one for each broker seen in this leadership
 };
 
 }  // namespace weir::metadata

@@ -1,4 +1,4 @@
-// Sessions and heartbeats of brokers, in made-up time.
+// Broker sessions and heartbeats, in simulated time.
 #include "weir/metadata/controller/broker_sessions.h"
 
 #include "weir/metadata/controller/brokers.h"
@@ -14,7 +14,7 @@ using testing::IsEmpty;
 constexpr MonoTime kStart{1'000'000'000'000};
 constexpr Offset kFarOffset{1'000'000};
 
-// Brokers 1..n, alive, with their sessions at the controller.
+// Unfenced brokers 1 to n, and their sessions.
 struct Members : Cluster {
   explicit Members(int brokers, bool quick = false) : Cluster(brokers) {
     apply({FeatureLevelRecord{"metadata.version", 30}, FeatureLevelRecord{std::string(kElrFeature), 1},
@@ -59,7 +59,7 @@ struct Members : Cluster {
   }
   const Partition& partition(std::string_view topic) const { return *image->topic(topic)->partition(PartitionIndex(0)); }
   const Broker& broker(int id) const { return *image->broker(BrokerId(id)); }
-  // Who is lost when time has come this far; they are fenced.
+  // Advances the time, then fences and returns the brokers whose sessions expired.
   std::vector<BrokerId> lost_after(Duration passed) {
     now = now + passed;
     std::vector<BrokerId> lost;
@@ -74,13 +74,13 @@ struct Members : Cluster {
   BrokerSessions sessions{9s};
 };
 
-// Property: a new leader of the quorum gives every broker that is not fenced a whole session. Fails when it fences those that
-// have not found it yet, or forgets those that died with the leader before it.
+// Property: a new controller gives every unfenced broker a full session. Fails if it fences brokers that have not found it yet,
+// or never fences those that failed with the previous controller.
 TEST(Sessions, a_new_controller_starts_full_sessions) {
   Members members(3, true);
   members.apply({FenceBrokerRecord{BrokerId(3), 3}});
   members.sessions.begin(*members.image, members.now);
-  EXPECT_THAT(members.lost_after(3s), IsEmpty()) << "quick or not: none of them was heard here";
+  EXPECT_THAT(members.lost_after(3s), IsEmpty()) << "no broker has contacted this controller";
   EXPECT_EQ(members.sessions.wake_at(), kStart + 9s);
   members.heartbeat(members.of(1));
   EXPECT_THAT(members.lost_after(1500ms), IsEmpty());
@@ -89,10 +89,10 @@ TEST(Sessions, a_new_controller_starts_full_sessions) {
   members.heartbeat(members.of(1));
   EXPECT_THAT(members.lost_after(1500ms), IsEmpty());
   members.heartbeat(members.of(1));
-  EXPECT_THAT(members.lost_after(1500ms), ElementsAre(BrokerId(2))) << "9 s after the beginning";
+  EXPECT_THAT(members.lost_after(1500ms), ElementsAre(BrokerId(2))) << "9 s after activation";
 }
 
-// Property: a quick broker is given up soon after it closes its connection or falls silent; any other after the whole timeout.
+// Property: a quick session expires soon after a disconnect or missed heartbeats; any other session lasts the full timeout.
 TEST(Sessions, quick_sessions_expire_early) {
   for (const bool quick : {true, false}) {
     Members members(2, quick);
@@ -101,13 +101,13 @@ TEST(Sessions, quick_sessions_expire_early) {
     EXPECT_EQ(members.sessions.wake_at(), kStart + (quick ? Duration(750ms) : Duration(9s)));
     EXPECT_THAT(members.lost_after(749ms), IsEmpty());
     EXPECT_EQ(members.lost_after(1ms).size(), quick ? 1u : 0u);
-    EXPECT_EQ(members.lost_after(1250ms).size(), quick ? 1u : 0u) << "two seconds of silence of the other";
+    EXPECT_EQ(members.lost_after(1250ms).size(), quick ? 1u : 0u) << "the other broker, after 2 s";
     EXPECT_EQ(members.lost_after(7s).size(), quick ? 0u : 2u);
     EXPECT_EQ(members.sessions.wake_at(), kFarFuture);
   }
 }
 
-// Property: a broker that connects again in time is not given up. Fails when the closed connection is held against it for ever.
+// Property: a broker that reconnects in time keeps its session. Fails if a heartbeat does not cancel the disconnect.
 TEST(Sessions, reconnecting_in_time_keeps_the_session) {
   Members members(1, true);
   members.heartbeat(members.of(1));
@@ -117,8 +117,8 @@ TEST(Sessions, reconnecting_in_time_keeps_the_session) {
   EXPECT_THAT(members.lost_after(1s), IsEmpty());
 }
 
-// Property: an old connection that ends late, long after its broker has another one, costs nothing. Fails when a half-open
-// connection that is closed after ten idle minutes takes the leaderships of a broker that lives.
+// Property: closing a stale connection does not affect a broker that has a newer one. Fails if a half-open connection that is
+// closed after ten idle minutes gets a healthy broker fenced.
 TEST(Sessions, closing_a_stale_connection_keeps_the_session) {
   Members members(1, true);
   members.heartbeat(members.of(1));
@@ -128,7 +128,7 @@ TEST(Sessions, closing_a_stale_connection_keeps_the_session) {
   EXPECT_THAT(members.lost_after(1s), IsEmpty());
 }
 
-// Property: within a minute of an early end the next one waits for the whole session.
+// Property: within a minute of an early expiry, the next session lasts the full timeout.
 TEST(Sessions, a_flapping_broker_gets_the_full_timeout) {
   Members members(1, true);
   members.heartbeat(members.of(1));
@@ -139,11 +139,11 @@ TEST(Sessions, a_flapping_broker_gets_the_full_timeout) {
   EXPECT_EQ(members.lost_after(1ms).size(), 1u);
   members.now = members.now + 1min;
   members.heartbeat(members.of(1));
-  EXPECT_EQ(members.lost_after(2s).size(), 1u) << "after a quiet minute early again";
+  EXPECT_EQ(members.lost_after(2s).size(), 1u) << "early expiry resumes after a minute";
 }
 
-// Property: once most brokers have found a new leader of the quorum, one that it has not heard is given up after a second: it
-// died with the leader before. Fails when all of its partitions wait for the whole session.
+// Property: once a majority of brokers has contacted a new controller, a broker that has not is fenced after one second. Fails if
+// the partitions of a broker that failed with the previous controller wait for the full timeout.
 TEST(Sessions, a_broker_that_failed_with_the_controller_expires_early) {
   Members members(3, true);
   members.sessions.begin(*members.image, members.now);
@@ -153,18 +153,19 @@ TEST(Sessions, a_broker_that_failed_with_the_controller_expires_early) {
   EXPECT_THAT(members.lost_after(1ms), ElementsAre(BrokerId(1)));
 }
 
-// Property: a controller that was away himself first reads what came in meanwhile. Fails when a pause of his fences everybody.
+// Property: a controller that was stalled reads the queued heartbeats before it expires sessions. Fails if a pause of the
+// controller fences all brokers.
 TEST(Sessions, a_late_check_grants_one_grace_period) {
   Members members(2);
   for (const int id : {1, 2}) members.heartbeat(members.of(id));
   EXPECT_THAT(members.lost_after(30s), IsEmpty());
   EXPECT_EQ(members.sessions.wake_at(), members.now + BrokerSessions::kGrace);
   members.heartbeat(members.of(1));
-  EXPECT_THAT(members.lost_after(5s), ElementsAre(BrokerId(2))) << "though this look is late too";
+  EXPECT_THAT(members.lost_after(5s), ElementsAre(BrokerId(2))) << "the grace period is granted once";
 }
 
-// Property: a broker serves when it has applied its latest registration, not earlier, and registering again moves that.
-// Fails when its epoch is compared instead: the same incarnation keeps it.
+// Property: a broker is unfenced only when it has applied its latest registration record. Fails if its epoch is compared instead,
+// which does not change when the same incarnation registers again.
 TEST(Heartbeats, a_broker_is_unfenced_when_it_has_applied_its_registration) {
   Members members(1);
   const auto first = members.registered(2, Uuid{3, 3});
@@ -198,15 +199,15 @@ TEST(Heartbeats, a_broker_is_unfenced_when_it_has_applied_its_registration) {
   EXPECT_FALSE(members.broker(2).fenced);
 }
 
-// Property: leaders move as soon as a broker wants to go, and it goes when everybody else knows. A late heartbeat does not bring
-// it back, and its next incarnation registers at once.
+// Property: leaders move as soon as a broker requests shutdown, which is granted when all other brokers have seen the moves. A
+// late heartbeat does not unfence it, and its next incarnation registers immediately.
 TEST(Heartbeats, controlled_shutdown_waits_for_the_other_brokers) {
   Members members(3);
   members.run(create_topics, CreateTopicsRequest{{assigned("t", {{0, {1, 2, 3}}}), assigned("single", {{0, {1}}})}});
   for (const int id : {1, 2, 3}) members.heartbeat(members.of(id));
   BrokerHeartbeatRequest leaves = members.of(1);
   leaves.want_shut_down = true;
-  members.sessions.begin(*members.image, members.now);  // nobody has been heard since
+  members.sessions.begin(*members.image, members.now);  // forget the reported offsets
   EXPECT_FALSE(members.heartbeat(leaves).should_shut_down);
   EXPECT_EQ(members.partition("t").leader, BrokerId(2));
   EXPECT_EQ(members.partition("t").isr, brokers_of({2, 3}));
@@ -227,7 +228,7 @@ TEST(Heartbeats, controlled_shutdown_waits_for_the_other_brokers) {
   EXPECT_EQ(members.partition("single").recovery_state, LeaderRecoveryState::kRecovered) << "it had stopped cleanly";
 }
 
-// Property: a node that is alone stops and starts with a handful of records, however many partitions it has.
+// Property: a single node stops and starts with a constant number of records, regardless of its partition count.
 TEST(Heartbeats, a_single_node_restarts_without_partition_changes) {
   Members members(1);
   members.apply({FeatureLevelRecord{std::string(kElrFeature), 0}});
@@ -244,7 +245,7 @@ TEST(Heartbeats, a_single_node_restarts_without_partition_changes) {
   EXPECT_EQ(members.partition("t").leader, BrokerId(1));
 }
 
-// Property: who leads nothing may go at once.
+// Property: a broker that leads no partition may shut down immediately.
 TEST(Heartbeats, a_broker_that_leads_nothing_shuts_down_immediately) {
   Members members(2);
   members.run(create_topics, CreateTopicsRequest{{assigned("t", {{0, {1, 2}}})}});
@@ -254,7 +255,7 @@ TEST(Heartbeats, a_broker_that_leads_nothing_shuts_down_immediately) {
   EXPECT_EQ(members.partition("t").isr, brokers_of({1}));
 }
 
-// Property: the replicas of a directory that failed lead no more, those of the others do.
+// Property: replicas in a failed directory lose leadership; those in other directories keep it.
 TEST(Heartbeats, a_failed_directory_loses_its_leaders) {
   Members members(2);
   RegisterBrokerRecord record;
@@ -280,17 +281,19 @@ TEST(Heartbeats, a_failed_directory_loses_its_leaders) {
   EXPECT_EQ(members.partition("b").isr, brokers_of({2}));
   EXPECT_THAT(members.broker(1).log_dirs, ElementsAre(Uuid{1000, 1}));
   EXPECT_EQ(members.broker(1).cordoned_log_dirs, std::vector{Uuid(1000, 1)});
-  EXPECT_THAT(members.sessions.heartbeat(members.context(), request, members.now)->records, IsEmpty()) << "said again";
+  EXPECT_THAT(members.sessions.heartbeat(members.context(), request, members.now)->records, IsEmpty())
+      << "a repeated heartbeat changes nothing";
 }
 
-// Property: of two incarnations only one registers while the other lives; what was lost by a crash is not eligible.
+// Property: a new incarnation cannot register while the old one has a session, and an unclean restart removes a replica from the
+// ELR.
 TEST(Registrations, one_incarnation_at_a_time) {
   Members members(3);
   members.run(create_topics, CreateTopicsRequest{{assigned("t", {{0, {1, 2}}})}});
   EXPECT_EQ(members.registered(1, Uuid{4, 4}).error().code(), ErrorCode::kDuplicateBrokerRegistration);
   EXPECT_EQ(members.lost_after(9s).size(), 3u);
   EXPECT_EQ(members.partition("t").elr, brokers_of({1, 2}));
-  EXPECT_TRUE(members.registered(1, Uuid{4, 4}, 5).has_value()) << "a marker of another epoch: unclean";
+  EXPECT_TRUE(members.registered(1, Uuid{4, 4}, 5).has_value()) << "a different previous epoch means an unclean restart";
   EXPECT_EQ(members.partition("t").elr, brokers_of({2}));
   EXPECT_TRUE(members.registered(2, Uuid{4, 4}, 2).has_value());
   EXPECT_EQ(members.partition("t").elr, brokers_of({2}));
@@ -303,14 +306,14 @@ TEST(Registrations, one_incarnation_at_a_time) {
   EXPECT_EQ(members.sessions.heartbeat(members.context(), old, members.now).error().code(), ErrorCode::kStaleBrokerEpoch);
 }
 
-// Property: this node's own broker does not wait for the session of the process before it.
+// Property: this node's own broker does not wait for the session of the previous process to expire.
 TEST(Registrations, a_restarted_node_registers_at_once) {
   Members members(1);
   members.sessions.begin(*members.image, members.now, BrokerId(1));
   EXPECT_TRUE(members.registered(1, Uuid{4, 4}).has_value());
 }
 
-// Property: an id is refused to another machine, and not to its own with a new disk or a new address.
+// Property: another machine cannot take a registered ID, but the same machine with a new disk or a new address can.
 TEST(Registrations, another_machine_cannot_reuse_a_broker_id) {
   Cluster cluster(1);
   RegisterBrokerRecord record;

@@ -1,4 +1,4 @@
-// Whatever happens to brokers, in whatever order, the controller's decisions keep what was committed.
+// The controller's decisions preserve committed records under any sequence of broker failures.
 #include "weir/metadata/controller/decisions_model_test.h"
 
 namespace weir::metadata {
@@ -47,7 +47,7 @@ void ModelCluster::check(const std::string& topic, Replicas& replicas, const Par
   ASSERT_TRUE(within(now.adding_replicas) && within(now.removing_replicas));
   ASSERT_EQ(now.directories.size(), now.replicas.size());
   for (const BrokerId id : now.elr) ASSERT_EQ(std::ranges::find(now.isr, id), now.isr.end()) << "in sync and eligible";
-  if (now.isr.empty()) ASSERT_TRUE(!now.elr.empty() || !now.last_known_elr.empty()) << "nobody is left to wait for";
+  if (now.isr.empty()) ASSERT_TRUE(!now.elr.empty() || !now.last_known_elr.empty()) << "no replica can become the leader";
   ASSERT_GE(now.leader_epoch, before.leader_epoch);
   ASSERT_GE(now.partition_epoch, before.partition_epoch);
   if (now.leader != kNoBroker) {
@@ -56,14 +56,14 @@ void ModelCluster::check(const std::string& topic, Replicas& replicas, const Par
     const auto [known, fresh] = replicas.leaders.emplace(now.leader_epoch, now.leader);
     ASSERT_EQ(known->second, now.leader) << "two leaders in one epoch";
   }
-  // Who has crashed and is not given up yet serves nobody, and does not lead by this epoch when it is back.
+  // A crashed broker that is not yet fenced serves nothing, and gets a new epoch when it restarts.
   if (!serves(now.leader) || now.leader_epoch == before.leader_epoch) return;
   const ModelLog& log = replicas.logs[now.leader];
   replicas.epoch_start = log.size();
   const size_t kept = common_length(log, replicas.committed);
-  // Who leads as "recovering" may lack records, and says so.
+  // A recovering leader may lack records.
   if (now.recovery_state == LeaderRecoveryState::kRecovering) replicas.committed.resize(kept);
-  ASSERT_EQ(kept, replicas.committed.size()) << "the new leader lacks what was committed";
+  ASSERT_EQ(kept, replicas.committed.size()) << "the new leader lacks committed records";
 }
 
 void ModelCluster::pass(Duration time) {
@@ -111,7 +111,7 @@ void ModelCluster::start(BrokerId id) {
   process.clean_epoch = -1;
 }
 
-// What was not synced is gone: any part of the end.
+// A crash loses an arbitrary unsynced suffix of each log.
 void ModelCluster::crash(BrokerId id) {
   Process& process = processes_[id];
   if (!process.runs) return;
@@ -233,9 +233,9 @@ void ModelCluster::recover_all() {
 
 namespace {
 
-// Property: after any history of crashes, stops, moves, elections and changes of min.insync.replicas, a leader that does not call
-// itself recovering has every committed record, no epoch has two, and when all brokers are back every partition is whole.
-// Fails when somebody counts as complete who is not, or a partition waits for nobody.
+// Property: after any sequence of crashes, shutdowns, reassignments, elections and changes of min.insync.replicas, every leader
+// that is not recovering has all committed records and no epoch has two leaders. When all brokers are back, every partition is
+// fully in sync. Fails if an incomplete replica is treated as complete, or a partition has no replica left to elect.
 TEST(Decisions, preserve_committed_records) {
   constexpr uint64_t kSeeds = 200;
   constexpr int kSteps = 400;

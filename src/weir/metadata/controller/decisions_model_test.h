@@ -1,5 +1,5 @@
-// A small cluster that lives by the controller's decisions: brokers with logs that crash, stop, come back and replicate. What the
-// controller decides is the real thing; the rest is as simple as can be. For decisions_model_test.cc only.
+// A model of a small cluster for decisions_model_test.cc. It uses the real controller decisions with minimal brokers that
+// replicate, crash, stop and restart.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +17,7 @@
 
 namespace weir::metadata {
 
-using ModelLog = std::vector<int>;  // each record is a number of its own
+using ModelLog = std::vector<int>;  // each record is a unique number
 
 inline size_t common_length(const ModelLog& a, const ModelLog& b) {
   const size_t length = std::min(a.size(), b.size());
@@ -29,20 +29,20 @@ class ModelCluster : Cluster {
   static constexpr int kBrokers = 5;
 
   explicit ModelCluster(uint64_t seed);
-  void step();         // something happens
-  void recover_all();  // everybody comes back and catches up: then all must be well
+  void step();         // one random event
+  void recover_all();  // restarts all brokers, lets them catch up, and checks the result
 
  private:
   struct Process {
     bool runs = false;
     bool leaves = false;
-    int64_t clean_epoch = -1;  // of the marker that a clean stop writes
+    int64_t clean_epoch = -1;  // from the clean shutdown marker
     Uuid incarnation;
   };
   struct Replicas {
     std::map<BrokerId, ModelLog> logs;
     ModelLog committed;
-    size_t epoch_start = 0;  // where the present leader began
+    size_t epoch_start = 0;  // the log end when the current leader was elected
     std::map<LeaderEpoch, BrokerId> leaders;
   };
 

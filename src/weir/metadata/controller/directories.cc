@@ -14,7 +14,7 @@ namespace {
 ErrorCode assign_one(Draft& draft, BrokerId id, Uuid directory, Uuid topic_id, PartitionIndex index) {
   const TopicRef* found = draft.image().topics_by_id.find(topic_id);
   if (found == nullptr) return ErrorCode::kUnknownTopicId;
-  const TopicRef topic = *found;  // the draft makes another one
+  const TopicRef topic = *found;  // keep it alive: the draft replaces it
   const Partition* partition = topic->partition(index);
   if (partition == nullptr) return ErrorCode::kUnknownTopicOrPartition;
   const auto replica = std::ranges::find(partition->replicas, id);

@@ -1,4 +1,4 @@
-// AssignReplicasToDirs: a broker with several log directories says in which of them its replicas lie. KIP-858.
+// AssignReplicasToDirs: a broker reports the log directory of each of its replicas. KIP-858.
 #pragma once
 
 #include "weir/metadata/controller/decision.h"
@@ -6,10 +6,11 @@
 
 namespace weir::metadata {
 
-// A replica in a directory that the broker does not have any more leaves the in-sync set. One that was in such a directory and is
-// now in another was made anew: with eligible leaders (KIP-966) it is none, nor the last one known. Errors per partition:
-// kUnknownTopicId, kUnknownTopicOrPartition, kNotLeaderOrFollower (it has no replica). Errors: kStaleBrokerEpoch,
-// kUnsupportedVersion (metadata.version below 17).
+// A replica assigned to an offline directory leaves the ISR. A replica that moves from an offline directory to an online one was
+// recreated, so it is removed from the ELR and the last known ELR (KIP-966).
+//
+// Errors: kStaleBrokerEpoch, kUnsupportedVersion (metadata.version below 17). Per partition: kUnknownTopicId,
+// kUnknownTopicOrPartition, kNotLeaderOrFollower (the broker has no replica).
 Result<Decision<protocol::AssignReplicasToDirsResponse>> assign_replicas_to_dirs(
     const ControllerContext& context, const protocol::AssignReplicasToDirsRequest& request);
 

@@ -1,5 +1,5 @@
-// Records decided one after another, each on the cluster that those before it leave: a request that touches a partition twice, or
-// a broker and its partitions, is judged as if it were several.
+// The records of a decision in progress, and the image that results from them. Each step sees the earlier ones, so a request that
+// changes a partition twice, or a broker and its partitions, behaves like a sequence of requests.
 #pragma once
 
 #include <memory>
@@ -16,13 +16,13 @@ class Draft {
   explicit Draft(const ControllerContext& context)
       : context_(context), delta_(std::make_shared<const MetadataImage>(context.image)) {}
 
-  // The cluster with the records so far. References into it are good until the next record.
+  // The image with the records so far applied. References into it are valid until the next add().
   const MetadataImage& image() const { return delta_.after(); }
   ControllerContext context() const { return {image(), context_.fixed, context_.node, context_.random, next_offset()}; }
-  // Of the record that is added next.
+  // The offset of the next record.
   Offset next_offset() const { return Offset(context_.next_offset.value() + static_cast<int64_t>(records_.size())); }
 
-  // The record must follow on the image.
+  // The record must be applicable to image().
   void add(MetadataRecord record);
   size_t size() const { return records_.size(); }
   std::vector<MetadataRecord> take() && { return std::move(records_); }

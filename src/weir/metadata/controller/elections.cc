@@ -50,7 +50,7 @@ void elect_named(Draft& draft, Election election, const protocol::ElectLeadersRe
     out.topic = wanted.topic;
     for (const PartitionIndex index : wanted.partitions) {
       const TopicRef* found = draft.image().topics_by_name.find(wanted.topic);
-      const TopicRef topic = found == nullptr ? nullptr : *found;  // the draft makes another one
+      const TopicRef topic = found == nullptr ? nullptr : *found;  // keep it alive: the draft replaces it
       add_result(out, index, elect_one(draft, topic.get(), index, election));
     }
   }

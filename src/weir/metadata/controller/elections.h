@@ -1,4 +1,4 @@
-// Elections that somebody asks for, and those that the controller holds from time to time.
+// Leader elections, requested by an administrator or run periodically by the controller.
 #pragma once
 
 #include "weir/metadata/controller/decision.h"
@@ -6,20 +6,22 @@
 
 namespace weir::metadata {
 
-// Preferred (type 0): the first replica is to lead. Unclean (1): a partition without a leader takes any replica that is alive,
-// whatever it lacks. Without a list of partitions all are meant, and those that need no election are not answered.
-// Errors per partition: kUnknownTopicOrPartition, kElectionNotNeeded, kPreferredLeaderNotAvailable, kEligibleLeadersNotAvailable.
-// Errors: kInvalidRequest (another type).
+// A preferred election (type 0) makes the first replica the leader. An unclean election (type 1) gives a leaderless partition any
+// available replica, even one that lacks records. A null list means all partitions; those that need no election are then omitted
+// from the response.
+//
+// Errors: kInvalidRequest (unknown type). Per partition: kUnknownTopicOrPartition, kElectionNotNeeded,
+// kPreferredLeaderNotAvailable, kEligibleLeadersNotAvailable.
 Result<Decision<protocol::ElectLeadersResponse>> elect_leaders(const ControllerContext& context,
                                                                const protocol::ElectLeadersRequest& request);
 
-// Leadership back to the preferred replicas that may have it: every leader.imbalance.check.interval.seconds, where
-// auto.leader.rebalance.enable. At most kElectionsPerPass; when as many come, there may be more.
+// Moves leadership back to the preferred replicas where possible. Returns at most kElectionsPerPass records; a full result means
+// that there may be more.
 inline constexpr size_t kElectionsPerPass = 1'000;
 std::vector<MetadataRecord> rebalance_leaders(const ControllerContext& context);
 
-// A leader for each partition that has none and could have one: when a leadership of the quorum begins, whose predecessor may
-// have left work half done, and every unclean.leader.election.interval.ms, for topics that were allowed unclean elections since.
+// Elects a leader for every leaderless partition that can have one. It runs on activation, because the previous controller may
+// have left a change incomplete, and periodically, for topics that have since enabled unclean elections.
 std::vector<MetadataRecord> elect_leaderless_partitions(const ControllerContext& context);
 
 }  // namespace weir::metadata

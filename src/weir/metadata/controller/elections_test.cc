@@ -1,4 +1,4 @@
-// Elections by request and by the clock.
+// Requested and periodic leader elections.
 #include "weir/metadata/controller/elections.h"
 
 #include "weir/metadata/controller/brokers.h"
@@ -10,7 +10,8 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-// "moved" prefers 1 and is led by 2; "fine" is led by its preferred replica; "dark" has only broker 3, which is dead.
+// "moved" prefers broker 1 but is led by 2; "fine" is led by its preferred replica; "dark" has only the fenced broker 3 in its
+// ISR.
 struct ElectionCluster : Cluster {
   ElectionCluster() : Cluster(3) {
     run(create_topics, CreateTopicsRequest{
@@ -50,7 +51,7 @@ std::vector<ErrorCode> codes_of(const ElectLeadersResponse& response) {
   return codes;
 }
 
-// Property: an election gives the partition to whom it was asked for, or says why not.
+// Property: an election either elects the requested kind of leader or returns the reason why not.
 TEST(ElectLeaders, returns_a_result_for_each_partition) {
   ElectionCluster cluster;
   EXPECT_THAT(codes_of(cluster.send(0, {{"moved", "moved", "fine", "dark", "nosuch"}})),
@@ -58,10 +59,10 @@ TEST(ElectLeaders, returns_a_result_for_each_partition) {
                           ErrorCode::kPreferredLeaderNotAvailable, ErrorCode::kUnknownTopicOrPartition));
   EXPECT_EQ(cluster.leader("moved"), BrokerId(1));
   EXPECT_THAT(codes_of(cluster.send(1, {{"moved", "dark"}})), ElementsAre(ErrorCode::kElectionNotNeeded, ErrorCode::kNone));
-  EXPECT_EQ(cluster.leader("dark"), BrokerId(1)) << "it lacks what 3 had: that was asked for";
+  EXPECT_EQ(cluster.leader("dark"), BrokerId(1)) << "an unclean election accepts the loss of records";
 }
 
-// Property: without a list everything is meant, and only what was done or failed is told.
+// Property: a null list means all partitions, and only elections that succeeded or failed are reported.
 TEST(ElectLeaders, a_null_list_means_all_partitions) {
   ElectionCluster cluster;
   EXPECT_THAT(codes_of(cluster.send(0, std::nullopt)), ElementsAre(ErrorCode::kPreferredLeaderNotAvailable, ErrorCode::kNone));
@@ -70,7 +71,8 @@ TEST(ElectLeaders, a_null_list_means_all_partitions) {
   EXPECT_EQ(elect_leaders(cluster.context(), odd).error().code(), ErrorCode::kInvalidRequest);
 }
 
-// Property: rebalancing moves what can be moved, and then rests. Leaderless partitions wait for somebody who is allowed to lead.
+// Property: rebalancing moves every movable leader and then does nothing. A leaderless partition waits until a replica may be
+// elected.
 TEST(Elections, periodic_rebalance_and_unclean_election) {
   ElectionCluster cluster;
   const auto moves = rebalance_leaders(cluster.context());

@@ -12,9 +12,8 @@ MetadataImage led_by(const ControllerRegistration& leader) {
   return image;
 }
 
-// Property: a cluster counts as Apache Kafka's only when its leading controller has said who it is.
-// Fails when a broker of a cluster that has just begun, whose controller has not registered yet, takes it for Kafka's and is
-// cordoned.
+// Property: a cluster is classified as Apache Kafka only after its active controller has registered. Fails if a broker in a new
+// Weir cluster, whose controller has not registered yet, takes it for Kafka and is cordoned.
 TEST(Features, identify_a_weir_controller) {
   EXPECT_EQ(is_led_by_weir(led_by({.id = BrokerId(2)})), std::nullopt);
   EXPECT_EQ(is_led_by_weir(led_by({.id = BrokerId(1)})), false);

@@ -1,9 +1,9 @@
-// What a heartbeat changes.
-//
-//           caught up, does not want to be fenced
-//   fenced ---------------------------------------> unfenced --- wants to shut down, leads ---> leaving
-//     ^  \------ wants to shut down ------> gone <--- and leads nothing ---/    all others know ---/
-//     \------------ wants to be fenced, or silent -----/
+// The broker state changes that a heartbeat can cause.
+// - Fenced to unfenced: the broker has caught up and does not want to be fenced.
+// - Unfenced to fenced: it wants to be fenced. An expired session has the same effect.
+// - Unfenced to controlled shutdown: it wants to shut down and leads partitions.
+// - Controlled shutdown to shut down: all other brokers have seen its leaders move.
+// - Fenced or unfenced to shut down: it wants to shut down and is fenced or leads nothing.
 #include <algorithm>
 #include <set>
 
@@ -33,7 +33,7 @@ class BrokerSessions::Heartbeat {
   }
 
  private:
-  // As the records so far leave it.
+  // The broker with the records so far applied.
   const Broker& broker() const { return *draft_.image().broker(request_.broker_id); }
 
   protocol::BrokerRegistrationChangeRecord change() const {
@@ -57,7 +57,7 @@ class BrokerSessions::Heartbeat {
     }
     if (lost.empty()) return;
     remove_offline_replicas(draft_, request_.broker_id, lost);
-    if (!record.log_dirs.empty()) draft_.add(std::move(record));  // an empty list would say that nothing changed
+    if (!record.log_dirs.empty()) draft_.add(std::move(record));  // an empty list means no change
   }
   void update_cordoned(const std::vector<Uuid>& cordoned) {
     const auto& known = broker().cordoned_log_dirs;
@@ -69,7 +69,7 @@ class BrokerSessions::Heartbeat {
 
   void when_fenced() {
     if (request_.want_shut_down) return grant_shutdown();
-    // Who left does not come back in the same incarnation: a heartbeat to that end is a late one.
+    // An incarnation that has shut down is never unfenced; such a heartbeat is a delayed one.
     if (request_.want_fence || !response_.is_caught_up || broker().in_controlled_shutdown) return;
     unfence(draft_, broker());
   }
@@ -116,7 +116,7 @@ Result<Decision<protocol::BrokerHeartbeatResponse>> BrokerSessions::heartbeat(co
                                                                               MonoTime now) {
   WEIR_TRY(const Broker* broker, registered_broker(context.image, request.broker_id, request.broker_epoch));
   Session& session = session_of(*broker);
-  session.open = !(broker->fenced && broker->in_controlled_shutdown);  // who was let go blocks nobody
+  session.open = !(broker->fenced && broker->in_controlled_shutdown);  // a broker that has shut down has no session
   session.has_contact = true;
   session.last_contact = now;
   session.closed.reset();

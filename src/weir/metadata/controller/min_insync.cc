@@ -11,7 +11,7 @@ namespace weir::metadata {
 namespace {
 
 constexpr std::string_view kMinInsync = "min.insync.replicas";
-constexpr size_t kBrokersForTwo = 3;  // so many lose one and still have two
+constexpr size_t kBrokersForTwo = 3;  // the fewest that leave two after a failure
 
 protocol::ConfigRecord min_insync_record(ConfigResourceType type, const std::string& resource, std::optional<std::string> value) {
   return {static_cast<int8_t>(type), resource, std::string(kMinInsync), std::move(value)};
@@ -21,7 +21,7 @@ bool is_set_everywhere(const MetadataImage& image) {
   return image.config({ConfigResourceType::kBroker, ""}).contains(kMinInsync);
 }
 
-// Every controller, every broker and the one that joins must know the feature.
+// All controllers, all brokers and the joining broker must support the feature.
 bool all_support_elr(const MetadataImage& image, const protocol::BrokerRegistrationRequest& joining) {
   const auto knows = [](const auto& member) {
     const FeatureRange* range = member.value->features.find(kElrFeature);

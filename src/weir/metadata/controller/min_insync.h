@@ -1,5 +1,5 @@
-// min.insync.replicas, and the eligible leaders (KIP-966) that rest on it: who left the in-sync set is eligible because nothing
-// could be committed without him, and whether that is so depends on this number.
+// min.insync.replicas and the eligible leader replicas (ELR, KIP-966) that depend on it. A replica that leaves the ISR is
+// eligible only if nothing can commit without it, which this setting determines.
 #pragma once
 
 #include <vector>
@@ -9,21 +9,20 @@
 
 namespace weir::metadata {
 
-// Finalizes eligible leaders. From then on the number is one for the whole cluster, or a topic's own: `everywhere` becomes the
-// cluster's unless it has one, and that of single brokers goes.
+// Finalizes the ELR feature. From then on min.insync.replicas is set only for the cluster or per topic: `everywhere` becomes the
+// cluster-wide value unless one exists, and per-broker values are deleted.
 void enable_elr(Draft& draft, int64_t everywhere);
 
-// When `joining` will be the third broker of the cluster: from now on a record is acknowledged when two have it. Topics of two
-// copies keep taking records while one is away. What somebody has set stays, and the number never falls by itself. Nothing at any
-// other registration.
+// If `joining` will be the cluster's third broker, raises min.insync.replicas to 2 and enables ELR where supported. Topics with
+// two replicas get an override of 1, so that they stay writable with one replica down. An explicit setting is kept, and the value
+// is never lowered automatically. Does nothing for any other registration.
 void prepare_for_third_broker(Draft& draft, const protocol::BrokerRegistrationRequest& joining);
 
-// The changes of partitions that must come before `changes`, records of configurations: eligible leaders who would be wrongly so
-// by the new number.
+// The partition changes that must precede the configuration records `changes`. They remove the ELR members that would be unsafe
+// with the new value.
 std::vector<MetadataRecord> elr_changes_for(const ControllerContext& context, const std::vector<MetadataRecord>& changes);
 
-// Errors: kInvalidConfig, when `change` gives one broker a number of its own, or takes away that of the cluster, while there are
-// eligible leaders.
+// Errors: kInvalidConfig if ELR is enabled and `change` sets a per-broker value or deletes the cluster-wide one.
 Result<void> check_min_insync(const MetadataImage& image, const protocol::ConfigRecord& change);
 
 }  // namespace weir::metadata

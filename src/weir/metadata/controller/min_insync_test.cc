@@ -1,4 +1,4 @@
-// min.insync.replicas as a cluster grows, eligible leaders when it changes, and features.
+// min.insync.replicas as a cluster grows, its effect on the ELR, and feature updates.
 #include "weir/metadata/controller/min_insync.h"
 
 #include "weir/metadata/controller/brokers.h"
@@ -14,7 +14,7 @@ using testing::ElementsAre;
 
 constexpr const char* kNumber = "min.insync.replicas";
 
-// Two brokers that know every feature, and whom a third may join.
+// Two brokers that support every feature. A third may join.
 struct GrowingCluster : Cluster {
   GrowingCluster() : Cluster(0) {
     apply({FeatureLevelRecord{"metadata.version", 30}});
@@ -41,8 +41,7 @@ struct GrowingCluster : Cluster {
   const Partition& partition(std::string_view topic) const { return *image->topic(topic)->partition(PartitionIndex(0)); }
 };
 
-// Property: from the third broker on a record is acknowledged when two have it, and topics of two copies go on without one of
-// them.
+// Property: when the third broker joins, min.insync.replicas becomes 2, and topics with two replicas stay writable with one down.
 TEST(ThirdBroker, raises_min_insync_replicas_to_two) {
   GrowingCluster cluster;
   EXPECT_EQ(cluster.everywhere(), "unset");
@@ -59,7 +58,7 @@ TEST(ThirdBroker, raises_min_insync_replicas_to_two) {
   EXPECT_EQ(cluster.partition("default").replicas.size(), 3u);
 }
 
-// Property: what somebody has set stays, and fewer brokers do not lower it.
+// Property: an explicit setting is kept, and removing brokers does not lower the value.
 TEST(ThirdBroker, keeps_an_explicit_setting) {
   GrowingCluster cluster;
   cluster.apply({ConfigRecord{4, "", kNumber, "1"}});
@@ -74,10 +73,10 @@ TEST(ThirdBroker, keeps_an_explicit_setting) {
   GrowingCluster configured;
   configured.fixed = {{kNumber, "3"}};
   configured.join(3);
-  EXPECT_EQ(configured.everywhere(), "3") << "the configuration file's";
+  EXPECT_EQ(configured.everywhere(), "3") << "from the configuration file";
 }
 
-// Property: eligible leaders wait until every node knows them. The number does not.
+// Property: ELR is enabled only when every node supports it; min.insync.replicas is raised regardless.
 TEST(ThirdBroker, an_old_broker_keeps_elr_disabled) {
   GrowingCluster cluster;
   cluster.join(3, false);
@@ -85,8 +84,8 @@ TEST(ThirdBroker, an_old_broker_keeps_elr_disabled) {
   EXPECT_EQ(cluster.image->feature_level(kElrFeature), 0);
 }
 
-// Property: who is eligible by the old number, and not by the new one, is struck with the change. Fails when a later election
-// gives the partition to a replica that lacks what was committed without it.
+// Property: lowering min.insync.replicas removes the ELR members that are no longer safe. Fails if a later election picks a
+// replica that lacks records committed without it.
 TEST(MinInsync, lowering_it_clears_the_elr) {
   GrowingCluster cluster;
   cluster.join(3);
@@ -102,13 +101,13 @@ TEST(MinInsync, lowering_it_clears_the_elr) {
   EXPECT_EQ(decision.response.responses.at(0).error_code, ErrorCode::kNone);
   ASSERT_EQ(decision.records.size(), 2u);
   EXPECT_NE(decision.records.back().as<ConfigRecord>(), nullptr)
-      << "struck before the number falls, should only a part be written";
+      << "the ELR change comes first, in case only a prefix is committed";
   cluster.apply(decision.records);
   EXPECT_THAT(cluster.partition("led").elr, testing::IsEmpty());
-  EXPECT_EQ(cluster.partition("dark").elr, brokers_of({2, 3})) << "without a leader nothing was committed since";
+  EXPECT_EQ(cluster.partition("dark").elr, brokers_of({2, 3})) << "nothing commits without a leader";
 }
 
-// Property: while there are eligible leaders the number is one for all brokers, and there is one.
+// Property: with ELR enabled, a cluster-wide min.insync.replicas must exist and per-broker values are rejected.
 TEST(MinInsync, is_cluster_wide_with_elr) {
   GrowingCluster cluster;
   cluster.join(3);
@@ -129,7 +128,7 @@ struct FeatureCase {
   ErrorCode code;
 };
 
-// Property: a feature gets a level that everybody supports, and falls only when asked to and when nothing is lost.
+// Property: a feature level must be supported by every node, and is lowered only by an explicit, lossless downgrade.
 TEST(UpdateFeatures, validates_each_level) {
   GrowingCluster cluster;
   const FeatureCase cases[] = {
@@ -156,10 +155,11 @@ TEST(UpdateFeatures, validates_each_level) {
     EXPECT_EQ(decision->response.error_code, given.code) << given.feature << " " << given.level << " " << int(given.type);
     cluster.apply(decision->records);
   }
-  EXPECT_EQ(cluster.everywhere(), "1") << "eligible leaders need a number that is the same everywhere";
+  EXPECT_EQ(cluster.everywhere(), "1") << "ELR requires a cluster-wide value";
 }
 
-// Property: metadata.version falls where no record would be lost, and what rises in the same request may rest on it.
+// Property: metadata.version can be lowered if no record would be lost, and a feature may depend on a metadata.version upgrade in
+// the same request.
 TEST(UpdateFeatures, allows_a_lossless_metadata_downgrade) {
   GrowingCluster cluster;
   cluster.apply({FeatureLevelRecord{"metadata.version", 22}});

@@ -21,7 +21,7 @@ Brokers without(const Brokers& brokers, const Brokers& gone) {
   return left;
 }
 
-// Builds the next state of a partition step by step; the steps are in the order in which they rest on each other.
+// Builds the next state of a partition. Each step depends on the earlier ones.
 class NextState {
  public:
   NextState(const PartitionRules& rules, const Partition& now, const PartitionUpdate& update)
@@ -32,7 +32,7 @@ class NextState {
     end_reassignment();
     update_elr();
     elect();
-    if (next_.isr.empty() && !elr_enabled_) next_.isr = now_.isr;  // without eligible leaders the last one in sync stays
+    if (next_.isr.empty() && !elr_enabled_) next_.isr = now_.isr;  // without ELR, the last member stays in the ISR
     remember_last_leader();
     place();
     return next_;
@@ -55,7 +55,7 @@ class NextState {
     const Brokers replicas = without(next_.replicas, next_.removing_replicas);
     const Brokers isr = without(next_.isr, next_.removing_replicas);
     if (isr.empty() || !has_all(isr, next_.adding_replicas)) return;
-    // With fewer copies than before, all that remain must be in sync: else the move would shrink the in-sync set.
+    // If the replication factor decreases, all remaining replicas must be in sync; otherwise completing would shrink the ISR.
     const bool fewer = next_.adding_replicas.size() < next_.removing_replicas.size();
     if (fewer && !has_all(isr, replicas)) return;
     next_.replicas = replicas;
@@ -71,7 +71,7 @@ class NextState {
 
   void update_elr() {
     next_.elr.clear();
-    // Those from before the feature was switched off are still the only ones to have everything.
+    // With an empty ISR, the ELR from before the feature was disabled still holds the only complete replicas.
     const bool counts = elr_enabled_ || now_.isr.empty();
     if (!counts || enough_in_sync()) return;
     for (const BrokerId id : next_.replicas) {
@@ -80,7 +80,7 @@ class NextState {
   }
 
   bool is_complete_now(BrokerId id) const { return has(now_.isr, id) || has(now_.elr, id); }
-  // Has every committed record.
+  // Whether the replica has every committed record.
   bool is_complete(BrokerId id) const { return has(next_.isr.empty() ? next_.elr : next_.isr, id); }
   bool may_lead(BrokerId id) const { return id != update_.unclean_restart && rules_.may_lead(now_, id); }
 
@@ -117,7 +117,7 @@ class NextState {
     next_.recovery_state = LeaderRecoveryState::kRecovering;
   }
 
-  // Of the complete ones the last that led; none that has nothing any more.
+  // Records the last leader while the partition is leaderless, unless its replica was emptied.
   void remember_last_leader() {
     if (next_.leader != kNoBroker) {
       next_.last_known_elr.clear();
@@ -157,7 +157,7 @@ class NextState {
 
 bool is_new_epoch(int16_t metadata_version, const Partition& now, const Partition& next) {
   if (next.leader != now.leader || !has_all(next.replicas, now.replicas)) return true;
-  // Brokers of before 3.6 take a smaller in-sync set for news only with a new epoch (KAFKA-15021).
+  // Brokers before Kafka 3.6 notice an ISR shrink only with a new leader epoch (KAFKA-15021).
   return metadata_version < kLevelShrinkKeepsEpoch && !has_all(next.isr, now.isr);
 }
 

@@ -1,15 +1,21 @@
-// What becomes of one partition when brokers come and go, replicas fall behind, or somebody wants it elsewhere: the only place
-// that makes PartitionChangeRecords.
+// Computes the next state of one partition, as a PartitionChangeRecord, when brokers fail or return, replicas lag, or the
+// partition is reassigned.
 //
-// Leader   the present one while it may lead; else, in the order of the replicas, one in sync; when nobody is in sync, an
-// eligible
-//          one (KIP-966); when there is none either, the one that led last; and where the topic allows it, any replica that is
-//          alive. The last two may lack records: they lead alone, as "recovering".
-// May lead a broker that is alive, does not shut down, and has the directory that holds the replica.
-// Eligible while fewer than min.insync.replicas are in sync no record is committed, so who leaves the in-sync set then still has
-//          all that ever was. It counts as eligible until enough are in sync again, or until it restarts uncleanly.
-// Epochs   a change of leader is a new leader epoch, and so is the loss of a replica; every change is a new partition epoch.
-// Moves    a reassignment ends with the change that has all new replicas in sync.
+// A broker may lead if it is unfenced, is not shutting down, and has the replica's directory online. The leader is, in order of
+// preference:
+// - the current leader;
+// - the first replica in the ISR;
+// - if the ISR is empty, the first eligible leader replica (ELR, KIP-966);
+// - if the ELR is empty too, the last known leader;
+// - if unclean elections are allowed, any replica.
+//
+// The last two may lack records, so they become the only ISR member, in the RECOVERING state.
+//
+// Nothing commits while the ISR is smaller than min.insync.replicas, so a replica that leaves the ISR then has all committed
+// records. It stays in the ELR until the ISR is large enough again, or until it restarts uncleanly.
+//
+// Every change bumps the partition epoch. A new leader or a removed replica also bumps the leader epoch. A reassignment completes
+// with the change that puts all adding replicas in the ISR.
 #pragma once
 
 #include <cstddef>
@@ -22,38 +28,38 @@
 namespace weir::metadata {
 
 enum class Election : uint8_t {
-  kOnline,     // the leader stays while it may
-  kPreferred,  // the first replica leads if it may
-  kUnclean,    // somebody leads, whatever it lacks, if anybody is alive
+  kOnline,     // keep the current leader if it may lead
+  kPreferred,  // elect the first replica if it may lead
+  kUnclean,    // elect any available replica, even if it lacks records
 };
 
-// What is to be different. What is not set stays.
+// The requested changes. Unset fields keep their value.
 struct PartitionUpdate {
   std::optional<std::vector<BrokerId>> replicas;
   std::optional<std::vector<BrokerId>> adding;
   std::optional<std::vector<BrokerId>> removing;
   std::optional<std::vector<BrokerId>> isr;
   std::optional<LeaderRecoveryState> recovery_state;
-  std::optional<std::pair<BrokerId, Uuid>> directory;  // where this broker keeps its replica
-  BrokerId unclean_restart = kNoBroker;                // may have lost what it had not synced: neither in sync nor eligible
-  bool is_emptied = false;                             // and that one has lost all that it had
+  std::optional<std::pair<BrokerId, Uuid>> directory;  // the new directory of this broker's replica
+  BrokerId unclean_restart = kNoBroker;                // may have lost unsynced records; leaves the ISR and ELR
+  bool is_emptied = false;                             // the replica of `unclean_restart` has lost all its records
   Election election = Election::kOnline;
-  bool new_epoch = false;  // also when the leader stays
+  bool new_epoch = false;  // bump the leader epoch even if the leader stays
 };
 
-// What decides about the partitions of one topic.
+// The inputs that apply to all partitions of one topic.
 struct PartitionRules {
   const MetadataImage& image;
   int64_t min_insync_replicas = 1;
   bool unclean_election = false;
-  BrokerId leaving = kNoBroker;   // counts as gone, whatever the image says
-  BrokerId arriving = kNoBroker;  // counts as alive
+  BrokerId leaving = kNoBroker;   // treated as fenced, regardless of the image
+  BrokerId arriving = kNoBroker;  // treated as unfenced
 
   bool may_lead(const Partition& partition, BrokerId broker) const;
 };
 PartitionRules partition_rules(const ControllerContext& context, const Topic& topic);
 
-// Nothing when nothing changes.
+// Returns nullopt if nothing changes.
 std::optional<protocol::PartitionChangeRecord> change_partition(const PartitionRules& rules, Uuid topic, PartitionIndex index,
                                                                 const Partition& now, const PartitionUpdate& update);
 

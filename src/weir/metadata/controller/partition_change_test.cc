@@ -1,4 +1,4 @@
-// Elections, eligible leaders and reassignments of one partition, case by case.
+// Table-driven tests of elections, the ELR and reassignments of one partition.
 #include "weir/metadata/controller/partition_change.h"
 
 #include "weir/metadata/controller/controller_fixture_test.h"
@@ -9,7 +9,7 @@ namespace {
 
 struct ElectionCase {
   const char* what;
-  // Now. Replicas are 1, 2, 3 unless said otherwise.
+  // The initial state. The replicas are 1, 2 and 3.
   Ids isr;
   Ids elr = {};
   Ids last = {};
@@ -18,11 +18,11 @@ struct ElectionCase {
   int64_t min = 2;
   bool eligible = true;  // the feature is finalized
   bool unclean = false;
-  // Wished.
+  // The update.
   std::optional<Ids> new_isr = {};
   int32_t restarted = -1;
   Election election = Election::kOnline;
-  // Then.
+  // The expected state.
   int32_t then_leader = 1;
   Ids then_isr = {};
   Ids then_elr = {};
@@ -76,54 +76,54 @@ Partition after(Cluster& cluster, const ElectionCase& given) {
   return *cluster.image->topic("t")->partition(PartitionIndex(0));
 }
 
-// Property: who leads, who is in sync and who is eligible follow from who is alive, as the header says.
-// Fails when an election passes over a complete replica, or eligible ones are kept while records can be committed without them.
+// Property: the leader, ISR and ELR follow from the available brokers, as partition_change.h specifies. Fails if an election
+// skips a complete replica, or the ELR is kept while records can commit without its members.
 TEST(PartitionChange, elections_and_eligible_leaders) {
   const ElectionCase cases[] = {
-      {.what = "the leader stays though another is preferred",
+      {.what = "the leader stays although another replica is preferred",
        .isr = {1, 2, 3},
        .leader = 2,
        .then_leader = 2,
        .then_isr = {1, 2, 3}},
-      {.what = "the preferred one leads on request",
+      {.what = "the preferred replica leads on request",
        .isr = {1, 2, 3},
        .leader = 2,
        .election = Election::kPreferred,
        .then_leader = 1,
        .then_isr = {1, 2, 3}},
-      {.what = "but not out of sync",
+      {.what = "a preferred replica outside the ISR is not elected",
        .isr = {2, 3},
        .leader = 2,
        .election = Election::kPreferred,
        .then_leader = 2,
        .then_isr = {2, 3}},
-      {.what = "the next in the order of replicas",
+      {.what = "the next ISR member in replica order is elected",
        .isr = {3, 2, 1},
        .dead = {1},
        .new_isr = Ids{3, 2},
        .then_leader = 2,
        .then_isr = {3, 2}},
-      {.what = "who left below the minimum is eligible",
+      {.what = "leaving the ISR below the minimum joins the ELR",
        .isr = {1, 2},
        .dead = {2},
        .new_isr = Ids{1},
        .then_leader = 1,
        .then_isr = {1},
        .then_elr = {2}},
-      {.what = "who left above it is not",
+      {.what = "leaving the ISR at the minimum does not join the ELR",
        .isr = {1, 2, 3},
        .dead = {3},
        .new_isr = Ids{1, 2},
        .then_leader = 1,
        .then_isr = {1, 2}},
-      {.what = "nor while the feature is off",
+      {.what = "the ELR stays empty while the feature is off",
        .isr = {1, 2},
        .dead = {2},
        .eligible = false,
        .new_isr = Ids{1},
        .then_leader = 1,
        .then_isr = {1}},
-      {.what = "the last one gone is eligible and remembered",
+      {.what = "the last ISR member joins the ELR and is the last known leader",
        .isr = {1},
        .elr = {2},
        .dead = {1, 2},
@@ -131,14 +131,14 @@ TEST(PartitionChange, elections_and_eligible_leaders) {
        .then_leader = -1,
        .then_elr = {1, 2},
        .then_last = {1}},
-      {.what = "without the feature it stays in sync",
+      {.what = "without the feature the last member stays in the ISR",
        .isr = {1},
        .dead = {1, 2},
        .eligible = false,
        .new_isr = Ids{},
        .then_leader = -1,
        .then_isr = {1}},
-      {.what = "an eligible one that lives leads alone",
+      {.what = "an available ELR member becomes the leader and only ISR member",
        .isr = {},
        .elr = {1, 2},
        .last = {1},
@@ -147,7 +147,7 @@ TEST(PartitionChange, elections_and_eligible_leaders) {
        .then_leader = 2,
        .then_isr = {2},
        .then_elr = {1}},
-      {.what = "enough in sync again: nobody is eligible",
+      {.what = "the ELR is cleared when the ISR reaches the minimum",
        .isr = {2},
        .elr = {1},
        .leader = 2,
@@ -161,7 +161,7 @@ TEST(PartitionChange, elections_and_eligible_leaders) {
        .restarted = 1,
        .then_leader = 2,
        .then_isr = {2}},
-      {.what = "the last leader waits while an eligible one may come back",
+      {.what = "the last known leader is not elected while the ELR has members",
        .isr = {},
        .elr = {2},
        .last = {1},
@@ -170,22 +170,22 @@ TEST(PartitionChange, elections_and_eligible_leaders) {
        .then_leader = -1,
        .then_elr = {2},
        .then_last = {1}},
-      {.what = "and leads when there is none",
+      {.what = "the last known leader is elected when the ELR is empty",
        .isr = {},
        .last = {1},
        .leader = -1,
        .then_leader = 1,
        .then_isr = {1},
        .recovering = true},
-      {.what = "if it lives", .isr = {}, .last = {1}, .leader = -1, .dead = {1}, .then_leader = -1, .then_last = {1}},
-      {.what = "the last complete one restarts uncleanly: it is remembered",
+      {.what = "unless it is fenced", .isr = {}, .last = {1}, .leader = -1, .dead = {1}, .then_leader = -1, .then_last = {1}},
+      {.what = "the last complete replica is remembered after an unclean restart",
        .isr = {3},
        .leader = -1,
        .dead = {3},
        .restarted = 3,
        .then_leader = -1,
        .then_last = {3}},
-      {.what = "an unclean election only where the topic allows it",
+      {.what = "an unclean election where the topic allows it",
        .isr = {},
        .elr = {1},
        .last = {1},
@@ -195,7 +195,7 @@ TEST(PartitionChange, elections_and_eligible_leaders) {
        .then_leader = 2,
        .then_isr = {2},
        .recovering = true},
-      {.what = "or somebody asks for it",
+      {.what = "an unclean election on request",
        .isr = {1},
        .leader = -1,
        .dead = {1, 2},
@@ -204,7 +204,7 @@ TEST(PartitionChange, elections_and_eligible_leaders) {
        .then_leader = 3,
        .then_isr = {3},
        .recovering = true},
-      {.what = "never while a complete one lives",
+      {.what = "no unclean election while a complete replica is available",
        .isr = {1, 3},
        .dead = {1},
        .unclean = true,
@@ -234,15 +234,15 @@ struct MoveCase {
   bool ends = false;
 };
 
-// Property: a reassignment ends when all new replicas are in sync, and never shrinks the in-sync set more than it has to.
+// Property: a reassignment completes when all adding replicas are in sync, and does not shrink the ISR more than necessary.
 TEST(PartitionChange, reassignments_end_when_the_new_replicas_are_in_sync) {
   const MoveCase moves[] = {
       {"not yet", {3, 1, 2}, {3}, {1}, {1, 2}, {3, 1, 2}, {1, 2}},
       {"now", {3, 1, 2}, {3}, {1}, {1, 2, 3}, {3, 2}, {2, 3}, true},
       {"one of two is not enough", {2, 3, 1}, {2, 3}, {1}, {1, 2}, {2, 3, 1}, {1, 2}},
-      {"fewer copies: all that remain", {1, 2, 3}, {}, {3}, {1, 3}, {1, 2, 3}, {1, 3}},
-      {"fewer copies, all there", {1, 2, 3}, {}, {3}, {1, 2, 3}, {1, 2}, {1, 2}, true},
-      {"never without anybody in sync", {1, 2, 3}, {}, {1, 2}, {1, 2}, {1, 2, 3}, {1, 2}},
+      {"fewer replicas: one is not in sync", {1, 2, 3}, {}, {3}, {1, 3}, {1, 2, 3}, {1, 3}},
+      {"fewer replicas: all are in sync", {1, 2, 3}, {}, {3}, {1, 2, 3}, {1, 2}, {1, 2}, true},
+      {"never with an empty ISR", {1, 2, 3}, {}, {1, 2}, {1, 2}, {1, 2, 3}, {1, 2}},
   };
   for (const MoveCase& move : moves) {
     SCOPED_TRACE(move.what);
@@ -262,12 +262,12 @@ TEST(PartitionChange, reassignments_end_when_the_new_replicas_are_in_sync) {
     EXPECT_EQ(change->isr.value_or(now.isr), brokers_of(move.then_isr));
     EXPECT_TRUE(change->adding_replicas.value_or(std::vector<BrokerId>()).empty());
     EXPECT_TRUE(change->removing_replicas.value_or(std::vector<BrokerId>()).empty());
-    EXPECT_NE(change->leader, BrokerId(-2)) << "who leaves must hear it from a new epoch";
+    EXPECT_NE(change->leader, BrokerId(-2)) << "removing a replica bumps the leader epoch";
   }
 }
 
-// Property: who lost the directory with the replica does not lead, though it lives. Fails when a new, empty disk passes for the
-// old.
+// Property: an unfenced broker cannot lead a replica whose directory it has lost. Fails if a new, empty disk is mistaken for the
+// old one.
 TEST(PartitionChange, a_replaced_disk_does_not_lead) {
   Cluster cluster(2);
   Partition now;
@@ -284,8 +284,8 @@ TEST(PartitionChange, a_replaced_disk_does_not_lead) {
   EXPECT_FALSE(rules.may_lead(now, BrokerId(2)));
 }
 
-// Property: nobody waits for a leader who has no replica any more. Fails when a move that ends without a leader remembers the
-// former.
+// Property: the last known leader is always a current replica. Fails if a reassignment that ends without a leader remembers a
+// removed one.
 TEST(PartitionChange, the_last_leader_is_a_replica) {
   Cluster cluster(2);
   cluster.apply({FeatureLevelRecord{std::string(kElrFeature), 1}, FenceBrokerRecord{BrokerId(2), 2}});
@@ -308,7 +308,7 @@ TEST(PartitionChange, the_last_leader_is_a_replica) {
   EXPECT_EQ(restarted->last_known_elr, brokers_of(Ids{2}));
 }
 
-// Property: brokers older than 3.6 hear of a smaller in-sync set by a new leader epoch, newer ones keep theirs.
+// Property: an ISR shrink bumps the leader epoch only for a metadata.version before Kafka 3.6.
 TEST(PartitionChange, isr_shrink_bumps_the_epoch_only_in_old_clusters) {
   for (const int16_t version : {11, 12}) {
     Cluster cluster(2);
@@ -322,7 +322,7 @@ TEST(PartitionChange, isr_shrink_bumps_the_epoch_only_in_old_clusters) {
     const auto change = change_partition({.image = *cluster.image}, Uuid{9, 9}, PartitionIndex(0), now, update);
     ASSERT_TRUE(change.has_value());
     EXPECT_EQ(change->leader, BrokerId(version < 12 ? 1 : -2));
-    EXPECT_FALSE(change->directories.has_value()) << "the record has no place for them";
+    EXPECT_FALSE(change->directories.has_value()) << "this record version has no directories";
   }
 }
 

@@ -18,7 +18,7 @@ using QuotaResult = protocol::AlterClientQuotasResponse::EntryData;
 struct QuotaOption {
   std::string_view name;
   bool is_for_addresses;
-  double most = 0;  // of those that are whole numbers
+  double most = 0;  // the maximum of an integer quota; 0 for a fractional one
 };
 constexpr QuotaOption kQuotaOptions[] = {
     {"producer_byte_rate", false, 9223372036854775807.0},
@@ -37,7 +37,7 @@ QuotaEntity entity_in(const QuotaEntry& entry) {
   return entity;
 }
 
-// Returns whether it is an address.
+// Returns whether the entity is an IP address.
 Result<bool> check_entity(const QuotaEntity& entity) {
   if (entity.empty()) return bad_quota("the quota entity must not be empty");
   for (size_t i = 0; i < entity.size(); ++i) {
@@ -59,7 +59,7 @@ Result<void> check_value(std::string_view key, double value, bool is_address) {
   if (option == std::end(kQuotaOptions) || option->is_for_addresses != is_address) {
     return bad_quota(fmt::format("invalid quota \"{}\" for {}", key, is_address ? "an IP address" : "a user or client ID"));
   }
-  if (!(value > 0)) return bad_quota(fmt::format("{} must be greater than 0", key));  // nor NaN
+  if (!(value > 0)) return bad_quota(fmt::format("{} must be greater than 0", key));  // also rejects NaN
   if (option->most == 0) return {};
   if (value > option->most) return bad_quota(fmt::format("{} is too large", key));
   if (value != std::floor(value)) return bad_quota(fmt::format("{} must be an integer", key));
@@ -75,7 +75,7 @@ protocol::ClientQuotaRecord quota_record(const QuotaEntity& entity, const QuotaC
   return record;
 }
 
-// The records of one entity: what is as it was needs none.
+// The records for one entity. Unchanged values need none.
 Result<std::vector<MetadataRecord>> alter_one(const MetadataImage& image, const QuotaEntity& entity, const QuotaEntry& entry) {
   WEIR_TRY(const bool is_address, check_entity(entity));
   const QuotaMap* const known = image.quotas.find(entity);

@@ -1,4 +1,4 @@
-// AlterClientQuotas: sets and removes the quotas of users, client ids and addresses. KIP-546, 612.
+// AlterClientQuotas: sets and removes the quotas of users, client IDs and IP addresses. KIP-546, 612.
 #pragma once
 
 #include "weir/metadata/controller/decision.h"
@@ -6,8 +6,9 @@
 
 namespace weir::metadata {
 
-// One answer for each entity; one that is refused changes nothing. Errors per entity: kInvalidRequest (named twice, a type that
-// does not exist or does not go with the others, an address that is none, a quota that such an entity cannot have, or of no use).
+// Returns one result per entity; a rejected entity is left unchanged. Errors per entity: kInvalidRequest (a duplicate entity, an
+// unknown type or invalid combination of types, an invalid IP address, or a quota name or value that is not valid for the
+// entity).
 Decision<protocol::AlterClientQuotasResponse> alter_client_quotas(const ControllerContext& context,
                                                                   const protocol::AlterClientQuotasRequest& request);
 

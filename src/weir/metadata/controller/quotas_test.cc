@@ -1,4 +1,4 @@
-// Setting quotas, one by one. Expected codes were observed on Apache Kafka 4.3.1.
+// AlterClientQuotas. The expected error codes were observed on Apache Kafka 4.3.1.
 #include "weir/metadata/controller/quotas.h"
 
 #include <limits>
@@ -20,7 +20,7 @@ AlterClientQuotasRequest one_quota(const Entity& entity, const char* key, double
   return request;
 }
 
-// Property: each quota of each kind of entity is taken or refused with Kafka's code, and what is refused changes nothing.
+// Property: each quota of each entity type is accepted or rejected with Kafka's error code, and a rejection changes nothing.
 TEST(AlterClientQuotas, validates_as_kafka_does) {
   struct Case {
     Entity entity;
@@ -36,7 +36,7 @@ TEST(AlterClientQuotas, validates_as_kafka_does) {
       {{{"ip", "10.0.0.1"}}, "connection_creation_rate", 3, ErrorCode::kNone},
       {{{"client-id", "c"}}, "producer_byte_rate", 0, kBad},
       {{{"client-id", "c"}}, "producer_byte_rate", 1.5, kBad},
-      {{{"client-id", "c"}}, "request_percentage", std::numeric_limits<double>::quiet_NaN(), kBad},  // Kafka takes it
+      {{{"client-id", "c"}}, "request_percentage", std::numeric_limits<double>::quiet_NaN(), kBad},  // Kafka accepts NaN
       {{{"client-id", "c"}}, "connection_creation_rate", 3, kBad},
       {{{"client-id", "c"}}, "speed", 3, kBad},
       {{{"ip", "10.0.0.1"}}, "producer_byte_rate", 3, kBad},
@@ -56,8 +56,9 @@ TEST(AlterClientQuotas, validates_as_kafka_does) {
   }
 }
 
-// Property: what is set again or removed when absent writes nothing, the last quota takes its entity along, validate_only changes
-// nothing, and an entity named twice is refused once. Fails when the metadata log grows with each repeated request.
+// Property: setting an unchanged value or removing an absent one writes nothing, removing the last quota removes the entity,
+// validate_only changes nothing, and a duplicate entity is rejected once. Fails if the metadata log grows with each repeated
+// request.
 TEST(AlterClientQuotas, writes_records_only_for_changes) {
   Cluster cluster(1);
   const Entity client = {{"client-id", "c"}};

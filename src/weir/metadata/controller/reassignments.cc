@@ -14,7 +14,7 @@ namespace {
 using Replicas = std::vector<BrokerId>;
 using RequestedMove = protocol::AlterPartitionReassignmentsRequest::ReassignablePartition;
 
-// Those of `replicas` that are not, or (`listed`) are, among `others`.
+// The `replicas` that are in `others` if `listed`, or that are not in it otherwise.
 Replicas select(const Replicas& replicas, const Replicas& others, bool listed) {
   Replicas chosen;
   std::ranges::copy_if(replicas, std::back_inserter(chosen),
@@ -22,7 +22,7 @@ Replicas select(const Replicas& replicas, const Replicas& others, bool listed) {
   return chosen;
 }
 
-// The copies that the partition has when no move changes them, or the one under way has ended.
+// The replication factor once any reassignment in progress has completed.
 size_t target_replication_factor(const Partition& partition) {
   return select(partition.replicas, partition.removing_replicas, false).size();
 }
@@ -38,7 +38,7 @@ Result<PartitionUpdate> moved_to(const MetadataImage& image, const Partition& pa
   PartitionUpdate update;
   update.removing = select(partition.replicas, target, false);
   std::ranges::sort(*update.removing);
-  // What a move under way was adding, and this one keeps, is still to come.
+  // Replicas that an earlier reassignment was adding, and that this one keeps, are still being added.
   update.adding = select(target, select(partition.replicas, partition.adding_replicas, false), false);
   std::ranges::sort(*update.adding);
   update.replicas = target;
@@ -46,7 +46,7 @@ Result<PartitionUpdate> moved_to(const MetadataImage& image, const Partition& pa
   return update;
 }
 
-// Those that have every committed record; at worst the one that has most of them.
+// The replicas that have every committed record, or failing that the last known leader.
 const Replicas& complete_replicas(const Partition& partition) {
   if (!partition.isr.empty()) return partition.isr;
   return partition.elr.empty() ? partition.last_known_elr : partition.elr;
@@ -74,7 +74,7 @@ Result<PartitionUpdate> cancelled_move(const PartitionRules& rules, const Partit
 
 Result<void> move_one(Draft& draft, const std::string& name, const RequestedMove& requested, bool may_resize) {
   const TopicRef* found = draft.image().topics_by_name.find(name);
-  const TopicRef topic = found == nullptr ? nullptr : *found;  // the draft makes another one
+  const TopicRef topic = found == nullptr ? nullptr : *found;  // keep it alive: the draft replaces it
   const Partition* partition = topic == nullptr ? nullptr : topic->partition(requested.partition_index);
   if (partition == nullptr) {
     return fail(ErrorCode::kUnknownTopicOrPartition,

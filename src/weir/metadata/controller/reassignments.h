@@ -1,7 +1,7 @@
-// Moves of partitions to other brokers. KIP-455, 860.
+// Partition reassignment. KIP-455, 860.
 //
-// While a partition moves its replicas are the new ones and those that will go. change_partition() ends the move when all new
-// ones are in sync.
+// During a reassignment the replica list holds both the target replicas and those being removed. change_partition() completes it
+// when all adding replicas are in sync.
 #pragma once
 
 #include "weir/metadata/controller/decision.h"
@@ -10,14 +10,13 @@
 
 namespace weir::metadata {
 
-// Begins, replaces or (replicas null) takes back a move. Errors per partition: kUnknownTopicOrPartition,
-// kInvalidReplicaAssignment (as check_assignment; a move that cannot be taken back without losing records),
-// kInvalidReplicationFactor (another number of copies, where the request forbids it), kNoReassignmentInProgress,
-// kPolicyViolation (more than kRecordsPerChangeMax).
+// Starts, replaces or, with null replicas, cancels reassignments. Errors per partition: kUnknownTopicOrPartition,
+// kInvalidReplicaAssignment (see check_assignment; or canceling would lose records), kInvalidReplicationFactor (it would change,
+// and the request forbids that), kNoReassignmentInProgress, kPolicyViolation (more than kRecordsPerChangeMax).
 Result<Decision<protocol::AlterPartitionReassignmentsResponse>> alter_partition_reassignments(
     const ControllerContext& context, const protocol::AlterPartitionReassignmentsRequest& request);
 
-// The moves under way, of all topics or of the partitions named. Any node can answer.
+// The reassignments in progress, for all topics or the given partitions. Any node can serve this.
 protocol::ListPartitionReassignmentsResponse list_partition_reassignments(
     const MetadataImage& image, const protocol::ListPartitionReassignmentsRequest& request);
 

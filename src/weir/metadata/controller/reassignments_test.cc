@@ -1,4 +1,4 @@
-// Moves of partitions, from the request to the end, and directories of replicas.
+// Partition reassignments from request to completion, and directory assignments.
 #include "weir/metadata/controller/reassignments.h"
 
 #include "weir/metadata/controller/brokers.h"
@@ -12,7 +12,7 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-// Topic "t" on brokers 1, 2, 3 of five.
+// Five brokers, with topic "t" on brokers 1, 2 and 3.
 struct MoveCluster : Cluster {
   MoveCluster() : Cluster(5) {
     apply({FeatureLevelRecord{"metadata.version", 30}});
@@ -43,15 +43,15 @@ struct MoveCluster : Cluster {
   }
 };
 
-// Property: a partition has its old and its new replicas while it moves; a second request replaces the first, and taking it back
-// restores what was. Fails when a replica that was being added counts as settled.
+// Property: a partition has both old and new replicas during a reassignment, a second request replaces the first, and canceling
+// restores the original replicas. Fails if an adding replica is treated as an original one.
 TEST(Reassignments, start_replace_and_cancel) {
   MoveCluster cluster;
   EXPECT_EQ(cluster.move(std::nullopt), ErrorCode::kNoReassignmentInProgress);
   EXPECT_EQ(cluster.move(Ids{4, 2, 3}), ErrorCode::kNone);
   cluster.expect({4, 2, 3, 1}, {4}, {1});
   EXPECT_EQ(cluster.now().directories.front(), (Uuid{1000, 4}));
-  EXPECT_EQ(cluster.now().leader_epoch, LeaderEpoch(0)) << "nobody need read anew";
+  EXPECT_EQ(cluster.now().leader_epoch, LeaderEpoch(0)) << "adding a replica keeps the leader epoch";
   EXPECT_EQ(cluster.move(Ids{4, 5, 3}), ErrorCode::kNone);
   cluster.expect({4, 5, 3, 1, 2}, {4, 5}, {1, 2});
   const auto listed = list_partition_reassignments(*cluster.image, {});
@@ -59,11 +59,11 @@ TEST(Reassignments, start_replace_and_cancel) {
   EXPECT_EQ(listed.topics[0].partitions.at(0).adding_replicas, brokers_of({4, 5}));
   EXPECT_EQ(cluster.move(std::nullopt), ErrorCode::kNone);
   cluster.expect({3, 1, 2}, {}, {});
-  EXPECT_EQ(cluster.now().leader_epoch, LeaderEpoch(1)) << "4 and 5 must hear that they have no part in it";
+  EXPECT_EQ(cluster.now().leader_epoch, LeaderEpoch(1)) << "removing replicas bumps the leader epoch";
   EXPECT_THAT(list_partition_reassignments(*cluster.image, {}).topics, IsEmpty());
 }
 
-// Property: going back by a request of one's own ends too. Fails when the replica that was being added is waited for.
+// Property: a reassignment back to the original replicas completes. Fails if it waits for the replica that was being added.
 TEST(Reassignments, reassigning_to_the_original_replicas_completes) {
   MoveCluster cluster;
   cluster.move(Ids{4, 2, 3});
@@ -71,7 +71,7 @@ TEST(Reassignments, reassigning_to_the_original_replicas_completes) {
   cluster.expect({1, 2, 3}, {}, {});
 }
 
-// Property: requests that would lose records or mean nothing are refused.
+// Property: requests that are invalid or would lose records are rejected.
 TEST(Reassignments, invalid_requests_are_rejected) {
   MoveCluster cluster;
   EXPECT_EQ(cluster.move(Ids{1}, true, "nosuch"), ErrorCode::kUnknownTopicOrPartition);
@@ -80,16 +80,16 @@ TEST(Reassignments, invalid_requests_are_rejected) {
   EXPECT_EQ(cluster.move(Ids{1, 2, 9}), ErrorCode::kInvalidReplicaAssignment);
   EXPECT_EQ(cluster.move(Ids{1, 2}, false), ErrorCode::kInvalidReplicationFactor);
   EXPECT_EQ(cluster.move(Ids{4, 5}), ErrorCode::kNone);
-  EXPECT_EQ(cluster.move(Ids{4, 5}, false), ErrorCode::kNone) << "two copies are what it is on its way to";
+  EXPECT_EQ(cluster.move(Ids{4, 5}, false), ErrorCode::kNone) << "the target replication factor is already 2";
   cluster.in_sync({4});
-  EXPECT_EQ(cluster.move(std::nullopt), ErrorCode::kInvalidReplicaAssignment) << "only 4 has everything";
+  EXPECT_EQ(cluster.move(std::nullopt), ErrorCode::kInvalidReplicaAssignment) << "only broker 4 has all records";
   cluster.apply({ConfigRecord{2, "t", "unclean.leader.election.enable", "true"}});
   EXPECT_EQ(cluster.move(std::nullopt), ErrorCode::kNone);
   EXPECT_EQ(cluster.now().recovery_state, LeaderRecoveryState::kRecovering);
   EXPECT_EQ(cluster.now().isr.size(), 1u);
 }
 
-// A broker with two directories, and one request about one replica.
+// A request from broker 1 that assigns one replica to `directory`.
 AssignReplicasToDirsRequest assignment_to(Uuid directory, Uuid topic, int32_t partition = 0) {
   AssignReplicasToDirsRequest request;
   request.broker_id = BrokerId(1);
@@ -98,7 +98,7 @@ AssignReplicasToDirsRequest assignment_to(Uuid directory, Uuid topic, int32_t pa
   return request;
 }
 
-// Property: the image says where a replica lies; one on a disk that is gone is not in sync.
+// Property: the image records the directory of each replica, and a replica in an offline directory leaves the ISR.
 TEST(Directories, assignments_are_recorded) {
   MoveCluster cluster;
   const Uuid topic = cluster.image->topic("t")->id;
@@ -123,7 +123,7 @@ TEST(Directories, assignments_are_recorded) {
   EXPECT_EQ(cluster.now().leader, BrokerId(2));
 }
 
-// Property: a replica made anew on a new disk is not taken for the one that was lost, not even as the last leader.
+// Property: a replica recreated on a new disk is not mistaken for the lost one, even as the last known leader.
 TEST(Directories, a_replica_on_a_new_disk_is_not_elected) {
   MoveCluster cluster;
   cluster.apply({FeatureLevelRecord{std::string(kElrFeature), 1}});
@@ -136,15 +136,15 @@ TEST(Directories, a_replica_on_a_new_disk_is_not_elected) {
   cluster.apply({record});
   const auto single = [&]() -> const Partition& { return *cluster.image->topic("single")->partition(PartitionIndex(0)); };
   cluster.apply(*set_broker_fenced(cluster.context(), BrokerId(1), BrokerEpoch(1), false));
-  EXPECT_EQ(single().leader, kNoBroker) << "its directory is gone";
+  EXPECT_EQ(single().leader, kNoBroker) << "its directory is offline";
   cluster.apply(
       assign_replicas_to_dirs(cluster.context(), assignment_to(Uuid{2000, 1}, cluster.image->topic("single")->id))->records);
   EXPECT_EQ(single().leader, kNoBroker);
   cluster.apply(*set_broker_fenced(cluster.context(), BrokerId(1), BrokerEpoch(1), false));
-  EXPECT_EQ(single().leader, kNoBroker) << "only somebody who accepts the loss may make it lead";
+  EXPECT_EQ(single().leader, kNoBroker) << "only an unclean election may elect it";
 }
 
-// Property: a broker that is struck leads nothing, and is not in sync where others are.
+// Property: an unregistered broker loses its leaderships, and leaves every ISR that has other members.
 TEST(Brokers, unregistering_moves_leadership) {
   MoveCluster cluster;
   cluster.apply(unregister_broker(cluster.context(), {BrokerId(1)})->records);

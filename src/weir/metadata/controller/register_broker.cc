@@ -1,4 +1,4 @@
-// Who may be a broker of this cluster, and what his coming back does to his partitions.
+// Broker registration: validation, and the partition changes caused by a restart.
 #include <algorithm>
 #include <set>
 
@@ -62,8 +62,8 @@ Result<void> check_broker_features(const MetadataImage& image, const BrokerRegis
   return {};
 }
 
-// A node that takes an id for free which another one has shares neither a directory nor an address with it. With a new disk it
-// has the old address, and with a new address the old disk.
+// Rejects another machine that claims a registered ID: it shares neither a directory nor an address with the registered broker.
+// The same machine keeps its address after a disk replacement, and its directories after an address change.
 Result<void> check_same_machine(const Broker& known, const BrokerRegistrationRequest& request) {
   const auto is_known_dir = [&](const Uuid& dir) { return std::ranges::find(known.log_dirs, dir) != known.log_dirs.end(); };
   if (known.log_dirs.empty() || std::ranges::any_of(request.log_dirs, is_known_dir)) return {};
@@ -94,7 +94,7 @@ protocol::RegisterBrokerRecord record_of(const BrokerRegistrationRequest& reques
   return record;
 }
 
-// The state of a broker that only has something new to say.
+// An incarnation that registers again keeps its epoch and state.
 void keep_state(const Broker& known, protocol::RegisterBrokerRecord& record) {
   record.broker_epoch = known.epoch;
   record.fenced = known.fenced;

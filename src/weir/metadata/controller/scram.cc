@@ -24,7 +24,7 @@ std::optional<auth::Hash> hash_of(int8_t mechanism) {
 
 Result<auth::Hash> check_user(const std::string& name, int8_t mechanism) {
   if (name.empty()) return fail(ErrorCode::kUnacceptableCredential, "Username must not be empty");
-  // What is allowed to User:* would be allowed to whoever has this name alone.
+  // The name would be ambiguous with the ACL wildcard User:*.
   if (name == "*") return fail(ErrorCode::kUnacceptableCredential, "the user name * is reserved for the ACL wildcard");
   const std::optional<auth::Hash> hash = hash_of(mechanism);
   if (!hash) return fail(ErrorCode::kUnsupportedSaslMechanism, "Unknown SCRAM mechanism");
@@ -47,7 +47,7 @@ bool has_other_password(const MetadataImage& image, const Removal& removal) {
       image.scram, [&](const auto& entry) { return entry.key.user == removal.name && entry.key.mechanism != removal.mechanism; });
 }
 
-// Of somebody who has a password already, or somebody new.
+// The ID of an existing user, or a new ID.
 Uuid user_of(const ControllerContext& context, const std::string& name) {
   for (const int8_t mechanism : {int8_t{1}, int8_t{2}}) {
     const ScramCredential* const known = context.image.scram.find(ScramKey{mechanism, name});

@@ -9,7 +9,7 @@ namespace {
 
 TimestampMs later(TimestampMs now, int64_t ms) { return now > INT64_MAX - ms ? INT64_MAX : now + ms; }
 
-// What was asked for, where that is less than what is configured.
+// The requested lifetime, capped by the configured one.
 int64_t lifetime_of(const ControllerContext& context, std::string_view option, int64_t wanted) {
   const int64_t most = effective_broker_number(context.configs(), option);
   return wanted > 0 ? std::min(wanted, most) : most;
@@ -40,7 +40,7 @@ struct KnownToken {
   DelegationToken token;
 };
 
-// The one with this password, when `caller` may change it. Errors: as answered.
+// The token with this HMAC, if `caller` is its owner or a renewer.
 Result<KnownToken> find_token(const ControllerContext& context, const auth::Principal& caller, ByteView hmac) {
   const std::string_view key = token_key(context.fixed);
   if (key.empty()) return fail(ErrorCode::kDelegationTokenAuthDisabled);
@@ -54,7 +54,7 @@ Result<KnownToken> find_token(const ControllerContext& context, const auth::Prin
   return fail(ErrorCode::kDelegationTokenNotFound);
 }
 
-// A refusal, or the new end of the token.
+// A response with the error or the new expiry time.
 template <typename Response>
 Decision<Response> with_expiry(const Result<TimestampMs>& end, std::vector<MetadataRecord> records = {}) {
   Decision<Response> decision{.records = std::move(records), .response = {}};
@@ -94,7 +94,7 @@ Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(const 
   response.token_requester_principal_name = caller.name;
   const std::string_view key = token_key(context.fixed);
   const auto is_user = [](const auto& renewer) { return renewer.principal_type == auth::kUser; };
-  // What is allowed to User:* would be allowed to whoever has this name alone.
+  // An owner named * would be ambiguous with the ACL wildcard User:*.
   if (key.empty()) {
     response.error_code = ErrorCode::kDelegationTokenAuthDisabled;
   } else if (!std::ranges::all_of(request.renewers, is_user) || response.principal_name == "*") {
@@ -152,7 +152,7 @@ std::vector<MetadataRecord> sweep_tokens(const ControllerContext& context) {
 }
 
 std::vector<MetadataRecord> remove_tokens_of(const MetadataImage& image, std::string_view user) {
-  const std::string owner = auth::Principal{.name = std::string(user)}.text();  // or who made them for another one
+  const std::string owner = auth::Principal{.name = std::string(user)}.text();  // also matched as the requester
   std::vector<MetadataRecord> records;
   for (const auto& [id, token] : image.delegation_tokens) {
     if (token.owner == owner || token.requester == owner) records.push_back(removal_of(id));

@@ -1,8 +1,7 @@
-// Delegation tokens: logins that a user makes for programs that run for him, with an end. KIP-48, 373, 900.
+// Delegation tokens: expiring credentials that a user creates for programs that act on the user's behalf. KIP-48, 373, 900.
 //
-// Only the id of a token is stored; its password is an HMAC of that id, which every node computes from
-// delegation.token.secret.key. Whether the caller may ask for tokens at all was looked at before
-// (server/handlers/token_requests.h).
+// A token's password is not stored. It is the HMAC of the token ID, which every node computes with delegation.token.secret.key.
+// The broker has already checked that the caller may use tokens (server/handlers/token_requests.h).
 #pragma once
 
 #include <string_view>
@@ -17,25 +16,26 @@ namespace weir::metadata {
 
 inline constexpr size_t kTokensPerSweep = 1'000;
 
-// delegation.token.secret.key; empty: there are no tokens.
+// The value of delegation.token.secret.key. If it is empty, tokens are disabled.
 std::string_view token_key(const StaticConfig& config);
 Bytes token_hmac(std::string_view key, std::string_view id);
 
-// Errors of all three, in the answer: kDelegationTokenAuthDisabled. Of the latter two: kDelegationTokenNotFound,
-// kDelegationTokenOwnerMismatch, kDelegationTokenExpired.
-// For the owner that is named, else for the caller. Errors: kInvalidPrincipalType.
+// Errors are returned in the response. All three requests: kDelegationTokenAuthDisabled. Create: kInvalidPrincipalType. Renew and
+// expire: kDelegationTokenNotFound, kDelegationTokenOwnerMismatch, kDelegationTokenExpired.
+//
+// The owner of a new token is the one in the request, or the caller by default.
 Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(const ControllerContext& context,
                                                                           const auth::Principal& caller,
                                                                           const protocol::CreateDelegationTokenRequest& request);
 Decision<protocol::RenewDelegationTokenResponse> renew_delegation_token(const ControllerContext& context,
                                                                         const auth::Principal& caller,
                                                                         const protocol::RenewDelegationTokenRequest& request);
-// A negative time ends it now.
+// A negative period removes the token immediately.
 Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(const ControllerContext& context,
                                                                           const auth::Principal& caller,
                                                                           const protocol::ExpireDelegationTokenRequest& request);
 
-// Take away what has ended, at most kTokensPerSweep; and all that a user who is gone had or made.
+// Removal records for at most kTokensPerSweep expired tokens, and for all tokens that `user` owns or requested.
 std::vector<MetadataRecord> sweep_tokens(const ControllerContext& context);
 std::vector<MetadataRecord> remove_tokens_of(const MetadataImage& image, std::string_view user);
 

@@ -12,7 +12,7 @@ constexpr int64_t kDay = 86'400'000;
 struct TokenCluster : Cluster {
   TokenCluster() : Cluster(1) { fixed["delegation.token.secret.key"] = "a secret of the cluster"; }
 
-  // Decides at `now` and applies.
+  // Runs a decision at `now` and applies its records.
   template <typename Request, typename DecideFunction>
   auto decide(DecideFunction function, const std::string& who, const Request& request) {
     ControllerContext at = context();
@@ -42,8 +42,8 @@ struct TokenCluster : Cluster {
   TimestampMs now = 1'000'000;
 };
 
-// Property: a token lasts a day, or as long as it is renewed, and never longer than its largest life; owner and renewers may do
-// that, nobody else. Fails when a renewal outlives the maximum, or a stranger moves the end.
+// Property: a token expires after a day unless renewed, and never outlives its maximum lifetime. Only the owner and renewers may
+// renew it. Fails if a renewal exceeds the maximum, or another user changes the expiry.
 TEST(Tokens, are_renewed_by_owner_and_renewers) {
   TokenCluster cluster;
   const auto token = cluster.create("alice", {"bob"}, 3 * kDay);
@@ -65,8 +65,8 @@ TEST(Tokens, are_renewed_by_owner_and_renewers) {
   EXPECT_EQ(cluster.renew("alice", token.hmac).error_code, ErrorCode::kDelegationTokenExpired);
 }
 
-// Property: what has ended goes, at once when somebody ends it, else with the next sweep, and with its owner. Fails when tokens
-// pile up, or one of another user goes too.
+// Property: a token is removed immediately when it is expired by request, by the next sweep when it times out, and with its
+// owner. Fails if tokens accumulate, or another user's token is removed.
 TEST(Tokens, are_removed_on_expiry_and_with_their_owner) {
   TokenCluster cluster;
   const auto ended = cluster.create("alice");
@@ -101,8 +101,8 @@ AlterUserScramCredentialsRequest password_of(const std::string& user, int8_t mec
   return request;
 }
 
-// Property: a new password leaves a user's tokens alone, says how many there are, and ends them when it is told to; another
-// user's stay. Fails when programs lose their logins without being asked for, or a thief keeps his.
+// Property: a password change keeps the user's tokens and reports their number, or removes them on request; other users' tokens
+// are unaffected. Fails if tokens are revoked unexpectedly, or a stolen token cannot be revoked.
 TEST(Tokens, survive_a_password_change_by_default) {
   TokenCluster cluster;
   cluster.create("alice");
@@ -122,8 +122,8 @@ TEST(Tokens, survive_a_password_change_by_default) {
   EXPECT_TRUE(cluster.image->delegation_tokens.contains(stays.token_id));
 }
 
-// Property: a user is the same one with each new password, also in a snapshot, and another one once he was removed. Fails when a
-// new password takes away what somebody made, or a name alone gives it to the next one who has it.
+// Property: a user keeps its ID across password changes and snapshots, and gets a new one after deletion. Fails if a password
+// change loses the user's objects, or a new user with the same name inherits them.
 TEST(Users, get_a_new_id_after_deletion) {
   TokenCluster cluster;
   const auto set = [&](int8_t mechanism) {
@@ -153,7 +153,8 @@ TEST(Users, get_a_new_id_after_deletion) {
   }
   EXPECT_NE(set(2), first);
 
-  // A node whose snapshot came from Apache Kafka's controller has no id, and hears of one with the next password.
+  // A node whose snapshot came from an Apache Kafka controller has no ID for the user, and does not adopt one from a later
+  // record.
   TokenCluster without_id;
   auto record = std::get<protocol::UserScramCredentialRecord>(records_of(*cluster.image).back().value);
   record.weir_user = {};
@@ -163,7 +164,7 @@ TEST(Users, get_a_new_id_after_deletion) {
   EXPECT_TRUE(without_id.image->scram.find(ScramKey{2, "alice"})->user.is_zero());
 }
 
-// Property: without a secret there are no tokens. Fails when passwords are made from an empty key, which everybody knows.
+// Property: tokens are disabled without a secret key. Fails if HMACs are computed with an empty key.
 TEST(Tokens, need_a_secret) {
   TokenCluster cluster;
   const auto token = cluster.create("alice");

@@ -16,7 +16,7 @@ using Update = protocol::UpdateFeaturesRequest::FeatureUpdateKey;
 
 enum class Direction : int8_t { kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowngrade = 3 };
 
-// The levels of metadata.version that brought new records or fields: below them what these say would be lost.
+// The levels of metadata.version that added records or fields. A downgrade below one of them would lose metadata.
 constexpr int16_t kLevelsWithNewRecords[] = {7, 8, 11, 13, 14, 15, 17, 23, 30};
 
 std::unexpected<Error> bad_update(const Update& update, std::string_view why) {
@@ -47,7 +47,7 @@ Result<void> check_support(const MetadataImage& image, const Update& update) {
   return check_members(image.controllers, "controller", update);
 }
 
-// Version 0 of the request says only whether the level may fall.
+// Request version 0 has only the allow_downgrade flag.
 Direction direction_of(const Update& update) {
   return update.allow_downgrade ? Direction::kSafeDowngrade : static_cast<Direction>(update.upgrade_type);
 }

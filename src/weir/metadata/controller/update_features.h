@@ -1,4 +1,4 @@
-// UpdateFeatures: raises or lowers finalized feature levels. KIP-584, 778.
+// UpdateFeatures: upgrades or downgrades finalized feature levels. KIP-584, 778.
 #pragma once
 
 #include "weir/metadata/controller/decision.h"
@@ -6,9 +6,10 @@
 
 namespace weir::metadata {
 
-// All or none: the first update that cannot be made is the answer's error, kInvalidUpdateVersion (a level that a node does not
-// support, a downgrade not asked for as such or that would lose records, a feature that needs another, kraft.version: the quorum
-// raises that itself). Every item of versions 0 and 1 carries the result; leave them out of version 2.
+// The updates are atomic: the first invalid one fails the request with kInvalidUpdateVersion. The causes are a level that some
+// node does not support, a downgrade that was not requested as one or would lose records, a missing dependency, and any update of
+// kraft.version, which the quorum upgrades itself. The per-feature results exist only in versions 0 and 1; omit them from version
+// 2.
 Result<Decision<protocol::UpdateFeaturesResponse>> update_features(const ControllerContext& context,
                                                                    const protocol::UpdateFeaturesRequest& request);
 

@@ -48,7 +48,7 @@ record::MarkerBatch batch_of(const WriteTxnMarkersRequest::WritableTxnMarker& ma
           .timestamp = now};
 }
 
-// Errors: those of Partition::append() and GroupCoordinator::end_transaction().
+// Errors: those of Partition::append() and OffsetManager::end_transaction().
 Result<WrittenMarker> write_marker(HandlerContext& context, const WriteTxnMarkersRequest::WritableTxnMarker& marker,
                                    const std::string& topic, PartitionIndex index) {
   const record::MarkerBatch batch = batch_of(marker, context.wall_ms());
