@@ -25,7 +25,7 @@ ReadViews::Response sample_views() {
   return {rows, fail(error)};
 }
 
-// Property: values and errors arrive as they were sent, with SQLSTATE and detail. Fails when a field is dropped or narrowed.
+// Property: values and errors arrive as they were sent, with SQLSTATE and detail. Fails if a field is dropped or narrowed.
 TEST(SqlLinkCodec, values_and_errors_arrive_unchanged) {
   const auto views = decode_message<ReadViews::Response>(encode_message(sample_views()));
   ASSERT_TRUE(views && views->size() == 2 && views->front() && !views->back());
@@ -47,7 +47,7 @@ TEST(SqlLinkCodec, values_and_errors_arrive_unchanged) {
   EXPECT_EQ(error.sql_detail()->position, 7U);
 }
 
-// Property: a damaged message from the SQL process cannot crash the broker, and a truncated one is always an error. Fails when a
+// Property: a damaged message from the SQL process cannot crash the broker, and a truncated one is always an error. Fails if a
 // count or a variant index is trusted.
 TEST(SqlLinkCodec, corrupt_messages_are_handled_safely) {
   const Bytes whole = encode_message(sample_views());
@@ -62,7 +62,7 @@ TEST(SqlLinkCodec, corrupt_messages_are_handled_safely) {
   EXPECT_FALSE(decode_message<BrokerRequest>(encode_message(std::variant_size_v<BrokerRequest>)));
 }
 
-// Property: the relay knows where PostgreSQL messages end, however reads split them. Fails when an error would be inserted into
+// Property: the relay knows where PostgreSQL messages end, however reads split them. Fails if an error would be inserted into
 // the middle of a message.
 TEST(SessionRelay, finds_message_boundaries) {
   const std::string bytes(

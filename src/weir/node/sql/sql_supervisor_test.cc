@@ -166,7 +166,7 @@ TEST_F(SupervisedSql, starts_on_first_use) {
   EXPECT_TRUE(launcher_.is_running());
 }
 
-// Property: the broker relays exactly the routes that the SQL process serves. Fails when a new route is added on one side only.
+// Property: the broker relays exactly the routes that the SQL process serves. Fails if a new route is added on one side only.
 TEST_F(SupervisedSql, relays_every_route) {
   runtime::Environment environment = client_.environment();
   runtime::LocalShard shard(runtime::ShardId(0), environment.executor);
@@ -184,7 +184,7 @@ TEST_F(SupervisedSql, relays_every_route) {
 }
 
 // Property: whenever the SQL process is killed, a producer notices nothing, views count each record once, and nothing is blamed.
-// Fails when a restart loses or repeats records, or when SIGKILL pauses a view.
+// Fails if a restart loses or repeats records, or when SIGKILL pauses a view.
 TEST_F(SupervisedSql, views_are_exact_under_kills) {
   start_with_views();
   Wire producer = broker_.connect();
@@ -245,7 +245,7 @@ TEST_F(SupervisedSql, a_hang_ends_in_a_restart) {
 }
 
 // Property: a statement that was executing in two crashes is rejected for ten minutes, through further restarts, and others run.
-// Fails when a client that retries keeps SQL down.
+// Fails if a client that retries keeps SQL down.
 TEST_F(SupervisedSql, a_crashing_statement_is_rejected_for_a_while) {
   start();
   for (int i = 0; i < CrashHistory::kCrashesMax; ++i) {
@@ -261,7 +261,7 @@ TEST_F(SupervisedSql, a_crashing_statement_is_rejected_for_a_while) {
 }
 
 // Property: a view that was executing in two crashes is paused with that reason while the other view of its file continues, and a
-// later restart does not undo its RESUME. Fails when one view keeps SQL down.
+// later restart does not undo its RESUME. Fails if one view keeps SQL down.
 TEST_F(SupervisedSql, a_crashing_view_is_paused) {
   start_with_views();
   crash_in(Activity::Kind::kObject, "total");
@@ -279,7 +279,7 @@ TEST_F(SupervisedSql, a_crashing_view_is_paused) {
 }
 
 // Property: jobs wait while the disk still has room for topics, DROP works meanwhile, and they continue when there is space.
-// Fails when SQL state can use up the broker's reserve.
+// Fails if SQL state can use up the broker's reserve.
 TEST_F(SupervisedSql, jobs_leave_disk_space_for_topics) {
   start_with_views();
   ASSERT_EQ(sql("CREATE VIEW plain AS SELECT n FROM clicks").status, 200);
@@ -295,7 +295,7 @@ TEST_F(SupervisedSql, jobs_leave_disk_space_for_topics) {
   expect_soon("/views/total", R"("sum":15)");
 }
 
-// Property: a large result reaches the client whole although the broker gets it in pieces. Fails when a piece is lost.
+// Property: a large result reaches the client whole although the broker gets it in pieces. Fails if a piece is lost.
 TEST_F(SupervisedSql, large_results_are_streamed) {
   start();
   const http::Response response = sql("SELECT repeat('x', 100000) FROM generate_series(1, 12)");
@@ -305,7 +305,7 @@ TEST_F(SupervisedSql, large_results_are_streamed) {
 }
 
 // Property: the SQL process enforces the broker's ACLs, and a change that a crash interrupts is in the audit log with an unknown
-// outcome. Fails when the process acts for every caller as the node, or a change can happen without an entry.
+// outcome. Fails if the process acts for every caller as the node, or a change can happen without an entry.
 TEST_F(SupervisedSql, permissions_and_audit_stay_with_the_broker) {
   user_ = "admin";
   start();

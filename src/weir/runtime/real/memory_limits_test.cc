@@ -21,7 +21,7 @@ MemoryLimits limits_with_files(const std::map<std::string, std::string>& files) 
   return limits;
 }
 
-// Property: the cgroup limit is the lowest one on the path to the root, in both versions. Fails when only the process's own group
+// Property: the cgroup limit is the lowest one on the path to the root, in both versions. Fails if only the process's own group
 // is read, or when "unlimited" is taken for a limit.
 TEST(MemoryLimits, finds_the_lowest_cgroup_limit) {
   EXPECT_EQ(limits_with_files({{"/proc/self/cgroup", "0::/pods/weir\n"},
@@ -41,7 +41,7 @@ TEST(MemoryLimits, finds_the_lowest_cgroup_limit) {
   EXPECT_GT(limits_with_files({}).least(), 0U);
 }
 
-// Property: unknown limits do not count. Fails when one is taken for 0.
+// Property: unknown limits do not count. Fails if one is taken for 0.
 TEST(MemoryLimits, least_ignores_unknown_limits) {
   EXPECT_EQ((MemoryLimits{.machine = 30, .cgroup = std::nullopt, .address_space = 20}).least(), 20U);
   EXPECT_EQ((MemoryLimits{.machine = std::nullopt, .cgroup = 10, .address_space = 20}).least(), 10U);
