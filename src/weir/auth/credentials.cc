@@ -5,8 +5,8 @@
 namespace weir::auth {
 
 std::optional<Uuid> Credentials::user_id(std::string_view user) const {
-  const bool is_there = scram_keys(Hash::kSha256, user) || scram_keys(Hash::kSha512, user) || plain_password(user);
-  return is_there ? std::optional(kZeroUuid) : std::nullopt;
+  const bool exists = scram_keys(Hash::kSha256, user) || scram_keys(Hash::kSha512, user) || plain_password(user);
+  return exists ? std::optional(kZeroUuid) : std::nullopt;
 }
 
 ScramKeys keys_or_mock(const Credentials& credentials, Hash hash, std::string_view user) {

@@ -230,8 +230,8 @@ TEST(Jaas, round_trips) {
   EXPECT_EQ(back->option("password"), password);
   for (const char* wrong :
        {"", "module", "module required", "module needed;", "module required a b;", "module required a=\"b;"}) {
-    const auto refused = parse_jaas(wrong);
-    EXPECT_FALSE(refused.has_value()) << wrong;
+    const auto rejected = parse_jaas(wrong);
+    EXPECT_FALSE(rejected.has_value()) << wrong;
   }
 }
 

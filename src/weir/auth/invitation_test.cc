@@ -26,10 +26,10 @@ TEST(Invitation, is_valid_for_its_cluster_until_it_expires) {
   const Secret secret = invite(kKey, kFingerprint, kNow + kHourMs).text();
   EXPECT_THAT(std::string(secret.reveal()), testing::MatchesRegex("[-_A-Za-z0-9]{48}"));
   EXPECT_EQ(as_text(ours.accept(secret.reveal()).value()), "shared");
-  const Result<ExchangeStep> answered = ours.begin()->step(as_bytes(secret.reveal()));
-  ASSERT_TRUE(answered);
-  EXPECT_EQ(as_text(answered->reply), "shared");
-  EXPECT_FALSE(answered->who) << "an invitation must not authenticate a principal";
+  const Result<ExchangeStep> replied = ours.begin()->step(as_bytes(secret.reveal()));
+  ASSERT_TRUE(replied);
+  EXPECT_EQ(as_text(replied->reply), "shared");
+  EXPECT_FALSE(replied->who) << "an invitation must not authenticate a principal";
 
   clock.now = kNow + kHourMs;
   EXPECT_THAT(ours.accept(secret.reveal()).error().message(), testing::HasSubstr("has expired"));

@@ -163,9 +163,9 @@ TEST_F(StreamTest, a_source_is_notified_of_a_disconnect) {
 TEST_F(StreamTest, streams_leave_connections_for_other_requests) {
   std::vector<std::unique_ptr<runtime::Stream>> watching;
   for (size_t i = 0; i < Server::kStreamsMax; ++i) watching.push_back(open("/silent"));
-  const std::string refused = answer_to("/silent", "1.0");
-  EXPECT_THAT(refused, StartsWith("HTTP/1.1 503 Service Unavailable\r\n"));
-  EXPECT_THAT(refused, HasSubstr("Retry-After: "));
+  const std::string rejected = answer_to("/silent", "1.0");
+  EXPECT_THAT(rejected, StartsWith("HTTP/1.1 503 Service Unavailable\r\n"));
+  EXPECT_THAT(rejected, HasSubstr("Retry-After: "));
   EXPECT_THAT(answer_to("/plain", "1.0"), EndsWith("plain"));
   watching.pop_back();
   world.run_for(1s);

@@ -77,8 +77,8 @@ Task<Result<void>> Broker::check() {
   for (server::ListenerOptions& listener : options.server.listeners) {
     WEIR_CO_TRY(runtime::Endpoint found, co_await context_.environment.network.probe(listener.bind));
     // Probing does not reserve a port, so the next listener with port 0 could get the same one.
-    const bool takes_any = listener.bind.port == 0 && !listener.is_of_owner;
-    for (int i = 0; takes_any && std::ranges::find(taken, found.port) != taken.end() && i < kFreePortTries; ++i) {
+    const bool wants_any_port = listener.bind.port == 0 && !listener.is_of_owner;
+    for (int i = 0; wants_any_port && std::ranges::find(taken, found.port) != taken.end() && i < kFreePortTries; ++i) {
       WEIR_CO_TRY(found, co_await context_.environment.network.probe(listener.bind));
     }
     taken.push_back(found.port);

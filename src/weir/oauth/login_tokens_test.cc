@@ -36,8 +36,8 @@ Task<void> answer_token(runtime::Environment environment, std::shared_ptr<runtim
   const int status = number <= script->refuse_first ? 503 : script->status;
   const auth::Secret token = unsigned_token(fmt::format("\"number\":{}", number), environment.clock.wall_ms(), kTokenLasts);
   const std::string body = fmt::format(R"({{"access_token":"{}"}})", token.reveal());
-  const std::string answer = fmt::format("HTTP/1.1 {} Said\r\nContent-Length: {}\r\n\r\n{}", status, body.size(), body);
-  const ByteView parts[] = {as_bytes(answer)};
+  const std::string response = fmt::format("HTTP/1.1 {} Said\r\nContent-Length: {}\r\n\r\n{}", status, body.size(), body);
+  const ByteView parts[] = {as_bytes(response)};
   (void)co_await stream->write_all(parts);
 }
 
@@ -166,15 +166,15 @@ TEST(LoginTokens, token_files_are_reloaded) {
 }
 
 Task<int> ask_together(runtime::Environment environment, auth::TokenSource* tokens, int callers) {
-  int answered = 0;
+  int replied = 0;
   runtime::TaskGroup group(environment.executor);
   const auto ask = [](auth::TokenSource* source, int* count) -> Task<void> {
     const auto token = co_await source->next(Deadline::never(), {});
     if (token) ++*count;
   };
-  for (int i = 0; i < callers; ++i) group.spawn(ask, tokens, &answered);
+  for (int i = 0; i < callers; ++i) group.spawn(ask, tokens, &replied);
   (void)co_await group.join();
-  co_return answered;
+  co_return replied;
 }
 
 // Property: concurrent logins share one request, including a failed one. Fails if a client sends a request for each connection,

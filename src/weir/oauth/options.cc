@@ -91,10 +91,10 @@ class IdentityReader {
 
   Result<void> read_times(TokenSettings& settings) {
     Duration connect = settings.request_timeout / 2;
-    Duration answer = settings.request_timeout / 2;
+    Duration response = settings.request_timeout / 2;
     WEIR_CHECK(read_ms("sasl.login.connect.timeout.ms", connect));
-    WEIR_CHECK(read_ms("sasl.login.read.timeout.ms", answer));
-    settings.request_timeout = connect + answer;
+    WEIR_CHECK(read_ms("sasl.login.read.timeout.ms", response));
+    settings.request_timeout = connect + response;
     WEIR_CHECK(read_ms("sasl.login.retry.backoff.ms", settings.pause));
     return read_ms("sasl.login.retry.backoff.max.ms", settings.retry_timeout);
   }

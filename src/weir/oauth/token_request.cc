@@ -50,16 +50,16 @@ std::optional<double> member_number(const JsonValue& object, std::string_view na
 // The provider's error as one short line.
 std::string provider_error(const http::Response& response) {
   const Result<JsonValue> value = codec::parse_json(response.body);
-  std::string said;
+  std::string output;
   if (value && value->kind == JsonValue::Kind::kObject) {
-    said = member_text(*value, "error");
+    output = member_text(*value, "error");
     const std::string_view more = member_text(*value, "error_description");
-    if (!more.empty()) said += fmt::format("{}{}", said.empty() ? "" : ": ", more);
+    if (!more.empty()) output += fmt::format("{}{}", output.empty() ? "" : ": ", more);
   }
-  if (said.empty()) return fmt::format("the server returned HTTP status {}", response.status);
-  said = http::sanitize_utf8(said.substr(0, kProviderErrorBytesMax));
-  std::ranges::replace_if(said, [](unsigned char c) { return c < ' ' || c == 0x7F; }, ' ');
-  return said;
+  if (output.empty()) return fmt::format("the server returned HTTP status {}", response.status);
+  output = http::sanitize_utf8(output.substr(0, kProviderErrorBytesMax));
+  std::ranges::replace_if(output, [](unsigned char c) { return c < ' ' || c == 0x7F; }, ' ');
+  return output;
 }
 
 // True if repeating the request may succeed.

@@ -12,7 +12,7 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
-http::Response said(int status, std::string body) {
+http::Response output(int status, std::string body) {
   return {.status = status, .content_type = "", .fields = {}, .body = std::move(body)};
 }
 
@@ -37,28 +37,29 @@ TEST(TokenRequest, encodes_client_credentials) {
 // Property: permanent and transient failures are distinguished, and the provider's message is reported on one line. Fails if a
 // wrong secret is retried, or a provider restart is fatal for a client.
 TEST(TokenRequest, parses_responses) {
-  const auto refusal = [](int status, std::string body) {
-    const Result<Token> token = parse_token_response(said(status, std::move(body)), 0);
+  const auto rejection = [](int status, std::string body) {
+    const Result<Token> token = parse_token_response(output(status, std::move(body)), 0);
     return token ? Error(ErrorCode::kNone) : token.error();
   };
-  const Error wrong = refusal(401, R"({"error":"invalid_client","error_description":"Bad\nsecret"})");
+  const Error wrong = rejection(401, R"({"error":"invalid_client","error_description":"Bad\nsecret"})");
   EXPECT_EQ(wrong.code(), ErrorCode::kSaslAuthenticationFailed);
   EXPECT_EQ(wrong.message(), "invalid_client: Bad secret");
-  EXPECT_EQ(refusal(503, "<html>").code(), ErrorCode::kUnavailable);
-  EXPECT_EQ(refusal(429, "").code(), ErrorCode::kUnavailable);
-  EXPECT_EQ(refusal(302, "").code(), ErrorCode::kSaslAuthenticationFailed);
-  EXPECT_EQ(refusal(200, "<html>").code(), ErrorCode::kSaslAuthenticationFailed);
-  EXPECT_EQ(refusal(200, R"({"token_type":"Bearer"})").code(), ErrorCode::kSaslAuthenticationFailed);
-  EXPECT_LT(refusal(400, fmt::format(R"({{"error":"{}"}})", std::string(5'000, 'x'))).message().size(), 400u);
+  EXPECT_EQ(rejection(503, "<html>").code(), ErrorCode::kUnavailable);
+  EXPECT_EQ(rejection(429, "").code(), ErrorCode::kUnavailable);
+  EXPECT_EQ(rejection(302, "").code(), ErrorCode::kSaslAuthenticationFailed);
+  EXPECT_EQ(rejection(200, "<html>").code(), ErrorCode::kSaslAuthenticationFailed);
+  EXPECT_EQ(rejection(200, R"({"token_type":"Bearer"})").code(), ErrorCode::kSaslAuthenticationFailed);
+  EXPECT_LT(rejection(400, fmt::format(R"({{"error":"{}"}})", std::string(5'000, 'x'))).message().size(), 400u);
 }
 
 // Property: the expiry comes from the JWT, or from expires_in for an opaque token. Fails if a client sends an expired token.
 TEST(TokenRequest, determines_the_expiry) {
   const std::string web(unsigned_token(R"("sub":"a\"b")", 5'000, 60s).reveal());
   EXPECT_EQ(expiry_of(web), 65'000);
-  EXPECT_EQ(parse_token_response(said(200, fmt::format(R"({{"access_token":"{}","expires_in":9}})", web)), 1'000)->until, 65'000);
-  EXPECT_EQ(parse_token_response(said(200, R"({"access_token":"opaque","expires_in":9})"), 1'000)->until, 10'000);
-  EXPECT_EQ(parse_token_response(said(200, R"({"id_token":"opaque"})"), 1'000)->until, std::nullopt);
+  EXPECT_EQ(parse_token_response(output(200, fmt::format(R"({{"access_token":"{}","expires_in":9}})", web)), 1'000)->until,
+            65'000);
+  EXPECT_EQ(parse_token_response(output(200, R"({"access_token":"opaque","expires_in":9})"), 1'000)->until, 10'000);
+  EXPECT_EQ(parse_token_response(output(200, R"({"id_token":"opaque"})"), 1'000)->until, std::nullopt);
   for (const char* no_token : {"", "a.b", "a.!.c", "..", "a.W10.c"}) EXPECT_EQ(expiry_of(no_token), std::nullopt) << no_token;
 }
 

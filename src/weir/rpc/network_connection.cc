@@ -60,15 +60,15 @@ Task<Result<void>> NetworkConnection::negotiate_versions(Patience patience) {
     WEIR_CO_TRY(const SharedBytes body,
                 co_await exchange({ApiKey::kApiVersions, version, correlation}, std::move(frame), patience));
     Reader head(body.view());  // the error code is the first field in every version
-    const bool refused = from_wire(head.i16()) == ErrorCode::kUnsupportedVersion;
-    WEIR_CO_TRY(const ApiVersionsResponse answer, protocol::decode<ApiVersionsResponse>(body, refused ? int16_t{0} : version));
+    const bool rejected = from_wire(head.i16()) == ErrorCode::kUnsupportedVersion;
+    WEIR_CO_TRY(const ApiVersionsResponse answer, protocol::decode<ApiVersionsResponse>(body, rejected ? int16_t{0} : version));
     for (const auto& row : answer.api_keys) {
       set_served(row.api_key, {row.min_version, row.max_version});
     }
-    if (!refused && answer.error_code != ErrorCode::kNone) {
+    if (!rejected && answer.error_code != ErrorCode::kNone) {
       co_return fail(answer.error_code, fmt::format("{} rejected the ApiVersions request", to_.text()));
     }
-    if (!refused) co_return Result<void>();
+    if (!rejected) co_return Result<void>();
     const auto range = served(ApiKey::kApiVersions);
     version = range.empty() ? int16_t{0} : std::min(range.last, static_cast<int16_t>(version - 1));
   }

@@ -162,20 +162,20 @@ TEST(TlsRenewal, survives_power_failures) {
     SCOPED_TRACE(seed);
     SimWorld world(seed);
     SimNode& node = world.add_node("localhost");
-    std::string told;
-    const auto life = [](runtime::Environment env, std::string* told) -> Task<void> {
+    std::string reported;
+    const auto life = [](runtime::Environment env, std::string* reported) -> Task<void> {
       const auto ca = co_await CertificateAuthority::open(env, "/state", "kafka1");
       EXPECT_TRUE(ca) << ca.error().describe();
       if (!ca) co_return;
-      if (!told->empty()) EXPECT_EQ((*ca)->fingerprint(), *told);
-      *told = (*ca)->fingerprint();
+      if (!reported->empty()) EXPECT_EQ((*ca)->fingerprint(), *reported);
+      *reported = (*ca)->fingerprint();
       const Result<bool> made = co_await (*ca)->renew(kHostNames);
       EXPECT_TRUE(made) << made.error().describe();
     };
     world.at(Duration(static_cast<int64_t>(seed) * 50'000), [&] { world.power_cycle(node); });
-    (void)world.try_run(node, life(node.environment(), &told));
+    (void)world.try_run(node, life(node.environment(), &reported));
     world.run_for(1s);
-    world.run(node, life(node.environment(), &told));
+    world.run(node, life(node.environment(), &reported));
   }
 }
 

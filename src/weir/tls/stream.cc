@@ -132,8 +132,8 @@ runtime::Task<Result<void>> Stream::receive_first_bytes() {
                    session_.is_server() ? "" : "the peer closed the connection during the handshake");
   if (begins_with_tls(session_.waiting(), session_.is_server())) co_return Result<void>();
   if (session_.is_server()) {
-    const ByteView answer = as_bytes(plaintext_response(session_.waiting()));
-    (void)co_await below_->write_all({&answer, 1});
+    const ByteView response = as_bytes(plaintext_response(session_.waiting()));
+    (void)co_await below_->write_all({&response, 1});
   }
   co_return fail(ErrorCode::kConnectionClosed, plaintext_peer_error(session_.waiting(), session_.is_server()));
 }

@@ -36,8 +36,8 @@ auth::BearerTokenValidator* service_token_validator(const std::vector<server::Li
 
 Task<Result<void>> BrokerAccessControl::open() {
   const auto& listeners = context_.options.server.listeners;
-  const auto asking = std::ranges::find_if(listeners, [](const auto& one) { return !one.mechanisms.empty(); });
-  if (asking != listeners.end()) credentials_.emplace(broker_.services().credentials, asking->plain_users);
+  const auto sasl_listener = std::ranges::find_if(listeners, [](const auto& one) { return !one.mechanisms.empty(); });
+  if (sasl_listener != listeners.end()) credentials_.emplace(broker_.services().credentials, sasl_listener->plain_users);
   co_return Result<void>();
 }
 
@@ -63,8 +63,8 @@ auth::BearerTokenValidator* BrokerAccessControl::provider() const {
 
 std::optional<Uuid> BrokerAccessControl::user_id(std::string_view user) const {
   const std::optional<Uuid> known = credentials().user_id(user);
-  const auto takes_tokens = [](const server::ListenerOptions& one) { return one.bearer_rules != nullptr; };
-  if (known || std::ranges::none_of(context_.options.server.listeners, takes_tokens)) return known;
+  const auto accepts_tokens = [](const server::ListenerOptions& one) { return one.bearer_rules != nullptr; };
+  if (known || std::ranges::none_of(context_.options.server.listeners, accepts_tokens)) return known;
   return auth::kExternalUserId;
 }
 

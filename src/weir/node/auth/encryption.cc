@@ -24,12 +24,12 @@ Task<Result<void>> Encryption::open() {
   is_open_ = true;
   co_await prepare_owner_socket();
   const bool is_node_certificate_for_brokers = uses_node_certificate(options.to_brokers);
-  const bool is_among_nodes = uses_node_certificate(options.to_controllers) || is_node_certificate_for_brokers;
+  const bool uses_cluster_ca = uses_node_certificate(options.to_controllers) || is_node_certificate_for_brokers;
   // During a rolling migration to TLS, a node enrolls although it still uses plaintext to other nodes.
   const bool is_migrating_to_tls = !options.join_secret.empty() && std::ranges::any_of(options.tls, [](const auto& listener) {
     return listener.second.settings.certificate.empty();
   });
-  if ((is_among_nodes || is_migrating_to_tls) && !options.join.empty()) WEIR_CO_CHECK(co_await enroll(context_));
+  if ((uses_cluster_ca || is_migrating_to_tls) && !options.join.empty()) WEIR_CO_CHECK(co_await enroll(context_));
   for (server::ListenerOptions& listener : options.server.listeners) {
     const auto wanted = options.tls.find(listener.name);
     if (wanted == options.tls.end()) continue;
@@ -99,11 +99,11 @@ Task<void> Encryption::write_node_properties(bool is_node_certificate_for_broker
 
 Task<Result<void>> Encryption::enable_node_authentication(server::ListenerOptions& listener, ListenerTls& wanted) {
   WEIR_CO_CHECK(co_await ensure_own_certificate(wanted));
-  const tls::Settings among_nodes = ca_->server_of_nodes();
-  wanted.settings.certificate = among_nodes.certificate;
-  wanted.settings.trusted = among_nodes.trusted;
+  const tls::Settings node_settings = ca_->server_of_nodes();
+  wanted.settings.certificate = node_settings.certificate;
+  wanted.settings.trusted = node_settings.trusted;
   if (wanted.settings.client_certificate == tls::ClientCertificate::kNone)
-    wanted.settings.client_certificate = among_nodes.client_certificate;
+    wanted.settings.client_certificate = node_settings.client_certificate;
   if (invitations_ == nullptr) {
     (void)co_await login_secret(context_);  // creates the file if necessary
     WEIR_CO_TRY(Bytes shared, co_await read_shared_files(environment_.disk, context_.options.state_dir));

@@ -15,8 +15,8 @@ runtime::Task<Bytes> login_secret(NodeContext& context) {
   const auto& listeners = context.options.server.listeners;
   if (std::ranges::all_of(listeners, [](const auto& one) { return one.mechanisms.empty(); })) co_return secret;
   const std::string file = fmt::format("{}/{}", context.options.state_dir, kLoginSecretFile);
-  Result<Bytes> kept = co_await runtime::read_file(context.environment.disk, file, kSecretBytes);
-  if (kept && kept->size() == kSecretBytes) co_return std::move(*kept);
+  Result<Bytes> stored = co_await runtime::read_file(context.environment.disk, file, kSecretBytes);
+  if (stored && stored->size() == kSecretBytes) co_return std::move(*stored);
   const Result<void> written = co_await runtime::write_private_file(context.environment.disk, file, secret);
   if (!written) context.environment.log.warning("cannot write {}: {}", file, written.error().describe());
   co_return secret;

@@ -91,9 +91,9 @@ TEST(Logins, a_rejection_reaches_a_pipelining_client) {
   for (int more = 0; more < 3; ++more) wire.ask(protocol::ListGroupsRequest(), 4);
   ASSERT_TRUE(wire.answer<protocol::ApiVersionsRequest>(0).has_value());
   ASSERT_TRUE(wire.answer<protocol::SaslHandshakeRequest>(1).has_value());
-  const auto refused = wire.answer<protocol::SaslAuthenticateRequest>(2);
-  ASSERT_TRUE(refused.has_value()) << refused.error().describe();
-  EXPECT_EQ(refused->error_code, ErrorCode::kSaslAuthenticationFailed);
+  const auto rejected = wire.answer<protocol::SaslAuthenticateRequest>(2);
+  ASSERT_TRUE(rejected.has_value()) << rejected.error().describe();
+  EXPECT_EQ(rejected->error_code, ErrorCode::kSaslAuthenticationFailed);
   EXPECT_EQ(wire.receive().error().code(), ErrorCode::kConnectionClosed);
 }
 

@@ -19,8 +19,8 @@ class ProxiedConnection final : public rpc::Connection {
         there_(std::move(there)),
         session_(own.begin_session()) {
     for (const protocol::ApiInfo& api : protocol::kApis) {
-      const rpc::Connection& answering = server::is_node_specific(api.key) ? *there_ : *here_;
-      set_served(static_cast<int16_t>(api.key), answering.served(api.key));
+      const rpc::Connection& target = server::is_node_specific(api.key) ? *there_ : *here_;
+      set_served(static_cast<int16_t>(api.key), target.served(api.key));
     }
   }
 

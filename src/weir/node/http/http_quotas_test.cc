@@ -62,14 +62,14 @@ class HttpQuotasTest : public testing::Test {
 TEST_F(HttpQuotasTest, a_client_over_its_quota_gets_retry_after) {
   limit("http", "producer_byte_rate", 1000);
   EXPECT_LT(time_of([&] { EXPECT_EQ(ask("POST", "/topics/t", record(30'000)).status, 200); }), 2s);
-  const http::Response refused = ask("POST", "/topics/t", record(10));
-  EXPECT_EQ(refused.status, 429) << refused.body;
-  EXPECT_GE(retry_after(refused), 15);
-  EXPECT_LE(retry_after(refused), 21);
+  const http::Response rejected = ask("POST", "/topics/t", record(10));
+  EXPECT_EQ(rejected.status, 429) << rejected.body;
+  EXPECT_GE(retry_after(rejected), 15);
+  EXPECT_LE(retry_after(rejected), 21);
   EXPECT_EQ(end_of("t"), 1) << "the rejected record must not be stored";
   EXPECT_EQ(ask("POST", "/topics/t", record(10), {{"Weir-Client", "other"}}).status, 200);
   EXPECT_EQ(ask("GET", "/api/topics/t/records").status, 200) << "the produce quota must not affect reads";
-  broker_.world.run_for(std::chrono::seconds(retry_after(refused)));
+  broker_.world.run_for(std::chrono::seconds(retry_after(rejected)));
   EXPECT_EQ(ask("POST", "/topics/t", record(10)).status, 200);
 }
 
@@ -104,9 +104,9 @@ TEST_F(HttpQuotasTest, responses_count_against_the_fetch_quota) {
   EXPECT_EQ(ask("POST", "/topics/t", record(30'000)).status, 200);
   limit("http", "consumer_byte_rate", 1000);
   EXPECT_EQ(ask("GET", "/api/topics/t/records/0/0").status, 200);
-  const http::Response refused = ask("GET", "/api/topics/t/records");
-  EXPECT_EQ(refused.status, 429);
-  EXPECT_GE(retry_after(refused), 15);
+  const http::Response rejected = ask("GET", "/api/topics/t/records");
+  EXPECT_EQ(rejected.status, 429);
+  EXPECT_GE(retry_after(rejected), 15);
   EXPECT_EQ(ask("POST", "/topics/t", record(10)).status, 200) << "the fetch quota must not affect writes";
   EXPECT_EQ(ask("GET", "/healthz").status, 200);
 }

@@ -44,16 +44,16 @@ class SharedLogoutsTest : public testing::Test {
         .method = std::move(method), .target = std::move(target), .fields = std::move(fields), .body = std::move(body)};
     runtime::Environment environment = neighbour_.environment();
     const Deadline deadline = Deadline::at(environment.executor.now() + 60s);
-    auto answer = broker_.world.run(neighbour_, http::fetch(environment, {"broker", 8080}, std::move(request), deadline));
-    EXPECT_TRUE(answer) << answer.error().describe();
-    return answer ? std::move(*answer) : http::Response{};
+    auto response = broker_.world.run(neighbour_, http::fetch(environment, {"broker", 8080}, std::move(request), deadline));
+    EXPECT_TRUE(response) << response.error().describe();
+    return response ? std::move(*response) : http::Response{};
   }
   http::Field log_in() {
     const http::Response in =
         ask("POST", "/api/login", {{"Content-Type", "application/json"}}, R"({"user":"alice","password":"secret"})");
-    const auto said = codec::parse_json(in.body);
-    EXPECT_TRUE(said && said->field("token")) << in.body;
-    return {"Authorization", "Bearer " + (said && said->field("token") ? said->field("token")->text : "")};
+    const auto output = codec::parse_json(in.body);
+    EXPECT_TRUE(output && output->field("token")) << in.body;
+    return {"Authorization", "Bearer " + (output && output->field("token") ? output->field("token")->text : "")};
   }
   int status_of(const http::Field& login) { return ask("GET", "/api/about", {login}).status; }
 
@@ -92,9 +92,9 @@ TEST_F(SharedLogoutsTest, expired_entries_are_deleted) {
 
   protocol::DescribeConfigsRequest request;
   request.resources.push_back({.resource_type = 4, .resource_name = "", .configuration_keys = std::nullopt});
-  const auto answer = broker_.connect(kOpenPort).call(request, 4);
-  ASSERT_TRUE(answer && answer->results.size() == 1);
-  for (const auto& option : answer->results.front().configs) EXPECT_FALSE(option.name.starts_with("weir.ended")) << option.name;
+  const auto response = broker_.connect(kOpenPort).call(request, 4);
+  ASSERT_TRUE(response && response->results.size() == 1);
+  for (const auto& option : response->results.front().configs) EXPECT_FALSE(option.name.starts_with("weir.ended")) << option.name;
 }
 
 // Property: a user who logs out repeatedly cannot use up the capacity of others, gets an error at the limit, and can continue
@@ -116,8 +116,8 @@ TEST_F(SharedLogoutsTest, survive_alter_configs) {
   EXPECT_EQ(ask("DELETE", "/api/login", {goes}).status, 200);
   protocol::AlterConfigsRequest request;
   request.resources.push_back({.resource_type = 4, .resource_name = "", .configs = {{"log.retention.ms", "500000"}}});
-  const auto answer = broker_.connect(kOpenPort).call(request, 2);
-  ASSERT_TRUE(answer && answer->responses.at(0).error_code == ErrorCode::kNone);
+  const auto response = broker_.connect(kOpenPort).call(request, 2);
+  ASSERT_TRUE(response && response->responses.at(0).error_code == ErrorCode::kNone);
   EXPECT_EQ(kept().size(), 1u);
 }
 

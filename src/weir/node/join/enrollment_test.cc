@@ -91,12 +91,12 @@ TEST(Enrollment, requires_an_invitation_once) {
 
 // Property: a node whose clock is off by days reports a clock problem. Fails if it reports only a lost connection.
 TEST(Enrollment, reports_clock_skew) {
-  for (const auto& [off, sentence] :
+  for (const auto& [off, message] :
        {std::pair(-3 * kDay, "check the clocks of both machines"), std::pair(400 * kDay, "expired on")}) {
     TwoMachines two;
     two.world.jump_wall_clock(two.second, off);
     NodeRun run;
-    EXPECT_THAT(two.join(two.invitation(), run), HasSubstr(sentence));
+    EXPECT_THAT(two.join(two.invitation(), run), HasSubstr(message));
     EXPECT_FALSE(run.ready);
   }
 }

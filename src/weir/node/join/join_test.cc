@@ -251,10 +251,10 @@ TEST(Join, through_a_weir_node) {
 TEST(Join, rejects_another_cluster) {
   const DiscoveredCluster found{.cluster_id = "theirs"};
   EXPECT_TRUE(check_same_cluster(found, "theirs", "/d"));
-  const auto refused = check_same_cluster(found, "ours", "/d");
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().code(), ErrorCode::kInconsistentClusterId);
-  EXPECT_THAT(refused.error().message(), HasSubstr("/d belongs to cluster ours, but --join points to cluster theirs"));
+  const auto rejected = check_same_cluster(found, "ours", "/d");
+  ASSERT_FALSE(rejected);
+  EXPECT_EQ(rejected.error().code(), ErrorCode::kInconsistentClusterId);
+  EXPECT_THAT(rejected.error().message(), HasSubstr("/d belongs to cluster ours, but --join points to cluster theirs"));
 }
 
 }  // namespace

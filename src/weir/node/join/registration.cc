@@ -15,9 +15,9 @@ namespace {
 
 // The ID of the listener's security protocol, as in Kafka.
 int16_t protocol_number(const server::ListenerOptions& listener) {
-  const bool asks = !listener.mechanisms.empty();
-  if (listener.is_encrypted) return asks ? 3 : 1;
-  return asks ? 2 : 0;
+  const bool uses_sasl = !listener.mechanisms.empty();
+  if (listener.is_encrypted) return uses_sasl ? 3 : 1;
+  return uses_sasl ? 2 : 0;
 }
 
 constexpr Duration kRegistrationRetryPause = 200ms;

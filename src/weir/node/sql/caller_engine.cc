@@ -49,13 +49,13 @@ Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::st
   // SQL with a unit replaces the unit's objects, even if it defines none.
   const bool is_change = !options.dry_run && (!options.unit.empty() || sql::defines_objects(sql));
   const std::string unit = options.unit.empty() ? "" : fmt::format("unit {}: ", options.unit);
-  const std::string asked = (options.dry_run ? "dry run: " : "") + unit + sql::masked_sql(sql);
-  if (is_change) WEIR_CO_CHECK(co_await guard_->begin_change(caller_, asked));
+  const std::string audit_text = (options.dry_run ? "dry run: " : "") + unit + sql::masked_sql(sql);
+  if (is_change) WEIR_CO_CHECK(co_await guard_->begin_change(caller_, audit_text));
   auto done = co_await host_.call([&] { return engine->execute(std::move(sql), std::move(options), caller_); });
-  const bool is_refused = !done && done.error().code() == ErrorCode::kTopicAuthorizationFailed;
-  if (is_refused || is_change) {
+  const bool is_denied = !done && done.error().code() == ErrorCode::kTopicAuthorizationFailed;
+  if (is_denied || is_change) {
     const std::string_view failed = done ? std::string_view() : name_of(done.error().code());
-    co_await guard_->end_change(caller_, asked, std::string(is_refused ? "refused" : failed));
+    co_await guard_->end_change(caller_, audit_text, std::string(is_denied ? "refused" : failed));
   }
   co_return done;
 }

@@ -10,17 +10,17 @@
 namespace weir::node {
 namespace {
 
-Task<void> ask(EngineHost* host, std::string* answer) {
+Task<void> ask(EngineHost* host, std::string* response) {
   const auto made = co_await CallerEngine(*host).execute("CREATE SOURCE events (id int) WITH (topic = 'events')", {});
-  *answer = made ? made->front().tag : made.error().describe();
+  *response = made ? made->front().tag : made.error().describe();
 }
 
-Task<int> ask_early(runtime::Environment& env, runtime::RealProcess* process, std::string dir, std::string* answer) {
+Task<int> ask_early(runtime::Environment& env, runtime::RealProcess* process, std::string dir, std::string* response) {
   EngineHost host(process->shard(0), process->shard(1), process->environment(1));
   runtime::TaskGroup asking(env.executor);
-  asking.spawn(&ask, &host, answer);
+  asking.spawn(&ask, &host, response);
   const Result<void> started = co_await host.start({.dir = std::move(dir)}, {.bootstrap = {{"127.0.0.1", 1}}});
-  if (!started) *answer = started.error().describe();
+  if (!started) *response = started.error().describe();
   (void)co_await asking.join();
   co_await host.stop();
   co_return 0;
@@ -30,13 +30,13 @@ Task<int> ask_early(runtime::Environment& env, runtime::RealProcess* process, st
 // and loads its views gets an error.
 TEST(EngineHost, early_callers_wait) {
   const std::filesystem::path dir = std::filesystem::temp_directory_path() / ("weir-engine-host-" + std::to_string(getpid()));
-  std::string answer;
+  std::string response;
   {
     runtime::RealProcess process({.shards = 2, .log_level = LogLevel::kError});
-    EXPECT_EQ(process.run(&ask_early, &process, dir.string(), &answer), 0);
+    EXPECT_EQ(process.run(&ask_early, &process, dir.string(), &response), 0);
   }
   std::filesystem::remove_all(dir);
-  EXPECT_EQ(answer, "CREATE SOURCE");
+  EXPECT_EQ(response, "CREATE SOURCE");
 }
 
 }  // namespace

@@ -52,12 +52,12 @@ Task<Result<void>> StateDisk::admit_write(int64_t bytes) {
     if (!space) co_return Result<void>();  // the write will report the error
     const int64_t reserve =
         reserve_bytes_ >= 0 ? reserve_bytes_ : storage::disk_reserve(static_cast<int64_t>(space->total_bytes));
-    const uint64_t kept = static_cast<uint64_t>(reserve) / 2 * 3;
-    room_bytes_ = space->usable_bytes > kept ? static_cast<int64_t>(space->usable_bytes - kept) : 0;
+    const uint64_t reserved = static_cast<uint64_t>(reserve) / 2 * 3;
+    room_bytes_ = space->usable_bytes > reserved ? static_cast<int64_t>(space->usable_bytes - reserved) : 0;
     measured_at_ = executor_.now();
     if (bytes > room_bytes_) {
       co_return fail(ErrorCode::kNoSpace, fmt::format("the disk of {} has {} bytes free, and {} are reserved for topics", dir_,
-                                                      space->usable_bytes, kept));
+                                                      space->usable_bytes, reserved));
     }
   }
   room_bytes_ -= bytes;

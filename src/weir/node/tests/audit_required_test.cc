@@ -32,18 +32,16 @@ class AuditRequired : public DataPath {
   }
   using Refusal = std::pair<ErrorCode, std::string>;
   static Refusal create(Wire& wire, const std::string& name) {
-    const auto answer = wire.call(creation_of(name), 7);
-    if (!answer) return {answer.error().code(), ""};
-    return {answer->topics.at(0).error_code, answer->topics.at(0).error_message.value_or("")};
+    const auto response = wire.call(creation_of(name), 7);
+    if (!response) return {response.error().code(), ""};
+    return {response->topics.at(0).error_code, response->topics.at(0).error_message.value_or("")};
   }
-  bool is_there(const std::string& topic) {
-    return broker().node().metadata().image()->topic(std::string_view(topic)) != nullptr;
-  }
+  bool exists(const std::string& topic) { return broker().node().metadata().image()->topic(std::string_view(topic)) != nullptr; }
 
   // Each record in the form "topic a: asked", and each broken link.
   std::vector<std::string> audit_log() {
     Wire wire = broker().connect();
-    std::vector<std::string> told;
+    std::vector<std::string> reported;
     security::AuditChainVerifier check;
     codec::Codecs codecs;
     Bytes scratch;
@@ -51,14 +49,14 @@ class AuditRequired : public DataPath {
       const FetchedPartition some = fetched(wire.call(SimBroker::fetch(std::string(kAuditTopic), at, 0), kByName));
       EXPECT_EQ(some.error_code, ErrorCode::kNone) << name_of(some.error_code);
       const SharedBytes bytes = some.records.joined();
-      if (bytes.empty()) return told;
+      if (bytes.empty()) return reported;
       for (ByteView rest = bytes; !rest.empty();) {
         const Result<record::BatchView> batch = record::BatchView::parse(rest);
         if (!batch) break;
         for (const record::Record& record : *record::read_records(*batch, codecs, 1 << 20, scratch)) {
           at = Offset(record.offset.value() + 1);
           const std::string entry = record.value ? tell(check, as_text(*record.value)) : "";
-          if (!entry.empty() && entry != "topic __weir_audit: done") told.push_back(entry);
+          if (!entry.empty() && entry != "topic __weir_audit: done") reported.push_back(entry);
         }
         rest = rest.subspan(batch->size_bytes());
       }
@@ -95,7 +93,7 @@ TEST_F(AuditRequired, changes_are_rejected_while_the_disk_is_full) {
   CreateTopicsRequest look = creation_of("third");
   look.validate_only = true;
   EXPECT_EQ(wire.call(look, 7)->topics.at(0).error_code, ErrorCode::kNone);
-  EXPECT_FALSE(is_there("first") || is_there("second") || is_there("third"));
+  EXPECT_FALSE(exists("first") || exists("second") || exists("third"));
   EXPECT_THAT(audit_log(), Contains("topic before: done"));
 
   disk() = runtime::SimDiskOptions();
@@ -115,7 +113,7 @@ TEST_F(AuditRequired, auto_created_topics_are_audited) {
   request.topics.emplace().emplace_back().name = "used";
   request.allow_auto_topic_creation = true;
   ASSERT_TRUE(wire.call(request, 12).has_value());
-  EXPECT_TRUE(is_there("used"));
+  EXPECT_TRUE(exists("used"));
   EXPECT_THAT(audit_log(), testing::ElementsAre("topic used: asked", "topic used: done"));
 }
 
@@ -176,7 +174,7 @@ TEST_F(AuditRequired, power_failures_lose_no_entry) {
     EXPECT_THAT(log, Not(Contains(HasSubstr("BROKEN")))) << seed;
     for (const std::string& name : acknowledged) EXPECT_THAT(log, Contains("topic " + name + ": done")) << seed;
     for (const std::string& name : asked) {
-      if (is_there(name)) EXPECT_THAT(log, Contains("topic " + name + ": asked")) << seed;
+      if (exists(name)) EXPECT_THAT(log, Contains("topic " + name + ": asked")) << seed;
     }
   }
 }

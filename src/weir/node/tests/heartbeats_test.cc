@@ -71,10 +71,10 @@ TEST(Heartbeats, not_coordinator_has_a_null_error_message) {
   request.rebalance_timeout_ms = 1000;
   request.subscribed_topic_names = {"t"};
   request.topic_partitions.emplace();
-  const auto answer = wire.call(request, 1);
-  ASSERT_TRUE(answer.has_value()) << answer.error().describe();
-  EXPECT_EQ(answer->error_code, ErrorCode::kNotCoordinator);
-  EXPECT_EQ(answer->error_message, std::nullopt);
+  const auto response = wire.call(request, 1);
+  ASSERT_TRUE(response.has_value()) << response.error().describe();
+  EXPECT_EQ(response->error_code, ErrorCode::kNotCoordinator);
+  EXPECT_EQ(response->error_message, std::nullopt);
 }
 
 }  // namespace

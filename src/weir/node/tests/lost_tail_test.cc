@@ -15,9 +15,9 @@ class LostTail : public DataPath {
     auto& asked = request.topics.emplace_back();
     asked.topic = "t";
     asked.partitions.push_back({.partition = PartitionIndex(0), .current_leader_epoch = kNoLeaderEpoch, .leader_epoch = epoch});
-    const auto answer = wire.call(request, 4);
-    EXPECT_TRUE(answer.has_value());
-    return answer ? answer->topics.at(0).partitions.at(0).end_offset : kNoOffset;
+    const auto response = wire.call(request, 4);
+    EXPECT_TRUE(response.has_value());
+    return response ? response->topics.at(0).partitions.at(0).end_offset : kNoOffset;
   }
   // Creates a topic with 50 records, none of them flushed.
   void write_unsynced() {

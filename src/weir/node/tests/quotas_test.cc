@@ -24,9 +24,9 @@ class Quotas : public testing::Test {
     auto& entry = request.entries.emplace_back();
     entry.entity.push_back({type, std::move(name)});
     entry.ops.push_back({quota, rate, false});
-    const auto answer = wire.call(request, 1);
-    ASSERT_TRUE(answer.has_value()) << answer.error().describe();
-    ASSERT_EQ(answer->entries.at(0).error_code, ErrorCode::kNone);
+    const auto response = wire.call(request, 1);
+    ASSERT_TRUE(response.has_value()) << response.error().describe();
+    ASSERT_EQ(response->entries.at(0).error_code, ErrorCode::kNone);
   }
 
   std::unique_ptr<SimBroker> broker_;
@@ -88,15 +88,15 @@ TEST_F(Quotas, limit_controller_mutations) {
     topic.replication_factor = 1;
   }
   Wire wire = broker_->connect();
-  const auto answer = wire.call(request, 7);
-  ASSERT_TRUE(answer.has_value()) << answer.error().describe();
+  const auto response = wire.call(request, 7);
+  ASSERT_TRUE(response.has_value()) << response.error().describe();
   std::map<std::string, ErrorCode> codes;
-  for (const auto& topic : answer->topics) codes[topic.name] = topic.error_code;
+  for (const auto& topic : response->topics) codes[topic.name] = topic.error_code;
   EXPECT_EQ(codes["a"], ErrorCode::kNone);
   EXPECT_EQ(codes["b"], ErrorCode::kNone);
   EXPECT_EQ(codes["c"], ErrorCode::kThrottlingQuotaExceeded);
-  EXPECT_GE(answer->throttle_time_ms, 8'000);
-  EXPECT_LE(answer->throttle_time_ms, 9'000);
+  EXPECT_GE(response->throttle_time_ms, 8'000);
+  EXPECT_LE(response->throttle_time_ms, 9'000);
   Wire old = broker_->connect();
   request.topics.erase(request.topics.begin(), request.topics.begin() + 2);
   const auto permitted = old.call(request, 5);

@@ -32,13 +32,13 @@ class Transactions : public DataPath {
   template <typename Request, typename CodeOf>
   typename Request::Response settled(Wire& wire, const Request& request, int16_t version, CodeOf code_of) {
     for (int i = 0; i < 1'000; ++i) {
-      Result<typename Request::Response> answer = wire.call(request, version);
-      EXPECT_TRUE(answer.has_value());
-      if (!answer) break;
-      const ErrorCode code = code_of(*answer);
+      Result<typename Request::Response> response = wire.call(request, version);
+      EXPECT_TRUE(response.has_value());
+      if (!response) break;
+      const ErrorCode code = code_of(*response);
       const bool is_settled = code != ErrorCode::kConcurrentTransactions && code != ErrorCode::kCoordinatorLoadInProgress &&
                               code != ErrorCode::kNotCoordinator && code != ErrorCode::kCoordinatorNotAvailable;
-      if (is_settled) return std::move(*answer);
+      if (is_settled) return std::move(*response);
       broker().world.run_for(20ms);
     }
     ADD_FAILURE() << "the transient error persisted";
@@ -49,14 +49,14 @@ class Transactions : public DataPath {
     protocol::FindCoordinatorRequest find;
     find.key_type = 1;
     find.coordinator_keys = {id};
-    (void)settled(producer.wire, find, 4, [](const auto& answer) { return answer.coordinators.at(0).error_code; });
+    (void)settled(producer.wire, find, 4, [](const auto& response) { return response.coordinators.at(0).error_code; });
     protocol::InitProducerIdRequest init;
     init.transactional_id = id;
     init.transaction_timeout_ms = timeout_ms;
-    const auto answer = settled(producer.wire, init, 5, [](const auto& answer) { return answer.error_code; });
-    EXPECT_EQ(answer.error_code, ErrorCode::kNone);
-    producer.producer_id = answer.producer_id;
-    producer.epoch = answer.producer_epoch;
+    const auto response = settled(producer.wire, init, 5, [](const auto& response) { return response.error_code; });
+    EXPECT_EQ(response.error_code, ErrorCode::kNone);
+    producer.producer_id = response.producer_id;
+    producer.epoch = response.producer_epoch;
     return producer;
   }
   ErrorCode add(TxnProducer& producer, const std::string& topic) {
@@ -65,8 +65,8 @@ class Transactions : public DataPath {
     request.v3_and_below_producer_id = producer.producer_id;
     request.v3_and_below_producer_epoch = producer.epoch.value();
     request.v3_and_below_topics.push_back({.name = topic, .partitions = {PartitionIndex(0)}});
-    const auto code_of = [](const auto& answer) {
-      return answer.results_by_topic_v3_and_below.at(0).results_by_partition.at(0).partition_error_code;
+    const auto code_of = [](const auto& response) {
+      return response.results_by_topic_v3_and_below.at(0).results_by_partition.at(0).partition_error_code;
     };
     return code_of(settled(producer.wire, request, 3, code_of));
   }
@@ -80,7 +80,7 @@ class Transactions : public DataPath {
     const Result<Bytes> batch = std::move(builder).build(codecs);
     ProduceRequest request = SimBroker::produce(topic, SharedBytes::copy_of(*batch));
     request.transactional_id = producer.id;
-    const auto code_of = [](const auto& answer) { return answer.responses.at(0).partition_responses.at(0).error_code; };
+    const auto code_of = [](const auto& response) { return response.responses.at(0).partition_responses.at(0).error_code; };
     return code_of(settled(producer.wire, request, version, code_of));
   }
   ErrorCode end(TxnProducer& producer, bool commit, int16_t version) {
@@ -89,13 +89,13 @@ class Transactions : public DataPath {
     request.producer_id = producer.producer_id;
     request.producer_epoch = producer.epoch;
     request.committed = commit;
-    const auto answer = settled(producer.wire, request, version, [](const auto& answer) { return answer.error_code; });
-    if (version >= kEndOfVersion2 && answer.error_code == ErrorCode::kNone) {
-      producer.producer_id = answer.producer_id;
-      producer.epoch = answer.producer_epoch;
+    const auto response = settled(producer.wire, request, version, [](const auto& response) { return response.error_code; });
+    if (version >= kEndOfVersion2 && response.error_code == ErrorCode::kNone) {
+      producer.producer_id = response.producer_id;
+      producer.epoch = response.producer_epoch;
       producer.sequences.clear();
     }
-    return answer.error_code;
+    return response.error_code;
   }
   void expect_state(const std::string& id, std::string_view state) {
     for (int i = 0; i < 500 && state_of(id) != state; ++i) broker().world.run_for(10ms);
@@ -105,8 +105,8 @@ class Transactions : public DataPath {
     Wire wire = broker().connect();
     protocol::DescribeTransactionsRequest request;
     request.transactional_ids = {id};
-    const auto answer = wire.call(request, 0);
-    return answer ? answer->transaction_states.at(0).transaction_state : "";
+    const auto response = wire.call(request, 0);
+    return response ? response->transaction_states.at(0).transaction_state : "";
   }
   // The number of records, including markers, that a read_committed consumer may see.
   Offset stable_end(const std::string& topic) {

@@ -54,8 +54,8 @@ class WebAccess : public testing::Test {
                                   .salt = SharedBytes::copy_of(salt),
                                   .salted_password = SharedBytes::copy_of(salted)});
     Wire wire = broker_.connect();
-    const auto answer = wire.call(request, 0);
-    ASSERT_TRUE(answer && answer->results.at(0).error_code == ErrorCode::kNone);
+    const auto response = wire.call(request, 0);
+    ASSERT_TRUE(response && response->results.at(0).error_code == ErrorCode::kNone);
   }
   void allow(const std::string& name, Operation operation, ResourceType type, const std::string& resource) {
     protocol::CreateAclsRequest request;
@@ -66,8 +66,8 @@ class WebAccess : public testing::Test {
                                  .operation = static_cast<int8_t>(operation),
                                  .permission_type = 3});
     Wire wire = broker_.connect();
-    const auto answer = wire.call(request, 3);
-    ASSERT_TRUE(answer && answer->results.at(0).error_code == ErrorCode::kNone);
+    const auto response = wire.call(request, 3);
+    ASSERT_TRUE(response && response->results.at(0).error_code == ErrorCode::kNone);
     broker_.world.run_for(1s);
   }
 
@@ -76,9 +76,9 @@ class WebAccess : public testing::Test {
     if (!user.empty()) request.fields.push_back({"Authorization", "Basic " + base64_encode(as_bytes(user + ":secret"))});
     runtime::Environment environment = neighbour_.environment();
     const Deadline deadline = Deadline::at(environment.executor.now() + 100s);
-    auto answer = broker_.world.run(neighbour_, http::fetch(environment, {"broker", 8080}, std::move(request), deadline));
-    EXPECT_TRUE(answer) << answer.error().describe();
-    return answer ? std::move(*answer) : http::Response{};
+    auto response = broker_.world.run(neighbour_, http::fetch(environment, {"broker", 8080}, std::move(request), deadline));
+    EXPECT_TRUE(response) << response.error().describe();
+    return response ? std::move(*response) : http::Response{};
   }
   http::Response get(const std::string& user, std::string target) { return ask(user, "GET", std::move(target)); }
 
