@@ -11,7 +11,7 @@ using testing::at;
 
 constexpr LeaderEpoch kEpoch{5};
 
-// From 10 to 100, committed up to 40, all synced, the last record of epoch 4.
+// Offsets 10 to 100, high watermark 40, all durable, last epoch 4.
 constexpr FollowerLog kLogTo100{Offset(10), Offset(100), Offset(100), Offset(40), LeaderEpoch(4)};
 
 FetchPosition next_position(const FetchPlan& plan, const FollowerLog& log, MonoTime now = at(0s)) {
@@ -24,8 +24,8 @@ bool is_nothing(const LogChange& change) {
   return !change.truncate_to && !change.restart_at && change.append == 0 && !change.log_start && !change.high_watermark;
 }
 
-// Property: the last fetched epoch is in every question. Fails when an empty answer makes the follower forget it: the leader
-// could then not tell it of a divergence.
+// Property: every request carries the last fetched epoch. Fails if an empty response makes the follower forget it, so that the
+// leader cannot report a divergence.
 TEST(FetchPlan, asks_by_what_the_log_has) {
   FetchPlan plan(kEpoch);
   for (int i = 0; i < 3; ++i) {
@@ -35,8 +35,8 @@ TEST(FetchPlan, asks_by_what_the_log_has) {
   }
 }
 
-// Property: where copies count only as far as they are synced, the follower names no end that is not. Fails when the leader
-// commits what a power cut takes from this replica.
+// Property: when fsync is required, the follower never fetches from an offset that is not durable. Fails if the leader can commit
+// records that a power failure removes from this replica.
 TEST(FetchPlan, asks_once_all_is_synced) {
   FollowerLog log = kLogTo100;
   log.durable_end = Offset(99);
@@ -45,8 +45,8 @@ TEST(FetchPlan, asks_once_all_is_synced) {
   EXPECT_TRUE(FetchPlan(kEpoch).next(kLogTo100, true, at(0s)));
 }
 
-// Property: a divergence cuts to where both logs end the epoch that they share, and nothing else of that answer is used. Fails
-// when the high watermark rises over records that are about to go, or when an epoch without a record is left at the end.
+// Property: a divergence truncates to the end of the shared epoch, and the rest of that response is ignored. Fails if the high
+// watermark advances over records that are about to be truncated, or an epoch without records remains at the end.
 TEST(FetchPlan, cuts_where_the_logs_part) {
   const struct {
     int64_t leader_end;
@@ -67,8 +67,8 @@ TEST(FetchPlan, cuts_where_the_logs_part) {
   }
 }
 
-// Property: an answer counts only while its question is the one to ask. Fails when one that was delayed over a truncation or an
-// election is appended.
+// Property: a response is used only while its fetch position is current. Fails if a response that was delayed across a truncation
+// or an election is appended.
 TEST(FetchPlan, ignores_answers_to_older_questions) {
   FetchPlan plan(kEpoch);
   const FetchPosition now = next_position(plan, kLogTo100);
@@ -89,8 +89,9 @@ TEST(FetchPlan, ignores_answers_to_older_questions) {
   EXPECT_EQ(change.high_watermark, Offset(103));
 }
 
-// Property: batches are taken as long as their offsets rise and their epoch is not above the question's; log start and high
-// watermark follow the leader's within this log, and never go back. Fails when what a leader read from its successor is kept.
+// Property: batches are accepted while their offsets increase and their epoch is not above the request's. The log start offset
+// and high watermark follow the leader's within the local log and never decrease. Fails if records that a deposed leader read
+// from its successor are appended.
 TEST(FetchPlan, takes_batches_in_order) {
   FetchPlan plan(kEpoch);
   const auto accept = [&](std::vector<FetchedBatch> batches, int64_t log_start, int64_t high_watermark) {
@@ -114,8 +115,8 @@ TEST(FetchPlan, takes_batches_in_order) {
   EXPECT_TRUE(is_nothing(accept({}, 5, 30)));
 }
 
-// Property: errors are asked about again after a delay that doubles up to a second and ends with the first good answer. Fails
-// when a follower floods a leader that has nothing to say, or stays slow for ever.
+// Property: errors are retried with a backoff that doubles up to one second and resets on the first success. Fails if a follower
+// floods a failing leader or stays slow forever.
 TEST(FetchPlan, backs_off) {
   FetchPlan plan(kEpoch);
   MonoTime now = at(0s);
@@ -130,9 +131,9 @@ TEST(FetchPlan, backs_off) {
   EXPECT_EQ(plan.ready_at(), now + 50ms);
 }
 
-// Property: a follower whose end the leader does not have asks for the leader's range: it begins anew where that starts beyond
-// its own end, is cut where that ends before, else goes on. Fails when it drops a log that it could keep, or asks the same for
-// ever.
+// Property: after OFFSET_OUT_OF_RANGE the follower requests the leader's offset range. It restarts if the range starts after its
+// end, truncates if the range ends before it, and otherwise continues. Fails if it drops a usable log or repeats the same request
+// forever.
 TEST(FetchPlan, finds_back_into_range) {
   const struct {
     int64_t start;
@@ -154,8 +155,8 @@ TEST(FetchPlan, finds_back_into_range) {
   }
 }
 
-// Property: an empty log that begins within a batch of the leader's takes that batch whole, and hides what lies before the start.
-// Fails when DeleteRecords into the middle of a batch keeps new replicas out for ever.
+// Property: an empty log that starts inside one of the leader's batches stores the whole batch and hides the records before the
+// start. Fails if DeleteRecords in the middle of a batch blocks new replicas forever.
 TEST(FetchPlan, begins_within_a_batch) {
   FetchPlan plan(kEpoch);
   const FollowerLog empty{Offset(105), Offset(105), Offset(105), Offset(105), kNoLeaderEpoch};
@@ -169,8 +170,8 @@ TEST(FetchPlan, begins_within_a_batch) {
   EXPECT_EQ(change.high_watermark, Offset(111));
 }
 
-// Property: a log that knows no epochs begins with what is committed, any other with all that it has. Fails when records that
-// nobody can compare with the leader's are kept.
+// Property: a log without epochs is first truncated to its high watermark, and any other log is kept. Fails if records that
+// cannot be compared with the leader's are kept.
 TEST(FetchPlan, begins_with_what_can_be_compared) {
   FollowerLog log = kLogTo100;
   EXPECT_TRUE(is_nothing(FetchPlan(kEpoch).begin(log)));

@@ -10,7 +10,7 @@ using storage::EpochEnd;
 using testing::at;
 using testing::partition_state;
 
-// A leader's log from 10 to 100; epoch 4 ends at 60 and epoch 5 at the end.
+// A leader's log with offsets 10 to 100. Epoch 4 ends at 60, and epoch 5 at the log end.
 struct LeaderOf100 {
   Followers followers{partition_state({1, 2}), BrokerId(1), at(0s)};
 
@@ -24,8 +24,8 @@ struct LeaderOf100 {
   const Follower& follower(int32_t id) const { return *followers.find(BrokerId(id)); }
 };
 
-// Property: the end of a follower counts only where its log agrees with the leader's. Fails when a fetch that is answered with a
-// divergence, or with an error, moves it: the leader would commit what the follower does not have.
+// Property: a follower's end offset is recorded only if its log matches the leader's. Fails if a fetch that gets a divergence or
+// an error updates it, so that the leader commits records that the follower lacks.
 TEST(Followers, count_only_logs_that_agree) {
   const struct {
     int64_t offset;
@@ -54,8 +54,8 @@ TEST(Followers, count_only_logs_that_agree) {
   }
 }
 
-// Property: a follower that keeps pace is caught up although the end moves on before each of its fetches. Fails when only a fetch
-// from the very end counts: a busy partition would lose its in-sync set.
+// Property: a follower that keeps pace is caught up even if the log grows before each of its fetches. Fails if only a fetch at
+// the log end counts, so that a busy partition loses its ISR.
 TEST(Followers, keep_pace_with_a_moving_end) {
   LeaderOf100 leader;
   for (int64_t second = 1; second <= 100; ++second) {
@@ -67,8 +67,8 @@ TEST(Followers, keep_pace_with_a_moving_end) {
   EXPECT_FALSE(leader.follower(3).is_caught_up(Offset(1100), at(101s), 30s));
 }
 
-// Property: what a broker sent before its last start is refused, and one that comes back with less is not caught up any more.
-// Fails when a broker with an empty disk passes for the one that it was.
+// Property: a fetch with a stale broker epoch is rejected, and a follower that returns with fewer records is no longer caught up.
+// Fails if a broker with an empty disk is mistaken for its earlier incarnation.
 TEST(Followers, know_a_broker_that_started_again) {
   LeaderOf100 leader;
   ASSERT_TRUE(leader.fetch({BrokerId(2), BrokerEpoch(7), Offset(100), LeaderEpoch(5)}));
@@ -81,8 +81,8 @@ TEST(Followers, know_a_broker_that_started_again) {
   EXPECT_EQ(leader.fetch({BrokerId(4), BrokerEpoch(7), Offset(100)}).error().code(), ErrorCode::kUnknownTopicOrPartition);
 }
 
-// Property: a replica that stays through a reassignment keeps what is known of it. Fails when each change begins anew: the high
-// watermark would stand until all have fetched again.
+// Property: a replica that remains through a reassignment keeps its state. Fails if each change resets the followers, which
+// stalls the high watermark until all have fetched again.
 TEST(Followers, stay_through_a_reassignment) {
   LeaderOf100 leader;
   ASSERT_TRUE(leader.fetch({BrokerId(2), BrokerEpoch(7), Offset(100), LeaderEpoch(5)}));
@@ -95,8 +95,8 @@ TEST(Followers, stay_through_a_reassignment) {
   EXPECT_EQ(leader.followers.find(BrokerId(1)), nullptr);
 }
 
-// Property: only a live broker in its present incarnation may join. Fails when one is taken that is fenced, is shutting down or
-// has started again since it fetched.
+// Property: only a live broker with its current broker epoch may join the ISR. Fails if a broker is accepted that is fenced, is
+// shutting down or has restarted since its fetch.
 TEST(Followers, are_eligible_by_the_image) {
   metadata::MetadataImage image;
   const auto add = [&](int32_t id, bool fenced, bool stops) {

@@ -13,7 +13,7 @@ using testing::partition_state;
 
 constexpr BrokerEpoch kFirstStart{7};
 
-// Broker 1 leads with a log up to 100, of which all is synced; the others are eligible.
+// Broker 1 leads with a durable log that ends at 100. The other brokers are eligible.
 struct LeaderOfThree {
   explicit LeaderOfThree(std::initializer_list<int32_t> isr) : state(partition_state(isr)) {
     for (const int32_t id : {1, 2, 3}) eligible.add(BrokerId(id), kFirstStart);
@@ -49,8 +49,8 @@ struct LeaderOfThree {
   std::optional<IsrProposal> last;
 };
 
-// Property: a follower joins when it has what is committed and the beginning of this leadership, is eligible and has not started
-// again since. Fails when one of the conditions is not asked: who lacks something could be elected.
+// Property: a follower joins when it has reached the high watermark and the start of the leader epoch, is eligible and has not
+// restarted. Fails if a condition is not checked, so that a replica with missing records can be elected.
 TEST(IsrState, takes_in_who_has_everything) {
   const struct {
     int64_t follower_end;
@@ -72,8 +72,8 @@ TEST(IsrState, takes_in_who_has_everything) {
   }
 }
 
-// Property: who has not been caught up for 30 s leaves, all at once; the leader never does. Fails when the limit is passed over,
-// or when a follower without a fetch yet has no time to begin.
+// Property: all followers that have lagged for 30 s leave together, and the leader never leaves. Fails if the limit is ignored,
+// or a follower gets no time for its first fetch.
 TEST(IsrState, lets_go_who_lags) {
   LeaderOfThree leader({1, 2, 3});
   leader.now = at(30s);
@@ -89,8 +89,9 @@ TEST(IsrState, lets_go_who_lags) {
   EXPECT_EQ(alone.proposed(), brokers({1}));
 }
 
-// Property: until the image shows a change, whoever may be in the set by then has to have a record before it is committed. Fails
-// when the proposal, or the controller's answer, counts: a leader elected from the old set lacks what was committed by the new.
+// Property: until the image shows an ISR change, every replica of the old and the new ISR must have a record before it is
+// committed. Fails if the proposal or the response takes effect, so that a leader elected from the old ISR lacks committed
+// records.
 TEST(IsrState, waits_for_the_image) {
   LeaderOfThree leader({1, 2, 3});
   leader.now = at(31s);
@@ -106,12 +107,12 @@ TEST(IsrState, waits_for_the_image) {
   leader.isr_state.apply(partition_state({1, 2}, 1));
   EXPECT_EQ(leader.committed_end(), 100);
   EXPECT_FALSE(leader.isr_state.is_pending());
-  leader.isr_state.apply(partition_state({1, 2, 3}, 0));  // an older one
+  leader.isr_state.apply(partition_state({1, 2, 3}, 0));  // stale metadata
   EXPECT_EQ(leader.isr_state.committed(), brokers({1, 2}));
 }
 
-// Property: each answer of AlterPartition does what the protocol says. Fails when a refused proposal blocks the next, when one
-// whose fate is unknown is given up, or when the leader goes on asking a controller that has moved on.
+// Property: each AlterPartition result is handled as the protocol specifies. Fails if a rejected proposal blocks the next one, a
+// proposal with an unknown outcome is dropped, or the leader keeps retrying an obsolete one.
 TEST(IsrState, obeys_each_answer) {
   enum class Then { kFree, kWaits, kAsksAgain };
   const std::pair<ErrorCode, Then> kAnswers[] = {
@@ -135,16 +136,16 @@ TEST(IsrState, obeys_each_answer) {
     leader.answer(error);
     EXPECT_EQ(leader.isr_state.is_pending(), then != Then::kFree) << static_cast<int>(error);
     EXPECT_EQ(leader.isr_state.is_in_maximal(BrokerId(3)), then != Then::kFree);
-    leader.eligible = {};  // nothing new to ask for
+    leader.eligible = {};  // nothing new to propose
     EXPECT_EQ(leader.proposed(), then == Then::kAsksAgain ? brokers({1, 2, 3}) : brokers({}));
-    // What comes late for the first request says nothing about the second.
+    // A late response to the first request does not affect the second.
     leader.isr_state.on_response(first, ErrorCode::kIneligibleReplica);
     if (then == Then::kAsksAgain) EXPECT_TRUE(leader.isr_state.is_in_maximal(BrokerId(3)));
   }
 }
 
-// Property: a replica that the controller refuses does not keep others out. Fails when the first in order is asked for again and
-// again.
+// Property: a replica that the controller rejects does not block other replicas. Fails if the first candidate is proposed
+// repeatedly.
 TEST(IsrState, asks_for_another_after_a_refusal) {
   LeaderOfThree leader({1});
   leader.fetched(2, 100);
@@ -155,8 +156,9 @@ TEST(IsrState, asks_for_another_after_a_refusal) {
   }
 }
 
-// Property: the high watermark is the smallest end of all who are or may soon be in the set, and stands still below
-// min.insync.replicas. Fails when a record is committed that one of them lacks, or when it waits for a broker that is leaving.
+// Property: the high watermark is the smallest end offset of all current and joining ISR members, and does not advance below
+// min.insync.replicas. Fails if a record that one of them lacks is committed, or the leader waits for a broker that is shutting
+// down.
 TEST(IsrState, moves_the_high_watermark) {
   LeaderOfThree leader({1, 2});
   EXPECT_EQ(leader.committed_end(), 40) << "before the first fetch of 2";
@@ -171,7 +173,7 @@ TEST(IsrState, moves_the_high_watermark) {
   leader.eligible = {};
   EXPECT_EQ(leader.committed_end(), 90) << "3 is shutting down";
   leader.high_watermark = Offset(95);
-  EXPECT_EQ(leader.committed_end(), 95) << "never back";
+  EXPECT_EQ(leader.committed_end(), 95) << "it never decreases";
 
   LeaderOfThree alone({1});
   alone.state.replicas = brokers({1});
@@ -179,9 +181,9 @@ TEST(IsrState, moves_the_high_watermark) {
   EXPECT_EQ(alone.committed_end(2), 100) << "a minimum above the number of replicas counts as that number";
 }
 
-// Property: below three copies in sync, each counts only as far as it is synced, whatever the number of replicas; and a set that
-// shrinks below three does so once the leader has synced what is committed. Fails when one power cut can take an acknowledged
-// record.
+// Property: with fewer than three in-sync replicas, only durable records count, regardless of the replication factor. The ISR
+// shrinks below three only after the leader has fsynced the committed records. Fails if one power failure can lose an
+// acknowledged record.
 TEST(IsrState, counts_what_is_synced) {
   EXPECT_TRUE(requires_sync(FlushOnAck::kAuto, 2));
   EXPECT_FALSE(requires_sync(FlushOnAck::kAuto, 3));

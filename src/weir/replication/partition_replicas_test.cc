@@ -1,5 +1,4 @@
-// One partition that others keep copies of, and one that is a copy: what moves the high watermark, and what a change of roles
-// does.
+// A Partition as a leader with followers and as a follower: the high watermark and role changes.
 #include <gtest/gtest.h>
 
 #include "weir/replication/follower_state.h"
@@ -31,7 +30,7 @@ metadata::Partition led_by(BrokerId leader, int32_t leader_epoch, std::initializ
   return state;
 }
 
-// Lives in the coroutine under test.
+// Must live inside the coroutine under test.
 struct CopiesKit {
   explicit CopiesKit(runtime::Environment& environment) : env(environment), kit(environment) {}
 
@@ -85,7 +84,7 @@ Task<void> note_outcome(Partition* partition, Offset last, std::optional<ErrorCo
 }
 Task<void> rest(runtime::Environment& env) { (void)co_await runtime::sleep_until(env.executor, env.executor.now() + 10ms); }
 
-// Property: a record is committed when the whole in-sync set has it, and not before. Fails when the leader counts for all.
+// Property: a record is committed exactly when the whole ISR has it. Fails if the leader's own log is enough.
 TEST(PartitionCopies, commit_what_all_in_sync_have) {
   with_copies([](runtime::Environment& env) -> Task<void> {
     CopiesKit kit(env);
@@ -107,8 +106,8 @@ TEST(PartitionCopies, commit_what_all_in_sync_have) {
   });
 }
 
-// Property: with too few in sync acks=all is refused before anything is appended, and told when it was appended before. Fails
-// when a producer takes one copy for two, or waits for others that are gone.
+// Property: with too few in-sync replicas, acks=all is rejected before the append, and an earlier append gets an error. Fails if
+// a record on one replica is acknowledged, or a producer waits for replicas that have left.
 TEST(PartitionCopies, too_few_in_sync) {
   with_copies([](runtime::Environment& env) -> Task<void> {
     CopiesKit kit(env);
@@ -125,7 +124,7 @@ TEST(PartitionCopies, too_few_in_sync) {
     const auto refused = kit.partition->append(make_batch({}), client(), -1);
     EXPECT_TRUE(!refused && refused.error().code() == ErrorCode::kNotEnoughReplicas);
     EXPECT_EQ(kit.partition->log_end_offset(), Offset(1));
-    // acks=1 does not ask for others.
+    // acks=1 does not need other replicas.
     const auto taken = kit.partition->append(make_batch({}), client(), 1);
     EXPECT_TRUE(taken);
     EXPECT_TRUE(co_await kit.partition->written(taken->last_offset, LeaderEpoch(5), Deadline::never()));
@@ -133,8 +132,8 @@ TEST(PartitionCopies, too_few_in_sync) {
   });
 }
 
-// Property: a leader that has just begun does not say where the committed records end until it knows. Fails when a consumer that
-// asks for the latest offset is sent back to what it has read.
+// Property: a new leader reports no latest offset until it knows which records are committed. Fails if a consumer that requests
+// the latest offset is sent back to records it has already read.
 TEST(PartitionCopies, new_leader_does_not_know_the_end) {
   with_copies([](runtime::Environment& env) -> Task<void> {
     CopiesKit kit(env);
@@ -158,8 +157,8 @@ SharedBytes theirs(int64_t offset, int32_t epoch) {
   return batch;
 }
 
-// Property: a demoted leader ends who waits for it with NOT_LEADER_OR_FOLLOWER, keeps its log until the new leader says where
-// they part, and then has the new leader's records. Fails when a producer is told that a record is safe which is then cut off.
+// Property: a demoted leader fails waiting requests with NOT_LEADER_OR_FOLLOWER, keeps its log until the new leader reports the
+// divergence, and then replicates the new leader's records. Fails if a record is acknowledged and then truncated.
 TEST(PartitionCopies, demoted_leader_follows) {
   with_copies([](runtime::Environment& env) -> Task<void> {
     CopiesKit kit(env);
@@ -198,8 +197,8 @@ TEST(PartitionCopies, demoted_leader_follows) {
   });
 }
 
-// Property: whoever was asked for is waited for while an earlier, unanswered request may still add it. Fails when a late grant
-// puts a replica into the set that lacks what was committed without it.
+// Property: the leader waits for a proposed replica while a timed-out request might still add it. Fails if a late acceptance adds
+// a replica that lacks committed records to the ISR.
 TEST(PartitionCopies, refusal_after_a_lost_answer_is_not_final) {
   with_copies([](runtime::Environment& env) -> Task<void> {
     CopiesKit kit(env);
@@ -219,7 +218,7 @@ TEST(PartitionCopies, refusal_after_a_lost_answer_is_not_final) {
     EXPECT_TRUE(second && second->isr == first->isr);
     if (!second) co_return;
     kit.partition->on_isr_response(*second, ErrorCode::kIneligibleReplica, true);
-    kit.partition->set_eligible({});  // only the question under way makes the third be waited for now
+    kit.partition->set_eligible({});  // now only the pending proposal holds back the high watermark
     (void)co_await kit.append();
     kit.fetch(kSecond, 1);
     EXPECT_TRUE(co_await kit.log->durable(Offset(1), Deadline::never()));

@@ -1,4 +1,4 @@
-// Short forms of what the metadata image says of a partition, for tests.
+// Test helpers that build partition metadata.
 #pragma once
 
 #include <initializer_list>

@@ -1,4 +1,4 @@
-// Throttled copying, without brokers.
+// Replication throttling, without brokers.
 #include "weir/replication/replication_quota.h"
 
 #include <gtest/gtest.h>
@@ -19,8 +19,8 @@ metadata::Partition state_with(std::vector<BrokerId> isr_state) {
   return state;
 }
 
-// Property: a copy that takes a piece whenever it may gets as much as the rate allows, and not more than that and one piece.
-// Fails when time that nobody used is saved up, when a wait does not end, or when a piece is not counted.
+// Property: a replica that fetches whenever it may gets the configured rate, and at most one fetch more. Fails if unused time
+// accumulates, a wait never ends, or a fetch is not counted.
 TEST(ReplicationQuota, a_copy_that_catches_up_stays_below_the_rate) {
   constexpr int64_t kRate = 1'000'000;
   constexpr size_t kPiece = 100'000;
@@ -41,8 +41,8 @@ TEST(ReplicationQuota, a_copy_that_catches_up_stays_below_the_rate) {
   EXPECT_GT(copied, kRate * 50);
 }
 
-// Property: only replicas that the option names wait, and none that is in sync. Fails when the option of another broker counts,
-// or when a copy in sync falls behind because others are made.
+// Property: only replicas listed in the option are throttled, and never an in-sync replica. Fails if another broker's entry
+// applies, or an in-sync replica falls behind because others are catching up.
 TEST(ReplicationQuota, holds_back_only_what_is_named_and_not_in_sync) {
   ReplicationQuota throttle;
   throttle.set_rule({.bytes_per_second_max = 1});

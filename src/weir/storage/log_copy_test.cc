@@ -1,4 +1,4 @@
-// A copy that follows a log which goes on.
+// Copying a log that keeps changing.
 #include "weir/storage/log_copy.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ namespace {
 using namespace testing;
 using runtime::SimWorld;
 
-// A batch as a leader of that epoch sends it, at `at`.
+// A batch at offset `at`, as a leader of that epoch sends it.
 SharedBytes placed_batch(Prng& prng, Offset at, int32_t epoch) {
   SharedBytes batch = make_batch({.records = static_cast<int>(prng.between(1, 5)),
                                   .value_bytes = prng.below(300),
@@ -22,7 +22,7 @@ SharedBytes placed_batch(Prng& prng, Offset at, int32_t epoch) {
   return batch;
 }
 
-// Every batch with a record.
+// Returns all non-empty batches.
 Task<Bytes> all_of(Log& log) {
   Bytes all;
   for (Offset at = log.start_offset(); at < log.end_offset();) {
@@ -42,7 +42,7 @@ Task<Bytes> all_of(Log& log) {
   co_return all;
 }
 
-// Something that happens to a log: appends, also with gaps as compaction leaves them, a truncation, a start that moves.
+// Applies a random change: appends, with or without compaction gaps, a truncation, or a new log start offset.
 Task<void> change(Log& log, Prng& prng, int32_t& epoch) {
   const int64_t length = log.end_offset() - log.start_offset();
   const uint64_t what = prng.below(20);
@@ -99,9 +99,9 @@ Task<void> follow(runtime::Environment& env, uint64_t seed) {
   EXPECT_TRUE(co_await (*copy)->close());
 }
 
-// Property: whatever happens to a log while it is copied, its copy ends with the same batches at the same offsets. Fails when a
-// batch that was read before a truncation is appended after it, when records of an older leader stay where the log has newer
-// ones, or when a start within a batch, or a gap, makes the copy begin again and again.
+// Property: whatever happens to a log during the copy, the copy ends up with the same batches at the same offsets. Fails if a
+// batch read before a truncation is appended after it, records of an older leader remain where the log has newer ones, or a gap
+// or a start offset inside a batch restarts the copy forever.
 TEST(LogCopy, follows_whatever_happens) {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     SCOPED_TRACE(seed);

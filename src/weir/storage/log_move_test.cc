@@ -1,4 +1,4 @@
-// Moves between disks of which one fails.
+// Moving a log to a disk that fails.
 #include <gtest/gtest.h>
 
 #include "weir/runtime/event.h"
@@ -20,7 +20,7 @@ constexpr size_t kNewDisk = 1;
 LogManagerOptions two_disks() { return {.dirs = {"/old", "/new"}, .cluster_id = "c1", .node_id = BrokerId(1)}; }
 
 struct FailingMove {
-  int operations = 0;  // on the new disk, before it fails
+  int operations = 0;  // on the new disk before it fails
   ErrorCode code = ErrorCode::kDiskError;
   Offset acknowledged{0};
   bool has_failed = false;
@@ -69,7 +69,7 @@ Task<void> move_to_a_failing_disk(runtime::Environment* env, FailingMove* move) 
   if (!(*log)->failure()) co_await append_some(*log, move);
   move->is_over = true;
   runtime::Event never;
-  (void)co_await never.wait(env->executor);  // until the power goes
+  (void)co_await never.wait(env->executor);  // until the power failure
 }
 
 Task<void> find_one(runtime::Environment* env, const FailingMove* move) {
@@ -83,9 +83,9 @@ Task<void> find_one(runtime::Environment* env, const FailingMove* move) {
   EXPECT_TRUE(co_await (*manager)->close(BrokerEpoch(1)));
 }
 
-// Property: whichever operation of the new disk fails, the log goes on where it was, or was there already; and after a power cut,
-// with both disks back, the one directory that is served has all that was acknowledged. Fails when a copy that got its name
-// before its disk failed is taken for the log later.
+// Property: whichever operation fails on the new disk, the log either continues in its old directory or has already moved. After
+// a power failure, with both disks back, the directory that is served has all acknowledged records. Fails if a copy that was
+// renamed before its disk failed is later mistaken for the log.
 TEST(LogMove, survives_a_new_disk_that_fails) {
   for (const ErrorCode code : {ErrorCode::kDiskError, ErrorCode::kNoSpace}) {
     int operations = 0;

@@ -1,4 +1,4 @@
-// A follower's log: the leader's batches as they are.
+// A follower's log, which stores the leader's batches unchanged.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -17,7 +17,7 @@ Task<Result<std::unique_ptr<Log>>> open_copy(LogKit& kit, LogRecovery recovery =
   return Log::open(kit.services(), std::string(kCopyPath), {.segment_bytes = 4000}, recovery);
 }
 
-// Every batch behind `copy`'s end, in answers of random size.
+// Replicates all batches after the end of `copy`, in responses of random size.
 Task<void> catch_up(Log& leader, Log& copy, Prng& prng) {
   EXPECT_TRUE(co_await leader.written(leader.end_offset(), Deadline::never()));
   while (copy.end_offset() < leader.end_offset()) {
@@ -108,8 +108,9 @@ Task<void> a_copy(runtime::Environment& env, uint64_t seed) {
   EXPECT_TRUE(copy);
   if (copy) expect_same(**leader, **copy);
 }
-// Property: a copy has the leader's bytes, epochs, producers and transactions, however the batches were grouped, also when it is
-// recovered. Fails when an offset or epoch is patched, or a producer's state is not kept: it could not go on at a new leader.
+// Property: a replica has the leader's bytes, epochs, producers and transactions, however the batches were grouped, and also
+// after recovery. Fails if an offset or epoch is overwritten, or producer state is lost, so that the producer cannot continue
+// after a failover.
 TEST(LogReplicate, is_the_leaders_log) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE(seed);
@@ -151,8 +152,8 @@ Task<void> not_from_a_leader(runtime::Environment& env) {
   EXPECT_EQ(spans(*read), (std::vector<std::pair<int64_t, int64_t>>{{7, 7}}));
   EXPECT_TRUE(co_await (*log)->close());
 }
-// Property: an answer with one batch that cannot be the leader's leaves nothing behind. Fails when the batches before it stay,
-// though nobody accounts for them, or when what is damaged goes to the disk.
+// Property: a response with one invalid batch appends nothing. Fails if the batches before it remain, or corrupt data reaches the
+// disk.
 TEST(LogReplicate, refuses_what_no_leader_sends) {
   SimWorld world(2);
   runtime::SimNode& node = world.add_node("broker");
@@ -180,8 +181,8 @@ Task<void> a_large_gap(runtime::Environment& env) {
     EXPECT_TRUE(co_await (*log)->close());
   }
 }
-// Property: gaps of any size that compaction made at the leader are kept, at the start of a log too. Fails when an offset does
-// not fit into its segment.
+// Property: compaction gaps of any size are replicated, also at the start of a log. Fails if an offset does not fit in its
+// segment.
 TEST(LogReplicate, keeps_gaps_of_any_size) {
   SimWorld world(3);
   runtime::SimNode& node = world.add_node("broker");
@@ -210,7 +211,7 @@ Task<void> cut_while_lent(runtime::Environment& env) {
     lent.emplace_back(std::move(*range), std::move(bytes));
   }
   EXPECT_GT(lent.size(), 10u);
-  // A demoted leader: its end goes, and its successor's records come in its place.
+  // A demoted leader truncates its log and appends its successor's records.
   for (const int64_t end : {50, 33, 7}) {
     EXPECT_TRUE(co_await (*log)->truncate_to(Offset(end)));
     for (int i = 0; i < 40; ++i) EXPECT_TRUE((*log)->append(make_batch({.value_bytes = 100, .fill = 'n'}), client(2)));
@@ -229,8 +230,8 @@ Task<void> cut_while_lent(runtime::Environment& env) {
   const auto after = co_await (*log)->read(Offset(0), end, 1 << 20, true);
   EXPECT_TRUE(before && after && equal(joined(*before), joined(*after)));
 }
-// Property: bytes that were lent from a file are what they were until they are given back, though the log is cut before them and
-// written anew. Fails when the file itself is cut: a slow reader gets records of two leaders in one batch.
+// Property: a file range keeps its bytes until it is released, even if the log is truncated below it and rewritten. Fails if the
+// file is truncated in place, so that a slow reader gets records of two leaders in one batch.
 TEST(LogReplicate, cuts_leave_lent_ranges_alone) {
   SimWorld world(5);
   runtime::SimNode& node = world.add_node("broker");
@@ -245,7 +246,7 @@ struct Reading {
   int reads = 0;
 };
 
-// Whatever a read gives is whole batches of one log.
+// Checks that each read returns whole batches of one version of the log.
 Task<void> read_on(Reading* reading, uint64_t seed) {
   Prng prng(seed);
   while (!reading->over) {
@@ -287,8 +288,8 @@ Task<void> cut_while_read(runtime::Environment& env, uint64_t seed) {
   EXPECT_GT(reading.reads, 100);
   EXPECT_TRUE(co_await (*log)->close());
 }
-// Property: who reads a log while its end is cut and written anew gets batches of the one or the other, or hears that the offset
-// is not there. Fails when a read goes on in a file that is no longer the one that it began in.
+// Property: a read during a truncation and rewrite returns batches of either the old or the new log, or OFFSET_OUT_OF_RANGE.
+// Fails if a read continues in a file that changed after it began.
 TEST(LogReplicate, reads_beside_cuts) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE(seed);

@@ -1,4 +1,4 @@
-// A cleaner was putting merged segments in the place of old ones when the node stopped: files as Kafka leaves them.
+// Loading a log after a shutdown during a segment swap, with the files as Kafka leaves them.
 #include <gtest/gtest.h>
 
 #include <numeric>
@@ -20,7 +20,7 @@ std::string swap_path(Offset base, std::string_view suffix, std::string_view mar
   return fmt::format("{}/{}{}", kLogPath, segment_file_name(base, suffix), mark);
 }
 
-// Where the segments of the log begin.
+// Returns the base offsets of the segments.
 Task<std::vector<Offset>> segment_bases(runtime::Environment& env) {
   std::vector<Offset> bases;
   for (const runtime::DirEntry& file : *co_await env.disk.list(std::string(kLogPath))) {
@@ -30,7 +30,7 @@ Task<std::vector<Offset>> segment_bases(runtime::Environment& env) {
   co_return bases;
 }
 
-// A log of some segments, one record a batch, cleanly closed.
+// Creates a cleanly closed log of several segments, with one record per batch.
 Task<std::vector<Offset>> write_segments(runtime::Environment& env) {
   LogKit kit(env);
   auto log = co_await kit.open(kSmallSegments);
@@ -42,7 +42,7 @@ Task<std::vector<Offset>> write_segments(runtime::Environment& env) {
   co_return bases;
 }
 
-// The .log files of `merged`, one behind the other, as their .swap.
+// Concatenates the .log files of `merged` into a .swap file.
 Task<void> merge(runtime::Environment& env, std::vector<Offset> merged) {
   Bytes all;
   for (const Offset base : merged) {
@@ -52,7 +52,7 @@ Task<void> merge(runtime::Environment& env, std::vector<Offset> merged) {
   EXPECT_TRUE(co_await runtime::write_file_atomically(env.disk, swap_path(merged.front(), kLogSuffix, kSwapSuffix), all));
 }
 
-// Offsets of all records, in the order in which they are read.
+// Returns the offsets of all records, in read order.
 Task<std::vector<int64_t>> read_offsets(Log& log) {
   std::vector<int64_t> offsets;
   for (Offset at = log.start_offset(); at < log.end_offset();) {
@@ -95,25 +95,25 @@ void on_a_node(Body body) {
 
 Task<void> merged_segments(runtime::Environment& env) {
   const std::vector<Offset> bases = co_await write_segments(env);
-  // From the second segment on, with the old ones still there, or the oldest of them on its way out.
+  // Merge from the second segment on, with all old segments present or the oldest already renamed to .deleted.
   co_await merge(env, {bases[1], bases[2], bases[3]});
   EXPECT_TRUE(co_await env.disk.rename(swap_path(bases[1], kLogSuffix), swap_path(bases[1], kLogSuffix, kDeletedSuffix)));
   co_await expect_whole(env, {.recovery_point = Offset(kRecords)}, bases.size() - 2);
 }
-// Property: merged segments take the place of all that they were made of; each record is there once.
-// Fails when only the segment of the same name is replaced: a reader goes on with the old ones and skips what they do not have.
+// Property: a merged segment replaces all of its source segments, and each record appears once. Fails if only the segment of the
+// same name is replaced, so that a reader continues in the old segments and skips records.
 TEST(LogSwap, merged_segments_replace_the_old_ones) { on_a_node(merged_segments); }
 
 Task<void> split_segment(runtime::Environment& env) {
   const std::vector<Offset> bases = co_await write_segments(env);
-  // What was one segment becomes two: the second .log has its name already, the first not yet.
+  // One segment is split in two. The second .log file already has its final name, and the first does not.
   for (const std::string_view suffix : kPlainSuffixes) {
     EXPECT_TRUE(co_await env.disk.rename(swap_path(bases[1], suffix), swap_path(bases[1], suffix, kSwapSuffix)));
   }
   co_await merge(env, {bases[0]});
   co_await expect_whole(env, {.recovery_point = Offset(0)}, bases.size());
 }
-// Property: segments that one was split into are all put in place, whatever of them had its name already.
+// Property: all parts of a split segment are put in place, whichever of them were already renamed.
 TEST(LogSwap, parts_of_a_split_segment_are_put_in_place) { on_a_node(split_segment); }
 
 Task<void> damaged_swap(runtime::Environment& env) {
@@ -131,7 +131,7 @@ Task<void> damaged_swap(runtime::Environment& env) {
     EXPECT_EQ(co_await segment_bases(env), bases) << cut;
   }
 }
-// Property: a merged segment that is not whole does not take the place of segments that are.
+// Property: an incomplete merged segment does not replace complete segments.
 TEST(LogSwap, a_damaged_swap_is_dropped_while_the_old_segments_are_there) { on_a_node(damaged_swap); }
 
 Task<void> prepare_merge(runtime::Environment* env, size_t* segments) {
@@ -144,8 +144,8 @@ Task<void> open_until_the_power_goes(runtime::Environment* env, LogRecovery reco
   (void)co_await kit.open(kSmallSegments, recovery);
 }
 
-// Property: the power may go at any moment of a start that finishes a swap, and at any moment of the next one.
-// Fails when an old segment goes before the new one is known to be whole, or a name is taken for durable that is not.
+// Property: a swap survives a power failure at any point of the start that completes it, and of the next start. Fails if an old
+// segment is deleted before the new one is verified, or a rename is assumed to be durable too early.
 TEST(LogSwap, a_swap_survives_power_cuts) {
   for (uint64_t seed = 0; seed < 400; ++seed) {
     SCOPED_TRACE(seed);

@@ -1,4 +1,4 @@
-// What readers of committed records are told, against one who reads everything and remembers it all.
+// Compares read_committed results with a reference that replays the whole log.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -13,17 +13,17 @@ namespace {
 using namespace testing;
 using record::ControlType;
 
-constexpr int kTransactional = 3;  // producers
+constexpr int kTransactional = 3;  // the number of transactional producers
 constexpr int kStepsPerLog = 150;
 
 struct Sent {
   Offset first;
   Offset last;
-  ProducerId producer = kNoProducerId;  // none: outside of transactions
+  ProducerId producer = kNoProducerId;  // kNoProducerId outside transactions
   std::optional<ControlType> marker;
 };
 
-// Everything in the log, in order.
+// Returns all records of the log, in order.
 Task<std::vector<Sent>> replay(Log& log) {
   std::vector<Sent> all;
   Offset at = log.start_offset();
@@ -45,7 +45,7 @@ Task<std::vector<Sent>> replay(Log& log) {
   co_return all;
 }
 
-// What a reader may see: everything that is decided by markers below `high_watermark`, up to the first that is not.
+// Computes the visible records: those decided by markers below `high_watermark`, up to the first undecided one.
 struct Truth {
   Offset stable_end;
   std::vector<Offset> committed;
@@ -70,7 +70,7 @@ Truth truth_of(const std::vector<Sent>& all, Offset high_watermark) {
   return truth;
 }
 
-// As Kafka's consumer reads: with the list of aborted transactions that came with the records.
+// Reads as Kafka's consumer does, filtering by the aborted transactions in the response.
 std::vector<Offset> as_consumers_read(const std::vector<Sent>& all, Offset from, Offset below,
                                       std::vector<AbortedTransaction> aborted) {
   std::ranges::sort(aborted, {}, &AbortedTransaction::first_offset);
@@ -129,7 +129,7 @@ Task<void> compare_readers(Log& log, Prng& prng, Offset& high_watermark) {
   EXPECT_TRUE(co_await log.written(log.end_offset(), Deadline::never()));
   const std::vector<Sent> all = co_await replay(log);
   if (all.empty()) co_return;
-  // It never goes back, and ends with a batch.
+  // The last stable offset never decreases and is at a batch boundary.
   high_watermark = std::max(high_watermark, all[prng.below(all.size())].last.next());
   const Truth truth = truth_of(all, high_watermark);
   EXPECT_EQ(log.last_stable_offset(high_watermark), truth.stable_end);
@@ -162,9 +162,9 @@ Task<void> live_with_transactions(runtime::Environment& env, uint64_t seed) {
   }
 }
 
-// Property: a reader of committed records gets each of them once, none that was aborted, and none while one before it is
-// undecided; across segments, restarts and recoveries, wherever it begins. Fails when the last stable offset or a row of the
-// aborted index is off by one.
+// Property: a read_committed consumer gets each committed record once, no aborted record, and no record after an undecided one.
+// This holds across segments, restarts and recoveries, from any start offset. Fails if the last stable offset or a transaction
+// index entry is off by one.
 TEST(ReadCommitted, is_what_a_full_replay_says) {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     SCOPED_TRACE(seed);

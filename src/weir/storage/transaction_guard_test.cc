@@ -1,4 +1,4 @@
-// What a log takes from producers in transactions, by the rules of ProducerState alone.
+// The rules of ProducerState for transactional batches and markers.
 #include <gtest/gtest.h>
 
 #include "weir/storage/producer_state.h"
@@ -13,7 +13,7 @@ using record::ControlType;
 constexpr ProducerId kWriter{7};
 constexpr TimestampMs kAnyTime = 1'764'000'000'000;
 
-// A log's producers without the log: what is refused leaves no trace.
+// Producer state without a log. A rejected batch changes nothing.
 class Ledger {
  public:
   std::optional<TransactionGuard> ask(int16_t epoch, int32_t sequence, bool begins_at_zero = false) {
@@ -46,8 +46,8 @@ class Ledger {
   Offset end_{0};
 };
 
-// Property: what comes after the marker of its transaction is refused, though the coordinator had admitted it before.
-// Fails when a guard outlives a marker: the batch begins a transaction that nobody ends, and readers wait for ever.
+// Property: a batch that arrives after the marker of its transaction is rejected, even if the coordinator verified it earlier.
+// Fails if a guard survives a marker, so that the batch starts a transaction that never ends and blocks consumers.
 TEST(TransactionGuard, a_marker_spends_it) {
   Ledger log;
   const auto guard = log.ask(0, 0);
@@ -60,8 +60,8 @@ TEST(TransactionGuard, a_marker_spends_it) {
   EXPECT_EQ(log.write(0, 0, *next), ErrorCode::kNone);
 }
 
-// Property: the first batch opens the way for those that follow in its transaction, and for them alone.
-// Fails when each batch has to ask, or when one of the next transaction does not.
+// Property: only the first batch of each transaction needs a guard. Fails if every batch needs one, or the first batch of the
+// next transaction does not.
 TEST(TransactionGuard, is_needed_once_a_transaction) {
   Ledger log;
   EXPECT_EQ(log.write(0, 0, TransactionGuard::kNone), ErrorCode::kInvalidTxnState);
@@ -70,22 +70,22 @@ TEST(TransactionGuard, is_needed_once_a_transaction) {
   EXPECT_EQ(log.write(0, 1, TransactionGuard::kNone), ErrorCode::kNone);
   EXPECT_EQ(log.mark(0, 1), ErrorCode::kNone);
   EXPECT_EQ(log.write(0, 2, TransactionGuard::kNone), ErrorCode::kInvalidTxnState);
-  EXPECT_EQ(log.write(0, 2, TransactionGuard::kNone, false), ErrorCode::kNone);  // outside of transactions nobody is asked
+  EXPECT_EQ(log.write(0, 2, TransactionGuard::kNone, false), ErrorCode::kNone);  // non-transactional batches need no guard
 }
 
-// Property: a batch that is admitted sooner than one sent before it does not take its place.
-// Fails when the lowest sequence is forgotten with the batch that was refused: the producer's order is lost.
+// Property: a batch that is verified before an earlier batch does not overtake it. Fails if the lowest sequence number is
+// forgotten when its batch is rejected, which breaks the producer's order.
 TEST(TransactionGuard, later_batches_do_not_overtake) {
   Ledger log;
-  (void)log.ask(0, 5);  // the coordinator was busy: its producer sends it again
+  (void)log.ask(0, 5);  // the coordinator was busy, so the producer retries
   const auto second = log.ask(0, 6);
   EXPECT_EQ(log.write(0, 6, *second), ErrorCode::kOutOfOrderSequenceNumber);
   EXPECT_EQ(log.write(0, 5, *log.ask(0, 5)), ErrorCode::kNone);
   EXPECT_EQ(log.write(0, 6, TransactionGuard::kNone), ErrorCode::kNone);
 }
 
-// Property: a producer that nobody remembers begins with 0 in transactions of version 2, anywhere in those before.
-// Fails when the rule of one is taken for the other: lost batches go unnoticed, or old producers cannot go on.
+// Property: an unknown producer must start at sequence 0 in transaction version 2, and may start anywhere in earlier versions.
+// Fails if the rules are confused, so that lost batches go unnoticed or old producers cannot continue.
 TEST(TransactionGuard, unknown_producers_begin_at_zero_in_version_2) {
   Ledger first;
   EXPECT_EQ(first.write(0, 5, *first.ask(0, 5)), ErrorCode::kNone);
@@ -94,8 +94,8 @@ TEST(TransactionGuard, unknown_producers_begin_at_zero_in_version_2) {
   EXPECT_EQ(second.write(0, 0, *second.ask(0, 0, true)), ErrorCode::kNone);
 }
 
-// Property (KIP-1228): in version 2 a late marker does not end the transaction that came after its own, and one that is sent
-// again is taken. Fails when epochs are compared as in version 1.
+// Property (KIP-1228): in version 2, a late marker does not end a later transaction, and a retried marker is accepted. Fails if
+// epochs are compared as in version 1.
 TEST(TransactionGuard, late_markers_end_nothing_in_version_2) {
   Ledger log;
   EXPECT_EQ(log.write(0, 0, *log.ask(0, 0, true)), ErrorCode::kNone);
@@ -105,7 +105,7 @@ TEST(TransactionGuard, late_markers_end_nothing_in_version_2) {
   EXPECT_EQ(log.write(1, 0, *log.ask(1, 0, true)), ErrorCode::kNone);
   EXPECT_EQ(log.mark(1, 2), ErrorCode::kInvalidProducerEpoch);
   EXPECT_EQ(log.mark(0, 2), ErrorCode::kInvalidProducerEpoch);
-  EXPECT_EQ(log.mark(1, 1), ErrorCode::kNone);  // version 1 has no other way to end it
+  EXPECT_EQ(log.mark(1, 1), ErrorCode::kNone);  // version 1 has no other way to end the transaction
 }
 
 }  // namespace

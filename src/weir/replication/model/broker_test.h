@@ -1,5 +1,5 @@
-// One broker of the replication model: drives InSync, Followers and FetchPlan over a ModelLog, as a partition is to drive them
-// over a real one. The mistakes that the model must find are made here, in the driver.
+// One broker of the replication model. It drives IsrState, Followers and FetchPlan over a ModelLog, as Partition does over a real
+// log. The planted bugs that the model must find are in this driver.
 #pragma once
 
 #include <functional>
@@ -18,11 +18,11 @@ namespace weir::replication::model {
 
 enum class PlantedBug : uint8_t {
   kNone,
-  kHwBeforeTruncate,     // takes the leader's high watermark from an answer that tells of a divergence
-  kIsrCountsProposal,    // commits by the in-sync set that it has only asked for
-  kKeepEpochsAtEnd,      // truncates no epochs where no record goes
-  kIsrFromResponse,      // takes the in-sync set from the controller's answer, whenever that comes
-  kFlushByReplicaCount,  // syncs by the number of replicas, not by the size of the in-sync set
+  kHwBeforeTruncate,     // uses the high watermark of a response that reports a divergence
+  kIsrCountsProposal,    // commits by an ISR that is only proposed
+  kKeepEpochsAtEnd,      // keeps empty epochs when a truncation removes no record
+  kIsrFromResponse,      // takes the ISR from the controller's response, however late
+  kFlushByReplicaCount,  // decides on fsync by the replication factor instead of the ISR size
 };
 
 struct FetchReply {
@@ -34,7 +34,7 @@ struct FetchReply {
   Offset high_watermark = kNoOffset;
 };
 
-// How a broker reaches the others. An answer may come late, or never.
+// A broker's connection to the others. Responses can be late or lost.
 class ModelNetwork {
  public:
   using OnFetched = std::function<void(const FetchReply&)>;
@@ -49,7 +49,7 @@ class ModelNetwork {
 class ModelBroker {
  public:
   static constexpr Duration kTick = 10ms;
-  static constexpr Duration kRequestTimeout = 1s;  // with an answer
+  static constexpr Duration kRequestTimeout = 1s;
   static constexpr Duration kLagMax = 1s;
   static constexpr size_t kRecordsPerFetch = 10;
 
@@ -138,7 +138,7 @@ class ModelBroker {
     std::optional<IsrState> proposed;  // kIsrCountsProposal
   };
 
-  // `what`, unless the broker has stopped by then.
+  // Wraps `what` so that it is skipped if the broker has stopped by then.
   std::function<void()> in_this_life(std::function<void()> what) {
     return [this, life = life_, what = std::move(what)] {
       if (running_ && life == life_) what();
@@ -186,7 +186,7 @@ class ModelBroker {
                  }));
   }
 
-  // As leader.
+  // Leader role.
   LeaderView view() const {
     return {leading_->followers, eligible_, leading_->epoch_start, log_.end(), log_.durable_end(),
             high_watermark_,     flush(),   events_.now(),         kLagMax};
@@ -215,7 +215,7 @@ class ModelBroker {
     });
     events_.after(kRequestTimeout, in_this_life([on_response] { on_response(ErrorCode::kRequestTimedOut); }));
   }
-  // The in-sync set as if the proposal were in the image.
+  // The ISR as if the image already contained the proposal.
   IsrState in_sync_as(const IsrProposal& proposal) const {
     metadata::Partition state = image_.partition;
     state.partition_epoch = proposal.partition_epoch + 1;
@@ -224,7 +224,7 @@ class ModelBroker {
     return {state, {id_, broker_epoch_}};
   }
 
-  // As follower.
+  // Follower role.
   FollowerLog follower_log() const {
     return {log_.start(), log_.end(), log_.durable_end(), high_watermark_, log_.latest_epoch()};
   }
@@ -305,11 +305,11 @@ class ModelBroker {
   EligibleBrokers eligible_;
   std::optional<LeaderState> leading_;
   std::optional<FetchPlan> following_;
-  bool busy_ = false;  // the log is being cut
+  bool busy_ = false;  // a truncation is in progress
   bool syncing_ = false;
   uint64_t cuts_ = 0;
   uint64_t questions_ = 0;
-  uint64_t pending_request_ = 0;  // to this question
+  uint64_t pending_request_ = 0;  // the number of the request in flight
 };
 
 }  // namespace weir::replication::model

@@ -1,5 +1,5 @@
-// Three replicas of one partition, a controller, and what goes wrong between them: one broker at a time loses its power or the
-// controller, while links between brokers break at any time.
+// Three replicas of one partition, a controller, and injected faults. One broker at a time loses power or its connection to the
+// controller, and links between brokers fail at any time.
 #pragma once
 
 #include <map>
@@ -27,7 +27,7 @@ class ModelCluster final : ModelNetwork {
     publish();
   }
 
-  // Empty, or what went wrong.
+  // Returns the first violation, or an empty string.
   std::string run() {
     produce();
     disturb();
@@ -36,7 +36,7 @@ class ModelCluster final : ModelNetwork {
     events_.lost_percent = events_.late_percent = 0;
     cut_links_.clear();
     events_.run_until(events_.now() + kCalm);
-    // Only with a record of the last epoch does every replica know it.
+    // A replica learns the last epoch only from a record of that epoch.
     write();
     events_.run_until(events_.now() + 2s);
     check_equal();
@@ -49,7 +49,7 @@ class ModelCluster final : ModelNetwork {
   static constexpr Duration kCalm = 10s;
   static constexpr Duration kSession = 1s;
   static constexpr Duration kImageDelay = 300ms;
-  // After a broker is back: the others have heard of it and synced what they alone had meanwhile.
+  // The pause after a broker returns, in which the others notice it and fsync the records that only they had.
   static constexpr Duration kRecovered = 2s;
 
   using Link = std::pair<BrokerId, BrokerId>;
@@ -60,7 +60,7 @@ class ModelCluster final : ModelNetwork {
   void publish() {
     for (const auto& [id, broker] : brokers_) {
       events_.soon(kImageDelay, [this, id, image = controller_.image()] {
-        // A broker that was started again begins with an image that has its registration.
+        // A restarted broker begins with an image that contains its registration.
         if (id != isolated_ && image.offset >= registered_[id]) brokers_[id]->apply(image);
       });
     }
@@ -145,7 +145,7 @@ class ModelCluster final : ModelNetwork {
     });
   }
 
-  // A request arrives while its sender waits for it, or never. Failures like to come just then.
+  // A request arrives before its sender times out, or never. Faults are more likely at that moment.
   void alter_partition(BrokerId from, const IsrProposal& proposal, OnAltered done) override {
     if (events_.prng.chance(20)) events_.soon(500ms, [this, from] { crash(from); });
     if (events_.prng.chance(calm_ ? 0 : 15)) return;
@@ -161,15 +161,15 @@ class ModelCluster final : ModelNetwork {
   void check_equal() {
     const ModelImage& image = controller_.image();
     if (image.partition.leader == kNoBroker || image.partition.isr.size() != brokers_.size()) {
-      return history_.broken("not all are in sync in the end", kNoOffset);
+      return history_.broken("the final ISR is incomplete", kNoOffset);
     }
     const ModelBroker& leader = *brokers_[image.partition.leader];
     history_.check_leader(leader.log());
     for (const auto& [id, broker] : brokers_) {
       const ModelLog& log = broker->log();
-      if (log.end() != leader.log().end()) return history_.broken("replicas end differently", log.end());
+      if (log.end() != leader.log().end()) return history_.broken("log end offsets differ", log.end());
       if (broker->high_watermark() != log.end()) return history_.broken("not committed", broker->high_watermark());
-      if (log.latest_epoch() != leader.log().latest_epoch()) return history_.broken("another last epoch", log.end());
+      if (log.latest_epoch() != leader.log().latest_epoch()) return history_.broken("latest epochs differ", log.end());
       for (Offset at = std::max(log.start(), leader.log().start()); at < log.end(); at = at.next()) {
         if (log.at(at) != leader.log().at(at)) return history_.broken("replicas differ", at);
       }
@@ -180,7 +180,7 @@ class ModelCluster final : ModelNetwork {
   History history_;
   ModelController controller_;
   std::map<BrokerId, std::unique_ptr<ModelBroker>> brokers_;
-  std::map<BrokerId, int64_t> registered_;  // offset of the image with its last registration
+  std::map<BrokerId, int64_t> registered_;  // the image offset of each broker's last registration
   std::set<Link> cut_links_;
   BrokerId isolated_ = kNoBroker;  // from the controller
   bool failing_ = false;

@@ -1,5 +1,5 @@
-// The scripted controller of one partition: grants AlterPartition by Kafka's rules, fences who is silent, elects from the in-sync
-// set. What it says is committed at once; brokers hear of it later, in order.
+// A scripted controller for one partition. It applies Kafka's rules to AlterPartition, fences unresponsive brokers and elects
+// leaders from the ISR. Its decisions commit at once and reach the brokers later, in order.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@ struct Registration {
   bool fenced = false;
 };
 
-// What a broker's metadata image says.
+// A broker's metadata image.
 struct ModelImage {
   int64_t offset = 0;
   metadata::Partition partition;
@@ -43,7 +43,7 @@ class ModelController {
   const ModelImage& image() const { return image_; }
   bool is_in_isr(BrokerId broker) const { return contains_broker(image_.partition.isr, broker); }
 
-  // No heartbeat. The last one in the set stays in it: nobody else has all that is committed.
+  // Handles missed heartbeats. The last ISR member stays in the ISR, because no other replica has all committed records.
   void fence(BrokerId broker) {
     if (image_.brokers[broker].fenced) return;
     image_.brokers[broker].fenced = true;
@@ -52,7 +52,7 @@ class ModelController {
     if (state.leader == broker) elect(kNoBroker);
     changed();
   }
-  // A new incarnation. It is fenced until it is caught up with the metadata.
+  // Registers a new incarnation, which is fenced until it has caught up with the metadata.
   BrokerEpoch register_broker(BrokerId broker) {
     fence(broker);
     changed();
@@ -63,7 +63,7 @@ class ModelController {
     if (image_.partition.leader == kNoBroker) elect(kNoBroker);
     changed();
   }
-  // Prefers `wanted` where it may lead.
+  // Prefers `wanted` if it can be elected.
   void elect(BrokerId wanted) {
     metadata::Partition& state = image_.partition;
     BrokerId found = kNoBroker;

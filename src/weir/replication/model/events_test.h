@@ -1,4 +1,4 @@
-// Simulated time for the replication model: a heap of events, and a network that delays and loses.
+// Simulated time for the replication model: an event queue, and a network that delays and drops messages.
 #pragma once
 
 #include <functional>
@@ -17,9 +17,9 @@ class Events {
 
   MonoTime now() const { return now_; }
   void after(Duration delay, std::function<void()> what) { heap_.push({now_ + delay, sequence_++, std::move(what)}); }
-  // Within `most`, at random.
+  // Schedules after a random delay of at most `most`.
   void soon(Duration most, std::function<void()> what) { after(Duration(prng.between(0, most.count())), std::move(what)); }
-  // A message: usually fast, sometimes seconds late, sometimes lost.
+  // Sends a message, which is usually fast, sometimes seconds late and sometimes lost.
   void send(std::function<void()> deliver) {
     if (prng.chance(lost_percent)) return;
     soon(prng.chance(late_percent) ? Duration(3s) : Duration(3ms), std::move(deliver));

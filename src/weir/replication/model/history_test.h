@@ -1,4 +1,4 @@
-// What the world outside has been told of one partition, and whether it still holds.
+// Records what clients have observed of one partition, and checks that it stays true.
 #pragma once
 
 #include <map>
@@ -12,14 +12,14 @@ namespace weir::replication::model {
 
 class History {
  public:
-  // A reader took what lies in [from, below) of this log.
+  // A consumer has read [from, below) of this log.
   void read(const ModelLog& log, Offset from, Offset below) {
     for (Offset at = std::max(from, log.start()); at < below; at = at.next()) {
       const auto [seen, is_new] = read_.try_emplace(at, log.at(at));
-      if (!is_new && seen->second != log.at(at)) broken("a reader saw another record before", at);
+      if (!is_new && seen->second != log.at(at)) broken("a consumer read a different record earlier", at);
     }
   }
-  // A producer with acks=all was told that its record is safe.
+  // A record was acknowledged to a producer with acks=all.
   void acknowledged(Offset offset, const Record& record) {
     const auto [acked, is_new] = acknowledged_.try_emplace(offset, record);
     if (!is_new && acked->second != record) broken("two records were acknowledged", offset);
@@ -29,7 +29,8 @@ class History {
       for (auto entry = promised->lower_bound(log.start()); entry != promised->end(); ++entry) {
         const auto& [offset, record] = *entry;
         if (offset >= log.end() || log.at(offset) != record) {
-          return broken(promised == &read_ ? "a leader lacks what was read" : "a leader lacks what was acknowledged", offset);
+          return broken(promised == &read_ ? "a leader lacks a consumed record" : "a leader lacks an acknowledged record",
+                        offset);
         }
       }
     }
@@ -39,7 +40,7 @@ class History {
   }
 
   size_t acknowledged_count() const { return acknowledged_.size(); }
-  // Empty while all is well; the first one stays.
+  // The first violation, or an empty string.
   const std::string& violation() const { return violation_; }
 
  private:

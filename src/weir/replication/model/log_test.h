@@ -1,4 +1,5 @@
-// A replica's log as a vector of epochs and values, with the epoch cache of the real one. What was not synced may go in a crash.
+// A replica's log as a vector of epochs and values, with the real LeaderEpochCache. A crash can lose records that are not
+// fsynced.
 #pragma once
 
 #include <algorithm>
@@ -44,7 +45,7 @@ class ModelLog {
     start_ = offset;
     epochs_.truncate_from_start(offset);
   }
-  // `keep_epochs_at_end` plants the fault of KAFKA-10706.
+  // `keep_epochs_at_end` plants the bug of KAFKA-10706.
   void truncate_to(Offset offset, bool keep_epochs_at_end) {
     if (offset >= end() && keep_epochs_at_end) return;
     if (offset < start_) return restart_at(offset);

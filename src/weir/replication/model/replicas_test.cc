@@ -1,4 +1,4 @@
-// Three replicas in simulated time, over the pure parts of replication: in_sync.h, followers.h, fetch_plan.h.
+// Three replicas in simulated time, using the I/O-free parts of replication: isr_state.h, followers.h and fetch_plan.h.
 #include <gtest/gtest.h>
 
 #include "weir/replication/model/cluster_test.h"
@@ -11,9 +11,9 @@ using model::PlantedBug;
 
 constexpr uint64_t kSeeds = 500;
 
-// Property: through crashes that lose what was not synced, empty disks, lost and late messages and changing leaders, every later
-// leader has what was acknowledged with acks=all and what a reader saw; afterwards all replicas are in sync and equal.
-// Fails when a rule of the in-sync set or of the follower does not hold: see the planted bugs below.
+// Property: despite crashes that lose unsynced data, empty disks, lost and late messages and leader changes, every later leader
+// has all records that were acknowledged with acks=all or consumed. In the end all replicas are in sync and identical. Fails if
+// an ISR or follower rule is broken, as by the planted bugs below.
 TEST(ReplicasModel, keeps_what_was_promised) {
   size_t acknowledged = 0;
   for (uint64_t seed = 0; seed < kSeeds; ++seed) {
@@ -26,7 +26,8 @@ TEST(ReplicasModel, keeps_what_was_promised) {
 
 class PlantedBugs : public ::testing::TestWithParam<std::pair<const char*, PlantedBug>> {};
 
-// Property: the model finds each mistake within 500 seeds. Fails when its schedules no longer lead to where the mistake matters.
+// Property: the model finds each planted bug within 500 seeds. Fails if its schedules no longer reach the states where the bug
+// matters.
 TEST_P(PlantedBugs, are_found) {
   for (uint64_t seed = 0; seed < kSeeds; ++seed) {
     const std::string violation = ModelCluster(seed, GetParam().second).run();

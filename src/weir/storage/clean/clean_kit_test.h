@@ -1,4 +1,4 @@
-// For tests of compaction: batches with keys, a consumer that replays a log as Kafka's does, and one pass.
+// Helpers for compaction tests: keyed batches, a consumer that replays a log as Kafka's does, and a single pass.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -22,7 +22,7 @@ struct KeyedRecord {
 
 struct KeyedBatch {
   std::vector<KeyedRecord> records;
-  TimestampMs timestamp = 1'764'000'000'000;  // of the first; one more each
+  TimestampMs timestamp = 1'764'000'000'000;  // of the first record; each later one adds 1
   codec::Compression compression = codec::Compression::kNone;
   ProducerId producer_id = kNoProducerId;
   ProducerEpoch producer_epoch = kNoProducerEpoch;
@@ -46,7 +46,7 @@ inline SharedBytes make_keyed(const KeyedBatch& batch) {
   return SharedBytes::copy_of(*std::move(builder).build(codecs));
 }
 
-// A record as a consumer gets it.
+// A record as a consumer receives it.
 struct Consumed {
   int64_t offset = 0;
   TimestampMs timestamp = 0;
@@ -56,11 +56,11 @@ struct Consumed {
 };
 
 struct Replayed {
-  std::vector<Consumed> committed;    // what read_committed sees
-  std::vector<Consumed> uncommitted;  // and read_uncommitted
+  std::vector<Consumed> committed;    // visible to read_committed
+  std::vector<Consumed> uncommitted;  // visible to read_uncommitted
   std::string corrupt;
 
-  // The last value of each key, without those that were deleted.
+  // The last value of each key that is not deleted.
   std::map<std::string, std::string> table() const {
     std::map<std::string, std::string> values;
     for (const Consumed& one : committed) {
@@ -73,7 +73,7 @@ struct Replayed {
   }
 };
 
-// What Kafka's client makes of one answer to a fetch from `at`.
+// Processes the response to a fetch from `at` as Kafka's client does.
 inline void consume(const ReadResult& read, std::vector<AbortedTransaction> aborted, Offset at, Replayed& seen) {
   std::ranges::sort(aborted, {}, &AbortedTransaction::first_offset);
   std::set<ProducerId> open;
@@ -109,7 +109,7 @@ inline void consume(const ReadResult& read, std::vector<AbortedTransaction> abor
   }
 }
 
-// Everything from `at` to the last stable offset, in small fetches.
+// Reads from `at` to the last stable offset in small fetches.
 inline Task<Replayed> replay(Log& log, Offset at, size_t fetch_bytes = 700) {
   Replayed seen;
   const Offset end = log.last_stable_offset(log.noted_high_watermark());

@@ -1,4 +1,4 @@
-// A log that is written, compacted and cut off from power at random, against a consumer that replays all of it.
+// Random appends, compactions and power failures on a log, checked by a consumer that replays all of it.
 #include "weir/storage/clean/clean_kit_test.h"
 #include "weir/storage/segment_files.h"
 
@@ -30,12 +30,12 @@ struct Writer {
 struct CompactedLog {
   Plants plants;
   std::vector<Writer> writers = {{ProducerId(1), true}, {ProducerId(2), true}, {ProducerId(3), false}, {ProducerId(4), true}};
-  bool is_settled = false;  // nothing is written: what follows is to be there
+  bool is_settled = false;  // writing has ended, and the state below must persist
   Replayed before;
   Offset end{0};
   Offset last_stable{0};
   std::vector<ProducerInfo> producers;
-  std::optional<Offset> recovery_point;  // of a start that has not ended
+  std::optional<Offset> recovery_point;  // of an unfinished start
   std::string corrupt;
   int passes = 0;
   int64_t records_gone = 0;
@@ -65,7 +65,7 @@ KeyedBatch random_batch(Writer* writer, Prng& prng, TimestampMs now) {
 
 void end_transaction(Log& log, Writer& writer, Prng& prng, CompactedLog& model) {
   const auto type = prng.chance(50) ? record::ControlType::kAbort : record::ControlType::kCommit;
-  // The newer protocol begins an epoch with each marker.
+  // Transaction version 2 starts a new epoch with each marker.
   if (prng.chance(50)) {
     writer.epoch = ProducerEpoch(static_cast<int16_t>(writer.epoch.value() + 1));
     writer.sequence = 0;
@@ -102,7 +102,7 @@ Task<void> write_some(runtime::Environment& env, Log& log, Prng& prng, Compacted
   model.is_settled = true;
 }
 
-// Each record of `now` is one of `before`, and the last one of each key is still there unless it deletes.
+// Checks that each record of `now` is in `before`, and that the last record of each key remains unless it is a tombstone.
 std::string compare_records(const std::vector<Consumed>& before, const std::vector<Consumed>& now) {
   std::map<int64_t, const Consumed*> known;
   std::map<std::string, const Consumed*> last;
@@ -111,7 +111,7 @@ std::string compare_records(const std::vector<Consumed>& before, const std::vect
   for (const Consumed& one : now) {
     const auto found = known.find(one.offset);
     if (found == known.end()) return fmt::format("the record at {} was aborted, or never written", one.offset);
-    if (*found->second != one) return fmt::format("the record at {} is not what was written", one.offset);
+    if (*found->second != one) return fmt::format("the record at {} has changed", one.offset);
     there.insert(one.offset);
   }
   for (const auto& [key, one] : last) {
@@ -127,11 +127,11 @@ Task<void> compare_log(Log& log, CompactedLog& model, std::string_view when) {
   };
   complain(now.corrupt);
   complain(compare_records(model.before.committed, now.committed));
-  if (now.table() != model.before.table()) complain("the table that the log stands for is another one");
+  if (now.table() != model.before.table()) complain("the latest values of the keys have changed");
   const auto is_known = [&](const Consumed& one) {
     return std::ranges::find(model.before.uncommitted, one) != model.before.uncommitted.end();
   };
-  if (!std::ranges::all_of(now.uncommitted, is_known)) complain("a record came from nowhere");
+  if (!std::ranges::all_of(now.uncommitted, is_known)) complain("a record was never written");
   if (log.end_offset() != model.end) complain(fmt::format("it ends at {}, not {}", log.end_offset(), model.end));
   if (log.last_stable_offset(model.end) != model.last_stable) {
     complain(fmt::format("the last stable offset is {}, not {}", log.last_stable_offset(model.end), model.last_stable));
@@ -140,7 +140,7 @@ Task<void> compare_log(Log& log, CompactedLog& model, std::string_view when) {
     const std::vector<ProducerInfo> all = log.producers();
     const auto same = std::ranges::find(all, producer.producer_id, &ProducerInfo::producer_id);
     if (same == all.end() || same->producer_epoch != producer.producer_epoch || same->last_sequence != producer.last_sequence) {
-      complain(fmt::format("producer {} is not known as it was", producer.producer_id));
+      complain(fmt::format("the state of producer {} has changed", producer.producer_id));
     }
   }
 }
@@ -185,7 +185,7 @@ Task<void> drop_snapshots(runtime::Environment& env) {
 Task<void> live_and_compact(runtime::Environment* env, CompactedLog* model, uint64_t seed) {
   Prng prng(seed);
   LogKit kit(*env, prng.chance(50) ? 1 : 1 << 20);
-  // A start that is interrupted is done again from the same point.
+  // An interrupted start is repeated from the same recovery point.
   const Offset synced = model->is_settled && prng.chance(50) ? model->end : Offset(0);
   model->recovery_point = model->recovery_point.value_or(synced);
   if (prng.chance(25)) co_await drop_snapshots(*env);
@@ -199,7 +199,7 @@ Task<void> live_and_compact(runtime::Environment* env, CompactedLog* model, uint
     (*log)->note_high_watermark((*log)->end_offset());
     co_await compare_log(**log, *model, "after a start");
   } else {
-    // Writers do not know how far they came: others take over.
+    // The producers do not know which of their batches survived, so new producers take over.
     for (Writer& writer : model->writers) writer = {ProducerId(writer.id.value() + 10), writer.is_transactional};
   }
   for (int i = 0; i < 4 && model->corrupt.empty(); ++i) {
@@ -227,9 +227,9 @@ CompactedLog live_through(uint64_t seed, Plants plants) {
   return model;
 }
 
-// Property: whatever is compacted, whenever the power goes, a consumer finds the last record of each key as it was written, and
-// no other that was not; transactions stay decided; producers go on where they were. Fails when a step of the exchange is not
-// durable before the next, when a reader is not told that its segment was exchanged, when a walk judges by keys it does not know.
+// Property: after any compactions and power failures, a consumer finds the last record of each key unchanged and no record that
+// was not written. Transaction outcomes and producer state are preserved. Fails if a step of the swap is not durable before the
+// next, a reader misses that its segment was replaced, or the filter uses keys beyond the scanned section.
 TEST(CleanModel, a_compacted_log_reads_as_before) {
   int passes = 0;
   int64_t gone = 0;
@@ -243,7 +243,7 @@ TEST(CleanModel, a_compacted_log_reads_as_before) {
   EXPECT_GT(gone, 5000);
 }
 
-// Property: the model finds what it is there for, in few runs.
+// Property: the model finds each planted bug within a few runs.
 TEST(CleanModel, planted_bugs_are_found) {
   const auto seeds_until_found = [](Plants plants) {
     uint64_t seed = 0;

@@ -1,4 +1,4 @@
-// Compaction of logs in their surroundings: what else happens to a log meanwhile, and a node that has several.
+// Compaction together with other operations on a log, and on a node with several logs.
 #include "weir/storage/clean/cleaner.h"
 #include "weir/storage/checkpoint_file.h"
 #include "weir/storage/clean/clean_kit_test.h"
@@ -40,7 +40,7 @@ Task<void> truncated_meanwhile(runtime::Environment& env) {
   LogKit kit(env);
   const std::unique_ptr<Log> log = co_await written_log(kit, 5);
   const auto slow = std::make_shared<Throttle>();
-  slow->set_rate(1000);  // so that it takes a while
+  slow->set_rate(1000);  // so that the pass takes a while
   const auto pass = std::make_shared<CleaningPass>(PassOptions{.buffer_bytes = 500}, slow);
   EXPECT_TRUE(CleanableLog(*log).begin(pass));
   EXPECT_TRUE(co_await runtime::sleep_until(env.executor, env.executor.now() + 3s));
@@ -54,8 +54,8 @@ Task<void> truncated_meanwhile(runtime::Environment& env) {
   EXPECT_EQ(left.corrupt, "");
   EXPECT_TRUE(co_await log->close());
 }
-// Property: a truncation ends the pass, and nothing is exchanged. Fails when records that were replaced by truncated ones are
-// gone.
+// Property: a truncation cancels the pass, and no segment is replaced. Fails if records that were superseded only by truncated
+// records are removed.
 TEST(Cleaning, a_truncation_ends_the_pass) { with_node(truncated_meanwhile); }
 
 Task<void> lent_meanwhile(runtime::Environment& env) {
@@ -70,14 +70,13 @@ Task<void> lent_meanwhile(runtime::Environment& env) {
   EXPECT_TRUE(co_await file->read_at(range->file.position, before));
   const auto pass = co_await clean_once(env, *log, {});
   EXPECT_TRUE(pass->result && pass->counts.bytes_after * 5 < pass->counts.bytes_before);
-  EXPECT_TRUE(co_await runtime::sleep_until(env.executor, env.executor.now() + 2min));  // file.delete.delay.ms is over
+  EXPECT_TRUE(co_await runtime::sleep_until(env.executor, env.executor.now() + 2min));  // past file.delete.delay.ms
   Bytes after(range->file.size);
   EXPECT_EQ((co_await file->read_at(range->file.position, after)).value_or(0), after.size());
   EXPECT_TRUE(equal(before, after));
   EXPECT_TRUE(co_await log->close());
 }
-// Property: what was given to a slow consumer as a range of a file stays what it was. Fails when the old file is written to or
-// cut.
+// Property: a file range given to a slow consumer keeps its bytes. Fails if the old file is overwritten or truncated.
 TEST(Cleaning, lent_ranges_keep_the_old_file) { with_node(lent_meanwhile); }
 
 Task<void> all_replaced(runtime::Environment& env) {
@@ -100,9 +99,8 @@ Task<void> all_replaced(runtime::Environment& env) {
   }
   EXPECT_TRUE(co_await log->close());
 }
-// Property: the first fetch of a compacted log brings records. Fails when the segments of which nothing stays are left alone with
-// an empty batch: a consumer that stops at an empty poll then believes that the topic is empty. Nor does a time index name what
-// is gone.
+// Property: the first fetch from a compacted log returns records, and no time index entry refers to a removed record. Fails if
+// fully cleaned segments remain with only an empty batch, so that a consumer that stops at an empty poll sees an empty topic.
 TEST(Cleaning, the_first_fetch_brings_records) { with_node(all_replaced); }
 
 class AllCompacted final : public CleanerConfig {
@@ -136,7 +134,7 @@ Task<void> several_logs(runtime::Environment& env) {
   const Bytes damage(1, std::byte{0x55});
   const ByteView part(damage);
   EXPECT_TRUE(co_await (*file)->write_at(record::kHeaderBytes + 3, {&part, 1}));
-  // Where a batch lies is under no checksum.
+  // The CRC does not cover the base offset.
   const auto shifted = co_await env.disk.open("/data/shifted-0/00000000000000000000.log", runtime::OpenMode::kReadWrite);
   EXPECT_TRUE(co_await (*shifted)->write_at(3, {&part, 1}));
 
@@ -155,7 +153,7 @@ Task<void> several_logs(runtime::Environment& env) {
   EXPECT_LT(good->size_bytes() * 4, logs->find("kept", PartitionIndex(0))->size_bytes());
   const Offset cleaned = CleanableLog::cleaned_end(*good);
   EXPECT_GT(cleaned, Offset(kWritten / 2));
-  // A log that goes while it is cleaned, or before, holds up nobody.
+  // A log that is deleted before or during its compaction does not block the cleaner.
   EXPECT_TRUE(co_await logs->delete_log("bad", PartitionIndex(0)));
   stop.request_stop();
   EXPECT_TRUE(co_await tasks.join());
@@ -167,8 +165,8 @@ Task<void> several_logs(runtime::Environment& env) {
   EXPECT_EQ(CleanableLog(*logs->find("good", PartitionIndex(0))).dirty(), cleaned);
   EXPECT_TRUE(co_await logs->close(BrokerEpoch(2)));
 }
-// Property: a log that cannot be read is marked and holds up no other; where a pass ended is known after a restart; topics that
-// are not compacted are left alone.
+// Property: an unreadable log is marked as failed and does not block other logs. The cleaner checkpoint survives a restart, and
+// topics that are not compacted are skipped.
 TEST(Cleaning, a_damaged_log_stops_no_other) { with_node(several_logs); }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// What is decided without a log: keys, what stays of a batch, which log is next.
+// The compaction decisions that need no log: the key table, the record filter and log selection.
 #include "weir/storage/clean/clean_kit_test.h"
 
 namespace weir::storage {
@@ -16,15 +16,15 @@ KeyHash hash_of_count(size_t count) {
   return SipHash(kReferenceSecret).hash(input);
 }
 
-// Property: the hash is SipHash-2-4-128, by the vectors of its reference code. Fails when a round or a constant is wrong: then
-// two keys may look the same, and one of them is lost.
+// Property: the hash matches the reference vectors of SipHash-2-4-128. Fails if a round or constant is wrong, which could make
+// two keys collide and lose one of them.
 TEST(KeyTable, hash_is_the_published_one) {
   EXPECT_EQ(hash_of_count(0), (KeyHash{0xe6a825ba047f81a3, 0x930255c71472f66d}));
   EXPECT_EQ(hash_of_count(9), (KeyHash{0xabbad90a06994426, 0xed716dbb028b7fc4}));
 }
 
-// Property: a key has its last offset, a full table says so and keeps what it has. Fails when a search ends at another key's
-// slot.
+// Property: each key maps to its last offset, and a full table rejects new keys and keeps the old ones. Fails if a search ends at
+// another key's slot.
 TEST(KeyTable, knows_the_last_offset_of_each_key) {
   KeyTable table({1, 2}, Offset(1000), 500, 0.9);
   const auto key = [](int i) { return fmt::format("key {}", i); };
@@ -44,8 +44,8 @@ std::vector<SegmentToClean> three_segments() {
           {Offset(20), Offset(30), 300, 1, 3000, 4000}};
 }
 
-// Property: a pass ends at a segment's end, before what is undecided and what is too young. Fails when it is cut inside a
-// segment, where a transaction may be open.
+// Property: a pass ends at a segment boundary, before unstable and too recent records. Fails if it ends inside a segment, where a
+// transaction may be open.
 TEST(CleaningChoice, ends_before_what_may_not_be_cleaned) {
   const auto segments = three_segments();
   EXPECT_EQ(cleanable_end(segments, Offset(0), Offset(30), {}, 10'000), Offset(30));
@@ -55,7 +55,8 @@ TEST(CleaningChoice, ends_before_what_may_not_be_cleaned) {
   EXPECT_EQ(cleanable_end(segments, Offset(0), Offset(30), {.lag_ms_min = 7000}, 10'000), Offset(20));
 }
 
-// Property: internal topics come first, then the dirtiest that is dirty enough, overdue or half done; clean ones never.
+// Property: internal topics come first, then the dirtiest log that is dirty enough, overdue or partially cleaned. Clean logs are
+// never selected.
 TEST(CleaningChoice, internal_topics_come_first) {
   const Candidate quite{.dirty_stats = {.clean_bytes = 40, .dirty_bytes = 60}};
   const Candidate very{.dirty_stats = {.clean_bytes = 10, .dirty_bytes = 90}};
@@ -70,7 +71,7 @@ TEST(CleaningChoice, internal_topics_come_first) {
   EXPECT_EQ(choose(std::vector{hardly, overdue}), 1u);
 }
 
-// Property: merged segments fit one file: bytes, index and offsets of 32 bits.
+// Property: a merged segment stays within the limits for bytes, index entries and 32-bit relative offsets.
 TEST(CleaningChoice, groups_fit_one_segment) {
   const SegmentToClean copied{.base_offset = Offset(10), .bytes = 61, .index_entries = 1};
   SegmentToClean next{.base_offset = Offset(20), .next_offset = Offset(30), .bytes = 900, .index_entries = 5};
@@ -81,7 +82,7 @@ TEST(CleaningChoice, groups_fit_one_segment) {
   EXPECT_FALSE(fits_in_group(copied, next, {.bytes = 961, .index_entries = 6}));
 }
 
-// Batches of a log that lie one behind the other, cleaned again and again as a pass does it.
+// The consecutive batches of a log, cleaned repeatedly as by a CleaningPass.
 class KeepTest : public ::testing::Test {
  protected:
   void add(const KeyedBatch& batch, int32_t epoch = 3) { place(make_keyed(batch), epoch); }
@@ -109,7 +110,7 @@ class KeepTest : public ::testing::Test {
     record::Batches batches(log_);
     for (auto batch = batches.next(); batch && *batch; batch = batches.next()) visit(**batch, batches.position() == log_.size());
   }
-  // "offset key=value" of each record, and the size in records of each batch.
+  // Returns one line for each record, marker and empty batch.
   std::vector<std::string> records() {
     std::vector<std::string> found;
     for_each([&](const record::AnyBatch& batch, bool) {
@@ -138,8 +139,8 @@ class KeepTest : public ::testing::Test {
   codec::Codecs codecs_;
 };
 
-// Property: the last record of a key stays as it was, in its codec; a record without a value stays for delete.retention.ms from
-// the first pass on. Fails when its horizon moves with each pass, or its timestamp with the horizon.
+// Property: the last record of a key is unchanged and keeps its compression type. A tombstone is retained for delete.retention.ms
+// after the first pass. Fails if its horizon moves with each pass, or its timestamp changes with the horizon.
 TEST_F(KeepTest, tombstones_stay_until_their_horizon) {
   for (const auto codec : {codec::Compression::kNone, codec::Compression::kZstd, codec::Compression::kLz4}) {
     log_.clear();
@@ -161,8 +162,8 @@ TEST_F(KeepTest, tombstones_stay_until_their_horizon) {
   }
 }
 
-// Property: aborted records go at once, and their marker one horizon after the pass that found nothing of them any more. What
-// they wrote over stays. Fails when a marker goes before its data, or an aborted key wins.
+// Property: aborted records are removed at once and supersede nothing. Their marker is removed one horizon after the first pass
+// that finds none of them. Fails if a marker is removed before its data, or an aborted record supersedes a key.
 TEST_F(KeepTest, a_marker_outlives_its_data) {
   const ProducerId id(7);
   add({.records = {{"a", "1"}}});
@@ -177,16 +178,16 @@ TEST_F(KeepTest, a_marker_outlives_its_data) {
   const Lines with_marker = {"0 a=1 at 0", "2 marker", "3 z=9 at 0"};
   clean(kNow);
   EXPECT_EQ(records(), with_marker);
-  EXPECT_EQ(aborted_.size(), 1u);  // who has read the data must still hear of it
-  clean(kNow + 10 * kRetention);   // gets its horizon only now
+  EXPECT_EQ(aborted_.size(), 1u);  // a consumer that has read the data still needs the abort
+  clean(kNow + 10 * kRetention);   // the marker gets its horizon only now
   EXPECT_EQ(records(), with_marker);
   EXPECT_TRUE(aborted_.empty());
   clean(kNow + 11 * kRetention);
   EXPECT_EQ(records(), (Lines{"0 a=1 at 0", "3 z=9 at 0"}));
 }
 
-// Property: the last batch of a producer that may go on, and the last one of the file, stay without records. Fails when a
-// producer is refused after a restart because nobody knows its last sequence.
+// Property: the last batch of an active producer and the last batch of the file are retained as empty batches. Fails if a
+// producer is rejected after a restart because its last sequence number is lost.
 TEST_F(KeepTest, last_batches_stay_empty) {
   const ProducerId id(7);
   add({.records = {{"a", "1"}, {"b", "1"}}, .producer_id = id, .producer_epoch = ProducerEpoch(0), .base_sequence = 40});
@@ -205,7 +206,7 @@ TEST_F(KeepTest, last_batches_stay_empty) {
   EXPECT_EQ(records(), (Lines{"7 to 7 empty"}));
 }
 
-// Property: a batch whose checksum is wrong fails the pass. Fails when it is copied under a new one, which vouches for it.
+// Property: a batch with a CRC mismatch fails the pass. Fails if it is rewritten with a new CRC, which hides the corruption.
 TEST_F(KeepTest, damage_is_not_vouched_for) {
   add({.records = {{"a", "1"}, {"b", "1"}}});
   log_.back() ^= std::byte{1};
