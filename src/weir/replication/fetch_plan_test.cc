@@ -26,7 +26,7 @@ bool is_nothing(const LogChange& change) {
 
 // Property: every request carries the last fetched epoch. Fails if an empty response makes the follower forget it, so that the
 // leader cannot report a divergence.
-TEST(FetchPlan, asks_by_what_the_log_has) {
+TEST(FetchPlan, derives_the_position_from_the_log) {
   FetchPlan plan(kEpoch);
   for (int i = 0; i < 3; ++i) {
     const FetchPosition position = next_position(plan, kLogTo100);
@@ -37,7 +37,7 @@ TEST(FetchPlan, asks_by_what_the_log_has) {
 
 // Property: when fsync is required, the follower never fetches from an offset that is not durable. Fails if the leader can commit
 // records that a power failure removes from this replica.
-TEST(FetchPlan, asks_once_all_is_synced) {
+TEST(FetchPlan, fetches_only_after_fsync) {
   FollowerLog log = kLogTo100;
   log.durable_end = Offset(99);
   EXPECT_FALSE(FetchPlan(kEpoch).next(log, true, at(0s)));
@@ -47,7 +47,7 @@ TEST(FetchPlan, asks_once_all_is_synced) {
 
 // Property: a divergence truncates to the end of the shared epoch, and the rest of that response is ignored. Fails if the high
 // watermark advances over records that are about to be truncated, or an epoch without records remains at the end.
-TEST(FetchPlan, cuts_where_the_logs_part) {
+TEST(FetchPlan, truncates_at_the_divergence) {
   const struct {
     int64_t leader_end;
     int64_t end_here;
@@ -69,7 +69,7 @@ TEST(FetchPlan, cuts_where_the_logs_part) {
 
 // Property: a response is used only while its fetch position is current. Fails if a response that was delayed across a truncation
 // or an election is appended.
-TEST(FetchPlan, ignores_answers_to_older_questions) {
+TEST(FetchPlan, ignores_stale_responses) {
   FetchPlan plan(kEpoch);
   const FetchPosition now = next_position(plan, kLogTo100);
   FetchPosition of_older_epoch = now;
@@ -92,7 +92,7 @@ TEST(FetchPlan, ignores_answers_to_older_questions) {
 // Property: batches are accepted while their offsets increase and their epoch is not above the request's. The log start offset
 // and high watermark follow the leader's within the local log and never decrease. Fails if records that a deposed leader read
 // from its successor are appended.
-TEST(FetchPlan, takes_batches_in_order) {
+TEST(FetchPlan, accepts_batches_in_order) {
   FetchPlan plan(kEpoch);
   const auto accept = [&](std::vector<FetchedBatch> batches, int64_t log_start, int64_t high_watermark) {
     const FetchOutcome response{
@@ -134,7 +134,7 @@ TEST(FetchPlan, backs_off) {
 // Property: after OFFSET_OUT_OF_RANGE the follower requests the leader's offset range. It restarts if the range starts after its
 // end, truncates if the range ends before it, and otherwise continues. Fails if it drops a usable log or repeats the same request
 // forever.
-TEST(FetchPlan, finds_back_into_range) {
+TEST(FetchPlan, recovers_from_offset_out_of_range) {
   const struct {
     int64_t start;
     int64_t end;
@@ -157,7 +157,7 @@ TEST(FetchPlan, finds_back_into_range) {
 
 // Property: an empty log that starts inside one of the leader's batches stores the whole batch and hides the records before the
 // start. Fails if DeleteRecords in the middle of a batch blocks new replicas forever.
-TEST(FetchPlan, begins_within_a_batch) {
+TEST(FetchPlan, starts_inside_a_batch) {
   FetchPlan plan(kEpoch);
   const FollowerLog empty{Offset(105), Offset(105), Offset(105), Offset(105), kNoLeaderEpoch};
   const FetchOutcome response{.batches = {{Offset(100), Offset(110), LeaderEpoch(3)}, {Offset(110), Offset(111), LeaderEpoch(3)}},
@@ -172,7 +172,7 @@ TEST(FetchPlan, begins_within_a_batch) {
 
 // Property: a log without epochs is first truncated to its high watermark, and any other log is kept. Fails if records that
 // cannot be compared with the leader's are kept.
-TEST(FetchPlan, begins_with_what_can_be_compared) {
+TEST(FetchPlan, truncates_a_log_without_epochs) {
   FollowerLog log = kLogTo100;
   EXPECT_TRUE(is_nothing(FetchPlan(kEpoch).begin(log)));
   log.latest_epoch = kNoLeaderEpoch;

@@ -26,7 +26,7 @@ struct LeaderOf100 {
 
 // Property: a follower's end offset is recorded only if its log matches the leader's. Fails if a fetch that gets a divergence or
 // an error updates it, so that the leader commits records that the follower lacks.
-TEST(Followers, count_only_logs_that_agree) {
+TEST(Followers, record_only_matching_logs) {
   const struct {
     int64_t offset;
     int32_t last_epoch;
@@ -69,7 +69,7 @@ TEST(Followers, keep_pace_with_a_moving_end) {
 
 // Property: a fetch with a stale broker epoch is rejected, and a follower that returns with fewer records is no longer caught up.
 // Fails if a broker with an empty disk is mistaken for its earlier incarnation.
-TEST(Followers, know_a_broker_that_started_again) {
+TEST(Followers, detect_a_restarted_broker) {
   LeaderOf100 leader;
   ASSERT_TRUE(leader.fetch({BrokerId(2), BrokerEpoch(7), Offset(100), LeaderEpoch(5)}));
   EXPECT_TRUE(leader.follower(2).is_caught_up(Offset(101), at(2s), 30s));
@@ -83,7 +83,7 @@ TEST(Followers, know_a_broker_that_started_again) {
 
 // Property: a replica that remains through a reassignment keeps its state. Fails if each change resets the followers, which
 // stalls the high watermark until all have fetched again.
-TEST(Followers, stay_through_a_reassignment) {
+TEST(Followers, keep_state_through_a_reassignment) {
   LeaderOf100 leader;
   ASSERT_TRUE(leader.fetch({BrokerId(2), BrokerEpoch(7), Offset(100), LeaderEpoch(5)}));
   metadata::Partition state = partition_state({1, 2});
@@ -97,7 +97,7 @@ TEST(Followers, stay_through_a_reassignment) {
 
 // Property: only a live broker with its current broker epoch may join the ISR. Fails if a broker is accepted that is fenced, is
 // shutting down or has restarted since its fetch.
-TEST(Followers, are_eligible_by_the_image) {
+TEST(Followers, eligibility_follows_the_metadata) {
   metadata::MetadataImage image;
   const auto add = [&](int32_t id, bool fenced, bool stops) {
     auto broker = std::make_shared<metadata::Broker>();

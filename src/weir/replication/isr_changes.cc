@@ -65,19 +65,19 @@ Task<bool> IsrChanges::send(metadata::ControllerLink& controller, const std::vec
   }
   const Deadline deadline = Deadline::at(environment_.executor.now() + kRequestTimeout);
   const Result<AlterPartitionResponse> response = co_await controller.send(std::move(request), {deadline, stop});
-  const ErrorCode of_all = response ? response->error_code : response.error().code();
+  const ErrorCode top_level_error = response ? response->error_code : response.error().code();
   std::map<PartitionId, ErrorCode> errors;
   if (response) {
     for (const auto& topic : response->topics) {
       for (const auto& row : topic.partitions) errors[{topic.topic_id, row.partition_index}] = row.error_code;
     }
   }
-  if (of_all != ErrorCode::kNone)
-    environment_.log.warning("AlterPartition request to the controller failed: {}", name_of(of_all));
+  if (top_level_error != ErrorCode::kNone)
+    environment_.log.warning("AlterPartition request to the controller failed: {}", name_of(top_level_error));
   bool is_done = true;
   for (const auto& [id, proposal] : requested) {
     const auto found = errors.find(id);
-    const ErrorCode missing = of_all == ErrorCode::kNone ? ErrorCode::kUnknownServerError : of_all;
+    const ErrorCode missing = top_level_error == ErrorCode::kNone ? ErrorCode::kUnknownServerError : top_level_error;
     const ErrorCode error = found == errors.end() ? missing : found->second;
     const PartitionRef partition = partitions_.find(id.topic_id, id.index);
     if (partition) partition->on_isr_response(proposal, error, response.has_value());

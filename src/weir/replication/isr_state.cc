@@ -57,13 +57,13 @@ void IsrState::apply(const metadata::Partition& state) {
 }
 
 std::vector<BrokerId> IsrState::without_laggards(const LeaderView& view) const {
-  std::vector<BrokerId> kept;
+  std::vector<BrokerId> remaining;
   for (const BrokerId member : committed_) {
     const Follower* follower = view.followers.find(member);
     const bool lags = follower != nullptr && !follower->is_caught_up(view.written_end, view.now, view.lag_max);
-    if (!lags) kept.push_back(member);
+    if (!lags) remaining.push_back(member);
   }
-  return kept;
+  return remaining;
 }
 
 // Adds one replica at a time, because the controller rejects the whole ISR if any member is ineligible.

@@ -51,7 +51,7 @@ struct LeaderOfThree {
 
 // Property: a follower joins when it has reached the high watermark and the start of the leader epoch, is eligible and has not
 // restarted. Fails if a condition is not checked, so that a replica with missing records can be elected.
-TEST(IsrState, takes_in_who_has_everything) {
+TEST(IsrState, adds_a_caught_up_follower) {
   const struct {
     int64_t follower_end;
     int64_t high_watermark;
@@ -74,7 +74,7 @@ TEST(IsrState, takes_in_who_has_everything) {
 
 // Property: all followers that have lagged for 30 s leave together, and the leader never leaves. Fails if the limit is ignored,
 // or a follower gets no time for its first fetch.
-TEST(IsrState, lets_go_who_lags) {
+TEST(IsrState, removes_lagging_followers) {
   LeaderOfThree leader({1, 2, 3});
   leader.now = at(30s);
   EXPECT_EQ(leader.proposed(), brokers({}));
@@ -113,7 +113,7 @@ TEST(IsrState, waits_for_the_image) {
 
 // Property: each AlterPartition result is handled as the protocol specifies. Fails if a rejected proposal blocks the next one, a
 // proposal with an unknown outcome is dropped, or the leader keeps retrying an obsolete one.
-TEST(IsrState, obeys_each_answer) {
+TEST(IsrState, handles_each_response) {
   enum class Then { kFree, kWaits, kAsksAgain };
   const std::pair<ErrorCode, Then> kAnswers[] = {
       {ErrorCode::kNone, Then::kWaits},
@@ -146,7 +146,7 @@ TEST(IsrState, obeys_each_answer) {
 
 // Property: a replica that the controller rejects does not block other replicas. Fails if the first candidate is proposed
 // repeatedly.
-TEST(IsrState, asks_for_another_after_a_refusal) {
+TEST(IsrState, proposes_another_replica_after_a_rejection) {
   LeaderOfThree leader({1});
   leader.fetched(2, 100);
   leader.fetched(3, 100);
@@ -184,7 +184,7 @@ TEST(IsrState, moves_the_high_watermark) {
 // Property: with fewer than three in-sync replicas, only durable records count, regardless of the replication factor. The ISR
 // shrinks below three only after the leader has fsynced the committed records. Fails if one power failure can lose an
 // acknowledged record.
-TEST(IsrState, counts_what_is_synced) {
+TEST(IsrState, small_isr_counts_only_durable_records) {
   EXPECT_TRUE(requires_sync(FlushOnAck::kAuto, 2));
   EXPECT_FALSE(requires_sync(FlushOnAck::kAuto, 3));
   EXPECT_TRUE(requires_sync(FlushOnAck::kAlways, 3));

@@ -43,8 +43,8 @@ Result<void> LogMoves::move(const storage::TopicPartition& partition, std::strin
   const auto named = std::ranges::find(directories, path, &storage::DirectoryInfo::path);
   if (named == directories.end()) return fail(ErrorCode::kLogDirNotFound, fmt::format("{} is not listed in log.dirs", path));
   if (named->failure) return fail(ErrorCode::kKafkaStorageError, named->failure->message());
-  const bool has_name = is_topic_name(partition.topic) && partition.partition >= PartitionIndex(0);
-  if (!has_name) return fail(ErrorCode::kUnknownTopicOrPartition);
+  const bool is_valid_name = is_topic_name(partition.topic) && partition.partition >= PartitionIndex(0);
+  if (!is_valid_name) return fail(ErrorCode::kUnknownTopicOrPartition);
   const auto directory = static_cast<size_t>(named - directories.begin());
   const PartitionRef held = partitions_.find(partition.topic, partition.partition);
   if (!held) {
@@ -52,10 +52,10 @@ Result<void> LogMoves::move(const storage::TopicPartition& partition, std::strin
     return fail(partitions_.absence(partition.topic, partition.partition));
   }
   if (held->log().failure()) return fail(ErrorCode::kKafkaStorageError, held->log().failure()->message());
-  const bool is_there = logs_.directory_of(partition.topic, partition.partition) == directory;
-  if (is_there && !targets_.contains(partition)) return {};
+  const bool is_in_target = logs_.directory_of(partition.topic, partition.partition) == directory;
+  if (is_in_target && !targets_.contains(partition)) return {};
   // An offline directory could contain another copy of the partition.
-  if (!is_there && std::ranges::any_of(directories, [](const auto& one) { return one.failure.has_value(); })) {
+  if (!is_in_target && std::ranges::any_of(directories, [](const auto& one) { return one.failure.has_value(); })) {
     return fail(ErrorCode::kKafkaStorageError, "a log directory is offline");
   }
   targets_[partition] = directory;
@@ -104,8 +104,8 @@ Task<Result<void>> LogMoves::execute(storage::TopicPartition partition, size_t d
   const PartitionRef held = partitions_.find(partition.topic, partition.partition);
   if (!held) {
     // The copy is kept if the log is only being recovered or is unreadable.
-    const bool is_gone = partitions_.absence(partition.topic, partition.partition) == ErrorCode::kUnknownTopicOrPartition;
-    if (is_gone) co_await logs_.drop_move(partition);
+    const bool is_deleted = partitions_.absence(partition.topic, partition.partition) == ErrorCode::kUnknownTopicOrPartition;
+    if (is_deleted) co_await logs_.drop_move(partition);
     co_return Result<void>();
   }
   const size_t before = logs_.directory_of(partition.topic, partition.partition);
@@ -127,8 +127,8 @@ Task<Result<void>> LogMoves::execute(storage::TopicPartition partition, size_t d
     }
   }
   // If the log has just failed, the copy may be the only data left.
-  const bool is_to_go = !stop_.stop_requested() && !held->log().failure();
-  if (is_to_go) co_await logs_.drop_move(partition);
+  const bool should_drop = !stop_.stop_requested() && !held->log().failure();
+  if (should_drop) co_await logs_.drop_move(partition);
   co_return done;
 }
 

@@ -85,7 +85,7 @@ Task<void> note_outcome(Partition* partition, Offset last, std::optional<ErrorCo
 Task<void> rest(runtime::Environment& env) { (void)co_await runtime::sleep_until(env.executor, env.executor.now() + 10ms); }
 
 // Property: a record is committed exactly when the whole ISR has it. Fails if the leader's own log is enough.
-TEST(PartitionCopies, commit_what_all_in_sync_have) {
+TEST(PartitionReplicas, commits_when_the_whole_isr_has_a_record) {
   with_copies([](runtime::Environment& env) -> Task<void> {
     CopiesKit kit(env);
     co_await kit.open(led_by(kUs, 5, {1, 2, 3}, 1));
@@ -108,7 +108,7 @@ TEST(PartitionCopies, commit_what_all_in_sync_have) {
 
 // Property: with too few in-sync replicas, acks=all is rejected before the append, and an earlier append gets an error. Fails if
 // a record on one replica is acknowledged, or a producer waits for replicas that have left.
-TEST(PartitionCopies, too_few_in_sync) {
+TEST(PartitionReplicas, too_few_in_sync) {
   with_copies([](runtime::Environment& env) -> Task<void> {
     CopiesKit kit(env);
     co_await kit.open(led_by(kUs, 5, {1, 2}, 1));
@@ -134,7 +134,7 @@ TEST(PartitionCopies, too_few_in_sync) {
 
 // Property: a new leader reports no latest offset until it knows which records are committed. Fails if a consumer that requests
 // the latest offset is sent back to records it has already read.
-TEST(PartitionCopies, new_leader_does_not_know_the_end) {
+TEST(PartitionReplicas, new_leader_does_not_know_the_end) {
   with_copies([](runtime::Environment& env) -> Task<void> {
     CopiesKit kit(env);
     co_await kit.open(led_by(kUs, 5, {1, 2}, 1));
@@ -159,7 +159,7 @@ SharedBytes theirs(int64_t offset, int32_t epoch) {
 
 // Property: a demoted leader fails waiting requests with NOT_LEADER_OR_FOLLOWER, keeps its log until the new leader reports the
 // divergence, and then replicates the new leader's records. Fails if a record is acknowledged and then truncated.
-TEST(PartitionCopies, demoted_leader_follows) {
+TEST(PartitionReplicas, demoted_leader_follows) {
   with_copies([](runtime::Environment& env) -> Task<void> {
     CopiesKit kit(env);
     co_await kit.open(led_by(kUs, 5, {1, 2}, 1));
@@ -199,7 +199,7 @@ TEST(PartitionCopies, demoted_leader_follows) {
 
 // Property: the leader waits for a proposed replica while a timed-out request might still add it. Fails if a late acceptance adds
 // a replica that lacks committed records to the ISR.
-TEST(PartitionCopies, refusal_after_a_lost_answer_is_not_final) {
+TEST(PartitionReplicas, rejection_after_a_lost_response_is_not_final) {
   with_copies([](runtime::Environment& env) -> Task<void> {
     CopiesKit kit(env);
     co_await kit.open(led_by(kUs, 5, {1, 2}, 1));

@@ -21,7 +21,7 @@ metadata::Partition state_with(std::vector<BrokerId> isr_state) {
 
 // Property: a replica that fetches whenever it may gets the configured rate, and at most one fetch more. Fails if unused time
 // accumulates, a wait never ends, or a fetch is not counted.
-TEST(ReplicationQuota, a_copy_that_catches_up_stays_below_the_rate) {
+TEST(ReplicationQuota, a_lagging_replica_stays_below_the_rate) {
   constexpr int64_t kRate = 1'000'000;
   constexpr size_t kPiece = 100'000;
   ReplicationQuota throttle;
@@ -43,7 +43,7 @@ TEST(ReplicationQuota, a_copy_that_catches_up_stays_below_the_rate) {
 
 // Property: only replicas listed in the option are throttled, and never an in-sync replica. Fails if another broker's entry
 // applies, or an in-sync replica falls behind because others are catching up.
-TEST(ReplicationQuota, holds_back_only_what_is_named_and_not_in_sync) {
+TEST(ReplicationQuota, throttles_only_listed_out_of_sync_replicas) {
   ReplicationQuota throttle;
   throttle.set_rule({.bytes_per_second_max = 1});
   const MonoTime now = MonoTime() + 3600s;

@@ -17,7 +17,7 @@ Result<Offset> first_offset(const ReadResult& read) {
 }
 
 // Aligns the start and end offsets of the copy with those of the log.
-Task<Result<void>> follow_cuts(const Log& log, Log& copy) {
+Task<Result<void>> follow_truncations(const Log& log, Log& copy) {
   const Offset shared = shared_end(log, copy);
   if (shared < copy.end_offset()) WEIR_CO_CHECK(co_await copy.truncate_to(shared));
   const Offset start = log.start_offset();
@@ -54,16 +54,16 @@ Offset shared_end(const Log& log, const Log& copy) {
   const Offset shorter = std::min(log.end_offset(), copy.end_offset());
   LeaderEpoch epoch = std::min(log.latest_epoch(), copy.latest_epoch());
   while (epoch != kNoLeaderEpoch) {
-    const EpochEnd there = log.end_offset_for_epoch(epoch);
-    const EpochEnd here = copy.end_offset_for_epoch(epoch);
-    if (there.leader_epoch == here.leader_epoch) return std::min({there.end_offset, here.end_offset, shorter});
-    epoch = std::min(there.leader_epoch, here.leader_epoch);
+    const EpochEnd in_log = log.end_offset_for_epoch(epoch);
+    const EpochEnd in_copy = copy.end_offset_for_epoch(epoch);
+    if (in_log.leader_epoch == in_copy.leader_epoch) return std::min({in_log.end_offset, in_copy.end_offset, shorter});
+    epoch = std::min(in_log.leader_epoch, in_copy.leader_epoch);
   }
   return shorter;
 }
 
 Task<Result<CopyStep>> copy_some(Log& log, Log& copy, size_t bytes_max) {
-  WEIR_CO_CHECK(co_await follow_cuts(log, copy));
+  WEIR_CO_CHECK(co_await follow_truncations(log, copy));
   const Offset below = log.written_end();
   const Offset from = std::max(copy.end_offset(), log.start_offset());
   const Result<ReadResult> read = co_await log.read(from, below, bytes_max, true);

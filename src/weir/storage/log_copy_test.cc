@@ -102,7 +102,7 @@ Task<void> follow(runtime::Environment& env, uint64_t seed) {
 // Property: whatever happens to a log during the copy, the copy ends up with the same batches at the same offsets. Fails if a
 // batch read before a truncation is appended after it, records of an older leader remain where the log has newer ones, or a gap
 // or a start offset inside a batch restarts the copy forever.
-TEST(LogCopy, follows_whatever_happens) {
+TEST(LogCopy, follows_all_changes_of_the_log) {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     SCOPED_TRACE(seed);
     SimWorld world(seed);

@@ -9,7 +9,7 @@
 namespace weir::storage {
 namespace {
 
-std::unexpected<Error> not_as_a_leader_sends(const record::AnyBatch& batch, std::string_view what) {
+std::unexpected<Error> invalid_leader_batch(const record::AnyBatch& batch, std::string_view what) {
   return fail(ErrorCode::kCorruptMessage, fmt::format("the leader's batch with last offset {} {}", batch.last_offset(), what));
 }
 
@@ -19,10 +19,9 @@ Result<void> check_replicated(ByteView batches, Offset end, LeaderEpoch current)
   for (;;) {
     WEIR_TRY(const std::optional<record::AnyBatch> batch, rest.next());
     if (!batch) break;
-    if (!batch->crc_matches()) return not_as_a_leader_sends(*batch, "has a CRC mismatch");
-    if (batch->first_offset() < end) return not_as_a_leader_sends(*batch, fmt::format("starts before offset {}", end));
-    if (batch->leader_epoch() > current)
-      return not_as_a_leader_sends(*batch, fmt::format("has a leader epoch above {}", current));
+    if (!batch->crc_matches()) return invalid_leader_batch(*batch, "has a CRC mismatch");
+    if (batch->first_offset() < end) return invalid_leader_batch(*batch, fmt::format("starts before offset {}", end));
+    if (batch->leader_epoch() > current) return invalid_leader_batch(*batch, fmt::format("has a leader epoch above {}", current));
     end = batch->next_offset();
   }
   if (rest.has_truncated_tail()) return fail(ErrorCode::kCorruptMessage, "the leader's last batch is truncated");

@@ -111,7 +111,7 @@ Task<void> a_copy(runtime::Environment& env, uint64_t seed) {
 // Property: a replica has the leader's bytes, epochs, producers and transactions, however the batches were grouped, and also
 // after recovery. Fails if an offset or epoch is overwritten, or producer state is lost, so that the producer cannot continue
 // after a failover.
-TEST(LogReplicate, is_the_leaders_log) {
+TEST(LogReplicate, matches_the_leaders_log) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE(seed);
     SimWorld world(seed);
@@ -154,7 +154,7 @@ Task<void> not_from_a_leader(runtime::Environment& env) {
 }
 // Property: a response with one invalid batch appends nothing. Fails if the batches before it remain, or corrupt data reaches the
 // disk.
-TEST(LogReplicate, refuses_what_no_leader_sends) {
+TEST(LogReplicate, rejects_invalid_batches) {
   SimWorld world(2);
   runtime::SimNode& node = world.add_node("broker");
   runtime::Environment environment = node.environment();
@@ -232,7 +232,7 @@ Task<void> cut_while_lent(runtime::Environment& env) {
 }
 // Property: a file range keeps its bytes until it is released, even if the log is truncated below it and rewritten. Fails if the
 // file is truncated in place, so that a slow reader gets records of two leaders in one batch.
-TEST(LogReplicate, cuts_leave_lent_ranges_alone) {
+TEST(LogReplicate, truncation_preserves_lent_ranges) {
   SimWorld world(5);
   runtime::SimNode& node = world.add_node("broker");
   runtime::Environment environment = node.environment();
@@ -290,7 +290,7 @@ Task<void> cut_while_read(runtime::Environment& env, uint64_t seed) {
 }
 // Property: a read during a truncation and rewrite returns batches of either the old or the new log, or OFFSET_OUT_OF_RANGE.
 // Fails if a read continues in a file that changed after it began.
-TEST(LogReplicate, reads_beside_cuts) {
+TEST(LogReplicate, reads_during_truncation) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE(seed);
     SimWorld world(seed);

@@ -132,7 +132,7 @@ Task<void> damaged_swap(runtime::Environment& env) {
   }
 }
 // Property: an incomplete merged segment does not replace complete segments.
-TEST(LogSwap, a_damaged_swap_is_dropped_while_the_old_segments_are_there) { on_a_node(damaged_swap); }
+TEST(LogSwap, a_corrupt_swap_is_dropped_if_the_old_segments_exist) { on_a_node(damaged_swap); }
 
 Task<void> prepare_merge(runtime::Environment* env, size_t* segments) {
   const std::vector<Offset> bases = co_await write_segments(*env);

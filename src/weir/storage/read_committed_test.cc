@@ -165,7 +165,7 @@ Task<void> live_with_transactions(runtime::Environment& env, uint64_t seed) {
 // Property: a read_committed consumer gets each committed record once, no aborted record, and no record after an undecided one.
 // This holds across segments, restarts and recoveries, from any start offset. Fails if the last stable offset or a transaction
 // index entry is off by one.
-TEST(ReadCommitted, is_what_a_full_replay_says) {
+TEST(ReadCommitted, matches_a_full_replay) {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     SCOPED_TRACE(seed);
     runtime::SimWorld world(seed);

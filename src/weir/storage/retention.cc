@@ -30,15 +30,15 @@ int64_t total_bytes(std::span<const SegmentSummary> segments) {
 }
 
 // Describes segments that expired by time.
-RemovalMessage describe_old(std::span<const SegmentSummary> gone, int64_t retention_ms) {
-  const SegmentSummary& newest = *std::ranges::max_element(gone, {}, &SegmentSummary::largest_timestamp);
+RemovalMessage describe_old(std::span<const SegmentSummary> expired, int64_t retention_ms) {
+  const SegmentSummary& newest = *std::ranges::max_element(expired, {}, &SegmentSummary::largest_timestamp);
   RemovalMessage note{
       fmt::format("the newest record is from {}, retention.ms = {}", date_text(newest.largest_timestamp), retention_ms)};
   // Use 128 bits, because a producer can send any timestamp.
-  const auto came_old = [&](const SegmentSummary& segment) {
+  const auto expired_on_arrival = [&](const SegmentSummary& segment) {
     return segment.written_ms >= 0 && static_cast<__int128>(segment.written_ms) - segment.largest_timestamp > retention_ms;
   };
-  note.is_warning = std::ranges::any_of(gone, came_old);
+  note.is_warning = std::ranges::any_of(expired, expired_on_arrival);
   if (note.is_warning)
     note.text += "; some records had already expired on arrival, so check that the producer sends timestamps in milliseconds";
   return note;
@@ -57,12 +57,12 @@ std::vector<RetentionRule> expired_segments(std::span<const SegmentSummary> segm
     const bool too_old =
         options.cleanup_delete && options.retention_ms >= 0 && now - segment.largest_timestamp > options.retention_ms;
     // A segment expires by size only if the log still has at least retention.bytes without it.
-    const bool too_much =
+    const bool too_large =
         options.cleanup_delete && options.retention_bytes >= 0 && size - segment.size_bytes >= options.retention_bytes;
     const bool below_start = !is_last && segment.next_offset <= log_start;
     if (too_old)
       rules.push_back(RetentionRule::kTime);
-    else if (too_much)
+    else if (too_large)
       rules.push_back(RetentionRule::kSize);
     else if (below_start)
       rules.push_back(RetentionRule::kLogStart);
@@ -80,19 +80,19 @@ std::vector<RemovalMessage> describe_removal(std::span<const SegmentSummary> seg
   for (size_t begin = 0; begin < rules.size();) {
     size_t end = begin + 1;
     while (end < rules.size() && rules[end] == rules[begin]) ++end;
-    const std::span<const SegmentSummary> gone = segments.subspan(begin, end - begin);
-    RemovalMessage why;
+    const std::span<const SegmentSummary> expired = segments.subspan(begin, end - begin);
+    RemovalMessage message;
     switch (rules[begin]) {
-      case RetentionRule::kTime: why = describe_old(gone, options.retention_ms); break;
+      case RetentionRule::kTime: message = describe_old(expired, options.retention_ms); break;
       case RetentionRule::kSize:
-        why.text =
+        message.text =
             fmt::format("{} bytes remain, retention.bytes = {}", total_bytes(segments.subspan(end)), options.retention_bytes);
         break;
-      case RetentionRule::kLogStart: why.text = fmt::format("the log start offset is {}", log_start); break;
+      case RetentionRule::kLogStart: message.text = fmt::format("the log start offset is {}", log_start); break;
     }
-    why.text = fmt::format("deleting records below offset {} (segments: {}, bytes: {}): {}", gone.back().next_offset, gone.size(),
-                           total_bytes(gone), why.text);
-    notes.push_back(std::move(why));
+    message.text = fmt::format("deleting records below offset {} (segments: {}, bytes: {}): {}", expired.back().next_offset,
+                               expired.size(), total_bytes(expired), message.text);
+    notes.push_back(std::move(message));
     begin = end;
   }
   return notes;

@@ -17,9 +17,9 @@ constexpr int64_t kSpareStepBytes = 4 << 10;  // the block size of most file sys
 std::string SpareFile::path() const { return fmt::format("{}/{}", dir_, kSpareFile); }
 
 runtime::Task<void> SpareFile::open() {
-  const Result<runtime::DirEntry> there = co_await environment_.disk.stat(path());
-  if (!there) co_return;
-  bytes_ = static_cast<int64_t>(there->size);
+  const Result<runtime::DirEntry> existing = co_await environment_.disk.stat(path());
+  if (!existing) co_return;
+  bytes_ = static_cast<int64_t>(existing->size);
   const Result<runtime::DiskSpace> space = co_await environment_.disk.space(dir_);
   if (!space || space->usable_bytes >= static_cast<uint64_t>(std::max(bytes_, kSpareBytes))) co_return;
   environment_.log.warning("{} has only {} bytes free; releasing the spare file of {} bytes", dir_, space->usable_bytes, bytes_);

@@ -48,7 +48,7 @@ class Ledger {
 
 // Property: a batch that arrives after the marker of its transaction is rejected, even if the coordinator verified it earlier.
 // Fails if a guard survives a marker, so that the batch starts a transaction that never ends and blocks consumers.
-TEST(TransactionGuard, a_marker_spends_it) {
+TEST(TransactionGuard, a_marker_invalidates_it) {
   Ledger log;
   const auto guard = log.ask(0, 0);
   ASSERT_TRUE(guard);
@@ -62,7 +62,7 @@ TEST(TransactionGuard, a_marker_spends_it) {
 
 // Property: only the first batch of each transaction needs a guard. Fails if every batch needs one, or the first batch of the
 // next transaction does not.
-TEST(TransactionGuard, is_needed_once_a_transaction) {
+TEST(TransactionGuard, is_needed_once_per_transaction) {
   Ledger log;
   EXPECT_EQ(log.write(0, 0, TransactionGuard::kNone), ErrorCode::kInvalidTxnState);
   EXPECT_EQ(log.write(0, 0, *log.ask(0, 0)), ErrorCode::kNone);

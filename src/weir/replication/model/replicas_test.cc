@@ -14,7 +14,7 @@ constexpr uint64_t kSeeds = 500;
 // Property: despite crashes that lose unsynced data, empty disks, lost and late messages and leader changes, every later leader
 // has all records that were acknowledged with acks=all or consumed. In the end all replicas are in sync and identical. Fails if
 // an ISR or follower rule is broken, as by the planted bugs below.
-TEST(ReplicasModel, keeps_what_was_promised) {
+TEST(ReplicasModel, keeps_acknowledged_and_consumed_records) {
   size_t acknowledged = 0;
   for (uint64_t seed = 0; seed < kSeeds; ++seed) {
     ModelCluster cluster(seed, PlantedBug::kNone);

@@ -58,7 +58,7 @@ struct Consumed {
 struct Replayed {
   std::vector<Consumed> committed;    // visible to read_committed
   std::vector<Consumed> uncommitted;  // visible to read_uncommitted
-  std::string corrupt;
+  std::string violation;
 
   // The last value of each key that is not deleted.
   std::map<std::string, std::string> table() const {
@@ -86,7 +86,7 @@ inline void consume(const ReadResult& read, std::vector<AbortedTransaction> abor
     const auto batch = batches.next();
     if (!batch || !*batch) return;
     const record::BatchView& view = *(*batch)->v2();
-    if (!view.crc_matches()) seen.corrupt = fmt::format("the checksum of {} is wrong", view.base_offset());
+    if (!view.crc_matches()) seen.violation = fmt::format("the checksum of {} is wrong", view.base_offset());
     while (next_aborted < aborted.size() && aborted[next_aborted].first_offset <= view.last_offset())
       open.insert(aborted[next_aborted++].producer_id);
     if (view.is_control()) {
@@ -96,13 +96,13 @@ inline void consume(const ReadResult& read, std::vector<AbortedTransaction> abor
     }
     const bool is_aborted = view.is_transactional() && open.contains(view.producer_id());
     const auto records = record::read_records(view, codecs, 1 << 20, scratch);
-    if (!records) seen.corrupt = records.error().describe();
+    if (!records) seen.violation = records.error().describe();
     for (size_t i = 0; records && i < records->size(); ++i) {
       const record::Record& record = (*records)[i];
       if (record.offset < at) continue;
       Consumed one{record.offset.value(), record.timestamp, std::string(as_text(*record.key)), std::nullopt};
       if (record.value) one.value = std::string(as_text(*record.value));
-      if (record.headers.count() != 1) seen.corrupt = fmt::format("the header of {} is gone", record.offset);
+      if (record.headers.count() != 1) seen.violation = fmt::format("the header of {} is gone", record.offset);
       seen.uncommitted.push_back(one);
       if (!is_aborted) seen.committed.push_back(std::move(one));
     }
@@ -113,15 +113,15 @@ inline void consume(const ReadResult& read, std::vector<AbortedTransaction> abor
 inline Task<Replayed> replay(Log& log, Offset at, size_t fetch_bytes = 700) {
   Replayed seen;
   const Offset end = log.last_stable_offset(log.noted_high_watermark());
-  while (at < end && seen.corrupt.empty()) {
+  while (at < end && seen.violation.empty()) {
     const Result<ReadResult> read = co_await log.read(at, end, fetch_bytes, true);
     if (!read || read->next_offset <= at) {
-      seen.corrupt = fmt::format("read at {} of {}: {}", at, end, read ? "nothing" : read.error().describe());
+      seen.violation = fmt::format("read at {} of {}: {}", at, end, read ? "nothing" : read.error().describe());
       break;
     }
     const auto aborted = co_await log.aborted_transactions(at, read->next_offset);
     if (!aborted)
-      seen.corrupt = aborted.error().describe();
+      seen.violation = aborted.error().describe();
     else
       consume(*read, *aborted, at, seen);
     at = read->next_offset;

@@ -36,12 +36,12 @@ struct CompactedLog {
   Offset last_stable{0};
   std::vector<ProducerInfo> producers;
   std::optional<Offset> recovery_point;  // of an unfinished start
-  std::string corrupt;
+  std::string violation;
   int passes = 0;
   int64_t records_gone = 0;
 
   void complain(std::string what) {
-    if (corrupt.empty()) corrupt = std::move(what);
+    if (violation.empty()) violation = std::move(what);
   }
 };
 
@@ -98,7 +98,7 @@ Task<void> write_some(runtime::Environment& env, Log& log, Prng& prng, Compacted
   model.end = log.end_offset();
   model.last_stable = log.last_stable_offset(model.end);
   model.producers = log.producers();
-  if (!model.before.corrupt.empty()) model.complain("before: " + model.before.corrupt);
+  if (!model.before.violation.empty()) model.complain("before: " + model.before.violation);
   model.is_settled = true;
 }
 
@@ -125,7 +125,7 @@ Task<void> compare_log(Log& log, CompactedLog& model, std::string_view when) {
   const auto complain = [&](const std::string& what) {
     if (!what.empty()) model.complain(fmt::format("{}: {}", when, what));
   };
-  complain(now.corrupt);
+  complain(now.violation);
   complain(compare_records(model.before.committed, now.committed));
   if (now.table() != model.before.table()) complain("the latest values of the keys have changed");
   const auto is_known = [&](const Consumed& one) {
@@ -146,7 +146,7 @@ Task<void> compare_log(Log& log, CompactedLog& model, std::string_view when) {
 }
 
 Task<void> read_beside(runtime::Environment* env, Log* log, CompactedLog* model, const bool* is_cancelled) {
-  while (!*is_cancelled && model->corrupt.empty()) {
+  while (!*is_cancelled && model->violation.empty()) {
     co_await compare_log(*log, *model, "while it is compacted");
     EXPECT_TRUE(co_await runtime::sleep_until(env->executor, env->executor.now() + 100us));
   }
@@ -163,7 +163,7 @@ Task<void> clean_some(runtime::Environment& env, Log& log, Prng& prng, Compacted
   runtime::TaskGroup readers(env.executor);
   readers.spawn(&read_beside, &env, &log, &model, &is_cancelled);
   const uint64_t passes = prng.between(1, 4);
-  for (uint64_t i = 0; i < passes && model.corrupt.empty(); ++i) {
+  for (uint64_t i = 0; i < passes && model.violation.empty(); ++i) {
     const auto pass = co_await clean_once(env, log, options);
     if (!pass->result) model.complain("pass: " + pass->result.error().describe());
     ++model.passes;
@@ -171,7 +171,7 @@ Task<void> clean_some(runtime::Environment& env, Log& log, Prng& prng, Compacted
   }
   is_cancelled = true;
   EXPECT_TRUE(co_await readers.join());
-  if (model.corrupt.empty()) co_await compare_log(log, model, "compacted");
+  if (model.violation.empty()) co_await compare_log(log, model, "compacted");
 }
 
 Task<void> drop_snapshots(runtime::Environment& env) {
@@ -202,9 +202,9 @@ Task<void> live_and_compact(runtime::Environment* env, CompactedLog* model, uint
     // The producers do not know which of their batches survived, so new producers take over.
     for (Writer& writer : model->writers) writer = {ProducerId(writer.id.value() + 10), writer.is_transactional};
   }
-  for (int i = 0; i < 4 && model->corrupt.empty(); ++i) {
+  for (int i = 0; i < 4 && model->violation.empty(); ++i) {
     co_await write_some(*env, **log, prng, *model);
-    if (model->corrupt.empty()) co_await clean_some(*env, **log, prng, *model);
+    if (model->violation.empty()) co_await clean_some(*env, **log, prng, *model);
   }
   const Result<void> closed = co_await (*log)->close();
   if (!closed) model->complain("close: " + closed.error().describe());
@@ -217,7 +217,7 @@ CompactedLog live_through(uint64_t seed, Plants plants) {
   Prng prng = world.stream("test", "lives");
   node.disk().options().writeback_percent = static_cast<unsigned>(prng.below(40));
   CompactedLog model{.plants = plants};
-  for (int life = 0; life < kLives && model.corrupt.empty(); ++life) {
+  for (int life = 0; life < kLives && model.violation.empty(); ++life) {
     node.spawn(&live_and_compact, &environment, &model, seed * 100 + static_cast<uint64_t>(life));
     const Duration length = prng.chance(20) ? Duration(600s) : Duration(prng.between(1'000'000, 900'000'000));
     world.run_until_true([&] { return node.tasks() == 0; }, length);
@@ -235,7 +235,7 @@ TEST(CleanModel, a_compacted_log_reads_as_before) {
   int64_t gone = 0;
   for (uint64_t seed = 0; seed < kSeeds; ++seed) {
     const CompactedLog model = live_through(seed, {});
-    ASSERT_EQ(model.corrupt, "") << "seed " << seed;
+    ASSERT_EQ(model.violation, "") << "seed " << seed;
     passes += model.passes;
     gone += model.records_gone;
   }
@@ -247,7 +247,7 @@ TEST(CleanModel, a_compacted_log_reads_as_before) {
 TEST(CleanModel, planted_bugs_are_found) {
   const auto seeds_until_found = [](Plants plants) {
     uint64_t seed = 0;
-    while (seed < 100 && live_through(seed, plants).corrupt.empty()) ++seed;
+    while (seed < 100 && live_through(seed, plants).violation.empty()) ++seed;
     return seed;
   };
   EXPECT_LT(seeds_until_found({.marker_before_data = true}), 100u);

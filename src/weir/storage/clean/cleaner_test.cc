@@ -51,7 +51,7 @@ Task<void> truncated_meanwhile(runtime::Environment& env) {
   log->note_high_watermark(log->end_offset());
   const Replayed left = co_await replay(*log, Offset(0));
   EXPECT_EQ(left.committed.size(), 150u);
-  EXPECT_EQ(left.corrupt, "");
+  EXPECT_EQ(left.violation, "");
   EXPECT_TRUE(co_await log->close());
 }
 // Property: a truncation cancels the pass, and no segment is replaced. Fails if records that were superseded only by truncated
@@ -101,7 +101,7 @@ Task<void> all_replaced(runtime::Environment& env) {
 }
 // Property: the first fetch from a compacted log returns records, and no time index entry refers to a removed record. Fails if
 // fully cleaned segments remain with only an empty batch, so that a consumer that stops at an empty poll sees an empty topic.
-TEST(Cleaning, the_first_fetch_brings_records) { with_node(all_replaced); }
+TEST(Cleaning, the_first_fetch_returns_records) { with_node(all_replaced); }
 
 class AllCompacted final : public CleanerConfig {
  public:
@@ -167,7 +167,7 @@ Task<void> several_logs(runtime::Environment& env) {
 }
 // Property: an unreadable log is marked as failed and does not block other logs. The cleaner checkpoint survives a restart, and
 // topics that are not compacted are skipped.
-TEST(Cleaning, a_damaged_log_stops_no_other) { with_node(several_logs); }
+TEST(Cleaning, a_corrupt_log_does_not_block_others) { with_node(several_logs); }
 
 }  // namespace
 }  // namespace weir::storage

@@ -14,7 +14,7 @@ namespace {
 void append(Bytes& out, ByteView bytes) { out.insert(out.end(), bytes.begin(), bytes.end()); }
 
 // Appends the record with a new timestamp delta.
-void append_moved(Bytes& out, const RawRecord& record, int64_t timestamp_delta) {
+void append_with_delta(Bytes& out, const RawRecord& record, int64_t timestamp_delta) {
   const size_t length = 1 + varint_size(timestamp_delta) + record.after_timestamp.size();
   std::byte front[kVarintBytesMax + 1 + kVarlongBytesMax];
   std::byte* to = put_unsigned_varint(front, zigzag(static_cast<int64_t>(length)));
@@ -24,8 +24,10 @@ void append_moved(Bytes& out, const RawRecord& record, int64_t timestamp_delta) 
   append(out, record.after_timestamp);
 }
 
-int64_t sum_wrapping(int64_t a, int64_t b) { return static_cast<int64_t>(static_cast<uint64_t>(a) + static_cast<uint64_t>(b)); }
-int64_t less_wrapping(int64_t a, int64_t b) { return static_cast<int64_t>(static_cast<uint64_t>(a) - static_cast<uint64_t>(b)); }
+int64_t add_wrapping(int64_t a, int64_t b) { return static_cast<int64_t>(static_cast<uint64_t>(a) + static_cast<uint64_t>(b)); }
+int64_t subtract_wrapping(int64_t a, int64_t b) {
+  return static_cast<int64_t>(static_cast<uint64_t>(a) - static_cast<uint64_t>(b));
+}
 
 TimestampMs horizon_of(const FilterRules& rules) {
   return rules.now > std::numeric_limits<int64_t>::max() - rules.delete_retention_ms ? std::numeric_limits<int64_t>::max()
@@ -59,11 +61,11 @@ RetainedBatch RecordFilter::put_whole(const record::BatchView& batch, Bytes& out
 }
 
 RetainedBatch RecordFilter::put_empty(const record::BatchView& batch, TimestampMs max_timestamp, Bytes& out) {
-  constexpr int kLost = record::kCompressionMask | record::kDeleteHorizonBit;
+  constexpr int kClearedBits = record::kCompressionMask | record::kDeleteHorizonBit;
   const size_t at = out.size();
   out.resize(at + record::kHeaderBytes);
-  return put_header(batch, {.attributes = static_cast<int16_t>(batch.attributes() & ~kLost), .max_timestamp = max_timestamp}, at,
-                    out);
+  return put_header(
+      batch, {.attributes = static_cast<int16_t>(batch.attributes() & ~kClearedBits), .max_timestamp = max_timestamp}, at, out);
 }
 
 // Writes a batch of the records in retained_.
@@ -73,7 +75,7 @@ Result<RetainedBatch> RecordFilter::put_chosen(const record::BatchView& batch, b
                 .base_timestamp = batch.base_timestamp(),
                 .records = static_cast<int32_t>(retained_.size())};
   for (const RawRecord& record : retained_) {
-    const TimestampMs timestamp = sum_wrapping(batch.base_timestamp(), record.timestamp_delta);
+    const TimestampMs timestamp = add_wrapping(batch.base_timestamp(), record.timestamp_delta);
     header.max_timestamp = &record == retained_.data() ? timestamp : std::max(header.max_timestamp, timestamp);
   }
   if (batch.timestamp_type() == record::TimestampType::kLogAppendTime) header.max_timestamp = batch.max_timestamp();
@@ -83,20 +85,20 @@ Result<RetainedBatch> RecordFilter::put_chosen(const record::BatchView& batch, b
   }
   const size_t at = out.size();
   out.resize(at + record::kHeaderBytes);
-  const bool is_packed = batch.compression() != codec::Compression::kNone;
+  const bool is_compressed = batch.compression() != codec::Compression::kNone;
   body_.clear();
-  Bytes& body = is_packed ? body_ : out;
+  Bytes& body = is_compressed ? body_ : out;
   for (const RawRecord& record : retained_) {
     if (!sets_horizon)
       append(body, record.whole);
     else
-      append_moved(body, record,
-                   less_wrapping(sum_wrapping(batch.base_timestamp(), record.timestamp_delta), header.base_timestamp));
+      append_with_delta(body, record,
+                        subtract_wrapping(add_wrapping(batch.base_timestamp(), record.timestamp_delta), header.base_timestamp));
   }
-  if (is_packed) {
+  if (is_compressed) {
     const codec::Compression codec = batch.compression();
-    WEIR_TRY(const Bytes packed, codecs_.compress(codec, codec::default_level(codec), body_));
-    append(out, packed);
+    WEIR_TRY(const Bytes compressed, codecs_.compress(codec, codec::default_level(codec), body_));
+    append(out, compressed);
   }
   return put_header(batch, header, at, out);
 }
@@ -160,16 +162,16 @@ Result<std::optional<RetainedBatch>> RecordFilter::add_data(const record::BatchV
 }
 
 Result<std::optional<RetainedBatch>> RecordFilter::add_control(const record::BatchView& batch, Bytes& out) {
-  const bool must_stay = is_last_of_producer(batch);
+  const bool must_retain = is_last_of_producer(batch);
   WEIR_TRY(const std::optional<record::Marker> marker, record::parse_marker(batch));
   if (!marker) {
-    if (batch.record_count() > 0 || must_stay) return put_whole(batch, out);
+    if (batch.record_count() > 0 || must_retain) return put_whole(batch, out);
     return std::nullopt;
   }
   counts_.records += batch.record_count();
   const bool has_data = transactions_.on_marker(batch) && !rules_.planted_marker_before_data;
-  const bool is_cancelled = !has_data && batch.has_delete_horizon() && rules_.now >= batch.base_timestamp();
-  if (is_cancelled && !must_stay) return std::nullopt;
+  const bool is_expired = !has_data && batch.has_delete_horizon() && rules_.now >= batch.base_timestamp();
+  if (is_expired && !must_retain) return std::nullopt;
   counts_.retained += batch.record_count();
   if (has_data) {
     const AbortedTransaction* ended = transactions_.ended_at(batch.producer_id(), batch.base_offset());

@@ -18,14 +18,14 @@ KeyHash hash_of_count(size_t count) {
 
 // Property: the hash matches the reference vectors of SipHash-2-4-128. Fails if a round or constant is wrong, which could make
 // two keys collide and lose one of them.
-TEST(KeyTable, hash_is_the_published_one) {
+TEST(KeyTable, hash_matches_the_reference_vectors) {
   EXPECT_EQ(hash_of_count(0), (KeyHash{0xe6a825ba047f81a3, 0x930255c71472f66d}));
   EXPECT_EQ(hash_of_count(9), (KeyHash{0xabbad90a06994426, 0xed716dbb028b7fc4}));
 }
 
 // Property: each key maps to its last offset, and a full table rejects new keys and keeps the old ones. Fails if a search ends at
 // another key's slot.
-TEST(KeyTable, knows_the_last_offset_of_each_key) {
+TEST(KeyTable, stores_the_last_offset_of_each_key) {
   KeyTable table({1, 2}, Offset(1000), 500, 0.9);
   const auto key = [](int i) { return fmt::format("key {}", i); };
   for (int round = 0; round < 2; ++round) {
@@ -46,7 +46,7 @@ std::vector<SegmentToClean> three_segments() {
 
 // Property: a pass ends at a segment boundary, before unstable and too recent records. Fails if it ends inside a segment, where a
 // transaction may be open.
-TEST(CleaningChoice, ends_before_what_may_not_be_cleaned) {
+TEST(CleaningSelection, ends_before_uncleanable_segments) {
   const auto segments = three_segments();
   EXPECT_EQ(cleanable_end(segments, Offset(0), Offset(30), {}, 10'000), Offset(30));
   EXPECT_EQ(cleanable_end(segments, Offset(0), Offset(29), {}, 10'000), Offset(20));
@@ -57,7 +57,7 @@ TEST(CleaningChoice, ends_before_what_may_not_be_cleaned) {
 
 // Property: internal topics come first, then the dirtiest log that is dirty enough, overdue or partially cleaned. Clean logs are
 // never selected.
-TEST(CleaningChoice, internal_topics_come_first) {
+TEST(CleaningSelection, internal_topics_come_first) {
   const Candidate quite{.dirty_stats = {.clean_bytes = 40, .dirty_bytes = 60}};
   const Candidate very{.dirty_stats = {.clean_bytes = 10, .dirty_bytes = 90}};
   const Candidate hardly{.dirty_stats = {.clean_bytes = 90, .dirty_bytes = 10}};
@@ -72,7 +72,7 @@ TEST(CleaningChoice, internal_topics_come_first) {
 }
 
 // Property: a merged segment stays within the limits for bytes, index entries and 32-bit relative offsets.
-TEST(CleaningChoice, groups_fit_one_segment) {
+TEST(CleaningSelection, groups_fit_one_segment) {
   const SegmentToClean copied{.base_offset = Offset(10), .bytes = 61, .index_entries = 1};
   SegmentToClean next{.base_offset = Offset(20), .next_offset = Offset(30), .bytes = 900, .index_entries = 5};
   EXPECT_TRUE(fits_in_group(copied, next, {.bytes = 961, .index_entries = 6}));
@@ -83,7 +83,7 @@ TEST(CleaningChoice, groups_fit_one_segment) {
 }
 
 // The consecutive batches of a log, cleaned repeatedly as by a CleaningPass.
-class KeepTest : public ::testing::Test {
+class RecordFilterTest : public ::testing::Test {
  protected:
   void add(const KeyedBatch& batch, int32_t epoch = 3) { place(make_keyed(batch), epoch); }
   void place(const SharedBytes& batch, int32_t epoch = 3) {
@@ -141,7 +141,7 @@ class KeepTest : public ::testing::Test {
 
 // Property: the last record of a key is unchanged and keeps its compression type. A tombstone is retained for delete.retention.ms
 // after the first pass. Fails if its horizon moves with each pass, or its timestamp changes with the horizon.
-TEST_F(KeepTest, tombstones_stay_until_their_horizon) {
+TEST_F(RecordFilterTest, tombstones_stay_until_their_horizon) {
   for (const auto codec : {codec::Compression::kNone, codec::Compression::kZstd, codec::Compression::kLz4}) {
     log_.clear();
     end_ = Offset(0);
@@ -164,7 +164,7 @@ TEST_F(KeepTest, tombstones_stay_until_their_horizon) {
 
 // Property: aborted records are removed at once and supersede nothing. Their marker is removed one horizon after the first pass
 // that finds none of them. Fails if a marker is removed before its data, or an aborted record supersedes a key.
-TEST_F(KeepTest, a_marker_outlives_its_data) {
+TEST_F(RecordFilterTest, a_marker_outlives_its_data) {
   const ProducerId id(7);
   add({.records = {{"a", "1"}}});
   add({.records = {{"a", "2"}},
@@ -188,7 +188,7 @@ TEST_F(KeepTest, a_marker_outlives_its_data) {
 
 // Property: the last batch of an active producer and the last batch of the file are retained as empty batches. Fails if a
 // producer is rejected after a restart because its last sequence number is lost.
-TEST_F(KeepTest, last_batches_stay_empty) {
+TEST_F(RecordFilterTest, last_batches_are_retained_empty) {
   const ProducerId id(7);
   add({.records = {{"a", "1"}, {"b", "1"}}, .producer_id = id, .producer_epoch = ProducerEpoch(0), .base_sequence = 40});
   add({.records = {{"a", "2"}, {"b", "2"}}, .compression = codec::Compression::kZstd});
@@ -207,7 +207,7 @@ TEST_F(KeepTest, last_batches_stay_empty) {
 }
 
 // Property: a batch with a CRC mismatch fails the pass. Fails if it is rewritten with a new CRC, which hides the corruption.
-TEST_F(KeepTest, damage_is_not_vouched_for) {
+TEST_F(RecordFilterTest, a_corrupt_batch_is_not_rewritten) {
   add({.records = {{"a", "1"}, {"b", "1"}}});
   log_.back() ^= std::byte{1};
   KeyTable keys({1, 2}, Offset(0), 100, 0.9);
