@@ -1,8 +1,10 @@
-// Hands what is committed to the state machine, in order, and remembers how far that got.
+// Applies committed batches to the state machine, in order, and tracks the applied offset.
 //
-// Owner    the quorum's driver, which says what is committed.
-// Holds    - every batch is handed over once, and control batches move the offset only
-//          - control() is what the log said up to end(), not what stands behind it
+// Owner: Replica, which decides what is committed.
+//
+// Invariants:
+// - Every batch is applied once. A control batch only advances the state machine's offset.
+// - control() reflects the log up to end(), not the batches after it.
 #pragma once
 
 #include "weir/raft/control_records.h"
@@ -15,13 +17,13 @@ class Applier {
  public:
   explicit Applier(StateMachine& machine) : machine_(machine) {}
 
-  // Everything before `id.end` comes from `snapshot`. The formatter's, which ends at 0, holds voters only.
+  // Replaces everything before `id.end` with `snapshot`. The formatter's snapshot, which ends at 0, holds only voters.
   Result<void> take_snapshot(SnapshotId id, const LoadedSnapshot& snapshot);
-  // Whole batches of the log; those that end at or before end() were handed over already.
+  // Applies whole batches, skipping those that end at or before end().
   Result<void> take(ByteView batches);
 
   Offset end() const { return end_; }
-  SnapshotId snapshot_id() const { return {end_, epoch_}; }  // of a snapshot that holds what was handed over
+  SnapshotId snapshot_id() const { return {end_, epoch_}; }  // of a snapshot of the applied state
   const ControlState& control() const { return control_; }
   uint64_t bytes_since_snapshot() const { return bytes_since_snapshot_; }
   void snapshot_written(uint64_t bytes) { bytes_since_snapshot_ -= bytes; }

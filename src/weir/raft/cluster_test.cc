@@ -16,7 +16,7 @@ using runtime::Task;
 namespace {
 
 constexpr uint16_t kFirstPort = 9093;
-constexpr Duration kStepwise = 10s;  // for what a test waits for in one go
+constexpr Duration kStepwise = 10s;  // the timeout of each blocking step
 
 std::string host_of(int32_t id) { return fmt::format("node{}", id); }
 
@@ -82,7 +82,7 @@ Task<void> serve_connection(Quorum* quorum, std::shared_ptr<runtime::Stream> str
   stream->close();
 }
 
-// Accepts until the listener is closed; then closes what is open.
+// Accepts connections until the listener is closed, then closes them.
 Task<void> serve(runtime::Environment env, runtime::Listener* listener, Quorum* quorum) {
   runtime::TaskGroup connections(env.executor);
   std::vector<std::shared_ptr<runtime::Stream>> streams;

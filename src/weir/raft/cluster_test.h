@@ -1,5 +1,5 @@
-// Nodes of a metadata quorum in a simulated world: each a real driver on its own disk, reached over the simulated network by
-// a small server that answers Kafka's frames.
+// A simulated metadata quorum. Each node runs a real Replica on its own disk, behind a minimal server for Kafka frames on the
+// simulated network.
 //
 //   Cluster cluster(seed);
 //   cluster.add({.id = 1});                                   // a quorum of one
@@ -21,10 +21,10 @@ class Cluster {
  public:
   struct Node {
     int32_t id = 1;
-    std::vector<int32_t> bootstrap;  // nodes that it is given to find the quorum
+    std::vector<int32_t> bootstrap;  // the nodes that it contacts to find the quorum
     bool wants_vote = false;
     uint64_t retention_bytes = 100 << 20;
-    uint16_t port = 9093;  // of its controller listener; bootstrap lists have the first one
+    uint16_t port = 9093;  // of its controller listener; bootstrap lists always use 9093
   };
 
   explicit Cluster(uint64_t seed, runtime::SimOptions options = {}) : world(seed, options) {}
@@ -33,13 +33,13 @@ class Cluster {
   void add(Node node);
   void crash(int32_t id);
   void restart(int32_t id);
-  // Closes the quorum of a node until restart().
+  // Closes the node's quorum until restart().
   void stop(int32_t id);
 
   Quorum* quorum(int32_t id) { return state_of(id).quorum; }  // null while it is not open
   bool ready(int32_t id) { return quorum(id) != nullptr && state_of(id).ready; }
-  Node& node(int32_t id) { return state_of(id).node; }  // what is changed counts from restart() on
-  // Asks a node as another one would.
+  Node& node(int32_t id) { return state_of(id).node; }  // changes take effect at restart()
+  // Sends a request to a node, as a peer would.
   template <protocol::WireMessage Request>
   typename Request::Response call(int32_t id, Request request) {
     auto response = world.run(machine(id), quorum(id)->answer(std::move(request), {}));
@@ -48,14 +48,14 @@ class Cluster {
   }
   runtime::SimNode& machine(int32_t id) { return state_of(id).machine; }
   const Recorder& recorder(int32_t id) { return *state_of(id).recorder; }
-  // The node that leads, as it says itself; none: 0.
+  // The node that considers itself the leader, or 0.
   int32_t leader();
-  // Appends at the leader, whoever that is; false when it cannot say that the value is committed.
+  // Appends at the current leader. Returns false unless the value is known to be committed.
   bool append(const std::string& value);
   Result<SnapshotId> snapshot(int32_t id);
-  // All whose quorum is open have applied the same values.
+  // Whether all open nodes have applied the same values.
   bool agree();
-  // What went wrong in a node's life.
+  // The errors from opening, running and closing the nodes.
   const std::vector<std::string>& errors() const { return errors_; }
 
   runtime::SimWorld world;

@@ -61,7 +61,7 @@ size_t Election::votes(decltype(Ballot::vote) vote) const {
 Election::Outcome Election::outcome() const {
   const size_t majority = ballots_.size() / 2 + 1;
   if (votes(Ballot::kGranted) >= majority) return Outcome::kWon;
-  // So many have refused that the others are no majority.
+  // Lost when the voters that have not rejected can no longer form a majority.
   return votes(Ballot::kRejected) > ballots_.size() - majority ? Outcome::kLost : Outcome::kOpen;
 }
 

@@ -1,10 +1,13 @@
-// Elections: whom this node votes for, and who votes for it.
+// Elections: granting this node's vote, and collecting votes for it.
 //
-// Owner    the core.
-// Format   KIP-595, and KIP-996 for the pre-vote: first it asks who would vote, in the present epoch and without consequences;
-//          only a majority of those opens a new epoch
-// Holds    - one vote in an epoch, none in an epoch that has a leader
-//          - a vote goes only to a log that is at least as good: a later last epoch, or the same and not shorter
+// Owner: Core.
+//
+// Format: KIP-595 and KIP-996. A pre-vote in the current epoch comes first and changes no state; only a majority of pre-votes
+// starts a new epoch.
+//
+// Invariants:
+// - At most one vote is granted per epoch, and none in an epoch that has a leader.
+// - A vote goes only to a log that is at least as up to date: a later last epoch, or the same epoch and at least as long.
 #pragma once
 
 #include <vector>
@@ -19,17 +22,17 @@ class Election {
 
   explicit Election(CoreState& state) : state_(state) {}
 
-  // Whether `ask`, of the present epoch, gets a vote. `has_leader_contact`: this node leads, or fetches from a leader that
-  // answers.
+  // Whether to grant `message`, which must be of the current epoch. `has_leader_contact`: this node is the leader, or its leader
+  // responds to fetches.
   bool grants(const VoteRequest& message, bool has_leader_contact) const;
 
-  // Asks the other voters. The outcome must come before `deadline`.
+  // Requests the votes of the other voters and sets deadline().
   void begin(bool pre_vote);
   void count(const ResponseReceived& received);
-  // Its own vote counts once it is on disk.
+  // Counts this node's own vote, once it is on disk.
   void count_own();
   Outcome outcome() const;
-  // Asks those again who did not answer.
+  // Retries the voters that have not responded.
   void tick();
 
   MonoTime deadline() const { return deadline_; }
@@ -46,7 +49,7 @@ class Election {
 
   CoreState& state_;
   bool pre_vote_ = false;
-  CallId first_call_ = 0;  // of this election; what answers an earlier one does not count
+  CallId first_call_ = 0;  // responses to earlier calls belong to earlier elections
   std::vector<Ballot> ballots_;
   MonoTime retry_at_ = kFarFuture;
   MonoTime deadline_ = kFarFuture;

@@ -1,8 +1,9 @@
-// What goes into the quorum's core and what comes out of it.
+// The events that the quorum's core consumes and the actions that it produces.
 //
-// Owner    the driver makes events from messages, disk and clock, and carries out actions.
-// Format   the messages are Kafka's Vote, Fetch, FetchSnapshot, BeginQuorumEpoch, EndQuorumEpoch, AddRaftVoter,
-//          RemoveRaftVoter and UpdateRaftVoter, less what the driver fills in by itself (topic, cluster id, endpoints, bytes)
+// Owner: the driver (Replica) creates events from messages, the disk and the clock, and performs the actions.
+//
+// Format: the messages are Kafka's Vote, Fetch, FetchSnapshot, BeginQuorumEpoch, EndQuorumEpoch, AddRaftVoter, RemoveRaftVoter
+// and UpdateRaftVoter, without the fields that the driver fills in (topic, cluster ID, endpoints, record bytes).
 #pragma once
 
 #include <optional>
@@ -17,14 +18,14 @@
 
 namespace weir::raft {
 
-using CallId = uint64_t;     // of a request that this node sent
-using RequestId = uint64_t;  // of a request that this node got; the driver's
+using CallId = uint64_t;     // identifies an outgoing request
+using RequestId = uint64_t;  // identifies an incoming request; assigned by the driver
 
 // ---- Requests between nodes. `epoch` is the sender's.
 
 struct VoteRequest {
   ReplicaKey candidate;
-  LeaderEpoch epoch;  // with pre_vote the present one, else the one to lead
+  LeaderEpoch epoch;  // the current epoch for a pre-vote, otherwise the epoch to lead
   LeaderEpoch last_epoch;
   Offset log_end;
   bool pre_vote = false;
@@ -35,8 +36,8 @@ struct FetchRequest {
   Offset offset;
   LeaderEpoch last_epoch;  // of the record before `offset`
   Offset high_watermark;
-  Duration wait = 500ms;  // an empty answer is held back so long
-  bool snapshot = false;  // a FetchSnapshot: it only shows that the replica is there
+  Duration wait = 500ms;  // the longest delay of an empty response
+  bool snapshot = false;  // a FetchSnapshot, which only shows that the replica is alive
 };
 struct BeginEpochRequest {
   BrokerId leader;
@@ -45,31 +46,31 @@ struct BeginEpochRequest {
 struct EndEpochRequest {
   BrokerId leader;
   LeaderEpoch epoch;
-  std::vector<BrokerId> successors;  // the best first
+  std::vector<BrokerId> successors;  // in order of preference
 };
 // AddRaftVoter, RemoveRaftVoter, UpdateRaftVoter.
 struct VoterRequest {
   enum class Kind : uint8_t { kAdd, kJoin, kRemove, kUpdate };
-  Kind kind = Kind::kAdd;  // kJoin: the node asks for itself (ack_when_committed=false); it may have to ask again
+  Kind kind = Kind::kAdd;  // kJoin: the node adds itself (ack_when_committed=false) and may need to retry
   Voter voter;
-  LeaderEpoch epoch = kNoLeaderEpoch;  // kUpdate, which a voter asks for itself too: the one it knows
+  LeaderEpoch epoch = kNoLeaderEpoch;  // for kUpdate: the epoch known to the voter
 };
 using Request = std::variant<VoteRequest, FetchRequest, BeginEpochRequest, EndEpochRequest, VoterRequest>;
 
-// ---- Answers
+// ---- Responses
 
-// One of three: records, where the logs part, or the snapshot to begin with.
+// Carries one of: records, the diverging epoch, or the snapshot to start from.
 struct FetchResult {
   Offset high_watermark;
   std::optional<EpochEnd> diverging;
   std::optional<SnapshotId> snapshot;
-  // Whole batches from the offset asked for, if there are any. The leader's driver reads them when it sends the answer, and not
-  // if the log was truncated since; the follower's driver tells here what came.
+  // Whole batches from the fetch offset. The leader's driver reads them when it sends the response, unless the log was truncated
+  // since. The follower's driver lists the received batches here.
   std::vector<BatchOutline> batches;
 };
 struct CoreResponse {
   ErrorCode error = ErrorCode::kNone;
-  BrokerId leader = kNoBroker;  // known to who answers, in `epoch`
+  BrokerId leader = kNoBroker;  // the leader of `epoch`, as known to the responder
   LeaderEpoch epoch;
   bool vote_granted = false;
   std::optional<FetchResult> fetch;
@@ -77,7 +78,7 @@ struct CoreResponse {
 
 // ---- Events
 
-struct Tick {};  // wake_at() has come
+struct Tick {};  // wake_at() was reached
 struct RequestReceived {
   RequestId request;
   Request message;
@@ -87,30 +88,30 @@ struct ResponseReceived {
   BrokerId from;
   CoreResponse response;
 };
-struct RequestFailed {  // the connection failed, or nobody answered in time
+struct RequestFailed {  // a connection failure or a timeout
   CallId call;
-  bool refused = false;  // nobody listens there: the process is gone
+  bool refused = false;  // connection refused: the process has exited
 };
-struct Saved {};  // one Actions::save is on disk, in the order they were given
-// The leader's driver put records at the end of the log, in the present epoch.
+struct Saved {};  // the oldest outstanding Actions::save is on disk
+// The leader's driver appended records in the current epoch.
 struct Appended {
   Offset end;
 };
-// Everything below `end` is on disk. What a truncation cut away is never reported.
+// Everything below `end` is on disk. Truncated records are never reported.
 struct Synced {
   Offset end;
 };
-struct SnapshotProgress {};  // another piece of the snapshot came from the leader
-struct SnapshotFetched {     // it is on disk, complete
+struct SnapshotProgress {};  // a chunk of the snapshot arrived from the leader
+struct SnapshotFetched {     // the complete snapshot is on disk
   SnapshotId id;
   VoterSet voters;
 };
 struct SnapshotFailed {};
-struct SnapshotsChanged {  // written or removed here; the log begins after `oldest`
+struct SnapshotsChanged {  // a local snapshot was written or deleted; the log starts after `oldest`
   SnapshotId oldest;
   SnapshotId newest;
 };
-struct Leaving {};  // this node stops: a leader hands over, and nobody here stands for election again
+struct Leaving {};  // shutdown: a leader resigns, and this node starts no further election
 
 using Event = std::variant<Tick, RequestReceived, ResponseReceived, RequestFailed, Saved, Appended, Synced, SnapshotProgress,
                            SnapshotFetched, SnapshotFailed, SnapshotsChanged, Leaving>;
@@ -118,7 +119,7 @@ using Event = std::variant<Tick, RequestReceived, ResponseReceived, RequestFaile
 // ---- Actions
 
 struct Send {
-  BrokerId to;  // kNoBroker: the next of the addresses that the node was given to find its quorum
+  BrokerId to;  // kNoBroker: the next bootstrap or previously learned address
   CallId call;
   Request message;
 };
@@ -126,24 +127,24 @@ struct Reply {
   RequestId request;
   CoreResponse response;
 };
-// The one batch of control records that the core writes itself.
+// A batch of control records written by the core.
 struct ControlAppend {
-  BatchOutline batch;          // one record, or with `voters` KRaftVersion and Voters beside or instead
-  bool leader_change = false;  // it opens the epoch
+  BatchOutline batch;          // LeaderChange (plus KRaftVersion and Voters, if `voters` is set), or Voters alone
+  bool leader_change = false;  // the first batch of the epoch
 };
 
-// Carried out in this order. Nothing here speaks of an election state that is not on disk: the core holds it back.
+// Performed in field order. The core withholds messages until the election state that they reflect is on disk.
 struct Actions {
   std::optional<ElectionState> save;         // write and sync, then Saved
-  std::optional<SnapshotId> install;         // empty the log; it goes on after this snapshot, which was just fetched
-  std::optional<Offset> truncate;            // the log ends here
-  size_t append_fetched = 0;                 // append so many batches of the answer just given; sync, then Synced
+  std::optional<SnapshotId> install;         // empty the log and continue after this fetched snapshot
+  std::optional<Offset> truncate;            // the new log end offset
+  size_t append_fetched = 0;                 // append this many batches of the last response; sync, then Synced
   std::optional<ControlAppend> append;       // append; sync, then Synced
   std::optional<SnapshotId> fetch_snapshot;  // from the leader; SnapshotProgress, then SnapshotFetched or SnapshotFailed
   std::optional<Offset> commit;              // the high watermark, exclusive
   std::vector<Send> send;
   std::vector<Reply> reply;
-  // The quorum contradicts what was committed here: this node must stop and say so.
+  // The quorum contradicts records committed here; this node must stop and report the error.
   std::optional<Error> failure;
 };
 

@@ -54,7 +54,7 @@ void Follower::fetch() {
   fetch_at_ = state_.now + state_.options.call_timeout;
 }
 
-// The voters that the log names, in turn, and the addresses that the node was given.
+// Cycles through the voters in the log and the bootstrap addresses.
 BrokerId Follower::next_to_probe() {
   const std::vector<Voter>& voters = state_.log.voters().voters();
   const size_t turn = probes_++ % (voters.size() + 1);
@@ -62,7 +62,7 @@ BrokerId Follower::next_to_probe() {
   return voters[turn].id;
 }
 
-// To become a voter, or as a voter to be named as it is: its endpoints may have changed.
+// Whether this node wants to become a voter, or is a voter whose recorded endpoints are out of date.
 bool Follower::wants_change() const {
   if (!has_contact_) return false;
   if (!state_.is_voter()) return state_.joins;
@@ -95,7 +95,8 @@ void Follower::on_failure(const RequestFailed& failed) {
   if (call_ != failed.call) return;
   call_.reset();
   if (failed.refused && mode_ == Mode::kFetching) {
-    // A process that is gone does not go on leading, however soon it is back. Not all should stand at the same time.
+    // A restarted process does not resume its leadership, so time out early. The jitter keeps followers from all starting
+    // elections at once.
     has_contact_ = false;
     timeout_at_ = std::min(timeout_at_, state_.now + state_.up_to(state_.options.election_spread / 4));
   }
@@ -103,7 +104,7 @@ void Follower::on_failure(const RequestFailed& failed) {
 }
 
 void Follower::take(const FetchResult& result) {
-  // Where the logs part, the rest of the answer speaks of another log than ours.
+  // If the logs diverge, the rest of the response does not apply to this log.
   if (result.diverging) return truncate(*result.diverging);
   if (result.snapshot) {
     installing_ = state_.out.fetch_snapshot = result.snapshot;

@@ -1,15 +1,16 @@
-// Fetching: how a node that does not lead finds the leader, and copies its log.
+// The follower: discovers the leader and replicates its log.
 //
-//            a node names the leader                     records, divergence or a snapshot; then the next one
-//  looking ---------------------------> fetching from it ------------------------------------------------+
-//     ^                                      |         ^-------------------------------------------------+
-//     +--- no answer for fetch_timeout ------+
+// While discovering, it fetches from each known node in turn until a response names the leader. It then fetches from the leader,
+// receiving records, a diverging epoch or a snapshot, until the leader has not responded for fetch_timeout.
 //
-// Owner    the core.
-// Format   KIP-595 (fetch, divergence), KIP-630 (snapshots).
-// Holds    - one fetch is under way at most, and only its answer is used
-//          - a controller asks for records only when all that it has are on disk: the leader counts what it asked for
-//          - nothing below the high watermark is cut
+// Owner: Core.
+//
+// Format: KIP-595 (fetch, divergence), KIP-630 (snapshots).
+//
+// Invariants:
+// - At most one fetch is in flight, and only its response is used.
+// - A controller fetches only when its whole log is synced, because the leader treats the fetch offset as durable.
+// - The log is never truncated below the high watermark.
 #pragma once
 
 #include <optional>
@@ -22,13 +23,13 @@ class Follower {
  public:
   explicit Follower(CoreState& state) : state_(state) {}
 
-  // A leader is known, or (look) none is. Whatever was under way is forgotten.
+  // Start fetching from the known leader, or discovering one. Both abandon the fetch in flight.
   void follow();
   void discover();
-  // This node leads or stands for election.
+  // Called when this node starts an election.
   void stop();
 
-  // True when it was the fetch under way.
+  // Returns true if the response belongs to the fetch in flight.
   bool on_response(const ResponseReceived& received);
   void on_failure(const RequestFailed& failed);
   void snapshot_progress();
@@ -55,13 +56,13 @@ class Follower {
 
   CoreState& state_;
   Mode mode_ = Mode::kStopped;
-  std::optional<CallId> call_;            // the fetch under way
-  std::optional<SnapshotId> installing_;  // the snapshot that is being fetched instead
-  bool has_contact_ = false;              // this leader has answered
-  MonoTime timeout_at_ = kFarFuture;      // when a leader that says nothing counts as gone
-  MonoTime fetch_at_;                     // the next fetch, or with one under way its end
+  std::optional<CallId> call_;            // the fetch in flight
+  std::optional<SnapshotId> installing_;  // the snapshot being fetched
+  bool has_contact_ = false;              // the current leader has responded
+  MonoTime timeout_at_ = kFarFuture;      // when an unresponsive leader is presumed failed
+  MonoTime fetch_at_;                     // the next fetch, or the timeout of the one in flight
   MonoTime change_at_;
-  size_t probes_ = 0;  // nodes, while looking
+  size_t probes_ = 0;  // nodes tried during discovery
 };
 
 }  // namespace weir::raft

@@ -7,7 +7,7 @@
 namespace weir::raft {
 namespace {
 
-// The voters to write when this node opens an epoch: a log that does not name them yet, or names other endpoints of this node.
+// The voter set to write at the start of an epoch, if the log has none yet or has outdated endpoints for this node.
 std::optional<VoterSet> voters_to_write(const CoreState& state) {
   const VoterSet& voters = state.log.voters();
   if (state.kraft_version == 0) return std::nullopt;
@@ -53,7 +53,7 @@ MonoTime Leader::quorum_lost_at() const {
   return heard == kFarFuture ? kFarFuture : heard + state_.options.quorum_timeout;
 }
 
-// What a replica gets that cannot go on where it asks.
+// The snapshot or diverging epoch for a replica that cannot continue from its fetch offset.
 std::optional<FetchResult> Leader::find_divergence(const FetchRequest& message) const {
   const LogOutline& log = state_.log;
   const SnapshotId oldest = log.oldest_snapshot();

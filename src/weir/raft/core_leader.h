@@ -1,10 +1,13 @@
-// One leadership of the quorum, from the record that opens its epoch to its end.
+// The leader's state for one epoch.
 //
-// Owner    the core; destroyed when the leadership ends.
-// Format   KIP-595, KIP-853; the high watermark by Raft's rules.
-// Holds    - the high watermark passes what a majority has on disk, this node included only as far as it has synced
-//          - nothing commits before the record that opened this epoch does
-//          - a replica whose log parts from ours has fetched nothing
+// Owner: Core, which destroys it when the leadership ends.
+//
+// Format: KIP-595, KIP-853. The high watermark follows Raft's commit rules.
+//
+// Invariants:
+// - The high watermark covers only records that a majority has synced. That applies to the leader's own log too.
+// - Nothing commits before the first record of this epoch does.
+// - The fetch offset of a replica with a diverging log is not counted.
 #pragma once
 
 #include <vector>
@@ -17,21 +20,22 @@ namespace weir::raft {
 
 class Leader {
  public:
-  // Opens the epoch.
+  // Appends the first batch of the epoch.
   explicit Leader(CoreState& state);
 
   void fetched(RequestId request, const FetchRequest& message);
   void on_voter_request(RequestId request, const VoterRequest& message) { changes_.on_request(request, message); }
-  // Moves the high watermark, answers who waits, announces the epoch to who does not fetch. After every event.
+  // Runs after every event: advances the high watermark, completes waiting fetches, and announces the epoch to voters that are
+  // not fetching.
   void tick();
-  // Answers whoever waits: this node leads no more. Tells the voters, the best successor first.
+  // Fails all waiting requests and sends EndQuorumEpoch to the voters, with the most up-to-date successor first.
   void resign();
 
-  // The record that opened the epoch is committed: whatever older leaders committed lies before it.
+  // Whether the first record of this epoch is committed. Everything that earlier leaders committed precedes it.
   bool serving() const { return state_.high_watermark > epoch_start_; }
-  // No majority has fetched for too long.
+  // Whether no majority has fetched within quorum_timeout.
   bool quorum_lost() const { return state_.now >= quorum_lost_at(); }
-  // Its removal has committed.
+  // Whether this node's removal from the voter set has committed.
   bool removed() const { return !state_.is_voter() && state_.log.voters_offset() < state_.high_watermark && serving(); }
   MonoTime wake_at() const;
   const ReplicaTable& replicas() const { return replicas_; }
@@ -41,7 +45,7 @@ class Leader {
     RequestId request;
     ReplicaKey replica;
     Offset offset;
-    Offset high_watermark;  // as the replica knows it
+    Offset high_watermark;  // as known to the replica
     MonoTime until;
   };
   void advance();
@@ -58,7 +62,7 @@ class Leader {
   const MonoTime since_;
   ReplicaTable replicas_;
   VoterChanges changes_;
-  std::vector<Waiting> waiting_;  // one for each replica at most
+  std::vector<Waiting> waiting_;  // at most one per replica
   MonoTime announce_at_;
 };
 

@@ -22,9 +22,9 @@ CoreState::CoreState(CoreOptions given, ElectionState found, LogOutline outline)
       high_watermark(log.start()),
       random_(options.seed),
       given_to_save_(election) {
-  // A quorum-state that is older than the log was lost and made anew. The epoch in the log had its leader.
+  // A quorum-state file older than the log was lost and recreated. The log's last epoch already had a leader.
   if (election.epoch < log.last_epoch()) enter_epoch(log.last_epoch());
-  // A node that led before it stopped does not go on leading.
+  // A node that was the leader before a restart does not resume that leadership.
   leader_gone = election.leader == options.self.id;
 }
 
@@ -55,7 +55,7 @@ void CoreState::commit(Offset end) {
 
 void CoreState::append_control(bool leader_change, std::optional<VoterSet> voters) {
   WEIR_ASSERT(!out.append && (leader_change || voters));
-  // Opening an epoch with voters says kraft.version too.
+  // The first batch of an epoch records kraft.version along with the voters.
   const int64_t records = leader_change && voters ? 3 : 1;
   const BatchOutline batch{log.end(), log.end() + records, election.epoch, std::move(voters)};
   log.append(batch);

@@ -40,7 +40,7 @@ void LogOutline::synced(Offset end) {
 
 void LogOutline::truncate(Offset end) {
   WEIR_ASSERT(end >= start() && end <= end_, end, start(), end_);
-  // Also when nothing is cut: an epoch may have begun at the end without a record.
+  // Needed even if no record is removed: an epoch may start at the log end without having a record.
   std::erase_if(epochs_, [&](const EpochStart& entry) { return entry.start >= end; });
   std::erase_if(voter_sets_, [&](const NamedVoters& named) { return named.offset >= end; });
   WEIR_ASSERT(!voter_sets_.empty());
@@ -52,7 +52,7 @@ void LogOutline::snapshots(SnapshotId oldest, SnapshotId newest) {
   WEIR_ASSERT(oldest.end >= start() && oldest <= newest && newest.end <= end_, oldest.end, newest.end, end_);
   oldest_ = oldest;
   newest_ = newest;
-  // What reaches over the new start begins there; what ended before it is gone.
+  // Drop the epochs that end before the new start, and clip the one that spans it.
   while (epochs_.size() > 1 && epochs_[1].start <= oldest.end) epochs_.erase(epochs_.begin());
   if (!epochs_.empty()) epochs_.front().start = std::max(epochs_.front().start, oldest.end);
   if (!epochs_.empty() && epochs_.front().start == end_) epochs_.clear();

@@ -1,10 +1,12 @@
-// What the quorum's core knows of the log: where it begins and ends, how far it is synced, where each epoch begins, and which
-// voters it names. No records.
+// The core's view of the log, without the records: the start, end and synced offsets, the start of each epoch, and the voter
+// sets.
 //
-// Owner    the quorum's core; the driver makes the first one while it reads the log at a start.
-// Holds    - start() <= synced_end() <= end(), except that a snapshot may lie beyond what was synced before it
-//          - epochs rise with offsets
-//          - voters() are those of the latest VotersRecord, committed or not: a voter set counts from when it is in the log
+// Owner: Core. The driver builds the first one while it reads the log at startup.
+//
+// Invariants:
+// - start() <= synced_end() <= end(), except that a snapshot may end beyond what was synced before it.
+// - Epochs increase with offsets.
+// - voters() is the latest VotersRecord, committed or not: a voter set takes effect when it is appended.
 #pragma once
 
 #include <optional>
@@ -25,12 +27,12 @@ struct BatchOutline {
   Offset base_offset;
   Offset end;
   LeaderEpoch epoch;
-  std::optional<VoterSet> voters;  // when it holds a VotersRecord
+  std::optional<VoterSet> voters;  // set if the batch has a VotersRecord
 };
 
 class LogOutline {
  public:
-  // An empty log after `snapshot`, which names `voters`. Without a snapshot: {0, 0}, and the voters that the node was given.
+  // An empty log after `snapshot`, whose voter set is `voters`. Without a snapshot, pass {0, 0} and the configured voters.
   explicit LogOutline(SnapshotId snapshot = {}, VoterSet voters = {});
 
   Offset start() const { return oldest_.end; }
@@ -41,18 +43,18 @@ class LogOutline {
   SnapshotId newest_snapshot() const { return newest_; }
 
   const VoterSet& voters() const { return voter_sets_.back().voters; }
-  // Of the batch that named them; kNoOffset when that is not in the log.
+  // The offset of the batch with the current voter set; kNoOffset if it is not in the log.
   Offset voters_offset() const { return voter_sets_.back().offset; }
-  // Whether `replica` is a voter, or was one before a change that may still be cut away: `committed` is the high watermark.
+  // Whether `replica` is a voter, or was one before a change that may still be truncated. `committed` is the high watermark.
   bool may_be_voter(const ReplicaKey& replica, Offset committed) const;
 
-  // The latest epoch that is not above `epoch`, and where it ends.
+  // The latest epoch at or below `epoch`, and its end offset.
   EpochEnd end_of_epoch(LeaderEpoch epoch) const;
 
   void append(const BatchOutline& batch);
   void synced(Offset end);
   void truncate(Offset end);
-  // The log begins after `oldest` now; `newest` is the snapshot to give to who needs one.
+  // Moves the log start to the end of `oldest`. `newest` is the snapshot offered to replicas that need one.
   void snapshots(SnapshotId oldest, SnapshotId newest);
 
  private:

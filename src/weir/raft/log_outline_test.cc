@@ -9,10 +9,10 @@ namespace {
 
 struct PlainBatch {
   BatchOutline outline;
-  VoterSet voters;  // in force after it
+  VoterSet voters;  // in effect after the batch
 };
 
-// The same answers, by looking at every batch.
+// The reference: scans every batch.
 EpochEnd plain_end_of_epoch(const std::vector<PlainBatch>& log, SnapshotId oldest, LeaderEpoch epoch) {
   EpochEnd found{oldest.epoch, oldest.end};
   for (const PlainBatch& batch : log) {
@@ -21,8 +21,8 @@ EpochEnd plain_end_of_epoch(const std::vector<PlainBatch>& log, SnapshotId oldes
   return found;
 }
 
-// Property: after any appends, cuts and snapshots the outline says of the log what its batches say. Fails when an epoch or a
-// voter set stays after its records were cut, or goes with a snapshot that still needs it.
+// Property: after any appends, truncations and snapshots, the outline agrees with the batches. Fails if an epoch or voter set
+// survives the truncation of its records, or a snapshot drops one that is still needed.
 TEST(LogOutline, agrees_with_the_batches) {
   for (uint64_t seed = 1; seed <= 300; ++seed) {
     Prng random(seed);
@@ -61,7 +61,7 @@ TEST(LogOutline, agrees_with_the_batches) {
   }
 }
 
-// Property: a majority has reached what more than half of the voters have.
+// Property: the majority value is the highest that more than half of the voters have reached.
 TEST(VoterSet, computes_the_majority_value) {
   for (int voters = 1; voters <= 6; ++voters) {
     VoterSet set;

@@ -25,7 +25,7 @@ std::vector<ListenerAddress> listeners_of(const std::vector<Listener>& listeners
   return endpoints;
 }
 
-// A request about the one partition, which the caller fills in.
+// A request with one topic and one partition, for the caller to fill in.
 template <typename Request>
 Request metadata_log_request(const Sender& sender) {
   Request request;
@@ -41,7 +41,7 @@ Request metadata_log_request_by_name(const Sender& sender) {
   return request;
 }
 
-// The partition that a request speaks of; null when that is not ours alone.
+// The request's partition; null unless it has exactly one.
 template <typename Request>
 auto only_partition(const Request& request) -> decltype(&request.topics[0].partitions[0]) {
   if (request.topics.size() != 1 || request.topics[0].partitions.size() != 1) return nullptr;
@@ -75,7 +75,7 @@ std::vector<Node> wire_nodes(const std::vector<KnownNode>& known) {
   return nodes;
 }
 
-// Vote, BeginQuorumEpoch and EndQuorumEpoch are answered alike.
+// The responses to Vote, BeginQuorumEpoch and EndQuorumEpoch have the same shape.
 template <typename Response>
 DecodedResponse decode_election_response(const Response& response) {
   DecodedResponse decoded;
@@ -101,7 +101,7 @@ auto& fill_election_response(const CoreResponse& core_response, const std::vecto
   return partition;
 }
 
-// Whole batches with right checksums. A leader may cut off the last one: it comes again.
+// Outlines the whole batches and verifies their checksums. A partial last batch is ignored and fetched again.
 Result<std::vector<BatchOutline>> outline_of(ByteView records) {
   std::vector<BatchOutline> outlines;
   record::Batches batches(records);

@@ -1,7 +1,7 @@
-// The quorum's messages as Kafka's requests and responses, and back.
+// Converts between the core's messages and Kafka's requests and responses. Pure functions, used by Peers for outgoing requests
+// and by Replica for incoming ones.
 //
-// Owner    nobody: pure functions. `Peers` speaks with them, `Answers` listens.
-// Format   src/weir/protocol/schema: 01, 52 to 54, 59, 80 to 82. Each speaks of the one partition of __cluster_metadata.
+// Format: src/weir/protocol/schema 01, 52 to 54, 59, and 80 to 82. All refer to the single partition of __cluster_metadata.
 #pragma once
 
 #include <string>
@@ -20,16 +20,16 @@
 
 namespace weir::raft {
 
-inline constexpr int32_t kFetchBytesMax = 1 << 20;  // of records, and of one piece of a snapshot
+inline constexpr int32_t kFetchBytesMax = 1 << 20;  // of records, and of one snapshot chunk
 
 struct KnownNode {
   BrokerId id;
   runtime::Endpoint at;
 };
 
-// ---- Asking
+// ---- Outgoing requests
 
-// What every request says beside the core's message.
+// The fields that every request carries in addition to the core's message.
 struct Sender {
   std::string cluster_id;
   Voter self;
@@ -39,18 +39,18 @@ protocol::FetchRequest to_wire(const FetchRequest& message, const Sender& sender
 protocol::VoteRequest to_wire(const VoteRequest& message, const Sender& sender, const ReplicaKey& to);
 protocol::BeginQuorumEpochRequest to_wire(const BeginEpochRequest& message, const Sender& sender, const ReplicaKey& to);
 protocol::EndQuorumEpochRequest to_wire(const EndEpochRequest& message, const Sender& sender, const VoterSet& voters);
-// What a node asks for itself.
+// Voter changes that a node requests for itself.
 protocol::AddRaftVoterRequest join_request(const Sender& sender, Duration timeout);
 protocol::UpdateRaftVoterRequest update_request(const Sender& sender, LeaderEpoch epoch);
 protocol::FetchSnapshotRequest snapshot_request(const Sender& sender, LeaderEpoch epoch, SnapshotId id, int64_t position);
 
-// What an answer says to the core, and which nodes it names.
+// A response in the core's terms, with the node endpoints that it lists.
 struct DecodedResponse {
   CoreResponse response;
   std::vector<KnownNode> nodes;
-  SharedBytes records;  // of a fetch: answer.fetch->batches tells what whole batches they hold
+  SharedBytes records;  // of a fetch; response.fetch->batches outlines the whole batches
 };
-// Errors: kCorruptMessage, kMalformedFile (records that nobody may append).
+// Errors: kCorruptMessage, kMalformedFile (records that must not be appended).
 Result<DecodedResponse> from_wire(const protocol::FetchResponse& response);
 DecodedResponse from_wire(const protocol::VoteResponse& response);
 DecodedResponse from_wire(const protocol::BeginQuorumEpochResponse& response);
@@ -58,16 +58,16 @@ DecodedResponse from_wire(const protocol::EndQuorumEpochResponse& response);
 DecodedResponse from_wire(const protocol::AddRaftVoterResponse& response);
 DecodedResponse from_wire(const protocol::UpdateRaftVoterResponse& response);
 
-// Errors: what the leader says, or kMalformedFrame: another piece than that at `position`, or an empty one.
+// Errors: the leader's error, or kMalformedFrame if the chunk is empty or does not start at `position`.
 struct SnapshotChunk {
   SharedBytes bytes;
   uint64_t size_bytes = 0;  // of the whole snapshot
 };
 Result<SnapshotChunk> chunk_of(const protocol::FetchSnapshotResponse& response, uint64_t position);
 
-// ---- Answering
+// ---- Incoming requests
 
-// Errors: kInvalidRequest (it speaks of another partition, or of none).
+// Errors: kInvalidRequest (invalid fields, or not the metadata partition).
 Result<FetchRequest> from_wire(const protocol::FetchRequest& request);
 Result<VoteRequest> from_wire(const protocol::VoteRequest& request);
 Result<BeginEpochRequest> from_wire(const protocol::BeginQuorumEpochRequest& request);
@@ -76,14 +76,14 @@ Result<VoterRequest> from_wire(const protocol::AddRaftVoterRequest& request);
 Result<VoterRequest> from_wire(const protocol::RemoveRaftVoterRequest& request);
 Result<VoterRequest> from_wire(const protocol::UpdateRaftVoterRequest& request);
 
-// `leader`: where the one that the answer names is reached, if that is known.
+// `leader` holds the endpoint of the leader named in the response, if it is known.
 void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::VoteResponse& response);
 void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader,
              protocol::BeginQuorumEpochResponse& response);
 void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::EndQuorumEpochResponse& response);
 void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader,
              protocol::UpdateRaftVoterResponse& response);
-// The records are the caller's to add.
+// The caller adds the records.
 void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::FetchResponse& response);
 
 }  // namespace weir::raft

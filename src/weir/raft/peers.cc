@@ -10,7 +10,7 @@ using runtime::Task;
 
 namespace {
 
-// Fetches wait at the leader, and pieces of a snapshot are large: neither may hold up a vote.
+// Fetches wait at the leader and snapshot chunks are large, so both use their own connections and cannot delay a vote.
 constexpr rpc::Lane kFetchLane = rpc::Lane::kOwn;
 constexpr auto kSnapshotLane = static_cast<rpc::Lane>(static_cast<uint32_t>(rpc::Lane::kOwn) + 1);
 constexpr Duration kConnectTimeout = 1s;
@@ -24,8 +24,8 @@ Peers::Peers(runtime::Environment env, const QuorumOptions& options)
                   .connect_timeout = kConnectTimeout,
                   .backoff = {.first = 20ms, .max = 250ms}}) {}
 
-// Of a node's listeners the one that is named as the first of ours: all controllers of a quorum name it alike, but while they
-// change from one to another.
+// Selects the listener with the same name as this node's first one. All controllers use the same name, except during a migration
+// to another listener.
 runtime::Endpoint Peers::select_endpoint(const std::vector<ListenerAddress>& endpoints) const {
   const ListenerAddress* chosen = &endpoints.front();
   for (const ListenerAddress& endpoint : endpoints) {

@@ -1,8 +1,10 @@
-// The other nodes of the quorum: where they are reached, and requests to them.
+// The addresses of the other quorum nodes, and the requests sent to them.
 //
-// Owner    the quorum's driver. shut_down() before destroying it.
-// Shard    the metadata shard.
-// Holds    whatever address was learned is kept, so that the loss of those that the node was given orphans nobody
+// Owner: Replica. Call shut_down() before destroying it.
+//
+// Shard: the metadata shard.
+//
+// Invariants: a learned address is never forgotten, so the node can still find the quorum after its bootstrap nodes are gone.
 #pragma once
 
 #include <map>
@@ -20,15 +22,15 @@ class Peers {
 
   void learn(const VoterSet& voters);
   void learn(BrokerId id, std::vector<ListenerAddress> endpoints);
-  // As others reach them, who may do so by another listener than this node.
+  // Endpoints reported by another node, which may use a different listener than this one.
   void learn(const std::vector<KnownNode>& nodes);
-  // Nothing when it is not known.
+  // Returns nullopt if the address is unknown.
   std::optional<runtime::Endpoint> find(BrokerId id) const;
-  // Where a leader is looked for while nobody is known to lead.
+  // The addresses to probe while the leader is unknown.
   std::vector<runtime::Endpoint> addresses() const;
   const Sender& sender() const { return sender_; }
 
-  // Sends what the core says and waits for the answer. Errors: kUnreachable (no address is known), those of rpc::Connection.
+  // Sends the core's request and waits for the response. Errors: kUnreachable (unknown address), and those of rpc::Connection.
   runtime::Task<Result<DecodedResponse>> send_request(Send send, VoterSet voters, rpc::Patience patience);
   runtime::Task<Result<protocol::FetchSnapshotResponse>> fetch_snapshot(BrokerId leader, protocol::FetchSnapshotRequest request,
                                                                         rpc::Patience patience);
@@ -43,8 +45,8 @@ class Peers {
   const Sender sender_;
   const std::vector<runtime::Endpoint> bootstrap_;
   std::map<BrokerId, runtime::Endpoint> known_;
-  std::map<BrokerId, std::vector<ListenerAddress>> listeners_;  // where they said so themselves
-  size_t turn_ = 0;                                             // among all addresses, while nobody is known to lead
+  std::map<BrokerId, std::vector<ListenerAddress>> listeners_;  // as advertised by the nodes themselves
+  size_t turn_ = 0;                                             // the next index into addresses()
   rpc::Pool pool_;
 };
 

@@ -7,8 +7,8 @@
 namespace weir::raft {
 namespace {
 
-// Property: a controller is dialled at the listener that has our name, also when others tell of it as they reach it themselves;
-// one that has moved is found where it says. Fails when a quorum cannot change from one listener to another, node by node.
+// Property: a controller is reached at the listener with this node's listener name, even if others report a different listener,
+// and at its new address after it moves. Fails if a quorum cannot migrate to another listener in a rolling restart.
 TEST(Peers, are_reached_at_the_listener_with_the_same_name) {
   runtime::SimWorld world(1);
   runtime::SimNode& machine = world.add_node("node1");

@@ -31,7 +31,7 @@ void QuorumChecker::committed(const StoredLog& log, Offset end, LeaderEpoch epoc
   const size_t count = static_cast<size_t>(after - log.begin());
   const size_t both = std::min(count, committed_.size());
   if (both > 0 && log[both - 1].chain != committed_[both - 1].chain) {
-    return fail(fmt::format("what was committed below offset {} changed in epoch {}", log[both - 1].outline.end, epoch));
+    return fail(fmt::format("committed records below offset {} changed in epoch {}", log[both - 1].outline.end, epoch));
   }
   for (size_t i = committed_.size(); i < count; ++i) committed_.push_back({log[i].chain, epoch});
 }

@@ -1,6 +1,6 @@
-// What must hold in every schedule of a quorum, checked while it runs: the properties of the Raft paper.
+// Checks the safety properties of the Raft paper while a simulated quorum runs.
 //
-// Owner    the model of a quorum.
+// Owner: QuorumModel.
 #pragma once
 
 #include <map>
@@ -14,17 +14,17 @@ namespace weir::raft {
 struct StoredBatch {
   BatchOutline outline;
   uint64_t content = 0;
-  uint64_t chain = 0;  // of this batch and all before it
+  uint64_t chain = 0;  // a hash of this batch and all earlier ones
 };
-using StoredLog = std::vector<StoredBatch>;  // from offset 0 on, whatever snapshots have replaced
+using StoredLog = std::vector<StoredBatch>;  // from offset 0, including batches replaced by snapshots
 
 class QuorumChecker {
  public:
-  // One process is the leader of an epoch, and its log has all that was committed in earlier epochs.
+  // Election safety and leader completeness: one process leads an epoch, and its log has everything committed in earlier epochs.
   void leads(int process, LeaderEpoch epoch, const StoredLog& log);
-  // The last batch was just written: the same offset and epoch mean the same log up to there.
+  // Log matching, after each append: logs with the same offset and epoch are identical up to that point.
   void appended(const StoredLog& log);
-  // Somebody takes everything below `end` for committed: it is what everybody took for it.
+  // State machine safety: the records below `end` that a node considers committed are the same for every node.
   void committed(const StoredLog& log, Offset end, LeaderEpoch epoch);
 
   void fail(std::string what) {

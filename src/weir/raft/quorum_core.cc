@@ -52,7 +52,7 @@ void Core::on(const RequestReceived& received) {
 void Core::on(const ResponseReceived& received) {
   learn(received.response.leader, received.response.epoch);
   if (follower_.on_response(received)) {
-    // Who was asked as the leader and does not lead in this epoch, never will again.
+    // A leader that has resigned never leads the same epoch again.
     const CoreResponse& response = received.response;
     const bool gone = role_ == Role::kFollower && received.from == state_.election.leader && response.epoch == epoch() &&
                       response.error == ErrorCode::kNotLeaderOrFollower;
@@ -103,7 +103,7 @@ void Core::on_request(RequestId request, const VoteRequest& message) {
 }
 
 void Core::on_request(RequestId request, const FetchRequest& message) {
-  // A replica that has heard of a later epoch can follow nobody before the quorum has reached it.
+  // A replica in a later epoch cannot follow any leader until the quorum reaches that epoch.
   learn(kNoBroker, message.epoch);
   if (const ErrorCode wrong = wrong_epoch(message.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
   if (role_ != Role::kLeader) return state_.reply(request, ErrorCode::kNotLeaderOrFollower);
@@ -122,7 +122,7 @@ void Core::on_request(RequestId request, const EndEpochRequest& message) {
   if (wrong != ErrorCode::kNone || message.leader != state_.election.leader || role_ == Role::kLeader) return;
   state_.leader_gone = true;
   if (role_ != Role::kFollower) return;
-  // The best stands at once, the others after it, one by one.
+  // The preferred successor starts an election immediately, and the others at staggered times.
   const auto place =
       std::find(message.successors.begin(), message.successors.end(), state_.options.self.id) - message.successors.begin();
   become_unattached(state_.options.election_spread / 4 * std::min<int64_t>(place, 4));
@@ -133,19 +133,19 @@ void Core::on_request(RequestId request, const VoterRequest& message) {
     if (const ErrorCode wrong = wrong_epoch(message.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
   }
   if (role_ != Role::kLeader) return state_.reply(request, ErrorCode::kNotLeaderOrFollower);
-  // A fixed voter that has been alone gets company: first the log must name it, and the batch that opens an epoch does so.
+  // A static sole voter must be recorded in the log before another is added. The first batch of a new epoch does that.
   if (state_.kraft_version == 0 && state_.log.voters().is_only(state_.self()) && leader_->serving()) {
     state_.kraft_version = kKraftVersionMax;
     stop_leading();
     start_election();
-    return state_.reply(request, ErrorCode::kRequestTimedOut);  // to be asked again
+    return state_.reply(request, ErrorCode::kRequestTimedOut);  // the sender retries
   }
   leader_->on_voter_request(request, message);
 }
 
 void Core::learn(BrokerId leader, LeaderEpoch epoch) {
   if (epoch < state_.election.epoch) return;
-  // No quorum holds so many elections while one of its nodes is away. A node that knows nothing yet believes any epoch.
+  // Ignore an implausibly large jump. A node without any epoch yet accepts every epoch.
   const bool fresh = state_.election.epoch == LeaderEpoch(0);
   if (!fresh && epoch - state_.election.epoch > kEpochJumpMax) return;
   const bool names_other = leader != kNoBroker && leader != state_.options.self.id;
@@ -156,7 +156,7 @@ void Core::learn(BrokerId leader, LeaderEpoch epoch) {
     return become_unattached(state_.options.election_timeout + state_.up_to(state_.options.election_spread));
   }
   if (!names_other || state_.leader_gone || role_ == Role::kFollower || role_ == Role::kLeader) return;
-  // Who asks for intentions because its leader is silent learns nothing from hearing that leader's name.
+  // A prospective node already knows its unresponsive leader; hearing that name again must not end the pre-vote.
   const bool is_new = state_.election.leader == kNoBroker;
   if (is_new || (role_ == Role::kUnattached && state_.election.leader == leader)) follow(leader);
 }
@@ -189,7 +189,7 @@ void Core::run_election() {
   const Election::Outcome outcome = election_.outcome();
   if (outcome == Election::Outcome::kWon) return role_ == Role::kCandidate ? lead() : become_candidate();
   const bool is_late = state_.now >= election_.deadline();
-  // Alone nobody else can win: the write that says so may take its time.
+  // A sole voter has no competitor, so it waits for its vote to reach the disk however long that takes.
   const bool is_alone = state_.log.voters().is_only(state_.self());
   if (outcome == Election::Outcome::kLost || (is_late && !is_alone)) return abandon_election();
   if (is_late) election_.wait_for(state_.options.election_timeout);
@@ -230,7 +230,7 @@ void Core::start_election() {
 void Core::become_candidate() {
   role_ = Role::kCandidate;
   state_.enter_epoch(epoch().next());
-  // Alone, the vote and its outcome are one write.
+  // For a sole voter, the vote and its result are one write.
   if (state_.log.voters().is_only(state_.self())) {
     state_.election.leader = state_.options.self.id;
   } else {
@@ -249,7 +249,7 @@ void Core::lead() {
   leader_->tick();
 }
 
-// Refused, or nobody won in time: back to the leader if there is one, or another try after a while.
+// After a rejection or timeout, follows the known leader if there is one, and otherwise retries after a random delay.
 void Core::abandon_election() {
   if (state_.leader() != kNoBroker) return follow(state_.leader());
   become_unattached(state_.up_to(state_.options.election_spread));

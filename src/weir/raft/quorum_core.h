@@ -1,18 +1,22 @@
-// The metadata quorum's state machine, without I/O: event and time in, actions out. One voter or many, voters and observers.
+// The metadata quorum's state machine. It performs no I/O: it takes an event and the time, and returns actions. It serves voters
+// and observers, in a quorum of any size.
 //
-//              silence of the leader             a majority would vote        a majority votes
+//              fetch timeout                  majority of pre-votes       majority of votes
 //  Follower -----------------------> Prospective ----------------> Candidate ----------------> Leader
 //     ^                                   |      epoch + 1, own vote  |                           |
-//     |  a leader is known                |  refused, or no time left |                           | no majority fetches,
-//     +-------------- Unattached <--------+---------------------------+---------------------------+ removed, leaving
+//     |  leader discovered                |  rejected or timed out    |                           | quorum lost,
+//     +-------------- Unattached <--------+---------------------------+---------------------------+ removed, shutdown
 //
-// A voter that is the only one needs nobody's intention: it is a candidate at once, and leads when its own vote is on disk.
-// An observer is a follower, or unattached while it looks for a leader; it never stands.
+// A sole voter skips the pre-vote and becomes the leader once its own vote is on disk. An observer is a follower, or unattached
+// while it discovers the leader; it never starts an election.
 //
-// Owner    the quorum's driver, which carries out the actions of a step before the next one.
-// Format   Kafka's KRaft: KIP-595, 630, 853, 996, 1186. docs/internals/raft.md says how the parts belong together.
-// Holds    - one leader in an epoch, at most
-//          - what was committed stays in the log of every later leader
+// Owner: the driver (Replica), which performs the actions of each step before the next step.
+//
+// Format: Kafka's KRaft: KIP-595, 630, 853, 996, 1186. docs/internals/raft.md describes how the parts fit together.
+//
+// Invariants:
+// - An epoch has at most one leader.
+// - Committed records are in the log of every later leader.
 #pragma once
 
 #include <memory>
@@ -29,14 +33,14 @@ enum class Role : uint8_t { kUnattached, kFollower, kProspective, kCandidate, kL
 
 class Core {
  public:
-  // `election` as found on disk, `log` as it is there, all of it synced. Nothing happens before the first step, a Tick.
+  // `election` and `log` are the state on disk; the log must be fully synced. The first step must be a Tick.
   Core(CoreOptions options, ElectionState election, LogOutline log);
 
   Actions step(const Event& event, MonoTime now);
-  // A Tick is due then.
+  // The time of the next Tick.
   MonoTime wake_at() const;
 
-  // This node asks to be made a voter from now on.
+  // From now on this node requests to become a voter.
   void seek_vote() { state_.joins = true; }
 
   Role role() const { return role_; }
@@ -45,9 +49,10 @@ class Core {
   Offset high_watermark() const { return state_.high_watermark; }  // exclusive
   const LogOutline& log() const { return state_.log; }
   bool is_voter() const { return state_.is_voter(); }
-  // This node leads, and all that is committed lies below its high watermark: the controller may begin once it has applied that.
+  // Whether this node leads and its high watermark covers all committed records. The controller may activate once it has applied
+  // them.
   bool serving() const { return leader_ != nullptr && leader_->serving(); }
-  // How far the others are, while this node leads.
+  // The progress of the other replicas; null unless this node leads.
   const ReplicaTable* replicas() const { return leader_ == nullptr ? nullptr : &leader_->replicas(); }
 
  private:
@@ -70,16 +75,16 @@ class Core {
   void on_request(RequestId request, const EndEpochRequest& message);
   void on_request(RequestId request, const VoterRequest& message);
 
-  // What a message says about the quorum.
+  // Updates the epoch and leader from a received message.
   void learn(BrokerId leader, LeaderEpoch epoch);
-  // Nothing when `epoch` is the present one.
+  // kNone if `epoch` is the current epoch.
   ErrorCode wrong_epoch(LeaderEpoch epoch) const;
 
   void run_timers();
   void run_follower();
   void run_election();
 
-  // Also a node whose removal has not committed: its log may be the only one that has the record, and then no other can win.
+  // Includes a node whose removal is uncommitted: if only its log has that record, no other node can win.
   bool may_be_candidate() const {
     return state_.options.controller && !leaving_ && state_.log.may_be_voter(state_.self(), state_.high_watermark);
   }

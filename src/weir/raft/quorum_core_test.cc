@@ -1,4 +1,4 @@
-// One core, told what happens. Whole quorums: quorum_schedules_test.cc.
+// Tests of a single core, driven event by event. quorum_schedules_test.cc tests whole quorums.
 #include "weir/raft/quorum_core.h"
 
 #include <gmock/gmock.h>
@@ -18,7 +18,7 @@ VoterSet voters(std::initializer_list<int> ids) {
   return set;
 }
 
-// A log of `ends`: one batch for each epoch, up to that offset.
+// A log with one batch per epoch, ending at the given offsets.
 LogOutline log_of(VoterSet set, std::initializer_list<EpochEnd> ends) {
   LogOutline log({}, std::move(set));
   for (const EpochEnd& one : ends) log.append({log.end(), one.end, one.epoch, std::nullopt});
@@ -26,7 +26,7 @@ LogOutline log_of(VoterSet set, std::initializer_list<EpochEnd> ends) {
   return log;
 }
 
-// Node 1, whose disk is as fast as the test wants.
+// The core of node 1. The test decides when its writes complete.
 class OneCore {
  public:
   explicit OneCore(LogOutline log, ElectionState election = {}, bool controller = true, int16_t kraft_version = kKraftVersionMax)
@@ -42,7 +42,7 @@ class OneCore {
   Actions respond(const Send& send, CoreResponse response) {
     return step(ResponseReceived{send.call, send.to, std::move(response)});
   }
-  // Ticks until something is sent of that kind, saving at once.
+  // Ticks until a request of type `Kind` is sent, completing saves immediately.
   template <typename Kind>
   std::vector<Send> wait_for() {
     for (int i = 0; i < 1000; ++i) {
@@ -53,12 +53,12 @@ class OneCore {
     }
     return {};
   }
-  // Wins an election of three with the vote of node 2.
+  // Wins an election among three voters with the vote of node 2.
   Actions win() {
     const std::vector<Send> pre_votes = wait_for<VoteRequest>();
     Actions actions = respond(pre_votes.at(0), {.epoch = core.epoch(), .vote_granted = true});
     EXPECT_TRUE(actions.save.has_value());
-    EXPECT_THAT(actions.send, IsEmpty()) << "a candidacy is spoken of before it is on disk";
+    EXPECT_THAT(actions.send, IsEmpty()) << "votes were requested before the candidacy was on disk";
     actions = step(Saved());
     actions = respond(actions.send.at(0), {.epoch = core.epoch(), .vote_granted = true});
     EXPECT_EQ(core.role(), Role::kLeader);
@@ -76,8 +76,8 @@ class OneCore {
   Core core;
 };
 
-// Property: a quorum of one needs nobody: its vote and its outcome are one write, in an epoch above every one that was seen; it
-// commits when the record that opens the epoch is on disk. Fails when an epoch is used twice, or something waits for others.
+// Property: a sole voter writes its vote and the result at once, in an epoch above all that it has seen, and commits when the
+// first record of that epoch is on disk. Fails if an epoch is reused, or the node waits for others.
 TEST(QuorumCore, a_single_voter_leads_immediately) {
   for (const int voted_epoch : {0, 3, 9}) {
     OneCore one(log_of(voters({1}), {{LeaderEpoch(5), Offset(40)}}), {.epoch = LeaderEpoch(voted_epoch)});
@@ -92,23 +92,23 @@ TEST(QuorumCore, a_single_voter_leads_immediately) {
     EXPECT_FALSE(actions.save.has_value());
     ASSERT_TRUE(actions.append.has_value());
     EXPECT_TRUE(actions.append->leader_change);
-    EXPECT_EQ(actions.append->batch.voters, voters({1})) << "the log names its voters from now on";
+    EXPECT_EQ(actions.append->batch.voters, voters({1})) << "the log records the voter set";
     EXPECT_FALSE(one.core.serving());
-    EXPECT_FALSE(one.step(Synced{Offset(40)}).commit.has_value()) << "records of older epochs do not commit by themselves";
+    EXPECT_FALSE(one.step(Synced{Offset(40)}).commit.has_value()) << "records of older epochs do not commit on their own";
     EXPECT_EQ(one.step(Synced{one.core.log().end()}).commit, one.core.log().end());
     EXPECT_TRUE(one.core.serving());
     EXPECT_EQ(one.core.wake_at(), kFarFuture) << "a quorum of one has nothing to wait for";
   }
 }
 
-// Property: a quorum of one whose disk hangs leads when the disk answers, however late, and may leave before. Fails when it gives
-// its own election up.
+// Property: a sole voter with a stalled disk becomes the leader when the write completes, however late, and can shut down before
+// then. Fails if it abandons its own election.
 TEST(QuorumCore, a_single_voter_leads_after_a_slow_save) {
   OneCore one(log_of(voters({1}), {{LeaderEpoch(5), Offset(40)}}), {.epoch = LeaderEpoch(3)});
   ASSERT_TRUE(one.step(Tick()).save.has_value());
   for (int i = 0; i < 20; ++i) {
     one.now = std::max(one.now, one.core.wake_at()) + 1s;
-    EXPECT_FALSE(one.step(Tick()).save.has_value()) << "the same epoch, as long as it is being written";
+    EXPECT_FALSE(one.step(Tick()).save.has_value()) << "no new epoch while the write is in progress";
     EXPECT_GT(one.core.wake_at(), one.now);
   }
   EXPECT_TRUE(one.step(Saved()).append.has_value());
@@ -119,7 +119,7 @@ TEST(QuorumCore, a_single_voter_leads_after_a_slow_save) {
   EXPECT_FALSE(leaving.step(Leaving()).append.has_value());
 }
 
-// Property: a vote is on disk before it is spoken, and there is one in an epoch. Fails when a crash could make a node vote twice.
+// Property: a vote is on disk before it is sent, and an epoch gets one vote. Fails if a crash could make a node vote twice.
 TEST(QuorumCore, votes_once_and_after_the_save) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(2)});
   one.step(Tick());
@@ -135,13 +135,13 @@ TEST(QuorumCore, votes_once_and_after_the_save) {
   EXPECT_TRUE(actions.reply[0].response.vote_granted);
 
   EXPECT_FALSE(one.receive(message(3, 3)).reply.at(0).response.vote_granted) << "a second vote in the epoch";
-  EXPECT_TRUE(one.receive(message(2, 3)).reply.at(0).response.vote_granted) << "the same vote, asked for again";
+  EXPECT_TRUE(one.receive(message(2, 3)).reply.at(0).response.vote_granted) << "the same vote, requested again";
   const CoreResponse old = one.receive(message(3, 2)).reply.at(0).response;
   EXPECT_EQ(old.error, ErrorCode::kFencedLeaderEpoch);
   EXPECT_FALSE(old.vote_granted);
 }
 
-// Property: an epoch that no quorum can have reached is not believed. Fails when one broken message uses up all epochs.
+// Property: an implausibly high epoch is ignored. Fails if one corrupt message can exhaust the epochs.
 TEST(QuorumCore, ignores_an_implausible_epoch) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(2)});
   one.step(Tick());
@@ -152,7 +152,7 @@ TEST(QuorumCore, ignores_an_implausible_epoch) {
   }
 }
 
-// Property: votes and intentions go only to logs that are at least as good. Fails when a log that lacks records can win.
+// Property: votes and pre-votes go only to logs that are at least as up to date. Fails if a log that lacks records can win.
 TEST(QuorumCore, votes_only_for_up_to_date_logs) {
   struct Row {
     int last_epoch;
@@ -171,34 +171,34 @@ TEST(QuorumCore, votes_only_for_up_to_date_logs) {
   }
 }
 
-// Property: a node that was cut off disturbs no working leader: who hears the leader has no vote to promise, and no epoch is used
-// up. Fails when one bad cable ends a leadership.
+// Property: a node in contact with its leader rejects pre-votes, so a partitioned node cannot bump the epoch. Fails if one faulty
+// link ends a leadership.
 TEST(QuorumCore, rejects_pre_votes_while_it_has_a_leader) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(2), .leader = BrokerId(2)});
   const std::vector<Send> fetch = one.step(Tick()).send;
   ASSERT_THAT(fetch, SizeIs(1));
   EXPECT_EQ(fetch[0].to, BrokerId(2));
   const VoteRequest pre_vote_request{{BrokerId(3), {}}, LeaderEpoch(2), LeaderEpoch(2), Offset(10), true};
-  EXPECT_TRUE(one.receive(pre_vote_request).reply.at(0).response.vote_granted) << "nothing was heard of the leader yet";
+  EXPECT_TRUE(one.receive(pre_vote_request).reply.at(0).response.vote_granted) << "no contact with the leader yet";
   one.respond(fetch[0], {.leader = BrokerId(2), .epoch = LeaderEpoch(2), .fetch = FetchResult{.high_watermark = Offset(4)}});
   EXPECT_EQ(one.core.high_watermark(), Offset(4));
   EXPECT_FALSE(one.receive(pre_vote_request).reply.at(0).response.vote_granted);
   EXPECT_EQ(one.core.epoch(), LeaderEpoch(2));
 
-  // Two seconds of silence, then it asks for intentions itself.
+  // After the fetch timeout of two seconds, it starts its own pre-vote.
   one.wait_for<VoteRequest>();
   EXPECT_EQ(one.core.role(), Role::kProspective);
   EXPECT_EQ(one.core.epoch(), LeaderEpoch(2));
 }
 
-// Property: the leader counts itself as far as it has synced, the others as far as they have fetched, and commits nothing before
-// a record of its own epoch. Fails when a power cut could take back what was committed.
+// Property: the leader counts its own synced offset and the followers' fetch offsets, and commits nothing before a record of its
+// own epoch. Fails if a power failure could lose committed records.
 TEST(QuorumCore, commits_records_synced_by_a_majority) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(2)});
   one.win();
   const Offset opened = one.core.log().end();
   EXPECT_FALSE(one.receive(one.fetch_of(2, Offset(10), LeaderEpoch(2))).commit.has_value()) << "only records of an older epoch";
-  EXPECT_FALSE(one.receive(one.fetch_of(2, opened, one.core.epoch())).commit.has_value()) << "one disk is no majority";
+  EXPECT_FALSE(one.receive(one.fetch_of(2, opened, one.core.epoch())).commit.has_value()) << "one disk is not a majority";
   EXPECT_EQ(one.step(Synced{opened}).commit, opened);
 
   one.step(Appended{opened + 5});
@@ -208,8 +208,8 @@ TEST(QuorumCore, commits_records_synced_by_a_majority) {
       << "two others have it, without the leader";
 }
 
-// Property: a replica whose log is another one is told where they part, and nothing that it has counts. One that is behind the
-// log gets the snapshot. Fails when records that nobody else has are taken for fetched.
+// Property: a replica with a diverging log gets the diverging epoch and its progress is ignored; a replica behind the log start
+// gets the snapshot. Fails if diverging records count as replicated.
 TEST(QuorumCore, returns_the_divergence_point_or_a_snapshot) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}, {LeaderEpoch(4), Offset(20)}}), {.epoch = LeaderEpoch(4)});
   one.win();
@@ -232,8 +232,8 @@ TEST(QuorumCore, returns_the_divergence_point_or_a_snapshot) {
   EXPECT_FALSE(reported(15, 4).snapshot.has_value());
 }
 
-// Property: a follower cuts its log where the leader says that they part, also when it does not know that epoch, and refuses to
-// cut what is committed. Fails when old records stay, or committed ones go.
+// Property: a follower truncates at the divergence point, even for an epoch that it does not have, and never below the high
+// watermark. Fails if diverging records remain, or committed ones are removed.
 TEST(QuorumCore, truncates_a_diverging_log) {
   struct Row {
     EpochEnd reported;
@@ -254,8 +254,8 @@ TEST(QuorumCore, truncates_a_diverging_log) {
   }
 }
 
-// Property: a controller asks for more only when what it has is on disk; a broker need not wait. Fails when the leader could
-// count a record that a power cut takes from its voter.
+// Property: a controller fetches again only when its log is synced; a broker need not wait. Fails if the leader could count a
+// record that the voter loses in a power failure.
 TEST(QuorumCore, syncs_before_it_fetches) {
   for (const bool controller : {true, false}) {
     OneCore one(log_of(voters({1, 2, 3}), {}), {.epoch = LeaderEpoch(5), .leader = BrokerId(2)}, controller);
@@ -269,8 +269,8 @@ TEST(QuorumCore, syncs_before_it_fetches) {
   }
 }
 
-// Property: records that do not continue the log, or are of a later epoch than the leader's, are not taken. Fails when a late or
-// wrong answer ends up in the log.
+// Property: batches that do not continue the log, or have a later epoch than the leader, are not appended. Fails if a delayed or
+// invalid response reaches the log.
 TEST(QuorumCore, appends_only_contiguous_records) {
   for (const BatchOutline& wrong :
        {BatchOutline{Offset(9), Offset(12), LeaderEpoch(4), {}}, BatchOutline{Offset(11), Offset(12), LeaderEpoch(4), {}},
@@ -282,12 +282,12 @@ TEST(QuorumCore, appends_only_contiguous_records) {
     const std::vector<Send> fetch = one.step(Tick()).send;
     EXPECT_EQ(one.respond(fetch.at(0), response).append_fetched, 0u);
     EXPECT_EQ(one.core.log().end(), Offset(10));
-    EXPECT_EQ(one.respond(fetch.at(0), response).append_fetched, 0u) << "an answer that came twice";
+    EXPECT_EQ(one.respond(fetch.at(0), response).append_fetched, 0u) << "a duplicate response";
   }
 }
 
-// Property: a leader that no majority fetches from gives up by itself, and not while one does. Fails when a leader that is cut
-// off goes on promising, or one slow voter ends a leadership.
+// Property: a leader resigns when no majority fetches from it, and only then. Fails if a partitioned leader keeps leading, or one
+// slow voter ends a leadership.
 TEST(QuorumCore, resigns_without_a_majority) {
   OneCore one(log_of(voters({1, 2, 3}), {}));
   one.win();
@@ -303,8 +303,8 @@ TEST(QuorumCore, resigns_without_a_majority) {
   EXPECT_EQ(one.core.leader(), kNoBroker) << "it does not follow itself";
 }
 
-// Property: a leader that leaves names the voter with the longest log first, and that one stands at once. Fails when a planned
-// restart costs as much as a crash.
+// Property: a resigning leader lists the voter with the longest log first, and that voter starts an election immediately. Fails
+// if a planned restart takes as long as a failover after a crash.
 TEST(QuorumCore, hands_over_when_it_leaves) {
   OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(2)});
   one.win();
@@ -314,7 +314,7 @@ TEST(QuorumCore, hands_over_when_it_leaves) {
   ASSERT_GE(sent.size(), 2u);
   EXPECT_THAT(std::get<EndEpochRequest>(sent[0].message).successors, ElementsAre(BrokerId(3), BrokerId(2)));
   one.pass(60s);
-  EXPECT_EQ(one.core.role(), Role::kUnattached) << "who leaves does not stand again";
+  EXPECT_EQ(one.core.role(), Role::kUnattached) << "a node that is shutting down starts no election";
 
   OneCore next(log_of(voters({1, 2, 3}), {}), {.epoch = LeaderEpoch(2), .leader = BrokerId(2)});
   next.step(Tick());
@@ -323,8 +323,8 @@ TEST(QuorumCore, hands_over_when_it_leaves) {
   EXPECT_EQ(next.core.role(), Role::kProspective);
 }
 
-// Property: one voter changes at a time, the next when that has committed; the last voter stays. Fails when two majorities that
-// do not meet could decide.
+// Property: voter changes happen one at a time, each after the previous one has committed, and the last voter cannot be removed.
+// Fails if two disjoint majorities are possible.
 TEST(QuorumCore, changes_one_voter_at_a_time) {
   OneCore one(log_of(voters({1, 2, 3}), {}));
   one.win();
@@ -343,7 +343,7 @@ TEST(QuorumCore, changes_one_voter_at_a_time) {
   ASSERT_TRUE(removal.append.has_value());
   EXPECT_EQ(removal.append->batch.voters, voters({1, 2}));
   const RequestId removed = one.request;
-  EXPECT_EQ(error(change(VoterRequest::Kind::kRemove, 2)), ErrorCode::kRequestTimedOut) << "the change before is not committed";
+  EXPECT_EQ(error(change(VoterRequest::Kind::kRemove, 2)), ErrorCode::kRequestTimedOut) << "the previous change is not committed";
   one.step(Synced{one.core.log().end()});
   const Actions committed = one.receive(one.fetch_of(2, one.core.log().end(), one.core.epoch()));
   ASSERT_FALSE(committed.reply.empty());
@@ -355,8 +355,8 @@ TEST(QuorumCore, changes_one_voter_at_a_time) {
   EXPECT_EQ(error(change(VoterRequest::Kind::kRemove, 1)), ErrorCode::kInvalidRequest);
 }
 
-// Property: nodes that ask to join become voters when two are caught up, one record after the other. Fails when a quorum of one
-// becomes one of two and stays so, or both come in one record.
+// Property: joining nodes become voters once two are caught up, one record at a time. Fails if the quorum stays at two voters, or
+// both are added in one record.
 TEST(QuorumCore, grows_from_one_voter_to_three) {
   OneCore one(log_of(voters({1}), {}));
   one.step(Tick());
@@ -365,7 +365,7 @@ TEST(QuorumCore, grows_from_one_voter_to_three) {
   const auto catch_up = [&](int id) { return one.receive(one.fetch_of(id, one.core.log().end(), one.core.epoch())); };
   const auto join = [&](int id) { return one.receive(VoterRequest{VoterRequest::Kind::kJoin, voter(id)}); };
   catch_up(2);
-  EXPECT_FALSE(join(2).append.has_value()) << "two voters survive no loss";
+  EXPECT_FALSE(join(2).append.has_value()) << "two voters tolerate no failure";
   EXPECT_FALSE(join(3).append.has_value()) << "it is not caught up";
   const Actions first = catch_up(3);
   ASSERT_TRUE(first.append.has_value());
@@ -377,8 +377,8 @@ TEST(QuorumCore, grows_from_one_voter_to_three) {
   EXPECT_EQ(second.append->batch.voters, voters({1, 2, 3}));
 }
 
-// Property: a node without a leader asks every voter that its log names and the addresses that it was given, in turn. Fails when
-// it depends on one address.
+// Property: a node without a leader probes every voter in its log and its bootstrap addresses in turn. Fails if it depends on one
+// address.
 TEST(QuorumCore, probes_all_known_nodes_for_the_leader) {
   OneCore one(log_of(voters({2, 3}), {}), {.epoch = LeaderEpoch(2)});
   std::vector<BrokerId> asked;
@@ -390,14 +390,14 @@ TEST(QuorumCore, probes_all_known_nodes_for_the_leader) {
   EXPECT_THAT(asked, ElementsAre(BrokerId(2), BrokerId(3), kNoBroker, BrokerId(2), BrokerId(3), kNoBroker));
 }
 
-// Property: a quorum whose only voter was fixed names it in the log before it takes another one. Fails when a log of
-// kraft.version 0 gets a second voter that nobody else would know of, or when such a node can never grow into a cluster.
+// Property: a static sole voter is recorded in the log before another voter is added. Fails if a log with kraft.version 0 gets a
+// second voter that no record shows, or if such a node can never grow into a cluster.
 TEST(QuorumCore, records_a_static_voter_before_adding_another) {
   OneCore one(log_of(voters({1}), {{LeaderEpoch(3), Offset(10)}}), {.epoch = LeaderEpoch(3)}, true, 0);
   Actions actions = one.step(Tick());
   for (int i = 0; i < 10 && !actions.append; ++i) actions = actions.save ? one.step(Saved()) : one.pass(1s);
   ASSERT_TRUE(actions.append.has_value());
-  EXPECT_FALSE(actions.append->batch.voters.has_value()) << "a node alone stays as it was made";
+  EXPECT_FALSE(actions.append->batch.voters.has_value()) << "a single node keeps kraft.version 0";
   one.step(Synced{actions.append->batch.end});
   ASSERT_TRUE(one.core.serving());
   const LeaderEpoch before = one.core.epoch();

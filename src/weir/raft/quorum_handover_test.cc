@@ -1,4 +1,4 @@
-// How a quorum goes from one leader to the next, in the model of quorum_model_test.h without random faults.
+// Leader failover and handover, in the model of quorum_model_test.h without random faults.
 #include <gtest/gtest.h>
 
 #include "weir/raft/quorum_model_test.h"
@@ -8,7 +8,7 @@ namespace {
 
 constexpr int kHandovers = 100;  // seeds for each test
 
-// Until a node other than `not_this` leads and commits; how long that took.
+// The time until a node other than `not_this` leads and commits.
 std::optional<Duration> time_to_lead(QuorumModel& model, int not_this, Duration most) {
   const MonoTime begin = model.now();
   while (model.now() - begin <= most) {
@@ -23,8 +23,8 @@ QuorumModel::Settings three_voters(int seed) {
   return {.seed = static_cast<uint64_t>(seed), .nodes = 3, .initial_voters = model_voters({0, 1, 2}), .slow_sync_percent = 0};
 }
 
-// Property: after the crash of a leader the others agree on another one: 2 s of silence, then an election, rarely a second one.
-// Fails when the nodes get into each other's way.
+// Property: after the leader crashes, the others elect a new one: 2 s of fetch timeout, then one election, rarely two. Fails if
+// split votes persist.
 TEST(QuorumHandover, replaces_a_leader_that_crashed) {
   for (int seed = 1; seed <= kHandovers; ++seed) {
     QuorumModel model(three_voters(seed));
@@ -37,7 +37,7 @@ TEST(QuorumHandover, replaces_a_leader_that_crashed) {
   }
 }
 
-// Property: a leader that leaves is replaced without the silence. Fails when its successor is not told, or is refused.
+// Property: a resigning leader is replaced without the fetch timeout. Fails if its successor is not notified, or is rejected.
 TEST(QuorumHandover, replaces_a_resigning_leader_faster) {
   Duration all{0};
   for (int seed = 1; seed <= kHandovers; ++seed) {
@@ -50,11 +50,11 @@ TEST(QuorumHandover, replaces_a_resigning_leader_faster) {
     ASSERT_TRUE(took.has_value()) << "seed " << seed;
     all += *took;
   }
-  EXPECT_LT(all / kHandovers, 1s) << "a follower waits 2 s for a silent leader";
+  EXPECT_LT(all / kHandovers, 1s) << "a follower waits 2 s for an unresponsive leader";
 }
 
-// Property: a leader can be removed: it leads until its removal has committed, then the others go on, and it follows them. Fails
-// when it counts itself to the end, or nobody takes over.
+// Property: a removed leader leads until its removal has committed, then follows the new leader. Fails if it keeps counting
+// itself toward the majority, or no voter takes over.
 TEST(QuorumHandover, removes_the_leader) {
   for (int seed = 1; seed <= kHandovers; ++seed) {
     QuorumModel model(three_voters(seed));
@@ -70,7 +70,7 @@ TEST(QuorumHandover, removes_the_leader) {
   }
 }
 
-// Property: a voter that was cut off comes back without ending the leadership. Fails when it opened epochs by itself meanwhile.
+// Property: a partitioned voter rejoins without ending the leadership. Fails if it bumped its epoch while it was isolated.
 TEST(QuorumHandover, keeps_the_leader_when_a_voter_comes_back) {
   for (int seed = 1; seed <= kHandovers; ++seed) {
     QuorumModel model(three_voters(seed));
@@ -92,8 +92,8 @@ TEST(QuorumHandover, keeps_the_leader_when_a_voter_comes_back) {
   }
 }
 
-// Property: one node that others join becomes a quorum of three by itself. Fails when joiners are not found caught up, or the
-// growth stops at two.
+// Property: a single voter automatically grows to three voters as nodes join. Fails if joining nodes are never considered caught
+// up, or growth stops at two.
 TEST(QuorumHandover, grows_to_three_voters) {
   for (int seed = 1; seed <= kHandovers; ++seed) {
     QuorumModel model({.seed = static_cast<uint64_t>(seed), .nodes = 4, .initial_voters = model_voters({0}), .joins = true});

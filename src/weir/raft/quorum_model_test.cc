@@ -8,7 +8,7 @@ namespace weir::raft {
 namespace {
 
 constexpr int kStepsAtOnceMax = 1000;
-constexpr size_t kFetchedBatchesMax = 3;  // few, so that a fetch may end before the record that opens an epoch
+constexpr size_t kFetchedBatchesMax = 3;  // small, so that a fetch can end before the first record of an epoch
 
 SnapshotId id_after(const StoredBatch& batch) { return {batch.outline.end, batch.outline.epoch}; }
 
@@ -60,7 +60,7 @@ void QuorumModel::run_until(MonoTime when) {
     const MonoTime next = due_.empty() ? node->wake_at : std::min(node->wake_at, due_.top().when);
     if (next > when) break;
     steps_now_ = next > now_ ? 0 : steps_now_ + 1;
-    if (steps_now_ > kStepsAtOnceMax) return checker_.fail("the cores work without end while no time goes by");
+    if (steps_now_ > kStepsAtOnceMax) return checker_.fail("livelock: the cores keep stepping while time does not advance");
     now_ = std::max(now_, next);
     if (due_.empty() || node->wake_at < due_.top().when) {
       step(static_cast<int>(node - nodes_.begin()), Tick());
@@ -110,7 +110,7 @@ void QuorumModel::crash(int node) {
   one.log.resize(static_cast<size_t>(random_.between(static_cast<int64_t>(one.synced), static_cast<int64_t>(one.log.size()))));
   one.synced = one.log.size();
   one.syncing = false;
-  // An election state that was being written is there or is not.
+  // An election state that was being written may or may not survive.
   if (!one.saves.empty() && random_.chance(30)) one.election = one.saves.front();
   one.saves.clear();
 }
@@ -188,7 +188,7 @@ void QuorumModel::carry_out(int node, Actions& actions, const StoredLog& fetched
   if (actions.commit) checker_.committed(one.log, *actions.commit, one.core->epoch());
   for (const Send& message : actions.send) send(node, message);
   for (const Reply& message : actions.reply) reply(node, message);
-  // Last: these may end the node.
+  // These come last because they may crash the node.
   if (actions.save && actions.save->voted != kNoBroker) on_moment(node, Moment::kSaves);
   if (actions.append && actions.append->batch.voters) on_moment(node, Moment::kNamesVoters);
   if (actions.commit) on_moment(node, Moment::kCommits);
@@ -245,7 +245,7 @@ void QuorumModel::fetch_snapshot(int node, SnapshotId id) {
 }
 
 void QuorumModel::send(int node, const Send& message) {
-  // One of the addresses that the node was given: any node, itself included.
+  // A bootstrap address may be any node, including the sender.
   const int to = message.to == kNoBroker ? static_cast<int>(random_.below(nodes_.size())) : message.to.value() - 1;
   const auto failed = [this, node, call = message.call] { step(node, RequestFailed{call}); };
   if (to == node || lost(node, to)) {
@@ -266,7 +266,7 @@ void QuorumModel::send(int node, const Send& message) {
 
 void QuorumModel::reply(int node, const Reply& reply) {
   const auto found = pending_requests_.find(reply.request);
-  if (found == pending_requests_.end()) return;  // a voter change that the test asked for
+  if (found == pending_requests_.end()) return;  // a voter change sent by the test
   const PendingRequest pending = found->second;
   pending_requests_.erase(found);
   if (lost(node, pending.from)) return;

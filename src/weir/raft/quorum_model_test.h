@@ -1,7 +1,7 @@
-// A whole quorum in one test: cores in simulated time, with a network that loses and delays, and disks that forget what was not
-// synced when their node crashes. One seed gives one run.
+// A model of a whole quorum: cores in simulated time, a network that loses and delays messages, and disks that lose unsynced data
+// in a crash. A seed determines the run.
 //
-// Owner    a test. What goes wrong, and when, is decided by who drives it.
+// Owner: a test, which decides when faults occur.
 #pragma once
 
 #include <functional>
@@ -18,19 +18,19 @@
 
 namespace weir::raft {
 
-Voter model_voter(int node);  // nodes count from 0, their ids from 1
+Voter model_voter(int node);  // nodes are numbered from 0, their IDs from 1
 VoterSet model_voters(std::initializer_list<int> nodes);
 
 class QuorumModel {
  public:
-  // Moments after which a fault hurts most.
+  // The moments at which a fault is most dangerous.
   enum class Moment : uint8_t { kSaves, kNamesVoters, kCommits };
 
   struct Settings {
     uint64_t seed = 0;
     int nodes = 3;
-    VoterSet initial_voters;  // formatted with this set; the others begin without one
-    bool joins = false;       // all ask to become voters
+    VoterSet initial_voters;  // these nodes are formatted with the set; the others start without one
+    bool joins = false;       // all nodes request to become voters
     unsigned lost_percent = 0;
     unsigned slow_sync_percent = 10;
     PlantedBugs planted;
@@ -42,23 +42,23 @@ class QuorumModel {
   void after(Duration delay, std::function<void()> run);
 
   void start(int node);
-  // Keeps what was synced, and some of the rest.
+  // Keeps the synced data and a random part of the rest.
   void crash(int node);
   void leave(int node) { step(node, Leaving()); }
   void cut(int from, int to, bool off) { cut_[from][to] = off; }
   void heal();
-  // A batch of the node that leads, or takes itself for the leader.
+  // Appends a batch if `node` considers itself the leader.
   bool append(int node);
-  // Asks `node` for another voter set; nobody waits for the answer.
+  // Sends a voter change to `node` and ignores the response.
   void ask_for_voters(int node, VoterRequest::Kind kind, int voter);
-  // A snapshot up to some committed batch; the log before it goes.
+  // Takes a snapshot at a random committed batch and moves the log start to it.
   void take_snapshot(int node);
 
   int nodes() const { return settings_.nodes; }
   bool up(int node) const { return nodes_[node].core != nullptr; }
   const Core& core(int node) const { return *nodes_[node].core; }
   const StoredLog& log(int node) const { return nodes_[node].log; }
-  // The node that leads in the latest epoch and can commit; -1: none.
+  // The node that leads the latest epoch and can commit, or -1.
   int serving_leader() const;
   MonoTime now() const { return now_; }
   Prng& random() { return random_; }
@@ -78,7 +78,7 @@ class QuorumModel {
     std::unique_ptr<Core> core;
     int process = 0;
     MonoTime wake_at = kFarFuture;
-    std::vector<ElectionState> saves;  // under way, in order
+    std::vector<ElectionState> saves;  // in progress, in order
     MonoTime saves_done;
     bool syncing = false;
     size_t sync_target = 0;
@@ -88,10 +88,10 @@ class QuorumModel {
   struct Due {
     MonoTime when;
     uint64_t order;
-    mutable std::function<void()> run;  // moved out when its time has come
+    mutable std::function<void()> run;  // moved out when due
     bool operator<(const Due& other) const { return std::tie(other.when, other.order) < std::tie(when, order); }
   };
-  // A request that somebody has yet to answer.
+  // A request that awaits its response.
   struct PendingRequest {
     int from;
     int process;
@@ -116,7 +116,7 @@ class QuorumModel {
   Settings settings_;
   Prng random_;
   MonoTime now_{1};
-  int steps_now_ = 0;  // since time went on
+  int steps_now_ = 0;  // since the time last advanced
   uint64_t order_ = 0;
   uint64_t next_content_ = 1;
   RequestId next_request_ = 1;

@@ -1,4 +1,4 @@
-// Rules of Raft that random schedules seldom put to the test, each in the schedule that needs it.
+// Targeted schedules for the Raft rules that random schedules rarely exercise.
 #include <gtest/gtest.h>
 
 #include "weir/raft/quorum_model_test.h"
@@ -7,7 +7,7 @@ namespace weir::raft {
 namespace {
 
 constexpr int kRuns = 60;                 // seeds for each rule
-constexpr Duration kPollInterval = 50us;  // shorter than any message takes
+constexpr Duration kPollInterval = 50us;  // shorter than any message delay
 
 QuorumModel::Settings settings_of(int seed, PlantedBugs planted) {
   return {.seed = static_cast<uint64_t>(seed),
@@ -27,7 +27,7 @@ bool run_until_true(QuorumModel& model, Duration most, Condition condition) {
   return true;
 }
 
-// The node that takes itself for the leader in the latest epoch; -1: none.
+// The node that considers itself the leader of the latest epoch, or -1.
 int latest_leader(const QuorumModel& model) {
   int leader = -1;
   for (int node = 0; node < model.nodes(); ++node) {
@@ -45,8 +45,9 @@ void cut_off(QuorumModel& model, int node, bool off) {
   }
 }
 
-// A leader writes a record that nobody else gets and crashes; so does the next one, a moment after it has won. The first one is
-// back and brings its old record to the third node: that is a majority, but the second one could still win and take it away.
+// A leader appends a record that is not replicated, and crashes. The next leader crashes just after its election. The first
+// returns and replicates its old record to the third node. A majority now has the record, but the second node could still win and
+// overwrite it.
 std::string old_record_comes_back(int seed, PlantedBugs planted) {
   QuorumModel model(settings_of(seed, planted));
   if (!run_until_true(model, 20s, [&] { return model.serving_leader() >= 0; })) return model.violation();
@@ -76,8 +77,8 @@ std::string old_record_comes_back(int seed, PlantedBugs planted) {
   return model.violation();
 }
 
-// Two nodes that do not hear each other stand for election. The third one votes for the first, crashes while it writes that down,
-// and is asked by the other.
+// Two nodes that cannot reach each other start elections. The third votes for one, crashes while writing the vote, and then gets
+// the other's request.
 std::string voter_forgets(int seed, PlantedBugs planted) {
   QuorumModel model(settings_of(seed, planted));
   model.cut(0, 1, true);
@@ -97,7 +98,7 @@ std::string voter_forgets(int seed, PlantedBugs planted) {
   return model.violation();
 }
 
-// The first seed whose run violates something; 0: none.
+// The first seed with a violation, or 0.
 template <typename Schedule>
 int first_violation(Schedule schedule, PlantedBugs planted) {
   for (int seed = 1; seed <= kRuns; ++seed) {
@@ -106,13 +107,14 @@ int first_violation(Schedule schedule, PlantedBugs planted) {
   return 0;
 }
 
-// Property: a record of an older epoch commits only with one of the present epoch. Fails when a majority that has it is enough.
+// Property: a record of an older epoch commits only together with one of the current epoch. Fails if replication to a majority is
+// sufficient.
 TEST(QuorumRules, an_old_record_commits_with_a_new_one) {
   EXPECT_EQ(first_violation(&old_record_comes_back, {}), 0);
   EXPECT_GT(first_violation(&old_record_comes_back, {.commit_old_epoch = true}), 0);
 }
 
-// Property: a vote is on disk before it is spoken. Fails when a node that crashed can vote twice in one epoch.
+// Property: a vote is on disk before it is sent. Fails if a node can vote twice in one epoch across a crash.
 TEST(QuorumRules, a_vote_survives_a_crash) {
   EXPECT_EQ(first_violation(&voter_forgets, {}), 0);
   EXPECT_GT(first_violation(&voter_forgets, {.vote_before_sync = true}), 0);

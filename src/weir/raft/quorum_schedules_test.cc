@@ -1,4 +1,4 @@
-// Quorums under random faults: the model of quorum_model_test.h, driven by one seed.
+// Quorums under random faults, in the model of quorum_model_test.h. A seed determines each schedule.
 #include <gtest/gtest.h>
 
 #include <fmt/format.h>
@@ -10,17 +10,17 @@ namespace {
 
 constexpr int kSeeds = 500;
 constexpr Duration kFaults = 25s;
-// Silence of an old leader, and several elections that end in a draw.
+// Allows for the old leader's timeout and several split votes.
 constexpr Duration kElected = 12s;
 
-// Faults until `kFaults` have gone by. After them a majority must get on by itself.
+// Injects faults for `kFaults`. Afterwards a majority must recover on its own.
 class Schedule {
  public:
   Schedule(uint64_t seed, PlantedBugs planted) : choice_(seed ^ 0xC0FFEE), model_(settings(seed, planted)) {
     model_.on_moment = [this](int node, QuorumModel::Moment moment) { react(node, moment); };
   }
 
-  // What was violated; empty: nothing.
+  // Returns the violation, or an empty string.
   std::string run_faults() {
     write_on();
     fault();
@@ -62,7 +62,7 @@ class Schedule {
     if (!model_.up(node)) model_.start(node);
   }
 
-  // Some nodes on each side; or one direction only.
+  // Partitions the network into two sides, in both directions or only one.
   void part() {
     const bool one_way = choice_.chance(30);
     const uint64_t side = choice_.below(1ull << model_.nodes());
@@ -103,7 +103,7 @@ class Schedule {
   void change_voters() {
     const int leader = model_.serving_leader();
     if (leader < 0) return;
-    // Two at a time, of which the second must wait.
+    // Send two changes together; the second must wait.
     for (int i = 0; i < 2; ++i) {
       const int voter = any_node();
       const bool there = model_.core(leader).log().voters().find(model_voter(voter).id) != nullptr;
@@ -111,7 +111,7 @@ class Schedule {
     }
   }
 
-  // Crashes and partitions just when something is decided.
+  // Injects crashes and partitions right after votes, voter changes and commits.
   void react(int node, QuorumModel::Moment moment) {
     if (calm_) return;
     const bool names_voters = moment == QuorumModel::Moment::kNamesVoters;
@@ -124,7 +124,7 @@ class Schedule {
   void recover() {
     calm_ = true;
     model_.heal();
-    // One voter may stay away where the others are a majority whatever set they go by.
+    // One voter may stay down if the others are a majority of every voter set in use.
     const int away = choice_.chance(50) ? any_node() : -1;
     bool spared = true;
     for (int node = 0; node < model_.nodes(); ++node) {
@@ -139,13 +139,13 @@ class Schedule {
       restart(away);
     }
     const MonoTime healed = model_.now();
-    // Restarts that were due come within their time; a node that was to leave is started anew.
+    // Scheduled restarts still happen, and a node that was shutting down is restarted.
     while (!recovered() && model_.violation().empty()) {
       if (model_.now() - healed > kElected) return model_.checker().fail("a healthy majority did not agree on a leader in time");
       model_.run_until(model_.now() + 50ms);
     }
   }
-  // One leader that commits, and everybody who is there follows it and knows what it committed.
+  // Whether a leader commits, and every running node follows it and is close to its high watermark.
   bool recovered() {
     const int leader = model_.serving_leader();
     if (leader < 0) return false;
@@ -170,9 +170,9 @@ int seed_that_finds(PlantedBugs planted) {
   return -1;
 }
 
-// Property: under loss, delay, crashes that forget what was not synced, partitions and changing voters, an epoch has one leader,
-// equal offsets and epochs mean equal logs, every leader has what was committed before it, what was committed never changes, and
-// a healthy majority soon has a leader. Fails when the core breaks a rule of Raft, or stops.
+// Property: under message loss, delays, crashes that lose unsynced data, partitions and voter changes, an epoch has one leader,
+// logs with the same offset and epoch match, every leader has all committed records, committed records never change, and a
+// healthy majority soon elects a leader. Fails if the core violates Raft's safety or liveness.
 TEST(QuorumSchedules, preserve_committed_records) {
   size_t leaders = 0;
   size_t committed = 0;
@@ -182,13 +182,13 @@ TEST(QuorumSchedules, preserve_committed_records) {
     leaders += schedule.model().checker().leaders();
     committed += schedule.model().checker().committed_batches();
   }
-  // The schedules are worth something only if much is decided in them.
+  // The schedules are useful only if they contain many elections and commits.
   EXPECT_GT(leaders, 4u * kSeeds);
   EXPECT_GT(committed, 50u * kSeeds);
 }
 
-// Property: each of these rules of the core is needed, and the schedules show it. Fails when one is left out and 500 seeds see
-// nothing. The other rules: quorum_rules_test.cc.
+// Property: the schedules detect the removal of each of these rules. Fails if 500 seeds miss one. quorum_rules_test.cc covers the
+// other rules.
 TEST(QuorumSchedules, find_each_planted_bug) {
   EXPECT_GT(seed_that_finds({.two_changes = true}), 0);
   EXPECT_GT(seed_that_finds({.leader_counts_unsynced = true}), 0);

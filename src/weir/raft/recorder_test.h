@@ -1,4 +1,4 @@
-// A state machine for tests, which remembers what the quorum hands over.
+// A state machine for tests that records the values applied to it.
 #pragma once
 
 #include <string>

@@ -12,10 +12,10 @@ using runtime::Task;
 
 namespace {
 
-constexpr size_t kApplyBytes = 1u << 20;         // read at once
-constexpr Duration kCallTimeout = 1s;            // of a request to another node
-constexpr Duration kSnapshotTimeout = 5s;        // of one piece
-constexpr Duration kResignationTimeout = 500ms;  // for the other voters to hear that this node leads no more
+constexpr size_t kApplyBytes = 1u << 20;         // per read
+constexpr Duration kCallTimeout = 1s;            // for a request to another node
+constexpr Duration kSnapshotTimeout = 5s;        // per chunk
+constexpr Duration kResignationTimeout = 500ms;  // for EndQuorumEpoch to reach the other voters
 
 }  // namespace
 
@@ -28,7 +28,7 @@ Replica::Replica(storage::LogServices services, QuorumOptions options, StateMach
       peers_(services.environment, options_),
       tasks_(services.environment.executor) {}
 
-// ---- Life
+// ---- Lifecycle
 
 Task<Result<void>> Replica::start() {
   WEIR_CO_TRY(RecoveredLog found, co_await store_.open());
@@ -90,7 +90,7 @@ std::string Replica::describe_wait() const {
 
 Task<void> Replica::hand_over() {
   closing_ = true;
-  // A leader without a majority gives up by itself; then its appends end too.
+  // This terminates: a leader without a majority resigns, which fails its appends.
   while (!pending_appends_.empty() && !failure_) (void)co_await settled_.wait(environment_.executor);
   leave();
   const Deadline patience = Deadline::at(environment_.executor.now() + kResignationTimeout);
@@ -114,7 +114,7 @@ Task<Result<void>> Replica::close() {
   const Result<void> joined = co_await tasks_.join();
   WEIR_ASSERT(joined.has_value());
   if (!failure_) co_return co_await store_.log().close();
-  // Whatever happened, nothing of the log may be left running.
+  // No log task may be left running, even after a failure.
   co_await store_.log().abandon();
   co_return fail(*failure_);
 }
@@ -138,7 +138,7 @@ void Replica::fail_with(const Error& error) {
   leave();
 }
 
-// The core's last step: nobody waits for a leader that is gone.
+// The core's last step. A leader resigns, so that the others need not wait for a timeout.
 void Replica::leave() {
   if (leaving_) return;
   leaving_ = true;
@@ -170,7 +170,7 @@ void Replica::process_inputs() {
   if (!writing_ && !leaving_ && core_->wake_at() != kFarFuture) environment_.executor.arm(*this, core_->wake_at());
 }
 
-// What an event says of the log may have changed since it was queued. False when it says nothing any more.
+// Updates a queued event to the current state of the log. Returns false if the event no longer applies.
 bool Replica::refresh_event(Event& event) const {
   if (auto* synced = std::get_if<Synced>(&event)) synced->end = std::min(store_.log().durable_end(), core_->log().end());
   if (auto* changed = std::get_if<SnapshotsChanged>(&event)) {
@@ -185,7 +185,7 @@ void Replica::step(Input input) {
   fetched_ = std::move(input.records);
   Actions actions = core_->step(input.event, environment_.executor.now());
   if (core_->role() != Role::kLeader) {
-    // Nobody knows yet whether the next leader has them.
+    // It is unknown whether the next leader will commit these appends.
     pending_appends_.for_each([&](PendingAppend& appending) {
       if (appending.end <= core_->high_watermark()) return;
       appending.finish(fail(ErrorCode::kNotController, "this node is no longer the leader of the metadata quorum"));
@@ -221,7 +221,7 @@ Task<Result<void>> Replica::write_files(const Actions& actions) {
   co_return Result<void>();
 }
 
-// What a step asks for once its files are written.
+// Performs the actions that follow a step's file writes.
 void Replica::finish(Actions actions) {
   Result<void> appended;
   if (actions.append_fetched > 0) appended = append_fetched(actions.append_fetched);
@@ -352,7 +352,7 @@ Task<void> Replica::apply_loop(Replica* self) {
   self->notify_leadership();
 }
 
-// False when there is nothing to apply now.
+// Returns false if there is nothing to apply.
 Task<Result<bool>> Replica::apply_some() {
   notify_leadership();
   if (failure_) co_return false;
@@ -377,7 +377,7 @@ Task<Result<bool>> Replica::apply_some() {
   co_return true;
 }
 
-// Tells the machine who leads, and whether this node does.
+// Reports leadership changes to the state machine.
 void Replica::notify_leadership() {
   const bool serving = core_->serving() && !failure_;
   if (leading_ && (!serving || *leading_ != core_->epoch())) {
@@ -399,7 +399,7 @@ void Replica::notify_leadership() {
     machine_.on_leading(*leading_);
     changed_.notify_all();
   }
-  // A record of the leader's own epoch has all that was committed before it behind it.
+  // A record of the leader's own epoch follows everything that was committed before that epoch.
   const bool of_this_epoch = applier_.snapshot_id().epoch == core_->epoch();
   if (!caught_up_ && leader_high_watermark_ && of_this_epoch && applier_.end() >= *leader_high_watermark_) {
     caught_up_ = true;
@@ -407,7 +407,7 @@ void Replica::notify_leadership() {
   }
 }
 
-// ---- The contract's entry
+// ---- Quorum::open
 
 Task<Result<std::unique_ptr<Quorum>>> Quorum::open(storage::LogServices services, QuorumOptions options, StateMachine& machine) {
   auto replica = std::make_unique<Replica>(services, std::move(options), machine);

@@ -1,14 +1,17 @@
-// One node of the metadata quorum: feeds the core with what happens, and carries out what it says.
+// One node of the metadata quorum, and the driver of its core: it feeds events to the core and performs the resulting actions.
 //
-// Owner    whoever called Quorum::open.
-// Shard    the metadata shard.
-// Holds    - the actions of a step are carried out, or for appends queued, before the next step
-//          - the state machine is called from one task only, outside of any step
-//          - after a failure of the log nothing is decided, appended or applied any more
+// One task syncs the log and one applies committed batches. Each outgoing request and each snapshot fetch has its own task. The
+// code is in replica.cc (lifecycle, steps, actions), replica_leading.cc (appends, snapshots, description) and replica_requests.cc
+// (incoming requests).
 //
-// Tasks: one syncs the log, one applies what is committed; one for each request to another node, and for a snapshot that is
-// fetched. Files: replica.cc (life, steps and actions), replica_leading.cc (appends, snapshots, what others see),
-// replica_requests.cc (requests of other nodes).
+// Owner: the caller of Quorum::open.
+//
+// Shard: the metadata shard.
+//
+// Invariants:
+// - The actions of a step are performed before the next step; appends are at least queued.
+// - The state machine is called from one task only, never inside a step.
+// - After a log failure the node no longer votes, appends or applies.
 #pragma once
 
 #include <deque>
@@ -26,7 +29,7 @@ class Replica final : public Quorum, private runtime::Timer {
   Replica(storage::LogServices services, QuorumOptions options, StateMachine& machine);
 
   runtime::Task<Result<void>> start();
-  // After a start that failed: nothing of the log may be left running when this is destroyed.
+  // Call it after a failed start(), so that no log task is running at destruction.
   runtime::Task<void> abandon();
 
   runtime::Task<Result<void>> ready(rpc::Patience patience) override;
@@ -44,12 +47,12 @@ class Replica final : public Quorum, private runtime::Timer {
   runtime::Task<Result<void>> close() override;
 
  private:
-  // What the core is told, with the records that came with it.
+  // An event for the core, with the records that arrived with it.
   struct Input {
     Event event;
     SharedBytes records;
   };
-  // An append that waits until it is committed and applied. In the frame of its coroutine.
+  // An append that waits to be committed and applied. It lives in its coroutine's frame.
   struct PendingAppend : ListHook {
     explicit PendingAppend(Offset end) : end(end) {}
     const Offset end;
@@ -61,7 +64,7 @@ class Replica final : public Quorum, private runtime::Timer {
       waiter.notify_all();
     }
   };
-  // A request of another node that waits for the core's answer. In the frame of its coroutine.
+  // An incoming request that waits for the core's response. It lives in its coroutine's frame.
   struct PendingRequest : ListHook {
     explicit PendingRequest(RequestId id) : id(id) {}
     const RequestId id;
@@ -73,7 +76,7 @@ class Replica final : public Quorum, private runtime::Timer {
     LoadedSnapshot snapshot;
   };
 
-  // A request of another node that is being answered: close() waits for it.
+  // Counts an incoming request while it is handled, so that close() can wait for it.
   struct RequestScope {
     explicit RequestScope(Replica& replica) : replica(replica) { ++replica.active_requests_; }
     ~RequestScope() {
@@ -131,39 +134,39 @@ class Replica final : public Quorum, private runtime::Timer {
   Store store_;
   Applier applier_;
   Peers peers_;
-  std::unique_ptr<Core> core_;  // from the end of start() on
+  std::unique_ptr<Core> core_;  // set at the end of start()
   int16_t kraft_version_ = 0;
 
   std::deque<Input> inputs_;
-  SharedBytes fetched_;       // with the step under way
-  bool writing_ = false;      // a step's files are being written: the next one waits
-  uint64_t truncations_ = 0;  // of the log
+  SharedBytes fetched_;       // the records of the current step
+  bool writing_ = false;      // a step's files are being written; the next step waits
+  uint64_t truncations_ = 0;  // lets a read detect a concurrent truncation
   uint64_t snapshot_attempts_ = 0;
-  std::optional<Received> received_;   // fetched, not yet asked for
-  std::optional<Received> installed_;  // the log goes on after it; the machine has not seen it
+  std::optional<Received> received_;   // fetched, not yet installed
+  std::optional<Received> installed_;  // installed in the log, not yet applied
   RequestId next_request_ = 1;
   IntrusiveList<PendingRequest> pending_requests_;
   IntrusiveList<PendingAppend> pending_appends_;
   size_t active_requests_ = 0;
-  size_t pending_resignations_ = 0;  // under way
+  size_t pending_resignations_ = 0;  // EndQuorumEpoch requests in flight
 
-  std::optional<LeaderEpoch> leading_;                                           // as the machine knows
-  std::pair<BrokerId, LeaderEpoch> notified_leader_{kNoBroker, kNoLeaderEpoch};  // of the leader
-  std::optional<Offset> leader_high_watermark_;  // by the leader, when this node had its first records from it
-  bool caught_up_ = false;                       // has applied all of that
-  std::optional<Error> cluster_mismatch_;        // by a node of another cluster
-  std::optional<Error> last_failure_;            // why the latest request that failed did
-  runtime::WaitQueue changed_;                   // whoever waits for ready()
-  runtime::WaitQueue settled_;                   // an append, an answer or a farewell has ended
+  std::optional<LeaderEpoch> leading_;                                           // as reported to the state machine
+  std::pair<BrokerId, LeaderEpoch> notified_leader_{kNoBroker, kNoLeaderEpoch};  // likewise
+  std::optional<Offset> leader_high_watermark_;                                  // in the first fetch response with records
+  bool caught_up_ = false;                                                       // everything below that offset is applied
+  std::optional<Error> cluster_mismatch_;                                        // a peer reported another cluster ID
+  std::optional<Error> last_failure_;                                            // of the last request, if it failed
+  runtime::WaitQueue changed_;                                                   // callers of ready()
+  runtime::WaitQueue settled_;  // an append, a request or a resignation has completed
   runtime::WaitQueue to_sync_;
   runtime::WaitQueue to_apply_;
 
   std::optional<Error> failure_;
-  bool closing_ = false;      // takes no work
-  bool leaving_ = false;      // the core was told, and makes no step any more
-  bool stopping_ = false;     // loops end
-  runtime::StopSource stop_;  // requests to other nodes
-  runtime::TaskGroup tasks_;  // last: its frames use what is above
+  bool closing_ = false;      // no new work is accepted
+  bool leaving_ = false;      // the core has taken its last step
+  bool stopping_ = false;     // the loops exit
+  runtime::StopSource stop_;  // cancels outgoing requests
+  runtime::TaskGroup tasks_;  // last: its tasks use all of the above
 };
 
 }  // namespace weir::raft

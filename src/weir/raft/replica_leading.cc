@@ -1,4 +1,4 @@
-// What the state machine's owner asks of the quorum: appends, snapshots, a description.
+// The operations for the state machine's owner: appends, snapshots and the quorum description.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -12,7 +12,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr Duration kObserverSession = 5min;  // who has not fetched for longer is no observer any more
+constexpr Duration kObserverSession = 5min;  // an observer is not listed after this long without a fetch
 
 // Errors: kRecordListTooLarge.
 Result<Bytes> encoded_batch(const BatchPlace& place, const std::vector<Bytes>& values) {
@@ -64,7 +64,7 @@ Task<Result<Offset>> Replica::append_all(std::vector<std::vector<Bytes>> batches
 
 Task<Result<SnapshotId>> Replica::write_snapshot(std::vector<Bytes> values, TimestampMs last_timestamp) {
   if (const auto error = unavailable_error()) co_return fail(*error);
-  // What was applied is committed and synced.
+  // The applied state is committed and synced.
   const SnapshotId id = applier_.snapshot_id();
   const uint64_t bytes_before = applier_.bytes_since_snapshot();
   SnapshotContent content{last_timestamp, applier_.control().voters, std::move(values)};

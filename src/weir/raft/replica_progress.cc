@@ -24,7 +24,7 @@ ReplicaProgress& ReplicaTable::entry(const ReplicaKey& replica) {
 void ReplicaTable::fetched(const ReplicaKey& replica, Offset offset, Offset leader_end, MonoTime now) {
   if (replica.id == kNoBroker) return;
   ReplicaProgress& progress = entry(replica);
-  // It has everything now, or it has what was everything when it asked before: under load nobody ever has the last record.
+  // Reaching the log end as of the previous fetch also counts, because under load no replica ever has the very last record.
   if (offset >= leader_end) {
     progress.caught_up = now;
     progress.was_caught_up = true;

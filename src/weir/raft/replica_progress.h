@@ -1,6 +1,6 @@
-// How far each replica has fetched, as its leader knows it.
+// The leader's record of each replica's fetch progress.
 //
-// Owner    the core's leader; it begins empty with every leadership.
+// Owner: Leader. It starts empty in every epoch.
 #pragma once
 
 #include <vector>
@@ -12,28 +12,28 @@ namespace weir::raft {
 
 struct ReplicaProgress {
   ReplicaKey replica;
-  Offset end{0};        // what it asked for last: a voter has everything below on disk
-  MonoTime last_fetch;  // of any kind, also one that showed another log
-  MonoTime caught_up;   // the last time at which it had all that the leader had
+  Offset end{0};        // the last fetch offset; a voter has synced everything below it
+  MonoTime last_fetch;  // including diverging and snapshot fetches
+  MonoTime caught_up;   // when it last had the leader's whole log
   bool was_caught_up = false;
   Offset leader_end{0};  // at last_fetch
 };
 
 class ReplicaTable {
  public:
-  // Observers beyond so many push out the one that was silent longest.
+  // Beyond this limit, the replica with the oldest fetch is evicted.
   static constexpr size_t kReplicasMax = 10'000;
 
-  // Who gives no id copies nothing, and is not kept.
+  // Records a fetch that reports no progress. A fetch without a replica ID is not tracked.
   void touch(const ReplicaKey& replica, MonoTime now) {
     if (replica.id != kNoBroker) entry(replica).last_fetch = now;
   }
   void fetched(const ReplicaKey& replica, Offset offset, Offset leader_end, MonoTime now);
 
-  // Nothing for one that did not fetch yet.
+  // Null for a replica that has not fetched yet.
   const ReplicaProgress* find(const ReplicaKey& replica) const;
   const std::vector<ReplicaProgress>& all() const { return replicas_; }
-  // It had all records within the last `lag`.
+  // Whether the replica had all records at some time within the last `lag`.
   bool caught_up(const ReplicaKey& replica, MonoTime now, Duration lag) const;
 
  private:

@@ -1,4 +1,4 @@
-// What other nodes ask on the controller listener.
+// The handlers for requests from other nodes on the controller listener.
 #include <algorithm>
 
 #include "weir/base/internal_topics.h"
@@ -12,8 +12,8 @@ using runtime::Task;
 
 namespace {
 
-constexpr size_t kResponseBytesMax = 8u << 20;  // of records, whatever was asked for
-constexpr Duration kWriteTimeout = 1s;          // for what was just appended to become readable
+constexpr size_t kResponseBytesMax = 8u << 20;  // of records, regardless of the request's limit
+constexpr Duration kWriteTimeout = 1s;          // for appended records to become readable
 
 template <typename Wire>
 const Wire& request_of(const rpc::Call& call) {
@@ -24,7 +24,7 @@ typename Wire::Response& response_of(const rpc::Call& call) {
   return *static_cast<typename Wire::Response*>(call.answer);
 }
 
-// For the person who typed the command.
+// The message for the operator who requested a voter change.
 std::string_view reason_of(ErrorCode code) {
   switch (code) {
     case ErrorCode::kDuplicateVoter: return "a voter with that ID already exists";
@@ -41,7 +41,7 @@ std::string_view reason_of(ErrorCode code) {
 }  // namespace
 
 Task<Result<void>> Replica::answer(rpc::Call call, runtime::StopToken stop) {
-  // A leader that is about to leave still commits what it appended, and others must fetch it for that.
+  // Do not check closing_: a leader that is about to resign needs fetches to commit its last appends.
   if (failure_) co_return fail(ErrorCode::kUnavailable, failure_->message());
   if (leaving_) co_return fail(ErrorCode::kUnavailable, "this node is leaving the metadata quorum");
   const RequestScope here(*this);
@@ -61,7 +61,7 @@ Task<Result<void>> Replica::answer(rpc::Call call, runtime::StopToken stop) {
   }
 }
 
-// Puts `ask` to the core and waits for what it says.
+// Passes `message` to the core and waits for its response.
 Task<Result<CoreResponse>> Replica::submit(Request message, runtime::StopToken stop, Deadline deadline) {
   PendingRequest mine(next_request_++);
   pending_requests_.push_back(mine);
@@ -98,7 +98,7 @@ bool Replica::is_other_cluster(const std::optional<std::string>& cluster_id) con
   return cluster_id && *cluster_id != options_.cluster_id;
 }
 
-// Whether a request for a voter found another one: a node that was replaced has its address, or its id.
+// Whether the request was meant for another voter, such as a replaced node with the same address or ID.
 template <typename Wire>
 bool Replica::is_for_other(const Wire& request) const {
   if constexpr (requires { request.voter_id; }) {
@@ -175,7 +175,7 @@ Task<Result<void>> Replica::handle_fetch(const protocol::FetchRequest& request, 
     response.error_code = message.error().code();
   if (response.error_code != ErrorCode::kNone) co_return Result<void>();
   WEIR_CO_TRY(const CoreResponse core_response, co_await submit(*message, stop));
-  // Versions that know directories know endpoints too.
+  // Request versions with directory IDs also support node endpoints.
   const bool endpoints = !message->replica.directory_id.is_zero();
   to_wire(core_response, endpoints ? leader_of(core_response) : std::vector<KnownNode>(), response);
   auto& partition = response.responses[0].partitions[0];
@@ -186,7 +186,7 @@ Task<Result<void>> Replica::handle_fetch(const protocol::FetchRequest& request, 
   co_return Result<void>();
 }
 
-// Whole batches from `offset` on; none when they cannot be read now: the replica asks again.
+// Whole batches from `offset`. Returns none if they cannot be read now; the replica then fetches again.
 Task<protocol::Records> Replica::records_from(Offset offset, size_t bytes_max) {
   protocol::Records records;
   storage::Log& log = store_.log();

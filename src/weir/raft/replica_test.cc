@@ -1,4 +1,4 @@
-// Real drivers in one simulated world: disks, network, crashes.
+// Real replicas in a simulated world, with disks, a network and crashes.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -12,7 +12,7 @@
 namespace weir::raft {
 namespace {
 
-constexpr uint64_t kWorlds = 30;  // of worlds with faults
+constexpr uint64_t kWorlds = 30;  // seeds with faults
 
 runtime::SimOptions calm() {
   runtime::SimOptions options;
@@ -20,17 +20,17 @@ runtime::SimOptions calm() {
   return options;
 }
 
-// Property: nodes that are given one address find the leader, copy its log and hand over what is committed, in order; they know
-// where the leader is and lead nothing. Fails when records do not reach them, or before they are committed.
+// Property: an observer with one bootstrap address finds the leader, replicates its log, and applies committed records in order.
+// It knows the leader's endpoint and never leads. Fails if records do not reach it, or are applied before they commit.
 TEST(Replica, observers_follow_a_leader) {
   Cluster cluster(1, calm());
   cluster.add({.id = 1});
   cluster.add({.id = 2, .bootstrap = {1}});
   ASSERT_TRUE(cluster.world.run_until_true([&] { return cluster.ready(1) && cluster.ready(2); }, 5s));
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(cluster.append(fmt::format("a{}", i)));
-  cluster.add({.id = 3, .bootstrap = {2}});  // whom it asks does not lead
+  cluster.add({.id = 3, .bootstrap = {2}});  // its bootstrap node is not the leader
   ASSERT_TRUE(cluster.world.run_until_true([&] { return cluster.ready(3); }, 5s));
-  EXPECT_EQ(cluster.recorder(3).values.size(), 20u) << "ready() came before the log was read";
+  EXPECT_EQ(cluster.recorder(3).values.size(), 20u) << "ready() resolved before the log was read";
   ASSERT_TRUE(cluster.append("last"));
   EXPECT_TRUE(cluster.world.run_until_true([&] { return cluster.recorder(1).values.size() == 21 && cluster.agree(); }, 1s));
 
@@ -50,7 +50,7 @@ TEST(Replica, observers_follow_a_leader) {
   EXPECT_THAT(cluster.errors(), testing::IsEmpty());
 }
 
-// One node, and two that ask it for a vote each.
+// Starts one voter and two nodes that request to become voters.
 std::unique_ptr<Cluster> three_voters(uint64_t seed) {
   auto cluster = std::make_unique<Cluster>(seed, calm());
   cluster->add({.id = 1, .wants_vote = true});
@@ -62,21 +62,21 @@ std::unique_ptr<Cluster> three_voters(uint64_t seed) {
   return cluster;
 }
 
-// Values numbered in the order in which they were asked for; what was acknowledged must stay.
+// Appends numbered values and checks that the acknowledged ones survive.
 struct Writer {
   explicit Writer(Cluster& cluster) : cluster(cluster) {}
-  // So many values, each until it is acknowledged.
+  // Appends `count` values, retrying each until it is acknowledged.
   void write(int count) {
     for (int i = 0; i < count; ++i) {
       const std::string value = fmt::format("v{}", next++);
       for (int attempt = 0; !cluster.append(value); ++attempt) {
-        ASSERT_LT(attempt, 200) << value << " finds no leader that takes it, seed " << cluster.world.seed();
+        ASSERT_LT(attempt, 200) << value << " was not accepted by any leader, seed " << cluster.world.seed();
         cluster.world.run_for(50ms);
       }
       acknowledged.push_back(value);
     }
   }
-  // The same while nobody may lead.
+  // Tries each value once, for times when there may be no leader.
   void try_to_write(int count) {
     for (int i = 0; i < count; ++i) {
       const std::string value = fmt::format("v{}", next++);
@@ -86,7 +86,7 @@ struct Writer {
         cluster.world.run_for(200ms);
     }
   }
-  // An attempt that failed may have been committed too, so a value may be there twice.
+  // A failed attempt may still have committed, so a value may appear twice.
   void check(int32_t id) const {
     const std::vector<std::string>& values = cluster.recorder(id).values;
     size_t at = 0;
@@ -100,8 +100,8 @@ struct Writer {
   std::vector<std::string> acknowledged;
 };
 
-// Property: three voters lose any one of them, leader or not, and go on; nothing that was acknowledged is lost, and all hand over
-// the same records in the same order. Fails when a vote, a cut or a sync comes in the wrong order.
+// Property: three voters tolerate the failure of any one. No acknowledged record is lost, and all apply the same records in the
+// same order. Fails if a vote, truncation or sync happens out of order.
 TEST(Replica, three_voters_tolerate_any_single_failure) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     const std::unique_ptr<Cluster> cluster = three_voters(seed);
@@ -133,7 +133,7 @@ runtime::SimOptions faulty(uint64_t seed) {
   return options;
 }
 
-// One seed of crashes, pauses and snapshots at any moment, with a network and disks that are no better.
+// One seed of random crashes, pauses and snapshots, with a faulty network and slow disks.
 void survive(uint64_t seed) {
   Prng choice(seed);
   Cluster cluster(seed, faulty(seed));
@@ -165,8 +165,7 @@ void survive(uint64_t seed) {
   EXPECT_THAT(cluster.errors(), testing::IsEmpty()) << "seed " << seed;
 }
 
-// Property: what was acknowledged is on every node in the end, in one order, whatever crashes, stands still, is slow or gets
-// lost.
+// Property: every acknowledged record ends up on every node in the same order, despite crashes, pauses, delays and message loss.
 TEST(Replica, preserves_acknowledged_records) {
   for (uint64_t seed = 1; seed <= kWorlds; ++seed) {
     survive(seed);
@@ -174,8 +173,8 @@ TEST(Replica, preserves_acknowledged_records) {
   }
 }
 
-// Property: a leader that is stopped hands over: the next one serves well before anybody could miss the old one. Fails when the
-// voters are not told, or nobody stands at once.
+// Property: a leader that is stopped hands over well within the fetch timeout. Fails if the voters are not notified, or none
+// starts an election immediately.
 TEST(Replica, a_leader_that_stops_hands_over) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     const std::unique_ptr<Cluster> cluster = three_voters(seed);
@@ -195,8 +194,8 @@ TEST(Replica, a_leader_that_stops_hands_over) {
   }
 }
 
-// Property: who is behind the start of the leader's log begins with its snapshot, and goes on with the log. Fails when pieces are
-// put together wrongly, or records between the two are missing.
+// Property: a node behind the leader's log start loads its snapshot and continues with the log. Fails if the chunks are assembled
+// incorrectly, or records between the snapshot and the log are missing.
 TEST(Replica, catches_up_from_a_snapshot) {
   Cluster cluster(7, calm());
   cluster.add({.id = 1, .retention_bytes = 1});
@@ -205,12 +204,12 @@ TEST(Replica, catches_up_from_a_snapshot) {
   writer.write(3);
   ASSERT_TRUE(cluster.world.run_until_true([&] { return cluster.ready(2) && cluster.agree(); }, 5s));
   cluster.stop(2);
-  ASSERT_TRUE(cluster.append(std::string(3 << 20, 'x')));  // several pieces
+  ASSERT_TRUE(cluster.append(std::string(3 << 20, 'x')));  // several chunks
   ASSERT_TRUE(cluster.snapshot(1));
   writer.write(3);
   ASSERT_TRUE(cluster.snapshot(1));
   writer.write(3);
-  for (const int32_t id : {2, 3}) {  // one that has a log, one that has none
+  for (const int32_t id : {2, 3}) {  // one with a log, one without
     if (id == 2)
       cluster.restart(2);
     else
@@ -219,7 +218,7 @@ TEST(Replica, catches_up_from_a_snapshot) {
     EXPECT_TRUE(cluster.recorder(id).snapshot.has_value()) << id;
     writer.check(id);
   }
-  // What was fetched is there after a start without the leader.
+  // The fetched snapshot survives a restart without the leader.
   const std::vector<std::string> values = cluster.recorder(2).values;
   cluster.crash(1);
   cluster.crash(2);
@@ -227,7 +226,7 @@ TEST(Replica, catches_up_from_a_snapshot) {
   cluster.world.run_for(1s);
   ASSERT_NE(cluster.quorum(2), nullptr);
   EXPECT_TRUE(cluster.recorder(2).snapshot.has_value());
-  EXPECT_FALSE(cluster.ready(2)) << "nobody can say what is committed";
+  EXPECT_FALSE(cluster.ready(2)) << "the high watermark is unknown without a leader";
   cluster.restart(1);
   ASSERT_TRUE(cluster.world.run_until_true([&] { return cluster.ready(2); }, 20s));
   EXPECT_EQ(cluster.recorder(2).values, values);
@@ -258,17 +257,17 @@ ErrorCode remove_voter(Cluster& cluster, int32_t asked, int32_t id) {
   return cluster.call(asked, request).error_code;
 }
 
-// Property: an operator adds and removes voters one by one, the leader too, and is told why not. Fails when an answer comes
-// before the change is committed, or the quorum stops at one.
+// Property: an operator can add and remove voters one at a time, including the leader, and gets a specific error otherwise. Fails
+// if a response precedes the commit, or a change stalls the quorum.
 TEST(Replica, an_operator_changes_the_voters) {
   Cluster cluster(9, calm());
   cluster.add({.id = 1});
   for (const int32_t id : {2, 3}) cluster.add({.id = id, .bootstrap = {1}});
   ASSERT_TRUE(cluster.world.run_until_true([&] { return cluster.ready(1) && cluster.ready(2) && cluster.ready(3); }, 5s));
-  cluster.world.run_for(1s);  // the leader must know that they have everything
-  EXPECT_EQ(remove_voter(cluster, 1, 1), ErrorCode::kInvalidRequest) << "the last one";
+  cluster.world.run_for(1s);  // until the leader knows that they are caught up
+  EXPECT_EQ(remove_voter(cluster, 1, 1), ErrorCode::kInvalidRequest) << "the last voter";
   EXPECT_EQ(add_voter(cluster, 2, 2), ErrorCode::kNotLeaderOrFollower);
-  EXPECT_EQ(add_voter(cluster, 1, 4), ErrorCode::kRequestTimedOut) << "nobody has seen it";
+  EXPECT_EQ(add_voter(cluster, 1, 4), ErrorCode::kRequestTimedOut) << "node 4 has never fetched";
   EXPECT_EQ(add_voter(cluster, 1, 2), ErrorCode::kNone);
   EXPECT_EQ(add_voter(cluster, 1, 2), ErrorCode::kDuplicateVoter);
   EXPECT_EQ(add_voter(cluster, 1, 3), ErrorCode::kNone);
@@ -277,12 +276,13 @@ TEST(Replica, an_operator_changes_the_voters) {
   EXPECT_EQ(remove_voter(cluster, 1, 1), ErrorCode::kNone);
   ASSERT_TRUE(cluster.world.run_until_true([&] { return cluster.leader() > 1; }, 10s));
   ASSERT_TRUE(cluster.append("after"));
-  ASSERT_TRUE(cluster.world.run_until_true([&] { return cluster.agree(); }, 5s)) << "who was removed goes on following";
+  ASSERT_TRUE(cluster.world.run_until_true([&] { return cluster.agree(); }, 5s)) << "the removed voter continues as an observer";
   EXPECT_THAT(voters_of(cluster, 1), testing::ElementsAre(2, 3));
   EXPECT_THAT(cluster.errors(), testing::IsEmpty());
 }
 
-// Property: a voter that is reached elsewhere after a restart tells the leader, and is found there when it leads itself.
+// Property: a voter whose endpoint changes in a restart reports it to the leader, and is reached there when it becomes the
+// leader.
 TEST(Replica, a_voter_reports_its_new_endpoint) {
   const std::unique_ptr<Cluster> cluster = three_voters(11);
   const int32_t moved = cluster->leader() % 3 + 1;
@@ -305,8 +305,8 @@ TEST(Replica, a_voter_reports_its_new_endpoint) {
   }
 }
 
-// Property: a leader whose disk fails decides nothing more and says so; the others go on at once. Fails when it goes on leading
-// without a log, or the others wait for its silence.
+// Property: a leader whose disk fails resigns, and the others take over immediately. Fails if it keeps leading without a log, or
+// the others wait for the fetch timeout.
 TEST(Replica, a_leader_whose_disk_fails_is_replaced) {
   const std::unique_ptr<Cluster> cluster = three_voters(12);
   Writer writer(*cluster);
@@ -324,8 +324,8 @@ TEST(Replica, a_leader_whose_disk_fails_is_replaced) {
   }
 }
 
-// Property: a node that was to join never begins a quorum of its own, also when it is started again without an address before it
-// has found anybody. Fails when two clusters come of one.
+// Property: a node configured to join never forms its own quorum, even if it restarts without a bootstrap address before it has
+// found the leader. Fails if one cluster splits into two.
 TEST(Replica, a_joining_node_never_forms_its_own_quorum) {
   Cluster cluster(13, calm());
   cluster.add({.id = 2, .bootstrap = {1}});

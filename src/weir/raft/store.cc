@@ -14,10 +14,10 @@ using runtime::Task;
 
 namespace {
 
-constexpr size_t kScanBytes = 1u << 20;  // read at once
+constexpr size_t kScanBytes = 1u << 20;  // per read
 
-// The voters that count before the log names some: those of the snapshot, those of a fixed set, this node alone, or nobody.
-// `follows`: it is given a quorum to look for, or was before.
+// The voters until the log records a set: those of the snapshot, a static set, this node alone, or none. `follows`: the node is,
+// or once was, configured to join a quorum.
 VoterSet first_voters(const QuorumOptions& options, const ElectionState& election, const ControlState& control, bool follows) {
   if (!control.voters.empty()) return VoterSet(control.voters);
   const Voter self{options.node_id, options.directory_id, options.listeners};
@@ -51,7 +51,8 @@ Task<Result<RecoveredLog>> Store::open() {
     found.snapshot_id = snapshots_.back().id;
     WEIR_CO_TRY(found.snapshot, co_await load_snapshot_file(environment_.disk, path_of(found.snapshot_id)));
     control = found.snapshot->control;
-    // Beyond the log, or of another history: it came from a leader, and the log was not emptied for it before the stop.
+    // A snapshot that ends beyond the log, or in another epoch, was fetched from a leader just before a crash, and the log was
+    // not yet emptied.
     const LeaderEpoch log_epoch = log_->epoch_at(found.snapshot_id.end.prev());
     const bool diverges =
         log_epoch != kNoLeaderEpoch && log_epoch != found.snapshot_id.epoch && found.snapshot_id.end > Offset(0);
@@ -78,8 +79,8 @@ Task<Result<void>> Store::check_topic() {
                  fmt::format("{}/partition.metadata has topic ID {}, not that of {}", dir_, topic, kMetadataLogName));
 }
 
-// A node that was to join a quorum must not begin one of its own when it is started without an address the next time, however
-// little it had read. So it has a file of votes from its first start on; who begins a quorum names itself in that file first.
+// A node configured to join a quorum must not form its own if it is restarted without a bootstrap address, however little it has
+// fetched. It therefore writes quorum-state at its first start. A node that forms a quorum names itself in that file.
 Task<Result<bool>> Store::follows_others(ElectionState election) {
   const auto file = co_await environment_.disk.stat(fmt::format("{}/{}", dir_, kQuorumStateFile));
   if (!file && file.error().code() != ErrorCode::kNotFound) co_return fail(file.error());
@@ -93,19 +94,19 @@ Task<Result<void>> Store::open_log() {
   storage::LogOptions log_options;
   log_options.segment_bytes = static_cast<int64_t>(options_.segment_bytes);
   log_options.flush_on_ack = true;
-  log_options.cleanup_delete = false;  // snapshots decide what may go
+  log_options.cleanup_delete = false;  // retention is driven by snapshots
   storage::LogRecovery recovery;
   if (!snapshots_.empty()) {
-    // Everything below a snapshot was durable before it was written.
+    // The log below a snapshot was durable before the snapshot was written.
     recovery.recovery_point = snapshots_.back().id.end;
     recovery.log_start = snapshots_.front().id.end;
   }
   WEIR_CO_TRY(log_, co_await storage::Log::open(services_, dir_, log_options, recovery));
-  // What was found may not have been synced; from here on it is.
+  // The recovered records may not have been synced.
   co_return co_await log_->flush();
 }
 
-// Reads the log behind the newest snapshot for its epochs and voters.
+// Scans the log after the newest snapshot for epochs and voter sets.
 Task<Result<void>> Store::read_outline(RecoveredLog& found, ControlState control) {
   const Offset end = log_->end_offset();
   while (found.outline.end() < end) {
@@ -114,7 +115,7 @@ Task<Result<void>> Store::read_outline(RecoveredLog& found, ControlState control
     if (read.slices.empty()) co_return fail(ErrorCode::kMalformedFile, fmt::format("{}: no batch at offset {}", dir_, from));
     for (const SharedBytes& slice : read.slices) {
       const Result<void> taken = for_each_batch(slice.view(), [&](const record::BatchView& batch) -> Result<void> {
-        if (batch.next_offset() <= found.outline.end()) return {};  // the read began with the batch that holds the offset
+        if (batch.next_offset() <= found.outline.end()) return {};  // a read starts at the batch that contains the offset
         control.voters.clear();
         if (batch.is_control()) WEIR_CHECK(read_control_batch(batch, control));
         if (batch.leader_epoch() < found.outline.last_epoch()) {
@@ -129,7 +130,7 @@ Task<Result<void>> Store::read_outline(RecoveredLog& found, ControlState control
     }
   }
   found.outline.synced(end);
-  // A fresh log is one of the newest version; an older one without a voter set stays as it is.
+  // An empty log gets the latest version. An existing log without a voter set keeps its version.
   found.kraft_version = end == Offset(0) ? kKraftVersionMax : control.kraft_version;
   co_return Result<void>();
 }
@@ -175,7 +176,7 @@ bool Store::has(SnapshotId id) const {
 }
 
 Task<Result<void>> Store::write_snapshot(SnapshotId id, SnapshotContent content) {
-  if (has(id)) co_return Result<void>();  // it holds the same, and may be on its way to another node
+  if (has(id)) co_return Result<void>();  // same content, and another node may be fetching it
   WEIR_CO_CHECK(co_await write_snapshot_file(environment_.disk, dir_, snapshot_file_name(id), std::move(content), id.epoch,
                                              environment_.clock.wall_ms()));
   WEIR_CO_TRY(snapshots_, co_await list_complete_snapshots(environment_.disk, dir_));
@@ -193,7 +194,7 @@ Task<Result<void>> Store::apply_retention(Offset committed) {
   while (snapshots_.size() > 1) {
     const SnapshotFile oldest = snapshots_.front();
     const bool too_old = options_.retention_ms >= 0 && now - oldest.modified_ms > options_.retention_ms;
-    const bool formatters = oldest.id.end == Offset(0);  // its voters stand in the log too
+    const bool formatters = oldest.id.end == Offset(0);  // its voters are also in the log
     const bool before_log = oldest.id.end < log_->start_offset();
     if (total_bytes() <= options_.retention_bytes && !too_old && !formatters && !before_log) break;
     snapshots_.erase(snapshots_.begin());
@@ -232,7 +233,7 @@ Task<Result<LoadedSnapshot>> Store::finish_received(SnapshotId id, std::unique_p
   WEIR_CO_CHECK(co_await file->sync_data());
   const std::string part = file->path();
   file.reset();
-  // What is not a whole snapshot never gets the name of one.
+  // Validate first, so that only a complete snapshot gets the final name.
   WEIR_CO_TRY(LoadedSnapshot loaded, co_await load_snapshot_file(environment_.disk, part));
   WEIR_CO_CHECK(co_await environment_.disk.rename(part, path_of(id)));
   WEIR_CO_CHECK(co_await environment_.disk.sync_directory(dir_));

@@ -1,9 +1,12 @@
-// The metadata log's directory: the log itself, the file of votes, the snapshots.
+// The metadata log directory: the log, the quorum-state file and the snapshots.
 //
-// Owner    the quorum's driver, which keeps the order of what is written here.
-// Format   docs/formats/metadata-log.md
-// Holds    - after open() all that the log holds is synced
-//          - a snapshot in the list is complete, synced, and the log goes on at or before its end
+// Owner: Replica, which orders the writes.
+//
+// Format: docs/formats/metadata-log.md.
+//
+// Invariants:
+// - After open(), the whole log is synced.
+// - Every listed snapshot is complete and synced, and the log continues at or before its end.
 #pragma once
 
 #include <memory>
@@ -17,11 +20,11 @@
 
 namespace weir::raft {
 
-// What a start finds.
+// The state found at startup.
 struct RecoveredLog {
   ElectionState election;
   int16_t kraft_version = 0;  // of the whole log, committed or not
-  LogOutline outline;         // from the newest snapshot on
+  LogOutline outline;         // starts at the newest snapshot
   SnapshotId snapshot_id;
   std::optional<LoadedSnapshot> snapshot;  // the newest
 };
@@ -30,7 +33,7 @@ class Store {
  public:
   Store(storage::LogServices services, const QuorumOptions& options);
 
-  // Errors: kMalformedFile (a file that is not what it should be; the sentence names it), kDiskError.
+  // Errors: kMalformedFile (the message names the file), kDiskError.
   runtime::Task<Result<RecoveredLog>> open();
 
   storage::Log& log() { return *log_; }
@@ -39,27 +42,27 @@ class Store {
   const std::string& dir() const { return dir_; }
 
   runtime::Task<Result<void>> save(ElectionState election, int16_t kraft_version);
-  // Appends one whole batch as it is, offset and epoch included.
+  // Appends one whole batch unchanged, including its offset and epoch.
   Result<void> append(ByteView batch);
-  // Errors: kInvalidRequest (`end` lies within a batch).
+  // Errors: kInvalidRequest if `end` is inside a batch.
   runtime::Task<Result<void>> truncate(Offset end);
-  // Empties the log, which goes on after `snapshot`: a complete one that is here.
+  // Empties the log and restarts it after `snapshot`, which must be complete and in this directory.
   runtime::Task<Result<void>> begin_after(SnapshotId snapshot);
 
   runtime::Task<Result<void>> write_snapshot(SnapshotId id, SnapshotContent content);
-  // Drops the oldest snapshots while log and snapshots are too big or too old, never the newest; then the log below the oldest
-  // one that is left. `committed`: the high watermark.
+  // Deletes the oldest snapshots, never the newest, while the size or age limit is exceeded, and then the log below the oldest
+  // remaining one. `committed` is the high watermark.
   runtime::Task<Result<void>> apply_retention(Offset committed);
-  // The oldest that ends at or after `from`, and the newest.
+  // The oldest snapshot that ends at or after `from`, and the newest.
   std::optional<SnapshotsChanged> snapshots_from(Offset from) const;
 
-  // A piece of a snapshot for another node. Errors: kSnapshotNotFound, kPositionOutOfRange, kDiskError.
+  // A chunk of a snapshot for another node. Errors: kSnapshotNotFound, kPositionOutOfRange, kDiskError.
   struct Chunk {
     SharedBytes bytes;
     uint64_t size_bytes = 0;  // of the whole snapshot
   };
   runtime::Task<Result<Chunk>> read_chunk(SnapshotId id, uint64_t position, size_t bytes_max);
-  // A snapshot that comes in pieces: written aside, then given its name.
+  // A fetched snapshot is written to a temporary file, then validated and renamed.
   runtime::Task<Result<std::unique_ptr<runtime::File>>> begin_received(SnapshotId id);
   runtime::Task<Result<LoadedSnapshot>> finish_received(SnapshotId id, std::unique_ptr<runtime::File> file);
 

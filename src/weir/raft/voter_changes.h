@@ -1,12 +1,15 @@
-// Voters added, removed and updated by the leader: one VotersRecord each, the next when that has committed.
+// Adds, removes and updates voters on the leader. Each change is one VotersRecord, and the next waits until it has committed.
 //
-// Owner    the core's leader.
-// Format   KIP-853 (AddRaftVoter, RemoveRaftVoter, UpdateRaftVoter), KIP-1186 (nodes that ask for themselves).
-// Holds    - a record differs from the voters before by one voter, so that each majority of the old set meets each of the new
-//          - no change before a record of this epoch has committed: until then a change of an older leader may still come back
+// Nodes that request to join grow a quorum from one voter to three. The first is added only when two are caught up, because two
+// voters tolerate no failure. Further nodes remain observers.
 //
-// Nodes that ask for themselves make a quorum of one a quorum of three: the first is added when two are caught up, since two
-// voters survive no loss at all. Beyond three they stay observers.
+// Owner: Leader.
+//
+// Format: KIP-853 (AddRaftVoter, RemoveRaftVoter, UpdateRaftVoter), KIP-1186 (automatic joining).
+//
+// Invariants:
+// - Consecutive voter sets differ by one voter, so every majority of the old set intersects every majority of the new.
+// - No change is made before a record of this epoch has committed; until then an earlier leader's change could reappear.
 #pragma once
 
 #include <optional>
@@ -25,18 +28,18 @@ class VoterChanges {
   VoterChanges(CoreState& state, const ReplicaTable& replicas, Offset epoch_start)
       : state_(state), replicas_(replicas), epoch_start_(epoch_start) {}
 
-  // Errors: kDuplicateVoter, kVoterNotFound, kInvalidRequest (the last voter), kRequestTimedOut (not now: another change is under
-  // way, or the node is not caught up; ask again), kUnsupportedVersion (kraft.version 0 has a fixed voter set).
+  // Errors: kDuplicateVoter, kVoterNotFound, kInvalidRequest (the last voter), kRequestTimedOut (retriable: another change is in
+  // progress, or the node is not caught up), kUnsupportedVersion (kraft.version 0 has a static voter set).
   void on_request(RequestId request, const VoterRequest& message);
-  // After the high watermark or a replica moved.
+  // Call it after the high watermark or a replica has advanced.
   void tick();
-  // This node leads no more.
+  // Fails the waiting requests when the leadership ends.
   void drop();
 
  private:
   struct Waiting {
     RequestId request;
-    Offset offset;  // of the record that grants it
+    Offset offset;  // of the change's record
   };
   bool can_change() const;
   bool caught_up(const Voter& voter) const;

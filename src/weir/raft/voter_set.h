@@ -1,7 +1,6 @@
-// Who votes in the metadata quorum, and what a majority of them has reached.
+// The voters of the metadata quorum, and majority calculations over them. A value type.
 //
-// Owner    the quorum's core; a value.
-// Format   VotersRecord (docs/formats/metadata-log.md). With kraft.version 0 voters have no directory ids.
+// Format: VotersRecord (docs/formats/metadata-log.md). With kraft.version 0, voters have no directory IDs.
 #pragma once
 
 #include <algorithm>
@@ -11,11 +10,11 @@
 
 namespace weir::raft {
 
-// A node with its metadata directory: a node whose disk was replaced is another replica.
+// A node and its metadata directory. A node with a replaced disk is a different replica.
 struct ReplicaKey {
   BrokerId id = kNoBroker;
   Uuid directory_id;
-  // The same node, and the same directory as far as both are known.
+  // Whether the node is the same, and the directory too where both are known.
   bool matches(const ReplicaKey& other) const {
     return id == other.id && (directory_id.is_zero() || other.directory_id.is_zero() || directory_id == other.directory_id);
   }
@@ -36,11 +35,11 @@ class VoterSet {
   size_t majority() const { return voters_.size() / 2 + 1; }
   bool is_only(const ReplicaKey& replica) const { return size() == 1 && contains(replica); }
 
-  // With `voter` in the place of the one that has its id, or at the end.
+  // A copy in which `voter` replaces the voter with the same ID, or is appended.
   VoterSet with(const Voter& voter) const;
   VoterSet without(BrokerId id) const;
 
-  // The highest value that a majority has reached, where value_of(voter) is how far each one is. There must be a voter.
+  // The highest value that a majority has reached, where value_of(voter) is each voter's progress. The set must not be empty.
   template <typename Value, typename ValueOf>
   Value reached_by_majority(ValueOf value_of) const {
     std::vector<Value> values;

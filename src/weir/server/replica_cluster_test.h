@@ -252,7 +252,7 @@ class ReplicaCluster {
   void stop(BrokerId id) {
     ReplicatingBroker* const& broker = slots_.at(id).broker;
     broker->request_stop();
-    EXPECT_TRUE(world.run_until_true([&] { return broker == nullptr; }, 10s)) << "a stop takes too long";
+    EXPECT_TRUE(world.run_until_true([&] { return broker == nullptr; }, 10s)) << "shutdown timed out";
   }
   void restart(BrokerId id) {
     world.restart(node(id));
@@ -282,10 +282,11 @@ class ReplicaCluster {
     for (size_t p = 0; p < script.controller.partition_count(); ++p) {
       const metadata::Partition& state = script.controller.partition(p);
       if (state.leader == kNoBroker || state.isr.size() != state.replicas.size())
-        return fmt::format("{}: not all are in sync", p);
+        return fmt::format("{}: not all replicas are in sync", p);
       const Bytes leaders = content(state.leader, p);
       for (const BrokerId id : state.replicas) {
-        if (!equal(content(id, p), leaders)) return fmt::format("{}: broker {} has another log than {}", p, id, state.leader);
+        if (!equal(content(id, p), leaders))
+          return fmt::format("{}: the log of broker {} differs from that of {}", p, id, state.leader);
         const replication::PartitionRef copy = partition(id, p);
         if (copy->high_watermark() != copy->log_end_offset()) return fmt::format("{}: not committed at {}", p, id);
       }
