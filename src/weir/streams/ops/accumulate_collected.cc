@@ -1,4 +1,4 @@
-// array_agg: a sorted table (group, place of the value) -> how often it is there, and the value.
+// array_agg. State: a sorted table (group, sort key of the value) -> count, value.
 #include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
 #include "weir/columnar/expression/collection.h"

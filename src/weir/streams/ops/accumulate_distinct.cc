@@ -1,4 +1,4 @@
-// An aggregate of each value once: a table (group, value) -> how often it is there.
+// DISTINCT aggregates. State: a table (group, value) -> count.
 #include <utility>
 
 #include "weir/columnar/row.h"
@@ -45,13 +45,13 @@ class Distinct final : public Accumulator {
   }
 
  private:
-  // 1 when the value is new. That it is there is all that is kept: seeing it again changes no table.
+  // Returns 1 if the value is new. Only its presence is stored, so a repeated value does not change the table.
   int appear(std::string_view key) {
     if (counts_.find(key)) return 0;
     counts_.put(key, {});
     return 1;
   }
-  // 1 when the value is there now, -1 when it is there no more. Within an epoch a row may go before it came.
+  // Returns 1 if the value has appeared, and -1 if it has disappeared. Within an epoch a retraction may precede its insertion.
   int count(std::string_view key, int64_t weight) {
     const Table::RowRef place = counts_.edit(key, sizeof(int64_t));
     int64_t before;

@@ -1,4 +1,4 @@
-// min and max where rows go, too: a sorted table (group, value) -> how often it is there.
+// min and max over input with retractions. State: a sorted table (group, value) -> count.
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/accumulator.h"
@@ -15,7 +15,7 @@ using columnar::SchemaPtr;
 
 namespace {
 
-// Key: the group's, then the value's. Row: the weight, then the value as it looked when it came first.
+// Key: the group's key, then the value's. Row: the count, then the value in the form in which it first arrived.
 class Extreme final : public Accumulator {
  public:
   Extreme(const Aggregate& aggregate, const AccumulatorPlace& place)

@@ -1,4 +1,4 @@
-// min and max where rows only come: the best value so far is enough.
+// min and max over append-only input, for which the current extreme is the only state.
 #include <cmath>
 #include <concepts>
 
@@ -19,10 +19,10 @@ namespace {
 
 bool is_below(std::integral auto a, std::integral auto b) { return a < b; }
 bool is_below(const Numeric& a, const Numeric& b) { return compare(a, b) < 0; }
-// As PostgreSQL: NaN is above all.
+// As in PostgreSQL, NaN is greater than all other values.
 bool is_below(double a, double b) { return std::isnan(b) ? !std::isnan(a) : a < b; }
 
-// T: of a value in its column.
+// T: the type of a value in its column.
 template <typename T>
 class RunningExtreme final : public Accumulator {
  public:
@@ -56,13 +56,13 @@ class RunningExtreme final : public Accumulator {
       std::memcpy(&value, bytes, sizeof value);
       return value;
     }
-    char bytes[sizeof(T)];  // no room for alignment
+    char bytes[sizeof(T)];  // bytes avoid padding for alignment
     bool has_value;
   };
   bool is_max_;
 };
 
-// Of texts and intervals. Group's key -> how many bytes the value's key has, the key, the value as a row.
+// For variable-size types and intervals. State: a table group -> size of the value's key, that key, the value as a row.
 class RunningExtremeInTable final : public Accumulator {
  public:
   RunningExtremeInTable(const Aggregate& aggregate, const AccumulatorPlace& place)

@@ -1,4 +1,4 @@
-// sum and avg: of whole numbers in 128 bits, of decimals and of doubles exactly, so that their order does not matter.
+// sum and avg. Integers are summed in 128 bits, and decimals and doubles exactly, so the order of rows does not matter.
 #include <optional>
 
 #include "weir/base/assert.h"
@@ -16,7 +16,7 @@ using columnar::TypeKind;
 
 namespace {
 
-// 2^63 values of 2^63 each fit.
+// Holds the sum of 2^63 values of magnitude 2^63.
 class IntegerSum {
  public:
   void add(int64_t value, int64_t weight) {
@@ -30,11 +30,11 @@ class IntegerSum {
  private:
   __int128 units() const { return (static_cast<__int128>(high_) << 64) | low_; }
 
-  uint64_t low_ = 0;  // halves need no room for alignment
+  uint64_t low_ = 0;  // two halves avoid 16-byte alignment
   int64_t high_ = 0;
 };
 
-// Months, days and time by themselves: a month has no fixed length.
+// Sums months, days and time separately, because a month has no fixed length.
 class IntervalSum {
  public:
   void add(const Interval& value, int64_t weight) {
@@ -93,7 +93,7 @@ void add_result(const Interval& sum, int64_t count, bool is_average, uint32_t gr
   into.add_value(*(*average)->literal());
 }
 
-// T: of a value in its column.
+// T: the type of a value in its column.
 template <typename T, typename Sum>
 class SumOf final : public Accumulator {
  public:
@@ -141,7 +141,7 @@ AccumulatorPtr make_sum(const Aggregate& aggregate, const AccumulatorPlace& plac
     case TypeKind::kInteger: return std::make_unique<SumOf<int32_t, IntegerSum>>(place.offset, aggregate);
     case TypeKind::kBigint: return std::make_unique<SumOf<int64_t, IntegerSum>>(place.offset, aggregate);
     case TypeKind::kNumeric:
-      if (place.is_append_only || aggregate.argument->type().precision != 0) {  // else the scale may shrink
+      if (place.is_append_only || aggregate.argument->type().precision != 0) {  // otherwise the scale may shrink
         return std::make_unique<SumOf<Numeric, DecimalSum>>(place.offset, aggregate);
       }
       return std::make_unique<SumOf<Numeric, ChangingDecimalSum>>(place.offset, aggregate);

@@ -67,7 +67,7 @@ AccumulatorPtr make_plain(const Aggregate& aggregate, const AccumulatorPlace& pl
   WEIR_UNREACHABLE(static_cast<int>(aggregate.kind));
 }
 
-// Whether seeing a value twice changes the result.
+// Whether duplicate values change the result, so that DISTINCT needs a table.
 bool counts_twice(AggregateKind kind) {
   return kind == AggregateKind::kCount || kind == AggregateKind::kSum || kind == AggregateKind::kAverage;
 }

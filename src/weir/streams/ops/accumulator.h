@@ -1,10 +1,10 @@
-// How one aggregate of a GROUP BY remembers the rows of a group: some bytes in the group's row, and for some aggregates a table
-// of values.
+// The incremental state of one aggregate of a GROUP BY: some bytes in each group's row, and for some aggregates a table of
+// values.
 //
-// Owner    ops/group.
-// Holds    the result is that of the rows that are there, whatever came and went and in whatever order. When none is left, its
-// bytes
-//          tell so and its table has no row of that group.
+// Owner: Group, or a window function (rank_values.cc).
+//
+// Invariants: the result depends only on the current rows of the group, not on the order of insertions and retractions. When the
+// group is empty, its bytes show that, and the table has no rows for it.
 #pragma once
 
 #include <cstring>
@@ -23,13 +23,13 @@ using columnar::ColumnBuilder;
 using columnar::ColumnPtr;
 using columnar::RowErrors;
 
-// Groups by number: their keys, and their rows in the table.
+// The key and the state row of each group, by group number.
 struct GroupStates {
   std::span<const std::string_view> keys;
   std::span<char* const> rows;
 };
 
-// Some rows of a batch: each with its number there, its weight and its group.
+// A selection of rows of a batch: the index, the weight and the group number of each.
 struct GroupedRows {
   std::span<const uint32_t> rows;
   std::span<const int64_t> weights;
@@ -38,15 +38,15 @@ struct GroupedRows {
 
 class Accumulator {
  public:
-  // `offset`: of its bytes in a group's row.
+  // `offset`: the position of its bytes in a group's row.
   explicit Accumulator(size_t offset) : offset_(offset) {}
   virtual ~Accumulator() = default;
 
-  // How many bytes it needs there, all zero at first.
+  // The number of bytes that it needs in a group's row. They are initially zero.
   virtual size_t size() const = 0;
-  // `values` is the argument; it is NULL in none of the rows. Null for count(*).
+  // `values` is the argument, and is not NULL in any of `rows`. The pointer is null for count(*).
   virtual void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) = 0;
-  // Adds the result of each group; one that cannot be said is NULL, and an error with the group's number.
+  // Appends the result of each group. A result that cannot be computed is NULL, and adds an error with the group's number.
   virtual void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors& errors) const = 0;
   virtual std::vector<Table*> tables() { return {}; }
 
@@ -61,7 +61,7 @@ class Accumulator {
   void store(char* row, const State& state) const {
     std::memcpy(row + offset_, static_cast<const void*>(&state), sizeof state);
   }
-  // Calls change(state, row of the batch, weight) for the state of each row's group.
+  // Calls change(state, row index, weight) with the state of each row's group.
   template <typename State, typename Change>
   void change_each(const GroupedRows& rows, const GroupStates& groups, Change change) const {
     for (size_t i = 0; i < rows.rows.size(); ++i) {
@@ -79,19 +79,19 @@ using AccumulatorPtr = std::unique_ptr<Accumulator>;
 
 struct AccumulatorPlace {
   size_t offset = 0;
-  bool is_append_only = false;  // no row ever goes: less must be remembered
+  bool is_append_only = false;  // no row is ever retracted, so less state is needed
   std::string table;            // the name of its table, if it needs one
 };
 AccumulatorPtr make_accumulator(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
 
-// Its parts. Sums and averages:
+// The factories that make_accumulator chooses from. sum and avg:
 AccumulatorPtr make_sum(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
-// min and max; the second where rows only come:
+// min and max; the second is for append-only input:
 AccumulatorPtr make_extreme(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
 AccumulatorPtr make_running_extreme(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
 // array_agg:
 AccumulatorPtr make_collected(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
-// `inner` of each value once:
+// Applies `inner` to each distinct value once:
 AccumulatorPtr make_distinct(AccumulatorPtr inner, const AccumulatorPlace& place);
 
 }  // namespace weir::streams

@@ -32,7 +32,7 @@ size_t Arguments::add(const Aggregate& aggregate) {
 
 template <typename IsWanted>
 GroupedRows Arguments::Rows::pick(const GroupedRows& from, IsWanted is_wanted) {
-  // Without branches: whether a row is wanted is often a coin toss.
+  // Branch-free, because the condition is often unpredictable.
   const size_t count = from.rows.size();
   rows.resize(count);
   weights.resize(count);

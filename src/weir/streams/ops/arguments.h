@@ -1,4 +1,4 @@
-// What the aggregates of a GROUP BY look at: every filter and every argument is evaluated once a batch, however many share it.
+// Evaluates the arguments and filters of the aggregates of a GROUP BY. Each distinct expression is evaluated once per batch.
 #pragma once
 
 #include <vector>
@@ -10,20 +10,20 @@ namespace weir::streams {
 
 class Arguments {
  public:
-  // The number of the argument that `aggregate` looks at.
+  // Registers the argument of `aggregate`, and returns its index.
   size_t add(const columnar::Aggregate& aggregate);
 
-  // Looks at `rows` of `batch`, which both stay as they are while the answers are used.
+  // Evaluates all arguments for `rows` of `batch`. Both must stay unchanged while the results are in use.
   void evaluate(const columnar::Batch& batch, const GroupedRows& rows, RowErrors& errors);
   struct Evaluated {
     ColumnPtr values;  // null for count(*)
-    GroupedRows rows;  // that pass the filter and are not NULL
+    GroupedRows rows;  // the rows that pass the filter and are not NULL
   };
   const Evaluated& operator[](size_t argument) const { return arguments_[argument].evaluated; }
 
  private:
   struct Rows {
-    // Those of `from` for which `is_wanted(row)`.
+    // Selects the rows of `from` for which `is_wanted(row)` is true.
     template <typename IsWanted>
     GroupedRows pick(const GroupedRows& from, IsWanted is_wanted);
 

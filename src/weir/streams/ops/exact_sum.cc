@@ -15,7 +15,7 @@ namespace {
 
 using Wide = unsigned __int128;
 
-// Adds `carry` to `words`, whole numbers in two's complement.
+// Adds `carry` to `words`, an integer in two's complement.
 void add_carry(std::span<uint64_t> words, uint64_t carry) {
   for (size_t i = 0; carry != 0 && i < words.size(); ++i) {
     words[i] += carry;
@@ -110,7 +110,7 @@ void FloatSum::add(double value, int64_t weight) {
   const uint64_t exponent = bits >> 52 & 0x7ff;
   const uint64_t fraction = (bits & ((uint64_t{1} << 52) - 1)) | (exponent == 0 ? 0 : uint64_t{1} << 52);
   const uint64_t shift = exponent == 0 ? 0 : exponent - 1;
-  // At most 117 bits, moved by up to 63: three words.
+  // At most 117 bits, shifted by up to 63, fit into three words.
   const Wide product = static_cast<Wide>(fraction) * magnitude(weight);
   const auto by = static_cast<unsigned>(shift % 64);
   const auto low = static_cast<uint64_t>(product);
@@ -143,7 +143,7 @@ std::optional<double> FloatSum::value() const {
   const uint64_t* words = positive.words_;
   int top = kWords - 1;
   while (top > 0 && words[top] == 0) --top;
-  // The first 64 bits; of those below, whether there are any decides a tie.
+  // Take the top 64 bits. Any set bit below them becomes a sticky bit, which breaks ties.
   const int free = std::countl_zero(words[top]);
   uint64_t first = words[top];
   int exponent = 64 * top;

@@ -1,7 +1,7 @@
-// Sums that are exact in any order: what comes and goes again leaves zero, and a restart or another cutting into epochs changes
-// no digit.
+// Exact sums that do not depend on the order of their terms. Retracting a value undoes it exactly, and neither a restart nor
+// different epoch boundaries change any digit.
 //
-// Plain memory: lies in the rows of tables as it is.
+// Format: the classes are trivially copyable, and are stored unchanged in table rows.
 #pragma once
 
 #include <cstdint>
@@ -11,25 +11,25 @@
 
 namespace weir::streams {
 
-// Of decimals: 256 bits, at the largest scale seen. Calculated modulo 2^256, so that a sum that was too large comes back.
+// A sum of decimals in 256 bits, at the largest scale seen. It is computed modulo 2^256, so retractions undo an overflow.
 class DecimalSum {
  public:
   void add(const columnar::Numeric& value, int64_t weight);
-  // None when it has more digits than a numeric.
+  // Returns nullopt if the sum has more digits than a numeric.
   std::optional<columnar::Numeric> value() const { return value(scale_); }
-  // The same, when no value that is in it has a larger scale.
+  // The sum at `scale`, provided that no remaining value has a larger scale.
   std::optional<columnar::Numeric> value(int64_t scale) const;
 
  private:
   void multiply(uint64_t factor);
-  void divide(uint64_t factor);  // of what is not negative
+  void divide(uint64_t factor);  // the sum must not be negative
   void scale_to(int64_t scale);
 
   uint64_t words_[4] = {};  // two's complement, low word first
   int64_t scale_ = 0;
 };
 
-// Of decimals that may go again: its scale goes with them.
+// A sum of decimals with retractions. Its scale is the largest scale of the remaining values.
 class ChangingDecimalSum {
  public:
   void add(const columnar::Numeric& value, int64_t weight) {
@@ -40,14 +40,14 @@ class ChangingDecimalSum {
 
  private:
   DecimalSum sum_;
-  int64_t with_scale_[columnar::kNumericScaleMax + 1] = {};  // how many values
+  int64_t with_scale_[columnar::kNumericScaleMax + 1] = {};  // the number of values of each scale
 };
 
-// Of doubles: every bit that a double can have, and 64 for the carries of a sum of many.
+// A sum of doubles in fixed point: one bit for every bit position of a double, and 64 more for carries.
 class FloatSum {
  public:
   void add(double value, int64_t weight);
-  // Rounded once, to the nearest. None when no double is so large.
+  // The sum, rounded once to the nearest double. Returns nullopt on overflow.
   std::optional<double> value() const;
 
  private:

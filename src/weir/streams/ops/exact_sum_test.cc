@@ -14,8 +14,8 @@ namespace {
 
 using columnar::Numeric;
 
-// Property: the sum of doubles is the exact one, rounded once, in any order; what is taken away again leaves no trace. Fails
-// where doubles are simply added: 1e16 + 1 - 1e16 is 0 then.
+// Property: the sum of doubles is exact and rounded once, in any order, and a retracted value leaves no error. Fails with plain
+// addition, where 1e16 + 1 - 1e16 is 0.
 TEST(ExactSum, float_sum_is_rounded_once) {
   for (uint64_t seed = 1; seed <= 300; ++seed) {
     Prng random(seed);
@@ -36,7 +36,7 @@ TEST(ExactSum, float_sum_is_rounded_once) {
   }
 }
 
-// Property: sums beyond all doubles, infinities and NaN are what PostgreSQL says, and pass when their values go.
+// Property: overflow, infinities and NaN behave as in PostgreSQL, and the sum recovers when those values are retracted.
 TEST(ExactSum, float_sum_recovers_from_overflow_and_nan) {
   constexpr double kMost = std::numeric_limits<double>::max();
   constexpr double kInfinity = std::numeric_limits<double>::infinity();
@@ -60,8 +60,8 @@ TEST(ExactSum, float_sum_recovers_from_overflow_and_nan) {
   EXPECT_EQ(sum.value(), 3 * std::numeric_limits<double>::denorm_min());
 }
 
-// Property: a sum of decimals is exact at the largest scale, and one with too many digits comes back when its rows go. Fails when
-// an overflow is remembered or wraps.
+// Property: a sum of decimals is exact at the largest scale, and recovers from overflow when rows are retracted. Fails if an
+// overflow is sticky or wraps around.
 TEST(ExactSum, decimal_sum_recovers_from_overflow) {
   constexpr __int128 kMost = static_cast<__int128>(9'999'999'999'999'999'999u) * 10'000'000'000'000'000'000u;
   DecimalSum sum;
@@ -77,8 +77,8 @@ TEST(ExactSum, decimal_sum_recovers_from_overflow) {
   EXPECT_EQ(text_of(*sum.value()), "4.499");
 }
 
-// Property: the scale of a sum is the largest of the values that are still in it. Fails when a value with many digits, long gone,
-// leaves digits behind, or no room for the sum of large ones.
+// Property: the scale of a sum is the largest scale of its remaining values. Fails if a retracted value leaves extra digits, or
+// makes a large sum overflow.
 TEST(ExactSum, decimal_scale_shrinks_after_retraction) {
   ChangingDecimalSum sum;
   sum.add(Numeric::of(-150, 2), 1);

@@ -1,5 +1,5 @@
-// A group's state: whether its result is there for others, how many rows it has, what its accumulators remember, then the values
-// of those keys whose look a key does not tell.
+// The state row of a group: a byte for whether its result is emitted, its row count, the bytes of its accumulators, and the
+// values of those keys whose printed form the table key does not determine.
 #include "weir/streams/ops/group.h"
 
 #include <algorithm>
@@ -27,12 +27,12 @@ namespace {
 
 constexpr size_t kRowsOffset = 1;
 constexpr size_t kResultsOffset = kRowsOffset + sizeof(int64_t);
-// Batches of groups that one step of settle emits.
+// The number of batches of groups that one step of settle() emits.
 constexpr size_t kEmittedPerStep = 4;
-// Rows that a step of settle looks at to find old ones: so many, and so many more for each group that changed.
+// The number of rows that settle() scans for expired windows: a base amount, plus an amount per changed group.
 constexpr size_t kSweptRows = 4096;
 constexpr size_t kSweptRowsPerGroup = 4;
-// What the epoch keeps of each group that it changes, besides its key.
+// The per-epoch memory of a changed group, apart from its key.
 constexpr size_t kNumberedGroupBytes = 56;
 
 int64_t read_count(const char* from) {
@@ -40,7 +40,7 @@ int64_t read_count(const char* from) {
   std::memcpy(&count, from, sizeof count);
   return count;
 }
-// False: the count overflowed.
+// Returns false if the count overflowed.
 bool add_to_count(char* at, int64_t more) {
   int64_t count = 0;
   const bool has_overflowed = __builtin_add_overflow(read_count(at), more, &count);
@@ -48,7 +48,7 @@ bool add_to_count(char* at, int64_t more) {
   return !has_overflowed;
 }
 
-// Rows `rows` of `batch`, each with `weight`.
+// Emits the selected `rows` of `batch`, each with `weight`.
 void emit_rows(const Batch& batch, const std::vector<uint32_t>& rows, int64_t weight, Output& out) {
   if (rows.empty()) return;
   Batch picked = rows.size() < batch.rows ? pick(batch, rows) : batch;
@@ -56,7 +56,7 @@ void emit_rows(const Batch& batch, const std::vector<uint32_t>& rows, int64_t we
   out.batches.push_back(std::move(picked));
 }
 
-// Whether equal values may look different.
+// Whether equal values may print differently.
 bool has_multiple_forms(TypeKind kind) {
   return kind == TypeKind::kNumeric || kind == TypeKind::kFloat8 || kind == TypeKind::kInterval || kind == TypeKind::kJsonb;
 }
@@ -72,7 +72,7 @@ void mark_changed(const Column& a, const Column& b, std::vector<char>& changed) 
 
 }  // namespace
 
-// Result rows as they were before the epoch, of at most a batch of the groups that it changes.
+// The results before this epoch of up to one batch of changed groups.
 struct Group::Touched {
   Touched(const SchemaPtr& schema, size_t first_group) : before(schema), begin(first_group) {}
 
@@ -87,7 +87,7 @@ struct Group::Touched {
 
   BatchBuilder before;
   size_t bytes = 0;  // as last measured
-  size_t begin;      // their first number
+  size_t begin;      // the number of the first group
 };
 
 Group::Group(const PlanNode& plan, const std::string& name, bool is_append_only)
@@ -205,7 +205,7 @@ void Group::touch(const std::vector<ColumnPtr>& keys, Output& out) {
     for (size_t i = 0; i < results_.size(); ++i) {
       results_[i].accumulator->finish(states, before.column(keys_.size() + i), errors);
     }
-    // What could not be said before may be sayable now: emit() tells.
+    // Retract the previous faults. emit() reports them again if they persist.
     for (RowError& error : errors) out.faults.push_back({std::move(error.reason), -1, error.state});
     for (size_t i = 0; i < count; ++i) before.end_row();
     Touched& last = *touched_.back();
@@ -248,7 +248,7 @@ bool Group::has_result(std::string_view key, const char* state) const {
 }
 
 Step Group::settle(const Frontier& at, Output& out) {
-  if (keys_.empty() && groups_.size() == 0) {  // a total over no rows is a row
+  if (keys_.empty() && groups_.size() == 0) {  // an aggregate without keys has a row even for no input
     numbers_.assign({}, std::vector<uint32_t>{0});
     find_states({});
     touch({}, out);

@@ -1,9 +1,11 @@
-// GROUP BY: one row a group, its keys and then its aggregates. Without keys there is one group, which is there without rows too.
+// The GROUP BY operator. It emits one row per group: the keys, then the aggregates. Without keys there is exactly one group, even
+// for no input.
 //
-// Holds    - result rows change only in settle: the old one goes, the new one comes, nothing when they are equal
-//          - a group is absent while one of its rows, or its result, cannot be computed
-//          - a group without rows leaves nothing in any table (the one group of a total keeps its row)
-//          - state that belongs to a window goes kWindowKeepUs after the window; its result stands for ever
+// Invariants:
+// - Result rows change only in settle(), which retracts the old row and inserts the new one if they differ.
+// - A group is omitted while one of its rows, or its result, cannot be computed.
+// - An empty group leaves nothing in any table, except that the single group without keys keeps its row.
+// - The state of a window expires kWindowRetentionUs after the window. Its result rows stay.
 #pragma once
 
 #include <memory>
@@ -20,7 +22,7 @@ namespace weir::streams {
 
 class Group final : public Operator {
  public:
-  // A node of kind kGroup. Its tables are named after `name`. `is_append_only`: no row of its input ever goes.
+  // `plan` is of kind kGroup. The tables are named after `name`. `is_append_only`: the input has no retractions.
   Group(const PlanNode& plan, const std::string& name, bool is_append_only);
   ~Group() override;
   Step change(size_t input, const Batch& delta, Output& out) override;
@@ -31,44 +33,44 @@ class Group final : public Operator {
  private:
   struct Result {
     AccumulatorPtr accumulator;
-    std::optional<size_t> argument;  // none: it is the number of rows, which is known anyway
+    std::optional<size_t> argument;  // nullopt for a plain count(*), which is the group's row count
   };
   struct Touched;
 
   void add_result(const columnar::Aggregate& aggregate, const std::string& name, bool is_append_only);
-  // Finds the states of the new groups in numbers_, and makes those that are missing.
+  // Looks up the states of the new groups in numbers_, and creates the missing ones.
   void find_states(const std::vector<ColumnPtr>& keys);
-  // Remembers the results of the new groups in numbers_ as they were before this epoch.
+  // Saves the results that the new groups in numbers_ had before this epoch.
   void touch(const std::vector<ColumnPtr>& keys, Output& out);
-  // Those of `count` new groups from `begin` on.
+  // Appends the keys of `count` new groups, starting at `begin`.
   void add_keys(size_t begin, size_t count, const std::vector<ColumnPtr>& keys, columnar::BatchBuilder& into) const;
   void note_faults(RowErrors errors, const Batch& delta, Output& out);
   void emit(Touched& touched, Output& out);
-  // Whether the group has a result, as far as its rows go.
+  // Whether the group has rows, and none of them has failed.
   bool has_result(std::string_view key, const char* state) const;
 
   SchemaPtr schema_;
   std::vector<ExpressionPtr> keys_;
-  std::vector<size_t> key_order_;  // as they stand in the table's keys: a window comes first
-  std::vector<size_t> form_keys_;  // keys whose equal values may look different: 1.0 and 1.00
+  std::vector<size_t> key_order_;  // the order of the keys in the table key; a window key comes first
+  std::vector<size_t> form_keys_;  // keys whose equal values may print differently, such as 1.0 and 1.00
   SchemaPtr form_schema_;
   std::vector<Result> results_;
   Arguments arguments_;
   Table groups_;
-  Table faults_;  // how many rows of a group could not be computed
+  Table faults_;  // the number of failed rows of each group
   size_t state_size_;
   std::optional<WindowSweep> sweep_;
 
-  // Of the epoch.
+  // Per-epoch state.
   GroupNumbers numbers_;
-  std::vector<std::string_view> state_keys_;  // by number
+  std::vector<std::string_view> state_keys_;  // by group number
   std::vector<char*> state_rows_;
   std::vector<std::unique_ptr<Touched>> touched_;
   size_t emitted_ = 0;
   size_t number_bytes_ = 0;  // of numbers_, state_keys_ and state_rows_
   size_t touched_bytes_ = 0;
-  // Of the batch at hand.
-  std::vector<std::string_view> new_forms_;  // of its new groups
+  // Per-batch state.
+  std::vector<std::string_view> new_forms_;  // the stored form_keys_ values of the new groups
   std::vector<uint32_t> rows_;
   std::vector<int64_t> weights_;
 };

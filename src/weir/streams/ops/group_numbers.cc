@@ -14,7 +14,7 @@ using columnar::TypeKind;
 
 namespace {
 
-// An epoch of more groups leaves no memory behind.
+// clear() frees its memory after an epoch with more groups than this.
 constexpr size_t kRetainedGroupsMax = 100'000;
 
 uint64_t spread(uint64_t value) {

@@ -1,5 +1,5 @@
-// Numbers the groups that rows belong to, from 0 in the order of their first rows, over all batches until clear(): so that what
-// costs is done once a group and epoch.
+// Assigns dense numbers to groups, from 0 in order of first appearance, across all batches until clear(). Expensive work can then
+// be done once per group and epoch.
 #pragma once
 
 #include <optional>
@@ -14,13 +14,13 @@ namespace weir::streams {
 
 class GroupNumbers {
  public:
-  // Groups `rows` by `columns`, whose types are the same each time; none: all rows are one group.
+  // Groups `rows` by `columns`, which have the same types in every call. Without columns, all rows form one group.
   void assign(std::span<const columnar::ColumnPtr> columns, std::span<const uint32_t> rows);
   void clear();
 
-  // Of each row of the last batch.
+  // The group number of each row of the last batch.
   std::span<const uint32_t> of_rows() const { return numbers_; }
-  // Of each group that the last batch brought: its key, and the first of its rows. They have the last numbers.
+  // The key and the first row of each group that was new in the last batch. These groups have the highest numbers.
   std::span<const std::string_view> new_keys() const { return new_keys_; }
   std::span<const uint32_t> first_rows() const { return first_rows_; }
 
@@ -29,16 +29,16 @@ class GroupNumbers {
   void assign_integers(const columnar::Column& column, std::span<const uint32_t> rows);
   void assign_keyed(std::span<const columnar::ColumnPtr> columns, std::span<const uint32_t> rows);
   void assign_any(std::span<const columnar::ColumnPtr> columns, std::span<const uint32_t> rows);
-  // The number of the group with this hash for which `is_same(number)`; the next one when there is none.
+  // The number of the group with this hash for which `is_same(number)` is true, or the next unused number.
   template <typename IsSame>
   uint32_t find(uint64_t hash, IsSame is_same) const;
   void add(uint64_t hash, uint32_t row);
   void make_room(size_t groups);
 
-  std::vector<uint32_t> slots_;  // number + 1 by hash; 0: none
+  std::vector<uint32_t> slots_;  // the hash table: group number + 1, or 0 if empty
   std::vector<uint64_t> hashes_;
-  std::vector<int64_t> values_;          // of groups by one whole number; 0 for NULL
-  std::optional<uint32_t> null_number_;  // of the group of NULL, among those
+  std::vector<int64_t> values_;          // the keys, when grouping by one integer; 0 for NULL
+  std::optional<uint32_t> null_number_;  // the number of the NULL group in that case
   KeyList keys_;
   std::vector<uint32_t> numbers_;
   std::vector<uint32_t> first_rows_;

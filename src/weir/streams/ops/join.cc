@@ -26,7 +26,7 @@ int64_t weight_of(std::string_view row) {
   return weight;
 }
 
-// Equal rows are only counted, so a few cross joins of them reach this quickly.
+// Duplicates are stored as counts, so a few cross joins reach this limit quickly.
 Fault too_many_join_rows() { return {"a join has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange}; }
 
 }  // namespace
@@ -39,7 +39,7 @@ class Join::Pairs {
   Pairs(const Pairs&) = delete;
   Pairs& operator=(const Pairs&) = delete;
 
-  // Each half of a pair, then its end.
+  // Add both halves of a pair, then call end().
   void add(size_t side, const Batch& batch, uint32_t row) { halves_[side].add_row(batch, row, 1); }
   void add(size_t side, std::string_view row) {
     const Result<void> is_read = read_row(row, halves_[side]);
@@ -49,7 +49,7 @@ class Join::Pairs {
     for (size_t i = 0; i < halves_[side].schema()->fields.size(); ++i) halves_[side].column(i).add_null();
     halves_[side].end_row();
   }
-  // `bytes`: about what its values take.
+  // `bytes`: the approximate size of the pair's values.
   void end(int64_t weight, size_t bytes) {
     bytes_ += bytes;
     weights_.push_back(weight);
@@ -154,7 +154,7 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
       if (!own.is_preserved) continue;
       pairs.add(input, delta, next_row_);
       pairs.add_nulls(other);
-      pairs.end(weight, 0);  // no more than the input
+      pairs.end(weight, 0);  // no larger than the input
       continue;
     }
     place = key;
@@ -193,7 +193,7 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
   return Step::kDone;
 }
 
-// The rows of one side that have no partner, as they change: none of them came with a partner in between.
+// Emits the changes to the unmatched rows of one side, comparing the start of the epoch with its end.
 void Join::settle_side(size_t side, const std::string& key, const Touched& touched, Pairs& pairs) const {
   const bool had_match = touched.had_rows[1 - side];
   const bool has_match = has_rows(1 - side, key);
@@ -208,7 +208,7 @@ void Join::settle_side(size_t side, const std::string& key, const Touched& touch
       changes[std::string(found.substr(key.size()))] += has_match ? -weight_of(row) : weight_of(row);
       return true;
     });
-    // Those that came in this epoch were never seen alone.
+    // Rows that were inserted in this epoch were never emitted as unmatched.
     if (has_match) {
       for (const auto& [row, weight] : touched.changes[side]) changes[row] += weight;
     }

@@ -1,9 +1,10 @@
-// Pairs of rows of two inputs whose keys are equal. Each change meets the rows that the other side has by then, then joins its
-// own side: right for any order of changes, and for a relation joined with itself.
+// The equi-join operator. Each change is first joined with the current rows of the other side, then added to its own side. This
+// is correct for any order of changes, and for self-joins.
 //
-// Holds    - a row without a partner comes once, with NULL for the other side's columns, when its side is kept; such rows change
-//            only in settle
-//          - a key with NULL in it has no partner, unless that key says that NULL equals NULL
+// Invariants:
+// - On a preserved side of an outer join, a row without a match is emitted with NULL for the other side's columns. Such rows
+//   change only in settle().
+// - A key that contains NULL has no match, unless JoinKey::is_null_a_value is set.
 #pragma once
 
 #include <array>
@@ -19,7 +20,7 @@ namespace weir::streams {
 
 class Join final : public Operator {
  public:
-  // A node of kind kJoin. Its tables are named after `name`.
+  // `plan` is of kind kJoin. The tables are named after `name`.
   Join(const PlanNode& plan, const std::string& name);
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step settle(const Frontier& at, Output& out) override;
@@ -30,15 +31,15 @@ class Join final : public Operator {
   struct Side {
     SchemaPtr schema;
     bool is_preserved;
-    Table rows;  // the join's key, then the row's bytes -> how often it is there
+    Table rows;  // the join key, then the row's bytes -> count
   };
-  // Of a join's key that this epoch changed.
+  // The state of a join key that changed in this epoch.
   struct Touched {
     std::array<bool, 2> had_rows;                                     // whether the side had rows when the epoch began
-    std::array<std::unordered_map<std::string, int64_t>, 2> changes;  // of kept sides: row, weight
+    std::array<std::unordered_map<std::string, int64_t>, 2> changes;  // for preserved sides: row -> weight
     size_t bytes = 0;
   };
-  // Rows that go out, the two halves of each beside one another.
+  // Builds output rows from their left and right halves.
   class Pairs;
   struct DeltaKeys {
     std::vector<columnar::ColumnPtr> columns;
@@ -46,7 +47,7 @@ class Join final : public Operator {
   };
 
   DeltaKeys evaluate_keys(size_t input, const Batch& delta, Output& out) const;
-  // False: it has no partner.
+  // Returns false if the key contains a NULL that cannot match.
   bool key_of(size_t input, const std::vector<columnar::ColumnPtr>& keys, uint32_t row, std::string& key) const;
   bool has_rows(size_t side, std::string_view key) const;
   void touch(const std::string& key, size_t side, std::string_view row, int64_t weight);
@@ -58,7 +59,7 @@ class Join final : public Operator {
   bool is_outer_;
   std::unordered_map<std::string, Touched> touched_;
   size_t touched_bytes_ = 0;
-  // Where a change that had too much to say goes on.
+  // The point at which change() resumes after kFull.
   std::optional<DeltaKeys> delta_keys_;
   uint32_t next_row_ = 0;
   std::string next_match_;

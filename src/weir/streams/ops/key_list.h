@@ -1,4 +1,4 @@
-// Many short keys in one piece of memory, made one after the other.
+// A list of short keys that are stored contiguously.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@ class KeyList {
     ends_.clear();
   }
   size_t size() const { return ends_.size(); }
-  // Append the next key to this, then keep or drop it.
+  // Append the next key to this string, then call keep() or drop().
   std::string& next() { return bytes_; }
   std::string_view pending() const { return std::string_view(bytes_).substr(last_end()); }
   void keep() { ends_.push_back(bytes_.size()); }
@@ -25,7 +25,7 @@ class KeyList {
     const size_t begin = index == 0 ? 0 : ends_[index - 1];
     return std::string_view(bytes_).substr(begin, ends_[index] - begin);
   }
-  // All of them, until the next change.
+  // All keys. Valid until the next modification.
   std::span<const std::string_view> views() {
     views_.clear();
     for (size_t i = 0; i < size(); ++i) views_.push_back((*this)[i]);

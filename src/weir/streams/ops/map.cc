@@ -16,7 +16,7 @@ using columnar::RowErrors;
 using columnar::Selection;
 
 void select_true(const Column& condition, Selection from, std::vector<uint32_t>& rows) {
-  // Without branches: whether a row is wanted is often a coin toss.
+  // Branch-free, because the condition is often unpredictable.
   const size_t count = from != nullptr ? from->size() : condition.rows;
   rows.resize(count);
   uint32_t kept = 0;
@@ -30,7 +30,7 @@ void select_true(const Column& condition, Selection from, std::vector<uint32_t>&
 
 void drop_failed_rows(RowErrors errors, const Batch& batch, std::vector<uint32_t>& rows, Output& out) {
   if (errors.empty()) return;
-  std::map<uint32_t, RowError> first;  // of the errors of a row
+  std::map<uint32_t, RowError> first;  // the first error of each row
   for (RowError& error : errors) {
     const uint32_t row = error.row;
     first.try_emplace(row, std::move(error));
@@ -59,7 +59,7 @@ Step Map::change(size_t, const Batch& delta, Output& out) {
   }
   drop_failed_rows(std::move(errors), delta, selected_, out);
   if (selected_.empty()) return Step::kDone;
-  // Picking copies a column of the input once for each time that it is selected.
+  // pick() copies an input column once for each time that it appears in the projection.
   if (selected_.size() < delta.rows && !charge_memory(value_bytes(result) / delta.rows, selected_.size())) return Step::kDone;
   out.batches.push_back(selected_.size() < delta.rows ? pick(result, selected_) : std::move(result));
   return Step::kDone;

@@ -1,4 +1,4 @@
-// Rows for which a condition is true, as other columns. Keeps nothing: a row that goes takes the way of the row that came.
+// The filter and projection operator. It is stateless: a retraction is processed exactly like its insertion.
 #pragma once
 
 #include "weir/streams/operator.h"
@@ -8,7 +8,7 @@ namespace weir::streams {
 
 class Map final : public Operator {
  public:
-  // A node of kind kMap.
+  // `plan` is of kind kMap.
   explicit Map(const PlanNode& plan);
   Step change(size_t input, const Batch& delta, Output& out) override;
 
@@ -19,9 +19,9 @@ class Map final : public Operator {
   std::vector<uint32_t> selected_;
 };
 
-// The rows among `from` (null: all of the batch) for which the boolean `condition` is true.
+// Selects the rows among `from` (null: the whole batch) for which the boolean `condition` is true.
 void select_true(const columnar::Column& condition, columnar::Selection from, std::vector<uint32_t>& rows);
-// Rows that could not be computed become faults of their weight, one each, and go from `rows`.
+// Removes the rows that could not be computed from `rows`, and reports one fault with the row's weight for each.
 void drop_failed_rows(columnar::RowErrors errors, const Batch& batch, std::vector<uint32_t>& rows, Output& out);
 
 }  // namespace weir::streams

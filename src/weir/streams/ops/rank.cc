@@ -79,7 +79,7 @@ Step Rank::change(size_t, const Batch& delta, Output& out) {
     const auto order_bytes = static_cast<uint32_t>(key.size() - partition_bytes);
     append_key(key, delta, row);
     const size_t row_begin = key.size();
-    append_row(key, delta, row);  // equal values may look different
+    append_row(key, delta, row);  // equal values may print differently
     if (!rows_.find(key)) {
       value.assign(kRowHeadBytes, '\0');
       std::memcpy(value.data() + sizeof(int64_t), &order_bytes, sizeof order_bytes);
@@ -98,7 +98,7 @@ RankedPartition Rank::read(const std::string& partition) const {
   RankedPartition found;
   BatchBuilder builder(input_schema_);
   std::string order;
-  // Where no function looks ahead, the rows behind the last one that is wanted are of no matter.
+  // If no function depends on later rows, the rows after the limit need not be read.
   const bool looks_back = std::ranges::all_of(functions_, [](const RankFunction& function) {
     using Kind = RankFunction::Kind;
     return function.kind == Kind::kRowNumber || function.kind == Kind::kRank || function.kind == Kind::kDenseRank;

@@ -1,9 +1,9 @@
-// What a row is among others: window functions, the first rows of each partition, DISTINCT ON. The general operator: a partition
-// that changed is computed anew, and the difference to what it gave before goes out.
+// The operator for window functions, top-N per partition and DISTINCT ON. It recomputes each changed partition, and emits the
+// difference to the previous result.
 //
-// Holds    - rows of a partition have one order, also where ORDER BY leaves it open: then by their bytes. So a restart changes
-//            nothing
-//          - results change only in settle
+// Invariants:
+// - The rows of a partition have a total order. Ties in ORDER BY are broken by the rows' bytes, so a restart changes nothing.
+// - Results change only in settle().
 #pragma once
 
 #include <string>
@@ -18,7 +18,7 @@ namespace weir::streams {
 
 class Rank final : public Operator {
  public:
-  // A node of kind kRank. Its table is named after `name`.
+  // `plan` is of kind kRank. The table is named after `name`.
   Rank(const PlanNode& plan, const std::string& name);
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step settle(const Frontier& at, Output& out) override;
@@ -28,7 +28,7 @@ class Rank final : public Operator {
  private:
   using Results = std::vector<Batch>;
 
-  // What the partition gives, by its rows as they are now.
+  // Computes the result of the partition from its current rows.
   Results compute(const std::string& partition, int64_t fault_weight, Output& out) const;
   RankedPartition read(const std::string& partition) const;
   void emit_difference(const Results& before, const Results& after, Output& out) const;
@@ -40,9 +40,9 @@ class Rank final : public Operator {
   std::vector<RankFunction> functions_;
   uint64_t skipped_;
   std::optional<uint64_t> first_;
-  // Partition, order, the row's bytes -> how often it is there, how many bytes say its order, and the row.
+  // Partition key, sort key, the row's bytes -> count, size of the sort key, the row.
   Table rows_;
-  std::unordered_map<std::string, Results> touched_;  // partitions that this epoch changed, and what they gave before
+  std::unordered_map<std::string, Results> touched_;  // the partitions changed in this epoch, with their previous results
   size_t touched_bytes_ = 0;
 };
 

@@ -20,20 +20,20 @@ struct RowRange {
   size_t end;
 };
 
-// The rows that a function looks at for row `row`.
+// The window frame of row `row`.
 RowRange frame_of(const RankFunction::Frame& frame, const RankedPartition& partition, size_t row) {
   const auto rows = static_cast<int64_t>(partition.rows());
   if (!frame.counts_rows) {
     return {frame.begin ? partition.peers_begin[row] : 0, frame.end ? partition.peers_end[row] : partition.rows()};
   }
   const auto at = static_cast<int64_t>(row);
-  // A distance may be any bigint.
+  // A frame offset may be any bigint.
   const int64_t begin = frame.begin ? std::clamp<int64_t>(at + std::min(*frame.begin, rows), 0, rows) : 0;
   const int64_t end = frame.end ? std::clamp<int64_t>(at + std::min(*frame.end, rows) + 1, begin, rows) : rows;
   return {static_cast<size_t>(begin), static_cast<size_t>(end)};
 }
 
-// Finds rows by their number in the partition.
+// Locates rows by their index in the partition.
 class RowLocator {
  public:
   explicit RowLocator(const RankedPartition& partition) : partition_(partition) {
@@ -55,7 +55,7 @@ class RowLocator {
   size_t end_ = 0;
 };
 
-// An aggregate over rows that come and go at the ends of a frame.
+// An aggregate over a sliding frame, updated with the rows that enter and leave it.
 class SlidingAggregate {
  public:
   SlidingAggregate(const RankFunction& function, const RankedPartition& partition, const RowLocator& locator)
@@ -107,7 +107,7 @@ class SlidingAggregate {
 int64_t tile_of(size_t row, size_t rows, int64_t tiles) {
   const auto count = static_cast<int64_t>(rows);
   const int64_t small = count / tiles;
-  const int64_t large = count % tiles;  // so many tiles have a row more
+  const int64_t large = count % tiles;  // this many buckets have one extra row
   const auto at = static_cast<int64_t>(row);
   if (at < large * (small + 1)) return at / (small + 1) + 1;
   return large + (at - large * (small + 1)) / small + 1;

@@ -1,4 +1,4 @@
-// What window functions say of the rows of one partition. Pure.
+// Evaluates window functions over the rows of one partition. Pure.
 #pragma once
 
 #include <vector>
@@ -8,16 +8,16 @@
 
 namespace weir::streams {
 
-// A partition's rows in their order.
+// The rows of a partition, in order.
 struct RankedPartition {
   std::vector<columnar::Batch> batches;
-  std::vector<size_t> peers_begin;  // of each row: the first row of equal order, and the one behind the last
+  std::vector<size_t> peers_begin;  // for each row, the half-open range of its peers in the order
   std::vector<size_t> peers_end;
 
   size_t rows() const { return peers_begin.size(); }
 };
 
-// A column for each batch.
+// Returns one column for each batch of `partition`.
 std::vector<columnar::ColumnPtr> values_of(const RankFunction& function, const RankedPartition& partition,
                                            columnar::RowErrors& errors);
 

@@ -1,4 +1,4 @@
-// One row without columns: what a query without FROM reads.
+// Emits one row without columns: the input of a query without FROM.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ namespace weir::streams {
 
 class SingleRow final : public Operator {
  public:
-  // A node of kind kView without a name.
+  // `plan` is of kind kView and has no name.
   SingleRow(const PlanNode& plan, const std::string& name)
       : schema_(plan.schema), emitted_(name + ".given", Table::Order::kHashed) {
     WEIR_ASSERT(plan.inputs.empty() && schema_->fields.empty(), plan.name);

@@ -39,7 +39,7 @@ Unnest::Open Unnest::begin(const Batch& delta, Output& out) const {
   return open;
 }
 
-// The next element of `row`, or the row by itself when it has none.
+// Appends `row` with its next element, or with NULL if it has none.
 void Unnest::add(const Batch& delta, uint32_t row, BatchBuilder& into) const {
   const size_t before = delta.columns.size();
   const uint32_t element = open_->next_element;
@@ -68,7 +68,7 @@ size_t Unnest::pending_bytes() const {
 Step Unnest::change(size_t, const Batch& delta, Output& out) {
   if (!open_) open_ = begin(delta, out);
   BatchBuilder expanded(schema_);
-  size_t repeated_bytes = 0;  // of the input rows, which each of their elements repeats
+  size_t repeated_bytes = 0;  // the bytes of input rows, which are repeated for each element
   for (; open_->next_row < open_->rows.size(); ++open_->next_row) {
     const uint32_t row = open_->rows[open_->next_row];
     if (open_->elements.empty()) {

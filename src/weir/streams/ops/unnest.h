@@ -1,4 +1,4 @@
-// A row for each element of arrays: unnest, generate_series, jsonb_array_elements.
+// Emits one row per array element. Implements unnest, generate_series and jsonb_array_elements.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,7 @@ namespace weir::streams {
 
 class Unnest final : public Operator {
  public:
-  // A node of kind kExpand.
+  // `plan` is of kind kUnnest.
   explicit Unnest(const PlanNode& plan);
   Step change(size_t input, const Batch& delta, Output& out) override;
   size_t pending_bytes() const override;
@@ -21,12 +21,12 @@ class Unnest final : public Operator {
   std::vector<ExpressionPtr> arrays_;
   bool has_ordinal_;
   bool keeps_empty_;
-  // A batch that had too much to say goes on here.
+  // The point at which change() resumes after kFull.
   struct Open {
     std::vector<columnar::ColumnPtr> arrays;
     std::vector<uint32_t> rows;
     size_t next_row = 0;
-    std::vector<columnar::ColumnPtr> elements;  // of that row
+    std::vector<columnar::ColumnPtr> elements;  // of row next_row
     uint32_t next_element = 0;
   };
   Open begin(const Batch& delta, Output& out) const;

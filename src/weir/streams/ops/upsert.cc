@@ -99,9 +99,9 @@ Step Upsert::settle(const Frontier& at, Output& out) {
   columnar::BatchBuilder changes(schema_);
   const auto add = [&](std::string_view bytes, int64_t weight) {
     const Result<void> read = read_row(bytes, changes, weight);
-    WEIR_ASSERT(read, read.error().message());  // the log checks what it stores
+    WEIR_ASSERT(read, read.error().message());  // stored rows are checksummed
   };
-  // Each key adds up to two rows.
+  // Each key adds at most two rows.
   while (!before_.empty() && !changes.is_full() && changes.rows() + 1 < columnar::kBatchRowsMax) {
     const auto changed = before_.extract(before_.begin());
     const auto now = rows_.find(changed.key());

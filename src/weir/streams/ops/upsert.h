@@ -1,6 +1,7 @@
 // Turns the records of a keyed table's topic into the table's rows: the newest record of each key wins.
 //
 // Input: rows of a source that has a key (plan.h), with weight 1 for a row and -1 for a tombstone.
+//
 // Invariants:
 // - result rows change only in settle(), which retracts the old row and adds the new one
 // - within a partition, offsets decide which record is newer. Across partitions, which a key spans after partitions were added to
@@ -20,7 +21,7 @@ namespace weir::streams {
 
 class Upsert final : public Operator {
  public:
-  // A node of kind kLatest. Its table is named after `name`.
+  // `plan` is of kind kUpsert. The tables are named after `name`.
   Upsert(const PlanNode& plan, const std::string& name);
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step settle(const Frontier& at, Output& out) override;

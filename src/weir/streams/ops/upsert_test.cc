@@ -38,8 +38,8 @@ void add_record(columnar::BatchBuilder& builder, const PriceRecord& record) {
   builder.end_row(record.price ? 1 : -1);
 }
 
-// Property: what comes out adds up, epoch after epoch, to the newest row of each key, without those whose last record says that
-// they are gone. Fails when a row that changes twice in an epoch leaves something behind.
+// Property: after each epoch the output adds up to the newest row of each key, without the keys whose last record is a tombstone.
+// Fails if a row that changes twice in one epoch leaves a stale row.
 TEST(Upsert, keeps_the_newest_row_of_each_key) {
   const PlanNode node = upsert_plan();
   const SchemaPtr& schema = node.schema;

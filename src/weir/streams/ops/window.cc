@@ -47,7 +47,7 @@ Step Window::change(size_t, const Batch& delta, Output& out) {
   const TimestampUs closed = closed_until();
   if (next_back_ == 0) is_late_.assign(delta.rows, 0);
   const size_t delta_bytes = memory_bytes(delta);
-  // The last window that has begun, then those before it that have not ended.
+  // The latest window of each row, then the earlier ones that still contain it.
   for (size_t bytes = 0; next_back_ < size_us_; next_back_ += slide_us_, bytes += delta_bytes) {
     if (bytes >= kStepBytesMax) return Step::kFull;
     add_windows(delta, next_back_, closed, is_late_, out);
@@ -70,7 +70,7 @@ void Window::add_windows(const Batch& delta, int64_t back, TimestampUs closed, s
   std::vector<uint32_t> rows;
   rows.reserve(delta.rows);
   for (uint32_t row = 0; row < delta.rows; ++row) {
-    // Times at the very ends of what a number can say are no times of events.
+    // Values at the extremes of int64, such as infinity, are not valid event times.
     const auto time = times.get<TimestampUs>(row);
     const bool is_time = !times.is_null(row) && time > INT64_MIN + 2 * size_us_ && time < INT64_MAX - size_us_;
     if (!is_time && back == 0 && delta.weight(row) > 0) {
@@ -95,7 +95,7 @@ void Window::add_windows(const Batch& delta, int64_t back, TimestampUs closed, s
 
 Step Window::settle(const Frontier& at, Output&) {
   if (at.watermark < kNoTime + kWindowRetentionUs + size_us_) return Step::kDone;
-  // Only whole windows matter: so the row seldom changes.
+  // Round to a window boundary, so that the row rarely changes.
   const TimestampUs closed = window_start(at.watermark - kWindowRetentionUs, slide_us_);
   if (closed <= closed_until()) return Step::kDone;
   closed_.put(kClosedKey, {reinterpret_cast<const char*>(&closed), sizeof closed});

@@ -1,9 +1,12 @@
-// TUMBLE and HOP: adds the window that a row's time lies in; of windows that overlap a row for each.
+// The TUMBLE and HOP operator. It appends the bounds of the window that contains a row's time, and emits one row per window if
+// windows overlap.
 //
-// Holds    - windows begin at multiples of their size since 1970-01-01 UTC, before 1970 too
-//          - a row whose window ended kWindowKeepUs before the watermark is late: it is counted and left out, since what was
-//          known of
-//            that window may be gone. A row without a time lies in no window and is left out.
+// Invariants:
+// - Windows begin at multiples of their hop size, which for TUMBLE is their size, since 1970-01-01 UTC. This also holds before
+//   1970.
+// - A row whose window ended kWindowRetentionUs before the watermark is late. It is counted and skipped, because the state of
+//   that window may have expired.
+// - A row without a time is in no window. It is counted and skipped.
 #pragma once
 
 #include "weir/streams/operator.h"
@@ -11,12 +14,12 @@
 
 namespace weir::streams {
 
-// How long after its end a window still changes, in event time.
+// How long after its end a window still accepts rows, in event time.
 inline constexpr int64_t kWindowRetentionUs = int64_t{24} * 3600 * 1'000'000;
 
 class Window final : public Operator {
  public:
-  // A node of kind kWindow. `name` is that of its table.
+  // `plan` is of kind kWindow. `name` is the name of the table.
   Window(const PlanNode& plan, const std::string& name);
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step settle(const Frontier& at, Output& out) override;
@@ -24,15 +27,15 @@ class Window final : public Operator {
 
  private:
   TimestampUs closed_until() const;
-  // Each row in the window that began `back` before the last one that has begun, if it still lies there.
+  // Emits each row for the window that starts `back` before the row's latest window, if that window contains the row.
   void add_windows(const Batch& delta, int64_t back, TimestampUs closed, std::vector<char>& is_late, Output& out) const;
 
   SchemaPtr schema_;
   size_t time_column_;
   int64_t size_us_;
-  int64_t slide_us_;  // from the beginning of a window to that of the next
-  Table closed_;      // one row: windows that end there or before take no rows any more
-  // Where a change that returned kFull continues.
+  int64_t slide_us_;  // the distance between the starts of consecutive windows
+  Table closed_;      // one row: windows that end at or before this time are closed
+  // The point at which change() resumes after kFull.
   int64_t next_back_ = 0;
   std::vector<char> is_late_;  // by row
 };

@@ -8,7 +8,7 @@
 namespace weir::streams {
 namespace {
 
-// All rows are looked at once in so much event time: state stays up to an eighth longer than it must.
+// The event-time interval between full scans. State is therefore kept up to an eighth longer than necessary.
 constexpr int64_t kSweepEveryUs = kWindowRetentionUs / 8;
 
 }  // namespace

@@ -1,6 +1,6 @@
-// Takes the state of windows that are long over out of tables, little by little: a day's groups must not stop an epoch.
+// Deletes the state of expired windows from tables incrementally, so that a day's worth of groups does not stall an epoch.
 //
-// Owner    ops/group. The keys of its tables begin with the window.
+// Owner: Group. The keys of its tables begin with the window.
 #pragma once
 
 #include <cstdint>
@@ -15,18 +15,18 @@ namespace weir::streams {
 
 class WindowSweep {
  public:
-  // `window_us` long windows, named by their start or their end, which are of type `time`.
+  // The windows are `window_us` long, and are keyed by their start or their end, of type `time`.
   WindowSweep(int64_t window_us, columnar::Type time) : window_us_(window_us), time_(time) {}
 
-  // Looks at about `rows` rows of `tables`, which are the same ones each time.
+  // Scans about `rows` rows of `tables`, which must be the same in every call.
   void run(TimestampUs watermark, std::span<Table* const> tables, size_t rows);
 
  private:
   int64_t window_us_;
   columnar::Type time_;
-  TimestampUs until_ = kNoTime;  // windows up to this one go, or have gone
-  std::string end_;              // the first key that stays
-  size_t next_ = SIZE_MAX;       // the next range to look at, over all tables; at the end when nothing is to do
+  TimestampUs until_ = kNoTime;  // windows up to this one are deleted, or being deleted
+  std::string end_;              // the smallest key that is kept
+  size_t next_ = SIZE_MAX;       // the next range to scan, across all tables; past the end when idle
 };
 
 }  // namespace weir::streams

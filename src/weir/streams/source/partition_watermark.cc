@@ -8,12 +8,12 @@ namespace weir::streams {
 
 void PartitionWatermark::advance(TimestampUs time) {
   newest_ = time;
-  // Times near the beginning of all time stay above kNoTime.
+  // Saturate, so that the result stays above kNoTime.
   late_before_ = time < kNoTime + delay_us_ ? kNoTime + 1 : std::max(time - delay_us_, kNoTime + 1);
 }
 
 void PartitionWatermark::observe_ahead(TimestampUs stamp) {
-  // Without any earlier row, 0 makes every timestamp count at once.
+  // If there was no earlier row, the value 0 makes record timestamps count immediately.
   if (ahead_since_ == kNoTime) ahead_since_ = newest_ == kNoTime ? 0 : stamp;
   if (ahead_since_ == 0 || stamp - ahead_since_ > kAheadToleranceUs) observe(stamp);
 }
@@ -55,7 +55,7 @@ TimestampUs SourceWatermark::advance(bool all_known) {
     if (all_known && !partitions_.empty()) watermark_ = std::max(watermark_, least);
     return watermark_;
   }
-  // The last one that was active was the newest, whichever was noticed first.
+  // Use the newest partition, regardless of the order in which the partitions became idle.
   watermark_ = std::max(watermark_, newest);
   if (watermark_ == kNoTime) return watermark_;
   if (running_from_ && confirmed_at > *running_from_) {

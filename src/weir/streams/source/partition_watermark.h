@@ -1,18 +1,16 @@
-// How far event time is in each partition of one source, and what follows for all of them: the source's watermark. Pure.
+// Tracks the watermark of each partition of a source, and combines them into the watermark of the source. Pure.
 //
-// Owner    the job.
-// Rules    - a partition's partition is the newest event time read from it, less what its source allows records to be late
-//          - a row is late when it is older than its own partition's partition: that depends on the log alone, not on how fast or
-//          in
-//            what order partitions are read
-//          - an event time more than kAheadToleranceUs after its record's timestamp does not move the partition. If a partition
-//          has
-//            only such records, their timestamps move it instead: a producer whose partition is always fast must not stop time
-//          - the watermark is the least partition of the partitions that are not idle, and never goes back
-//          - a partition is idle when brokers have said for `idle_after` that nothing lies behind our position. One that is
-//          unread,
-//            paused or out of reach is not: who knows what it holds
-//          - when all are idle the watermark runs on with the time between the brokers' answers, at most kStepMax for one of them
+// - The watermark of a partition is its newest event time minus the delay that the source allows.
+// - A row is late if it is older than the watermark of its own partition. That depends only on the log, not on the speed or the
+//   order in which partitions are read.
+// - An event time more than kAheadToleranceUs after its record's timestamp does not advance the watermark. If a partition has
+//   only such records, their timestamps advance it instead, so that a producer whose clock is always fast cannot stall it.
+// - The watermark of the source is the minimum over the partitions that are not idle, and never decreases.
+// - A partition is idle once brokers have confirmed for `idle_after` that it has no further records. A partition that is unread,
+//   paused or unreachable is not idle.
+// - When all partitions are idle, the watermark advances with the time between fetch responses, by at most kStepMax per response.
+//
+// Owner: the job.
 #pragma once
 
 #include <cstddef>
@@ -30,25 +28,25 @@ class PartitionWatermark {
 
   explicit PartitionWatermark(int64_t delay_us) : delay_us_(delay_us) {}
 
-  // A row with this event time was read. True when it is late.
+  // Records the event time of a row. Returns true if the row is late.
   bool observe(TimestampUs time) {
     if (time < late_before_) return true;
     if (time > newest_) advance(time);
     return false;
   }
-  // The same for a row whose record has the timestamp `stamp`, which is not negative.
+  // Like observe(), for a row whose record has the timestamp `stamp`, which is not negative.
   void observe_stamped(TimestampUs time, TimestampUs stamp) {
     if (time > stamp + kAheadToleranceUs) return observe_ahead(stamp);
     ahead_since_ = kNoTime;
     observe(time);
   }
-  // Brokers said at `heard` that nothing lies behind what was read; none: something does, or they have not said.
+  // Records when a broker confirmed that the partition is read to its end; nullopt if it is not, or that is unknown.
   void note_at_end(std::optional<MonoTime> confirmed_at);
-  // Records were read.
+  // Records that records were read, so the partition is not idle.
   void note_read() { end_since_.reset(); }
 
   TimestampUs newest() const { return newest_; }
-  // The newest event time, less the delay.
+  // The watermark: the newest event time minus the delay.
   TimestampUs time() const { return late_before_; }
 
  private:
@@ -71,14 +69,14 @@ class SourceWatermark {
 
   explicit SourceWatermark(Duration idle_after) : idle_after_(idle_after) {}
 
-  // Returns its number, which stays.
+  // Adds a partition and returns its index, which is stable.
   size_t add(int64_t delay_us, TimestampUs newest = kNoTime);
   PartitionWatermark& operator[](size_t number) { return partitions_[number]; }
   const PartitionWatermark& operator[](size_t number) const { return partitions_[number]; }
-  // After a restart.
+  // Restores the stored watermark after a restart.
   void restore(TimestampUs watermark) { watermark_ = watermark; }
 
-  // The watermark, now that the clocks have moved. `all_known` is false while partitions may exist that were not added yet.
+  // Recomputes and returns the watermark. `all_known` is false while partitions may exist that were not added yet.
   TimestampUs advance(bool all_known = true);
   TimestampUs watermark() const { return watermark_; }
   // Whether every partition has been idle for `duration`.
@@ -88,7 +86,7 @@ class SourceWatermark {
   Duration idle_after_;
   std::vector<PartitionWatermark> partitions_;
   TimestampUs watermark_ = kNoTime;
-  std::optional<MonoTime> running_from_;  // all are idle, and brokers confirmed it until then
+  std::optional<MonoTime> running_from_;  // while all partitions are idle, the time up to which that is confirmed
 };
 
 }  // namespace weir::streams

@@ -13,8 +13,8 @@ constexpr TimestampUs kSecond = 1'000'000;
 
 MonoTime at(Duration since_start) { return MonoTime{} + since_start; }
 
-// Property: which rows are late depends on each partition's log alone. Fails when a row is judged by the watermark, which
-// depends on which partition was read first.
+// Property: the set of late rows depends only on the log of each partition. Fails if a row is compared with the watermark of the
+// source, which depends on the order in which partitions are read.
 TEST(SourceWatermark, late_rows_are_the_same_in_any_reading_order) {
   constexpr size_t kPartitions = 3;
   Prng prng(1);
@@ -45,8 +45,7 @@ TEST(SourceWatermark, late_rows_are_the_same_in_any_reading_order) {
   for (uint64_t seed = 2; seed < 20; ++seed) EXPECT_EQ(late_rows(seed), expected) << seed;
 }
 
-// Property: the slowest partition that still has something to say holds the watermark. Fails when an unread partition counts as
-// idle.
+// Property: the slowest active partition determines the watermark. Fails if an unread partition counts as idle.
 TEST(SourceWatermark, is_the_minimum_over_partitions) {
   SourceWatermark watermarks(1s);
   watermarks.add(5 * kSecond);
@@ -63,8 +62,8 @@ TEST(SourceWatermark, is_the_minimum_over_partitions) {
   EXPECT_EQ(watermarks.advance(), 145 * kSecond) << "the watermark is monotonic";
 }
 
-// Property: one fast clock among correct ones does not move the watermark, old event times do, and a partition with only fast
-// clocks follows its record timestamps. Fails when an event time is trusted blindly, or time stops for good.
+// Property: one fast clock among correct ones does not advance the watermark, old event times do, and a partition with only fast
+// clocks follows its record timestamps. Fails if event times are trusted blindly, or if the watermark stalls permanently.
 TEST(SourceWatermark, event_times_ahead_of_their_records_are_not_trusted) {
   constexpr TimestampUs kNow = 1'700'000'000 * kSecond;
   constexpr int64_t kTolerance = PartitionWatermark::kAheadToleranceUs;
@@ -89,14 +88,14 @@ TEST(SourceWatermark, event_times_ahead_of_their_records_are_not_trusted) {
   EXPECT_EQ(only_fast.time(), kNow);
 }
 
-// Property: a window closes within its delay and 1.5 s although no event comes, with one partition never written and one silent.
-// Fails when an idle partition holds the watermark, or the last event of all does.
+// Property: without further events, a window closes within its delay plus 1.5 s, even with one empty and one idle partition.
+// Fails if an idle partition, or the last event, holds back the watermark.
 TEST(SourceWatermark, advances_when_all_partitions_are_idle) {
   SourceWatermark watermarks(1s);
   for (int i = 0; i < 3; ++i) watermarks.add(5 * kSecond);
   watermarks[1].observe(60 * kSecond);
   watermarks[2].observe(100 * kSecond);
-  // The event at 100 s was read at 0; brokers answer every half second that there is nothing more.
+  // The event at 100 s was read at time 0. Brokers return an empty fetch response every half second.
   Duration closed{0};
   for (Duration time = 0s; closed == 0s && time < 60s; time += 500ms) {
     for (size_t partition = 0; partition < 3; ++partition) watermarks[partition].note_at_end(at(time));
@@ -106,8 +105,8 @@ TEST(SourceWatermark, advances_when_all_partitions_are_idle) {
   EXPECT_LE(closed, 6500ms);
 }
 
-// Property: time stands still while a leader is away, and goes on by a second at most when it is back. Fails when silence of
-// the network is taken for silence of the shop.
+// Property: the watermark stalls while a leader is unavailable, and advances by at most a second when it returns. Fails if a
+// network outage is mistaken for an idle source.
 TEST(SourceWatermark, stalls_while_a_leader_is_unavailable) {
   SourceWatermark watermarks(1s);
   watermarks.add(0);
@@ -127,7 +126,7 @@ TEST(SourceWatermark, stalls_while_a_leader_is_unavailable) {
   EXPECT_EQ(watermarks.watermark(), before);
   watermarks[1].note_at_end(at(30s));
   EXPECT_EQ(watermarks.advance(), before + kSecond);
-  // A partition that wakes with older rows does not turn time back, and is judged by itself.
+  // A partition that resumes with older rows does not lower the watermark, and its rows are judged by its own watermark.
   watermarks[1].note_read();
   EXPECT_FALSE(watermarks[1].observe(100 * kSecond));
   EXPECT_EQ(watermarks.advance(), before + kSecond);

@@ -11,7 +11,7 @@ void add_columns(const ExpressionPtr& expression, std::vector<size_t>& columns) 
   if (expression) expression->collect_columns(columns);
 }
 
-// What a step reads of input `input` when `wanted` of its own columns are.
+// The columns of input `input` that a step reads when `wanted` of its output columns are read.
 std::vector<size_t> columns_below(const PlanNode& node, size_t input, const std::vector<size_t>& wanted) {
   using Kind = PlanNode::Kind;
   std::vector<size_t> columns;
@@ -33,7 +33,7 @@ std::vector<size_t> columns_below(const PlanNode& node, size_t input, const std:
     }
   }
   columns.insert(columns.end(), node.key.begin(), node.key.end());
-  // Every expression is evaluated, whoever looks at the result.
+  // Every expression is evaluated, even if its result is unused.
   add_columns(node.condition, columns);
   for (const ExpressionPtr& column : node.columns) add_columns(column, columns);
   for (const columnar::Aggregate& aggregate : node.aggregates) {

@@ -1,4 +1,4 @@
-// Which columns of a source a plan looks at: the others need not be parsed.
+// Finds the columns of a source that a plan reads. The others need not be decoded.
 #pragma once
 
 #include <string_view>
@@ -8,7 +8,7 @@
 
 namespace weir::streams {
 
-// Their numbers, ascending. A column that only event time needs is not among them.
+// The column indexes, in ascending order. A column that is needed only for the watermark is not included.
 std::vector<size_t> columns_read(const PlanNode& plan, std::string_view source);
 
 }  // namespace weir::streams

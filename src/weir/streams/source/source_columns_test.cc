@@ -17,8 +17,8 @@ PlanPtr a_source(size_t columns) {
 
 ExpressionPtr bigint_column(size_t index) { return make_column(index, {TypeKind::kBigint}, "c" + std::to_string(index)); }
 
-// Property: every column that a step looks at is read, whether its result is shown or not. Fails when a condition, a filter or a
-// window's time is forgotten: its column would be NULL.
+// Property: every column that a step uses is read, whether or not it is in the result. Fails if a condition, a filter or a
+// window's time column is overlooked, so that its column would be NULL.
 TEST(SourceColumns, includes_every_column_that_a_plan_reads) {
   const PlanPtr source = a_source(9);
   EXPECT_EQ(columns_read(*source, "events"), (std::vector<size_t>{0, 1, 2, 3, 4, 5, 6, 7, 8}));

@@ -176,7 +176,7 @@ Task<Result<std::optional<SourceFeed::Slice>>> SourceFeed::next(size_t records_m
   }
 }
 
-// Of the batch, what lies behind the topic's part.
+// Drops the records of batch_ that are past the end of the scan range.
 void SourceFeed::trim_batch_to_range() {
   Topic& of = topic(batch_->topic);
   PartitionState& state = of.partitions.at(batch_->partition);
@@ -211,7 +211,7 @@ void SourceFeed::partition_failed(const Error& error) {
     return end(key.topic, error.code(),
                fmt::format("{}: unread records were deleted, or the log was truncated; {}", error.message(), kRecreateHint));
   }
-  // Where nothing was read, the beginning has moved. Everything else can pass.
+  // If nothing was read yet, the log start offset has moved: start again from there. All other errors are transient.
   if (error.code() == ErrorCode::kOffsetOutOfRange) {
     state.next = kNoOffset;
     state.ignores_range_start = true;
@@ -240,7 +240,7 @@ std::vector<StoredPosition> SourceFeed::positions() const {
     const Topic* const topic = topic_of(source);
     if (topic == nullptr) continue;
     for (const auto& [partition, state] : topic->partitions) {
-      // Behind the last record there may have been marks of transactions, and what was compacted away.
+      // The consumer's position may be past the last record, because of transaction markers and compaction.
       const bool is_buffered = has_buffered_records(*topic, partition);
       const Offset read_to = consumer_.position(topic->name, partition).value_or(kNoOffset);
       const Offset next = is_buffered ? state.next : std::max(state.next, read_to);
@@ -336,7 +336,7 @@ std::optional<Error> SourceFeed::transient_error(Sources of) const {
       if (state.transient_error) return state.transient_error;
     }
   }
-  // What the consumer says about one topic also comes as an error of its partitions.
+  // Consumer errors about one topic are also reported for its partitions.
   const std::optional<Error>& brokers = consumer_.trouble();
   const auto is_about_topic = [](ErrorCode code) {
     return code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kTopicAuthorizationFailed;

@@ -1,15 +1,16 @@
-// Follows the topics of a job's sources: finds their partitions, keeps its place in each, and says what stands in the way.
+// Consumes the topics of a job's sources: discovers their partitions, tracks the position and lag of each, and reports errors.
 //
-// Owner    the job. close() before destroying it.
-// Rules    - a partition is read from its stored position, one without a position from its beginning
-//          - metadata is refreshed every few seconds, to find new partitions, and every second while a topic is missing
-//          - a partition ends at its last stable offset: the records of open transactions do not count as lag
-//          - with LogPart::ends_now, each partition's end is fixed when its first records arrive
-//          - what can pass (no broker, no topic yet, no permission) is waited out and told by trouble()
-// Errors   of next: kOffsetOutOfRange (records are gone that were not read, or the log was cut behind us) and kUnknownTopicId
-// (the
-//          topic was made anew): going on would leave records out, or count them twice, in silence. kUnknownTopicOrPartition for
-//          a source that does not wait for its topic.
+// - A partition is read from its stored position, or from its beginning if it has none.
+// - Metadata is refreshed every few seconds to find new partitions, and every second while a topic is missing.
+// - A partition ends at its last stable offset, so the records of open transactions do not count as lag.
+// - With ScanRange::stops_at_log_end, the end of each partition is fixed when its first records arrive.
+// - Transient errors (no broker, a missing topic, a missing permission) are retried, and reported by transient_error().
+//
+// Owner: the job. Call close() before destruction.
+//
+// Errors: next() returns kOffsetOutOfRange if unread records were deleted or the log was truncated, and kUnknownTopicId if the
+// topic was recreated; continuing would silently skip records or count them twice. It returns kUnknownTopicOrPartition for a
+// source that does not wait for its topic.
 #pragma once
 
 #include <map>
@@ -30,18 +31,18 @@ class SourceFeed {
  public:
   static constexpr Duration kMetadataRefreshInterval = 2s;
   static constexpr Duration kMetadataRetryInterval = 1s;
-  // A source is catching up when its published rows do not reach the ends that its partitions had this long ago.
+  // A source is catching up if its published rows do not reach the end offsets that its partitions had this long ago.
   static constexpr Duration kStaleAfter = 5s;
 
-  // Reads those of `sources` whose numbers are in `read`; `clocks`, by source, get one for each partition.
+  // Reads the `sources` whose indexes are in `read`. Each discovered partition is added to the source's element of `watermarks`.
   SourceFeed(runtime::Environment& env, client::Cluster& cluster, const std::vector<SourceDefinition>& sources,
              const std::vector<size_t>& read, std::vector<SourceWatermark>& watermarks);
 
-  // Where the last run ended. Before start().
+  // Restores the stored positions. Call it before start().
   void restore(const std::vector<StoredPosition>& positions);
   void start();
 
-  // Who reads a partition: a source, and the number of its clock.
+  // A source that reads a partition, and the index of the partition in its SourceWatermark.
   struct Reader {
     size_t source;
     size_t watermark_index;
@@ -52,27 +53,27 @@ class SourceFeed {
     std::span<const Reader> readers;
     size_t bytes;
   };
-  // At most `records_max` of the next records; valid until the next call. None when the patience's deadline passes, or somebody
-  // called interrupt().
+  // Returns at most `records_max` records, valid until the next call. Returns nullopt at the deadline of `patience`, or after
+  // interrupt().
   runtime::Task<Result<std::optional<Slice>>> next(size_t records_max, client::Patience patience);
   void interrupt() { consumer_.interrupt(); }
 
-  // Behind the last piece.
+  // The positions after the last returned slice.
   std::vector<StoredPosition> positions() const;
-  // Tells the clocks where brokers said that there is nothing more.
+  // Reports to the watermarks which partitions are confirmed to be read to their end.
   void note_log_ends();
-  // Everything that next() has returned is visible to readers now.
+  // Records that everything that next() has returned is now visible to readers.
   void note_published();
   // Whether the source's topic was found, or is known not to exist.
   bool knows_partitions(size_t source) const;
 
-  // Each of these three is about the topics of some sources, or about all topics.
+  // The next three functions consider the topics of the given sources, or all topics.
   using Sources = std::optional<std::span<const size_t>>;
-  // Records up to the ends of all partitions; -1 when an end is not known.
+  // The total lag in records; -1 if an end offset is not known.
   int64_t lag(Sources of = {}) const;
   bool is_catching_up(Sources of = {}) const;
   std::optional<Error> transient_error(Sources of = {}) const;
-  // The topic that made next() fail; empty while it has not.
+  // The topic that made next() fail, or empty.
   const std::string& failed_topic() const { return failed_topic_; }
 
   runtime::Task<void> close();
@@ -82,12 +83,12 @@ class SourceFeed {
     std::vector<Reader> readers;
     Offset next = kNoOffset;
     LeaderEpoch epoch = kNoLeaderEpoch;
-    std::optional<Offset> end;  // records from this offset on are not wanted
-    Offset target = kNoOffset;  // its end at Topic::goal_at
+    std::optional<Offset> end;  // the end of the scan range, exclusive
+    Offset target = kNoOffset;  // the end offset at Topic::target_set_at
     bool is_assigned = false;
-    bool has_begun = false;            // something was read: the beginning is no place to go on from
-    bool ignores_range_start = false;  // the topic's part does not begin in this log
-    bool is_finished = false;          // the topic's part was read
+    bool has_begun = false;            // records were read, so the position must not be reset to the beginning
+    bool ignores_range_start = false;  // the start of the scan range is outside this log
+    bool is_finished = false;          // the scan range has been read
     std::optional<Error> transient_error;
   };
   struct Topic {
@@ -99,9 +100,10 @@ class SourceFeed {
     bool is_looked_up = false;
     bool exists = false;
     std::map<PartitionIndex, PartitionState> partitions;
-    // A busy topic is never read to its end. So its ends are noted as a goal, and the next goal is set when that one is reached.
+    // A busy topic is never read to its end. Its end offsets are therefore recorded as a target, and the next target is set when
+    // that one is reached.
     std::optional<MonoTime> target_set_at;
-    std::optional<MonoTime> reached_at;  // the goal_at of the last goal that was reached
+    std::optional<MonoTime> reached_at;  // the target_set_at of the last target that was reached
 
     bool is_among(const Sources& some) const;
   };
@@ -121,7 +123,7 @@ class SourceFeed {
   bool has_buffered_records(const Topic& topic, PartitionIndex partition) const;
   // The offset of the next record that next() returns.
   Offset next_offset(const Topic& topic, PartitionIndex partition, const PartitionState& state) const;
-  // kNoOffset: not known yet.
+  // kNoOffset if not known yet.
   Offset end_offset(const Topic& topic, PartitionIndex partition, const PartitionState& state) const;
   int64_t topic_lag(const Topic& topic) const;
   bool has_reached_target(const Topic& topic) const;
@@ -133,7 +135,7 @@ class SourceFeed {
   std::vector<Topic> topics_;
   client::Consumer consumer_;
   std::optional<client::ConsumedBatch> batch_;
-  size_t returned_ = 0;  // records of it
+  size_t returned_ = 0;  // the records of batch_ that next() has returned
   std::optional<Error> end_;
   std::string failed_topic_;
   std::optional<Error> metadata_error_;

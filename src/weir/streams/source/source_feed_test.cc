@@ -9,7 +9,7 @@ namespace {
 
 std::vector<std::string> user_records(size_t count) { return {count, R"({"user": 7})"}; }
 
-// Starts a job as an ad hoc query does, over sources named as their topics.
+// Starts a job as an ad hoc query does. Each source has the name of its topic.
 const CountingDataflow* start_query(JobWorld& at, const std::vector<std::string>& topics) {
   std::vector<SourceDefinition> sources;
   for (const std::string& topic : topics) {
@@ -24,8 +24,8 @@ const CountingDataflow* start_query(JobWorld& at, const std::vector<std::string>
   return counting;
 }
 
-// Property: a query's lag is zero only when it has every record that each topic had at its start, and it gets there although a
-// producer keeps writing. Fails when new records of one topic count for unread ones of another, or the end keeps moving.
+// Property: a query's lag is zero only when it has every record that each topic had at its start, and it gets there even while a
+// producer keeps writing. Fails if new records of one topic offset unread records of another, or if the end keeps moving.
 TEST(SourceFeed, a_query_reads_each_topic_to_a_fixed_end) {
   constexpr size_t kLarge = 40'000;
   JobWorld at;

@@ -14,7 +14,7 @@ namespace {
 
 constexpr size_t kReasonBytesMax = 300;
 
-// The columns of the record's value that must be read: the event time moves clocks though nobody may ask for it.
+// The declared columns that must be decoded. The event time is always among them, because the watermark needs it.
 std::vector<size_t> value_columns(const SourceDefinition& definition, std::vector<size_t> wanted) {
   if (definition.time_column) wanted.push_back(*definition.time_column);
   std::erase_if(wanted, [&](size_t column) { return column >= definition.declared; });
@@ -53,7 +53,7 @@ SourceBatch SourceRows::take(SourceWatermark& watermarks) {
     const uint32_t end = i + 1 < runs_.size() ? runs_[i + 1].first_row : batch.rows.rows;
     advance_watermark(batch, runs_[i].first_row, end, watermarks[runs_[i].watermark_index]);
   }
-  // The partition that was read last may go on.
+  // The next batch may continue with the same partition.
   if (!runs_.empty()) runs_ = {{runs_.back().watermark_index, 0}};
   std::ranges::sort(batch.bad_fields, {}, [](const SourceBatch::BadField& field) { return std::pair(field.row, field.column); });
   std::vector<uint32_t> rows;
@@ -118,7 +118,7 @@ columnar::ColumnPtr SourceRows::nulls(size_t column, uint32_t rows) {
 
 Batch SourceRows::rows_for(const SourceBatch& batch, std::span<const size_t> columns, RowIssue& skipped) {
   Batch rows = batch.rows;
-  // Operators store whole rows and break ties by them, so the columns of other parts must not show.
+  // Operators store whole rows and break ties by them, so the columns of other dataflows must not be visible.
   for (const size_t column : wanted_) {
     const bool is_always_read =
         column == definition_.time_column || (column > hidden(HiddenColumn::kKey) && column < hidden(HiddenColumn::kHeaders));

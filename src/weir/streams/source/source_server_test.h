@@ -1,11 +1,11 @@
-// Topics in memory behind a broker's wire protocol, for tests of what reads them: on a machine of a simulated world. For
-// *_test.cc files only; tests/sim has jobs against the whole broker.
+// A fake broker that serves in-memory topics over the Kafka protocol, on a simulated machine. For *_test.cc files only; tests/sim
+// runs jobs against the real broker.
 //
 //   SourceServer server(world.add_node("broker"));
 //   server.create("shop", 2);
 //   server.append("shop", 0, {"{\"user\": 1}"});   // one batch
 //
-// Serves one broker with the number 1, and records for as long as a Fetch may wait.
+// The broker has ID 1. A Fetch without records waits for up to its max_wait_ms.
 #pragma once
 
 #include <algorithm>
@@ -52,7 +52,7 @@ class SourceServer {
   void remove(const std::string& name) { topics_.erase(name); }
   Topic& topic(const std::string& name) { return topics_.at(name); }
 
-  // One batch; a value that is empty is none.
+  // Appends one batch. An empty value becomes a tombstone.
   void append(const std::string& topic, size_t partition, const std::vector<std::string>& values) {
     Log& log = topics_.at(topic).partitions.at(partition);
     record::BatchBuilder builder({.base_offset = Offset(log.end), .leader_epoch = log.epoch});
