@@ -1,4 +1,4 @@
-// What Kafka's authorizer reads from server.properties; KafkaConfig does not know it. Included by config_table.cc alone.
+// The options of Kafka's authorizer, which are not part of KafkaConfig. Included only by config_table.cc.
 #pragma once
 
 #include "weir/metadata/config_rows.h"
@@ -7,9 +7,9 @@ namespace weir::metadata::config_rows {
 
 inline constexpr ConfigOption kAuthorizerRows[] = {
     {"allow.everyone.if.no.acl.found", kBoolean, "false", any(), kRestart, kHonoured,
-     "Everybody may do everything to what no access rule is about."},
+     "Allow all operations on resources that have no ACLs."},
     {"super.users", kString, "", any(), kRestart, kHonoured,
-     "Who may do everything, whatever the access rules say: User:admin;User:bob."},
+     "Principals that are allowed all operations regardless of ACLs, for example User:admin;User:bob."},
 };
 
 }  // namespace weir::metadata::config_rows

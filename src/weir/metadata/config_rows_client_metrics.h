@@ -8,11 +8,11 @@ namespace weir::metadata::config_rows {
 // clang-format off
 inline constexpr ConfigOption kClientMetricsRows[] = {
     {"interval.ms", kInt, "300000", any(), kClusterWide,
-     kHonoured, "Time between pushes of a client's metrics."},
+     kHonoured, "Interval between a client's metrics pushes."},
     {"match", kList, "", any(), kClusterWide,
-     kHonoured, "Clients this subscription is for, as selector=regular expression."},
+     kHonoured, "Clients that the subscription applies to, as selector=regex."},
     {"metrics", kList, "", any(), kClusterWide,
-     kHonoured, "Prefixes of the metrics wanted; * for all."},
+     kHonoured, "Name prefixes of the subscribed metrics; * means all."},
 };
 // clang-format on
 

@@ -102,22 +102,22 @@ ConfigStatus status_of(ConfigEffect effect) {
 std::string_view reason_of(ConfigEffect effect) {
   switch (effect) {
     case ConfigEffect::kHonoured: return "";
-    case ConfigEffect::kNoTwoPhaseCommit: return "no stable request of Kafka asks for two-phase commit yet";
-    case ConfigEffect::kFixed: return "Weir has a fixed value for it";
-    case ConfigEffect::kNoTiering: return "tiered storage is not served yet";
-    case ConfigEffect::kNoSasl: return "Weir's logins have no use for it";
-    case ConfigEffect::kNoConnectionLimits: return "exceptions by address are not served yet";
-    case ConfigEffect::kJvmOnly: return "it configures the Java virtual machine or Java classes";
-    case ConfigEffect::kOwnThreads: return "Weir sizes its threads by the machine";
-    case ConfigEffect::kNoPreallocation: return "files grow with what is written; no space is reserved for a segment";
-    case ConfigEffect::kNoPurgatory: return "a wait is forgotten when it ends; there is nothing to sweep";
-    case ConfigEffect::kMetadataRolls: return "metadata segments are begun by size alone; snapshots bound what is kept";
-    case ConfigEffect::kRequestsByBytes: return "requests are bounded by their bytes, not by their number";
-    case ConfigEffect::kNoCordon: return "a new log goes to the directory with the fewest; none can be closed to them yet";
-    case ConfigEffect::kNoAuthorizer: return "there is no authorisation to wait for yet";
-    case ConfigEffect::kDoneOtherwise: return "Weir does this in another way";
+    case ConfigEffect::kNoTwoPhaseCommit: return "no stable Kafka API uses two-phase commit yet";
+    case ConfigEffect::kFixed: return "Weir uses a fixed value";
+    case ConfigEffect::kNoTiering: return "tiered storage is not supported yet";
+    case ConfigEffect::kNoSasl: return "Weir's SASL implementation does not use it";
+    case ConfigEffect::kNoConnectionLimits: return "per-address overrides are not supported yet";
+    case ConfigEffect::kJvmOnly: return "it applies only to the JVM or to Java classes";
+    case ConfigEffect::kOwnThreads: return "Weir sizes its thread pools automatically";
+    case ConfigEffect::kNoPreallocation: return "segments are not preallocated";
+    case ConfigEffect::kNoPurgatory: return "completed requests are removed immediately, so nothing needs purging";
+    case ConfigEffect::kMetadataRolls: return "metadata segments roll by size only; snapshots limit retention";
+    case ConfigEffect::kRequestsByBytes: return "queued requests are limited by size, not by count";
+    case ConfigEffect::kNoCordon: return "cordoning is not supported yet; a new log goes to the directory with the fewest logs";
+    case ConfigEffect::kNoAuthorizer: return "the order in which listeners start is fixed";
+    case ConfigEffect::kDoneOtherwise: return "Weir implements this differently";
     case ConfigEffect::kRefusedPlugin: return "Java classes cannot be loaded";
-    case ConfigEffect::kRefusedTiering: return "tiered storage is not served yet";
+    case ConfigEffect::kRefusedTiering: return "tiered storage is not supported yet";
   }
   return "";
 }

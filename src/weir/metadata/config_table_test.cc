@@ -101,7 +101,7 @@ const Case kCases[] = {
      "invalid value \"0-1\" for leader.replication.throttled.replicas: expected a list of partition:broker, or *"},
     {ConfigScope::kTopic, "remote.storage.enable", "false", ""},
     {ConfigScope::kTopic, "remote.storage.enable", "true",
-     "invalid value \"true\" for remote.storage.enable: not supported (tiered storage is not served yet)"},
+     "invalid value \"true\" for remote.storage.enable: not supported (tiered storage is not supported yet)"},
     {ConfigScope::kBroker, "group.consumer.migration.policy", "Upgrade", ""},
     {ConfigScope::kGroup, "share.auto.offset.reset", "by_duration:PT1H", ""},
     {ConfigScope::kGroup, "share.auto.offset.reset", "by_duration:1h",
