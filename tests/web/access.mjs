@@ -49,7 +49,7 @@ describe('access', () => {
   }
 
   // Fails when a font, a library or a picture makes the pages heavy. The stream of numbers is not counted: it goes on for ever.
-  test('the first screen is light', async () => {
+  test('the first page load is small', async () => {
     const context = await lab.browser.createBrowserContext();
     lab.contexts.push(context);
     const page = await context.newPage();
@@ -71,7 +71,7 @@ describe('access', () => {
   });
 
   // Fails when a page cannot be used without a mouse, or the focus cannot be seen.
-  test('by keyboard alone', async () => {
+  test('works with the keyboard alone', async () => {
     const page = await lab.page('/shop');
     await page.keyboard.type('ga');
     await until(
@@ -83,7 +83,7 @@ describe('access', () => {
     const first = await text(page, '.why h2');
     await page.keyboard.press('ArrowDown');
     await until(page, (then) => document.querySelector('.why h2').innerText !== then, 'the arrow opens the next firing', first);
-    assert.ok(await page.evaluate(() => document.activeElement.matches('.duo [aria-current]')), 'the focus went along');
+    assert.ok(await page.evaluate(() => document.activeElement.matches('.duo [aria-current]')), 'the focus followed');
     await page.keyboard.type('gd');
     await until(page, () => document.querySelector('.flows .plot canvas'), 'g d opens the dashboard');
     await page.focus('a');
@@ -97,7 +97,7 @@ describe('access', () => {
         assert.ok(stops > 10, `the page ends after ${stops} stops`);
         break;
       }
-      assert.ok(seen, `no focus to be seen on ${name}`);
+      assert.ok(seen, `no visible focus on ${name}`);
     }
     await page.focus('.flows .plot');
     await page.keyboard.press('ArrowLeft');

@@ -19,18 +19,18 @@ describe('records', () => {
   after(() => lab.close());
 
   // Fails when a record is shown with the value, key or headers of another one, or not whole.
-  test('a record is what the node has', async () => {
+  test('a record matches the API', async () => {
     const page = await lab.page(`/topics/${kTopic}`);
     await until(page, () => document.querySelector('.rec .code'), 'a record is open');
     await page.focus('.duo .rows');
     await page.keyboard.press('ArrowDown');
-    await until(page, () => /record=/.test(location.hash), 'the address names it');
+    await until(page, () => /record=/.test(location.hash), 'the URL names it');
     const place = new URLSearchParams(await page.evaluate(() => location.hash.slice(1))).get('record');
     const record = await lab.ask(`/api/topics/${kTopic}/records/${place.replace(':', '/')}`);
     await until(
       page,
       (key) => document.querySelector('.rec h3 + p')?.innerText === key,
-      'its key is there',
+      'its key is shown',
       record.key ?? 'null',
     );
     const value = JSON.parse(record.value);
@@ -41,7 +41,7 @@ describe('records', () => {
   });
 
   // Fails when the newest are not first, or a list that is scrolled has a gap.
-  test('newest first, and on', async () => {
+  test('lists newest first and loads older records', async () => {
     const page = await lab.page(`/topics/${kTopic}`);
     await until(page, () => document.querySelectorAll('.duo .pick').length > 10, 'there are records');
     const last = () => page.$eval('.prog b', (count) => Number(count.innerText.replaceAll(',', '')));
@@ -54,14 +54,14 @@ describe('records', () => {
     await until(
       page,
       (then) => Number(document.querySelector('.prog b').innerText.replaceAll(',', '')) > then,
-      'older ones come',
+      'older records are loaded',
       before,
     );
     assert.deepEqual(page.problems, []);
   });
 
   // Fails when the condition is not kept to, or lost on the way to the SQL page.
-  test('found by a condition', async () => {
+  test('filters by a condition', async () => {
     const page = await lab.page(`/topics/${kTopic}`);
     await ask_for(page, "event = 'purchase'");
     await until(
@@ -77,7 +77,7 @@ describe('records', () => {
   });
 
   // Fails when the caret points into SQL that nobody typed.
-  test('a mistake is shown as it was typed', async () => {
+  test('an error is shown against the typed condition', async () => {
     const page = await lab.page(`/topics/${kTopic}`);
     await ask_for(page, "event = 'cart' AND produkt = 'x'");
     await until(page, () => document.querySelector('.err pre'), 'the error is shown');
@@ -85,12 +85,12 @@ describe('records', () => {
     assert.equal(line, "event = 'cart' AND produkt = 'x'");
     assert.equal(caret.indexOf('^'), line.indexOf('produkt'));
     await page.click('.fix button');
-    await until(page, () => document.querySelector('.duo') && !document.querySelector('.err'), 'the button mends it');
+    await until(page, () => document.querySelector('.duo') && !document.querySelector('.err'), 'the button fixes it');
     assert.match(await page.$eval('.where input', (input) => input.value), /^event = 'cart' AND \w+ = 'x'$/);
   });
 
   // Fails when a followed topic stands still, or moves under somebody who reads.
-  test('followed', async () => {
+  test('follows a topic', async () => {
     const page = await lab.page(`/topics/${kTopic}`);
     await until(page, () => document.querySelector('.duo .pick'), 'there are records');
     await page.$$eval('.ask-log button', (all) => all.find((button) => button.innerText === 'Follow').click());
@@ -98,12 +98,12 @@ describe('records', () => {
     await until(
       page,
       (then) => document.querySelector('.duo .pick').cells[1].innerText.replaceAll(',', '').replace(' : ', ':') !== then,
-      'new ones come on top',
+      'new records appear at the top',
       first,
     );
     await page.click('.duo .pick:nth-child(3)');
     const held = await places(page);
-    await until(page, () => /newer/.test(document.querySelector('.newer')?.innerText), 'newer ones wait');
+    await until(page, () => /newer/.test(document.querySelector('.newer')?.innerText), 'newer records are buffered');
     assert.deepEqual((await places(page)).slice(0, 5), held.slice(0, 5));
     await page.click('.newer');
     await until(

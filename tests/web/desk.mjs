@@ -34,7 +34,7 @@ describe('sql', () => {
   after(() => lab.close());
 
   // Fails when rows are lost, changed or in another order than the node gives them.
-  test('rows are those of the node', async () => {
+  test('rows match the API', async () => {
     const { rows } = await lab.ask('/views/conversion?order=window_start&limit=2');
     const page = await lab.page('/sql');
     await type(page, 'SELECT window_start, views FROM conversion ORDER BY window_start LIMIT 2');
@@ -50,7 +50,7 @@ describe('sql', () => {
   });
 
   // Fails when all rows are in the page at once, or those below cannot be reached by keyboard.
-  test('many rows do not fill the page', async () => {
+  test('a large result is virtualized', async () => {
     const page = await lab.page('/sql');
     await type(page, `SELECT _partition, _offset FROM ${kSource} LIMIT 5000`);
     await run(page);
@@ -60,14 +60,14 @@ describe('sql', () => {
     assert.ok((await in_page()) < 100, `${await in_page()} rows are in the page`);
     await page.focus('.rows');
     await page.keyboard.press('End');
-    await until(page, () => document.querySelector('.rows .pick[aria-rowindex="5001"].on'), 'the last row is chosen');
+    await until(page, () => document.querySelector('.rows .pick[aria-rowindex="5001"].on'), 'the last row is selected');
     assert.equal(await text(page, '.whole h2'), 'Row 5000');
     assert.ok((await in_page()) < 100);
     assert.deepEqual(page.problems, []);
   });
 
   // Fails when the place of a mistake is not shown, or the suggested name is put elsewhere.
-  test('a mistake has its place, and a button that mends it', async () => {
+  test('an error has a position and a button that fixes it', async () => {
     const page = await lab.page('/sql');
     await type(page, `SELECT produkt FROM ${kSource} LIMIT 3`);
     await run(page);
@@ -103,7 +103,7 @@ describe('sql', () => {
   });
 
   // Fails when something that was run cannot be found again.
-  test('what was run before', async () => {
+  test('keeps a query history', async () => {
     const page = await lab.page('/sql');
     await type(page, `SELECT count(*) FROM conversion`);
     await run(page);
@@ -128,7 +128,7 @@ describe('sql', () => {
     await ended(page);
     const shown = await page.$$eval('.rows .pick', (all) => all.map((row) => [...row.cells].map((cell) => cell.innerText)));
     const copied = async (form) => {
-      await page.select('select[aria-label="Form of the rows"]', form);
+      await page.select('select[aria-label="Export format"]', form);
       await page.$$eval('.out-h button', (all) => all.find((button) => button.innerText === 'Copy').click());
       await until(page, (name) => document.querySelector('[aria-live]').innerText.endsWith(name), 'it is copied', form);
       return page.evaluate(() => navigator.clipboard.readText());
@@ -155,23 +155,23 @@ describe('sql', () => {
 });
 
 // These need a node that is slow, or changed.
-describe('sql on a pretended node', () => {
+describe('sql on a mock node', () => {
   let lab;
   before(async () => (lab = await Lab.open({ pretended: true })));
   afterEach(() => lab.close_pages());
   after(() => lab.close());
 
   // Fails when the page is silent until all rows are there, or Stop leaves the query running.
-  test('a long query shows how far it is, and stops', async () => {
+  test('a long query shows its progress and can be stopped', async () => {
     const page = await lab.page('/sql');
     await type(page, `SELECT user_id, product FROM ${kSource} WHERE event = 'purchase'`);
     await run(page);
     await until(
       page,
       () => /rows so far.*of 2\d\d.k\s+records read/s.test(document.querySelector('#ostat')?.innerText),
-      'it says how far it is',
+      'the progress is shown',
     );
-    assert.ok(await page.$('.rows .pick'), 'rows are there already');
+    assert.ok(await page.$('.rows .pick'), 'rows are shown already');
     await page.$$eval('.acts button', (all) => all.find((button) => button.innerText === 'Stop').click());
     await until(page, () => /Stopped/.test(document.querySelector('#ostat').innerText), 'it has stopped');
     await until(page, () => document.querySelector('.acts .main').innerText === 'Run', 'another can be run');
@@ -179,7 +179,7 @@ describe('sql on a pretended node', () => {
   });
 
   // Fails when statements without rows say nothing, or the plan is that of another text.
-  test('statements that change something, and plans', async () => {
+  test('shows DDL results and plans', async () => {
     const page = await lab.page('/sql');
     await type(page, 'DROP VIEW nothing');
     await run(page);

@@ -46,7 +46,7 @@ describe('facts', () => {
   });
 
   // Fails when numbers stand still, or when a page needs to be loaded anew for them.
-  test('shop: numbers move', async () => {
+  test('shop: the numbers update', async () => {
     const page = await lab.page('/shop');
     await until(page, () => document.querySelector('.steps .fig'), 'there is a funnel');
     const before = await text(page, '.fresh time');
@@ -57,14 +57,14 @@ describe('facts', () => {
   // Fails when the link of a firing leads to another one, or records are missing or in another order.
   test('alerts: show me why', async () => {
     const page = await lab.page('/shop');
-    await until(page, () => document.querySelector('#alerts a'), 'somebody hesitated');
+    await until(page, () => document.querySelector('#alerts a'), 'the alert has fired');
     const links = await page.$$eval('#alerts a', (all) => all.map((link) => new URL(link.href).pathname));
     const id = links.at(-1).split('/').at(-1);
     const firing = await lab.ask(`/api/firings/${id}`);
     await page.$$eval('#alerts a', (all) => all.at(-1).click());
     await until(page, () => document.querySelector('.recs tbody tr'), 'there are records');
     assert.equal(await text(page, '.why h2'), `Why Shopper ${firing.row.user_id}?`);
-    assert.match(await text(page, '.because'), new RegExp(`Looked ${firing.row.looks} times`));
+    assert.match(await text(page, '.because'), new RegExp(`Viewed ${firing.row.looks} times`));
     const shown = await page.$$eval('.recs tbody tr .m', (cells) =>
       cells.map((cell) => cell.lastChild.textContent.replace(/,/g, '').trim()),
     );
@@ -76,9 +76,9 @@ describe('facts', () => {
   });
 
   // Fails when a mail is not shown word for word.
-  test('inbox: a mail as it was sent', async () => {
+  test('inbox: an email is shown as sent', async () => {
     const page = await lab.page('/inbox');
-    await until(page, () => document.querySelector('.letter .body'), 'there is a mail');
+    await until(page, () => document.querySelector('.letter .body'), 'an email is shown');
     const id = new URL(await page.$eval('.letter header a', (link) => link.href)).pathname.split('/').at(-1);
     const { messages } = await lab.ask(`/api/firings/${id}`);
     assert.equal(await text(page, '.letter .body'), messages[0].body);
@@ -87,13 +87,13 @@ describe('facts', () => {
   });
 
   // Fails when an object is missing, or the page says that nothing is there.
-  test('overview: what SQL has made', async () => {
+  test('overview: SQL objects', async () => {
     const page = await lab.page('/overview');
     const { objects } = await lab.ask('/views');
     await until(page, () => document.querySelector('.objects tbody tr'), 'there are objects');
     const shown = await texts(page, '.objects td:first-child');
     assert.deepEqual(shown.sort(), objects.map(({ name }) => name).sort());
-    await until(page, () => /^[1-9]/.test(document.querySelector('.river .fig').innerText), 'something flows in');
+    await until(page, () => /^[1-9]/.test(document.querySelector('.river .fig').innerText), 'the throughput is not zero');
     assert.deepEqual(page.problems, []);
   });
 
@@ -101,7 +101,7 @@ describe('facts', () => {
   test('times are in the zone of the browser', async () => {
     const [here, there] = [await lab.page('/shop', { zone: 'UTC' }), await lab.page('/shop', { zone: 'Asia/Kolkata' })];
     const minutes = async (page) => {
-      await until(page, () => document.querySelector('.fresh time'), 'it says how old it is');
+      await until(page, () => document.querySelector('.fresh time'), 'the freshness is shown');
       const [h, m] = (await text(page, '.fresh time')).split(':').map(Number);
       return h * 60 + m;
     };

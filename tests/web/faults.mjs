@@ -9,29 +9,29 @@ describe('faults', () => {
   afterEach(() => lab.close());
 
   // Fails when the page goes blank, or needs a person, while a node restarts.
-  test('a restart is a quiet sign, then it goes on', async () => {
+  test('a restart shows a small notice, then the page resumes', async () => {
     const page = await lab.page('/shop');
     await until(page, () => document.querySelector('.users tbody tr'), 'there are users');
     await lab.server.stop();
-    await until(page, () => /waiting for Weir/.test(document.querySelector('.fresh').innerText), 'the page says that it waits');
+    await until(page, () => /reconnecting/.test(document.querySelector('.fresh').innerText), 'the page is reconnecting');
     assert.ok(await page.$('.users tbody tr'), 'the numbers are still there');
     assert.equal(await page.$('[role=alert]'), null);
     await lab.server.listen();
-    await until(page, () => /every event up to/.test(document.querySelector('.fresh').innerText), 'the page goes on');
+    await until(page, () => /complete up to/.test(document.querySelector('.fresh').innerText), 'the page resumes');
   });
 
   // Fails when old numbers look like live ones.
-  test('views that stopped say so, and why', async () => {
+  test('stopped views are reported with the reason', async () => {
     lab.pretend.set('stopped');
     const page = await lab.page('/shop');
     assert.match(await text(page, '[role=alert]'), /stopped.*partition 4 is offline.*Stored events are safe/s);
     assert.ok(await page.$('.shop.stale'));
     const overview = await lab.page('/overview');
-    await until(overview, () => document.querySelector('.ask'), 'the overview asks for a look');
+    await until(overview, () => document.querySelector('.ask'), 'the overview lists an issue');
   });
 
   // Fails when an empty page does not say what to type.
-  test('an empty node says what to type', async () => {
+  test('an empty node shows commands to start with', async () => {
     lab.pretend.set('bare');
     for (const path of ['/overview', '/shop', '/alerts', '/inbox']) {
       const page = await lab.page(path);
@@ -43,21 +43,25 @@ describe('faults', () => {
     await until(
       page,
       () => /curl .*\/topics\/shop.events/.test(document.querySelector('.blank')?.innerText),
-      'it says how to send an event',
+      'it shows how to send an event',
     );
     lab.pretend.set('ok');
-    await until(page, () => document.querySelector('.shop'), 'the first event is there without loading anew');
+    await until(page, () => document.querySelector('.shop'), 'the first event appears without a reload');
   });
 
   // Fails when a mail server's refusal is hidden.
-  test('mails that cannot leave', async () => {
+  test('email delivery errors are shown', async () => {
     lab.pretend.set('mail_down');
     const page = await lab.page('/alerts');
-    await until(page, () => /authentication failed/.test(document.querySelector('[role=alert]')?.innerText), 'the page says why');
+    await until(
+      page,
+      () => /authentication failed/.test(document.querySelector('[role=alert]')?.innerText),
+      'the reason is shown',
+    );
   });
 
   // Fails when any text of a user is taken for markup.
-  test("users' text stays text", async () => {
+  test('user text is not interpreted as HTML', async () => {
     const evil = '<img src=x onerror="document.title=1"><script>document.title=2</script>{{7*7}}';
     const [firing] = lab.pretend.story.firings.filter(({ state }) => state === 'sent').slice(-1);
     firing.row.product =

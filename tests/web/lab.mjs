@@ -98,7 +98,7 @@ export class Lab {
     page.on('pageerror', (error) => page.problems.push(error.message));
     page.on('request', (request) => {
       if (!request.url().startsWith(this.url) && !/^(data|blob):/.test(request.url()))
-        page.problems.push(`asks ${request.url()}`);
+        page.problems.push(`requests ${request.url()}`);
     });
     await page.setViewport({ width, height });
     if (zone) await page.emulateTimezone(zone);
@@ -108,13 +108,13 @@ export class Lab {
     ]);
     await page.goto(this.url + path);
     const says = () => document.querySelector('main .ed') ?? document.querySelector('main .say')?.textContent.trim();
-    await until(page, says, 'the page says something');
+    await until(page, says, 'the page has rendered');
     return page;
   }
 
   async ask(path) {
     const answer = await fetch(this.url + path);
-    if (!answer.ok) throw new Error(`${path} answers ${answer.status}: ${await answer.text()}`);
+    if (!answer.ok) throw new Error(`${path} returned ${answer.status}: ${await answer.text()}`);
     return answer.json();
   }
 }
@@ -125,7 +125,7 @@ export const until = (page, holds, what, ...args) => {
   const asked = `(() => { try { return (${holds})(...${JSON.stringify(args)}); } catch { return false; } })()`;
   return page.waitForFunction(asked, { timeout: kPatience, polling: 100 }).catch(async () => {
     const text = await page.evaluate(() => document.body.innerText.slice(0, 1500));
-    throw new Error(`waited in vain until ${what}; the page says:\n${text}\n${page.problems.join('\n')}`);
+    throw new Error(`timed out waiting until ${what}; page text:\n${text}\n${page.problems.join('\n')}`);
   });
 };
 

@@ -16,7 +16,7 @@ const has_rows = (page) =>
   until(page, () => / in [\d.]+ s/.test(document.querySelector('#ostat').innerText), 'the query has ended');
 const is_held = (page) => until(page, () => document.querySelector('#held'), 'the page says that the statement was not run');
 
-describe('links and CSV', { skip: program ? false : 'no weir is built' }, () => {
+describe('links and CSV', { skip: program ? false : 'weir is not built' }, () => {
   const home = mkdtempSync(join(tmpdir(), 'weir-links-'));
   let node;
   let lab;

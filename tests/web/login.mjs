@@ -19,7 +19,7 @@ const log_in = async (page, user, password) => {
   await page.keyboard.press('Enter');
 };
 
-describe('login', { skip: program ? false : 'no weir is built' }, () => {
+describe('login', { skip: program ? false : 'weir is not built' }, () => {
   const home = mkdtempSync(join(tmpdir(), 'weir-login-'));
   const data = join(home, 'data');
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('WEIR_'))); // would be its options
@@ -60,15 +60,15 @@ describe('login', { skip: program ? false : 'no weir is built' }, () => {
   });
 
   // Fails when a wrong password opens anything, the page that was asked for is lost on the way, or a login outlives its end.
-  test('in with the right password only, and out again', async () => {
+  test('logs in only with the right password, and logs out', async () => {
     const page = await lab.page('/topics');
     assert.equal(await page.title(), 'Log in - Weir');
     await log_in(page, 'alice', 'wrong');
-    await until(page, () => document.querySelector('[role=alert]'), 'it is refused');
+    await until(page, () => document.querySelector('[role=alert]'), 'the login is rejected');
     assert.match(await text(page, '[role=alert]'), /user or the password is wrong/);
     await page.keyboard.type('secret of alice'); // the field is chosen
     await page.keyboard.press('Enter');
-    await until(page, () => document.querySelector('main table tbody tr'), 'the topics are there');
+    await until(page, () => document.querySelector('main table tbody tr'), 'the topics are listed');
     assert.match(await text(page, '.reader'), /alice/);
     assert.deepEqual(await texts(page, 'main tbody td:first-child'), ['orders.new', 'orders.paid']);
 
@@ -80,7 +80,11 @@ describe('login', { skip: program ? false : 'no weir is built' }, () => {
       'another tab is logged in, and shows a record',
     );
     await other.goto(lab.url + '/topics/salaries');
-    await until(other, () => /does not exist or permission denied/.test(document.querySelector('main').innerText), 'a hidden topic is refused');
+    await until(
+      other,
+      () => /does not exist or permission denied/.test(document.querySelector('main').innerText),
+      'a hidden topic is denied',
+    );
 
     await page.bringToFront();
     await page.$$eval('.tools button', (all) => all.find((button) => button.innerText === 'Log out').click());
@@ -91,7 +95,7 @@ describe('login', { skip: program ? false : 'no weir is built' }, () => {
   test('another user sees more', async () => {
     const page = await lab.page('/topics');
     await log_in(page, 'admin', 'secret of admin');
-    await until(page, () => document.querySelectorAll('main tbody tr').length === 3, 'all topics are there');
+    await until(page, () => document.querySelectorAll('main tbody tr').length === 3, 'all topics are listed');
     const [cookie, ...others] = await page.cookies();
     assert.deepEqual(
       [others.length, cookie.name, cookie.httpOnly, cookie.secure, cookie.sameSite],

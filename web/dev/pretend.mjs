@@ -219,19 +219,19 @@ export const answer = (pretend, request, response) => {
     const rows = pretend.panel([name, ...options].join(';'));
     return rows
       ? json({ view: name, epoch: pretend.epoch, rows: rows.map(([, row]) => row) })
-      : json({ error: `there is no view ${name}` }, 404);
+      : json({ error: `view "${name}" does not exist` }, 404);
   }
   if (request.method === 'POST' && /^\/api\/(query|describe)$/.test(url.pathname))
     return (void answer_sql(pretend, request, response, url.pathname), true);
   if (url.pathname.startsWith('/api/topics/')) {
     const found = answer_topic(pretend.log, url);
-    return found ? json(found) : json({ error: 'there is no such topic or record' }, 404);
+    return found ? json(found) : json({ error: 'topic or record does not exist' }, 404);
   }
   if (url.pathname === '/api/firings')
     return json({ firings: pretend.panel('~firings;order=-appeared;order=-id').map(([, row]) => row) });
   if (url.pathname.startsWith('/api/firings/')) {
     const firing = pretend.story.firings.find(({ id }) => String(id) === url.pathname.slice(13));
-    return firing ? json({ messages: [], ...firing }) : json({ error: 'there is no such firing' }, 404);
+    return firing ? json({ messages: [], ...firing }) : json({ error: 'firing does not exist' }, 404);
   }
   return false;
 };

@@ -37,7 +37,7 @@ const read = (pretend, sql) => {
   const [, list, from, where, order, descending, limit, offset] = kQuery.exec(bare) ?? [];
   if (!list)
     return {
-      error: mistake(sql, /\w+/.exec(bare)?.[0] ?? '', 'this is no SQL', 'expected SELECT, CREATE, DROP, SHOW or EXPLAIN'),
+      error: mistake(sql, /\w+/.exec(bare)?.[0] ?? '', 'syntax error', 'expected SELECT, CREATE, DROP, SHOW or EXPLAIN'),
     };
   const source = relation(pretend, from);
   if (!source) return { error: mistake(sql, from, `relation "${from}" does not exist`, 'did you mean "events"?') };

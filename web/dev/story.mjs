@@ -204,7 +204,7 @@ export class Story {
         body: `You looked at the ${row.product} ${row.looks} times. Take 10 % off today with the code STILL-${row.product_id}.`,
       },
     ];
-    firing.error = this.#mail_down ? 'smtp.example.com answered 535: authentication failed' : null;
+    firing.error = this.#mail_down ? 'smtp.example.com returned 535: authentication failed' : null;
     if (!this.#mail_down) firing.state = 'sent';
   }
 }

@@ -42,7 +42,7 @@
   <main>
     <Lost />
     {#each live.refusals as why (why)}
-      <div class="stop" role="alert"><p><strong class="bad">A part of this page cannot be shown.</strong> {why}</p></div>
+      <div class="stop" role="alert"><p><strong class="bad">Part of this page could not be loaded.</strong> {why}</p></div>
     {/each}
     <Screen />
   </main>

@@ -9,8 +9,8 @@ export const ask = async <T>(path: string): Promise<Answer<T>> => {
   try {
     const answer = await ask_as_reader(path, { headers: { accept: 'application/json' }, signal: AbortSignal.timeout(kPatience) });
     const value = (await answer.json()) as T & { error?: string };
-    return answer.ok ? { value } : { error: value.error ?? `Weir answered ${answer.status}.` };
+    return answer.ok ? { value } : { error: value.error ?? `Request failed with HTTP status ${answer.status}.` };
   } catch {
-    return { error: 'Weir does not answer. Try again when it is back.' };
+    return { error: 'Cannot connect to Weir. Try again later.' };
   }
 };

@@ -81,24 +81,24 @@ export const is_mail = ({ to }: Firing): boolean => !to || !/^https?:/.test(to);
 
 // What became of it.
 export const fate = (firing: Firing): { icon: IconName; text: string; tone: '' | 'bad' | 'warn' } => {
-  const [icon, thing]: [IconName, string] = is_mail(firing) ? ['mail', 'e-mail'] : ['hook', 'webhook'];
+  const [icon, thing]: [IconName, string] = is_mail(firing) ? ['mail', 'email'] : ['hook', 'webhook'];
   switch (firing.state) {
     case 'waiting':
-      return { icon: 'wait', text: 'waits', tone: '' };
+      return { icon: 'wait', text: 'waiting', tone: '' };
     case 'cancelled':
-      return { icon: 'tick', text: is_shop(firing) ? 'bought it, no e-mail' : 'went in time, nothing sent', tone: '' };
+      return { icon: 'tick', text: is_shop(firing) ? 'purchased, no email' : 'resolved, not sent', tone: '' };
     case 'pending':
       return firing.error
-        ? { icon: 'wait', text: `${thing} waits`, tone: 'bad' }
-        : { icon: 'wait', text: 'on its way', tone: '' };
+        ? { icon: 'wait', text: `retrying ${thing}`, tone: 'bad' }
+        : { icon: 'wait', text: 'sending', tone: '' };
     case 'sent': {
-      const again = firing.attempts > 1 ? ` at the ${nth(firing.attempts)} try` : '';
-      return { icon, text: (is_mail(firing) ? 'e-mailed' : 'sent') + again, tone: '' };
+      const again = firing.attempts > 1 ? ` on the ${nth(firing.attempts)} attempt` : '';
+      return { icon, text: (is_mail(firing) ? 'emailed' : 'sent') + again, tone: '' };
     }
     case 'missed':
       return { icon: 'warn', text: 'missed, not sent', tone: 'warn' };
     case 'failed':
-      return { icon: 'bad', text: `${thing} refused`, tone: 'bad' };
+      return { icon: 'bad', text: `${thing} rejected`, tone: 'bad' };
     default:
       return { icon: 'wait', text: firing.state, tone: '' };
   }

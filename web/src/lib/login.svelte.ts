@@ -4,7 +4,7 @@ import { stored_key } from './key.js';
 
 const kField = 'Weir-Login';
 const kPatience = 10_000; // ms
-const kAway = 'Weir does not answer. Try again when it is back.';
+const kAway = 'Cannot connect to Weir. Try again later.';
 
 interface Known {
   user: string | null; // null: this node asks nobody
@@ -44,7 +44,7 @@ class Login {
     const answer = await this.#ask('POST', { user, password });
     if (!answer) return kAway;
     const said = (await answer.json().catch(() => ({}))) as Partial<Known> & { key?: string; error?: string };
-    if (!answer.ok || !said.key) return said.error ?? `Weir answered ${answer.status}.`;
+    if (!answer.ok || !said.key) return said.error ?? `Request failed with HTTP status ${answer.status}.`;
     this.key = said.key;
     stored_key.keep(said.key);
     // Nothing of whoever was here before is to be seen.

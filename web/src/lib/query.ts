@@ -29,7 +29,7 @@ export interface Listener {
 
 const kReadOnlyViolation = '25006'; // SQLSTATE
 
-const kAway = 'Weir does not answer. Try again when it is back.';
+const kAway = 'Cannot connect to Weir. Try again later.';
 
 const tell = (line: Line, to: Listener): void => {
   if (line.columns) to.columns?.(line.columns);
@@ -52,7 +52,7 @@ const read_lines = async (body: ReadableStream<Uint8Array>, to: Listener): Promi
       if (line.error != null) return line.error;
       tell(line, to);
     }
-    if (done) return rest ? 'The answer ended too early.' : null;
+    if (done) return rest ? 'The response ended unexpectedly.' : null;
   }
 };
 
@@ -69,7 +69,7 @@ export const run = async (sql: string, to: Listener, stop: AbortSignal, may_chan
     if (answer.ok) return await read_lines(answer.body!, to);
     const { error, sqlstate } = (await answer.json()) as { error?: string; sqlstate?: string };
     if (sqlstate === kReadOnlyViolation) to.not_read_only?.();
-    return error ?? `Weir answered ${answer.status}.`;
+    return error ?? `Request failed with HTTP status ${answer.status}.`;
   } catch {
     return stop.aborted ? null : kAway;
   }

@@ -50,13 +50,13 @@
   {#if rules}
     <div class="row">{#if rules.length && login.creates}<Example />{/if}</div>
     {#if !rules.length}
-      <p class="say">{login.creates ? 'No alerts yet.' : 'There is no alert that you may see.'}</p>
+      <p class="say">{login.creates ? 'No alerts yet.' : 'You do not have access to any alerts.'}</p>
     {:else if stuck.length}
-      <p class="say"><span class="bad">{plural(stuck.length, 'message waits', 'messages wait')}.</span> Weir tries again by itself.</p>
+      <p class="say"><span class="bad">{plural(stuck.length, 'notification is pending', 'notifications are pending')}.</span> Weir retries automatically.</p>
     {:else}
       <p class="say">
         <b>{count(today)}</b> {today === 1 ? 'firing was' : 'firings were'} sent today.
-        {#if failed}<span class="bad">{count(failed)} could not be.</span>{:else}Nothing is stuck.{/if}
+        {#if failed}<span class="bad">{count(failed)} failed.</span>{:else}No delivery failures.{/if}
       </p>
     {/if}
     <Fresh />
@@ -70,7 +70,7 @@
   {#if stuck[0]}
     <div class="stop" role="alert">
       <p><strong class="bad">{stuck[0].error}</strong></p>
-      <p>What waits is kept, and goes out once the way is free.</p>
+      <p>Pending notifications are stored, and are sent when the destination is available again.</p>
     </div>
   {/if}
   <div class="al" class:stale={live.epoch?.stopped}>

@@ -38,7 +38,7 @@
   };
   const ids = $derived((letters ?? []).map(({ id }) => id));
   const mark = ({ state, error }: Firing) => {
-    if (state === 'pending') return error ? 'waits' : 'on its way';
+    if (state === 'pending') return error ? 'retrying' : 'sending';
     return state === 'sent' ? '' : 'not sent';
   };
 </script>
@@ -47,9 +47,9 @@
   <h1>Inbox</h1>
   {#if letters}
     {#if letters.length}
-      <p class="say"><b>{count(today)}</b> {today === 1 ? 'message' : 'messages'} today{server === null ? ', all of them kept here.' : '.'}</p>
+      <p class="say"><b>{count(today)}</b> {today === 1 ? 'message' : 'messages'} today{server === null ? ', stored here only.' : '.'}</p>
     {:else}
-      <p class="say">Nothing has been sent yet.</p>
+      <p class="say">No notifications have been sent yet.</p>
     {/if}
     <Fresh />
   {/if}
@@ -58,14 +58,14 @@
 {#if letters?.length}
   {#if server === null}
     <p class="hint">
-      This node has no mail server, so nobody outside has got these. Set <code>weir.smtp.url</code> and <code>weir.smtp.from</code> to send them.
+      No mail server is configured, so these emails were not delivered. Set <code>weir.smtp.url</code> and <code>weir.smtp.from</code> to send them.
     </p>
   {/if}
   <div class="duo list" class:opened={route.id}>
     <section class="s" aria-labelledby="i1">
       <header><h2 id="i1">Messages</h2></header>
       <table class="t mails">
-        <thead><tr><th class="pad">Time</th><th>To and subject</th></tr></thead>
+        <thead><tr><th class="pad">Time</th><th>Recipient and subject</th></tr></thead>
         <tbody>
           {#each letters as letter (letter.id)}
             <tr class="pick" class:on={letter.id === selected} onclick={() => choose(letter.id)}>
@@ -82,14 +82,14 @@
           {/each}
         </tbody>
       </table>
-      {#if letters.length === shown}<p class="more"><button class="b" onclick={() => (shown += kMore)}>Show older ones</button></p>{/if}
+      {#if letters.length === shown}<p class="more"><button class="b" onclick={() => (shown += kMore)}>Show older messages</button></p>{/if}
     </section>
     {#if selected}<Letter id={selected} now={letters.find(({ id }) => id === selected)} />{/if}
   </div>
 {:else if letters}
   <div class="blank">
-    <p>What alerts send stands here, word for word, also on a node without a mail server. See it happen:</p>
+    <p>Notifications from alerts appear here exactly as sent, even without a mail server. To see an example, run:</p>
     <Command text="weir demo run" />
-    <p class="muted">Or <a href="/alerts">make an alert</a> of your own.</p>
+    <p class="muted">Or <a href="/alerts">create an alert</a> of your own.</p>
   </div>
 {/if}

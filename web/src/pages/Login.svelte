@@ -27,17 +27,17 @@
 <main>
   <div class="head">
     <h1>Log in</h1>
-    <p class="say">{login.farewell ? sentence_of(login.farewell) : login.has_ended ? 'Your login has ended.' : 'This Weir asks who you are.'}</p>
+    <p class="say">{login.farewell ? sentence_of(login.farewell) : login.has_ended ? 'Your session has ended.' : 'This node requires authentication.'}</p>
   </div>
   {#if error}
     <div class="stop" role="alert">
-      <p><strong class="bad">You are not logged in.</strong> {sentence}</p>
+      <p><strong class="bad">Login failed.</strong> {sentence}</p>
     </div>
   {/if}
   <form class="login" onsubmit={enter}>
     <label>User <input type="text" bind:this={first} bind:value={user} autocomplete="username" autocapitalize="none" spellcheck="false" required /></label>
     <label>Password <input type="password" bind:this={second} bind:value={password} autocomplete="current-password" required /></label>
-    <button class="b main" disabled={is_busy}>{is_busy ? 'Looking' : 'Log in'}</button>
+    <button class="b main" disabled={is_busy}>{is_busy ? 'Logging in' : 'Log in'}</button>
   </form>
-  <p class="note">The same user and password as for Kafka clients. On the node itself <code>weir user add NAME</code> gives a new password.</p>
+  <p class="note">Use the same user name and password as for Kafka clients. To set a new password, run <code>weir user add NAME</code> on the node.</p>
 </main>

@@ -24,22 +24,22 @@
   const objects = $derived(live.rows(kObjects) ?? []);
   const is_empty = $derived(topics && !topics.length && !objects.length);
   const asks = $derived(asks_of({ node, groups, objects, alerts: live.rows(kAlerts) ?? [] }));
-  const number = ['Nothing', 'One thing', 'Two things', 'Three things', 'Four things', 'Five things'];
+  const number = ['No issues', 'One issue', 'Two issues', 'Three issues', 'Four issues', 'Five issues'];
   const disk = $derived({ used: number_of(node?.disk_used), total: number_of(node?.disk_total) ?? 0 });
 </script>
 
 <div class="head">
   <h1>Overview</h1>
   {#if is_empty && !login.creates}
-    <p class="say">There is nothing here that you may see.</p>
+    <p class="say">You do not have access to any topics or views.</p>
   {:else if is_empty}
-    <p class="say">The node is well, and empty.</p>
+    <p class="say">The node is running and has no topics yet.</p>
   {:else if topics}
     <p class="say">
       {#if asks.length}
-        {#if !asks.some(({ tone }) => tone === 'bad')}Everything flows.{/if}
-        <span class={asks[0]!.tone}>{number[asks.length] ?? `${asks.length} things`}</span> {asks.length === 1 ? 'needs' : 'need'} a look.
-      {:else}Everything flows. Nothing needs you.{/if}
+        {#if !asks.some(({ tone }) => tone === 'bad')}No errors.{/if}
+        <span class={asks[0]!.tone}>{number[asks.length] ?? `${asks.length} issues`}</span> {asks.length === 1 ? 'needs' : 'need'} attention.
+      {:else}No issues detected.{/if}
     </p>
   {/if}
   <Fresh />
@@ -47,7 +47,7 @@
 
 {#if is_empty && !login.creates}
   <div class="blank">
-    <p>Whoever runs this node gives rights. This shows you all topics whose names begin with orders, and their records:</p>
+    <p>Ask an administrator for permissions. For example, this command grants read access to all topics with the prefix orders:</p>
     <Command text="weir acl allow {login.user} read topic 'orders.*'" />
   </div>
 {:else if is_empty}
@@ -55,13 +55,13 @@
     <ol>
       <li>
         <div>
-          <p>See it at work: a made-up shop, its page and its first e-mail, in under a minute. It starts a node of its own.</p>
+          <p>Run the demo: a simulated shop with a dashboard and an email alert, in under a minute. It starts its own node.</p>
           <Command text="weir demo run" />
         </div>
       </li>
       <li>
         <div>
-          <p>Or connect what you have.</p>
+          <p>Or connect your own applications.</p>
           <dl class="kv">
             <dt>Kafka clients</dt><dd><code>{node?.kafka ?? 'localhost:9092'}</code></dd>
             <dt>HTTP</dt><dd><code>{location.host}/topics/NAME</code></dd>
@@ -73,7 +73,7 @@
 {:else if topics}
   <div class="over">
     <section class="s asks" aria-labelledby="h1">
-      <header><h2 id="h1">Needs a look</h2></header>
+      <header><h2 id="h1">Needs attention</h2></header>
       {#each asks as ask (ask.what)}
         <div class="ask">
           <Icon name={ask.tone} tone={ask.tone} />
@@ -81,7 +81,7 @@
           {#if ask.link}<a class="b" href={ask.link.to}>{ask.link.text}</a>{/if}
         </div>
       {:else}
-        <p class="muted">Nothing. Groups that fall behind, a disk that fills, views that stop and messages that cannot be sent stand here.</p>
+        <p class="muted">No issues. Consumer lag, low disk space, stopped views and failed notifications are listed here.</p>
       {/each}
     </section>
     <Happened />

@@ -41,7 +41,7 @@
     <p class="say">Of every 1,000 product views, <b>{of_thousand(hour.carts)}</b> reach a cart and <b>{of_thousand(hour.purchases)}</b> end in a purchase.</p>
     <Fresh />
   {:else if ready === false}
-    <p class="say">{login.creates ? 'The shop is not set up on this node yet.' : 'There is no dashboard that you may see.'}</p>
+    <p class="say">{login.creates ? 'The shop is not set up on this node yet.' : 'You do not have access to any dashboards.'}</p>
   {:else if hours}
     <p class="say">No events yet. Send one and watch it arrive.</p>
   {/if}

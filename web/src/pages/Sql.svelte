@@ -56,10 +56,10 @@
   const whole = () => desk.text.replace(/[\s;]+$/, '');
   const starters = $derived.by(() => {
     const first = relations().find(({ kind }) => kind === 'topic') ?? relations()[0];
-    if (!first) return [{ title: 'Ask anything', sql: 'SELECT 1 + 1 AS two, version()' }];
+    if (!first) return [{ title: 'Run a first query', sql: 'SELECT 1 + 1 AS two, version()' }];
     return [
-      { title: 'See what is there', sql: `SELECT * FROM ${first.name} LIMIT 20` },
-      { title: 'Count it', sql: `SELECT count(*) FROM ${first.name}` },
+      { title: 'Preview rows', sql: `SELECT * FROM ${first.name} LIMIT 20` },
+      { title: 'Count rows', sql: `SELECT count(*) FROM ${first.name}` },
     ];
   });
 </script>
@@ -74,8 +74,8 @@
       <kbd>Ctrl Enter</kbd>
       <span class="push"></span>
       {#if is_query && editor}
-        <button class="b" onclick={() => put(`CREATE MATERIALIZED VIEW my_view AS\n${whole()};`)}>Make a view of it</button>
-        <button class="b" onclick={() => put(`CREATE ALERT my_alert AS\n${whole()};`)}>Make an alert of it</button>
+        <button class="b" onclick={() => put(`CREATE MATERIALIZED VIEW my_view AS\n${whole()};`)}>Create view</button>
+        <button class="b" onclick={() => put(`CREATE ALERT my_alert AS\n${whole()};`)}>Create alert</button>
       {/if}
     </div>
 
@@ -93,7 +93,7 @@
       <Output sql={() => editor?.chosen().text ?? desk.text} />
     {:else if !desk.text.trim() && editor}
       <div class="blank">
-        <p>Every topic is a table already. Start from one of these:</p>
+        <p>Every topic can be queried as a table. Start with an example:</p>
         <ol>
           {#each starters as { title, sql } (title)}
             <li><div><p><button class="l" onclick={() => put(sql)}>{title}</button></p><code>{sql}</code></div></li>
@@ -103,20 +103,20 @@
     {/if}
   </div>
 
-  <aside aria-label="Earlier texts, tables and views">
+  <aside aria-label="Query history, tables and views">
     <section class="s" aria-labelledby="q1">
-      <header><h2 id="q1">Run before</h2>{#if desk.history.length}<button class="l note" onclick={() => desk.forget()}>Forget</button>{/if}</header>
+      <header><h2 id="q1">History</h2>{#if desk.history.length}<button class="l note" onclick={() => desk.forget()}>Clear</button>{/if}</header>
       <ul class="past">
         {#each desk.history as text (text)}
           <li><button class="l m" title={text} onclick={() => put(text)}>{text.replace(/\s+/g, ' ').slice(0, 80)}</button></li>
-        {:else}<li class="muted">Nothing yet.</li>{/each}
+        {:else}<li class="muted">No queries yet.</li>{/each}
       </ul>
     </section>
     <section class="s" aria-labelledby="q2">
       <header><h2 id="q2">Tables and views</h2></header>
       <ul class="names">
         {#each relations() as { name, kind } (name)}
-          <li><button class="l m" title="Put {name} into the text" onclick={() => editor?.insert(name)}>{name}</button><span class="note">{kind}</span></li>
+          <li><button class="l m" title="Insert {name}" onclick={() => editor?.insert(name)}>{name}</button><span class="note">{kind}</span></li>
         {:else}<li class="muted">None yet.</li>{/each}
       </ul>
     </section>

@@ -16,7 +16,7 @@
   const rate = $derived((topics ?? []).reduce((sum, topic) => sum + (number_of(topic.rate) ?? 0), 0));
   const kept = ({ keeps }: Row) => {
     const ms = number_of(keeps);
-    return ms == null ? '-' : ms < 0 ? 'everything' : duration(ms);
+    return ms == null ? '-' : ms < 0 ? 'unlimited' : duration(ms);
   };
 </script>
 
@@ -25,16 +25,16 @@
 {:else}
   <div class="head">
     <h1>Topics</h1>
-    {#if topics?.length}<p class="say"><b>{count(Math.round(rate))}</b> records a second arrive in {plural(topics.length, 'topic')}.</p>
-    {:else if topics}<p class="say">{login.creates ? 'No topics yet.' : 'There is no topic that you may see.'}</p>{/if}
+    {#if topics?.length}<p class="say"><b>{count(Math.round(rate))}</b> records per second across {plural(topics.length, 'topic')}.</p>
+    {:else if topics}<p class="say">{login.creates ? 'No topics yet.' : 'You do not have access to any topics.'}</p>{/if}
   </div>
   {#if topics?.length}
     <div class="scroll">
       <table class="t">
         <thead>
           <tr>
-            <th>Name</th><th class="n opt">Partitions</th><th class="n">Records</th><th class="n">A second</th><th class="n opt">Size</th>
-            <th class="opt">Keeps</th>
+            <th>Name</th><th class="n opt">Partitions</th><th class="n">Records</th><th class="n">Records/s</th><th class="n opt">Size</th>
+            <th class="opt">Retention</th>
           </tr>
         </thead>
         <tbody>
@@ -50,9 +50,9 @@
     </div>
   {:else if topics && login.creates}
     <div class="blank">
-      <p>The first record makes one:</p>
+      <p>Sending a record creates its topic:</p>
       <Command text={`${curl('/topics/clicks')} -d '{"user_id":412,"page":"/"}'`} />
-      <p class="muted">Or see a shop at work:</p>
+      <p class="muted">Or run the demo:</p>
       <Command text="weir demo run" />
     </div>
   {/if}

@@ -10,9 +10,9 @@
 
   const flows = $derived.by(() => {
     if (!login.sees_node) return '';
-    if (live.lost != null) return live.cut_off ? 'Cut off' : 'Waiting for Weir';
+    if (live.lost != null) return live.cut_off ? 'Disconnected' : 'Reconnecting';
     if (inflow.rate == null) return '';
-    return inflow.total ? `${count(inflow.rate)} records a second` : 'Nothing has flowed in yet';
+    return inflow.total ? `${count(inflow.rate)} records per second` : 'No records received yet';
   });
 </script>
 
@@ -22,7 +22,7 @@
       <path d="M0 5h24v3h-6.2L15.4 14H8.6L6.2 8H0z" fill="currentColor" opacity=".38" /><path d="M0 7.5h6.5L9 14h6l2.5-6.5H24" fill="none" stroke="currentColor" stroke-width="2" />
     </svg>weir</a>
   {#if login.is_in}
-    <nav class="nav" aria-label="Screens">
+    <nav class="nav" aria-label="Pages">
       {#each pages as page (page.name)}
         <a href="/{page.name}" aria-current={route.page === page.name ? 'page' : undefined}>{page.title}</a>
       {/each}
@@ -37,6 +37,6 @@
       {/if}
       <button class="b" onclick={() => live.pause(!live.paused)}><Icon name={live.paused ? 'play' : 'pause'} />{live.paused ? 'Resume' : 'Pause'}</button>
     {/if}
-    <button class="b" onclick={() => theme.toggle()} aria-label="Switch between light and dark"><Icon name={theme.dark ? 'sun' : 'moon'} /></button>
+    <button class="b" onclick={() => theme.toggle()} aria-label="Switch between the light and dark themes"><Icon name={theme.dark ? 'sun' : 'moon'} /></button>
   </div>
 </header>

@@ -15,7 +15,7 @@
   const notch = 7; // px
   const calm = 10; // seconds that the surface is the mean of
 
-  const title = $derived(login.is_in && login.sees_node ? 'Records flowing into Weir, last 20 minutes' : undefined);
+  const title = $derived(login.is_in && login.sees_node ? 'Incoming records, last 20 minutes' : undefined);
 
   let canvas: HTMLCanvasElement;
 

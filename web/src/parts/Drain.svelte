@@ -17,4 +17,4 @@
 <svg class="drain" width="16" height="14" aria-hidden="true">
   <rect x="1" width="14" y={13 - share * 13} height={share * 13} /><path d="M.7 0V13.3H15.3V0" />
 </svg>
-{left > 500 ? `E-mail in ${Math.ceil(left / 1000)} s` : 'E-mail in a moment'}{is_shop(firing) ? ', unless it is bought' : ''}
+{left > 500 ? `Email in ${Math.ceil(left / 1000)} s` : 'Email due now'}{is_shop(firing) ? ', unless purchased' : ''}

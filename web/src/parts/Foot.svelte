@@ -12,5 +12,5 @@
 <footer class="foot">
   {#if node}<span>Weir {node.version} on {node.kafka}{#if started}, up {duration(live.now - started)}{/if}</span>{/if}
   <span class="push"></span>
-  <button class="l" onclick={keys}>Keys</button>
+  <button class="l" onclick={keys}>Keyboard shortcuts</button>
 </footer>

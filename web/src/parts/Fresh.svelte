@@ -13,12 +13,12 @@
 </script>
 
 {#if live.lost != null}
-  <p class="fresh dead"><b>{duration(live.now - live.lost)}</b> old · waiting for Weir</p>
+  <p class="fresh dead"><b>{duration(live.now - live.lost)}</b> old · reconnecting</p>
 {:else if epoch?.stopped}
   <p class="fresh dead"><b>{duration(age)}</b> old</p>
 {:else if age != null}
   <p class="fresh">
     {#if epoch?.behind}<b>Catching up</b>{:else if age > kQuiet}<b>Up to date</b>{:else}<b>{duration(age)}</b> old{/if}
-    {#if until}· every event up to <time title={utc(until)}>{live.now - until < kDay ? time(until, 1) : moment(until, live.now)}</time>{/if}
+    {#if until}· complete up to <time title={utc(until)}>{live.now - until < kDay ? time(until, 1) : moment(until, live.now)}</time>{/if}
   </p>
 {/if}

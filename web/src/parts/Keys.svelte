@@ -31,7 +31,7 @@
     if (event.key === 'g') prefix = Date.now();
     else if (event.key === 'p') {
       live.pause(!live.paused);
-      say.text = live.paused ? 'Live numbers are paused' : 'Live numbers run again';
+      say.text = live.paused ? 'Live updates paused' : 'Live updates resumed';
     } else if (event.key === '?') show();
     else if (event.key === '/') {
       const filter = document.querySelector<HTMLElement>('[data-filter]');
@@ -44,14 +44,14 @@
 <svelte:window onkeydown={press} onclick={close_others} />
 
 <dialog bind:this={dialog} aria-labelledby="keys-title">
-  <h2 id="keys-title">Keys</h2>
+  <h2 id="keys-title">Keyboard shortcuts</h2>
   <div class="keys">
-    <kbd>p</kbd><span>Pause or resume all live numbers</span>
-    <kbd>/</kbd><span>Go to this page's filter</span>
+    <kbd>p</kbd><span>Pause or resume live updates</span>
+    <kbd>/</kbd><span>Focus the filter</span>
     <kbd>← →</kbd><span>Read a chart point by point</span>
-    <kbd>↑ ↓</kbd><span>Go through a list</span>
+    <kbd>↑ ↓</kbd><span>Move through a list</span>
     {#each pages as { name, title, key } (name)}<kbd>g {key}</kbd><span>{title}</span>{/each}
   </div>
-  <label class="row"><input type="checkbox" bind:checked={single} onchange={() => store(kSingle, single ? 'on' : 'off')} /> Single-letter keys are on</label>
+  <label class="row"><input type="checkbox" bind:checked={single} onchange={() => store(kSingle, single ? 'on' : 'off')} /> Enable single-key shortcuts</label>
   <form method="dialog"><button class="b">Close</button></form>
 </dialog>

@@ -6,10 +6,10 @@
 
 {#if live.lost != null && live.cut_off}
   <div class="stop" role="alert">
-    <p><strong class="bad">Weir has not answered since <time>{time(live.lost)}</time>.</strong> What you see is from then.</p>
+    <p><strong class="bad">No connection to Weir since <time>{time(live.lost)}</time>.</strong> The data shown is from that time.</p>
     <p>
-      Either the program on {location.host} stopped or the way to it is cut. This page tries again every few seconds and then goes on without a gap.
-      <button class="l" onclick={() => live.again()}>Try now</button>
+      The node at {location.host} has stopped or is unreachable. This page retries every few seconds, and then resumes without a gap.
+      <button class="l" onclick={() => live.again()}>Retry now</button>
     </p>
   </div>
 {/if}

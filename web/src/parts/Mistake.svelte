@@ -17,7 +17,7 @@
   <p><strong class="bad">{lines[0]?.text}</strong></p>
   {#if lines.length > 1}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-    <pre class="code" tabindex="0" role="region" aria-label="Where the error is"
+    <pre class="code" tabindex="0" role="region" aria-label="Error position"
     >{#each lines.slice(1) as { text, bad }, i (i)}<span class:bad>{text}</span>{/each}</pre>
   {/if}
 </div>

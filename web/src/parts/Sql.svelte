@@ -14,7 +14,7 @@
   const show = async () => {
     if (!details.open) return;
     const answer = await ask<Objects>('/views');
-    text = 'error' in answer ? `-- ${answer.error}` : (answer.value.objects.find(({ name }) => name === of)?.sql ?? `-- there is no ${of}`);
+    text = 'error' in answer ? `-- ${answer.error}` : (answer.value.objects.find(({ name }) => name === of)?.sql ?? `-- ${of} does not exist`);
   };
 </script>
 

@@ -8,7 +8,7 @@
 
 {#if epoch?.stopped}
   <div class="stop" role="alert">
-    <p><strong class="bad">These numbers stopped{#if epoch.published}&nbsp;at <time>{time(epoch.published)}</time>{/if}.</strong> {epoch.stopped}</p>
-    <p>Stored events are safe. The page catches up by itself when the cause is gone. <a href="/overview">See what else is affected</a></p>
+    <p><strong class="bad">Updates stopped{#if epoch.published}&nbsp;at <time>{time(epoch.published)}</time>{/if}.</strong> {epoch.stopped}</p>
+    <p>Stored events are safe. The page catches up automatically once the cause is fixed. <a href="/overview">See what else is affected</a></p>
   </div>
 {/if}

@@ -5,9 +5,9 @@
 </script>
 
 <div class="blank">
-  <p>An alert is a question that never stops being asked, and what to do when the answer is yes. This one goes into <code>alerts.sql</code>:</p>
+  <p>An alert sends a notification when its query returns a new row. Save this example as <code>alerts.sql</code>:</p>
   <Code text={kExample} label="Example" />
-  <p>Give it to this node:</p>
+  <p>Load it into this node:</p>
   <Command text={command()} />
-  <p class="muted">Or see one at work: <code>weir demo run</code></p>
+  <p class="muted">Or run the demo: <code>weir demo run</code></p>
 </div>

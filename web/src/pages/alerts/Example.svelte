@@ -6,5 +6,5 @@
 
 <details class="sql make">
   <summary class="b">New alert</summary>
-  <Code text={`-- alerts.sql, then: ${command()}\n${kExample}`} label="How an alert is made" />
+  <Code text={`-- alerts.sql, then: ${command()}\n${kExample}`} label="How to create an alert" />
 </details>

@@ -21,7 +21,7 @@
   <header><h2 id="a2">Firings of <span class="m">{alert}</span></h2></header>
   {#if firings?.length}
     <table class="t">
-      <thead><tr><th class="pad">Time</th><th>Who</th><th>What became of it</th></tr></thead>
+      <thead><tr><th class="pad">Time</th><th>Subject</th><th>Status</th></tr></thead>
       <tbody>
         {#each firings as firing (firing.id)}
           {@const end = fate(firing)}
@@ -38,6 +38,6 @@
       </tbody>
     </table>
   {:else if firings}
-    <p class="muted">It has not fired yet. When its SELECT has a row that lasts, it stands here with the records behind it.</p>
+    <p class="muted">This alert has not fired yet. When its query returns a new row, the firing appears here with the records that caused it.</p>
   {/if}
 </section>

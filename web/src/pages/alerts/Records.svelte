@@ -9,7 +9,7 @@
   const event_of = ({ value }: Cause): string =>
     value && typeof value === 'object' && !Array.isArray(value) && 'event' in value ? text_of(value.event) : '';
   const rest_of = ({ value }: Cause): string => {
-    if (value == null) return 'removed by the topic\'s retention';
+    if (value == null) return 'deleted by retention';
     if (typeof value !== 'object' || Array.isArray(value)) return text_of(value);
     return Object.entries(value)
       .filter(([name]) => name !== 'event')
@@ -24,7 +24,7 @@
     <tr>
       <th class="no"><span class="sr">Number</span></th><th class="at">Time</th><th class="where">Record</th>
       {#if has_events}<th class="ev">Event</th>{/if}
-      <th class="opt">It says</th>
+      <th class="opt">Value</th>
     </tr>
   </thead>
   <tbody>

@@ -18,14 +18,14 @@
 <section class="s rules" aria-labelledby="a1">
   <header><h2 id="a1">Rules</h2>{#if selected}<Sql of={selected} />{/if}</header>
   <table class="t">
-    <thead><tr><th class="pad">Name</th><th class="opt">Fires when</th><th class="opt">Then</th><th class="n">Today</th><th>State</th></tr></thead>
+    <thead><tr><th class="pad">Name</th><th class="opt">Fires when</th><th class="opt">Action</th><th class="n">Today</th><th>State</th></tr></thead>
     <tbody>
       {#each rules as rule (rule.name)}
         {@const name = String(rule.name)}
         <tr class="pick" class:on={name === selected} onclick={() => choose(name)}>
           <td class="pad"><button class="l m" aria-current={name === selected || undefined}>{name}</button></td>
           <td class="opt w">{fires_when(String(rule.text ?? ''))}</td>
-          <td class="opt w">{rule.then ?? 'it is listed only'}</td>
+          <td class="opt w">{rule.then ?? 'no notification'}</td>
           <td class="n">{count(rule.today)}</td>
           <td class={state(rule).tone}>{state(rule).text}</td>
         </tr>

@@ -15,9 +15,9 @@
   const margin = $derived(Math.max(1, end - first) * 0.04);
   const x = $derived((at: number) => ((at - first + margin) / (end - first + 2 * margin)) * width);
   const crowded = $derived(marks.length > 12);
-  const word = $derived(firing.state === 'cancelled' ? 'gone in time' : fate(firing).text);
+  const word = $derived(firing.state === 'cancelled' ? 'resolved' : fate(firing).text);
   const story = $derived(
-    `${marks.length} records from ${time(first)}, true at ${time(firing.appeared)}, then ${duration(end - firing.appeared)} of waiting, then: ${word}`,
+    `${marks.length} records from ${time(first)}, condition met at ${time(firing.appeared)}, delay of ${duration(end - firing.appeared)}, status: ${word}`,
   );
   const height = (i: number) => 8 + ((i + 1) / marks.length) * 36;
 </script>

@@ -36,18 +36,18 @@
     if (!shown) return '';
     const waits = duration(delay);
     if (looks) {
-      if (shown.state === 'cancelled') return ', then bought it while Weir waited. No e-mail went out.';
-      return shown.state === 'waiting' ? `. Weir waits ${waits}: who buys it gets no e-mail.` : ` and had not bought it ${waits} later.`;
+      if (shown.state === 'cancelled') return ', then bought it during the delay. No email was sent.';
+      return shown.state === 'waiting' ? `. A purchase within ${waits} cancels the email.` : ` and had not bought it ${waits} later.`;
     }
-    if (shown.state === 'cancelled') return ` made it true, and it was over before ${waits} had passed.`;
-    return delay >= 1000 ? ` made it true, and it stayed so for ${waits}.` : ' made it true.';
+    if (shown.state === 'cancelled') return ` met the condition, which resolved within ${waits}.`;
+    return delay >= 1000 ? ` met the condition, which held for ${waits}.` : ' met the condition.';
   });
 </script>
 
 <section class="s why" aria-labelledby="a3">
   {#if shown}
     <header><h2 id="a3">Why {who(shown)}?</h2><span class="muted">{what(shown)}</span></header>
-    <p class="because">{looks ? 'Looked ' : ''}<b>{looks ? `${looks} times` : cause}{within}</b>{then}</p>
+    <p class="because">{looks ? 'Viewed ' : ''}<b>{looks ? `${looks} times` : cause}{within}</b>{then}</p>
     <Timeline firing={shown} />
     {#if shown.records.length}<Records records={shown.records} />{/if}
     <Delivery firing={shown} />

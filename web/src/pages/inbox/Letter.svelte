@@ -38,9 +38,9 @@
         <dt>Alert</dt><dd class="m">{firing.alert}</dd>
       </dl>
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-      <pre class="body" tabindex="0" role="region" aria-label="Text of the message">{message.body}</pre>
+      <pre class="body" tabindex="0" role="region" aria-label="Message body">{message.body}</pre>
     {:else}
-      <p class="muted">This firing has sent nothing.</p>
+      <p class="muted">This firing did not send a notification.</p>
     {/each}
   {:else}
     <header><h2 id="i2">Message {id}</h2></header>

@@ -9,7 +9,7 @@
 </script>
 
 <section class="s feed" aria-labelledby="h2">
-  <header><h2 id="h2">What happened</h2><a class="note" href="/alerts">Alerts</a></header>
+  <header><h2 id="h2">Recent firings</h2><a class="note" href="/alerts">Alerts</a></header>
   {#if firings.length}
     <ol id="feed">
       {#each firings as firing (firing.id)}

@@ -17,13 +17,13 @@
 </script>
 
 <section class="s" aria-labelledby="h3">
-  <header><h2 id="h3">Flows in</h2></header>
+  <header><h2 id="h3">Throughput</h2></header>
   {#if login.sees_node}
-    <p><span class="fig">{short(inflow.rate)}</span> records a second, <span class="nb">{bytes(inflow.bytes_rate)}/s</span></p>
-    <Chart {series} {span} until={live.now} label="Records a second that flowed in, over the last 20 minutes" />
+    <p><span class="fig">{short(inflow.rate)}</span> records per second, <span class="nb">{bytes(inflow.bytes_rate)}/s</span></p>
+    <Chart {series} {span} until={live.now} label="Incoming records per second over the last 20 minutes" />
   {/if}
   <table class="t">
-    <thead><tr><th>Topic</th><th class="n">Records a second</th></tr></thead>
+    <thead><tr><th>Topic</th><th class="n">Records/s</th></tr></thead>
     <tbody>
       {#each topics.slice(0, kShown) as topic (topic.name)}<tr><td class="m">{topic.name}</td><td class="n">{count(topic.rate)}</td></tr>{/each}
     </tbody>

@@ -10,7 +10,7 @@
   const largest = $derived([...topics].sort((a, b) => (number_of(b.bytes) ?? 0) - (number_of(a.bytes) ?? 0)).slice(0, kShown));
   const kept = (topic: Row) => {
     const ms = number_of(topic.keeps);
-    return ms == null ? '-' : ms < 0 ? 'everything' : duration(ms);
+    return ms == null ? '-' : ms < 0 ? 'unlimited' : duration(ms);
   };
 
   const high = 104; // px
@@ -19,9 +19,9 @@
 </script>
 
 <section class="s" aria-labelledby="h4">
-  <header><h2 id="h4">Is kept</h2></header>
+  <header><h2 id="h4">Storage</h2></header>
   {#if login.sees_node}
-    <p><span class="fig">{bytes(disk.used)}</span> of {bytes(disk.total || null)} on the disk</p>
+    <p><span class="fig">{bytes(disk.used)}</span> of {bytes(disk.total || null)} used</p>
     <div class="plot basin" bind:clientWidth={width}>
       <svg {width} height="112" role="img" aria-label="The disk is {percent(disk.used, disk.total)} full">
         <path d="M12 {high}V{level}H{width - 12}V{high}Z" fill="var(--water-2)" />
@@ -32,7 +32,7 @@
     </div>
   {/if}
   <table class="t">
-    <thead><tr><th>Topic</th><th>Keeps</th><th class="n">Size</th></tr></thead>
+    <thead><tr><th>Topic</th><th>Retention</th><th class="n">Size</th></tr></thead>
     <tbody>
       {#each largest as topic (topic.name)}
         <tr><td class="m">{topic.name}</td><td class="muted">{kept(topic)}</td><td class="n">{bytes(topic.bytes)}</td></tr>

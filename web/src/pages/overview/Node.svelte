@@ -18,8 +18,8 @@
     <table class="t">
       <thead>
         <tr>
-          <th>Name</th><th>Kafka clients</th><th>Version</th><th class="n">CPU</th><th class="n">Memory</th>
-          <th><span class="sr">Disk used</span></th><th class="n">Disk</th><th class="n">Up for</th>
+          <th>Name</th><th>Kafka listener</th><th>Version</th><th class="n">CPU</th><th class="n">Memory</th>
+          <th><span class="sr">Disk used</span></th><th class="n">Disk</th><th class="n">Uptime</th>
         </tr>
       </thead>
       <tbody>

@@ -12,7 +12,7 @@
 </script>
 
 <section class="s wide" aria-labelledby="h6">
-  <header><h2 id="h6">Made with SQL</h2></header>
+  <header><h2 id="h6">SQL objects</h2></header>
   {#if objects.length}
     <table class="t objects">
       <thead><tr><th>Name</th><th class="opt">Kind</th><th class="n">Rows</th><th>State</th><th class="n"><span class="sr">SQL</span></th></tr></thead>
@@ -31,8 +31,8 @@
     </table>
   {:else}
     <p class="muted">
-      Nothing yet.
-      {#if login.creates}<code>{curl('/sql?unit=shop')} --data-binary @demo/shop.sql</code> makes the views of the demo's shop.{/if}
+      No objects yet.
+      {#if login.creates}<code>{curl('/sql?unit=shop')} --data-binary @demo/shop.sql</code> creates the views of the demo shop.{/if}
     </p>
   {/if}
 </section>

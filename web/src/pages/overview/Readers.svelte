@@ -9,20 +9,20 @@
   const late = (group: Row) => (number_of(group.behind) ?? 0) >= kLate;
   const how = $derived.by(() => {
     const far = groups.filter(late).length;
-    return far ? `, ${count(far)} far behind` : groups.length ? ', in time' : '';
+    return far ? `, ${count(far)} lagging` : groups.length ? ', none lagging' : '';
   });
   const behind = (group: Row) => {
     const ms = number_of(group.behind);
     const lag = number_of(group.lag);
-    return ms != null ? duration(ms) : lag === 0 ? 'nothing' : lag == null ? '-' : plural(lag, 'record');
+    return ms != null ? duration(ms) : lag === 0 ? 'none' : lag == null ? '-' : plural(lag, 'record');
   };
 </script>
 
 <section class="s" aria-labelledby="h5">
-  <header><h2 id="h5">Flows out</h2></header>
-  <p><span class="fig">{count(groups.length)}</span> {groups.length === 1 ? 'group reads' : 'groups read'}{how}</p>
+  <header><h2 id="h5">Consumers</h2></header>
+  <p><span class="fig">{count(groups.length)}</span> {groups.length === 1 ? 'consumer group' : 'consumer groups'}{how}</p>
   <table class="t">
-    <thead><tr><th>Group</th><th class="n">Members</th><th class="n">Records to read</th><th class="n">Behind by</th></tr></thead>
+    <thead><tr><th>Group</th><th class="n">Members</th><th class="n">Lag (records)</th><th class="n">Lag (time)</th></tr></thead>
     <tbody>
       {#each groups.slice(0, kShown) as group (group.name)}
         <tr>

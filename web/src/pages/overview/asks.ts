@@ -16,7 +16,7 @@ const kNearlyFull = 0.95;
 const of_disk = (node: Row | undefined): Ask[] => {
   const [used, total] = [number_of(node?.disk_used), number_of(node?.disk_total)];
   if (!used || !total || used < kFull * total) return [];
-  const then = `${bytes(total - used)} are left. Topics that keep everything grow for ever: give the largest one a retention, or the node a larger disk.`;
+  const then = `${bytes(total - used)} free. Topics with unlimited retention keep growing; set a retention limit on the largest one, or add disk space.`;
   return [{ tone: used > kNearlyFull * total ? 'bad' : 'warn', what: `The disk is ${percent(used, total)} full.`, then }];
 };
 
@@ -25,8 +25,8 @@ const of_group = (group: Row): Ask[] => {
   if (behind == null || behind < kBehind) return [];
   const members = number_of(group.members) ?? 0;
   const then = members
-    ? `${plural(number_of(group.lag) ?? 0, 'record')} wait for its ${plural(members, 'member')}. When this grows, another member helps.`
-    : `${plural(number_of(group.lag) ?? 0, 'record')} wait, and nobody reads: the group has no members.`;
+    ? `The lag is ${plural(number_of(group.lag) ?? 0, 'record')}, with ${plural(members, 'member')}. If it keeps growing, add a consumer.`
+    : `The lag is ${plural(number_of(group.lag) ?? 0, 'record')}, and the group has no members.`;
   return [{ tone: 'warn', what: `Group ${String(group.name)} is ${duration(behind)} behind.`, then }];
 };
 
@@ -36,7 +36,7 @@ const of_object = (object: Row): Ask[] =>
         {
           tone: 'bad',
           what: `The ${String(object.kind)} ${String(object.name)} has stopped.`,
-          then: `${String(object.reason ?? 'No reason is known.')} Stored records are safe; it goes on from where it was.`,
+          then: `${String(object.reason ?? 'The reason is unknown.')} Stored records are safe, and it will resume where it stopped.`,
         },
       ]
     : [];
@@ -46,8 +46,8 @@ const of_alert = (alert: Row): Ask[] =>
     ? [
         {
           tone: 'bad',
-          what: `${count(alert.failed)} messages of ${String(alert.name)} could not be sent.`,
-          then: 'The other side refused them for good. Their firings say why.',
+          what: `${count(alert.failed)} notifications of ${String(alert.name)} could not be sent.`,
+          then: 'The destination rejected them permanently. See the firings for the reason.',
           link: { to: '/alerts', text: 'Open alerts' },
         },
       ]

@@ -19,10 +19,10 @@
   <header><h2 id="h-cart">In carts now</h2><Sql of="carts" /></header>
   <p>
     <span class="fig">{short(total?.items ?? 0)}</span> items worth <span class="nb">{money(total?.worth ?? 0)}</span>,
-    of {count(total?.shoppers ?? 0)} shoppers
+    from {count(total?.shoppers ?? 0)} shoppers
   </p>
   <table class="t" use:hold={calm}>
-    <thead><tr><th>Fullest carts</th><th><span class="sr">Share</span></th><th class="n">Items</th><th class="n">Worth</th></tr></thead>
+    <thead><tr><th>Largest carts</th><th><span class="sr">Share</span></th><th class="n">Items</th><th class="n">Value</th></tr></thead>
     <tbody>
       {#each carts as cart (cart.user_id)}
         <tr>

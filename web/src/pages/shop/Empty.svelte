@@ -15,16 +15,16 @@
 <div class="blank">
   <ol>
     {#if has_views}
-      <li><div><p>Send an event of your own. This page moves within a second.</p><Command text={event} /></div></li>
+      <li><div><p>Send an event of your own. This page updates within a second.</p><Command text={event} /></div></li>
       <li><div><p>Or point any Kafka client at <code>{kafka ?? 'this node'}</code>, topic <code>shop.events</code>.</p></div></li>
     {:else}
       <li>
         <div>
-          <p>Let the demo shop run: a thousand made-up shoppers, some of them hesitant. It starts a node of its own and says where its page is.</p>
+          <p>Run the demo shop, which simulates a thousand shoppers. It starts its own node and prints the URL of its console.</p>
           <Command text="weir demo run" />
         </div>
       </li>
-      <li><div><p>Or set the shop up here: its views and its alert are one file of SQL in Weir's repository.</p><Command text={views} /></div></li>
+      <li><div><p>Or set up the shop on this node. Its views and its alert are one SQL file in Weir's repository.</p><Command text={views} /></div></li>
     {/if}
   </ol>
 </div>

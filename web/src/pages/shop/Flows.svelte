@@ -11,7 +11,7 @@
   const kWindow = 10_000; // ms: the view's
   const lines = [
     { column: 'views', title: 'Views' },
-    { column: 'carts', title: 'Into carts' },
+    { column: 'carts', title: 'Added to cart' },
     { column: 'purchases', title: 'Purchases' },
   ];
 
@@ -31,7 +31,7 @@
 </script>
 
 <section class="s flows" aria-labelledby="h-flow">
-  <header><h2 id="h-flow">Events a minute</h2><Sql of="flow" /></header>
+  <header><h2 id="h-flow">Events per minute</h2><Sql of="flow" /></header>
   {#each lines as { column, title }, i (column)}
     {@const series = a_minute(rows, column, kWindow, known)}
     <div class="flow" class:last={i === lines.length - 1}>
@@ -40,7 +40,7 @@
         <p class="fig">{short(series.value.at(-1))}</p>
         <p class="note">{#if series.value.length > 6}{short(mean(series.value))} on average{/if}</p>
       </div>
-      <Chart {series} {span} until={ended} group="flow" axis={i === lines.length - 1} label="{title} a minute over the last {within}" />
+      <Chart {series} {span} until={ended} group="flow" axis={i === lines.length - 1} label="{title} per minute over the last {within}" />
     </div>
   {/each}
 </section>

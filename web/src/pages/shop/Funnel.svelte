@@ -14,7 +14,7 @@
   const steps = $derived([
     { title: 'Viewed', count: hour.views, of: '' },
     { title: 'Clicked', count: hour.clicks, of: 'views' },
-    { title: 'Into a cart', count: hour.carts, of: 'clicks' },
+    { title: 'Added to cart', count: hour.carts, of: 'clicks' },
     { title: 'Bought', count: hour.purchases, of: 'carts' },
   ]);
 
@@ -47,7 +47,7 @@
 </script>
 
 <section class="s falls" aria-labelledby="h-fun">
-  <header><h2 id="h-fun">From a look to a purchase</h2><span class="muted">since {minute(hour.since)}</span><Sql of="conversion" /></header>
+  <header><h2 id="h-fun">Conversion funnel</h2><span class="muted">since {minute(hour.since)}</span><Sql of="conversion" /></header>
   <div id="funnel" bind:clientWidth={width}>
     <svg {width} height={bed + 2} role="img" aria-label={story}>
       <path d={drawing.water} fill="var(--water-2)" />
@@ -58,7 +58,7 @@
     <p class="conv">
       <span class="fig live">{percent(hour.purchases, hour.views)}</span> conversion
       {#if hour.lookers != null && hour.buyers != null}<br /><span class="note">{count(hour.buyers)} of {count(hour.lookers)} shoppers bought</span>{/if}
-      {#if hour.before != null}<br /><span class="note">the hour before {percent(hour.before)}</span>{/if}
+      {#if hour.before != null}<br /><span class="note">previous hour {percent(hour.before)}</span>{/if}
     </p>
     <ol class="steps">
       {#each steps as step, i (step.title)}

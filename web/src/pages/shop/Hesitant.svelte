@@ -13,22 +13,22 @@
 
   const ended = (firing: Firing): string => {
     const ago = firing.settled ? ` ${seconds(live.now - firing.settled)} ago` : '';
-    if (firing.state === 'sent') return `10 % off e-mailed${ago}`;
-    if (firing.state === 'cancelled') return 'Then bought it, so no e-mail';
-    if (firing.state === 'pending') return firing.error ? 'The e-mail waits for the mail server' : 'The e-mail is on its way';
+    if (firing.state === 'sent') return `10 % off emailed${ago}`;
+    if (firing.state === 'cancelled') return 'Purchased, no email sent';
+    if (firing.state === 'pending') return firing.error ? 'Waiting for the mail server' : 'Sending the email';
     return fate(firing).text;
   };
 </script>
 
 <section class="s hesitant" aria-labelledby="h-al">
-  <header><h2 id="h-al">Looked often, did not buy</h2><span class="note"><a href="/inbox">Inbox</a> · <a href="/alerts">All alerts</a></span></header>
+  <header><h2 id="h-al">Viewed often, did not buy</h2><span class="note"><a href="/inbox">Inbox</a> · <a href="/alerts">All alerts</a></span></header>
   {#if firings.length}
     <ol id="alerts">
       {#each firings as firing (firing.id)}
         {@const waits = firing.state === 'waiting'}
         <li class:waits>
           <p><strong>{who(firing)}</strong> <span class="muted">·</span> {what(firing)}</p>
-          <p>Looked {text_of(firing.row.looks)} times{firing.state === 'cancelled' ? '.' : ', did not buy.'}</p>
+          <p>Viewed {text_of(firing.row.looks)} times{firing.state === 'cancelled' ? '.' : ', did not buy.'}</p>
           <p class="out">
             {#if waits}<Drain {firing} />{:else}<Icon name={fate(firing).icon} tone={fate(firing).tone} />{ended(firing)}{/if}
             <a href="/alerts/{firing.id}" aria-label="Show me why: {who(firing)}">Show me why</a>
@@ -37,8 +37,8 @@
       {/each}
     </ol>
   {:else if has('hesitant_shopper') === false}
-    <p class="muted">The alert <code>hesitant_shopper</code> is not on this node. It stands in <code>demo/shop.sql</code>.</p>
+    <p class="muted">The alert <code>hesitant_shopper</code> does not exist on this node. It is defined in <code>demo/shop.sql</code>.</p>
   {:else}
-    <p class="muted">Nobody yet. Who looks at a product five times without buying it gets an e-mail 20 seconds later.</p>
+    <p class="muted">No firings yet. A shopper who views a product five times without buying it gets an email 20 seconds later.</p>
   {/if}
 </section>

@@ -22,7 +22,7 @@
   <table class="t" use:hold={calm}>
     <thead>
       <tr>
-        <th>User</th><th class="opt"><span class="sr">Share</span></th><th class="n">Views</th><th class="n">Products</th><th class="n">Last look</th>
+        <th>User</th><th class="opt"><span class="sr">Share</span></th><th class="n">Views</th><th class="n">Products</th><th class="n">Last view</th>
       </tr>
     </thead>
     <tbody>

@@ -40,7 +40,7 @@
 
   const text = () => (form === 'CSV' ? to_csv : to_json)(result!.columns, result!.rows);
   const to_clipboard = async () => {
-    say.text = (await copy(text())) ? `${plural(rows, 'row')} copied as ${form}` : 'The browser does not let this page copy';
+    say.text = (await copy(text())) ? `${plural(rows, 'row')} copied as ${form}` : 'The browser denied access to the clipboard';
   };
   const to_file = () => {
     const type = form === 'CSV' ? 'text/csv' : 'application/json';
@@ -77,12 +77,12 @@
           {#if total}of {short(total)}{/if} records read{/if}
       {:else if desk.error == null && desk.took != null}
         {#if result}<b>{plural(rows, 'row')}</b> in {duration(desk.took)}{/if}{#if desk.stopped}.
-          {desk.stopped === 'full' ? 'More than that a page does not hold: ask for fewer, with WHERE or LIMIT.' : 'Stopped.'}{/if}
+          {desk.stopped === 'full' ? 'The result was truncated; narrow it with WHERE or LIMIT.' : 'Stopped.'}{/if}
       {/if}
     </p>
     {#if result && rows && !desk.running}
       <span class="push"></span>
-      <select aria-label="Form of the rows" bind:value={form}><option>CSV</option><option>JSON</option></select>
+      <select aria-label="Export format" bind:value={form}><option>CSV</option><option>JSON</option></select>
       <button class="b" onclick={to_clipboard}>Copy</button>
       <button class="b" onclick={to_file}>Save</button>
     {/if}

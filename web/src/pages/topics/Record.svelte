@@ -24,7 +24,7 @@
   const [partition, offset] = $derived(place.split(':'));
 
   const take = async (text: string, what: string) => {
-    say.text = (await copy(text)) ? `${what} copied` : 'The browser does not let this page copy';
+    say.text = (await copy(text)) ? `${what} copied` : 'The browser denied access to the clipboard';
   };
 </script>
 
@@ -40,7 +40,7 @@
   {#if record}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
     <pre class="code" tabindex="0" role="region" aria-label="Value">{#each pieces as piece, i (i)}<span class={piece.kind}>{piece.text}</span>{/each}</pre>
-    {#if value && value.length > kShown}<p class="note">The beginning of it; Copy takes all.</p>{/if}
+    {#if value && value.length > kShown}<p class="note">The value is truncated here. Copy includes all of it.</p>{/if}
     <h3>Key</h3><p class="m" class:muted={record.key == null}>{record.key ?? 'null'}</p>
     <h3>Headers</h3>
     {#if record.headers.length}

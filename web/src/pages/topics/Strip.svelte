@@ -66,6 +66,6 @@
 
 <!-- By keyboard, "From a time" does the same. -->
 <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
-<div class="when" onclick={start} role="img" aria-label="How many records came when, and how far they have been looked at">
+<div class="when" onclick={start} role="img" aria-label="Records over time, and the range that has been searched">
   <canvas bind:this={canvas}></canvas>
 </div>

@@ -85,7 +85,7 @@
 <div class="head">
   <h1><a href="/topics">Topics</a> / <code>{name}</code></h1>
   <div class="row"><a class="b" href="/sql#{encodeURIComponent(sql_for_reading(name, search.question))}">Open in SQL</a></div>
-  {#if now && number_of(now.records)}<p class="say"><b>{count(now.rate)}</b> records a second arrive; {short(now.records)} are kept.</p>
+  {#if now && number_of(now.records)}<p class="say"><b>{count(now.rate)}</b> records per second, {short(now.records)} retained.</p>
   {:else if is_empty}<p class="say">This topic has no records yet.</p>
   {:else}<p class="say">Records of <code>{name}</code></p>{/if}
 </div>
@@ -97,28 +97,28 @@
   {#if fix?.nearest}<p class="fix"><button class="b" onclick={mend}>Use {fix.nearest}</button></p>{/if}
 {:else if is_empty}
   <div class="blank">
-    <p>It is ready. Leave this page open, choose Follow and send the first record; it appears here at once.</p>
+    <p>Choose Follow, then send a record. It appears here immediately.</p>
     <Command text={`${curl(`/topics/${name}`)} -d '{"event":"view","user_id":7}'`} />
   </div>
 {:else}
   <p class="prog" role="status">
     {#if search.following}
-      Following. New records appear on top; choose one to hold the list still.
+      Following. New records appear at the top. Select one to pause the list.
     {:else if finds}
       <b>{count(search.found.length)}</b> found in {looked_at}
-      records{#if search.full}. A page holds no more: narrow the condition{:else if !search.running && search.took}, in {duration(search.took)}{/if}.
+      records{#if search.full}. The result was truncated; narrow the condition{:else if !search.running && search.took}, in {duration(search.took)}{/if}.
     {:else}
       <b>{count(search.found.length)}</b> of {plural(search.total, 'record')}, {search.question.start === 'newest' ? 'newest' : 'oldest'} first.
     {/if}
     {#if search.running && finds}<button class="l" onclick={() => search.stop()}>Stop</button>
-    {:else if search.more && finds}<button class="l" onclick={() => search.go_on()}>Go on</button>{/if}
+    {:else if search.more && finds}<button class="l" onclick={() => search.go_on()}>Continue</button>{/if}
   </p>
   <Strip {search} choose={(at) => ask({ ...search.question, start: 'time', at: String(at) })} />
 
   <div class="duo" class:opened={in_address}>
     <section aria-label="Records found">
       {#if search.following && search.waiting.length}
-        <button class="b newer" onclick={() => search.show_waiting()}>{plural(search.waiting.length, 'newer one')}, show</button>
+        <button class="b newer" onclick={() => search.show_waiting()}>Show {plural(search.waiting.length, 'newer record')}</button>
       {/if}
       <Scroll label="Records" count={search.found.length} {widths} chosen={index} {choose} end={older}>
         {#snippet head()}
