@@ -37,18 +37,18 @@ TEST(Kips, finds_tests) {
 TEST(Kips, rows_need_tests_that_exist) {
   EXPECT_THAT(faults_of("1 | served | a | groups_one, Log.truncates\n2 | partly | b | cli:help of adopt; half of it\n"), IsEmpty());
   EXPECT_THAT(faults_of("# head\n1 | served | a | groups_one, groups_three\n"),
-              ElementsAre(HasSubstr("kips.txt:2: there is no test groups_three")));
-  EXPECT_THAT(faults_of("1 | served | a | helper\n"), ElementsAre(HasSubstr("there is no test helper")));
-  EXPECT_THAT(faults_of("1 | served | a | \n"), ElementsAre(HasSubstr("nothing shows that it is served")));
+              ElementsAre(HasSubstr("kips.txt:2: test groups_three does not exist")));
+  EXPECT_THAT(faults_of("1 | served | a | helper\n"), ElementsAre(HasSubstr("test helper does not exist")));
+  EXPECT_THAT(faults_of("1 | served | a | \n"), ElementsAre(HasSubstr("state served requires a test")));
 }
 
 // Property: a row is well formed. Fails when a wrong state, a number twice, or a missing reason goes unnoticed.
 TEST(Kips, rows_are_well_formed) {
-  EXPECT_THAT(faults_of("1 | done | a | groups_one\n"), ElementsAre(HasSubstr("\"done\" is no state")));
+  EXPECT_THAT(faults_of("1 | done | a | groups_one\n"), ElementsAre(HasSubstr("invalid state \"done\"")));
   EXPECT_THAT(faults_of("2 | none | a | x\n2 | none | b | x\n"), ElementsAre(HasSubstr("kips.txt:2: KIP-2 is out of order")));
-  EXPECT_THAT(faults_of("2 | later | a | \n"), ElementsAre(HasSubstr("says what is missing")));
-  EXPECT_THAT(faults_of("2 | partly | a | groups_one\n"), ElementsAre(HasSubstr("says what is missing")));
-  EXPECT_THAT(faults_of("two | none | a | x\n2 | none | a\n"), ElementsAre(HasSubstr("kips.txt:1: not of the form"), HasSubstr(":2:")));
+  EXPECT_THAT(faults_of("2 | later | a | \n"), ElementsAre(HasSubstr("requires a remark")));
+  EXPECT_THAT(faults_of("2 | partly | a | groups_one\n"), ElementsAre(HasSubstr("requires a remark")));
+  EXPECT_THAT(faults_of("two | none | a | x\n2 | none | a\n"), ElementsAre(HasSubstr("kips.txt:1: expected NUMBER"), HasSubstr(":2:")));
 }
 
 // Property: the page counts each state and shows each row. Fails when a row is lost between table and page.
@@ -56,8 +56,8 @@ TEST(Kips, page_shows_every_row) {
   std::vector<std::string> faults;
   const auto rows = parse("1 | served | acks | groups_one\n3 | none | Java only | nothing to see\n", some_tests(), faults);
   const std::string text = page(rows);
-  EXPECT_THAT(text, HasSubstr("| served | 1 |\n| partly | 0 |\n| later | 0 |\n| does not apply | 1 |\n"));
-  EXPECT_THAT(text, HasSubstr("| 1 | acks | served | `groups_one` |\n| 3 | Java only | does not apply | nothing to see |\n"));
+  EXPECT_THAT(text, HasSubstr("| supported | 1 |\n| partial | 0 |\n| not yet | 0 |\n| not applicable | 1 |\n"));
+  EXPECT_THAT(text, HasSubstr("| 1 | acks | supported | `groups_one` |\n| 3 | Java only | not applicable | nothing to see |\n"));
 }
 
 }  // namespace

@@ -32,10 +32,10 @@ Tests tests_of(const fs::path& root) {
 int run(const fs::path& root, bool check) {
   std::vector<std::string> faults;
   const std::vector<Row> rows = parse(read(root / "tools/kips/kips.txt"), tests_of(root), faults);
-  if (rows.empty()) faults.push_back("no rows: give the root of the repository");
+  if (rows.empty()) faults.push_back("no rows found; pass the root of the repository");
   const std::string text = page(rows);
   if (check && faults.empty() && read(root / "docs/kips.md") != text) {
-    faults.push_back("docs/kips.md is not what the table says: run build/release/weir_kips . > docs/kips.md");
+    faults.push_back("docs/kips.md is out of date; run build/release/weir_kips . > docs/kips.md");
   }
   for (const std::string& fault : faults) std::fprintf(stderr, "weir_kips: %s\n", fault.c_str());
   if (!faults.empty()) return 1;
