@@ -1,5 +1,5 @@
-# Plain Linux programs for tests/bench/run and tests/bench/groups, a project of their own: they share nothing with weir, and any C++20 compiler
-# builds them.
+# Plain Linux programs for tests/bench/run and tests/bench/groups. This is a separate project: it shares no code with weir, and
+# builds with any C++20 compiler.
 cmake_minimum_required(VERSION 3.25)
 project(weir_bench LANGUAGES CXX)
 

@@ -1,9 +1,9 @@
-// Transactions of a Kafka producer, one after the other, each open for the same time:
+// Runs consecutive transactions with Kafka's producer, each open for the same time:
 //
 //   tests/peers/kafka source tests/bench/Commits.java HOST:PORT TOPIC SECONDS RECORDS_A_SECOND RECORD_BYTES MILLISECONDS
 //
-// Prints a line when it has warmed up and another when it is done, so that a caller can read the broker's processor time at both
-// moments. The second has the transactions, and how long commitTransaction took. Then it waits for the end of its input.
+// Prints one line after the warm-up and one at the end, so that the caller can sample the broker's CPU time at both points. The
+// second line has the number of transactions and the latency of commitTransaction. It then waits for the end of its input.
 import java.util.Arrays;
 import java.util.Properties;
 import org.apache.kafka.clients.producer.KafkaProducer;

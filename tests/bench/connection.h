@@ -1,4 +1,4 @@
-// A connection to a broker that sends requests and takes their answers, one after the other; it ends the program when it breaks.
+// A synchronous connection to a broker. Any connection error exits the program.
 #pragma once
 
 #include <arpa/inet.h>
@@ -18,13 +18,13 @@ inline void receive_all(int fd, char* data, std::size_t size) {
   }
 }
 
-// Reads fields of an answer; they are not flexible in the versions used here.
+// Reads the fields of a response. The versions used here are not flexible.
 class Fields {
  public:
   explicit Fields(const std::string& frame) : frame_(frame) {}
   template <typename T>
   T next() {
-    if (at_ + sizeof(T) > frame_.size()) die("an answer is cut short");
+    if (at_ + sizeof(T) > frame_.size()) die("truncated response");
     const T value = get<T>(frame_.data() + at_);
     at_ += sizeof(T);
     return value;
@@ -35,7 +35,7 @@ class Fields {
  private:
   std::string take(long size) {
     if (size < 0) return "";
-    if (at_ + static_cast<std::size_t>(size) > frame_.size()) die("an answer is cut short");
+    if (at_ + static_cast<std::size_t>(size) > frame_.size()) die("truncated response");
     at_ += static_cast<std::size_t>(size);
     return frame_.substr(at_ - static_cast<std::size_t>(size), static_cast<std::size_t>(size));
   }

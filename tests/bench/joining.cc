@@ -1,10 +1,10 @@
-// Members of the new protocol that come together, a socket each:
+// Measures how fast KIP-848 consumers form a group, with one connection per member:
 //
 //   joining consumers HOST PORT TOPIC GROUP --members N --partitions P --over MS
 //
-// They join one after the other within MS milliseconds (0: all at once), as the processes of an application start.
-// Ends when each partition of TOPIC has one of N members and all of them are at the same epoch. Each sends a heartbeat as soon as
-// it has another assignment, and else when the broker wants the next one. Prints the time from the first request on.
+// The members join over MS milliseconds (0: all at once), like the processes of a starting application. The run ends when every
+// partition of TOPIC is assigned and all members have the same epoch. A member sends a heartbeat as soon as its assignment
+// changes, and otherwise at the broker's interval. Prints the time since the first request.
 #include <sys/epoll.h>
 #include <unistd.h>
 
@@ -59,7 +59,7 @@ class Flexible {
     return bytes;
   }
   void skip_tags() {
-    if (count() != 0) die("an answer with tags that are not known here");
+    if (count() != 0) die("unexpected tagged fields in a response");
   }
 
  private:
@@ -101,13 +101,13 @@ class Joiner {
     connection_.send(kConsumerGroupHeartbeat, kVersion, body);
   }
 
-  // When the next one is due, in milliseconds.
+  // Returns the time until the next heartbeat, in milliseconds.
   std::int32_t take_answer() {
     const std::string frame = connection_.receive();
     Flexible answer(frame);
     answer.next<std::int32_t>();
     const auto error = answer.next<std::int16_t>();
-    if (error != 0) die("a heartbeat was answered with error " + std::to_string(error) + ": " + answer.text());
+    if (error != 0) die("a heartbeat failed with error " + std::to_string(error) + ": " + answer.text());
     answer.text();
     answer.text();
     epoch_ = answer.next<std::int32_t>();
@@ -156,7 +156,7 @@ bool is_settled(const std::vector<Joiner>& members, std::size_t partitions) {
   return owned == partitions;
 }
 
-// Its positions are asked for until their coordinator knows them.
+// Fetches the group's offsets until its coordinator has loaded.
 void await_coordinator(const Place& place) {
   Connection connection(place.host, place.port);
   std::string group, all_topics;
@@ -221,7 +221,7 @@ int run(int count, char** words) {
     else if (word == "--over")
       crowd.over_ms = std::strtoul(words[i + 1], nullptr, 10);
     else
-      die(word + " is not known");
+      die(word + " is not a valid option");
   }
   join({words[2], std::atoi(words[3]), words[4], words[5]}, crowd);
   return 0;

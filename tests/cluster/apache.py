@@ -1,4 +1,4 @@
-"""Nodes of Apache Kafka, to compare with and to stand beside."""
+"""Apache Kafka nodes, for comparison and for mixed clusters."""
 
 import base64
 import os
@@ -10,16 +10,16 @@ from nodes import FIRST_NODES, Cluster, WeirCluster
 from tools import tool, until
 
 KAFKA_VERSION = "4.3.1"
-INTERNAL_PARTITIONS = 4  # of each topic that a coordinator keeps
+INTERNAL_PARTITIONS = 4  # of each coordinator's internal topic
 
 
 class Apache:
-    """How a node of Apache Kafka is prepared and started."""
+    """Formats and starts an Apache Kafka node."""
 
     def __init__(self, is_short):
         subprocess.run([PEER, "resolve"], check=True)
         self.cluster_id, self.options = new_uuid(), {}
-        if is_short:  # its defaults, 9 s and 2 s, are what the long run measures
+        if is_short:  # the long run uses the defaults, 9 s and 2 s
             self.options = {"broker.session.timeout.ms": 3000, "broker.heartbeat.interval.ms": 500}
 
     def format(self, node, roles, controllers, *words):
@@ -59,7 +59,7 @@ class Apache:
 
 
 class KafkaCluster(Cluster):
-    """Broker and controller in one; the first ones vote from the start."""
+    """Combined broker and controller nodes. The first ones are voters from the start."""
 
     def __init__(self, folder, is_short):
         self.apache = Apache(is_short)
@@ -85,7 +85,7 @@ class KafkaCluster(Cluster):
 
 
 class MixedCluster(WeirCluster):
-    """A controller and a broker of Apache Kafka, which a broker of Weir joins."""
+    """An Apache Kafka controller and broker, joined by a Weir broker."""
 
     def __init__(self, folder, is_short):
         super().__init__(folder, is_short)
@@ -106,7 +106,7 @@ class MixedCluster(WeirCluster):
     def begin(self):
         self.start(self.controller, self.kafka)
         self.start(self.guest)
-        until("both serve", lambda: [broker["fenced"] for broker in self.picture()["brokers"]] == [False, False])
+        until("both brokers are unfenced", lambda: [broker["fenced"] for broker in self.picture()["brokers"]] == [False, False])
 
 
 def controller_of(node, scheme=""):

@@ -1,4 +1,4 @@
-"""The cases, in the order in which they run."""
+"""The registry of cases, in execution order."""
 
 CASES = []
 
@@ -10,8 +10,8 @@ class Case:
 
 
 def case(*, made=None, smoke=True):
-    """Marks a function as a case, called as function(cluster, is_short). `made` is the kind of cluster that it needs; without it,
-    either side does. `smoke` is whether the short run has it."""
+    """Registers a function as a case, called as function(cluster, is_short). `made` is the cluster type that it needs; by default
+    it runs on either side. `smoke` includes it in the short run."""
 
     def mark(function):
         CASES.append(Case(function, made, smoke))

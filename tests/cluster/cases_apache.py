@@ -1,4 +1,4 @@
-"""Brokers of Weir in a cluster of Apache Kafka."""
+"""Weir brokers in an Apache Kafka cluster."""
 
 import glob
 import os
@@ -16,7 +16,7 @@ PATIENCE = 60  # seconds, for one request
 
 
 def spread(cluster, topic, count, **configs):
-    """Makes a topic with a copy on each: Kafka leads its partitions 0, 2, ..., Weir 1, 3, ..."""
+    """Creates a topic with a replica on each broker. Kafka leads the even partitions and Weir the odd ones."""
     turns = [[cluster.kafka.id, cluster.guest.id], [cluster.guest.id, cluster.kafka.id]] * count
     new = NewTopic(topic, count, replica_assignment=turns[:count], config=configs)
     admin = AdminClient({"bootstrap.servers": cluster.kafka.address, **load.RECONNECT})
@@ -24,7 +24,7 @@ def spread(cluster, topic, count, **configs):
 
 
 def spread_coordinators(cluster):
-    """The topics of the coordinators, which a cluster makes by itself only on Kafka's brokers."""
+    """Creates the coordinators' internal topics, which would otherwise be placed only on Kafka's brokers."""
     for topic in "__consumer_offsets", "__transaction_state":
         spread(cluster, topic, INTERNAL_PARTITIONS, **{"cleanup.policy": "compact"})
     spread(cluster, "__share_group_state", INTERNAL_PARTITIONS, **{"cleanup.policy": "delete", "retention.ms": "-1"})
@@ -32,7 +32,7 @@ def spread_coordinators(cluster):
 
 @case(made=MixedCluster)
 def beside_kafka(cluster, is_short):
-    """A broker of Kafka and one of Weir copy from each other; either is killed; both copies are the same bytes."""
+    """A Kafka broker and a Weir broker replicate from each other. After each is killed, the replicas are byte-identical."""
     cluster.begin()
     at = ["--bootstrap-server", cluster.kafka.address]
     theirs = cluster.kafka.id
@@ -41,7 +41,7 @@ def beside_kafka(cluster, is_short):
     found = partitions(tool("TopicCommand", *at, "--describe", "--topic", "unasked"))
     assert all(replicas == [theirs] for _, replicas, _ in found.values()), f"Weir is not cordoned: {found}"
     spread_coordinators(cluster)
-    for number in range(2):  # the last letter of a name chooses among coordinators
+    for number in range(2):  # the last character of a name selects the coordinator
         transact(cluster, f"pairs{number}")
     spread(cluster, "numbers", PARTITIONS)
     writing = load.Load(cluster.bootstrap(), "numbers", PARTITIONS)
@@ -62,12 +62,14 @@ def beside_kafka(cluster, is_short):
     writing.finish()
     for partition in range(PARTITIONS):
         name = f"numbers-{partition}"
-        until(f"both copies of {name} are the same", lambda one: log_of(cluster.kafka, one) == log_of(cluster.guest, one), name)
+        until(
+            f"both replicas of {name} are identical", lambda one: log_of(cluster.kafka, one) == log_of(cluster.guest, one), name
+        )
 
 
 @case(made=MixedCluster, smoke=False)
 def idle_copies_return(cluster, _):
-    """A broker of Kafka that starts again fetches before it is registered: its copies come back in sync though nobody writes."""
+    """A restarted Kafka broker fetches before it is registered, and its replicas rejoin the ISR without new writes."""
     cluster.begin()
     spread(cluster, "idle", PARTITIONS)
     load.await_copies(cluster.bootstrap(), "idle", 2)
@@ -77,7 +79,7 @@ def idle_copies_return(cluster, _):
 
 
 def transact(cluster, name):
-    """Transactions that write to both kinds of broker and move a group: a commit counts everywhere, an abort nowhere."""
+    """Transactions with offset commits across both kinds of broker: a commit is visible everywhere, an abort nowhere."""
     spread(cluster, name, 2)
     servers = {"bootstrap.servers": cluster.bootstrap(), **load.RECONNECT}
     producer = Producer({**servers, "transactional.id": name})
@@ -90,7 +92,7 @@ def transact(cluster, name):
         producer.send_offsets_to_transaction([TopicPartition(name, 0, number)], reader.consumer_group_metadata(), PATIENCE)
         end(PATIENCE)
     position = reader.committed([TopicPartition(name, 0)], PATIENCE)[0].offset
-    assert position == 2, f"{name}: the group is at {position}, the last commit said 2"
+    assert position == 2, f"{name}: the group is at {position}, expected 2"
     for partition in range(2):
         reader.assign([TopicPartition(name, partition, OFFSET_BEGINNING)])
         read = []
@@ -101,7 +103,7 @@ def transact(cluster, name):
 
 
 def log_of(node, partition):
-    """All that its segments hold."""
+    """The contents of the partition's segments."""
     found = b""
     for path in sorted(glob.glob(os.path.join(node.data, "**", partition, "*.log"), recursive=True)):
         with open(path, "rb") as file:

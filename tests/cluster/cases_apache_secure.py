@@ -1,4 +1,4 @@
-"""A broker of Weir in a cluster of Apache Kafka whose nodes show certificates and log in."""
+"""A Weir broker in an Apache Kafka cluster that uses mutual TLS and SASL."""
 
 import os
 
@@ -17,7 +17,7 @@ MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 
 
 class SecureMixedCluster(WeirCluster):
-    """Controllers want certificates, brokers and clients log in over TLS, and an authorizer knows who may what."""
+    """Controllers require client certificates, brokers and clients use SASL over TLS, and an authorizer enforces ACLs."""
 
     def __init__(self, folder, is_short):
         super().__init__(folder, is_short)
@@ -55,7 +55,7 @@ class SecureMixedCluster(WeirCluster):
         self.apache.options |= {"listeners": listener, "advertised.listeners": listener}
 
     def write_guest(self):
-        """The same options, as somebody would copy them from a broker of Kafka."""
+        """The same options, as an operator would copy them from a Kafka broker."""
         own = {
             "process.roles": "broker",
             "node.id": self.guest.number,
@@ -103,15 +103,15 @@ class SecureMixedCluster(WeirCluster):
 
 @case(made=SecureMixedCluster, smoke=False)
 def beside_secure_kafka(cluster, is_short):
-    """Weir joins controllers that want certificates, and copies to and from a broker that asks for a login."""
+    """Weir joins controllers that require certificates, and replicates to and from a broker that requires SASL."""
     cluster.start(cluster.controller, cluster.kafka)
     cluster.start(cluster.guest)
-    until("both serve", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False, False])
+    until("both brokers are unfenced", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False, False])
     at = ["--bootstrap-server", cluster.kafka.address, "--command-config", cluster.client]
     theirs, ours = cluster.kafka.id, cluster.guest.id
     turns = ",".join([f"{theirs}:{ours}", f"{ours}:{theirs}"] * (PARTITIONS // 2))
     tool("TopicCommand", *at, "--create", "--topic", "numbers", "--replica-assignment", turns)
-    # Passed on by the broker of Weir to a controller of Kafka.
+    # The Weir broker forwards this to Kafka's controller.
     here = ["--bootstrap-server", cluster.guest.address, "--command-config", cluster.client]
     tool("TopicCommand", *here, "--create", "--topic", "asked-of-weir", "--replica-assignment", str(theirs))
     writing = load.Load(cluster.bootstrap(), "numbers", PARTITIONS)
@@ -130,10 +130,10 @@ def beside_secure_kafka(cluster, is_short):
 
 @case(made=SecureMixedCluster, smoke=False)
 def http_beside_secure_kafka(cluster, is_short):
-    """A user of HTTP reads and writes what a broker of Kafka leads that asks for a login, and nothing that he may not."""
+    """An HTTP user reads and writes partitions led by a Kafka broker that requires SASL, within the user's ACLs."""
     cluster.start(cluster.controller, cluster.kafka)
     cluster.start(cluster.guest)
-    until("both serve", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False, False])
+    until("both brokers are unfenced", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False, False])
     at = ["--bootstrap-server", cluster.kafka.address, "--command-config", cluster.client]
     turns = ",".join(str(broker.id) for broker in (cluster.kafka, cluster.guest) * (PARTITIONS // 2))
     for topic in ("numbers", "hidden"):
@@ -144,7 +144,7 @@ def http_beside_secure_kafka(cluster, is_short):
     def asked(verb, path, body=None):
         return pages.ask(cluster.guest, pages.basic("alice", "c"), verb, path, body)
 
-    until("Weir knows the rules", lambda: asked("GET", "/api/topics/numbers/records")[0] == 200)
+    until("Weir has the ACLs", lambda: asked("GET", "/api/topics/numbers/records")[0] == 200)
     pages.store_and_read(asked, "numbers", 0, PARTITIONS)
     assert asked("GET", "/api/topics/hidden/records")[0] == 403
     assert asked("POST", "/topics/hidden", "{}")[0] == 403

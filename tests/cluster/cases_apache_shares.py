@@ -1,4 +1,4 @@
-"""Share groups over brokers of Apache Kafka and Weir: partitions, their state and the group's coordinator lie on both."""
+"""Share groups across Apache Kafka and Weir brokers, with partitions, share state and coordinators on both."""
 
 import os
 import subprocess
@@ -14,11 +14,11 @@ from programs import Clients
 from tools import tool
 
 PARTITIONS = 2  # one led by each
-LIMIT = 120  # seconds, for a group to go on
+LIMIT = 120  # seconds, for a group to resume
 
 
 class Member(threading.Thread):
-    """A member of a share group that accepts all it gets."""
+    """A share group member that accepts every record."""
 
     def __init__(self, cluster, clients, group, topic):
         super().__init__(daemon=True)
@@ -50,9 +50,9 @@ class Member(threading.Thread):
         until = time.monotonic() + LIMIT
         while missing := records - self.got:
             assert time.monotonic() < until, f"{self.group} lacks {len(missing)} of {len(records)}: {sorted(missing)[:5]}"
-            assert self.process.poll() is None, f"the member of {self.group} ended"
+            assert self.process.poll() is None, f"the member of {self.group} exited"
             time.sleep(0.2)
-        assert not self.wrong, f"{self.group} got {len(self.wrong)} again that it had accepted: {self.wrong[:5]}"
+        assert not self.wrong, f"{self.group} received {len(self.wrong)} accepted records again: {self.wrong[:5]}"
 
     def end(self):
         self.process.kill()
@@ -62,12 +62,12 @@ class Member(threading.Thread):
 
 @case(made=MixedCluster, smoke=False)
 def shares_beside_kafka(cluster, _):
-    """Share groups with a coordinator on each kind of broker, killed in turn: all is delivered, nothing accepted comes again."""
+    """Share groups with a coordinator on each kind of broker, killed in turn: all records arrive, none after acceptance."""
     cluster.begin()
     spread_coordinators(cluster)
     spread(cluster, "shared", PARTITIONS)
     groups, at = ["group0", "group1"], ["--bootstrap-server", cluster.kafka.address]
-    for group in groups:  # their names differ in the last bit of what chooses a coordinator
+    for group in groups:  # the names hash to different coordinators
         about = ["--entity-type", "groups", "--entity-name", group]
         tool("kafka.admin.ConfigCommand", *at, "--alter", *about, "--add-config", "share.auto.offset.reset=earliest")
     writing = load.Load(cluster.bootstrap(), "shared", PARTITIONS)
@@ -91,7 +91,7 @@ def shares_beside_kafka(cluster, _):
                 writing.await_progress()
                 await_written()
                 kind = "Weir" if node is cluster.guest else "Kafka"
-                print(f"    {kind}, {end.__name__}: both groups go on after {time.monotonic() - began:.1f} s", flush=True)
+                print(f"    {kind}, {end.__name__}: both groups resume after {time.monotonic() - began:.1f} s", flush=True)
                 cluster.start(node)
         writing.stop()
         await_written()

@@ -1,4 +1,4 @@
-"""Transactions over brokers of Apache Kafka and Weir: partitions, positions and coordinators lie on both."""
+"""Transactions across Apache Kafka and Weir brokers, with partitions, offsets and coordinators on both."""
 
 import time
 
@@ -12,12 +12,12 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from tools import tool, until
 
 PARTITIONS = 2  # one led by each
-COUNT = 2500  # in each of them
+COUNT = 2500  # per partition
 
 
 @case(made=MixedCluster, smoke=False)
 def transactions_beside_kafka(cluster, _):
-    """Kafka's TransactionalMessageCopier, two in a chain with a coordinator on each kind of broker, which are killed in turn."""
+    """Two chained TransactionalMessageCopiers with a coordinator on each kind of broker, while the brokers are killed in turn."""
     cluster.begin()
     spread_coordinators(cluster)
     topics = ["first", "second", "third"]
@@ -25,7 +25,7 @@ def transactions_beside_kafka(cluster, _):
         spread(cluster, topic, PARTITIONS)
     bootstrap = cluster.bootstrap()
     load.write(bootstrap, topics[0], COUNT, PARTITIONS)
-    # their names differ in the last bit of what chooses a coordinator
+    # the names hash to different coordinators
     copiers = [Copier(cluster, topics[number], topics[number + 1], f"copier{number}", PARTITIONS) for number in range(2)]
 
     def await_more():
@@ -40,7 +40,7 @@ def transactions_beside_kafka(cluster, _):
                 began = time.monotonic()
                 await_more()
                 kind = "Weir" if node is cluster.guest else "Kafka"
-                print(f"    {kind}, {end.__name__}: {STEP} records later after {time.monotonic() - began:.1f} s", flush=True)
+                print(f"    {kind}, {end.__name__}: {STEP} more records after {time.monotonic() - began:.1f} s", flush=True)
                 cluster.start(node)
                 for topic in *topics, "__transaction_state", "__consumer_offsets":
                     load.await_copies(bootstrap, topic, 2)
@@ -51,17 +51,17 @@ def transactions_beside_kafka(cluster, _):
             copier.end()
     for copier in copiers:
         copier.judge(COUNT * PARTITIONS)
-    for node in cluster.brokers():  # a follower is asked too
+    for node in cluster.brokers():  # includes a follower
         tool("TransactionsCommand", "--bootstrap-server", node.address, "find-hanging", "--broker-id", node.id)
 
 
 @case(made=MixedCluster, smoke=False)
 def kafka_makes_coordinators_topics(cluster, _):
-    """Who asks Weir for the first coordinators gets topics as Kafka's options want them: other ones Kafka would not load."""
+    """Internal topics created through Weir follow Kafka's configuration; Kafka would not load them otherwise."""
     cluster.begin()
     servers = {"bootstrap.servers": cluster.guest.address, **load.RECONNECT}
     producer = Producer({**servers, "transactional.id": "first"})
-    until("there is a coordinator of transactions", has_begun, producer)
+    until("a transaction coordinator is available", has_begun, producer)
     reader = Consumer({**servers, "group.id": "first"})
     reader.committed([TopicPartition("__transaction_state", 0)], PATIENCE)
     found = reader.list_topics(timeout=PATIENCE).topics

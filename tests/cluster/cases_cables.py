@@ -1,17 +1,17 @@
-"""Nodes that live and cannot be reached."""
+"""Network partitions: nodes that are running but unreachable."""
 
 import load
 from cases import case
 from machines import MachinesCluster
 
 PARTITIONS = 6
-# A client hears nothing of a machine that has gone silent; how long it waits is its own affair, and not what is tested.
+# A client gets no signal from an unreachable machine. Its own timeouts are not under test.
 IMPATIENT = {"request.timeout.ms": 1000, "socket.timeout.ms": 1500, "socket.connection.setup.timeout.ms": 1000}
 
 
 @case(made=MachinesCluster)
 def cut_off(cluster, is_short):
-    """The network cable of each node is pulled and plugged in again: the others go on, and what it acknowledged is not lost."""
+    """Each node is disconnected and reconnected. The others stay available, and no acknowledged record is lost."""
     cluster.start()
     load.make_topic(cluster.bootstrap(), "numbers", PARTITIONS)
     writing = load.Load(cluster.bootstrap(), "numbers", PARTITIONS, **IMPATIENT)

@@ -1,4 +1,4 @@
-"""Certificates of the operator's own, in a cluster whose nodes know each other by those that they make."""
+"""Operator-provided certificates, in a cluster whose nodes authenticate each other with generated ones."""
 
 import os
 import subprocess
@@ -13,7 +13,7 @@ PARTITIONS = 6
 
 
 def corporate(folder, host):
-    """A file with key, certificate and chain for the address `host`, signed by an authority that no node knows."""
+    """A file with the key, certificate and chain for `host`, signed by a CA that no node trusts."""
     made = os.path.join(folder, "corporate")
     os.makedirs(made)
 
@@ -49,7 +49,7 @@ def corporate(folder, host):
 
 @case(made=SecureCluster, smoke=False)
 def secure_imported(cluster, is_short):
-    """A node shows clients a certificate of another authority; nodes that run, join or restart go on with its own."""
+    """A node presents another CA's certificate to clients. Running, joining and restarting nodes still use the generated one."""
     first, second, third = cluster.nodes
     cluster.start(first)
     cluster.invite()
@@ -58,7 +58,7 @@ def secure_imported(cluster, is_short):
     shown = (f"{first.host}:{first.port}", "--json")
     until("clients see it", lambda: "CN=Corporate" in cluster.weir("cert", "show", *shown))
     cluster.log_in()
-    load.RECONNECT["ssl.ca.location"] = cluster.access(first, "trusted.pem")  # which has both authorities
+    load.RECONNECT["ssl.ca.location"] = cluster.access(first, "trusted.pem")  # contains both CAs
     cluster.start(third)
     load.make_topic(cluster.bootstrap(), "numbers", PARTITIONS)
     writing = load.Load(cluster.bootstrap(), "numbers", PARTITIONS)

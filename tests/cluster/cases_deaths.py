@@ -1,4 +1,4 @@
-"""Nodes that go and come back while somebody writes."""
+"""Node failures and restarts under producer load."""
 
 import time
 
@@ -6,11 +6,11 @@ import load
 from cases import case
 
 PARTITIONS = 6
-QUIET = {True: 0.3, False: 1.0}  # seconds of writing before and after each node's end, in the short run and the long one
+QUIET = {True: 0.3, False: 1.0}  # seconds of writing before and after each stop, in the short and the long run
 
 
 def each_in_turn(cluster, rounds, end, what):
-    """Every node ends by `end` and comes back, `rounds` times; then every record is looked for."""
+    """Stops each node with `end` and restarts it, `rounds` times, then verifies every record."""
     cluster.start()
     bootstrap = cluster.bootstrap()
     load.make_topic(bootstrap, "numbers", PARTITIONS, **{"min.insync.replicas": "2"})
@@ -25,22 +25,22 @@ def each_in_turn(cluster, rounds, end, what):
         end(node)
         writing.await_progress()
         pauses.append(writing.longest_pause())
-        print(f"    node {node.number} {what}: longest pause of acknowledgements {pauses[-1]:.1f} s", flush=True)
+        print(f"    node {node.number} {what}: longest acknowledgement pause {pauses[-1]:.1f} s", flush=True)
         time.sleep(QUIET[cluster.is_short])
         cluster.launch(node)
         cluster.await_port(node)
     load.await_copies(bootstrap, "numbers")
     writing.finish()
-    print(f"    longest pause of all {max(pauses):.1f} s")
+    print(f"    longest pause overall {max(pauses):.1f} s")
 
 
 @case()
 def each_node_killed_in_turn(cluster, is_short):
-    """With three copies, any node may die by SIGKILL: no acknowledged record is missing, twice or out of order."""
+    """With three replicas, any node may be killed with SIGKILL: no acknowledged record is lost, duplicated or reordered."""
     each_in_turn(cluster, 1 if is_short else 3, cluster.kill, "killed")
 
 
 @case()
 def each_node_restarted_in_turn(cluster, is_short):
-    """A node that is stopped as an operator does it hands over first: the same, and no record is given up by its producer."""
+    """A rolling restart with controlled shutdown has the same guarantees, and the producer drops no record."""
     each_in_turn(cluster, 1 if is_short else 2, cluster.stop, "stopped")

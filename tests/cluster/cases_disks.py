@@ -1,4 +1,4 @@
-"""A node has several disks, and one of them fails while it serves."""
+"""One of a node's disks fails while it is running."""
 
 import os
 
@@ -12,7 +12,7 @@ PARTITIONS = 12
 
 
 class TwoDirectories(PoweredCluster):
-    """The last node keeps its metadata beside the disk that will fail."""
+    """The last node stores its metadata outside the disk that will fail."""
 
     def command(self, node):
         line = super().command(node)
@@ -27,7 +27,7 @@ def leads(cluster, node_id):
 
 @case(made=TwoDirectories, smoke=False)
 def one_of_two_disks_fails(cluster, is_short):
-    """The other nodes lead what lay on it, and nothing acknowledged is lost."""
+    """The partitions of the failed disk fail over to other nodes, and no acknowledged record is lost."""
     cluster.start()
     until("three nodes serve", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False] * 3)
     load.make_topic(cluster.bootstrap(), "numbers", PARTITIONS)
@@ -39,7 +39,7 @@ def one_of_two_disks_fails(cluster, is_short):
     node_id = node.id
     before = leads(cluster, node_id)
     cluster.disks[node].cut_power()
-    until("others lead what lay on the disk", lambda: leads(cluster, node_id) < before)
-    assert node.is_alive(), f"the node ended with one of its two disks: {node.last_words()}"
+    until("the disk's partitions fail over", lambda: leads(cluster, node_id) < before)
+    assert node.is_alive(), f"the node exited after one of its two disks failed: {node.last_words()}"
     writing.await_progress()
     writing.finish()

@@ -1,4 +1,4 @@
-"""Clusters whose nodes are not always the same ones."""
+"""Adding, removing and replacing nodes."""
 
 import glob
 import os
@@ -25,12 +25,15 @@ def writing_to(cluster):
 
 
 def join(cluster, count):
-    """So many new nodes, at the same moment; returns when they serve."""
+    """Starts new nodes simultaneously and returns when they are unfenced."""
     new = [cluster.add() for _ in range(count)]
     cluster.start(*new)
     ids = {node.id for node in new}
     assert len(ids) == count, ids
-    until("they serve", lambda: ids <= {broker["id"] for broker in cluster.picture()["brokers"] if not broker["fenced"]})
+    until(
+        "the new nodes are unfenced",
+        lambda: ids <= {broker["id"] for broker in cluster.picture()["brokers"] if not broker["fenced"]},
+    )
     return new
 
 
@@ -43,7 +46,7 @@ def voters(cluster):
 
 
 def check(cluster, writing):
-    """Every record is there, and no partition lacks a copy."""
+    """Checks that every record exists and no partition is under-replicated."""
     writing.await_progress()
     load.await_copies(cluster.bootstrap(), "numbers")
     writing.finish()
@@ -51,7 +54,7 @@ def check(cluster, writing):
 
 @case(made=WeirCluster)
 def grow_and_shrink(cluster, is_short):
-    """Two more nodes join at once and get their share, the leading controller is removed: nobody who writes notices."""
+    """Two nodes join at once and receive replicas, and the active controller is removed, without affecting producers."""
     cluster.start()
     writing = writing_to(cluster)
     join(cluster, 2)
@@ -67,13 +70,13 @@ def grow_and_shrink(cluster, is_short):
     writing.report("the leading controller was removed")
     cluster.stop(removed)
     cluster.nodes.remove(removed)
-    until("another node has the vote", lambda: len(now := voters(cluster)) == 3 and leader not in now)
+    until("another node is a voter", lambda: len(now := voters(cluster)) == 3 and leader not in now)
     check(cluster, writing)
 
 
 @case(made=WeirCluster)
 def a_voter_lost_for_good(cluster, is_short):
-    """A node is lost with its disk and replaced by a new one; then another one is killed, and the cluster goes on."""
+    """A node is lost with its disk and replaced. The cluster then survives the failure of another node."""
     cluster.start()
     writing = writing_to(cluster)
     lost = cluster.nodes[0] if is_short else cluster.nodes[1]
@@ -84,7 +87,7 @@ def a_voter_lost_for_good(cluster, is_short):
     writing.report("a node was lost")
     (new,) = join(cluster, 1)
     cluster.weir("cluster", "remove", lost_id, "--yes")
-    until("the new node votes", lambda: new.id in voters(cluster))
+    until("the new node is a voter", lambda: new.id in voters(cluster))
     load.await_copies(cluster.bootstrap(), "numbers")
     writing.report("another one took its place")
     killed = cluster.nodes[0]
@@ -96,7 +99,7 @@ def a_voter_lost_for_good(cluster, is_short):
 
 
 def facts(cluster):
-    """What tests/released finds in the topics of a directory, asked of a node that lives."""
+    """Reads from a running node what tests/released expects in a data directory's topics."""
     node = next(node for node in cluster.nodes if node.is_alive())
     line = [os.path.join(ROOT, "tests", "released", "run"), weir_program(), "--facts", str(node.port)]
     return subprocess.run(line, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=True).stdout
@@ -104,21 +107,24 @@ def facts(cluster):
 
 @case(made=WeirCluster)
 def old_directory_grows(cluster, is_short):
-    """A directory that an earlier version wrote alone becomes one of three copies: each holds every record."""
+    """A single-node directory from an earlier version grows to three replicas, each with every record."""
     archive = sorted(glob.glob(os.path.join(ROOT, "tests", "released", "*-unclean.tar.gz")))[0]
     first, *others = cluster.nodes
-    cluster.options = ("--override", "offsets.retention.minutes=2147483647")  # positions of groups are old by now
+    cluster.options = ("--override", "offsets.retention.minutes=2147483647")  # the committed offsets are old
     with tarfile.open(archive) as file:
         file.extractall(first.data, filter="data")
     cluster.start(first)
     written = facts(cluster)
     with open(archive.replace("-unclean.tar.gz", ".facts"), encoding="utf-8") as file:
-        assert file.read().startswith(written), "the directory does not open whole"
+        assert file.read().startswith(written), "the directory opened with missing data"
     cluster.start(*others)
-    until("three nodes vote", lambda: len(voters(cluster)) == 3)
+    until("three nodes are voters", lambda: len(voters(cluster)) == 3)
     cluster.weir("cluster", "balance", "--yes")
     picture = cluster.picture()
     assert not picture["topics_with_fewer"] and not picture["not_in_sync"], picture
     cluster.lose(first)
-    until("others lead", lambda: all(broker["fenced"] or broker["leads"] for broker in cluster.picture()["brokers"]))
+    until(
+        "the other nodes lead partitions",
+        lambda: all(broker["fenced"] or broker["leads"] for broker in cluster.picture()["brokers"]),
+    )
     assert facts(cluster) == written

@@ -1,4 +1,4 @@
-"""Users of HTTP in a cluster: whichever node they ask, they reach all that they may, and a login ends everywhere."""
+"""HTTP users in a cluster: every node gives the same access, and a logout applies to all nodes."""
 
 import os
 
@@ -13,7 +13,7 @@ PARTITIONS = 6
 
 
 def put(cluster, user, *rights):
-    """Makes a user, and gives what `Authorization` says for him."""
+    """Creates a user and returns its `Authorization` header."""
     password = os.path.join(cluster.folder, f"password-{user}")
     with open(password, "w", encoding="utf-8") as file:
         file.write("in the test\n")
@@ -23,7 +23,7 @@ def put(cluster, user, *rights):
 
 @case(made=SecureCluster, smoke=False)
 def http_everywhere(cluster, is_short):
-    """A user reads and writes what any node leads by each of them, and nothing else; who logs out is out on all, for good."""
+    """A user reads and writes authorized topics through any node, and no others. A logout is permanent on all nodes."""
     cluster.begin()
     for topic in ("numbers", "hidden"):
         load.make_topic(cluster.bootstrap(), topic, PARTITIONS)
@@ -44,7 +44,7 @@ def http_everywhere(cluster, is_short):
         expect(403, node, alice, "POST", "/topics/hidden", "{}")
 
     everything = put(cluster, "bob", "--write", "*")
-    for node in cluster.nodes:  # one of them leads it
+    for node in cluster.nodes:  # one of them is the leader
         expect(400, node, everything, "POST", "/topics/__weir_audit", "{}")
 
     first, second, third = cluster.nodes
@@ -56,5 +56,5 @@ def http_everywhere(cluster, is_short):
     cluster.kill(third)
     cluster.start(third)
     for node in cluster.nodes:
-        until("it has ended", lambda at=node: asked(at, goes)("GET", "/api/about")[0] == 401)
+        until("the login is revoked", lambda at=node: asked(at, goes)("GET", "/api/about")[0] == 401)
         expect(200, node, stays, "GET", "/api/about")

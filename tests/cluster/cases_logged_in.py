@@ -1,4 +1,4 @@
-"""Nodes that log in at each other, with certificates of an operator's own, as a server.properties of Kafka says it."""
+"""Inter-node SASL with operator-provided certificates, configured as in Kafka's server.properties."""
 
 import os
 
@@ -18,13 +18,13 @@ FLAWED = "of-somebody"
 
 
 class LoggedInCluster(WeirCluster):
-    """Brokers log in with SCRAM, whose users the cluster keeps; controllers with PLAIN, whose users must be there before."""
+    """Brokers use SCRAM, with users stored in the cluster. Controllers use PLAIN, whose users must exist beforehand."""
 
     def __init__(self, folder, is_short):
         super().__init__(folder, is_short)
         self.trusted = make_certificates(folder)
         self.plain = dict(load.RECONNECT)
-        self.wrong = None  # the node that has another password than its user
+        self.wrong = None  # the node configured with a wrong password
         for node in self.nodes:
             self.write_options(node)
 
@@ -91,7 +91,7 @@ class LoggedInCluster(WeirCluster):
 
 @case(made=LoggedInCluster, smoke=False)
 def nodes_log_in(cluster, _):
-    """Controllers and brokers log in at each other; nodes are killed, come back, and nothing is lost."""
+    """Controllers and brokers authenticate to each other. Nodes are killed and restarted, and no record is lost."""
     first, *others = cluster.nodes
     cluster.start(first)
     cluster.add_user("broker", PASSWORD)
@@ -104,7 +104,7 @@ def nodes_log_in(cluster, _):
 
 @case(made=LoggedInCluster, smoke=False)
 def a_node_with_a_wrong_password(cluster, _):
-    """It copies nothing, its log says why, and it goes on once its user has that password."""
+    """A broker with a wrong password logs why it cannot replicate, and resumes once its user has that password."""
     first, *others = cluster.nodes
     cluster.wrong = others[-1]
     cluster.write_options(cluster.wrong)
@@ -118,7 +118,7 @@ def a_node_with_a_wrong_password(cluster, _):
         with open(os.path.join(cluster.wrong.folder, "log"), encoding="utf-8", errors="replace") as file:
             return file.read()
 
-    until("its log says why", lambda: "cannot fetch from broker 1: SASL_AUTHENTICATION_FAILED" in log())
+    until("the failure is logged", lambda: "cannot fetch from broker 1: SASL_AUTHENTICATION_FAILED" in log())
     assert cluster.wrong.is_alive()
     cluster.stop(cluster.wrong)
     cluster.wrong, mended = None, cluster.wrong

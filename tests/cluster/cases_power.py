@@ -1,4 +1,4 @@
-"""Power cuts: what was not synced is gone."""
+"""Power failures, which lose unsynced data."""
 
 import time
 
@@ -8,12 +8,12 @@ from power import PoweredCluster
 
 PARTITIONS = 6
 RECORDS = 1000
-MOMENT = 0.5  # seconds of writing before a cut
+MOMENT = 0.5  # seconds of writing before a power failure
 
 
 @case(made=PoweredCluster)
 def two_power_cuts_at_once(cluster, is_short):
-    """Two of three nodes lose their power at the same moment, also while the third one is down: nothing acknowledged is lost."""
+    """Two of three nodes lose power at once, including while the third is down. No acknowledged record is lost."""
     cluster.start()
     load.make_topic(cluster.bootstrap(), "numbers", PARTITIONS)
     writing = load.Load(cluster.bootstrap(), "numbers", PARTITIONS)
@@ -38,7 +38,7 @@ def two_power_cuts_at_once(cluster, is_short):
 
 
 def lose_what_is_not_synced(cluster):
-    """Without syncs the same cut must take something, or the case proves nothing."""
+    """Without fsync the same power failure must lose records; otherwise the case proves nothing."""
     load.make_topic(cluster.bootstrap(), "careless", 1, **{"weir.flush.on.ack": "false"})
     load.await_copies(cluster.bootstrap(), "careless")
     third, *others = cluster.nodes
@@ -48,5 +48,5 @@ def lose_what_is_not_synced(cluster):
     cluster.start()
     load.await_copies(cluster.bootstrap(), "careless")
     left = load.end_of(cluster.bootstrap(), "careless")
-    assert left < RECORDS, "nothing is lost without a sync either: these power cuts take nothing"
-    print(f"    without syncs {RECORDS - left} of {RECORDS} records were lost, as they must be")
+    assert left < RECORDS, "no record was lost without fsync: the simulated power failures have no effect"
+    print(f"    without fsync {RECORDS - left} of {RECORDS} records were lost, as expected")

@@ -1,4 +1,4 @@
-"""Consumers read the copy in their own rack (KIP-392)."""
+"""Consumers fetch from the replica in their own rack (KIP-392)."""
 
 import json
 
@@ -14,7 +14,7 @@ SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 
 
 def with_racks(cluster):
-    """Each node says its rack, and sends consumers to theirs."""
+    """Each node has a rack and directs consumers to the replica in theirs."""
     plain = cluster.command
     cluster.command = lambda node: [
         *plain(node),
@@ -26,7 +26,7 @@ def with_racks(cluster):
 
 
 class Reader:
-    """Reads partition 0 of a topic from its beginning, and knows how often it has asked which broker."""
+    """Reads partition 0 of a topic from the beginning and counts the fetches to each broker."""
 
     def __init__(self, cluster, topic, rack):
         self.fetches = {}
@@ -39,7 +39,7 @@ class Reader:
             self.fetches[broker["nodeid"]] = broker["req"].get("Fetch", 0)
 
     def read(self, count):
-        """So many values more."""
+        """Reads `count` more values."""
         values = []
 
         def has_all():
@@ -52,7 +52,7 @@ class Reader:
 
 @case(made=WeirCluster)
 def consumers_read_in_their_rack(cluster, is_short):
-    """A consumer is served by the copy in its rack, and misses nothing when that one dies."""
+    """A consumer fetches from the replica in its rack, and misses no record when that replica fails."""
     with_racks(cluster)
     cluster.start()
     at = cluster.bootstrap()
@@ -71,7 +71,7 @@ def consumers_read_in_their_rack(cluster, is_short):
         reader.consumer.poll(0.2)
         return reader.fetches.get(near.id, 0) > asked.get(near.id, 0)
 
-    until("the copy in its rack is asked", is_near)
+    until("it fetches from the replica in its rack", is_near)
     cluster.kill(near)
     load.write(at, "near", 100)
     assert reader.read(100) == list(range(100))

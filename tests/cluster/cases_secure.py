@@ -1,4 +1,4 @@
-"""Clusters whose nodes know each other by certificates."""
+"""Clusters whose nodes authenticate each other with certificates."""
 
 import os
 import shutil
@@ -21,7 +21,7 @@ def words_of(node):
 
 
 def refused(cluster, node, sentence):
-    """It does not start, or waits, and its log says why."""
+    """Checks that the node fails to start or keeps waiting, and logs the reason."""
     cluster.launch(node)
     until(f"node {node.number} says: {sentence}", lambda: sentence in words_of(node))
     if node.is_alive():
@@ -29,23 +29,23 @@ def refused(cluster, node, sentence):
 
 
 def says_of_strangers(cluster, node):
-    """What a client without a certificate and one in the clear get at the port of the controllers: nothing."""
+    """Checks that the controller port serves neither plaintext clients nor clients without a certificate."""
     at = (node.host, node.port + 1)
     hello = bytes.fromhex("0000000a 0012 0000 00000001 ffff")  # ApiVersions 0
     with socket.create_connection(at, 5) as plain:
         plain.settimeout(15)
         plain.sendall(hello)
-        assert plain.recv(100) == b"", "a controller answers in the clear"
+        assert plain.recv(100) == b"", "a controller responded to a plaintext request"
     ask = ["openssl", "s_client", "-quiet", "-connect", f"{at[0]}:{at[1]}", "-CAfile", cluster.access(node, "ca.pem")]
-    vote = bytes.fromhex("0000000b 0034 0000 00000001 ffff 00")  # which only nodes may ask for
+    vote = bytes.fromhex("0000000b 0034 0000 00000001 ffff 00")  # only nodes may send Vote
     done = subprocess.run(ask, input=vote, capture_output=True, timeout=30, check=False)
     assert done.stdout == b"", done.stdout
-    until("its log says so", lambda: "without the certificate of a node" in words_of(node))
+    until("the rejection is logged", lambda: "without the certificate of a node" in words_of(node))
 
 
 @case(made=SecureCluster)
 def secure(cluster, is_short):
-    """Three nodes by invitation: one is killed and comes back, clients go on; who has no certificate is no node."""
+    """Three nodes join by invitation. Clients survive the restart of one, and a peer without a certificate is rejected."""
     cluster.begin()
     writing = load.begin_writing(cluster, PARTITIONS)
     says_of_strangers(cluster, cluster.nodes[0])
@@ -55,10 +55,10 @@ def secure(cluster, is_short):
 
 @case(made=SecureCluster, smoke=False)
 def secure_replaced(cluster, is_short):
-    """The node that began the cluster is lost with its disk: another one invites its successor, and nothing is lost."""
+    """The first node is lost with its disk. Another node invites its replacement, and no record is lost."""
     cluster.begin()
     writing = load.begin_writing(cluster, PARTITIONS)
-    cluster.weir("cluster", "balance", "--yes")  # topics that the first node made for itself have one copy
+    cluster.weir("cluster", "balance", "--yes")  # the first node's internal topics have one replica
     load.await_copies(cluster.bootstrap(), "numbers")
     lost = cluster.nodes[0]
     lost_id = lost.id
@@ -66,7 +66,7 @@ def secure_replaced(cluster, is_short):
     writing.await_progress()
     cluster.invite()
     cluster.start(cluster.add())
-    until("the new one serves", lambda: sum(not broker["fenced"] for broker in cluster.picture()["brokers"]) == 3)
+    until("the new node is unfenced", lambda: sum(not broker["fenced"] for broker in cluster.picture()["brokers"]) == 3)
     cluster.weir("cluster", "remove", lost_id, "--yes")
     cluster.nodes.remove(lost)
     load.await_copies(cluster.bootstrap(), "numbers")
@@ -75,7 +75,7 @@ def secure_replaced(cluster, is_short):
 
 @case(made=SecureCluster, smoke=False)
 def secure_secrets(cluster, is_short):
-    """A secret that has ended, one that is none, one that was changed: each is refused in a sentence, and a good one is taken."""
+    """Expired, malformed and modified join secrets are each rejected with a message, and a valid one is accepted."""
     first, newcomer = cluster.nodes[:2]
     cluster.start(first)
     cluster.invite("--for", "1s")
@@ -94,7 +94,7 @@ def secure_secrets(cluster, is_short):
 
 @case(made=SecureCluster, smoke=False)
 def secure_twice(cluster, is_short):
-    """A second start on the data of a node that runs fails, and leaves the sockets of its owner alone."""
+    """A second start on a running node's data directory fails and leaves the owner's sockets intact."""
     node = cluster.nodes[0]
     cluster.start(node)
     second = subprocess.run(cluster.command(node), stdin=subprocess.DEVNULL, capture_output=True, timeout=60, check=False)
@@ -105,11 +105,11 @@ def secure_twice(cluster, is_short):
 
 @case(made=SecureCluster, smoke=False)
 def secure_strangers(cluster, is_short):
-    """Two clusters: neither a secret nor a certificate of one counts in the other."""
+    """The join secret and certificates of one cluster are not valid in another."""
     first, newcomer, other = cluster.nodes
     cluster.alone.add(other)
     cluster.start(other)
-    cluster.invite()  # to the other one
+    cluster.invite()  # to the other cluster
     cluster.start(first)
     newcomer_join = cluster.nodes
     cluster.nodes = [first, newcomer]
@@ -123,21 +123,21 @@ def secure_strangers(cluster, is_short):
     refused(cluster, other, "belongs to a different cluster than the join secret")
     for name in ("authority.pem", "server.pem"):
         shutil.copy(cluster.access(other, name), cluster.access(newcomer, name))
-    cluster.alone.add(newcomer)  # as a restart, without a secret
+    cluster.alone.add(newcomer)  # like a restart, without a secret
     refused(cluster, newcomer, "signed by untrusted CA")
-    until("so says the other side", lambda: "the peer rejected our certificate" in words_of(first))
+    until("the peer logs the rejection", lambda: "the peer rejected our certificate" in words_of(first))
 
 
 @case(made=SecureCluster, smoke=False)
 def secure_later(cluster, is_short):
-    """A cluster that was begun with --insecure is stopped and started without: it holds what it held, and asks who comes."""
+    """A cluster created with --insecure is restarted without it. It keeps its data and requires authentication."""
     cluster.is_insecure = True
     cluster.start()
     load.make_topic(cluster.bootstrap(), "numbers", 1)
     load.write(cluster.bootstrap(), "numbers", 100)
     for node in cluster.nodes:
         cluster.stop(node)
-    cluster.is_insecure, cluster.joins_controllers = False, True  # clients are not served before the cluster is there
+    cluster.is_insecure, cluster.joins_controllers = False, True  # clients are served only once the quorum has formed
     first, *others = cluster.nodes
     cluster.launch(first)
     cluster.await_port(first)
@@ -150,7 +150,7 @@ def secure_later(cluster, is_short):
 
 
 def rounds_to_security(node):
-    """What a node is started with, one round after the other: both ways to reach it, then the safe one first, then that alone."""
+    """A node's options in each round of the migration: both listeners, then the secure one first, then only the secure one."""
     clear = f"PLAINTEXT://{node.host}:{node.port},CONTROLLER://{node.host}:{node.port + 1}"
     safe = f"SASL_SSL://{node.host}:{node.port + 2},NODES://{node.host}:{node.port + 3}"
     return [
@@ -165,7 +165,7 @@ def rounds_to_security(node):
 
 
 def restart_with(cluster, node, properties, *words):
-    """As an operator does it: the next one follows when all copies are in sync."""
+    """A rolling restart: the next node follows when all replicas are in sync."""
     path = os.path.join(node.folder, "server.properties")
     with open(path, "w", encoding="utf-8") as file:
         file.write(properties)
@@ -177,7 +177,7 @@ def restart_with(cluster, node, properties, *words):
 
 @case(made=SecureCluster, smoke=False)
 def secure_in_turn(cluster, is_short):
-    """A cluster that was begun with --insecure becomes secure one node after the other, and clients go on."""
+    """A cluster created with --insecure is secured in a rolling restart while clients keep running."""
     cluster.is_insecure = True
     cluster.start()
     cluster.is_insecure = False
@@ -204,12 +204,12 @@ def secure_in_turn(cluster, is_short):
         writing.await_progress()
     writing.finish()
     with socket.socket() as plain:
-        assert plain.connect_ex((first.host, first.port - 2)) != 0, "the door in the clear is open"
+        assert plain.connect_ex((first.host, first.port - 2)) != 0, "the plaintext listener is still open"
 
 
 @case(made=SecureCluster, smoke=False)
 def secure_renewal(cluster, is_short):
-    """A node whose certificate has expired while it was down makes itself a new one, and is taken again."""
+    """A node whose certificate expired while it was down issues itself a new one and rejoins."""
     cluster.begin()
     node = cluster.nodes[2]
     cluster.stop(node)
@@ -220,7 +220,7 @@ def secure_renewal(cluster, is_short):
 
 
 def expire(cluster, node):
-    """Puts a certificate of the same authority in the place of the node's, which ended long ago."""
+    """Replaces the node's certificate with an expired one from the same CA."""
     authority, server = cluster.access(node, "authority.pem"), cluster.access(node, "server.pem")
     folder = os.path.join(node.folder, "ca")
     os.makedirs(folder)

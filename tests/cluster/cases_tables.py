@@ -1,4 +1,4 @@
-"""Compacted topics with three copies, each of which is compacted by its own node."""
+"""Compacted topics with three replicas, each compacted independently by its node."""
 
 import glob
 import os
@@ -24,13 +24,13 @@ SETTINGS = {
 
 
 class Busy(WeirCluster):
-    """Compaction looks for work all the time, and takes a while for it."""
+    """Options that make compaction run continuously and slowly."""
 
     options = ("--override", "log.cleaner.backoff.ms=0", "--override", "log.cleaner.io.max.bytes.per.second=20000000")
 
 
 class Writer(threading.Thread):
-    """Numbers its records; of each key the last one counts."""
+    """Writes numbered records. The last one of each key is its expected value."""
 
     def __init__(self, bootstrap):
         super().__init__(daemon=True)
@@ -53,7 +53,7 @@ class Writer(threading.Thread):
             time.sleep(PAUSE)
 
     def finish(self):
-        """What the table must be."""
+        """The expected table."""
         self.stopping.set()
         self.join()
         assert self.producer.flush(load.DELIVERY_LIMIT) == 0 and not self.wrong, self.wrong[:3]
@@ -61,7 +61,7 @@ class Writer(threading.Thread):
 
 
 def standing(rows):
-    """The table that records stand for."""
+    """The table that the records represent."""
     return {key: value for key, value in dict(rows).items() if value is not None}
 
 
@@ -85,7 +85,7 @@ def segments(node, kind):
 
 
 def as_stored(node):
-    """What the files of a node that is stopped stand for, and how many bytes they are."""
+    """The table in a stopped node's files, and their size in bytes."""
     data = b""
     for path in segments(node, "log"):
         with open(path, "rb") as file:
@@ -95,7 +95,7 @@ def as_stored(node):
 
 @case(made=Busy, smoke=False)
 def leader_killed_while_compacting(cluster, _is_short):
-    """The leader of a compacted topic dies while it compacts, three times: all copies stand for the same table, the right one."""
+    """The leader of a compacted topic is killed during compaction, three times. All replicas hold the expected table."""
     cluster.start()
     bootstrap = cluster.bootstrap()
     load.make_topic(bootstrap, "table", 1, **{"min.insync.replicas": "2"}, **SETTINGS)
@@ -107,19 +107,21 @@ def leader_killed_while_compacting(cluster, _is_short):
         leader = next(node for node in cluster.nodes if node.id == found.topics["table"].partitions[0].leader)
         until = time.monotonic() + load.READ_LIMIT
         while not segments(leader, "cleaned") + segments(leader, "swap"):
-            assert time.monotonic() < until, f"the leader compacts nothing: {leader.last_words()}"
+            assert time.monotonic() < until, f"the leader did not compact: {leader.last_words()}"
         cluster.kill(leader)
         left = len(segments(leader, "cleaned") + segments(leader, "swap"))
-        print(f"    node {leader.number} killed beside {left} unfinished files")
+        print(f"    node {leader.number} killed with {left} unfinished files")
         time.sleep(1)
         cluster.start(leader)
     load.await_copies(bootstrap, "table")
     wanted = writer.finish()
-    assert as_consumed(bootstrap) == wanted, "a consumer finds another table"
+    assert as_consumed(bootstrap) == wanted, "a consumer read a different table"
     for node in cluster.nodes:
         cluster.stop(node)
     for node in cluster.nodes:
         found, size = as_stored(node)
         print(f"    node {node.number} has {len(found)} keys in {size} bytes")
-        assert found == wanted, f"node {node.number} has another table: {sorted(set(found.items()) ^ set(wanted.items()))[:2]}"
-        assert size < 8 << 20, f"node {node.number} compacts nothing"
+        assert found == wanted, (
+            f"node {node.number} has a different table: {sorted(set(found.items()) ^ set(wanted.items()))[:2]}"
+        )
+        assert size < 8 << 20, f"node {node.number} did not compact"

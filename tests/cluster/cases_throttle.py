@@ -1,4 +1,4 @@
-"""Copies that are made no faster than an operator wants."""
+"""Replication throttling."""
 
 import json
 import os
@@ -13,19 +13,19 @@ from harness import definitions
 from tools import tool, until
 
 MIB = 1 << 20
-SIZE = 200 * MIB  # of the partition that moves
-RATE = 10 * MIB  # a second
-BURST = 2 * MIB  # one answer more than the rate
+SIZE = 200 * MIB  # of the reassigned partition
+RATE = 10 * MIB  # per second
+BURST = 2 * MIB  # one fetch response above the rate
 BATCH = 500_000
 NOT_LEADER = 6
 
 
 @case(smoke=False)
 def copies_are_throttled(cluster, _):
-    """kafka-reassign-partitions --throttle: a partition moves at that rate while clients are served; --verify ends it."""
+    """kafka-reassign-partitions --throttle: a partition moves at that rate while clients are served; --verify removes it."""
     cluster.start()
     at = ["--bootstrap-server", cluster.bootstrap()]
-    load.make_topic(cluster.bootstrap(), "small", 2)  # once it can be made there are three brokers
+    load.make_topic(cluster.bootstrap(), "small", 2)  # succeeds once three brokers are registered
     first, second, third = (node.id for node in cluster.nodes)
     tool("TopicCommand", *at, "--create", "--topic", "large", "--replica-assignment", first)
     fill(cluster.bootstrap(), "large", SIZE)
@@ -35,12 +35,12 @@ def copies_are_throttled(cluster, _):
     for target, rate in (second, None), (third, RATE):
         writing.begin_pause()
         took = move(cluster, at, target, rate)
-        writing.report(f"{SIZE // MIB} MiB moved {f'at {rate // MIB} MiB/s' if rate else 'freely'} in {took:.1f} s")
-        assert rate is None or took >= (SIZE - BURST) / rate - 1, f"{SIZE} bytes moved in {took:.1f} s, above {rate} a second"
+        writing.report(f"{SIZE // MIB} MiB moved {f'at {rate // MIB} MiB/s' if rate else 'unthrottled'} in {took:.1f} s")
+        assert rate is None or took >= (SIZE - BURST) / rate - 1, f"{SIZE} bytes moved in {took:.1f} s, above {rate} per second"
     described = tool("kafka.admin.ConfigCommand", *at, "--describe", "--entity-type", "topics", "--entity-name", "large")
     described += tool("kafka.admin.ConfigCommand", *at, "--describe", "--entity-type", "brokers")
     assert "throttled" not in described, described
-    assert code_at(cluster.nodes[0]) == NOT_LEADER, "who has had a partition must send clients on, not deny that there is one"
+    assert code_at(cluster.nodes[0]) == NOT_LEADER, "a former replica must redirect clients, not report an unknown partition"
     writing.finish()
 
 
@@ -57,11 +57,11 @@ def fill(bootstrap, topic, size):
     for _ in range(size // BATCH + 1):
         producer.produce(topic, record, partition=0)
         producer.poll(0)
-    assert producer.flush(load.DELIVERY_LIMIT) == 0, f"{topic} does not take {size} bytes"
+    assert producer.flush(load.DELIVERY_LIMIT) == 0, f"{topic} did not accept {size} bytes"
 
 
 def move(cluster, at, target, rate):
-    """Seconds from before the tool begins until the partition has only its new copy."""
+    """The seconds from starting the tool until the partition has only its new replica."""
     file = os.path.join(cluster.folder, f"to-{target}.json")
     with open(file, "w", encoding="utf-8") as plan:
         json.dump({"version": 1, "partitions": [{"topic": "large", "partition": 0, "replicas": [target]}]}, plan)

@@ -1,4 +1,4 @@
-"""Transactions while the nodes that keep them die."""
+"""Transactions while their coordinators and partition leaders fail."""
 
 import collections
 import os
@@ -13,16 +13,16 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
 from harness import PEER, Context
 from programs import Clients
 
-COUNT = {True: 3000, False: 12000}  # in the short run and the long one
-STEP = 300  # records that must get through with a node dead, and with all of them
+COUNT = {True: 3000, False: 12000}  # in the short and the long run
+STEP = 300  # records that must be copied with one node down, and again with all up
 STEP_LIMIT = 120  # seconds
 SUITE_LIMIT = 300
 
 
 class Copier:
-    """Kafka's TransactionalMessageCopier, begun again while there is something left, and a reader of what it committed.
+    """Kafka's TransactionalMessageCopier, restarted until it is done, and a read_committed consumer of its output.
 
-    `name` is its transactional id, and with an s behind it its group."""
+    `name` is its transactional ID, and with an "s" appended its group ID."""
 
     def __init__(self, cluster, source, target, name="copier", partitions=1):
         self.log = os.path.join(cluster.folder, f"{name}.log")
@@ -52,7 +52,7 @@ class Copier:
             self.process.wait()
 
     def judge(self, count):
-        """Each partition has 0, 1, 2, ... once and in order; `count` records in all."""
+        """Checks that each partition has 0, 1, 2, ... exactly once and in order, with `count` records in total."""
         next_of = collections.Counter()
         for partition, number in self.seen:
             assert number == next_of[partition], f"partition {partition} has {number}, not {next_of[partition]}; see {self.log}"
@@ -75,7 +75,7 @@ def transactions_over_deaths(cluster, is_short):
             cluster.kill(node)
             began = time.monotonic()
             copier.await_seen(len(copier.seen) + STEP)
-            print(f"    node {node.number} killed: {STEP} records later after {time.monotonic() - began:.1f} s", flush=True)
+            print(f"    node {node.number} killed: {STEP} more records after {time.monotonic() - began:.1f} s", flush=True)
             cluster.start(node)
             for topic in "there", "__transaction_state", "__consumer_offsets":
                 load.await_copies(bootstrap, topic)
@@ -87,7 +87,7 @@ def transactions_over_deaths(cluster, is_short):
 
 @case(smoke=False)
 def librdkafka_transactions(cluster, _):
-    """librdkafka's own test of transactions, all parts: most want three brokers."""
+    """All parts of librdkafka's transactions test, most of which need three brokers."""
     row = cases_suite.Row("0103 transactions run")
     clients = Clients(cluster.folder)
     clients.get("suite")

@@ -1,4 +1,4 @@
-"""Users, their rights and the record of what they did, where several nodes serve them."""
+"""Users, ACLs and the audit log in a multi-node cluster."""
 
 import json
 import os
@@ -21,7 +21,7 @@ SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule required"
 
 
 class UserCluster(SecureCluster):
-    """Users with a password, and the files that their programs take."""
+    """Users with passwords, and their client configuration files."""
 
     def write(self, name, text):
         path = os.path.join(self.folder, name)
@@ -30,18 +30,18 @@ class UserCluster(SecureCluster):
         return path
 
     def add_user(self, name, *rights):
-        """Its client.properties."""
+        """Returns the user's client.properties."""
         password = self.write(f"{name}.password", PASSWORD + "\n")
         return self.write(f"{name}.properties", self.weir("user", "add", name, *rights, "--password-file", password))
 
     def ask(self, node, who, *words):
-        """What a command prints that asks one node as the user of that file, or why it failed."""
+        """Runs a command against one node as the user in that file, and returns its output or error."""
         line = [weir_program(), *words, "--bootstrap-server", node.address, "--command-config", who]
         done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_LIMIT, check=False)
         return done.stdout if done.returncode == 0 else done.stderr
 
     def query(self, node, user, sql):
-        """What psql prints, asked of that node's door; an error is its text."""
+        """Runs psql against the node's SQL listener, and returns its output or error."""
         options = {"host": node.host, "port": node.port + 3, "user": user, "dbname": "weir"}
         options |= {"sslmode": "verify-full", "sslrootcert": self.access(self.nodes[0], "ca.pem")}
         line = ["psql", "-XAt", "-d", " ".join(f"{name}={value}" for name, value in options.items()), "-c", sql]
@@ -56,7 +56,7 @@ class TokenCluster(UserCluster):
 
 @case(made=TokenCluster, smoke=False)
 def tokens_everywhere(cluster, _):
-    """A delegation token that one node made logs in at the others, and ends at all of them, also where it is in use."""
+    """A delegation token created on one node authenticates on the others, and expires on all, including in open sessions."""
     cluster.begin()
     load.make_topic(cluster.bootstrap(), "numbers", PARTITIONS)
     first, second, third = cluster.nodes
@@ -78,7 +78,7 @@ def tokens_everywhere(cluster, _):
         return "numbers" in cluster.ask(node, with_token, "topic", "list")
 
     for node in cluster.nodes:
-        until(f"node {node.number} takes it", sees_topic, node)
+        until(f"node {node.number} accepts the token", sees_topic, node)
     load.write(cluster.bootstrap(), "numbers", 1)
     line = [weir_program(), "consume", "numbers", "--from", "beginning", "--follow"]
     line += ["--bootstrap-server", second.address, "--command-config", with_token]
@@ -87,16 +87,16 @@ def tokens_everywhere(cluster, _):
             assert reading.stdout.readline().strip() == "0"
             tokens(third, "--expire", "--expiry-time-period", -1, "--hmac", hmac)
             for node in cluster.nodes:
-                until(f"node {node.number} refuses it", lambda at=node: not sees_topic(at))
-            until("whoever reads with it ends", lambda: reading.poll() is not None)
+                until(f"node {node.number} rejects the token", lambda at=node: not sees_topic(at))
+            until("the consumer that uses it exits", lambda: reading.poll() is not None)
         finally:
             reading.kill()
-    assert "numbers" in cluster.ask(second, alice, "topic", "list"), "its owner may come as before"
+    assert "numbers" in cluster.ask(second, alice, "topic", "list"), "its owner can still authenticate"
 
 
 @case(made=UserCluster, smoke=False)
 def sql_rights_anywhere(cluster, _):
-    """Each node answers SQL as the user's rights say, whoever leads the topic; a right that is taken away is gone everywhere."""
+    """Every node enforces the user's ACLs for SQL, whichever node leads the topic. A revocation applies everywhere."""
     cluster.begin()
     load.make_topic(cluster.bootstrap(), "numbers", PARTITIONS)
     load.make_topic(cluster.bootstrap(), "secrets", PARTITIONS)
@@ -118,7 +118,7 @@ def sql_rights_anywhere(cluster, _):
 
 
 class Changes(threading.Thread):
-    """Makes a topic after the other, each asked of any node, and keeps the names of those that were acknowledged."""
+    """Keeps creating topics through random nodes, and records the names of the acknowledged ones."""
 
     def __init__(self, cluster):
         super().__init__(daemon=True)
@@ -133,12 +133,12 @@ class Changes(threading.Thread):
             try:
                 self.admin.create_topics([NewTopic(name, 1, 1)], request_timeout=20)[name].result(30)
                 self.made.append(name)
-            except Exception as error:  # pylint: disable=broad-except  # KafkaException, or a time that is over
+            except Exception as error:  # pylint: disable=broad-except  # KafkaException, or a timeout
                 self.refused.append(str(error))
 
     def await_progress(self):
         before = len(self.made)
-        until("changes go on", lambda: len(self.made) > before + 3)
+        until("changes continue", lambda: len(self.made) > before + 3)
 
     def stop(self):
         self.stopping.set()
@@ -151,10 +151,10 @@ class AuditedCluster(UserCluster):
 
 @case(made=AuditedCluster, smoke=False)
 def audit_of_three(cluster, is_short):
-    """Nodes are killed while users change things: the audit log verifies, and has every change that was acknowledged."""
+    """Nodes are killed while users make changes. The audit log verifies and has every acknowledged change."""
     cluster.begin()
     load.make_topic(cluster.bootstrap(), "numbers", PARTITIONS)
-    cluster.weir("cluster", "balance", "--yes")  # also the log, which the first node made while it was alone
+    cluster.weir("cluster", "balance", "--yes")  # includes the audit log, which was created with one replica
     changing = Changes(cluster)
     changing.start()
     for node in cluster.nodes[:1] if is_short else cluster.nodes * 2:
@@ -162,7 +162,7 @@ def audit_of_three(cluster, is_short):
         load.await_copies(cluster.bootstrap(), "numbers")
         load.await_copies(cluster.bootstrap(), "__weir_audit")
         cluster.kill(node)
-        cluster.start(node)  # at once: what it wrote last may still be on its way to the others
+        cluster.start(node)  # immediately: its last writes may still be replicating
     changing.await_progress()
     changing.stop()
     told = cluster.weir("audit", "verify")
@@ -174,4 +174,4 @@ def audit_of_three(cluster, is_short):
             done.add(entry["to"].removeprefix("topic "))
     missing = [name for name in changing.made if name not in done]
     assert not missing, f"{len(missing)} of {len(changing.made)} acknowledged changes are not in the audit log: {missing[:5]}"
-    print(f"    {len(changing.made)} changes, {len(changing.refused)} refused or unanswered; {told.splitlines()[-1]}")
+    print(f"    {len(changing.made)} changes, {len(changing.refused)} rejected or timed out; {told.splitlines()[-1]}")

@@ -1,4 +1,4 @@
-"""SQL in a cluster: objects belong to the node that made them, and read topics that other nodes lead."""
+"""SQL in a cluster: objects belong to the node that created them, and read topics led by other nodes."""
 
 import json
 import subprocess
@@ -14,7 +14,7 @@ from nodes import WeirCluster
 
 PARTITIONS = 6
 ANSWER_LIMIT = 60  # seconds
-QUIET = 1.0  # seconds of writing before and after each node's end
+QUIET = 1.0  # seconds of writing before and after each node failure
 
 
 class Rows(threading.Thread):
@@ -24,7 +24,7 @@ class Rows(threading.Thread):
         super().__init__(daemon=True)
         self.topic = topic
         self.producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, "linger.ms": 5, **load.RECONNECT})
-        self.written = 0  # to each partition
+        self.written = 0  # per partition
         self.lost = []
         self.stopping = threading.Event()
 
@@ -42,16 +42,16 @@ class Rows(threading.Thread):
             self.lost.append(str(error))
 
     def stop(self):
-        """How many rows each partition has."""
+        """Returns the number of rows in each partition."""
         self.stopping.set()
         self.join()
         left = self.producer.flush(load.DELIVERY_LIMIT)
-        assert not left and not self.lost, f"{left} rows were not acknowledged, {len(self.lost)} were given up: {self.lost[:1]}"
+        assert not left and not self.lost, f"{left} rows were not acknowledged, {len(self.lost)} failed: {self.lost[:1]}"
         return self.written
 
 
 def ask(cluster, node, sql):
-    """Rows as `weir sql` prints them for programs; an error is its text."""
+    """The machine-readable output of `weir sql`, or its error."""
     line = [cluster.command(node)[0], "sql", "--server", f"localhost:{node.port + 3}", "-c", sql]
     done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=ANSWER_LIMIT, check=False)
     return done.stdout.strip() if done.returncode == 0 else done.stderr.strip()
@@ -60,13 +60,13 @@ def ask(cluster, node, sql):
 def await_answer(cluster, node, sql, is_right):
     until = time.monotonic() + ANSWER_LIMIT
     while not is_right(answer := ask(cluster, node, sql)):
-        assert time.monotonic() < until, f"node {node.number} still answers after {ANSWER_LIMIT} s: {sql}: {answer}"
+        assert time.monotonic() < until, f"node {node.number} still returns after {ANSWER_LIMIT} s: {sql}: {answer}"
         time.sleep(0.1)
     return answer
 
 
 def make_objects(cluster, home):
-    """All kinds that keep something, at one node."""
+    """Creates every kind of stateful object on one node."""
     made = ask(
         cluster,
         home,
@@ -79,14 +79,14 @@ def make_objects(cluster, home):
 
 
 def await_progress(cluster, home):
-    """Until the view has counted more than what is written now."""
+    """Waits until the view has counted more rows than have been written so far."""
     counted = "SELECT sum(rows) FROM sums"
     before = int(await_answer(cluster, home, counted, str.isdigit))
     await_answer(cluster, home, counted, lambda answer: answer.isdigit() and int(answer) > before + PARTITIONS)
 
 
 def check_others(cluster, home, others):
-    """Whoever asks another node is told where to go, in SQL and on the pages."""
+    """Other nodes direct the user to the object's node, in SQL and in the web console."""
     for node in others:
         for sql in ("SELECT * FROM sums", "DROP MATERIALIZED VIEW sums", "DESCRIBE sums", "SHOW CREATE tenth"):
             answer = ask(cluster, node, sql)
@@ -102,7 +102,7 @@ def check_others(cluster, home, others):
 
 
 def check_tables(cluster, nodes):
-    """A table that each node declares is one table: its rows lie in the topic."""
+    """A table declared on each node is one table, because its rows are stored in the topic."""
     for node in nodes:
         made = ask(cluster, node, "CREATE TABLE notes (id int PRIMARY KEY, word text) WITH (partitions = 6)")
         assert not made, made
@@ -118,13 +118,13 @@ def check_tables(cluster, nodes):
 
 @case(made=WeirCluster)
 def views_outlive_nodes(cluster, is_short):
-    """A view, a sink and an alert at one node count each row once, whichever node dies; the others say where they are."""
+    """A view, a sink and an alert on one node process each row once, whichever node fails. Other nodes report their location."""
     cluster.start()
     bootstrap = cluster.bootstrap()
     load.make_topic(bootstrap, "numbers", PARTITIONS, **{"min.insync.replicas": "2"})
     home, others = cluster.nodes[1], [cluster.nodes[0], cluster.nodes[2]]
     make_objects(cluster, home)
-    for node in others:  # which may still have to hear that there are three of them
+    for node in others:  # they may not have seen all three brokers yet
         await_answer(cluster, node, "SELECT * FROM sums", lambda answer: "belongs to node" in answer)
     check_others(cluster, home, others)
     check_tables(cluster, cluster.nodes)
@@ -135,13 +135,13 @@ def views_outlive_nodes(cluster, is_short):
         load.await_copies(bootstrap, "numbers")
         await_progress(cluster, home)
         cluster.kill(node)
-        if node is not home:  # what it led is read from somebody else
+        if node is not home:  # its partitions are read from the new leaders
             await_progress(cluster, home)
         time.sleep(QUIET)
         cluster.launch(node)
         cluster.await_port(node)
         await_progress(cluster, home)
-        print(f"    node {node.number} killed: the view of node {home.number} goes on", flush=True)
+        print(f"    node {node.number} killed: the view of node {home.number} continues", flush=True)
     count = rows.stop()
 
     expected = [f"{part}\t{count}\t{count * (count - 1) // 2}" for part in range(PARTITIONS)]

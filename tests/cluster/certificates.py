@@ -1,11 +1,11 @@
-"""Certificates of an operator's own."""
+"""Operator-provided certificates."""
 
 import os
 import subprocess
 
 
 def make_certificates(folder):
-    """node.key, a certificate for all nodes with its key; returns the path of the authority that signed it."""
+    """Writes node.key, a key and certificate for all nodes, and returns the path of the CA certificate."""
     names = ("ca.key", "ca.pem", "node.key", "node.request", "node.crt", "names")
     authority_key, authority, key, request, certificate, for_whom = (os.path.join(folder, name) for name in names)
 

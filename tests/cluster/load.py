@@ -1,6 +1,6 @@
-"""An idempotent producer that numbers its records, and the reader that looks for every one of them.
+"""An idempotent producer of numbered records, and a consumer that verifies them.
 
-Each partition gets 0, 1, 2, ... in order. What was acknowledged must be there once, in order, whatever died meanwhile.
+Each partition receives 0, 1, 2, ... Every acknowledged record must be read exactly once and in order, despite failures.
 """
 
 import threading
@@ -9,15 +9,15 @@ import time
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-PAUSE_BETWEEN_ROUNDS = 0.004  # each gives every partition a record
+PAUSE_BETWEEN_ROUNDS = 0.004  # a round writes one record to every partition
 DELIVERY_LIMIT = 120  # seconds that a record may wait for its acknowledgement
 READ_LIMIT = 120
-# librdkafka waits up to 10 s by itself before it tries a node again; what it logs of dead nodes is no news here.
+# By default librdkafka waits up to 10 s before it reconnects. Its log messages about failed nodes are expected here.
 RECONNECT = {"reconnect.backoff.ms": 50, "reconnect.backoff.max.ms": 1000, "log_level": 0}
 
 
 def make_topic(bootstrap, name, partitions, **configs):
-    """Waits until the cluster has the nodes for three copies."""
+    """Waits until the cluster has enough nodes for three replicas."""
     until = time.monotonic() + READ_LIMIT
     while True:
         admin = AdminClient({"bootstrap.servers": bootstrap, **RECONNECT})
@@ -25,13 +25,13 @@ def make_topic(bootstrap, name, partitions, **configs):
         try:
             made.result(30)
             return
-        except Exception as error:  # pylint: disable=broad-except  # KafkaException, or a time that is over
-            assert time.monotonic() < until, f"{name} cannot be made: {error}"
+        except Exception as error:  # pylint: disable=broad-except  # KafkaException, or a timeout
+            assert time.monotonic() < until, f"cannot create {name}: {error}"
             time.sleep(0.5)
 
 
 def await_copies(bootstrap, topic, copies=3):
-    """Until every partition has a leader and all its copies are in sync."""
+    """Waits until every partition has a leader and a full ISR."""
     until = time.monotonic() + READ_LIMIT
     admin = AdminClient({"bootstrap.servers": bootstrap, **RECONNECT})
     while True:
@@ -42,17 +42,17 @@ def await_copies(bootstrap, topic, copies=3):
             found, short = {}, [error]
         if found and not short:
             return
-        assert time.monotonic() < until, f"not all copies in sync after {READ_LIMIT} s: {short}"
+        assert time.monotonic() < until, f"not all replicas in sync after {READ_LIMIT} s: {short}"
         time.sleep(0.2)
 
 
 def write(bootstrap, topic, count, partitions=1):
-    """So many numbers to each partition, all acknowledged."""
+    """Writes `count` numbers to each partition and waits for the acknowledgements."""
     producer = Producer({"bootstrap.servers": bootstrap, **RECONNECT})
     for number in range(count):
         for partition in range(partitions):
             producer.produce(topic, str(number).encode(), partition=partition)
-    assert producer.flush(DELIVERY_LIMIT) == 0, f"{topic} does not take {count} records"
+    assert producer.flush(DELIVERY_LIMIT) == 0, f"{topic} did not accept {count} records"
 
 
 def end_of(bootstrap, topic):
@@ -79,7 +79,7 @@ class Load(threading.Thread):
             }
         )
         self.sent = [0] * partitions
-        self.acknowledged = [0] * partitions  # everything below was
+        self.acknowledged = [0] * partitions  # all lower numbers are acknowledged
         self.last = [time.monotonic()] * partitions
         self.longest = [0.0] * partitions  # pause between two acknowledgements
         self.wrong = []
@@ -103,13 +103,13 @@ class Load(threading.Thread):
                 try:
                     self.producer.produce(self.topic, str(number).encode(), partition=partition, on_delivery=self.heard)
                     self.sent[partition] += 1
-                except BufferError:  # it is full while nobody answers
+                except BufferError:  # the queue fills while no broker responds
                     break
             self.producer.poll(0)
             time.sleep(PAUSE_BETWEEN_ROUNDS)
 
     def begin_pause(self):
-        """From now on `longest_pause` counts anew."""
+        """Resets `longest_pause`."""
         self.longest = [0.0] * len(self.longest)
 
     def longest_pause(self):
@@ -117,12 +117,12 @@ class Load(threading.Thread):
         return max(max(longest, now - last) for longest, last in zip(self.longest, self.last, strict=True))
 
     def report(self, what):
-        """Prints the longest pause since begin_pause(), and begins anew."""
-        print(f"    {what}: longest pause of acknowledgements {self.longest_pause():.1f} s", flush=True)
+        """Prints the longest pause since begin_pause(), and resets it."""
+        print(f"    {what}: longest acknowledgement pause {self.longest_pause():.1f} s", flush=True)
         self.begin_pause()
 
     def await_progress(self):
-        """Until each partition has heard of a record that is sent from now on."""
+        """Waits until each partition acknowledges a record sent after this call."""
         until = time.monotonic() + DELIVERY_LIMIT
         sent = list(self.sent)
         while any(acknowledged <= before for acknowledged, before in zip(self.acknowledged, sent, strict=True)):
@@ -138,16 +138,16 @@ class Load(threading.Thread):
             self.wrong.append(f"{left} records were never acknowledged")
 
     def finish(self):
-        """Writes no more; then every record that was acknowledged must be there."""
+        """Stops writing and verifies that every acknowledged record exists."""
         self.stop()
         count, wrong = read_back(self.bootstrap, self)
         wrong = self.wrong + wrong
-        assert not wrong, f"{len(wrong)} times wrong in {count} records: " + "; ".join(wrong[:5])
-        print(f"    {count} records: nothing missing, twice or out of order")
+        assert not wrong, f"{len(wrong)} errors in {count} records: " + "; ".join(wrong[:5])
+        print(f"    {count} records: none lost, duplicated or reordered")
 
 
 def read_back(bootstrap, load):
-    """(records read, what is wrong)"""
+    """Returns (records read, errors)."""
     consumer = Consumer(
         {
             "bootstrap.servers": bootstrap,
@@ -171,7 +171,7 @@ def read_back(bootstrap, load):
             if number != expected[partition]:
                 kind = "twice or out of order" if number < expected[partition] else "missing before it"
                 wrong.append(
-                    f"partition {partition}, offset {message.offset()}: record {number}, {expected[partition]} was next: {kind}"
+                    f"partition {partition}, offset {message.offset()}: record {number}, expected {expected[partition]}: {kind}"
                 )
             expected[partition] = max(expected[partition], number + 1)
     consumer.close()
@@ -184,7 +184,7 @@ def read_back(bootstrap, load):
 
 
 def begin_writing(cluster, partitions):
-    """A load on a new topic "numbers", under way."""
+    """Starts a load on a new topic "numbers"."""
     make_topic(cluster.bootstrap(), "numbers", partitions)
     writing = Load(cluster.bootstrap(), "numbers", partitions)
     writing.start()
@@ -193,7 +193,7 @@ def begin_writing(cluster, partitions):
 
 
 def kill_in_turn(cluster, writing, nodes):
-    """Each of `nodes` dies and comes back while `writing` goes on; every copy is whole before and after."""
+    """Kills and restarts each of `nodes` while `writing` continues. All replicas are in sync before and after."""
     for node in nodes:
         await_copies(cluster.bootstrap(), "numbers")
         writing.begin_pause()

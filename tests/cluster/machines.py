@@ -1,4 +1,4 @@
-"""Nodes as if on machines of their own: each in a network namespace, with an address and a cable that can be pulled."""
+"""Nodes on simulated machines: each has a network namespace, an address and a link that can be taken down."""
 
 import ctypes
 import os
@@ -13,7 +13,7 @@ PORT = 9092
 
 
 def change_network(how, *words):
-    """Of this thread, and of all that it starts from now on."""
+    """Applies to this thread and to everything that it starts from now on."""
     libc = ctypes.CDLL(None, use_errno=True)
     if getattr(libc, how)(*words) != 0:
         raise Skip(f"network namespaces need root: {os.strerror(ctypes.get_errno())}")
@@ -26,7 +26,7 @@ def ip(words, inside=None):
 
 
 class MachinesCluster(WeirCluster):
-    """As on three machines. This thread stands beside them, on the switch."""
+    """Three simulated machines. This thread is attached to their switch."""
 
     def __init__(self, folder, is_short):
         self.home = os.open("/proc/thread-self/ns/net", os.O_RDONLY)

@@ -1,4 +1,4 @@
-"""Nodes on this machine, each a process that can be killed and brought back."""
+"""Nodes on this machine, each a process that can be killed and restarted."""
 
 import glob
 import json
@@ -17,7 +17,7 @@ STOP_LIMIT = 60
 COMMAND_LIMIT = 180
 FIRST_NODES = 3
 NODES_MAX = 7
-PORTS = 4  # of one node: clients, controller, HTTP, SQL
+PORTS = 4  # per node: clients, controller, HTTP, SQL
 
 
 class Node:
@@ -30,7 +30,7 @@ class Node:
 
     @property
     def id(self):
-        """What the cluster calls it: nodes that join take the next free number, whoever comes first."""
+        """The node ID. Joining nodes take the next free ID in order of arrival."""
         path = glob.glob(os.path.join(self.data, "**", "meta.properties"), recursive=True)[0]
         with open(path, encoding="utf-8") as file:
             return int(re.search(r"^node\.id=(\d+)$", file.read(), re.MULTILINE)[1])
@@ -48,7 +48,7 @@ class Node:
 
 
 class Cluster:
-    """What both sides share. `command` of a side says how a node is started."""
+    """The base class for Weir and Kafka clusters. A subclass's `command` starts a node."""
 
     def __init__(self, folder, is_short):
         self.folder, self.is_short = folder, is_short
@@ -58,7 +58,7 @@ class Cluster:
             self.add()
 
     def add(self):
-        """One more node, which is not started yet."""
+        """Adds a node without starting it."""
         self.nodes.append(Node(self.made + 1, self.first_port + PORTS * self.made, self.folder))
         self.made += 1
         return self.nodes[-1]
@@ -86,12 +86,12 @@ class Cluster:
                 return
             except OSError:
                 pass
-            assert node.process.poll() is None, f"node {node.number} ended while starting: {node.last_words()}"
-            assert time.monotonic() < until, f"node {node.number} does not listen after {START_LIMIT} s: {node.last_words()}"
+            assert node.process.poll() is None, f"node {node.number} exited during startup: {node.last_words()}"
+            assert time.monotonic() < until, f"node {node.number} is not listening after {START_LIMIT} s: {node.last_words()}"
             time.sleep(0.02)
 
     def start(self, *nodes):
-        """All of them at the same moment."""
+        """Kills the nodes simultaneously."""
         for node in nodes or self.nodes:
             self.launch(node)
         for node in nodes or self.nodes:
@@ -102,7 +102,7 @@ class Cluster:
         node.process.wait()
 
     def stop(self, node):
-        """As an operator does it."""
+        """Shuts the node down cleanly."""
         node.process.send_signal(signal.SIGTERM)
         node.process.wait(STOP_LIMIT)
 
@@ -113,9 +113,9 @@ class Cluster:
 
 
 class WeirCluster(Cluster):
-    """As a user types it: one node, then others that join it."""
+    """A cluster started as a user would: one node, then others that join it."""
 
-    options = ()  # more words for each node's command
+    options = ()  # extra arguments for each node
 
     def command(self, node):
         line = [os.path.abspath(weir_program()), "serve", "--port", str(node.port), "--data-dir", node.data, *self.options]
@@ -124,12 +124,12 @@ class WeirCluster(Cluster):
         return line
 
     def lose(self, node):
-        """It dies, and its disk with it."""
+        """Kills the node and deletes its data."""
         self.kill(node)
         shutil.rmtree(node.data)
 
     def properties(self, node):
-        """What Kafka's tools want to read of a controller that they add."""
+        """The controller properties that Kafka's tools need to add it as a voter."""
         path = os.path.join(node.folder, "server.properties")
         listeners = f"PLAINTEXT://{node.address},CONTROLLER://{node.host}:{node.port + 1}"
         with open(path, "w", encoding="utf-8") as file:
@@ -141,11 +141,11 @@ class WeirCluster(Cluster):
         return path
 
     def way(self):
-        """By which a command reaches the nodes that live."""
+        """The bootstrap addresses of the running nodes."""
         return ["--bootstrap-server", ",".join(node.address for node in self.brokers() if node.is_alive())]
 
     def weir(self, *words):
-        """What a command of weir prints, asked of the nodes that live."""
+        """Runs a weir command against the running nodes and returns its output."""
         line = [weir_program(), *map(str, words), *self.way()]
         done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_LIMIT, check=False)
         assert done.returncode == 0, f"weir {' '.join(map(str, words))} exited {done.returncode}: {done.stdout}{done.stderr}"

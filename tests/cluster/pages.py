@@ -1,4 +1,4 @@
-"""HTTP as a program speaks it to a node."""
+"""A minimal HTTP client for a node."""
 
 import base64
 import http.client
@@ -6,7 +6,7 @@ import json
 import ssl
 
 LIMIT = 60  # seconds, on a busy machine
-PORT = 2  # from that of clients
+PORT = 2  # offset from the client port
 
 
 def basic(user, password):
@@ -14,7 +14,7 @@ def basic(user, password):
 
 
 def ask(node, login, verb, path, body=None, trusted=None):
-    """(status, JSON); by https where `trusted` is the authority's certificate."""
+    """Returns (status, JSON). Uses HTTPS if `trusted` names a CA certificate."""
     port = node.port + PORT
     if trusted:
         way = http.client.HTTPSConnection(node.host, port, timeout=LIMIT, context=ssl.create_default_context(cafile=trusted))
@@ -30,7 +30,7 @@ def ask(node, login, verb, path, body=None, trusted=None):
 
 
 def store_and_read(asked, topic, first, partitions):
-    """Puts a hundred numbers, from `first` on, into all partitions of the topic, and reads what is there."""
+    """Writes a hundred numbers starting at `first` across all partitions of the topic, and reads the topic back."""
     numbers = "\n".join(json.dumps({"n": n}) for n in range(first, first + 100))
     status, answer = asked("POST", f"/topics/{topic}?key=n", numbers)
     assert (status, answer["stored"], len(answer["partitions"])) == (200, 100, partitions), (status, answer)

@@ -1,4 +1,4 @@
-"""Nodes whose disks forget what was not synced when the power goes."""
+"""Nodes whose disks lose unsynced data in a power failure."""
 
 import os
 import sys
@@ -13,7 +13,7 @@ DISK_MIB = 512
 
 
 class PoweredCluster(WeirCluster):
-    """Each node has a file system of its own."""
+    """Each node has its own file system."""
 
     def __init__(self, folder, is_short):
         self.disks = {}
@@ -29,7 +29,7 @@ class PoweredCluster(WeirCluster):
         return node
 
     def cut_power(self, *nodes):
-        """Of all of them at once."""
+        """Cuts the power of the nodes simultaneously."""
         for node in nodes:
             node.process.kill()
         for node in nodes:

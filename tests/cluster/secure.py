@@ -1,4 +1,4 @@
-"""Nodes that know each other by certificates, as on machines of their own, and clients that log in."""
+"""Nodes that authenticate each other with certificates, as on separate machines, and clients that use SASL."""
 
 import os
 import shutil
@@ -10,14 +10,14 @@ ADMIN = "admin"
 
 
 class SecureCluster(MachinesCluster):
-    """The first node invites the others: no file is copied but a secret of one line."""
+    """The first node invites the others. Only a one-line secret is copied between them."""
 
     def __init__(self, folder, is_short):
         super().__init__(folder, is_short)
         self.secret = os.path.join(folder, "secret")
         self.alone = set()
         self.is_insecure = self.joins_controllers = False
-        self.files = {}  # of a node that is started with a server.properties: its path, and more words
+        self.files = {}  # for nodes started with a server.properties: its path and extra arguments
         self.plain = dict(load.RECONNECT)
 
     def command(self, node):
@@ -29,7 +29,7 @@ class SecureCluster(MachinesCluster):
         line.remove("--insecure")
         if "--join" not in line:
             return line
-        if node in self.alone:  # it begins a cluster of its own
+        if node in self.alone:  # it forms its own cluster
             at = line.index("--join")
             return line[:at] + line[at + 2 :]
         if self.joins_controllers:
@@ -39,7 +39,7 @@ class SecureCluster(MachinesCluster):
         return [*line, "--secret-file", self.secret]
 
     def begin(self):
-        """The first node, an invitation, and the user that the tests are."""
+        """Starts the first node, creates an invitation, and creates the tests' user."""
         self.start(self.nodes[0])
         self.invite()
         self.log_in()
@@ -69,7 +69,7 @@ class SecureCluster(MachinesCluster):
         return os.path.join(node.data, "state", "access", name)
 
     def way(self):
-        """As the owner of the first node that lives."""
+        """Runs a command as the owner of the first running node."""
         return ["--data-dir", next(node for node in self.nodes if node.is_alive()).data]
 
     def end(self):

@@ -1,4 +1,4 @@
-"""Apache Kafka's own tools, as people start them, and what they print."""
+"""Runs Apache Kafka's command-line tools and parses their output."""
 
 import re
 import subprocess
@@ -11,7 +11,7 @@ UNTIL_LIMIT = 60
 
 
 def tool(name, *words):
-    """What it prints; it must succeed."""
+    """Returns the tool's output. The tool must succeed."""
     line = [PEER, "tool", name, *map(str, words)]
     done = subprocess.run(
         line,
@@ -27,16 +27,16 @@ def tool(name, *words):
 
 
 def until(what, condition, *about):
-    """What `condition` gives, told `about`, once it is true."""
+    """Polls `condition` with `about` until it returns a true value, and returns that value."""
     limit = time.monotonic() + UNTIL_LIMIT
     while not (found := condition(*about)):
-        assert time.monotonic() < limit, f"{what}: not after {UNTIL_LIMIT} s"
+        assert time.monotonic() < limit, f"{what}: timed out after {UNTIL_LIMIT} s"
         time.sleep(0.2)
     return found
 
 
 def partitions(described):
-    """{(topic, partition): (leader, replicas, in sync)} of what TopicCommand describes."""
+    """Parses TopicCommand's description into {(topic, partition): (leader, replicas, ISR)}."""
     found = {}
     for line in described.splitlines():
         match = re.search(r"Topic: (\S+)\s+Partition: (\d+)\s+Leader: (\S+)\s+Replicas: (\S*)\s+Isr: (\S*)", line)
@@ -51,5 +51,5 @@ def ids(text):
 
 
 def roles(described):
-    """{node: Leader, Follower or Observer} of what MetadataQuorumCommand describes as replication."""
+    """Parses MetadataQuorumCommand's replication status into {node: Leader, Follower or Observer}."""
     return {int(line.split()[0]): line.split()[-1] for line in described.splitlines() if line[:1].isdigit()}

@@ -1,4 +1,4 @@
-"""Access rules, API by API: what a user without any right is answered, and that it tells and changes nothing."""
+"""Authorization, API by API: the responses to a user without permissions reveal nothing and change nothing."""
 
 import re
 import uuid
@@ -10,7 +10,7 @@ from cases_security import PLAIN_USERS, SECURE
 from harness import case
 from messages import covers
 
-# What a field of a request holds: by its name, and by its API's where two differ.
+# The value for each request field, by field name, or by API and name where they differ.
 TOPIC_FIELDS = {"Name", "Topic", "TopicName", "TopicNames", "SubscribedTopicNames", "ResourceName", "ResourceNameFilter"}
 GROUP_FIELDS = {"GroupId", "Groups", "GroupsNames", "GroupIds", "Key", "CoordinatorKeys"}
 NUMBERS = {
@@ -85,7 +85,7 @@ NULL = {
 
 
 class Names:
-    """Names of things that are there, or are not, in the places of a request; of one length, so that answers can be compared."""
+    """Existing or nonexistent resource names for a request. They have equal lengths, so that responses can be compared."""
 
     def __init__(self, word, topic_id):
         self.topic, self.group, self.transaction, self.topic_id = (
@@ -137,9 +137,9 @@ class Names:
         return body
 
 
-# Their newest versions name topics by an id: 29 for a hidden one, 100 for one that nobody has, as with Kafka.
+# Their latest versions identify topics by ID: error 29 for an unauthorized topic and 100 for an unknown one, as in Kafka.
 BY_ID = {"Produce", "Fetch"}
-# Of logins and of oneself.
+# These APIs concern only authentication and the caller itself.
 APART = {
     "SaslHandshake",
     "SaslAuthenticate",
@@ -162,7 +162,7 @@ DROPPED = {
 
 
 def make_hidden(t, names):
-    """A topic with a record, a group with a position and a transactional id."""
+    """Creates a topic with a record, a group with a committed offset, and a transactional ID."""
     made = t.call(
         "CreateTopics", 7, {"TimeoutMs": 10000, "Topics": [{"Name": names.topic, "NumPartitions": 1, "ReplicationFactor": 1}]}
     )
@@ -170,7 +170,7 @@ def make_hidden(t, names):
     t.await_topic(names.topic)
     names.topic_id = made["Topics"][0]["TopicId"]
     assert t.produce(names.topic, wire.batch([(b"k", b"v")]))["ErrorCode"] == 0
-    for kind, key in ((0, names.group), (1, names.transaction)):  # the first question makes the topic that holds them
+    for kind, key in ((0, names.group), (1, names.transaction)):  # the first request creates the internal topic
         t.until(
             lambda kind=kind, key=key: t.call("FindCoordinator", 4, {"KeyType": kind, "CoordinatorKeys": [key]})["Coordinators"][
                 0
@@ -188,12 +188,12 @@ def make_hidden(t, names):
 
 
 def state_of(t, names):
-    """Everything that a request of the stranger could have changed."""
+    """Everything that the unauthorized user's requests could have changed."""
     resources = [{"ResourceType": 2, "ResourceName": names.topic}, {"ResourceType": 4, "ResourceName": "1"}]
     described = t.call("DescribeConfigs", 4, {"Resources": [{**one, "ConfigurationKeys": None} for one in resources]})
     topics = t.call("Metadata", 12, {"Topics": None, "AllowAutoTopicCreation": False})["Topics"]
     questions = {
-        "topics": [topic for topic in topics if topic["Name"] != "__weir_audit"],  # it says what the stranger tried
+        "topics": [topic for topic in topics if topic["Name"] != "__weir_audit"],  # it records the attempts
         "end": t.list_offset(names.topic, -1)["Offset"],
         "start": t.list_offset(names.topic, -2)["Offset"],
         "configs": [[(row["Name"], row["Value"]) for row in one["Configs"]] for one in described["Results"]],
@@ -212,13 +212,13 @@ def state_of(t, names):
 
 
 class Stranger:
-    """A user without rights, who logs in anew whenever a broker closes."""
+    """A user without permissions that reconnects whenever the broker closes the connection."""
 
     def __init__(self, t, name="nobody"):
         self.t, self.name, self.connection = t, name, None
 
     def ask(self, api, version, body):
-        """The answer's bytes behind the correlation id, or what came instead."""
+        """The response bytes after the correlation ID, or a description of the failure."""
         if self.connection is None:
             self.connection = wire.Connection(self.t.definitions, self.t.host, self.t.port + 4, timeout=5)
             self.t.connections.append(self.connection)
@@ -231,14 +231,14 @@ class Stranger:
             return "closed" if isinstance(error, wire.Closed) else "silence"
 
     def told(self, api, version, body):
-        """The answer, read, without what differs from broker to broker."""
+        """The decoded response, without broker-specific values."""
         raw = self.ask(api, version, body)
         return brief(wire.Connection.decode(self.connection, api, version, raw)) if isinstance(raw, bytes) else raw
 
 
 def brief(value):
-    """An answer without what differs from broker to broker."""
-    if isinstance(value, str) and value.startswith("Request Request("):  # Kafka prints the request's insides
+    """Removes broker-specific values from a response."""
+    if isinstance(value, str) and value.startswith("Request Request("):  # Kafka dumps the request
         return "Cluster authorization failed."
     if isinstance(value, dict):
         return {key: brief(item) for key, item in value.items() if key not in DROPPED}
@@ -248,7 +248,7 @@ def brief(value):
 
 
 def served(t):
-    """{API: its versions} on the listener that the stranger uses."""
+    """{API: versions} of the listener that the unauthorized user connects to."""
     with wire.Connection(t.definitions, t.host, t.port + 4) as connection:
         rows = connection.call("ApiVersions", 3, {"ClientSoftwareName": "compat", "ClientSoftwareVersion": "1"})["ApiKeys"]
     names = {
@@ -261,7 +261,7 @@ def served(t):
 
 @case(limit=120, settings=SECURE)
 def access_without_rights(t):
-    """Every version of every API as a user without rights: Kafka's answers, no name told, nothing changed."""
+    """Every version of every API as a user without permissions: Kafka's responses, no name revealed, nothing changed."""
     hidden, absent = Names("hidden", None), Names("absent", uuid.UUID(int=7 << 64 | 7))
     make_hidden(t, hidden)
     before, stranger, told = state_of(t, hidden), Stranger(t), []
@@ -284,14 +284,14 @@ def access_without_rights(t):
                     t.note(f"{api} v{version} {names.topic[-6:]}", raw)
             if not t.is_kafka and api not in BY_ID and answers[hidden] != answers[absent]:
                 told.append(f"{api} v{version} by its answer")
-    assert not told, f"names were told by {', '.join(told)}"
+    assert not told, f"names were revealed by {', '.join(told)}"
     after = state_of(t, hidden)
     assert after == before, {key: (before[key], after[key]) for key in before if before[key] != after[key]}
 
 
 @case(limit=60, settings=SECURE)
 def access_groups_of_hidden_topics(t):
-    """Who may see groups but not their topics: positions, members and beginnings do not tell the topics' names."""
+    """With access to groups but not their topics, offsets, members and start offsets do not reveal the topic names."""
     hidden, seen = t.topic("hidden"), t.topic("seen")
     groups = {kind: t.topic_name(kind) for kind in ("classic", "consumer", "share")}
     t.weir("acl", "allow", "gina", "all", "group", t.topic_name("*"))

@@ -1,4 +1,4 @@
-"""Members of groups whose rights end at some topics, or change while they read."""
+"""Group members that lack permissions on some topics, or whose permissions change while they consume."""
 
 import uuid
 
@@ -13,7 +13,7 @@ REFRESHED = (*SECURE, "group.consumer.regex.refresh.interval.ms=10000")
 
 
 class AsUser:
-    """The case as somebody else: members speak through it."""
+    """The test context as another user, for members to send requests through."""
 
     def __init__(self, t, name):
         self.t = t
@@ -33,7 +33,7 @@ class AsUser:
 
 @case(limit=90, smoke=False, settings=REFRESHED)
 def access_patterns_match_what_is_seen(t):
-    """A pattern matches the topics that its member may DESCRIBE, and follows the rights when it is looked up again."""
+    """A pattern matches the topics that its member may DESCRIBE, and follows ACL changes when it is resolved again."""
     names = {t.topic_id(name): name for name in (t.topic("seen"), t.topic("hidden"))}
     seen, hidden, group = *names.values(), t.topic_name("g")
     t.weir("acl", "allow", "gina", "all", "group", group)
@@ -56,7 +56,7 @@ def access_patterns_match_what_is_seen(t):
 
 @case(limit=60, settings=SECURE)
 def access_share_session_outlives_right(t):
-    """A share session reads nothing, and settles nothing, of a topic that was taken away from its user."""
+    """A share session can neither fetch nor acknowledge records of a topic after its user's access is revoked."""
     name, group = t.topic(), t.topic_name("g")
     cases_shares.begin_early(t, group)
     cases_shares.produce_numbers(t, name, 0, 10)
@@ -84,7 +84,7 @@ def access_share_session_outlives_right(t):
 
 @case(limit=60, settings=SECURE)
 def access_streams_internal_topics(t):
-    """A streams group needs CREATE for internal topics that are missing, whenever they are made, and for no others."""
+    """A streams group needs CREATE only for missing internal topics, whenever they are created."""
     source, group = t.topic("source"), t.topic_name("app")
     made = f"{group}-store-changelog"
     t.weir("acl", "allow", "gina", "all", "group", group)
@@ -133,7 +133,7 @@ def rules_found(t, question):
 
 @case(settings=SECURE)
 def access_filters_and_pages(t):
-    """DescribeAcls with numbers that mean nothing; refused topics are named beside a full page of DescribeTopicPartitions."""
+    """DescribeAcls with unknown enum values; DescribeTopicPartitions lists denied topics in addition to a full page."""
     t.weir("acl", "allow", "gina", "read", "topic", "filters")
     usual = {"ResourceTypeFilter": 1, "PatternTypeFilter": 1, "Operation": 1, "PermissionType": 1}
     for field in usual:

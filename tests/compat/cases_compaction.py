@@ -1,4 +1,4 @@
-"""Topics of which the last record of each key stays: what a consumer finds afterwards, and whose turn the directory is."""
+"""Compacted topics: what a consumer reads after compaction, and directories exchanged between Weir and Kafka."""
 
 import glob
 import hashlib
@@ -29,14 +29,14 @@ def everything(t, name):
         part = t.fetch_one(name, {"FetchOffset": at, "PartitionMaxBytes": 8 << 20})
         assert part["ErrorCode"] == 0, part["ErrorCode"]
         got = wire.batches(part["Records"])
-        assert got, f"nothing at {at} of {end}"
+        assert got, f"no record at {at} of {end}"
         found += [(key, value) for one in got for offset, _, key, value, _ in one.records() if offset >= at]
         at = got[-1].last_offset + 1
     return found
 
 
 def table(records):
-    """What they stand for: a short text of each value."""
+    """The table that the records represent, with each value abbreviated."""
     values = {}
     for key, value in records:
         if value is None:
@@ -55,13 +55,13 @@ def write(t, name, first):
 
 
 def bytes_of(t, folders):
-    """Of the logs below the data directory, without files that are on their way out."""
+    """The size of the logs in the data directory, excluding files pending deletion."""
     files = glob.glob(os.path.join(glob.escape(t.side.data), "**", folders, "*.log"), recursive=True)
     return sum(os.path.getsize(path) for path in files if os.path.exists(path))
 
 
 def compacted(t, name):
-    """Its table once it is compacted."""
+    """Waits for compaction and returns the topic's table."""
     before = table(everything(t, name))
     t.until(lambda: bytes_of(t, f"{name}-0") < 1_700_000)
     after = everything(t, name)
@@ -72,7 +72,7 @@ def compacted(t, name):
 
 @case(limit=60)
 def storage_compaction(t):
-    """A compacted topic shrinks to its last records, and positions of groups do not pile up."""
+    """A compacted topic shrinks to the last record of each key, and committed offsets do not accumulate."""
     set_broker(t, "", "log.cleaner.backoff.ms", "100")
     name = t.topic(**{key.replace(".", "_"): value for key, value in {**COMPACTED, "cleanup.policy": "compact,delete"}.items()})
     write(t, name, 0)
@@ -94,7 +94,7 @@ def storage_compaction(t):
 
 
 def dump(t, folders):
-    """What Kafka's DumpLogSegments finds in the segments and indexes there: nothing wrong."""
+    """Checks that Kafka's DumpLogSegments finds no error in the segments and indexes."""
     files = [
         path
         for kind in ("log", "index", "timeindex", "txnindex")
@@ -111,7 +111,7 @@ TESTER = ("log.segment.bytes=1048576", "log.cleaner.backoff.ms=500", "log.cleane
 
 @case(limit=240, smoke=False, settings=TESTER)
 def compaction_tester(t):
-    """Kafka's LogCompactionTester: keys are written and deleted over and over, and the last value of each is there."""
+    """Kafka's LogCompactionTester: keys are repeatedly written and deleted, and the last value of each survives."""
     for codec, messages in (("none", 300_000), ("zstd", 1_000_000)):
         words = ("--messages", messages, "--duplicates", 100, "--percent-deletes", 10, "--topics", 2, "--sleep", 3)
         line = [PEER, "run", "core-tests", "kafka.tools.LogCompactionTester", "--bootstrap-server", t.bootstrap, *map(str, words)]
@@ -124,7 +124,7 @@ def compaction_tester(t):
 @case(limit=300, smoke=False)
 @carried
 def directories_compacted(t, home, first, second):
-    """What one broker has compacted the other reads, writes and compacts again; DumpLogSegments finds nothing wrong."""
+    """Each broker reads, writes and compacts a log that the other has compacted; DumpLogSegments finds no error."""
     owner = home.open(first)
     set_broker(owner, "", "log.cleaner.backoff.ms", "100")
     create(owner, "table", 1, COMPACTED)
@@ -190,7 +190,7 @@ def retried(t, name, body):
 
 @case(limit=400, smoke=False, settings=INTERNAL)
 def compaction_of_internal_topics(t):
-    """Thousands of transactions with positions of a group: what is kept of them stays small, and the last position counts."""
+    """After thousands of transactional offset commits the retained data stays small, and the last offset is returned."""
     need_transactions(t)
     topic, group = t.topic(partitions=8), t.topic_name("g")
     coordinator_ready(t, group)
@@ -205,7 +205,7 @@ def compaction_of_internal_topics(t):
             {**who, "GroupId": group, "GenerationId": -1, "MemberId": "", "Topics": [{"Name": topic, "Partitions": rows}]},
         )
         retried(t, "EndTxn", {**who, "Committed": True})
-    # of 20 MB and 2 MB; markers stay for delete.retention.ms
+    # down from 20 MB and 2 MB; markers are retained for delete.retention.ms
     t.until(lambda: bytes_of(t, "__consumer_offsets-0") < 3_000_000 and bytes_of(t, "__transaction_state-0") < 1_100_000)
     t.restart()
     coordinator_ready(t, group)

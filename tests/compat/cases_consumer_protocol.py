@@ -1,4 +1,4 @@
-"""Consumer groups of the new protocol (KIP-848): byte by byte, by real consumers, from the classic protocol and back."""
+"""KIP-848 consumer groups: on the wire, with real consumers, and migration from and to the classic protocol."""
 
 import time
 import uuid
@@ -11,7 +11,7 @@ from harness import case
 
 
 class Member:
-    """One member that says just what a case wants it to."""
+    """A group member whose requests the case controls."""
 
     def __init__(self, t, group, version=1, **settings):
         self.t, self.group, self.version, self.settings = t, group, version, settings
@@ -74,7 +74,7 @@ def described(t, group):
 
 @case(limit=60)
 def behaviour_68_epochs_and_errors(t):
-    """ConsumerGroupHeartbeat: what a join, a report, a rejoin, a wrong epoch and a leave are answered."""
+    """ConsumerGroupHeartbeat: the responses to a join, a heartbeat, a rejoin, a wrong epoch and a leave."""
     topic, group = t.topic(partitions=3), t.topic_name("g")
     coordinator_ready(t, group)
     one = Member(t, group)
@@ -86,7 +86,7 @@ def behaviour_68_epochs_and_errors(t):
     )
     t.note("pattern", one.say(RebalanceTimeoutMs=1, SubscribedTopicRegex="a(", TopicPartitions=[])["ErrorCode"])
     t.note("joined", one.join(topic))
-    t.note("interval", one.say()["HeartbeatIntervalMs"], differs="members ask again sooner while a group rebalances")
+    t.note("interval", one.say()["HeartbeatIntervalMs"], differs="the heartbeat interval is shorter during a rebalance")
     t.note("nothing new", one.say()["Assignment"])
     t.note("joined again", one.join(topic))
     t.note("wrong epoch", one.say(MemberEpoch=7)["ErrorCode"])
@@ -123,12 +123,12 @@ def behaviour_68_epochs_and_errors(t):
 
 @case(limit=60, smoke=False)
 def behaviour_68_partitions_move(t):
-    """A second member gets its part when the first has given it up; a static member that comes back has its own; a pattern."""
+    """A second member gets partitions once the first revokes them; a static member keeps its own; regex subscriptions."""
     topic, group = t.topic(partitions=4), t.topic_name("g")
     coordinator_ready(t, group)
     one, two = Member(t, group, InstanceId="i"), Member(t, group)
     t.note("alone", one.join(topic))
-    time.sleep(1.1)  # between two assignments
+    time.sleep(1.1)  # the assignment interval
     t.note("second", two.join(topic))
     asked = one.report()
     t.note("asked to give up", (asked[0], len(asked[1])))
@@ -150,7 +150,7 @@ def behaviour_68_partitions_move(t):
 
 
 def logged(t, group, hidden):
-    """The records of a group as they lie in the log, each with its type; `hidden` names what differs from run to run."""
+    """A group's records in the log, with their types. `hidden` names the values that vary between runs."""
     number = 0
     for letter in group:
         number = (31 * number + ord(letter)) & 0xFFFFFFFF
@@ -162,7 +162,7 @@ def logged(t, group, hidden):
             if key is None or group.encode() not in key:
                 continue
             kind = int.from_bytes(key[:2], "big")
-            if kind in (3, 6) and len(value or b"") > 8:  # a hash with the topic's id in it; a time
+            if kind in (3, 6) and len(value or b"") > 8:  # a hash that includes the topic ID; a timestamp
                 value = value[:-8] + bytes(8)
             text = (key + b"|" + (b"none" if value is None else value)).hex()
             for name, what in hidden.items():
@@ -173,7 +173,7 @@ def logged(t, group, hidden):
 
 @case(limit=60)
 def behaviour_consumer_group_records(t):
-    """What is written into __consumer_offsets for a join, a static leave, a return and a leave: byte for byte."""
+    """The __consumer_offsets records for a join, a static leave, a rejoin and a leave are byte-identical."""
     topic, group = t.topic(partitions=2), t.topic_name("g")
     coordinator_ready(t, group)
     one, two = Member(t, group, InstanceId="i"), Member(t, group, InstanceId="i")
@@ -209,7 +209,7 @@ def shares(t, client):
 
 
 def rolls(t, client):
-    """One member at a time, from the classic protocol to the new one and back."""
+    """A rolling migration from the classic protocol to the new one and back."""
     with Group(t, 4) as group:
         group.produce(5)
         members = [group.add(client) for _ in range(2)]
@@ -223,7 +223,7 @@ def rolls(t, client):
                 group.produce(3)
                 group.await_read()
             listed = t.call("ListGroups", 5, {"StatesFilter": [], "TypesFilter": []})["Groups"]
-            t.note(f"all speak {protocol}", [row["GroupType"] for row in listed if row["GroupId"] == group.name])
+            t.note(f"all members use {protocol}", [row["GroupType"] for row in listed if row["GroupId"] == group.name])
         reads = [tuple(read) for member in group.members for read in member.told("read")]
         t.note("read twice", len(reads) - len(set(reads)))
 
@@ -242,7 +242,7 @@ def make(client):
         rolls(t, client)
 
     rolled.__name__ = f"{client}_consumer_protocol_rolling"
-    rolled.__doc__ = f"{title}: a group goes to the new protocol and back, one by one; no position is lost or read twice."
+    rolled.__doc__ = f"{title}: a group goes to the new protocol and back, member by member; no offset is lost or read twice."
     case(limit=200, smoke=False, needs=needs)(rolled)
 
 

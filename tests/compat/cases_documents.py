@@ -1,4 +1,4 @@
-"""The programs of docs/clients.md run as they are printed there: only the address and the topic are those of the case."""
+"""The example programs in docs/clients.md run unchanged, apart from the address and the topic."""
 
 import os
 import re
@@ -20,7 +20,7 @@ def program(t, language, topic):
 
 
 def run_documented(t, language, name, command, env=None):
-    """Runs `command` in a folder that holds the page's program as `name`; it must print the records that it wrote."""
+    """Runs `command` in a directory with the example saved as `name`. It must print the records that it wrote."""
     topic = t.topic("orders", partitions=3)
     folder = Path(tempfile.mkdtemp(dir=t.folder))
     (folder / name).write_text(program(t, language, topic), encoding="utf-8")

@@ -1,4 +1,4 @@
-"""Members that are killed, in all three kinds of group: Kafka's verifiable consumers, of which one ends without a word."""
+"""Killed members in all three group types, using Kafka's verifiable consumers."""
 
 import signal
 
@@ -19,7 +19,7 @@ SHORT_SESSIONS = (
 
 
 class Numbers:
-    """A topic with one number after the other, in several partitions."""
+    """A topic with consecutive numbers in several partitions."""
 
     def __init__(self, t):
         self.t, self.name, self.count = t, t.topic(partitions=PARTITIONS), 0
@@ -74,7 +74,7 @@ def consumer_killed(t, *words):
         one.process.kill()
         one.process.wait()
         topic.write(200)
-        two.until("the other reads what is left", lambda: len(read()) == topic.count)
+        two.until("the other reads the remaining records", lambda: len(read()) == topic.count)
         two.until("everything is committed", lambda: stored() == topic.count)
         two.stop()
         twice = values(one) & values(two)
@@ -84,7 +84,7 @@ def consumer_killed(t, *words):
 
 @case(limit=150, smoke=False, settings=SHORT_SESSIONS)
 def java_verifiable_consumer_killed(t):
-    """One of two VerifiableConsumers is killed: the other reads its partitions from the positions that were committed."""
+    """One of two VerifiableConsumers is killed: the other resumes its partitions from the committed offsets."""
     consumer_killed(t, "--session-timeout", "8000")
 
 
@@ -95,7 +95,7 @@ def java_verifiable_consumer_killed_in_consumer_protocol(t):
 
 
 def acknowledged(program):
-    """(partition, offset) of what the member was told is done."""
+    """The (partition, offset) pairs whose acknowledgement was confirmed to the member."""
     return [
         (part["partition"], offset)
         for row in program.told("offsets_acknowledged")
@@ -107,7 +107,7 @@ def acknowledged(program):
 
 @case(limit=150, smoke=False, settings=SHORT_SESSIONS)
 def java_verifiable_share_consumer_killed(t):
-    """One of two VerifiableShareConsumers is killed with records in its hands: each record is accepted once, or comes again."""
+    """One of two VerifiableShareConsumers is killed with acquired records: each record is accepted once or redelivered."""
     topic, group = Numbers(t), t.topic_name("g")
     begin_early(t, group, share_record_lock_duration_ms=15000)
     line = [
@@ -127,7 +127,7 @@ def java_verifiable_share_consumer_killed(t):
     with Program(t, line) as one, Program(t, line) as two:
         topic.write(400)
         two.until("both have accepted some", lambda: topic.write(40) or all(acknowledged(program) for program in (one, two)))
-        one.process.send_signal(signal.SIGSTOP)  # its fetch waits at the broker and takes what is written next
+        one.process.send_signal(signal.SIGSTOP)  # its pending fetch acquires the next records
         topic.write(400)
         one.process.kill()
         one.process.wait()
@@ -141,7 +141,7 @@ def java_verifiable_share_consumer_killed(t):
 
 
 def over_restarts(t, tool, is_done, *words):
-    """One member while its broker stops, is killed, and starts again. `is_done(group, topic)`: the group has nothing left."""
+    """Runs one member while its broker is stopped, killed and restarted. `is_done(group, topic)`: the group has no lag."""
     topic, group = Numbers(t), t.topic_name("g")
     begin_early(t, group)
     line = [
@@ -174,7 +174,7 @@ def over_restarts(t, tool, is_done, *words):
 
 @case(limit=180, smoke=False)
 def java_verifiable_share_consumer_over_restarts(t):
-    """VerifiableShareConsumer while its broker stops, is killed, and starts again: every record is delivered, and accepted."""
+    """VerifiableShareConsumer while its broker is stopped, killed and restarted: every record is delivered and accepted."""
     over_restarts(
         t, "VerifiableShareConsumer", lambda group, topic: lag(t, group, topic.name) == 0, "--acknowledgement-mode", "async"
     )
@@ -191,7 +191,7 @@ def java_verifiable_consumer_over_restarts_in_consumer_protocol(t):
 
 
 def lag(t, group, topic):
-    """Records that the group is not done with; a great number where it has not begun."""
+    """The share group's lag; a large number if it has not started."""
     asked = {"GroupId": group, "Topics": [{"TopicName": topic, "Partitions": list(range(PARTITIONS))}]}
     answer = t.call("DescribeShareGroupOffsets", 1, {"Groups": [asked]})["Groups"][0]
     assert answer["ErrorCode"] == 0, answer
@@ -200,8 +200,8 @@ def lag(t, group, topic):
 
 @case(limit=540, smoke=False)
 def streams_protocol_smoke(t):
-    """Kafka Streams' smoke test with group.protocol=streams and exactly_once_v2: a second instance joins, the first is
-    killed, and the broker is: each record counts once."""
+    """Kafka Streams' smoke test with group.protocol=streams and exactly_once_v2. A second instance joins, then the first instance
+    and the broker are killed; each record is processed exactly once."""
     lines = streams_smoke(t, ((20, "join"), (40, "app"), (70, True)), "exactly_once_v2", protocol="streams")
     assert "SUCCESS" in lines, lines[-20:]
     t.note("verdict", "SUCCESS")

@@ -1,4 +1,4 @@
-"""Partitions that move between the log directories of a broker."""
+"""Moving partitions between the log directories of a broker."""
 
 import json
 import os
@@ -12,7 +12,7 @@ SIZE = 50_000
 
 
 def places(t, name):
-    """{directory: whether it is only on its way there}"""
+    """{directory: whether it holds a future replica}"""
     found = t.call("DescribeLogDirs", 4, {"Topics": [{"Topic": name, "Partitions": [0]}]})["Results"]
     return {one["LogDir"]: part["IsFutureKey"] for one in found for topic in one["Topics"] for part in topic["Partitions"]}
 

@@ -1,4 +1,4 @@
-"""Quotas and the metrics that clients push: who may set them, and what clients hear of them: beside Kafka."""
+"""Quotas and client telemetry, compared with Kafka: configuration, throttling and pushed metrics."""
 
 import re
 import time
@@ -9,7 +9,7 @@ from harness import case
 
 
 def alter(t, entity, validate=False, version=1, **quotas):
-    """Sets quotas of an entity {type: name}, name None for the default; a value of None removes one. The answer's entry."""
+    """Sets the quotas of an entity {type: name} and returns its result. None is the default name, or removes a value."""
     ops = [{"Key": key, "Value": float(value or 0), "Remove": value is None} for key, value in quotas.items()]
     answer = t.call(
         "AlterClientQuotas",
@@ -23,7 +23,7 @@ def alter(t, entity, validate=False, version=1, **quotas):
 
 
 def described(t, components, strict=False, version=1):
-    """{entity: quotas} of what matches (type, match type, name)."""
+    """{entity: quotas} for the filter components (type, match type, name)."""
     answer = t.call(
         "DescribeClientQuotas",
         version,
@@ -45,7 +45,7 @@ def described(t, components, strict=False, version=1):
 
 @case()
 def quotas_set_and_described(t):
-    """Each kind of entity and quota, taken or refused, and found again by every kind of filter."""
+    """Each entity type and quota is accepted or rejected as in Kafka, and found by every kind of filter."""
     mine = t.topic_name("c")
     tries = {
         "bytes": ({"client-id": mine}, {"producer_byte_rate": 1000}),
@@ -99,7 +99,7 @@ def timed(action):
 
 @case()
 def quotas_bytes_and_rests(t):
-    """A producer and a consumer above their rate hear at once how long to rest, and are not served meanwhile; others are."""
+    """A producer and a consumer over their quota get the throttle time immediately and are muted for it; others are served."""
     name = t.topic()
     busy, other = t.topic_name("busy"), t.topic_name("other")
     for client, quotas in ((busy, {"producer_byte_rate": 10_000, "consumer_byte_rate": 10_000}),):
@@ -130,7 +130,7 @@ def quotas_bytes_and_rests(t):
 
 @case()
 def quotas_changes_of_metadata(t):
-    """Topics above controller_mutation_rate are refused from version 6 on; older clients get them and rest."""
+    """Topics over controller_mutation_rate are rejected from version 6; older clients succeed and are throttled."""
     busy = t.topic_name("busy")
     assert alter(t, {"client-id": busy}, controller_mutation_rate=2)["ErrorCode"] == 0
     t.until(lambda: described(t, [("client-id", 0, busy)]))
@@ -148,7 +148,7 @@ def quotas_changes_of_metadata(t):
         )
         return sorted(one["ErrorCode"] for one in answer["Topics"]), answer["ThrottleTimeMs"]
 
-    codes, rest = create(7, "a", "b", "c")  # 22 partitions are allowed at once, and 24 are made
+    codes, rest = create(7, "a", "b", "c")  # the burst is 22 partitions, and 24 are created
     t.note("strict", codes)
     assert 0 < rest <= 1000, rest
     codes, rest = create(5, "d")
@@ -160,7 +160,7 @@ def quotas_changes_of_metadata(t):
 
 @case(limit=90, smoke=False)
 def java_configs_quotas(t):
-    """kafka-configs.sh sets, shows and removes quotas of clients and addresses; Java's producer tells how it was throttled."""
+    """kafka-configs.sh sets, shows and removes client and IP quotas; the Java producer reports its throttle time."""
     client = t.topic_name("c")
     name = t.topic()
     for kind, entity, quota in (
@@ -198,7 +198,7 @@ def java_configs_quotas(t):
 
 
 def rows_of_clients(t, client):
-    """What /metrics shows of a client; the log says where that page is."""
+    """A client's series in /metrics, whose address is taken from the log."""
     with open(f"{t.side.folder}/weir.log", encoding="utf-8") as log:
         page = re.findall(r"http://[^/, ]+", log.read())[-1]
     with urllib.request.urlopen(page + "/metrics", timeout=5) as answer:
@@ -208,7 +208,7 @@ def rows_of_clients(t, client):
 
 @case(limit=90, smoke=False)
 def java_client_metrics(t):
-    """kafka-client-metrics.sh subscribes; Java's producer pushes what was asked for, and /metrics shows it."""
+    """kafka-client-metrics.sh subscribes, the Java producer pushes the requested metrics, and /metrics shows them."""
     client, name = t.topic_name("c"), t.topic()
     made = t.java(
         "ClientMetricsCommand",
@@ -238,7 +238,7 @@ def java_client_metrics(t):
         f"client.id={client}",
         f"bootstrap.servers={t.bootstrap}",
     ]
-    if not t.is_kafka:  # it needs a class that receives them
+    if not t.is_kafka:  # Kafka needs a plugin to receive them
         t.java(*producer, bootstrap=False)
         rows = rows_of_clients(t, client)
         assert any(row.startswith("kafka_client_producer_connection_creation_total") for row in rows), rows

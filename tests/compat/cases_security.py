@@ -1,4 +1,4 @@
-"""Logins, TLS and access rules: real clients as users of their own, beside Kafka."""
+"""Authentication, TLS and ACLs with real clients, compared with Kafka."""
 
 import json
 import os
@@ -31,7 +31,7 @@ SECURE = (
     ),
     "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users=User:ANONYMOUS;User:admin",
-    "weir.postgres.listener=:{port+5}",  # for every address: so it speaks TLS
+    "weir.postgres.listener=:{port+5}",  # all addresses, so it uses TLS
     "group.initial.rebalance.delay.ms=0",
     "offsets.topic.num.partitions=4",
 )
@@ -42,7 +42,7 @@ def certificate(t):
 
 
 def add_user(t, name, *options):
-    """The path of the file that `weir user add` prints, with what this broker's certificate needs."""
+    """The path of the file that `weir user add` prints, with the trust settings for this broker."""
     text = t.weir("user", "add", name, *options).out
     assert "security.protocol=SASL_SSL" in text, text
     path = os.path.join(t.side.folder, name + ".properties")
@@ -57,13 +57,13 @@ def password_of(path):
 
 
 def login(t, name, password, mechanism="SCRAM-SHA-512", protocol="SASL_SSL"):
-    """The environment that tells a client program who it is."""
+    """The environment that gives a client program its credentials."""
     who = {"protocol": protocol, "mechanism": mechanism, "username": name, "password": password, "ca": certificate(t)}
     return {"COMPAT_LOGIN": json.dumps(who)}
 
 
 def run_as(t, client, topic, who):
-    """What became of a client program that writes to a topic and reads it back, as somebody."""
+    """The outcome of a client program that writes to a topic and reads it back as the given user."""
     line, extra = cases_clients.command(t, client, topic, "roundtrip", "none")
     line = [word.replace(t.bootstrap, f"{t.host}:{t.port + 3}") for word in line]
     return t.run(line, env={**os.environ, **extra, **who}, check=False)
@@ -93,14 +93,14 @@ def of_client(name, slow_refusal=False):
             assert end_of(t, where) == 0, label
 
     served.__name__ = f"security_{name}"
-    served.__doc__ = f"{title} over SASL_SSL with SCRAM-SHA-512 writes and reads where its user may."
+    served.__doc__ = f"{title} over SASL_SSL with SCRAM-SHA-512 writes and reads authorized topics."
     case(limit=60, settings=SECURE, needs=needs)(served)
     refused.__name__ = f"security_{name}_refused"
-    refused.__doc__ = f"{title}: a topic that is not the user's, and a wrong password, are refused and write nothing."
+    refused.__doc__ = f"{title}: an unauthorized topic and a wrong password are rejected and write nothing."
     case(limit=150, smoke=not slow_refusal, settings=SECURE, needs=needs)(refused)
 
 
-# (libraries that go on trying for half a minute)
+# (these libraries retry for half a minute)
 of_client("librdkafka", slow_refusal=True)
 of_client("purepython", slow_refusal=True)
 of_client("go", slow_refusal=True)
@@ -109,7 +109,7 @@ of_client("node")
 
 @case(limit=60, settings=SECURE, needs="go python node")
 def security_plain(t):
-    """PLAIN over SASL_SSL: a user of the broker's own configuration, by two libraries; a wrong password is refused."""
+    """PLAIN over SASL_SSL with a statically configured user, in two libraries; a wrong password is rejected."""
     topic = t.topic()
     t.weir("acl", "allow", "dora", "all", "topic", topic)
     t.weir("acl", "allow", "dora", "all", "group", "unused")
@@ -124,8 +124,8 @@ def security_plain(t):
 
 @case(limit=60, settings=SECURE)
 def security_kcat(t):
-    """kcat over SASL_SSL writes and reads as a group's member; a user without rights and a wrong password hear why."""
-    # with PLAIN: librdkafka before 2.6.1 gets SCRAM's second message wrong, which Kafka 4 refuses too
+    """kcat over SASL_SSL produces and consumes in a group; missing permissions and a wrong password are reported."""
+    # uses PLAIN: librdkafka before 2.6.1 sends a malformed second SCRAM message, which Kafka 4 also rejects
     topic = t.topic()
     t.weir("acl", "allow", "dora", "all", "topic", topic)
     t.weir("acl", "allow", "dora", "read", "group", "kcat-*")
@@ -148,7 +148,7 @@ def security_kcat(t):
     assert wrote.returncode == 0, wrote.err[-400:]
     read = kcat("dora", PLAIN_USERS["dora"], "-X", "auto.offset.reset=earliest", "-G", "kcat-1", "-c2", topic)
     assert read.out.split() == ["one", "two"], read.err[-400:]
-    # a name that no other case gets wrong: Weir lets those wait longer each time
+    # a name that no other case fails with, because Weir's delay grows with each failure
     assert "Authentication failed" in kcat("dorothy", "wrong", "-L", "-m", "2").err
     stranger = PLAIN_USERS["nobody"]
     seen = kcat("nobody", stranger, "-L")
@@ -171,7 +171,7 @@ def tool_as(t, path, tool, *words, input=None):
 
 @case(limit=100, settings=SECURE)
 def security_java_tools(t):
-    """kafka-acls gives rights; the console producer and consumer take the file that `weir user add` printed."""
+    """kafka-acls grants permissions; the console producer and consumer accept the file that `weir user add` printed."""
     topic = t.topic()
     path = add_user(t, "jana")
     t.java("AclCommand", "--add", "--allow-principal", "User:jana", "--consumer", "--producer", "--topic", topic, "--group", "*")
@@ -185,7 +185,7 @@ def security_java_tools(t):
 
 @case(limit=150, smoke=False, settings=SECURE)
 def security_java_tools_take_away(t):
-    """kafka-configs makes a password; kafka-acls lists rights and takes them away, and the tools of that user feel it."""
+    """kafka-configs sets a password; kafka-acls lists and revokes permissions, which affects that user's tools."""
     topic = t.topic()
     path = add_user(t, "jutta", "--read", topic, "--write", topic)
     t.java(
@@ -232,7 +232,7 @@ def security_java_tools_take_away(t):
 
 @case(limit=100, smoke=False, settings=SECURE)
 def security_weir_login(t):
-    """`weir login` keeps a user of SCRAM, then one of PLAIN, for the commands that follow; a wrong password keeps nothing."""
+    """`weir login` saves a SCRAM user, then a PLAIN user, for later commands; a wrong password saves nothing."""
     topic = t.topic()
     at = f"{t.host}:{t.port + 3}"
     home = {**os.environ, "XDG_CONFIG_HOME": os.path.join(t.side.folder, "config")}

@@ -1,4 +1,4 @@
-"""Logins that end: sessions, delegation tokens, tokens of an identity provider. Real clients, beside Kafka."""
+"""Expiring authentication with real clients, compared with Kafka: sessions, delegation tokens and OAuth tokens."""
 
 import json
 import os
@@ -53,13 +53,13 @@ def write_file(t, name, lines):
 
 
 def scram_file(t, name, user, password, more=""):
-    """A client's properties. `more` are further options of its login module."""
+    """A client's properties. `more` holds further options of its login module."""
     module = f'{_MODULES}scram.ScramLoginModule required username="{user}" password="{password}" {more};'
     return write_file(t, name, ["security.protocol=SASL_PLAINTEXT", "sasl.mechanism=SCRAM-SHA-512", f"sasl.jaas.config={module}"])
 
 
 def add_user(t, name):
-    """Its properties for a client."""
+    """The user's client properties."""
     password = f"of-{name}"
     t.weir("user", "add", name, "--password-file", write_file(t, name + ".password", [password]))
     return scram_file(t, name + ".properties", name, password)
@@ -87,7 +87,7 @@ def connect(t, port=3):
 
 
 def enter(connection, name="paula", mechanism="PLAIN"):
-    """What a login is answered: the handshake's error, or that of the login and how long it lasts."""
+    """The result of authenticating: the handshake's error, or the exchange's error and the session lifetime."""
     chosen = connection.call("SaslHandshake", 1, {"Mechanism": mechanism})["ErrorCode"]
     if chosen:
         return chosen
@@ -96,7 +96,7 @@ def enter(connection, name="paula", mechanism="PLAIN"):
 
 
 def is_served(connection):
-    """Whether an ordinary request is answered; else the connection was closed."""
+    """Whether an ordinary request gets a response. If not, the connection was closed."""
     try:
         return connection.call("ListGroups", 4, {"StatesFilter": []})["ErrorCode"] == 0
     except (OSError, wire.Closed):
@@ -105,7 +105,7 @@ def is_served(connection):
 
 @case(limit=40, settings=SETTINGS)
 def security_sessions(t):
-    """A session ends with the next request after its time; who logs in again in time, as the same user, stays."""
+    """An expired session is closed at its next request; a client that re-authenticates in time as the same user stays."""
     stays, leaves, late, changes, other = (connect(t) for _ in range(5))
     t.note("logins", [enter(one) for one in (stays, leaves, late, changes, other)])
     begin = time.monotonic()
@@ -127,7 +127,7 @@ def security_sessions(t):
 
 @case(limit=90, smoke=False, settings=SETTINGS)
 def security_sessions_under_load(t):
-    """Java's producer and consumer outlive several sessions of 8 seconds without an error, and nothing is lost."""
+    """The Java producer and consumer outlive several 8-second sessions without an error or a lost record."""
     topic, count = t.topic(), 50_000
     path = add_user(t, "lena")
     load = ("--topic", topic, "--num-records", count, "--record-size", 100, "--throughput", 2000)
@@ -142,7 +142,7 @@ def security_sessions_under_load(t):
 
 
 def rows_of(text):
-    """Of a table that kafka-delegation-tokens.sh prints: cells by their heading. Times differ each time."""
+    """Parses a table from kafka-delegation-tokens.sh into cells by heading. The timestamps vary between runs."""
     lines = [line.split() for line in text.splitlines()]
     heads = next((index for index, line in enumerate(lines) if line[:2] == ["TOKENID", "HMAC"]), None)
     return [] if heads is None else [dict(zip(lines[heads], line, strict=False)) for line in lines[heads + 1 :] if len(line) > 4]
@@ -150,7 +150,7 @@ def rows_of(text):
 
 @case(limit=120, smoke=False, settings=SETTINGS)
 def security_delegation_tokens(t):
-    """kafka-delegation-tokens makes, lists, renews and ends a token; Java's clients log in with it until then."""
+    """kafka-delegation-tokens creates, lists, renews and expires a token; Java clients authenticate with it until then."""
     topic, owner, renewer = t.topic(), add_user(t, "olga"), add_user(t, "rita")
 
     def tokens(who, *words):
@@ -166,7 +166,7 @@ def security_delegation_tokens(t):
         t.note(f"listed for the {label}", [row["TOKENID"] == token["TOKENID"] for row in tokens(who, *listing)[0]])
 
     with_token = scram_file(t, "token.properties", token["TOKENID"], token["HMAC"], 'tokenauth="true"')
-    time.sleep(1)  # Kafka knows a new token a moment later
+    time.sleep(1)  # Kafka applies a new token slightly later
     wrote = tool_as(t, with_token, "ConsoleProducer", "--topic", topic, input="one\ntwo\n")
     assert t.list_offset(topic, -1)["Offset"] == 2, wrote.err[-500:]
     refused = tokens(with_token, "--create", "--max-life-time-period", -1)[1]
@@ -200,7 +200,7 @@ def bearer_file(t, url, secret=identity.SECRET, more="", path="/token"):
 
 @case(limit=60, smoke=False, settings=SETTINGS)
 def security_bearer_java(t):
-    """A Java client gets a token from an identity provider and writes with it; the group that it reads in is its user's."""
+    """A Java client gets a token from an identity provider, then produces and consumes as the token's user."""
     topic = t.topic()
     with identity.Provider(keys_of(t)) as provider:
         allowed = f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={provider.url}/token"
@@ -212,14 +212,14 @@ def security_bearer_java(t):
 
 
 def weir_as(t, properties, *words, **options):
-    """A command of Weir's, at the listener of either broker that takes tokens."""
+    """Runs a weir command against either broker's OAUTHBEARER listener."""
     there = ["--bootstrap-server", f"{t.host}:{t.port + 4}", "--command-config", properties]
     return t.run([weir_program(), *words, *there], **options)
 
 
 @case(limit=60, smoke=False, settings=SETTINGS)
 def security_bearer_weir(t):
-    """Weir's commands get tokens from an identity provider, outlive them, and say why they get none."""
+    """weir commands get tokens from an identity provider, refresh them, and report why a token request fails."""
     topic = t.topic()
     with identity.Provider(keys_of(t), seconds=3) as provider:
         path = bearer_file(t, provider.url, more='extension_team="reports"')
@@ -245,7 +245,7 @@ def security_bearer_weir(t):
 
 @case(limit=90, smoke=False, settings=SETTINGS)
 def security_bearer_https(t):
-    """Keys over https from a provider that comes late, changes them, and shows a certificate that nobody trusts."""
+    """Signing keys over HTTPS from a provider that starts late, rotates them, and presents an untrusted certificate."""
     if t.is_kafka:
         return
     port, keys = free_ports(4), keys_of(t)
@@ -301,7 +301,7 @@ def security_bearer_https(t):
                 t.until(enters)
                 identity.make_keys(keys)
                 t.until(enters)
-            assert enters(), "the provider is gone, and its keys are known"
+            assert enters(), "the provider is down, but its keys are cached"
         finally:
             node.terminate()
     assert node.returncode == 0, log()[-900:]
@@ -309,7 +309,7 @@ def security_bearer_https(t):
 
 @case(limit=60, smoke=False, settings=SETTINGS)
 def security_bearer_sql(t):
-    """psql and weir sql come with a token, as the user that it names; one of no use opens nothing."""
+    """psql and weir sql authenticate with a token as its subject; an invalid token is rejected."""
     if t.is_kafka:
         return
     keys = keys_of(t)
@@ -332,7 +332,7 @@ def security_bearer_sql(t):
 
 @case(limit=60, smoke=False, settings=SETTINGS, needs="python")
 def security_bearer_librdkafka(t):
-    """librdkafka gets its token from an identity provider, writes and reads with it."""
+    """librdkafka gets a token from an identity provider, and produces and consumes with it."""
     topic = t.topic()
     with identity.Provider(keys_of(t)) as provider:
         who = {
@@ -351,7 +351,7 @@ def security_bearer_librdkafka(t):
 
 @case(limit=30, settings=SETTINGS)
 def security_bearer_errors(t):
-    """Tokens of no use are answered with an error, and refused once the client has acknowledged it."""
+    """An invalid token gets an error message, and authentication fails once the client has acknowledged it."""
     keys = keys_of(t)
 
     def bearer(token):

@@ -1,4 +1,4 @@
-"""Share groups (KIP-932): by Kafka's own consumer and tool, by franz-go, and byte by byte."""
+"""Share groups (KIP-932) with Kafka's consumer and tool, with franz-go, and on the wire."""
 
 import json
 import re
@@ -13,7 +13,7 @@ GROUP_CONFIG = 32
 
 
 def begin_early(t, group, **settings):
-    """The group begins with what there is already; its coordinator is there."""
+    """Makes the group start at the earliest offset, and waits for its coordinator."""
     coordinator_ready(t, group)
     settings = {"share.auto.offset.reset": "earliest", **{key.replace("_", "."): str(value) for key, value in settings.items()}}
     answer = t.call(
@@ -56,7 +56,7 @@ def java_shares(t, group, topic, count, action):
 
 @case(limit=90, needs="shares")
 def shares_java_consumer(t):
-    """KafkaShareConsumer accepts, releases and rejects by itself; goes on where the group was; and two of them share a topic."""
+    """KafkaShareConsumer accepts, releases and rejects explicitly, resumes at the group's position, and shares a topic."""
     name, group = t.topic(partitions=2), t.topic_name("g")
     begin_early(t, group)
     produce_numbers(t, name, 0, 30, 2)
@@ -70,7 +70,7 @@ def shares_java_consumer(t):
 
 @case(limit=90, smoke=False, needs="shares")
 def shares_java_two_members(t):
-    """Two members of a group, each record for one of them."""
+    """Two members of a group; each record is delivered to one of them."""
     name, group = t.topic(partitions=2), t.topic_name("g")
     begin_early(t, group)
     produce_numbers(t, name, 0, 2000, 2)
@@ -89,7 +89,7 @@ def shares_franz_go(t):
 
 
 class Member:
-    """A member of a share group, byte by byte."""
+    """A share group member on the wire."""
 
     def __init__(self, t, group, topic):
         self.t, self.group, self.topic = t, group, topic
@@ -110,7 +110,7 @@ class Member:
         )
 
     def join(self):
-        """Until it has a partition."""
+        """Sends heartbeats until it is assigned a partition."""
         topics, answer = [self.topic], None
         while True:
             answer = self.heartbeat(topics=topics)
@@ -144,7 +144,7 @@ class Member:
         return answer
 
     def acknowledge(self, first, last, kinds, session=None, renew=False):
-        """The code of the partition, or of the whole request."""
+        """The error code of the partition, or of the whole request."""
         answer = self.t.call(
             "ShareAcknowledge",
             2,
@@ -173,7 +173,7 @@ class Member:
         return answer["Responses"][0]["Partitions"][0]["ErrorCode"]
 
     def take(self, **fields):
-        """Until there are records: what was acquired."""
+        """Fetches until records are acquired, and returns them."""
         while True:
             answer = self.fetch(**fields)
             assert answer["ErrorCode"] == 0, answer
@@ -190,7 +190,7 @@ class Member:
 
 @case(limit=60)
 def behaviour_79_share_sessions_and_verdicts(t):
-    """Sessions in their order; records acquired, accepted, released, rejected, renewed; what each refuses."""
+    """Share session epochs; acquiring, accepting, releasing, rejecting and renewing records; the errors of each."""
     name, group = t.topic(), t.topic_name("g")
     begin_early(t, group)
     produce_numbers(t, name, 0, 10)
@@ -228,7 +228,7 @@ def opened(t, first):
 
 
 def group_tool(t, tool, group, topic, *words):
-    """One of Kafka's tools for groups: its rows as words, with names that are the same on both sides."""
+    """Runs one of Kafka's group tools and returns its rows as words, with names normalized across both brokers."""
     done = t.java(tool, *words, check=False)
     text = (done.out + done.err).replace(group, "GROUP").replace(topic, "TOPIC").replace(f"127.0.0.1:{t.port}", "ADDRESS")
     text = text.replace(f"localhost:{t.port}", "ADDRESS")

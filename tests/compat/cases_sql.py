@@ -1,4 +1,4 @@
-"""psql at Weir's door, and topics that it reads without a declaration. There is no such door at a Kafka."""
+"""psql against Weir's SQL listener, and queries of undeclared topics. Kafka has no equivalent."""
 
 import signal
 import subprocess
@@ -6,7 +6,7 @@ import subprocess
 from harness import case
 from sql_shop import COPIED, door, psql, shop
 
-# Each command of psql that lists something, and a line of its answer; without one it has nothing to list.
+# Each psql listing command, with a line of its expected output if it has anything to list.
 EMPTY = ["Af", "Ao", "Ap", "C", "D", "F", "Fd", "Fp", "Ft", "L", "O", "P", "Rp", "Rs", "X"]
 EMPTY += ["c", "d", "dp", "et", "es", "ew", "eu", "l", "o", "x", "y"]
 LISTS = {
@@ -39,7 +39,7 @@ LONG = "SELECT count(*) FROM sales a, sales b, sales c, sales d, sales e, sales 
 
 @case(limit=60)
 def sql_psql_lists(t):
-    r"""psql: every \d command; what there is to see is there."""
+    r"""psql: every \d command lists the expected objects."""
     if t.is_kafka:
         return
     with shop(t):
@@ -52,7 +52,7 @@ def sql_psql_lists(t):
 
 @case(limit=60)
 def sql_psql_tables(t):
-    """psql: a table with its PRIMARY KEY, and what DEFAULT and NOT NULL say."""
+    """psql: a table's description shows its PRIMARY KEY, DEFAULT and NOT NULL."""
     if t.is_kafka:
         return
     psql(t, "-c", "CREATE TABLE listed (id bigint, shop text, name text NOT NULL DEFAULT 'none', PRIMARY KEY (shop, id))")
@@ -66,7 +66,7 @@ def sql_psql_tables(t):
 
 @case(limit=60)
 def sql_psql_queries(t):
-    """psql: pages by FETCH_COUNT, the columns of a query by \\gdesc, COPY, an aborted transaction, codes of errors, Ctrl-C."""
+    """psql: FETCH_COUNT paging, \\gdesc, COPY, an aborted transaction, error codes, Ctrl-C."""
     if t.is_kafka:
         return
     with shop(t):
@@ -87,7 +87,7 @@ def sql_psql_queries(t):
 
 
 def said_after_interrupt(t):
-    """What psql says to Ctrl-C. That may come before its query."""
+    """psql's output after Ctrl-C. The signal may arrive before the query starts."""
     host, port = door(t)
     line = ["psql", "-X", "-h", host, "-p", port, "-U", "me", "-d", "weir"]
     with subprocess.Popen(line, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as program:
@@ -105,7 +105,7 @@ def said_after_interrupt(t):
 
 @case(limit=60)
 def sql_topics(t):
-    """Topics by their names, without a declaration: columns told from JSON, plain text, records that are no rows, LIMIT."""
+    """Undeclared topics by name: columns inferred from JSON, plain text, skipped records, LIMIT."""
     if t.is_kafka:
         return
     shop, notes = t.topic("shop", partitions=2), t.topic("notes")
@@ -133,7 +133,7 @@ def sql_topics(t):
 
 @case(limit=60)
 def sql_catalog(t):
-    """Names that need quotes, in psql's lists and information_schema; names as numbers."""
+    """Quoted identifiers in psql's listings and information_schema; names as OIDs."""
     if t.is_kafka:
         return
     made = f"""

@@ -1,4 +1,4 @@
-"""Users at the SQL door: logins, what rights open, and views that run with the rights of whoever made them."""
+"""Users of the SQL listener: authentication, permissions, and views that run with their owner's permissions."""
 
 import json
 import os
@@ -20,7 +20,7 @@ def allow(t, name, right, what):
 
 
 def address(t, **options):
-    """As PostgreSQL's clients take it. The door of these brokers is open to other machines, so that it speaks TLS."""
+    """The connection settings for PostgreSQL clients. These brokers accept remote SQL clients, so they use TLS."""
     wanted = {"host": "localhost", "port": door(t)[1], "dbname": "weir", "sslmode": "verify-full", "sslrootcert": certificate(t)}
     return " ".join(f"{key}={value}" for key, value in {**wanted, **options}.items())
 
@@ -35,7 +35,7 @@ def ask(t, user, sql, password=PASSWORD, **options):
 
 @case(limit=60, settings=SECURE)
 def sql_login(t):
-    """psql with verify-full, bound to the channel and not; wrong password and no such user look alike; the owner's socket."""
+    """psql with verify-full, with and without channel binding; wrong password and unknown user look alike; the owner's socket."""
     if t.is_kafka:
         return
     add_user(t, "ann")
@@ -53,7 +53,7 @@ def sql_login(t):
 
 @case(limit=60, settings=SECURE)
 def sql_session_ends(t):
-    """An open psql is sent away when its user is removed."""
+    """An open psql session is terminated when its user is deleted."""
     if t.is_kafka:
         return
     add_user(t, "lou")
@@ -74,7 +74,7 @@ def sql_session_ends(t):
 
 @case(limit=60, settings=SECURE)
 def sql_rights(t):
-    """Users see and do what their rights allow. A view is paused when its maker loses one, and goes on when it is given back."""
+    """Users see and do only what their ACLs allow. A view pauses when its owner loses a permission, and resumes with it."""
     if t.is_kafka:
         return
     topic, hidden = t.topic("open"), t.topic("hidden")
@@ -94,7 +94,7 @@ def sql_rights(t):
     assert ask(t, "mia", made) == "CREATE SOURCE\nCREATE MATERIALIZED VIEW"
     t.until(lambda: ask(t, "mia", "SELECT n FROM mia_count") == "2")
 
-    assert ask(t, "noa", r"\d") == "" and ask(t, "noa", "SHOW VIEWS") == "SHOW"  # the word alone
+    assert ask(t, "noa", r"\d") == "" and ask(t, "noa", "SHOW VIEWS") == "SHOW"  # only the command tag
     assert "42P01" in ask(t, "noa", "SELECT * FROM mia_count")
     allow(t, "noa", "read", "mia_count")
     assert ask(t, "noa", "SELECT n FROM mia_count") == "2"
@@ -110,7 +110,7 @@ def sql_rights(t):
 
 @case(limit=60, smoke=False, settings=SECURE, needs="python")
 def sql_login_python(t):
-    """psycopg 3 and asyncpg log in over TLS; a wrong password has its code."""
+    """psycopg 3 and asyncpg authenticate over TLS; a wrong password has the right SQLSTATE."""
     if t.is_kafka:
         return
     add_user(t, "pia")
@@ -123,7 +123,7 @@ def sql_login_python(t):
 
 @case(limit=90, smoke=False, settings=SECURE, needs="jdbc")
 def sql_login_jdbc(t):
-    """pgjdbc logs in over TLS, bound to the channel; a wrong password has its code."""
+    """pgjdbc authenticates over TLS with channel binding; a wrong password has the right SQLSTATE."""
     if t.is_kafka:
         return
     add_user(t, "jon")

@@ -1,7 +1,7 @@
-"""Drivers of PostgreSQL, unmodified, each by a small program of ours in clients/sql, clients/pgx and clients/tokio.
+"""Unmodified PostgreSQL drivers, each run by a small program in clients/sql, clients/pgx or clients/tokio.
 
-All are asked about the same sales (sql_shop.py): every type, parameters, pages, COPY, mistakes, an aborted transaction, a query
-that is cancelled, and whether the connection is good afterwards. There is no SQL at a Kafka.
+All query the same data (sql_shop.py) and cover every type, parameters, paging, COPY, errors, an aborted transaction, query
+cancellation, and reuse of the connection afterwards. Kafka has no equivalent.
 """
 
 import json
@@ -11,7 +11,7 @@ from harness import HERE, case
 from sql_shop import COPIED, EVERY_TYPE, IDS, PAGES, RELATIONS, STATES, TYPES, same, shop
 
 ROW = [*EVERY_TYPE.values()]
-# As text, for clients that leave it at that.
+# The text form, for clients that do not convert values.
 WORDS = [
     "7",
     "70000",
@@ -30,7 +30,7 @@ LINES = "ann\t30.00\nbob\t37.50\ncleo\t45.00\ndan\t25.00\n"
 
 
 def ask(t, line, **environment):
-    """The answers of one program."""
+    """The results of one program."""
     with shop(t) as (host, port):
         done = t.run([*line, host, port], env={**os.environ, "TZ": "UTC", **environment})
     return json.loads(done.out)
@@ -42,7 +42,7 @@ def ask_python(t, name):
 
 @case(limit=60, needs="python")
 def sql_psycopg3(t):
-    """psycopg 3: text and binary rows, parameters, a savepoint, COPY, server-side pages, mistakes, cancel."""
+    """psycopg 3: text and binary rows, parameters, a savepoint, COPY, server-side cursors, errors, cancel."""
     if t.is_kafka:
         return
     by_least = [[["ann"], ["bob"], ["cleo"], ["dan"]], [["ann"], ["bob"], ["cleo"], ["dan"]], [["bob"], ["cleo"]], []]
@@ -67,7 +67,7 @@ def sql_psycopg3(t):
 
 @case(limit=60, needs="python")
 def sql_asyncpg(t):
-    """asyncpg: everything in binary, types of parameters told by their use, cursors, COPY, a pool that cleans its sessions."""
+    """asyncpg: binary format, inferred parameter types, cursors, COPY, a pool that resets its sessions."""
     if t.is_kafka:
         return
     binary = {**EVERY_TYPE, "document": '{"a": [1, null]}'}
@@ -92,7 +92,7 @@ def sql_asyncpg(t):
 
 @case(limit=60, smoke=False, needs="python")
 def sql_psycopg2(t):
-    """psycopg 2: parameters put into the text, COPY, a named cursor, mistakes, cancel."""
+    """psycopg 2: client-side parameters, COPY, a named cursor, errors, cancel."""
     if t.is_kafka:
         return
     wanted = {
@@ -112,7 +112,7 @@ def sql_psycopg2(t):
 
 @case(limit=90, smoke=False, needs="python")
 def sql_sqlalchemy(t):
-    """SQLAlchemy 2 over both psycopgs: its inspector, a table that it reads the columns of, stream_results."""
+    """SQLAlchemy 2 over both psycopgs: the inspector, table reflection, stream_results."""
     if t.is_kafka:
         return
     kinds = "SMALLINT INTEGER BIGINT NUMERIC NUMERIC(12,_2) DOUBLE_PRECISION TEXT BOOLEAN TEXT DATE TIMESTAMP TIMESTAMP INTERVAL"
@@ -141,7 +141,7 @@ def sql_sqlalchemy(t):
 
 @case(limit=60, smoke=False, needs="python")
 def sql_pandas(t):
-    """pandas: read_sql with parameters, read_sql_table, a result in parts."""
+    """pandas: read_sql with parameters, read_sql_table, a chunked result."""
     if t.is_kafka:
         return
     wanted = {
@@ -155,7 +155,7 @@ def sql_pandas(t):
 
 @case(limit=60, smoke=False, needs="python")
 def sql_odbc(t):
-    """psqlODBC, the way of office programs: lists of tables and columns, parameters, UseDeclareFetch, mistakes, cancel."""
+    """psqlODBC, as office applications use it: table and column lists, parameters, UseDeclareFetch, errors, cancel."""
     if t.is_kafka:
         return
     wanted = {
@@ -168,7 +168,7 @@ def sql_odbc(t):
         "every type": [*ROW[:7], "1", *ROW[8:11]],
         "parameters": [["ann", "30.00"], ["cleo", "45.00"]],
         "mistakes": STATES,
-        "aborted": ["22012", "none"],  # the driver itself goes back to a savepoint
+        "aborted": ["22012", "none"],  # the driver rolls back to a savepoint
         "one by one": IDS[2:],
         "cancelled": "57014",
         "afterwards": 10,
@@ -180,7 +180,7 @@ def sql_odbc(t):
 
 @case(limit=60, smoke=False, needs="jdbc")
 def sql_jdbc(t):
-    """pgjdbc: DatabaseMetaData, a statement run until its rows come in binary, fetchSize, COPY, savepoints, cancel."""
+    """pgjdbc: DatabaseMetaData, a statement repeated until it uses binary rows, fetchSize, COPY, savepoints, cancel."""
     if t.is_kafka:
         return
     found = ask(t, t.clients.get("jdbc"))
@@ -198,7 +198,7 @@ def sql_jdbc(t):
         "procedures": [],
         "types": True,
         "every type": WORDS,
-        "every type, binary": [*WORDS[:-2], '{"1",NULL,"3"}', '{"a","b,\\"c"}'],  # the driver puts arrays into words itself
+        "every type, binary": [*WORDS[:-2], '{"1",NULL,"3"}', '{"a","b,\\"c"}'],  # the driver formats arrays itself
         "parameters": [["ann"], ["cleo"]],
         "parameters known": "date",
         "text": [["it's; DROP VIEW per_customer --", "2026-03-29"]],
@@ -213,7 +213,7 @@ def sql_jdbc(t):
 
 @case(limit=60, smoke=False, needs="node")
 def sql_node(t):
-    """node-postgres: named statements, several in one text, pg-cursor outside of a transaction, statement_timeout."""
+    """node-postgres: named statements, multiple statements, pg-cursor outside a transaction, statement_timeout."""
     if t.is_kafka:
         return
     found = ask(t, ["node", os.path.join(HERE, "clients", "sql", "with_node.js")], NODE_PATH=t.clients.get("node"))
@@ -248,7 +248,7 @@ def sql_pgx(t):
 
 @case(limit=60, smoke=False, needs="rust-tokio")
 def sql_tokio(t):
-    """tokio-postgres: everything in binary, a portal in pages, COPY, cancel."""
+    """tokio-postgres: binary format, a portal fetched in pages, COPY, cancel."""
     if t.is_kafka:
         return
     wanted = {

@@ -1,4 +1,4 @@
-"""Grafana's PostgreSQL data source: what its editor asks, and the panels of packaging/monitoring/grafana-shop.json."""
+"""Grafana's PostgreSQL data source: its editor's queries, and the panels of packaging/monitoring/grafana-shop.json."""
 
 import datetime
 import json
@@ -9,7 +9,7 @@ from harness import ROOT, case
 from sql_shop import psql
 
 NOON = datetime.datetime(2026, 3, 29, 12, tzinfo=datetime.UTC)
-# Three shoppers look at a lamp, one of them buys two.
+# Three shoppers view a lamp, and one of them buys two.
 EVENTS = [
     {
         "event": event,
@@ -22,7 +22,7 @@ EVENTS = [
     }
     for minute, (event, user) in enumerate([("view", 1), ("view", 2), ("view", 3), ("cart", 3), ("cart", 2), ("purchase", 3)])
 ]
-# Whether a schema is on the search path, which the data source asks of a text.
+# The data source's test for whether a schema is on the search path.
 ON_PATH = """quote_ident(table_schema) IN (
   SELECT CASE WHEN trim(parts[place]) = '"$user"' THEN user ELSE trim(parts[place]) END
   FROM generate_series(array_lower(string_to_array(current_setting('search_path'), ','), 1),
@@ -40,7 +40,7 @@ COLUMNS = f"""SELECT quote_ident(column_name) AS "column", data_type AS "type" F
 
 
 def as_sent(sql, begin, end, seconds):
-    """A panel's query with Grafana's macros written out, for a stretch of time and the length of a step."""
+    """A panel's query with Grafana's macros expanded for a time range and interval."""
 
     def moment(time):
         return time.strftime("'%Y-%m-%dT%H:%M:%S.%f789Z'")  # nanoseconds

@@ -62,7 +62,7 @@ def active(t, application):
 
 @case(limit=60)
 def sql_error_positions(t):
-    """psql places its caret under the mistake, also in a later statement, after non-ASCII text, and in a nested query."""
+    """psql places its caret under the error, also in a later statement, after non-ASCII text, and in a nested query."""
     if t.is_kafka:
         return
     for message in (
@@ -84,7 +84,7 @@ def sql_error_positions(t):
 
 @case(limit=60)
 def sql_protocol_negotiation(t):
-    """A client that asks for protocol 3.2 and an unknown extension is offered 3.0, as a whole version number."""
+    """A client that requests protocol 3.2 and an unknown extension is offered 3.0, as a full version number."""
     if t.is_kafka:
         return
     host, port = door(t)
@@ -139,7 +139,7 @@ def sql_read_only(t):
 
 @case(limit=60)
 def sql_settings(t):
-    """statement_timeout in each spelling; the scope of SET and SET LOCAL; settings that cannot be honoured say so."""
+    """statement_timeout in each spelling; the scope of SET and SET LOCAL; unsupported settings are reported."""
     if t.is_kafka:
         return
     for way in (

@@ -1,4 +1,4 @@
-"""Transactions as programs use them: Kafka's own tools, libraries and weir's command line, against either broker."""
+"""Transactions from Kafka's tools, client libraries and the weir command line, against either broker."""
 
 import json
 import os
@@ -20,7 +20,7 @@ def fill(t, topic, count, partition=0):
 
 
 def visible_batches(t, topic, partition=0):
-    """What a reader with read_committed gets, in its order, by Kafka's own rules."""
+    """The records that a read_committed consumer receives, in order, by Kafka's rules."""
     stable = t.list_offset(topic, -1, partition=partition, IsolationLevel=1)["Offset"]
     found, aborting, at = [], {}, 0
     while at < stable:
@@ -38,7 +38,7 @@ def visible_batches(t, topic, partition=0):
 
 
 def visible(t, topic, partition=0):
-    """Their values."""
+    """The values of the committed records."""
     return [row[3].decode() for one in visible_batches(t, topic, partition) for row in one.records()]
 
 
@@ -57,10 +57,10 @@ def make(name, title, needs):
         assert told["outcomes"] == [True, False, True, True] and told["position"] == 30, told
         assert visible(t, source + "-out") == told["visible"]
         written = [row[3] for row in read_all(t, source + "-out") if row[3].startswith(b"VALUE")]
-        assert len(written) == 40, len(written)  # the aborted ones lie there
+        assert len(written) == 40, len(written)  # including the aborted records
 
     body.__name__ = f"transactions_{name}"
-    body.__doc__ = f"{title}: read, process, write with the group's position in the transaction; an abort leaves no trace."
+    body.__doc__ = f"{title}: read, process, write with the offsets in the transaction; an abort leaves no trace."
     case(limit=60, needs=needs)(body)
 
 
@@ -72,7 +72,7 @@ make("go", "franz-go", "go")
 
 
 class Link:
-    """TransactionalMessageCopier from one topic to the next, started again as long as something is left to copy."""
+    """TransactionalMessageCopier from one topic to the next, restarted until everything is copied."""
 
     def __init__(self, t, number, source, target):
         self.t, self.source, self.target, self.moved = t, source, target, 0
@@ -107,7 +107,7 @@ class Link:
         return self.process is not None and self.process.poll() is None
 
     def look(self, there):
-        """`there`: how many records the source has."""
+        """`there` is the number of records in the source topic."""
         self.moved = len(visible(self.t, self.target))
         if self.runs() or self.moved >= there:
             return
@@ -123,14 +123,14 @@ class Link:
 
 
 def copy_in_chain(t, broker_dies=()):
-    """2,000 records over three links, each killed on its way; `broker_dies`: when the last link has written so many records."""
+    """Copies 2,000 records over three links, killing each. The broker is killed at the output counts in `broker_dies`."""
     need_transactions(t)
     count, topics = 2000, [t.topic(f"t{number}") for number in range(4)]
     for _ in range(4):
         fill(t, topics[0], count // 4)
     sent = visible(t, topics[0])
     links = [Link(t, number, topics[number], topics[number + 1]) for number in range(3)]
-    deaths = {links[0]: [300], links[1]: [500], links[2]: [200, 1200]}  # after so many records
+    deaths = {links[0]: [300], links[1]: [500], links[2]: [200, 1200]}  # after this many records
     waiting = list(broker_dies)
     try:
         while links[-1].moved < count:
@@ -163,12 +163,12 @@ def transactions_copier_chain(t):
 
 @case(limit=360, smoke=False)
 def transactions_copier_chain_over_kills(t):
-    """The same while the broker is killed twice: what it left half ended is ended, and positions belong to the data."""
+    """The same while the broker is killed twice: incomplete transactions are completed, and offsets stay consistent with data."""
     copy_in_chain(t, broker_dies=(100, 700))
 
 
 class Open:
-    """A transaction on the wire: of version 1, so that partitions are put into it by hand."""
+    """A version 1 transaction on the wire, whose partitions are added explicitly."""
 
     def __init__(self, t, name):
         self.t, self.name = t, name
@@ -243,7 +243,7 @@ def transactions_kafka_tool(t):
 
 @case(limit=60)
 def transactions_weir_produce(t):
-    """weir produce --transactional-id: so many records a transaction; one that fails leaves nothing, and those before it stay."""
+    """weir produce --transactional-id batches records into transactions; a failed one leaves nothing, and earlier ones stay."""
     need_transactions(t)
     topic, name = t.topic(), t.topic_name("id")
     lines = "".join(f"{index}\n" for index in range(25))
@@ -262,7 +262,7 @@ def transactions_weir_produce(t):
 
 @case(limit=60)
 def transactions_weir_txn(t):
-    """weir txn says who holds readers up, since when and until when, and ends it: its producer can write nothing afterwards."""
+    """weir txn shows which transaction blocks consumers, its age and timeout, and aborts it, which fences its producer."""
     need_transactions(t)
     topic, name = t.topic(partitions=2), t.topic_name("id")
     fill(t, topic, 3, partition=1)
@@ -290,12 +290,12 @@ def transactions_weir_txn(t):
 
 @case(limit=60, smoke=False, settings=("transaction.partition.verification.enable=false",))
 def transactions_weir_txn_orphan(t):
-    """A late record behind the end of its transaction holds readers for ever: weir txn abort ends it, but none that may live."""
+    """A record written after its transaction ended blocks consumers: weir txn abort ends it, but not a possibly live one."""
     need_transactions(t)
     topic, name = t.topic(), t.topic_name("id")
     one = Open(t, name)
     old = wire.now_ms() - 20 * 60 * 1000
-    assert one.write(topic, b"late", at=old) == 0  # of a partition that the coordinator was never told of
+    assert one.write(topic, b"late", at=old) == 0  # the partition was never added to the transaction
     why = json.loads(t.weir("txn", "why", f"{topic}-0", "--json").out)
     assert (why["stable"], why["held_by"]["id"], why["held_by"]["producer"]) == (0, None, one.id), why
     assert "no coordinator knows" in t.weir("txn", "why", f"{topic}-0").out
@@ -309,8 +309,8 @@ def transactions_weir_txn_orphan(t):
 
 @case(limit=120, smoke=False)
 def transactions_sql_sink(t):
-    """A transactional sink of weir sql run, killed again and again: after each transaction the topic is as the view was,
-    and a row that only comes is there once."""
+    """A transactional sink of weir sql run is killed repeatedly. After each transaction the topic matches a state of the view,
+    and each row of an append-only sink appears once."""
     need_transactions(t)
     source, target = t.topic("in", partitions=2), t.topic_name("out")
     folder = os.path.join(t.folder, f"{t.side.name}-sink")
@@ -329,7 +329,7 @@ CREATE SINK moves_out AS SELECT amount FROM transfers WITH (topic = '{target}-mo
     accounts, sent = [f"a{index}" for index in range(20)], 0
 
     def rows():
-        """What was committed, by transaction: each has an epoch of its producer."""
+        """The committed records by transaction; each transaction has its own producer epoch."""
         found = {}
         for partition in range(3):
             for one in visible_batches(t, target, partition):
@@ -361,7 +361,7 @@ CREATE SINK moves_out AS SELECT amount FROM transfers WITH (topic = '{target}-mo
     for turn in range(4):
         with Program(t, line) as program:
             program.until(
-                "the topic is there",
+                "the topic exists",
                 lambda: t.call("Metadata", 12, {"Topics": [{"Name": target}], "AllowAutoTopicCreation": False})["Topics"][0][
                     "ErrorCode"
                 ]
@@ -374,8 +374,8 @@ CREATE SINK moves_out AS SELECT amount FROM transfers WITH (topic = '{target}-mo
                 assert t.left() > 2, rows()[-1:]
                 move()
             if turn == 3:
-                program.until("all balances are there", lambda: last() == balances)
-                program.until("all moves are there", lambda: len(visible(t, target + "-moves")) >= 40 * sent)
+                program.until("all balances are written", lambda: last() == balances)
+                program.until("all moves are written", lambda: len(visible(t, target + "-moves")) >= 40 * sent)
             program.process.kill()
             program.process.wait()
     state = {}

@@ -1,15 +1,15 @@
-"""The coordinator of transactions, byte by byte: what it answers in each state, in the versions of the requests that differ."""
+"""The transaction coordinator on the wire: its responses in each state, for the request versions that differ."""
 
 import itertools
 import time
 
 from harness import case
 
-UNSETTLED = (14, 15, 16, 51)  # loading, not there yet, moved, the transaction before still ends
+UNSETTLED = (14, 15, 16, 51)  # loading, not available, not coordinator, concurrent transactions
 
 
 class Producer:
-    """A transactional producer that says each request itself. A number after its name makes another id."""
+    """A transactional producer that sends each request explicitly. A numeric suffix gives it another transactional ID."""
 
     serial = itertools.count()
 
@@ -24,7 +24,7 @@ class Producer:
         self.take(self.init(timeout=timeout))
 
     def settled(self, api, version, body, code=lambda answer: answer["ErrorCode"]):
-        """The answer behind those that say: ask again."""
+        """The first response that is not a retriable error."""
         while True:
             answer = self.t.call(api, version, body)
             if code(answer) not in UNSETTLED:
@@ -54,7 +54,7 @@ class Producer:
         return {"Transactions": [{**self.who(epoch), "VerifyOnly": verify, "Topics": named}]}
 
     def add(self, *topics, version=3, **more):
-        """Codes by partition."""
+        """The error codes by partition."""
 
         def codes(answer):
             results = answer["ResultsByTopicV3AndBelow"] if version < 4 else answer["ResultsByTransaction"][0]["TopicResults"]
@@ -80,7 +80,7 @@ class Producer:
 
 
 def in_state(t, topic, state, version):
-    """A producer whose last transaction ended so, or does in a moment; its epoch is the present one."""
+    """A producer whose last transaction has ended, or is ending, in the given state. It has the current epoch."""
     one = Producer(t)
     if state != "Empty":
         assert one.add((topic, [0]), version=3 if version < 5 else 4) == {(topic, 0): 0}
@@ -94,7 +94,7 @@ def in_state(t, topic, state, version):
 
 @case()
 def behaviour_txn_ends(t):
-    """EndTxn in each state, with the present epoch, the one before and an older one; 5 gives a new epoch, 4 does not."""
+    """EndTxn in each state, with the current, previous and an older epoch; version 5 bumps the epoch, version 4 does not."""
     topic = t.topic()
     for version, state in itertools.product((4, 5), ("Empty", "Ongoing", "CompleteCommit", "CompleteAbort")):
         one = None
@@ -106,13 +106,13 @@ def behaviour_txn_ends(t):
             gained = answer["ProducerEpoch"] - one.epoch if version == 5 and answer["ErrorCode"] == 0 else None
             t.note(f"v{version} {state} {'commit' if commit else 'abort'} {epoch}", (answer["ErrorCode"], gained))
             if answer["ErrorCode"] == 0 and (state == "Ongoing" or gained):
-                one = None  # it is in another state
+                one = None  # its state has changed
 
 
 @case()
 def behaviour_txn_partitions(t):
-    """AddPartitionsToTxn and AddOffsetsToTxn: one unknown partition keeps the others out; old epochs, wrong ids; a broker
-    verifies."""
+    """AddPartitionsToTxn and AddOffsetsToTxn: one unknown partition fails the others; stale epochs and wrong IDs; verification by
+    a broker."""
     topic = t.topic(partitions=2)
     one = Producer(t)
     t.note("unknown topic", sorted(one.add((topic, [0, 1]), ("no-such-topic", [0])).values()))
@@ -138,7 +138,7 @@ def behaviour_txn_partitions(t):
 
 @case()
 def behaviour_txn_producers(t):
-    """InitProducerId fences who was there, and ends its transaction first; who goes on after an error says who it was."""
+    """InitProducerId fences the previous producer and first aborts its transaction; a recovering producer sends its old epoch."""
     topic = t.topic()
     one = Producer(t)
     for version in range(0, 6):
@@ -158,7 +158,7 @@ def behaviour_txn_producers(t):
 
 @case()
 def behaviour_txn_lists(t):
-    """ListTransactions by state, producer, age and name; DescribeTransactions of what nobody knows."""
+    """ListTransactions by state, producer, duration and ID pattern; DescribeTransactions of an unknown ID."""
     topic = t.topic()
     states = ("Empty", "Ongoing", "CompleteCommit", "CompleteAbort")
     producers = {state: in_state(t, topic, state, 4) for state in states}

@@ -1,4 +1,4 @@
-"""A stand-in for an identity provider, on loopback: signed tokens for a client id and secret, and the keys to check them."""
+"""A mock identity provider on loopback. It issues signed tokens for a client ID and secret, and serves the signing keys."""
 
 import base64
 import http.server
@@ -23,7 +23,7 @@ def _openssl(*words, input=None):
 
 
 def make_keys(path):
-    """A fresh signing key beside `path`, and at `path` its public half as a key set."""
+    """Creates a signing key next to `path`, and writes its public key to `path` as a key set."""
     _openssl("genpkey", "-algorithm", "RSA", "-pkeyopt", "rsa_keygen_bits:2048", "-out", path + ".pem")
     modulus = bytes.fromhex(_openssl("rsa", "-in", path + ".pem", "-noout", "-modulus").decode().split("=")[1])
     name = _text(os.urandom(6))
@@ -33,7 +33,7 @@ def make_keys(path):
 
 
 def make_token(path, subject, seconds=600, audience=AUDIENCE, issuer=ISSUER):
-    """Signed with the key that make_keys(path) made."""
+    """A token signed with the key from make_keys(path)."""
     with open(path, encoding="utf-8") as file:
         name = json.load(file)["keys"][0]["kid"]
     now = int(time.time())
@@ -43,7 +43,7 @@ def make_token(path, subject, seconds=600, audience=AUDIENCE, issuer=ISSUER):
 
 
 class Provider:
-    """Serves /token and /keys until it is closed, by https with a `certificate`. The client id becomes the user."""
+    """Serves /token and /keys until closed, over HTTPS if given a `certificate`. The client ID becomes the user."""
 
     def __init__(self, keys, seconds=600, port=0, certificate=None):
         self.keys, self.seconds, self.given = keys, seconds, 0
@@ -77,7 +77,7 @@ class Provider:
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
         self.url = f"http://127.0.0.1:{self.server.server_port}"
-        self.server.handle_error = lambda *_: None  # clients may hang up
+        self.server.handle_error = lambda *_: None  # clients may disconnect
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(certificate)

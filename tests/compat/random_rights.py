@@ -1,4 +1,4 @@
-"""Random access rules for the user of a differential run: the same on both brokers."""
+"""Random ACLs for the user of a differential run, identical on both brokers."""
 
 import random
 import time
@@ -12,7 +12,7 @@ SETTINGS = [setting for setting in SECURE if not setting.startswith(("group.", "
 TOPIC, GROUP, CLUSTER, TRANSACTION = 2, 3, 4, 5
 LITERAL, PREFIXED = 3, 4
 DENY, ALLOW = 2, 3
-OPERATIONS = {  # those that Kafka takes for a kind of resource; 2 is all of them
+OPERATIONS = {  # the operations that Kafka accepts for each resource type; 2 is ALL
     TOPIC: [2, 3, 3, 4, 4, 5, 6, 7, 8, 8, 10, 11],
     GROUP: [2, 3, 3, 6, 8, 8],
     CLUSTER: [2, 5, 7, 8, 9, 10, 11, 12],
@@ -47,7 +47,7 @@ class Rights:
         }
 
     def draw(self):
-        """Other rules than before, known to both brokers."""
+        """Replaces the ACLs with new random ones on both brokers."""
         self.rules = [self.rule() for _ in range(self.rng.randrange(9))]
         for side in self.sides:
             side.admin.call("DeleteAcls", 3, {"Filters": [EVERY]})
@@ -63,8 +63,8 @@ class Rights:
         )
 
     def settle(self):
-        """A broker may hear of a rule a moment after it was made."""
+        """Waits for both brokers, which may apply an ACL shortly after its creation."""
         deadline = time.monotonic() + 5
         while self.known(self.sides[0]) != self.known(self.sides[1]):
-            assert time.monotonic() < deadline, "the brokers have different rules"
+            assert time.monotonic() < deadline, "the brokers have different ACLs"
             time.sleep(0.01)

@@ -1,4 +1,4 @@
-"""A few sales that every SQL client is asked about, and what all of them must find. PostgreSQL gives the same answers."""
+"""The sales data that every SQL client queries, and the expected results. PostgreSQL returns the same results."""
 
 import contextlib
 import json
@@ -29,7 +29,7 @@ RECORDS = [
     for number in range(1, 11)
 ]
 
-# The row of every_type as Python's clients tell it (clients/sql/questions.py), by column.
+# The row of every_type as Python clients report it (clients/sql/questions.py), by column.
 EVERY_TYPE = {
     "small": 7,
     "whole": 70000,
@@ -67,7 +67,7 @@ TYPES = {
     "numbers": "_int4",
     "texts": "_text",
 }
-# Of the mistakes in clients/sql/questions.py.
+# The SQLSTATEs of the invalid queries in clients/sql/questions.py.
 STATES = ["42703", "42P01", "42883", "42601", "22012", "22P02", "22003", "42704", "42803", "42702", "21000"]
 COPIED = "customer,worth,nothing\nann,30.00,\nbob,37.50,\ncleo,45.00,\ndan,25.00,\n"
 IDS = list(range(1, 11))
@@ -75,7 +75,7 @@ PAGES = [IDS[0:4], IDS[4:8], IDS[8:10]]
 
 
 def door(t):
-    """Where the broker's log says that SQL clients connect."""
+    """The address of the SQL listener, from the broker's log."""
 
     def listeners():
         with open(os.path.join(t.side.folder, "weir.log"), encoding="utf-8") as log:
@@ -92,7 +92,7 @@ def psql(t, *words, **options):
 
 @contextlib.contextmanager
 def shop(t):
-    """The relations, with all sales counted; gives host and port."""
+    """Creates the relations, waits until all sales are counted, and returns the host and port."""
     topic = t.topic("sales")
     t.kcat("-P", "-t", topic, input="\n".join(map(json.dumps, RECORDS)))
     psql(t, "-q", "-v", "ON_ERROR_STOP=1", input=SETUP.replace("TOPIC", topic))
@@ -104,7 +104,7 @@ def shop(t):
 
 
 def same(found, wanted):
-    """Fails with the first answer that is not the wanted one."""
+    """Fails at the first result that differs from the expected one."""
     assert found.keys() == wanted.keys(), found.keys() ^ wanted.keys()
     for question, answer in wanted.items():
         assert found[question] == answer, f"{question}: {found[question]} instead of {answer}"

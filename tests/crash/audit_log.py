@@ -1,4 +1,4 @@
-"""The audit log where no change may be missing in it (weir.audit.required), on disks that are full or lose their power."""
+"""The required audit log (weir.audit.required) on disks that fill up or lose power."""
 
 import contextlib
 import json
@@ -18,7 +18,7 @@ WRITERS = 3
 
 
 def audited_broker(context, disk):
-    """It has a listener where clients log in, so that there is an audit log; the test comes by the other one."""
+    """A broker with a SASL listener, which enables the audit log. The test uses the other listener."""
     port = machine.free_port()
     asking = f"SASL_PLAINTEXT://127.0.0.1:{port + 3}"
     settings = [
@@ -40,14 +40,14 @@ def audit(broker, *words):
 
 
 def created(broker):
-    """The topics whose creation the log knows, once it was found whole."""
+    """Verifies the audit log and returns the topics whose creation it records."""
     audit(broker, "verify")
     entries = map(json.loads, audit(broker, "--since", "beginning", "--json").splitlines())
     return {entry["to"].removeprefix("topic ") for entry in entries if entry["outcome"] == "done"}
 
 
 def define_source(broker):
-    """Empty, or why SQL refused it."""
+    """Empty on success, otherwise the SQL error."""
     sql = "CREATE SOURCE early (a int) WITH (topic = 'before', format = 'json')"
     line = [broker.program, "sql", "--data-dir", broker.data, "-c", sql]
     done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_LIMIT, check=False)
@@ -55,7 +55,7 @@ def define_source(broker):
 
 
 def create(broker, name):
-    """The error, and after how many seconds it came."""
+    """Returns the error and the elapsed seconds."""
     connection, began = Connection(broker.port, 60), time.monotonic()
     error = connection.create_topic(name, timeout=30000)
     connection.close()
@@ -64,15 +64,15 @@ def create(broker, name):
 
 @case(limit=200)
 def changes_on_a_full_disk(context):
-    """The disk takes no records: changes are refused, topics are read; with space they are made again, and the log is whole."""
+    """On a full disk changes are rejected and topics stay readable; with free space changes resume and the log verifies."""
     disk = context.disk(256)
     broker = audited_broker(context, disk)
     broker.start()
     broker.make_topic("before")
-    ballast = disk.fill(leave=8 << 20)  # within the reserve: metadata has room, records have none
+    ballast = disk.fill(leave=8 << 20)  # within the reserve: metadata can be written, records cannot
     until = time.monotonic() + 30
-    while (refused := create(broker, f"early-{until - time.monotonic():.3f}"))[0] == 0:  # it looks at the disk now and then
-        assert time.monotonic() < until, "changes are made while the log takes no records"
+    while (refused := create(broker, f"early-{until - time.monotonic():.3f}"))[0] == 0:  # free space is checked periodically
+        assert time.monotonic() < until, "changes succeed while the audit log cannot be written"
     assert refused[0] == POLICY_VIOLATION, refused
     error, took = create(broker, "late")
     assert error == POLICY_VIOLATION and took < 2, f"the second one: error {error} after {took:.1f} s"
@@ -84,18 +84,16 @@ def changes_on_a_full_disk(context):
     os.unlink(ballast)
     began = time.monotonic()
     while create(broker, "after")[0] != 0:
-        assert time.monotonic() < began + 60, f"changes are refused with space: {broker.last_words()}"
+        assert time.monotonic() < began + 60, f"changes are rejected despite free space: {broker.last_words()}"
         time.sleep(0.1)
     assert define_source(broker) == ""
     assert {"before", "after"} <= created(broker)
-    return (
-        f"refused after {refused[1]:.1f} s, then after {took:.2f} s; made {time.monotonic() - began:.1f} s after there was space"
-    )
+    return f"rejected after {refused[1]:.1f} s, then after {took:.2f} s; resumed {time.monotonic() - began:.1f} s after cleanup"
 
 
 @case(limit=60)
 def power_cut_of_changes(context):
-    """Power cuts while topics are made: each that was acknowledged is in the audit log, and that is whole."""
+    """Power failures during topic creation: the audit log verifies and has every acknowledged change."""
     disk = context.disk(512)
     broker = audited_broker(context, disk)
     broker.start()
@@ -122,4 +120,4 @@ def power_cut_of_changes(context):
         missing = set(made) - created(broker)
         assert not missing, f"{len(missing)} of {len(made)} acknowledged changes are not in the audit log: {sorted(missing)[:5]}"
     assert made, "nothing was acknowledged"
-    return f"{context.rounds * 3} power cuts, {len(made)} changes acknowledged, all in the log"
+    return f"{context.rounds * 3} power failures, {len(made)} changes acknowledged, all in the log"

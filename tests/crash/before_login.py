@@ -1,4 +1,4 @@
-"""Clients that have not said who they are, and do not mean to."""
+"""Clients that connect and never authenticate."""
 
 import contextlib
 import multiprocessing
@@ -18,14 +18,14 @@ MEMORY_KIB, CONNECTIONS = 512 << 10, 4000
 
 
 def log_in(connection, name="well", password="of-well"):
-    """The error of a login by PLAIN."""
+    """Returns the error code of a PLAIN authentication."""
     assert connection.call(SASL_HANDSHAKE, 1, string("PLAIN")).take("h") == 0
     message = f"\0{name}\0{password}".encode()
     return connection.call(SASL_AUTHENTICATE, 0, struct.pack(">i", len(message)) + message).take("h")
 
 
 class Crowd:
-    """A process whose threads bother the broker until they are told to stop."""
+    """A process whose threads put load on the broker until they are stopped."""
 
     def __init__(self, port, habits):
         self.over, self.wrong = multiprocessing.Event(), multiprocessing.SimpleQueue()
@@ -49,14 +49,14 @@ class Crowd:
                 return
 
     def stop(self):
-        """What went wrong."""
+        """Returns the errors."""
         self.over.set()
         self.process.join()
         return [] if self.wrong.empty() else [self.wrong.get()]
 
 
 def silent(port):
-    """Always more connections than may wait."""
+    """Keeps more connections open than may be unauthenticated."""
     links = open_many(port, CONNECTIONS // 2, lambda index: b"")
     time.sleep(0.5)
     for link in links:
@@ -64,7 +64,7 @@ def silent(port):
 
 
 def slow(port):
-    """Frames as large as they may be, without their last byte."""
+    """Sends frames of the maximum size without their last byte."""
     size = (16 << 10) - 4
     frame = struct.pack(">ihhih", size, 18, 0, 1, -1) + bytes(size - 11)
     links = open_many(port, 500, lambda index: frame)
@@ -74,7 +74,7 @@ def slow(port):
 
 
 def flooding(port):
-    """A frame larger than any login, as fast as it is taken."""
+    """Sends a frame larger than any SASL message, as fast as the broker reads it."""
     with socket.create_connection(("127.0.0.1", port), 5) as link:
         link.sendall(struct.pack(">ihhih", 50 << 20, 17, 1, 1, -1))
         while True:
@@ -90,23 +90,23 @@ def guessing(port):
 
 
 def write_one(port, until):
-    """Logs in and writes a record; tries again at once when its connection is closed, as clients do."""
+    """Authenticates and writes a record, retrying immediately on disconnect as clients do."""
     tries = 0
     while True:
         tries += 1
         try:
             connection = Connection(port)
-            assert log_in(connection) == 0, "who knows the password is refused"
+            assert log_in(connection) == 0, "a valid password was rejected"
             assert connection.produce("well", [(0, batch([b"x" * 100]))])[0][1] == 0
             connection.close()
             return tries
         except Gone:
-            assert time.monotonic() < until, f"nobody is let in after {tries} tries"
+            assert time.monotonic() < until, f"authentication failed after {tries} attempts"
 
 
 @case(limit=90)
 def crowds_before_login(context):
-    """Silent, slow, flooding and guessing clients: below 512 MiB in all, while others log in and write within a second."""
+    """With idle, slow, flooding and guessing clients, memory stays below 512 MiB and others log in and write within a second."""
     port = machine.free_port()
     asking = port + 3
     broker = context.broker(
@@ -135,7 +135,7 @@ def crowds_before_login(context):
     assert not wrong, wrong
     times.sort()
     assert broker.alive(), broker.last_words()
-    assert most < MEMORY_KIB, f"the broker took {most >> 10} MiB"
+    assert most < MEMORY_KIB, f"the broker used {most >> 10} MiB"
     assert times[-1] < 1, f"a login took {times[-1]:.2f} s"
     lines = broker.log().count("\n")
     assert lines < 400, f"{lines} log lines"

@@ -1,4 +1,4 @@
-"""A compacted table that is written all the time: whatever happens to its broker, it says what was written last."""
+"""A compacted table under constant writes keeps the last value of each key, whatever happens to its broker."""
 
 import glob
 import os
@@ -16,18 +16,18 @@ PAUSE = 0.01  # between two requests
 
 
 def settings(megabytes_per_second):
-    """Compaction looks for work all the time, and takes a while for it."""
+    """Options that make compaction run continuously and slowly."""
     return ["log.cleaner.backoff.ms=0", f"log.cleaner.io.max.bytes.per.second={megabytes_per_second}000000"]
 
 
 class Table(threading.Thread):
-    """One writer. Each value is the number of its write; what was not acknowledged may count or not."""
+    """A single writer. Each value is the number of its write; an unacknowledged write may or may not have happened."""
 
     def __init__(self, port, seed):
         super().__init__(daemon=True)
         self.port, self.random = port, random.Random(seed)
         self.number, self.acknowledged = 0, 0
-        self.possible = {}  # key: what it may stand for, None for a deletion
+        self.possible = {}  # key: its possible values, None for a deletion
         self.stopping, self.held, self.resting = threading.Event(), threading.Event(), threading.Event()
 
     def step(self, connection):
@@ -43,7 +43,7 @@ class Table(threading.Thread):
         if connection.produce("table", [(0, data)])[0][1]:
             time.sleep(0.05)
             return
-        for key, value in rows:  # of a key that is there twice the last one counts
+        for key, value in rows:  # the last of duplicate keys wins
             self.possible[key] = [value]
         self.acknowledged += len(rows)
 
@@ -64,9 +64,9 @@ class Table(threading.Thread):
                 time.sleep(0.02)
 
     def check(self):
-        """Reads all of it while nothing is written; how many records there are."""
+        """Pauses the writer, verifies the whole table, and returns the number of records."""
         self.held.set()
-        assert self.resting.wait(30), "the writer does not come to rest"
+        assert self.resting.wait(30), "the writer did not pause"
         connection = Connection(self.port)
         at, end = (connection.offsets("table", [0], which)[0][1] for which in (-2, -1))
         found, count = {}, 0
@@ -88,7 +88,7 @@ class Table(threading.Thread):
 
 
 def marked(broker):
-    """Files of an exchange that is under way."""
+    """The temporary files of a segment swap in progress."""
     names = [
         name
         for kind in ("cleaned", "swap")
@@ -98,10 +98,10 @@ def marked(broker):
 
 
 def goes_on(broker, seconds=60):
-    """Until two more passes have ended."""
+    """Waits until two more compaction passes have completed."""
     before, until = broker.metric("weir_cleaner_passes_total"), time.monotonic() + seconds
     while broker.metric("weir_cleaner_passes_total") < before + 2:
-        assert time.monotonic() < until, f"it is not compacted: {broker.last_words()}"
+        assert time.monotonic() < until, f"compaction did not run: {broker.last_words()}"
         time.sleep(0.05)
 
 
@@ -125,7 +125,7 @@ def begin(context, broker):
 
 @case(limit=30, smoke=2)
 def kill_while_compacting(context):
-    """kill -9 while a table is compacted: it says what was written last, and compaction goes on."""
+    """kill -9 during compaction: the table keeps the last values, and compaction resumes."""
     broker = context.broker(os.path.join(context.folder, "data"), settings(30))
     table = begin(context, broker)
     chance, seen = random.Random(context.seed), {"cleaned": 0, "swap": 0}
@@ -141,18 +141,18 @@ def kill_while_compacting(context):
         broker.await_topic("table", 1)
         table.check()
         goes_on(broker)
-    assert sum(seen.values()) > 0, "no kill struck compaction"
+    assert sum(seen.values()) > 0, "no kill interrupted compaction"
     count = table.check()
     assert broker.stop() == 0 and "cannot compact" not in broker.log(), broker.last_words()
     return (
-        f"{context.rounds} kills, {seen['cleaned']} beside a segment being written, {seen['swap']} beside one being "
+        f"{context.rounds} kills, {seen['cleaned']} with a segment being written, {seen['swap']} with one being "
         f"exchanged; {table.acknowledged} written, {count} left, 0 lost"
     )
 
 
 @case(limit=180)
 def disk_full_while_compacting(context):
-    """Not a byte left while a table is compacted: nothing is lost, and compaction goes on by itself when there is space."""
+    """The disk fills during compaction: no record is lost, and compaction resumes automatically when space is freed."""
     disk = context.disk(256)
     broker = context.broker(os.path.join(disk.place, "data"), [*settings(6), "weir.disk.reserve.bytes.max=0"])
     table = begin(context, broker)
@@ -163,7 +163,7 @@ def disk_full_while_compacting(context):
         if "cannot compact" in broker.log():
             break
         assert time.monotonic() < until, "compaction was never short of space"
-        os.unlink(ballast)  # it had nothing to do just then
+        os.unlink(ballast)  # compaction was idle at that moment
         time.sleep(1)
     table.check()
     os.unlink(ballast)

@@ -1,12 +1,12 @@
-// Asks Apache Kafka's own authorizer random questions about random access rules, and prints rules, questions and answers:
+// Runs random authorization checks against random ACLs in Apache Kafka's authorizer, and prints the ACLs, checks and results:
 //
-//   java -cp 'libs/*' AccessQuestions.java SEED WORLDS QUESTIONS      for each world its rules, then QUESTIONS questions
+//   java -cp 'libs/*' AccessQuestions.java SEED WORLDS QUESTIONS      for each world its ACLs, then QUESTIONS checks
 //
 //   world ALLOWS_WITHOUT_RULE
-//   rule TYPE NAME PATTERN PRINCIPAL HOST OPERATION PERMISSION        the numbers of Kafka's protocol
+//   rule TYPE NAME PATTERN PRINCIPAL HOST OPERATION PERMISSION        Kafka's wire values
 //   ask PRINCIPAL HOST TYPE NAME OPERATION ANSWER                     1: allowed
 //
-// Names begin behind "*" in ASCII: with one before it Kafka's authorizer answers wrongly, or not at all.
+// Names sort after "*" in ASCII. With a name that sorts before it, Kafka's authorizer returns a wrong result or none.
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -70,7 +70,7 @@ public class AccessQuestions {
       final Map<Uuid, StandardAcl> rules = new HashMap<>();
       for (int i = random.nextInt(40); i > 0; --i) {
         final StandardAcl rule = rule(random);
-        if (rules.containsValue(rule)) continue;  // each is there once
+        if (rules.containsValue(rule)) continue;  // no duplicates
         rules.put(new Uuid(1, i), rule);
         out.append("rule ").append(rule.resourceType().code()).append(' ').append(rule.resourceName()).append(' ')
             .append(rule.patternType().code()).append(' ').append(rule.principal()).append(' ').append(rule.host()).append(' ')

@@ -1,4 +1,4 @@
-# The simulator's program: scenarios, clients that speak wire bytes, checkers. See docs/internals/simulator.md.
+# The simulator: scenarios, wire-protocol clients and checkers. See docs/internals/simulator.md.
 file(GLOB sources CONFIGURE_DEPENDS *.cc checkers/*.cc)
 list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
 add_executable(weir_sim ${sources})
@@ -14,7 +14,7 @@ target_include_directories(weir_sim_checkers_test PRIVATE ${CMAKE_CURRENT_SOURCE
 target_link_libraries(weir_sim_checkers_test PRIVATE weir_base GTest::gtest_main Threads::Threads)
 add_test(NAME sim_checkers COMMAND weir_sim_checkers_test)
 
-# Sanitizers take an order of magnitude: fewer seeds there.
+# Sanitizer builds are an order of magnitude slower, so they run fewer seeds.
 if(WEIR_SANITIZE)
   set(seeds 40)
   set(group_seeds 15)
@@ -28,7 +28,7 @@ else()
   set(cluster_seeds 80)
   set(chain_seeds 40)
   set(views_seeds 60)
-  set(reach --reach)  # so many seeds come by everything that makes them worth running; those of groups by all but a rare one
+  set(reach --reach)  # this many seeds reach every coverage point; the groups scenario misses a rare one
 endif()
 add_test(NAME sim_determinism COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/determinism.sh $<TARGET_FILE:weir_sim> --seeds 5)
 add_test(NAME sim_journal COMMAND weir_sim --scenario journal --seeds ${seeds} ${reach})

@@ -1,6 +1,6 @@
-// Scenario "chains": one node of Weir; producers, and copiers that carry their records on to a second and a third topic by
-// transactions, while the broker crashes, is stopped, cut off and paused, and copiers crash or are replaced while they are held
-// up. Beside them a producer whose requests come late.
+// Scenario "chains": one Weir node, producers, and copiers that transactionally copy the records to a second and a third topic.
+// The broker is crashed, stopped, partitioned and paused, and copiers crash or are replaced while stalled. A further producer
+// sends delayed requests.
 #include "chain_scenario.h"
 
 #include <algorithm>
@@ -69,7 +69,7 @@ class ChainRun {
   }
 
  private:
-  // Two machines, so that a successor can take over the id of a copier that is only held up.
+  // Two machines, so that a successor can take over the transactional ID of a copier that is only stalled.
   struct Slot {
     const CopyJob* job = nullptr;
     std::string id;
@@ -181,8 +181,7 @@ class ChainRun {
       for (const auto& slot : slots_) ensure(*slot);
       return late_.stopped && std::ranges::all_of(writers_, [](const auto& writer) { return writer->stopped; });
     };
-    if (!run_until(have_stopped, kChainCalmMax))
-      return stuck("a producer still waits for an answer three minutes after the last accident");
+    if (!run_until(have_stopped, kChainCalmMax)) return stuck("a producer has no response three minutes after the last fault");
     read_orders();
     const auto have_arrived = [this] {
       for (const auto& slot : slots_) ensure(*slot);
@@ -191,15 +190,15 @@ class ChainRun {
     if (!run_until(have_arrived, kChainCalmMax)) {
       const auto missing = std::ranges::find_if(orders_, [this](ValueId value) { return !shipped_.has_seen(value); });
       if (missing != orders_.end())
-        stuck(fmt::format("{} has not come to the end of the chain in three minutes", missing->text()));
+        stuck(fmt::format("{} has not reached the end of the chain in three minutes", missing->text()));
     }
-    // What was left open is aborted by its timeout; then nothing may hold readers back.
+    // Open transactions are aborted by their timeout; after that nothing may block consumers.
     run_until([] { return false; }, 15s);
     const auto at_end = [this] {
       const auto all = [](const std::vector<bool>& partitions) { return std::ranges::all_of(partitions, std::identity()); };
       return all(late_reader_.at_end) && all(shipped_reader_.at_end);
     };
-    if (!run_until(at_end, kChainCalmMax)) stuck("an open transaction holds readers back three minutes after the last accident");
+    if (!run_until(at_end, kChainCalmMax)) stuck("an open transaction blocks consumers three minutes after the last fault");
   }
 
   void read_orders() {
@@ -211,11 +210,11 @@ class ChainRun {
       };
       auto read = once();
       if (read && !*read && read->error().code() == ErrorCode::kKafkaStorageError) {
-        broker_->disk_failed();  // before the calm, and nobody had heard of it
+        broker_->disk_failed();  // it failed before the faults ended, but was not noticed
         world_.run_for(kCopierDownMax);
         read = once();
       }
-      if (!read) return stuck("the log cannot be read in the three minutes after the last accident");
+      if (!read) return stuck("the log cannot be read within three minutes of the last fault");
       if (!*read) return orders().violate("final-read", read->error().describe());
       orders().partitions[i]->final_read((*read)->start, (*read)->records);
       for (const Placed& placed : (*read)->records) orders_.push_back(placed.value);
@@ -233,7 +232,7 @@ class ChainRun {
     if (violation() != nullptr) return;
     SimNode& machine = world_.add_node("investigator");
     const auto open = world_.try_run(machine, open_transactions(machine.environment(), broker_->endpoint()), kChainCalmMax);
-    if (violation() == nullptr) orders().violate("liveness", fmt::format("{}; open: {}", what, open.value_or("nobody answers")));
+    if (violation() == nullptr) orders().violate("liveness", fmt::format("{}; open: {}", what, open.value_or("no response")));
   }
   // "copier-1 Ongoing in checked-0 orders-1".
   static runtime::Task<std::string> open_transactions(runtime::Environment env, runtime::Endpoint broker) {
@@ -256,7 +255,7 @@ class ChainRun {
     co_return text.empty() ? "no transaction" : text;
   }
 
-  std::vector<std::unique_ptr<Topic>> topics_;  // of the chain, then the late writer's
+  std::vector<std::unique_ptr<Topic>> topics_;  // the chain's topics, then the late writer's
   std::vector<std::unique_ptr<CopyJob>> jobs_;
   std::vector<std::unique_ptr<Writer>> writers_;
   std::vector<std::unique_ptr<Slot>> slots_;
@@ -267,7 +266,7 @@ class ChainRun {
   CommittedReader shipped_reader_;
   CommittedReader late_reader_;
   std::unique_ptr<BrokerNode> broker_;
-  SimWorld world_;  // after what its tasks point to
+  SimWorld world_;  // declared after the state that its tasks use
   std::vector<SimNode*> clients_;
   bool is_calm_ = false;
 };

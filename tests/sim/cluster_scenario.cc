@@ -1,10 +1,10 @@
-// Scenario "cluster": three nodes of Weir, whole, that found one another by --join; idempotent producers and consumers that
-// follow the leader, while nodes lose power, one or two at once, die, are cut off, paused, stopped and started.
+// Scenario "cluster": three complete Weir nodes joined with --join, idempotent producers, and consumers that follow the leader.
+// Nodes lose power (one or two at once), crash, and are partitioned, paused, stopped and restarted.
 //
-// Two at once lose only what the third has, if it is let alone until the others have it again: so long the next accident waits. A
-// node that comes back without a clean stop counts as one that lost something, also when only its process had died.
+// After two nodes fail together, the third may hold the only copy of some records, so the next fault waits until they are
+// replicated again. A node that restarts without a clean shutdown is treated as having lost data, even if only its process died.
 //
-// With every fifth seed the nodes speak TLS with each other: the first one invites the others.
+// With every fifth seed the nodes use TLS between them, and the first one invites the others.
 #include "cluster_scenario.h"
 
 #include "chaos.h"
@@ -29,18 +29,18 @@ namespace {
 constexpr int kNodes = 3;
 constexpr uint16_t kBrokerPort = 9092;
 constexpr uint16_t kControllerPort = 9093;
-constexpr uint16_t kNodesPort = 9094;  // of brokers among themselves, where they speak TLS
+constexpr uint16_t kNodesPort = 9094;  // the inter-broker TLS listener
 constexpr uint64_t kSecureEvery = 5;   // seeds
 constexpr int kTopics = 2;
-constexpr Duration kMeet = 10s;       // in which three nodes become a cluster
-constexpr Duration kStorm = 60s;      // of accidents
-constexpr Duration kRecovered = 12s;  // after an accident; the next one waits for longer while a copy is not whole
-constexpr Duration kNoticed = 11s;    // after a node is gone; power fails at the others once they count on it no more
+constexpr Duration kMeet = 10s;       // for three nodes to form a cluster
+constexpr Duration kStorm = 60s;      // the duration of fault injection
+constexpr Duration kRecovered = 12s;  // between faults; longer while a replica is out of sync
+constexpr Duration kNoticed = 11s;    // until a lost node is fenced; the others lose power after that
 constexpr Duration kLook = 500ms;
 constexpr Duration kDownMax = 3s;
 constexpr Duration kWait = 180s;
 
-// One machine, and the node on it while it is up.
+// One machine, and its node while it is up.
 class Member {
  public:
   Member(SimWorld& world, int id) : world_(world), id_(id), machine_(world.add_node(fmt::format("n{}", id))) {}
@@ -59,9 +59,9 @@ class Member {
     if (!secret_.empty()) speak_tls(options);
     machine_.spawn(&Member::run, machine_.environment(), std::move(options), this, stop_->token());
   }
-  // From the first boot on.
+  // Runs from the first boot.
   void speak_tls_by(const auth::Secret& secret) { secret_ = secret; }
-  // As `weir cluster invite` does it.
+  // Like `weir cluster invite`.
   static Task<auth::Secret> invite(Environment env) {
     const auto authority = co_await tls::CertificateAuthority::open(env, std::string(kStateDir), "n1");
     WEIR_ASSERT(authority.has_value());
@@ -86,7 +86,7 @@ class Member {
  private:
   static constexpr std::string_view kStateDir = "/state";
 
-  // Clients of the scenario go on in the clear, by their own listener.
+  // The scenario's clients keep using their own plaintext listener.
   void speak_tls(node::NodeOptions& options) const {
     const runtime::Endpoint among{machine_.name(), kNodesPort};
     auto& listeners = options.server.listeners;
@@ -112,13 +112,13 @@ class Member {
   int id_;
   SimNode& machine_;
   std::unique_ptr<runtime::StopSource> stop_;
-  auth::Secret secret_;  // none: nodes speak in the clear
+  auth::Secret secret_;  // empty: nodes use plaintext
 };
 
-// Who has a topic's whole log, as its leader says.
+// The brokers that have a topic's whole log, according to its leader.
 struct InSync {
   Topic* topic = nullptr;
-  std::vector<BrokerId> brokers = {};  // none while nobody says it
+  std::vector<BrokerId> brokers = {};  // empty while no leader responds
 };
 
 Task<void> watch_in_sync(Environment env, InSync* known) {
@@ -168,7 +168,7 @@ class ClusterRun {
   }
 
  private:
-  // A failed sync takes a log directory offline until a restart: that is another scenario's.
+  // A failed sync takes a log directory offline until a restart; another scenario covers that.
   static runtime::SimOptions calm_disks(runtime::SimOptions options) {
     options.disk.sync_error_ppm = 0;
     return options;
@@ -206,7 +206,7 @@ class ClusterRun {
     });
   }
 
-  // Whether it takes longer than others.
+  // Returns whether recovery from this fault takes longer than usual.
   bool happen() {
     Member& one = *members_[accident_.below(kNodes)];
     Member& other = *members_[accident_.below(kNodes)];
@@ -265,16 +265,16 @@ class ClusterRun {
     const uint64_t before = acknowledged();
     world_.run_until_true([&] { return violation() != nullptr || acknowledged() > before; }, kWait);
     if (violation() != nullptr) return;
-    if (acknowledged() == before) return violate("nothing is acknowledged in the three minutes after the last accident");
+    if (acknowledged() == before) return violate("nothing is acknowledged within three minutes of the last fault");
     if (openssl_) world_.reached("cluster: nodes knew each other by certificates");
     if (accidents_) world_.reached("cluster: acknowledged across the loss of a broker");
     for (const auto& writer : writers_) writer->stop = true;
     const auto stopped = [&] { return std::ranges::all_of(writers_, [](const auto& writer) { return writer->stopped; }); };
     world_.run_until_true([&] { return violation() != nullptr || stopped(); }, kWait);
-    if (violation() == nullptr && !stopped()) violate("a producer still waits three minutes after the last accident");
+    if (violation() == nullptr && !stopped()) violate("a producer has no response three minutes after the last fault");
   }
 
-  // From whoever leads after each node in turn was lost once more.
+  // Read from the leaders after each node has failed once more.
   void read_everything() {
     SimNode& machine = world_.add_node("auditor");
     for (const auto& member : members_) {
@@ -283,7 +283,7 @@ class ClusterRun {
       world_.run_for(kDownMax);
       for (const auto& topic : topics_) {
         const auto left = world_.try_run(machine, read_patiently(machine.environment(), topic.get()), kWait);
-        if (!left) return violate("a log cannot be read in the three minutes after the last restart");
+        if (!left) return violate("a log cannot be read within three minutes of the last restart");
         topic->partitions[0]->final_read(left->start, left->records);
         if (violation() != nullptr) return;
       }
@@ -312,7 +312,7 @@ class ClusterRun {
   }
   void violate(const char* what) { topics_.front()->violate("liveness", what); }
 
-  std::optional<tls::SeededRandom> openssl_;  // where nodes speak TLS
+  std::optional<tls::SeededRandom> openssl_;  // set when nodes use TLS
   std::vector<std::unique_ptr<Topic>> topics_;
   std::vector<std::unique_ptr<Writer>> writers_;
   std::vector<std::unique_ptr<Reader>> readers_;
@@ -320,9 +320,9 @@ class ClusterRun {
   std::vector<std::unique_ptr<Member>> members_;
   bool is_calm_ = false;
   bool accidents_ = false;
-  SimWorld world_;  // after what its tasks point to
+  SimWorld world_;  // declared after the state that its tasks use
   Prng accident_;
-  bool never_syncs_;  // the planted bug: copies count as far as they are written, also where few are left
+  bool never_syncs_;  // the planted bug: replicas count unsynced records even when few are left
 };
 
 }  // namespace

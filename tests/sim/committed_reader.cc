@@ -27,7 +27,7 @@ Task<void> read_committed(Environment env, CommittedReader* reader) {
     const auto batch = co_await consumer.poll({Deadline::at(env.executor.now() + kReadFor), {}});
     if (!batch) {
       env.log.debug("committed reader: {}", batch.error().describe());
-      // The partition rests until it is assigned again.
+      // The partition is paused until it is assigned again.
       if (const auto& failed = consumer.failed()) {
         const auto position = consumer.position(failed->topic, failed->index);
         begin_at(failed->index, position ? client::Start{client::Start::Kind::kOffset, position->value()} : client::Start{});

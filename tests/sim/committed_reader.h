@@ -1,4 +1,4 @@
-// Reads a topic as consumers of committed records do, with our own client, from the beginning and on.
+// Consumes a topic from the beginning with read_committed, using Weir's client.
 #pragma once
 
 #include "checkers/committed_history.h"
@@ -9,7 +9,7 @@ namespace weir::sim {
 struct CommittedReader {
   const Topic* topic = nullptr;
   CommittedHistory* history = nullptr;
-  std::vector<bool> at_end = {};  // by partition: a broker says that nothing lies behind what was read
+  std::vector<bool> at_end = {};  // per partition: the broker reported no further records
 };
 
 runtime::Task<void> read_committed(runtime::Environment env, CommittedReader* reader);

@@ -49,7 +49,7 @@ class Copier {
     return options;
   }
 
-  // One membership, from where the group stands. After any error another one begins: then nothing that was read can be left out.
+  // One group membership, from the committed offsets. Any error starts a new one, so no consumed record is skipped.
   Task<void> live() {
     client::ClientOptions connection;
     connection.bootstrap = {job_.from->broker};

@@ -1,5 +1,5 @@
-// Reads a topic in a consumer group and writes each record to another one, exactly once: the positions go with the records, in
-// one transaction. By our own client, the code that people run.
+// Copies a topic to another exactly once: it consumes in a group and commits the offsets in the same transaction as the records.
+// It uses Weir's production client.
 #pragma once
 
 #include <functional>
@@ -10,12 +10,12 @@ namespace weir::sim {
 
 struct CopyJob {
   const Topic* from = nullptr;
-  const Topic* to = nullptr;  // with as many partitions
+  const Topic* to = nullptr;  // has the same number of partitions
   std::string group;
   std::function<void(const char* point)> reached;
 };
 
-// Until somebody else has the transactional id `id`; then `*runs` is false.
+// Runs until another producer takes the transactional ID `id`, then sets `*runs` to false.
 runtime::Task<void> copy_exactly_once(runtime::Environment env, const CopyJob* job, std::string id, bool* runs);
 
 }  // namespace weir::sim

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Property: one seed gives one fingerprint in any process, wherever the loader puts it. Fails when an address, a hash order,
-# uninitialised memory or the environment decides anything.
+# Property: a seed gives the same fingerprint in every process, at any load address. Fails if the run depends on an address, hash
+# order, uninitialized memory or the environment.
 #   determinism.sh WEIR_SIM [ARGUMENT]...
 set -euo pipefail
 program="$1"

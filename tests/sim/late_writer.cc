@@ -31,7 +31,7 @@ constexpr unsigned kLateProducePercent = 30;
 constexpr unsigned kLateEndPercent = 30;
 constexpr unsigned kGiveUpPercent = 50;
 
-// Sends `request` over a connection of its own, some time after it was made.
+// Sends `request` on its own connection, after a delay.
 template <typename Request>
 Task<void> send_late(Environment env, Topic* topic, Request request, Duration late, int16_t version_max) {
   Uuid topic_id;
@@ -40,7 +40,7 @@ Task<void> send_late(Environment env, Topic* topic, Request request, Duration la
   client->raise(Request::kApiKey, version_max);
   client->cap(Request::kApiKey, version_max);
   (void)co_await sleep_until(env.executor, env.executor.now() + late);
-  (void)co_await client->call(std::move(request));  // whatever the answer is
+  (void)co_await client->call(std::move(request));  // the response is ignored
 }
 
 class Writing {
@@ -80,7 +80,7 @@ class Writing {
     co_return true;
   }
 
-  // With a new epoch whatever was open is aborted.
+  // A new epoch aborts any open transaction.
   Task<bool> take_id() {
     if (is_known_) co_return true;
     protocol::InitProducerIdRequest request;
@@ -95,16 +95,16 @@ class Writing {
     co_return true;
   }
 
-  // False when the connection, or what is known of the producer, has to be made anew.
+  // Returns false if the connection or the producer state must be recreated.
   Task<bool> step() {
-    // After a late part there is time for it to arrive before the next epoch begins.
+    // Leave time for a delayed request to arrive before the next epoch begins.
     const Duration pause =
         runtime::sample_delay(draw_, 0ns, kTransactionPause) + (std::exchange(waits_for_late_, false) ? some_time() : 0ns);
     (void)co_await sleep_until(env_.executor, env_.executor.now() + pause);
     if (!co_await connect() || !co_await take_id()) co_return false;
     LateWriter::Written& written = writer_.transactions.emplace_back();
     const size_t index = writer_.transactions.size() - 1;
-    written.fate = Fate::kAborted;  // until somebody asks for a commit
+    written.fate = Fate::kAborted;  // until a commit is requested
     if (!writer_.is_version_2 && !co_await enrol()) co_return false;
     const bool commits = draw_.chance(kCommitPercent);
     const bool has_late_part = !commits && draw_.chance(kLateProducePercent);
@@ -124,7 +124,7 @@ class Writing {
         co_return false;
       }
     }
-    // So that the late part may also come while the transaction ends.
+    // Lets the delayed request also arrive while the transaction is ending.
     if (has_late_part)
       (void)co_await sleep_until(env_.executor, env_.executor.now() + Duration(draw_.between(0, kRaceMax.count())));
     co_return co_await end(index, commits);
@@ -181,7 +181,7 @@ class Writing {
     return request;
   }
 
-  // Asks until it is answered, over new connections too.
+  // Retries until it gets a response, reconnecting as needed.
   Task<bool> end(size_t index, bool commits) {
     LateWriter::Written& written = writer_.transactions[index];
     if (commits) written.fate = Fate::kUnknown;
@@ -196,7 +196,7 @@ class Writing {
       const auto answer = co_await client_->call(request);
       if (!answer) {
         client_.reset();
-        // As a program that died then: whoever comes after it does not know what it wanted.
+        // Like a program that crashed here: its successor does not know the intended outcome.
         if (draw_.chance(kGiveUpPercent)) co_return false;
         continue;
       }
@@ -211,7 +211,7 @@ class Writing {
       if (commits) written.fate = Fate::kCommitted;
       writer_.committed += commits ? 1 : 0;
       if (!writer_.is_version_2) {
-        is_known_ = commits;  // as clients do: what is still on its way after an abort has an old epoch then
+        is_known_ = commits;  // as clients do: requests delayed past an abort then have a stale epoch
         co_return true;
       }
       id_ = answer->producer_id;

@@ -1,8 +1,8 @@
-// A producer whose transactions are hit by what comes late: by wire bytes, so that a Produce can arrive after the end of its
-// transaction, and an EndTxn a second time, when the next one is open.
+// A wire-protocol producer with delayed requests: a Produce can arrive after its transaction has ended, and a duplicate EndTxn
+// can arrive while the next transaction is open.
 //
-// Each transaction writes to every partition of the topic. In half of the worlds by the rules of version 1, whose EndTxn nothing
-// ties to one transaction: there only a Produce comes late.
+// Each transaction writes to every partition of the topic. Half of the seeds use transaction version 1, in which an EndTxn is not
+// tied to one transaction; there only Produce requests are delayed.
 #pragma once
 
 #include "checkers/committed_history.h"

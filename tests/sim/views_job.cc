@@ -55,7 +55,7 @@ streams::SinkDefinition copies_of(const streams::SourceDefinition& source, const
       .name = "copies", .plan = std::make_shared<const streams::PlanNode>(std::move(map)), .key = std::nullopt, .topic = topic};
 }
 
-// Counts all records, and tells the outside of each epoch that changed the number: what a mail would do.
+// Counts all records and reports each epoch that changed the count to the outside, as an alert's email would.
 class Teller final : public streams::Dataflow {
  public:
   explicit Teller(ViewsUnderTest& outside) : outside_(outside) {}

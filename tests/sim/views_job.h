@@ -1,5 +1,4 @@
-// The job of scenario "views": counts records by who wrote them, tells the world outside how many there were, and copies them to
-// another topic.
+// The job of scenario "views": counts records by writer, reports the total externally, and copies the records to another topic.
 #pragma once
 
 #include <functional>
@@ -18,7 +17,7 @@ class View;
 
 namespace weir::sim {
 
-// What outlives the job's machine.
+// State that survives the job's machine.
 struct ViewsUnderTest {
   std::string topic;
   runtime::Endpoint broker;
@@ -28,20 +27,20 @@ struct ViewsUnderTest {
   std::string copies;  // the topic that the sink writes to
   std::function<void(const char* point)> reached;
 
-  uint64_t told = 0;  // the most records that the outside was told of
+  uint64_t told = 0;  // the highest count reported externally
   uint64_t epochs_told = 0;
   std::optional<Violation> violation;
   const streams::View* view = nullptr;       // while the job runs
-  const streams::TopicSink* sink = nullptr;  // as long
+  const streams::TopicSink* sink = nullptr;  // likewise
 
   void violate(const char* checker, std::string message);
-  // Records by writer; none while the job is away.
+  // Record counts by writer; empty while the job is down.
   std::optional<std::map<uint32_t, uint64_t>> counts() const;
   // Whether the sink has nothing left to send.
   bool has_sent_all() const;
 };
 
-// The job from its start to its end. `ended` hears whether a disk failed under it.
+// Runs the job until it ends. `ended` is told whether a disk failed.
 runtime::Task<void> run_views(runtime::Environment env, ViewsUnderTest* views, runtime::StopToken stop,
                               std::function<void(bool disk_failed)>* ended);
 

@@ -1,5 +1,5 @@
-// Scenario "views": one node of Weir with producers, and on another machine a job that counts and copies their records, while
-// both crash, lose what they had not synced, are stopped, cut off and paused, and their disks fail.
+// Scenario "views": one Weir node with producers, and on another machine a job that counts and copies their records. Both crash,
+// lose unsynced data, are stopped, partitioned and paused, and have disk failures.
 #include "views_scenario.h"
 
 #include <algorithm>
@@ -54,13 +54,13 @@ class ViewsRun {
     broker_->start(clients_);
     run_until([] { return false; }, kViewsStormTime);
     if (!violation()) calm_down();
-    if (!violation()) compare("when all was calm");
-    if (!violation()) compare_copies("when all was calm");
+    if (!violation()) compare("after the faults ended");
+    if (!violation()) compare_copies("after the faults ended");
     if (!violation()) {
       cut_power(runtime::LoseUnsynced::kAll);
       come_up();
-      compare("after the last power cut");
-      if (!violation()) compare_copies("after the last power cut");
+      compare("after the last power failure");
+      if (!violation()) compare_copies("after the last power failure");
     }
     const Violation* found = violation();
     return report_on(world_, found == nullptr ? std::nullopt : std::optional(*found), views_.epochs_told);
@@ -115,7 +115,7 @@ class ViewsRun {
   void crash(const char* point) {
     if (!machine_->is_up()) return;
     world_.reached(point);
-    // One crash in five is of the process alone, unless its page cache lies.
+    // One crash in five affects only the process, unless its page cache no longer matches the disk.
     const bool only_process = accidents_.chance(20) && !must_cut_power_;
     must_cut_power_ = false;
     cut_power(only_process ? runtime::LoseUnsynced::kNothing : runtime::LoseUnsynced::kBySeed);
@@ -131,7 +131,7 @@ class ViewsRun {
     world_.restart(*machine_);
     boot();
   }
-  // Called from inside the job's own coroutine: the rest is done when its turn is over.
+  // Called from the job's own coroutine, so the rest is deferred until it yields.
   void job_ended(bool disk_failed) {
     must_cut_power_ = must_cut_power_ || disk_failed;
     world_.reached(disk_failed ? "views: a disk failed under them" : "views: stopped cleanly and started again");
@@ -144,7 +144,7 @@ class ViewsRun {
     });
   }
 
-  // A disk may have failed at the very end, under a write of the sink, when no producer was left to notice.
+  // A disk may have failed during the sink's last writes, with no producer left to notice.
   std::optional<Result<LogContent>> content_of(Topic& topic, PartitionIndex partition) {
     const auto ask = [&] {
       return world_.try_run(*auditor_, read_partition(auditor_->environment(), &topic, partition), kViewsCalmMax);
@@ -152,7 +152,7 @@ class ViewsRun {
     std::optional<Result<LogContent>> found = ask();
     if (!found || *found || found->error().code() != ErrorCode::kKafkaStorageError) return found;
     broker_->disk_failed();
-    world_.run_for(1s);  // it goes down now
+    world_.run_for(1s);  // lets it shut down
     return ask();
   }
 
@@ -164,13 +164,12 @@ class ViewsRun {
     come_up();
     for (const auto& writer : writers_) writer->stop = true;
     const auto all_stopped = [&] { return std::ranges::all_of(writers_, [](const auto& writer) { return writer->stopped; }); };
-    if (!run_until(all_stopped, kViewsCalmMax))
-      return stuck("a producer still waits for an answer three minutes after the last accident");
+    if (!run_until(all_stopped, kViewsCalmMax)) return stuck("a producer has no response three minutes after the last fault");
     auditor_ = &world_.add_node("auditor");
     for (size_t i = 0; i < kViewsPartitions; ++i) {
       const PartitionIndex partition(static_cast<int32_t>(i));
       const auto read = content_of(topic_, partition);
-      if (!read) return stuck("the log cannot be read in the three minutes after the last accident");
+      if (!read) return stuck("the log cannot be read within three minutes of the last fault");
       if (!*read) return topic_.violate("final-read", read->error().describe());
       topic_.partitions[i]->final_read((*read)->start, (*read)->records);
       for (const Placed& placed : (*read)->records) {
@@ -180,7 +179,7 @@ class ViewsRun {
     }
   }
 
-  // The view must come to what the log holds, and stay there.
+  // The view must converge to the contents of the log and stay there.
   void compare(const char* when) {
     const auto is_equal = [&] {
       const auto counts = views_.counts();
@@ -191,7 +190,7 @@ class ViewsRun {
     world_.run_for(3s);
     if (violation() != nullptr || is_equal()) return;
     const auto counts = views_.counts();
-    if (!counts) return stuck(fmt::format("{}: the job does not run", when));
+    if (!counts) return stuck(fmt::format("{}: the job is not running", when));
     for (const auto& [writer, count] : produced_) {
       const auto seen = counts->find(writer);
       const uint64_t there = seen == counts->end() ? 0 : seen->second;
@@ -204,12 +203,12 @@ class ViewsRun {
   // The sink's topic must hold every record once.
   void compare_copies(const char* when) {
     if (!run_until([this] { return views_.has_sent_all(); }, kViewsCalmMax))
-      return stuck(fmt::format("{}: the sink still has something to send", when));
+      return stuck(fmt::format("{}: the sink still has unsent records", when));
     std::map<std::pair<uint32_t, uint32_t>, uint64_t> copies;
     for (size_t i = 0; i < kCopiesPartitions; ++i) {
       const PartitionIndex partition(static_cast<int32_t>(i));
       const auto read = content_of(copies_, partition);
-      if (!read) return stuck(fmt::format("{}: the copies cannot be read", when));
+      if (!read) return stuck(fmt::format("{}: the sink's topic cannot be read", when));
       if (!*read) return views_.violate("copies-read", read->error().describe());
       for (const Placed& placed : (*read)->records) ++copies[{placed.value.writer, placed.value.number}];
     }
@@ -233,7 +232,7 @@ class ViewsRun {
   std::unique_ptr<BrokerNode> broker_;
   std::unique_ptr<runtime::StopSource> stop_;
   std::function<void(bool)> ended_;
-  SimWorld world_;  // after what its tasks point to
+  SimWorld world_;  // declared after the state that its tasks use
   std::vector<SimNode*> clients_;
   SimNode* machine_ = nullptr;
   SimNode* auditor_ = nullptr;

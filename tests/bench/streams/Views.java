@@ -1,8 +1,8 @@
-// Product views by user with Kafka Streams: what views_per_user in views.sql says. One thread, as Weir has one for a job.
+// Counts product views per user with Kafka Streams, like views_per_user in views.sql. It uses one thread, as a Weir job does.
 //
 //   java -cp KAFKA_STREAMS Views.java BOOTSTRAP TOPIC STATE_DIR GUARANTEE
 //
-// Prints how many records it has read, ten times a second.
+// Prints the number of records read, ten times per second.
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.Properties;
@@ -37,7 +37,7 @@ public class Views {
     options.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, words[3]);
     options.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
 
-    // The records' key is the user, so that nothing has to be sent through another topic.
+    // The records are keyed by user, so no repartition topic is needed.
     StreamsBuilder builder = new StreamsBuilder();
     builder.stream(words[1], Consumed.with(Serdes.String(), Serdes.ByteArray()))
         .mapValues(Views::parse)

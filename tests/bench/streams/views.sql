@@ -3,5 +3,5 @@ CREATE SOURCE events (event text, user_id bigint) WITH (topic = 'shop', format =
 CREATE MATERIALIZED VIEW views_per_user AS
   SELECT user_id, count(*) AS views FROM events WHERE event = 'view' GROUP BY user_id;
 
--- How far it is
+-- Progress
 CREATE MATERIALIZED VIEW records AS SELECT count(*) AS read FROM events;

@@ -14,7 +14,7 @@ void CommittedHistory::seen(size_t partition, Placed placed) {
   const Place place{partition, placed.offset};
   const auto [where, is_first] = places_.try_emplace(placed.value, place);
   if (where->second != place) {
-    violate("duplicate", fmt::format("{} lies at {}-{} and at {}-{}", placed.value.text(), where->second.first,
+    violate("duplicate", fmt::format("{} is stored at {}-{} and at {}-{}", placed.value.text(), where->second.first,
                                      where->second.second, partition, placed.offset));
   }
   const auto [what, is_new] = values_.try_emplace(place, placed.value);
@@ -29,10 +29,10 @@ void CommittedHistory::ended(std::span<const ValueId> values, Fate fate) {
   const auto missing = std::ranges::find_if(values, [this](ValueId value) { return !has_seen(value); });
   told_ += static_cast<size_t>(std::ranges::count_if(values, [this](ValueId value) { return has_seen(value); }));
   if (fate == Fate::kCommitted && missing != values.end()) {
-    violate("lost-write", fmt::format("{} was committed, and no reader has seen it", missing->text()));
+    violate("lost-write", fmt::format("{} was committed, but no consumer read it", missing->text()));
   }
   if (fate == Fate::kAborted && there != values.end()) {
-    violate("aborted-read", fmt::format("{} was aborted, and a reader of committed records has seen it", there->text()));
+    violate("aborted-read", fmt::format("{} was aborted, but a read_committed consumer read it", there->text()));
   }
   if (there != values.end() && missing != values.end()) {
     violate("torn-transaction",

@@ -1,13 +1,13 @@
-// Checks transactions from outside: what readers of committed records saw of one topic, beside what became of the transactions.
+// A black-box checker for transactions: compares what read_committed consumers saw of a topic with the transactions' outcomes.
 //
-//   duplicate             a value lies at two places
-//   inconsistent-offsets  a place held two values
+//   duplicate             a value appears at two offsets
+//   inconsistent-offsets  an offset held two values
 //   lost-write            a value of a committed transaction was never seen
 //   aborted-read          a value of an aborted transaction was seen
-//   torn-transaction      of a transaction whose end is not known some values were seen and others not
-//   unexpected-value      a value that nobody tells of was seen
+//   torn-transaction      only some values of a transaction with an unknown outcome were seen
+//   unexpected-value      a value that no transaction wrote was seen
 //
-// The first violation is kept. Knows nothing of the simulator.
+// Only the first violation is kept. The checker does not depend on the simulator.
 #pragma once
 
 #include <map>
@@ -30,9 +30,9 @@ class CommittedHistory {
   size_t seen_count() const { return places_.size(); }
   bool has_seen(ValueId value) const { return places_.contains(value); }
 
-  // All that one transaction wrote, told once readers have come to the end. Each value belongs to one transaction.
+  // Reports all values of one transaction, once the consumers have reached the end. Each value belongs to one transaction.
   void ended(std::span<const ValueId> values, Fate fate);
-  // After the last of them.
+  // Call it after the last transaction.
   void all_told();
 
   const std::optional<Violation>& violation() const { return violation_; }
@@ -44,7 +44,7 @@ class CommittedHistory {
   std::string topic_;
   std::map<ValueId, Place> places_;
   std::map<Place, ValueId> values_;
-  size_t told_ = 0;  // of those that were seen
+  size_t told_ = 0;  // the seen values that belong to a reported transaction
   std::optional<Violation> violation_;
 };
 

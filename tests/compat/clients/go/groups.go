@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// groups commits as a member, then looks after the group, its topic and the broker as an administrator; WORDS is the group.
+// groups commits as a member, then administers the group, its topic and the broker; WORDS is the group.
 func groups() interface{} {
 	group := codec
 	out := map[string]interface{}{}
@@ -35,7 +35,7 @@ func groups() interface{} {
 	check(err)
 	one := described[group]
 	out["described"] = []interface{}{one.State, one.ProtocolType, one.Protocol, len(one.Members), word(one.Err)}
-	// which sentence an error has is the broker's own affair
+	// error messages differ between brokers
 	outcome := func(err error) string { return word(err) }
 	deleted, err := admin.DeleteGroups(ctx, group)
 	check(err)
@@ -47,7 +47,7 @@ func groups() interface{} {
 		fetched, err := admin.FetchOffsets(ctx, group)
 		check(err)
 		fetched.Each(func(o kadm.OffsetResponse) {
-			// franz-go notes its member's id, which is random
+			// franz-go stores its random member ID
 			metadata := strings.Split(o.Metadata, "-")[0]
 			told[fmt.Sprint(o.Partition)] = fmt.Sprint(o.At, " ", metadata, " ", word(o.Err))
 		})

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// Who the program is: the JSON in COMPAT_LOGIN. Without it nobody asks.
+// The program's credentials: the JSON in COMPAT_LOGIN. Without it the client does not authenticate.
 func login() []kgo.Opt {
 	said := os.Getenv("COMPAT_LOGIN")
 	if said == "" {

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// One member of a group by franz-go: client BOOTSTRAP TOPIC member SETTINGS(JSON); as librdkafka_member.py.
+// A franz-go group member: client BOOTSTRAP TOPIC member SETTINGS(JSON); equivalent to librdkafka_member.py.
 type memberSettings struct {
 	Group      string `json:"group"`
 	Instance   string `json:"instance"`
@@ -108,7 +108,7 @@ func takePart(text string) {
 				say(map[string]interface{}{"error": word(failure.Err), "fatal": false})
 			}
 		}
-		// what is refused in the middle of a rebalance is tried again as long as the partition is ours
+		// a commit rejected during a rebalance is retried while this member owns the partition
 		read := mine.keep(append(refused, fetched.Records()...))
 		refused = nil
 		if len(read) == 0 {

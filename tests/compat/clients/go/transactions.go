@@ -8,7 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// transactions moves the 30 records of a topic to TOPIC-out, ten in each transaction with the group's position; the second is aborted once.
+// transactions copies the 30 records of a topic to TOPIC-out, ten per transaction with the group's offset; the second is aborted
+// once.
 func transactions() interface{} {
 	group := codec
 	session, err := kgo.NewGroupTransactSession(kgo.SeedBrokers(bootstrap), kgo.TransactionalID(group), kgo.ConsumerGroup(group),
@@ -27,7 +28,7 @@ func transactions() interface{} {
 				count++
 			})
 		}
-		check(session.Client().Flush(ctx)) // what is aborted lies in the log, too
+		check(session.Client().Flush(ctx)) // aborted records must reach the log too
 		commit := moved != 10 || aborted
 		aborted = aborted || !commit
 		committed, err := session.End(ctx, kgo.TransactionEndTry(commit))
@@ -41,7 +42,7 @@ func transactions() interface{} {
 	connection := client()
 	defer connection.Close()
 	admin := kadm.NewClient(connection)
-	// A commit is answered before its markers are written: until then the position of before is told.
+	// A commit is acknowledged before its markers are written; until then the previous offset is returned.
 	var at kadm.OffsetResponse
 	for until := time.Now().Add(10 * time.Second); at.At != 30 && time.Now().Before(until); time.Sleep(20 * time.Millisecond) {
 		positions, err := admin.FetchOffsets(ctx, group)

@@ -1,5 +1,5 @@
 // franz-go's share consumer against one broker: shares BOOTSTRAP GROUP TOPIC COUNT; prints one JSON document.
-// The values are numbers: every third is accepted, released once and then accepted, or rejected.
+// The values are numbers. A third are accepted, a third released once and then accepted, and a third rejected.
 package main
 
 import (

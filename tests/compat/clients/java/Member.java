@@ -60,7 +60,7 @@ class Member {
             try {
                 while (System.in.read() >= 0) { }
             } catch (java.io.IOException error) {
-                // the other end is gone: as good as the end
+                // treat a closed pipe as the end of input
             }
             done.set(true);
         });
@@ -85,7 +85,7 @@ class Member {
             try {
                 for (ConsumerRecord<String, String> one : consumer.poll(Duration.ofMillis(100)))
                     read.computeIfAbsent(new TopicPartition(one.topic(), one.partition()), part -> new ArrayList<>()).add(one.offset());
-                // what is refused in the middle of a rebalance is tried again as long as the partition is ours
+                // a commit rejected during a rebalance is retried while this member owns the partition
                 read.keySet().retainAll(consumer.assignment());
                 if (read.isEmpty()) continue;
                 Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();

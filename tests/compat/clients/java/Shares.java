@@ -1,8 +1,8 @@
 // Kafka's share consumer against one broker: Shares BOOTSTRAP GROUP TOPIC COUNT WORD...; prints one JSON document.
-//   explicit  COUNT records with numbers as values: every third is accepted, released once and then accepted, or rejected
-//   implicit  COUNT records, done with by the next poll
+//   explicit  COUNT records with numbers as values: a third each are accepted, released once and then accepted, or rejected
+//   implicit  COUNT records, acknowledged by the next poll
 //   two       COUNT records by two members at once
-//   follow    accepts until it is killed: a line "got PARTITION VALUE" for each record, "done PARTITION VALUE" when its verdict is kept
+//   follow    accepts until it is killed: a line "got PARTITION VALUE" for each record, "done PARTITION VALUE" when its acknowledgement is persisted
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +64,7 @@ public class Shares {
     return "{\"seen\": " + seen + "}";
   }
 
-  // Each record goes to one of them.
+  // Each record is delivered to one of them.
   static String two(int count) throws InterruptedException {
     List<Integer> seen = new ArrayList<>();
     List<Thread> threads = new ArrayList<>();

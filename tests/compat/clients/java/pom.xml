@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- One version of Apache Kafka's Java client with what it needs at run time; programs.py names the version and the folder. -->
+<!-- One version of Apache Kafka's Java client with its runtime dependencies; programs.py sets the version and the directory. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>weir.tests</groupId>

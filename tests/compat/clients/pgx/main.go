@@ -1,4 +1,4 @@
-// pgx:  pgx HOST PORT. Prints the answers as JSON.
+// pgx:  pgx HOST PORT. Prints the results as JSON.
 package main
 
 import (
@@ -40,7 +40,7 @@ func stateOf(ctx context.Context, session *pgx.Conn, sql string) string {
 	return "none"
 }
 
-// In every mode that pgx has: prepared and binary, described each time, or put into the text.
+// In every pgx mode: prepared and binary, described each time, or interpolated.
 func ask(mode string) map[string]any {
 	ctx := context.Background()
 	session := connect(mode)

@@ -1,5 +1,5 @@
-"""Who a program is, from the JSON in COMPAT_LOGIN (protocol, mechanism, username, password, ca; or tokens: their URL), in
-the words of each library."""
+"""Converts the credentials in COMPAT_LOGIN (JSON: protocol, mechanism, username, password, ca; or tokens, a URL) to each
+library's settings."""
 
 import json
 import os

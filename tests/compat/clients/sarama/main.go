@@ -130,7 +130,7 @@ func idempotent() interface{} {
 	return map[string]interface{}{"rows": values}
 }
 
-// word names what a request came to by the broker's error code, whose sentence is each broker's own.
+// word describes a request's outcome by its error code, because error messages differ between brokers.
 func word(err error) string {
 	var code sarama.KError
 	switch {

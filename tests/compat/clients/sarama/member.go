@@ -14,7 +14,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// One member of a group by sarama: client BOOTSTRAP TOPIC member SETTINGS(JSON); as librdkafka_member.py.
+// A sarama group member: client BOOTSTRAP TOPIC member SETTINGS(JSON); equivalent to librdkafka_member.py.
 type memberSettings struct {
 	Group      string `json:"group"`
 	Instance   string `json:"instance"`
@@ -29,7 +29,7 @@ func say(event map[string]interface{}) {
 }
 
 type handler struct {
-	// what is called for each record, after it is committed; the partition is over when it says false
+	// called for each record after it is committed; false stops the partition
 	took func(*sarama.ConsumerMessage) bool
 }
 
@@ -117,7 +117,7 @@ func takePart(text string) {
 	check(member.Close())
 }
 
-// groups commits as a member, then looks after the group as an administrator.
+// groups commits as a member, then administers the group.
 func groups() interface{} {
 	out := map[string]interface{}{}
 	group := words
@@ -174,7 +174,7 @@ func groups() interface{} {
 	return out
 }
 
-// silent says nothing about what it owns.
+// silent does not report its assignment.
 type silent struct{ handler }
 
 func (*silent) Setup(sarama.ConsumerGroupSession) error   { return nil }

@@ -67,7 +67,7 @@ public class Jdbc {
   }
 
   static void read(Connection session) throws SQLException {
-    // From the 5th run on the statement has a name and its rows come in binary.
+    // From the fifth execution the statement is named and its rows are binary.
     List<Object> every = new ArrayList<>();
     try (PreparedStatement query = session.prepareStatement("SELECT * FROM every_type WHERE small = ? AND words <> ?")) {
       for (int run = 0; run < 8; ++run) {
@@ -127,7 +127,7 @@ public class Jdbc {
     answers.put("states", states);
   }
 
-  // Again and again: the first time may come before the query.
+  // Repeat, because the first cancel may arrive before the query starts.
   static void cancel(Connection session) throws SQLException {
     PGConnection driver = session.unwrap(PGConnection.class);
     Timer timer = new Timer(true);

@@ -1,4 +1,4 @@
-"""Logs in over TLS with two drivers:  log_in.py HOST PORT USER PASSWORD AUTHORITY. Prints who each is, or its error."""
+"""Authenticates over TLS with two drivers:  log_in.py HOST PORT USER PASSWORD CA. Prints each one's user or error."""
 
 import asyncio
 import json

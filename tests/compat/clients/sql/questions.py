@@ -1,4 +1,4 @@
-"""What every Python client asks, and how its answers become JSON. The relations are those of tests/compat/sql_shop.py."""
+"""The queries that every Python client runs, and the JSON form of their results. See tests/compat/sql_shop.py for the data."""
 
 import datetime
 import decimal
@@ -11,7 +11,7 @@ from typing import Any
 HOST, PORT = sys.argv[1], int(sys.argv[2])
 
 EVERY_TYPE = "SELECT * FROM every_type"
-# One mistake each; the answer is its SQLSTATE.
+# Each has one error; the result is its SQLSTATE.
 MISTAKES = [
     "SELECT nothing FROM per_customer",
     "SELECT * FROM nothing",
@@ -25,13 +25,13 @@ MISTAKES = [
     "SELECT customer FROM sales AS a, sales AS b",
     "SELECT (SELECT id FROM sales)",
 ]
-# Ten sales, ten times over: nobody waits for the end.
+# A tenfold cross join of ten sales, which never finishes in time.
 LONG = "SELECT count(*) FROM sales a, sales b, sales c, sales d, sales e, sales f, sales g, sales h, sales i, sales j"
 COPY = "COPY (SELECT customer, worth, NULL AS nothing FROM per_customer ORDER BY 1) TO STDOUT WITH (FORMAT csv, HEADER)"
 
 
 def plain(value: Any) -> Any:
-    """What JSON has no word for."""
+    """Converts values that JSON cannot represent."""
     if isinstance(value, datetime.datetime) and value.tzinfo is not None:
         return value.astimezone(datetime.UTC).isoformat()
     if isinstance(value, datetime.date):
@@ -44,7 +44,7 @@ def plain(value: Any) -> Any:
 
 
 def until_over(cancel: Callable[[], object]) -> threading.Event:
-    """Cancels again and again until the event is set: the first time may come before the query."""
+    """Cancels repeatedly until the event is set, because the first cancel may arrive before the query starts."""
     over = threading.Event()
 
     def body() -> None:

@@ -1,4 +1,4 @@
-"""asyncpg:  with_asyncpg.py HOST PORT. Everything is sent and read in binary. Prints the answers as JSON."""
+"""asyncpg:  with_asyncpg.py HOST PORT. Everything is sent and read in binary. Prints the results as JSON."""
 
 import asyncio
 from decimal import Decimal
@@ -6,7 +6,7 @@ from decimal import Decimal
 import asyncpg
 from questions import COPY, HOST, LONG, MISTAKES, PORT, tell
 
-# Without arrays of numbers: their type is looked up with WITH RECURSIVE, which is not there.
+# Omits numeric arrays: asyncpg looks up their type with WITH RECURSIVE, which is not supported.
 KNOWN_TYPES = """SELECT small, whole, big, exact, price, float, words, yes, nothing, day, local, moment, length, document, texts
     FROM every_type"""
 
@@ -60,7 +60,7 @@ async def ask(pool):
             await session.execute(LONG, timeout=1)
         except TimeoutError:
             answers["cancelled"] = await session.fetchval("SELECT 'and goes on'")
-    # given back, and taken again
+    # released to the pool and acquired again
     answers["afterwards"] = await pool.fetchval("SELECT count(*) FROM sales")
     return answers
 

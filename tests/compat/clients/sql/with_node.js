@@ -1,4 +1,4 @@
-// node-postgres with pg-cursor:  with_node.js HOST PORT. Prints the answers as JSON.
+// node-postgres with pg-cursor:  with_node.js HOST PORT. Prints the results as JSON.
 const pg = require("pg");
 const Cursor = require("pg-cursor");
 

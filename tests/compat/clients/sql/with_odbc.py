@@ -1,4 +1,4 @@
-"""psqlODBC by pyodbc:  with_odbc.py HOST PORT. Prints the answers as JSON."""
+"""psqlODBC through pyodbc:  with_odbc.py HOST PORT. Prints the results as JSON."""
 
 import datetime
 import decimal

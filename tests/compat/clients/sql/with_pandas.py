@@ -1,4 +1,4 @@
-"""pandas over SQLAlchemy:  with_pandas.py HOST PORT. Prints the answers as JSON."""
+"""pandas over SQLAlchemy:  with_pandas.py HOST PORT. Prints the results as JSON."""
 
 import pandas
 import sqlalchemy

@@ -1,4 +1,4 @@
-"""psycopg 2:  with_psycopg2.py HOST PORT. Prints the answers as JSON."""
+"""psycopg 2:  with_psycopg2.py HOST PORT. Prints the results as JSON."""
 
 import io
 

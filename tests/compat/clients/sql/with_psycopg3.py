@@ -1,4 +1,4 @@
-"""psycopg 3:  with_psycopg3.py HOST PORT. Prints the answers as JSON."""
+"""psycopg 3:  with_psycopg3.py HOST PORT. Prints the results as JSON."""
 
 import psycopg
 from questions import COPY, EVERY_TYPE, HOST, LONG, MISTAKES, PORT, tell, until_over

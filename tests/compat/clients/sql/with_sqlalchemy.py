@@ -1,4 +1,4 @@
-"""SQLAlchemy 2 over psycopg 2 and psycopg 3:  with_sqlalchemy.py HOST PORT. Prints the answers as JSON."""
+"""SQLAlchemy 2 over psycopg 2 and psycopg 3:  with_sqlalchemy.py HOST PORT. Prints the results as JSON."""
 
 import sqlalchemy as sa
 from questions import EVERY_TYPE, HOST, PORT, tell

@@ -72,7 +72,7 @@ pub fn take_part(place: &Place) {
             say(json!({"owned": now}));
             owned = Some(now.clone());
         }
-        // what is refused in the middle of a rebalance is tried again as long as the partition is ours
+        // a commit rejected during a rebalance is retried while this member owns the partition
         read.retain(|part, _| now.contains(part));
         if read.is_empty() {
             continue;
