@@ -1,4 +1,4 @@
-// One question to the node. A node that is away answers nothing, which is an error like any other.
+// Sends a GET request to the node and parses the JSON response. A connection failure is returned like any other error.
 import { ask_as_reader } from './login.svelte.js';
 
 export type Answer<T> = { value: T } | { error: string };

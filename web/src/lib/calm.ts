@@ -1,4 +1,5 @@
-// A list that changes its order at most every few seconds, and not while somebody points at it or is in it. Its numbers go on.
+// Keeps the order of a live list stable. Rows are reordered at most every few seconds, and never while the list has the pointer
+// or the focus. Their values keep updating.
 import type { Row } from '../live/panels.js';
 
 const kRest = 5000; // ms
@@ -18,7 +19,7 @@ export class Calm {
   }
 }
 
-// Svelte's action for the element around the list.
+// Svelte action for the element that contains the list.
 export const hold = (node: HTMLElement, calm: Calm): void => {
   const set = (held: boolean) => () => (calm.held = held);
   node.addEventListener('pointerenter', set(true));
@@ -27,13 +28,13 @@ export const hold = (node: HTMLElement, calm: Calm): void => {
   node.addEventListener('focusout', set(false));
 };
 
-// Washes an element for a moment when its value changes.
+// Svelte action that briefly highlights an element when its value changes.
 export const wash = (node: HTMLElement, value: unknown) => ({
   update(next: unknown) {
     if (next === value) return;
     value = next;
     node.classList.remove('chg');
-    void node.offsetWidth; // begins the animation anew
+    void node.offsetWidth; // forces a reflow, which restarts the animation
     node.classList.add('chg');
   },
 });

@@ -1,4 +1,4 @@
-// A canvas whose pixels are the screen's. Returns where to draw and its size, or null while it cannot be seen.
+// Sizes a canvas to device pixels and clears it. Returns its context and CSS size, or null while it is not visible.
 export const fit = (canvas: HTMLCanvasElement): { pen: CanvasRenderingContext2D; width: number; height: number } | null => {
   const [width, height, ratio] = [canvas.clientWidth, canvas.clientHeight, devicePixelRatio || 1];
   const pen = canvas.getContext('2d');

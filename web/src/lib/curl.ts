@@ -1,4 +1,4 @@
-// What to type so that curl asks this node, as whoever reads the page.
+// Builds a curl command that calls this node as the logged-in user.
 import { login } from './login.svelte.js';
 
 const quoted = (text: string): string => (/^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);

@@ -1,4 +1,4 @@
-// Firings of alerts in words. The alert of the demo's shop speaks of shoppers and products; any other is told by its columns.
+// Display text for alert firings. The demo shop's alert is described by shopper and product, any other alert by its columns.
 import type { Row, Value } from '../live/panels.js';
 import { count, number_of } from './format.js';
 import type { IconName } from '../parts/Icon.svelte';
@@ -62,7 +62,7 @@ export const text_of = (value: Value | undefined): string =>
 
 export const is_shop = ({ row }: Firing): boolean => 'user_id' in row && 'product' in row && 'looks' in row;
 
-// "Shopper 412" and "Otter dry bag"; else the first column, and the others.
+// The title and details of a firing: "Shopper 412" and "Otter dry bag" for the demo, otherwise the first column and the rest.
 export const who = (firing: Firing): string => {
   if (is_shop(firing)) return `Shopper ${String(firing.row.user_id)}`;
   const [first] = Object.entries(firing.row);
@@ -79,7 +79,7 @@ export const what = (firing: Firing): string =>
 const nth = (n: number) => n + (n % 10 === 2 && n !== 12 ? 'nd' : n % 10 === 3 && n !== 13 ? 'rd' : 'th');
 export const is_mail = ({ to }: Firing): boolean => !to || !/^https?:/.test(to);
 
-// What became of it.
+// The firing's status as displayed.
 export const fate = (firing: Firing): { icon: IconName; text: string; tone: '' | 'bad' | 'warn' } => {
   const [icon, thing]: [IconName, string] = is_mail(firing) ? ['mail', 'email'] : ['hook', 'webhook'];
   switch (firing.state) {

@@ -1,9 +1,9 @@
-// Numbers and times as people read them. The rules stand at the end of styles/tokens.css.
+// Formats numbers and times for display. The rules are listed at the end of styles/tokens.css.
 
 const thin = '\u202f';
 const whole = new Intl.NumberFormat('en-GB', { maximumFractionDigits: 0 });
 
-// What the server sends as a number, or as the text of one that is too exact for JavaScript.
+// Parses a number from the server, which sends values too precise for JavaScript as strings.
 export const number_of = (value: unknown): number | null => {
   if (typeof value === 'number') return value;
   if (typeof value !== 'string' || value.trim() === '') return null;
@@ -11,13 +11,13 @@ export const number_of = (value: unknown): number | null => {
   return Number.isFinite(number) ? number : null;
 };
 
-// Counts in full: tables.
+// A count with all digits, for tables.
 export const count = (value: unknown): string => {
   const number = number_of(value);
   return number == null ? '-' : whole.format(number);
 };
 
-// Headings: full up to 99,999, then three digits.
+// A count for headings: all digits up to 99,999, then three significant digits.
 export const short = (value: unknown): string => {
   const number = number_of(value);
   if (number == null) return '-';
@@ -26,7 +26,7 @@ export const short = (value: unknown): string => {
   return (number / (unit as number)).toPrecision(3) + thin + name;
 };
 
-// Of 0 .. 1. Unknown where nothing was counted.
+// `part` as a percentage of `of`, or "-" if `of` is zero or unknown.
 export const percent = (part: number | null, of: number | null = 1): string => {
   if (part == null || !of) return '-';
   const value = (part / of) * 100;
@@ -66,12 +66,12 @@ export const duration = (ms: number | null): string => {
   return s + ' s';
 };
 
-// Whole seconds: "4 s", for what counts up or down.
+// Whole seconds ("4 s"), for timers.
 export const seconds = (ms: number): string => (ms < 9950 ? Math.max(0, Math.round(ms / 1000)) + ' s' : duration(ms));
 
 const two = (n: number) => String(n).padStart(2, '0');
 
-// The reader's clock and zone.
+// In the browser's time zone.
 export const time = (at: number, decimals = 0): string => {
   const d = new Date(at);
   const text = `${two(d.getHours())}:${two(d.getMinutes())}:${two(d.getSeconds())}`;
@@ -79,7 +79,7 @@ export const time = (at: number, decimals = 0): string => {
 };
 export const minute = (at: number): string => time(at).slice(0, 5);
 
-// With the day, where it is not today.
+// Includes the date unless it is today.
 export const moment = (at: number, now: number): string => {
   const then = new Date(at);
   if (then.toDateString() === new Date(now).toDateString()) return time(at);

@@ -1,10 +1,10 @@
-// JSON as people read it: a field a line, names first. Numbers keep all their digits, which a parser would round.
+// Pretty-prints JSON with one field per line. It works on the text, because parsing would round large numbers.
 import type { Piece } from './sql.js';
 
 const kParts = /("(?:[^"\\]|\\.)*")\s*(:?)|(-?\d[\d.eE+-]*|true|false|null)|([{}[\]])/g;
 const kName = /^"([A-Za-z_][\w.-]*)"$/;
 
-// None: it is no JSON.
+// Returns null if `text` is not valid JSON.
 export const pieces_of_json = (text: string): Piece[] | null => {
   try {
     JSON.parse(text);

@@ -1,6 +1,7 @@
-// The key of a login, for as long as a tab of this origin is open: each keeps it for itself, and tells a new one that asks.
+// Stores the session key for as long as a tab of this origin is open. Each tab has its own copy and sends it to new tabs on
+// request.
 const kStored = 'weir-login';
-const kPatience = 250; // ms for other tabs to answer
+const kPatience = 250; // ms to wait for other tabs
 
 type Word = { asks: true } | { key: string } | { left: true };
 
@@ -12,7 +13,7 @@ const known = (): string => {
   try {
     return sessionStorage.getItem(kStored) ?? '';
   } catch {
-    return ''; // a private window: it holds for this page
+    return ''; // storage is unavailable; the key lasts only for this page
   }
 };
 const remember = (key: string): void => {
@@ -20,7 +21,7 @@ const remember = (key: string): void => {
     if (key) sessionStorage.setItem(kStored, key);
     else sessionStorage.removeItem(kStored);
   } catch {
-    // likewise
+    // storage is unavailable
   }
 };
 
@@ -34,7 +35,7 @@ export const stored_key = {
     remember('');
     tell({ left: true });
   },
-  // Empty: there is none.
+  // Requests the key from other tabs. Resolves to "" if none has it.
   of_other_tab: (): Promise<string> =>
     new Promise((done) => {
       if (!others) return done('');
@@ -51,7 +52,7 @@ export const stored_key = {
       setTimeout(() => end(''), kPatience);
       tell({ asks: true });
     }),
-  // Answers tabs that ask, and says when another one logged in or out: that is for all of them.
+  // Serves key requests from other tabs. Calls `changed` when another tab logs in or out, which applies to all tabs.
   share(changed: () => void): void {
     others?.addEventListener('message', ({ data }: MessageEvent<Word>) => {
       const key = known();

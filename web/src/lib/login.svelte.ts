@@ -1,5 +1,5 @@
-// Who reads these pages: docs/http.md, "Logins". The browser keeps a cookie that no script sees; the key to it is here, and goes along
-// with every question. Tabs of one browser share it.
+// The login session; see docs/http.md, "Logins". The browser holds an HttpOnly cookie, and this module holds the matching key,
+// which is sent with every request. All tabs of a browser share the session.
 import { stored_key } from './key.js';
 
 const kField = 'Weir-Login';
@@ -7,22 +7,22 @@ const kPatience = 10_000; // ms
 const kAway = 'Cannot connect to Weir. Try again later.';
 
 interface Known {
-  user: string | null; // null: this node asks nobody
-  sees_node: boolean; // how busy and full it is
-  creates: boolean; // topics and views of any name
+  user: string | null; // null if the node does not require authentication
+  sees_node: boolean; // may see the node's load and disk usage
+  creates: boolean; // may create topics and views of any name
 }
 
 class Login {
-  // null: not known yet.
+  // null until known.
   is_in = $state<boolean | null>(null);
   user = $state<string | null>(null);
   sees_node = $state(true);
   creates = $state(true);
-  has_ended = $state(false); // the one that this page began with
-  farewell = $state<string | null>(null); // what there is to say to whoever has logged out
+  has_ended = $state(false); // the session that this page started with has ended
+  farewell = $state<string | null>(null); // the message to show after logout
   key = '';
 
-  // A node that is away, or does not know the question, does not shut its pages.
+  // Looks for an existing session. If the node is unreachable or has no login endpoint, the pages are shown without a login.
   async begin(): Promise<void> {
     this.key = stored_key.known();
     let answer = await this.#ask('GET');
@@ -39,7 +39,7 @@ class Login {
     this.#take(known ?? { user: null, sees_node: true, creates: true });
   }
 
-  // What was wrong, or null.
+  // Logs in. Returns the error message, or null on success.
   async enter(user: string, password: string): Promise<string | null> {
     const answer = await this.#ask('POST', { user, password });
     if (!answer) return kAway;
@@ -47,13 +47,13 @@ class Login {
     if (!answer.ok || !said.key) return said.error ?? `Request failed with HTTP status ${answer.status}.`;
     this.key = said.key;
     stored_key.keep(said.key);
-    // Nothing of whoever was here before is to be seen.
+    // Reload so that none of the previous user's data remains visible.
     if (this.has_ended) location.reload();
     else this.#take({ user: said.user ?? null, sees_node: !!said.sees_node, creates: !!said.creates });
     return null;
   }
 
-  // Where other nodes could not be told yet, the page that asks who comes says so.
+  // Logs out. If other nodes could not be notified yet, the login page reports that.
   async leave(): Promise<void> {
     const answer = await this.#ask('DELETE');
     stored_key.forget();
@@ -64,7 +64,7 @@ class Login {
     this.is_in = false;
   }
 
-  // An answer said that nobody is logged in.
+  // Called when a response has status 401.
   ended(): void {
     if (!this.is_in || !this.user) return;
     this.has_ended = true;
@@ -98,7 +98,7 @@ class Login {
 
 export const login = new Login();
 
-// fetch, as whoever is logged in.
+// fetch() with the credentials of the current session.
 export const ask_as_reader = async (
   path: string,
   how: RequestInit & { headers?: Record<string, string> } = {},

@@ -1,8 +1,8 @@
-// Where the node says that SQL is wrong: a sentence, the line, and a caret below it with a hint.
+// Parses the position from an SQL error, which consists of a message, the source line, and a caret line with a hint.
 export interface Mistake {
-  line: number; // from 1
-  column: number; // from 0
-  nearest: string | null; // a name that was probably meant
+  line: number; // 1-based
+  column: number; // 0-based
+  nearest: string | null; // the suggested name, if any
 }
 
 export const mistake_of = (error: string): Mistake | null => {
@@ -13,13 +13,13 @@ export const mistake_of = (error: string): Mistake | null => {
   const caret = lines[at + 1]!;
   return {
     line: Number(number),
-    // A long line is shown from within: then its place is not told.
+    // A long line is truncated at the start, so the column is unknown.
     column: lines[at]!.startsWith('...', label.length) ? 0 : caret.indexOf('^') - label.length,
     nearest: /did you mean "(\S+)"\?$/.exec(caret)?.[1] ?? null,
   };
 };
 
-// The word in `text` that is meant, as [from, to].
+// The range [from, to] of the token in `text` that the error points at.
 export const place_of = (text: string, { line, column }: Mistake): [number, number] => {
   const lines = text.split('\n');
   const begin = lines.slice(0, line - 1).reduce((sum, one) => sum + one.length + 1, 0);

@@ -1,6 +1,6 @@
-// Names as SQL wants them.
+// Quoting of SQL identifiers.
 
-// These are no names without quotes (src/weir/sql/parser/keywords.h).
+// Reserved words, which must be quoted when used as identifiers (src/weir/sql/parser/keywords.h).
 const kWords = new Set(
   (
     'all analyse analyze and any array as asc asymmetric authorization binary both case cast check collate collation column ' +

@@ -1,4 +1,4 @@
-// SQL that the node runs, whose answer comes line by line: docs/http.md, "Queries".
+// Runs SQL on the node and reads the response line by line; see docs/http.md, "Queries".
 import { ask_as_reader } from './login.svelte.js';
 
 export interface Column {
@@ -12,18 +12,18 @@ export interface Progress {
 }
 export interface End {
   tag: string; // "SELECT 12", "CREATE VIEW"
-  text: string | null; // of EXPLAIN and SHOW
+  text: string | null; // the output of EXPLAIN and SHOW
   warning: string | null;
 }
 type Line = { columns?: Column[]; rows?: Cell[][]; progress?: Progress; end?: End; error?: string };
 
-// Told as the lines come. A script has columns, rows and an end for each of its statements.
+// Called as lines arrive. Each statement of a script has its own columns, rows and end.
 export interface Listener {
   columns?: (columns: Column[]) => void;
   rows?: (rows: Cell[][]) => void;
   progress?: (progress: Progress) => void;
   end?: (end: End) => void;
-  // The text would change something, and was not run.
+  // The SQL was not run because it is not read-only.
   not_read_only?: () => void;
 }
 
@@ -56,8 +56,8 @@ const read_lines = async (body: ReadableStream<Uint8Array>, to: Listener): Promi
   }
 };
 
-// Ends with what was wrong, or null. `stop` cancels it on the node, too, and is no error.
-// Text can come from a link, so the node rejects changes unless `may_change` is set, which only the Run button does.
+// Resolves to the error message, or null. `stop` also cancels the query on the node; cancellation is not an error. SQL can come
+// from a link, so the node rejects changes unless `may_change` is set, which only the Run button does.
 export const run = async (sql: string, to: Listener, stop: AbortSignal, may_change = false): Promise<string | null> => {
   try {
     const answer = await ask_as_reader(may_change ? '/api/query' : '/api/query?read_only=true', {
@@ -75,7 +75,7 @@ export const run = async (sql: string, to: Listener, stop: AbortSignal, may_chan
   }
 };
 
-// What the last statement would give; null for what gives no rows, or is wrong.
+// The result columns of the last statement, or null if it returns no rows or is invalid.
 export const describe = async (sql: string): Promise<Column[] | null> => {
   try {
     const answer = await ask_as_reader('/api/describe', {
@@ -98,7 +98,7 @@ const json_of = (cell: Cell, column: Column): string => {
   return is_json(column) || (is_number(column) && /\d$/.test(cell)) ? cell : JSON.stringify(cell);
 };
 
-// Rows as files have them. Numbers keep all their digits.
+// Export formats. Numbers keep all their digits.
 export const to_json = (columns: Column[], rows: Cell[][]): string => {
   const names = columns.map(({ name }) => JSON.stringify(name) + ':');
   const objects = rows.map((row) => `{${row.map((cell, i) => names[i]! + json_of(cell, columns[i]!)).join(',')}}`);

@@ -1,4 +1,4 @@
-// Which page the address names. The server answers every path of the console with the same document.
+// Client-side routing. The server returns the same document for every console path.
 export type PageName = 'overview' | 'topics' | 'sql' | 'shop' | 'alerts' | 'inbox';
 
 export const pages: { name: PageName; title: string; key: string }[] = [
@@ -13,7 +13,7 @@ export const pages: { name: PageName; title: string; key: string }[] = [
 interface Place {
   page: PageName;
   id: string | null;
-  rest: string; // behind the #: what a page shows of itself, which no server needs to see
+  rest: string; // the URL fragment: page state, which is not sent to the server
 }
 
 const read = (): Place => {
@@ -36,7 +36,7 @@ class Route {
     return this.#at.rest;
   }
 
-  // `instead`: the way back leads past the address that is left, as for a selection within a page.
+  // `instead` replaces the current history entry, as for a selection within a page.
   go(path: string, instead = false): void {
     if (path !== location.pathname + location.hash) history[instead ? 'replaceState' : 'pushState'](null, '', path);
     const before = this.#at.page;
@@ -46,7 +46,7 @@ class Route {
 
   constructor() {
     addEventListener('popstate', () => (this.#at = read()));
-    // Links within the console change the page without loading it; with a modifier they stay the browser's.
+    // Links within the console switch pages without a reload. Clicks with a modifier key are left to the browser.
     addEventListener('click', (event) => {
       const to = (event.target as Element).closest('a');
       if (!to || event.defaultPrevented || event.button || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey)

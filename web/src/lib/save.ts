@@ -1,6 +1,6 @@
-// Text that leaves the page: to the clipboard, or to a file.
+// Exports text to the clipboard or to a file.
 
-// Pages that come by plain HTTP from another machine have no clipboard of their own; the old way works there.
+// The Clipboard API is unavailable on pages served over plain HTTP from another host; execCommand still works there.
 const copy_old_way = (text: string): boolean => {
   const sheet = document.createElement('textarea');
   sheet.value = text;

@@ -1,4 +1,4 @@
-// What screen readers are told beside the text on the page: rare and short.
+// The text of the ARIA live region, which screen readers announce. Keep announcements rare and short.
 class Say {
   text = $state('');
 }

@@ -1,4 +1,4 @@
-// What charts draw: times in ms and a value for each.
+// Time series for charts: timestamps in ms, and one value for each.
 import type { Row } from '../live/panels.js';
 import { number_of } from './format.js';
 
@@ -7,7 +7,7 @@ export interface Series {
   value: number[];
 }
 
-// Timestamps of views and of the node: milliseconds, or text with a zone.
+// Parses a timestamp from a view or the node: either milliseconds or a string with a time zone.
 export const time_of = (value: unknown): number | null => {
   const number = number_of(value);
   if (number != null) return number;
@@ -17,8 +17,8 @@ export const time_of = (value: unknown): number | null => {
 
 export const kMinute = 60_000;
 
-// How much came in the minute before each moment, from counts in windows of `width` ms; a window that is missing counted nothing. The
-// last point is `now`: of the window that lies half in its minute, that part counts.
+// The count over the minute before each point, computed from windows of `width` ms. A missing window counts as zero. The last
+// point is at `now`, and includes a proportional share of the window that only partly overlaps its minute.
 export const a_minute = (rows: Row[], column: string, width: number, now: number): Series => {
   const counts = new Map<number, number>();
   for (const row of rows) counts.set(time_of(row.window_start) ?? 0, number_of(row[column]) ?? 0);
@@ -31,7 +31,7 @@ export const a_minute = (rows: Row[], column: string, width: number, now: number
   const first = Math.min(...counts.keys());
   for (let start = first; start < open; start += width) {
     sum += count(start) - count(start - windows * width);
-    if (start - first < (windows - 1) * width) continue; // not a whole minute yet
+    if (start - first < (windows - 1) * width) continue; // less than a full minute of data
     series.at.push(start + width);
     series.value.push(sum);
   }
@@ -41,9 +41,9 @@ export const a_minute = (rows: Row[], column: string, width: number, now: number
   return series;
 };
 
-const kCalm = 10_000; // ms that a point is the mean of
+const kCalm = 10_000; // ms averaged into one point
 
-// Records a second. Seconds without a row had none. The last point is `rate`, the figure beside the chart.
+// Records per second. A second without a row counts as zero. The last point is `rate`, the figure shown next to the chart.
 export const a_second = (seconds: { at: number; records: number }[], until: number, rate: number): Series => {
   const series: Series = { at: [], value: [] };
   if (!seconds.length) return series;

@@ -1,4 +1,4 @@
-// SQL in colours: words of the language, texts, numbers, comments. What is not known stays as it is.
+// SQL syntax highlighting for keywords, strings, numbers and comments. Other text is left unstyled.
 export interface Piece {
   text: string;
   kind: '' | 'k' | 'str' | 'num' | 'com';

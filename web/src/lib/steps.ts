@@ -1,4 +1,4 @@
-// Arrows go through a list whose chosen row is marked with aria-current, and take the focus along.
+// Arrow key navigation for a list whose selected row has aria-current. The focus follows the selection.
 import { tick } from 'svelte';
 
 export const step = async (
@@ -16,7 +16,7 @@ export const step = async (
   list?.querySelector<HTMLElement>('[aria-current]')?.focus();
 };
 
-// On a narrow screen what was chosen stands above the list: goes there.
+// Scrolls to the detail pane, which a narrow screen shows above the list.
 export const reveal = async (): Promise<void> => {
   await tick();
   if (matchMedia('(max-width: 1100px)').matches) document.querySelector('.duo > :last-child')?.scrollIntoView();

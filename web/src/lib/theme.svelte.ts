@@ -1,18 +1,19 @@
-// Light or dark: the system's, until the reader chooses. Canvases ask here for the colours of styles/tokens.css.
+// The light or dark theme, which follows the system until the user chooses one. Also resolves the colors of styles/tokens.css for
+// canvases.
 const kStored = 'weir-theme';
 
 export const stored = (key: string): string | null => {
   try {
     return localStorage.getItem(key);
   } catch {
-    return null; // a private window
+    return null; // storage is unavailable, as in a private window
   }
 };
 export const store = (key: string, value: string): void => {
   try {
     localStorage.setItem(key, value);
   } catch {
-    // a private window: it holds for this page
+    // storage is unavailable; the setting lasts only for this page
   }
 };
 
@@ -34,7 +35,7 @@ class Theme {
     this.#set(!this.dark);
   }
 
-  // The colour as canvases want it. Reads `dark`, so that an effect that draws runs again when it changes.
+  // Resolves a CSS variable to a canvas color. Reads `dark`, so that a drawing effect reruns when the theme changes.
   color(name: string, alpha = 1): string {
     void this.dark;
     let color = this.#colors.get(name);

@@ -1,4 +1,4 @@
-// Records of a topic, as the node has them: docs/http.md, "Records of a topic".
+// Reads the records of a topic; see docs/http.md, "Records of a topic".
 import { ask, type Answer } from './ask.js';
 
 export interface Message {
@@ -6,23 +6,23 @@ export interface Message {
   offset: number;
   time: number | null;
   key: string | null;
-  value: string | null; // in lists the beginning of it
+  value: string | null; // truncated in lists
   bytes?: number;
 }
 export interface WholeMessage extends Message {
   headers: [name: string, value: string | null][];
 }
-// Where to go on: "0:120,1:77".
+// A page of records. Cursors are lists of partition:offset, such as "0:120,1:77".
 export interface Messages {
   records: Message[];
-  before?: string | null; // newest first: those that are older; null: there are none
-  from: string; // those that are newer
-  is_over?: boolean; // oldest first: there are no newer ones yet
+  before?: string | null; // newest first: the cursor for older records, or null if none exist
+  from: string; // the cursor for newer records
+  is_over?: boolean; // oldest first: the end of the topic was reached
 }
 export interface OverTime {
   since: number;
   until: number;
-  records: number[]; // in parts of equal length
+  records: number[]; // counts per time bucket; all buckets have the same length
 }
 export interface Topic {
   topic: string;
@@ -31,7 +31,7 @@ export interface Topic {
 }
 
 const path = (topic: string) => '/api/topics/' + encodeURIComponent(topic);
-// `partition`: whose records are counted over time; "": of all.
+// `partition` restricts the histogram to one partition; "" counts all of them.
 export const ask_topic = (topic: string, parts: number, partition = ''): Promise<Answer<Topic>> =>
   ask(`${path(topic)}?parts=${parts}${partition && '&partition=' + partition}`);
 export const ask_messages = (topic: string, what: Record<string, string>): Promise<Answer<Messages>> =>
@@ -41,7 +41,7 @@ export const ask_message = (topic: string, place: string): Promise<Answer<WholeM
 
 export const place_of = ({ partition, offset }: Message): string => `${partition}:${offset}`;
 
-// Records that were shown, by their places: none comes twice.
+// Filters out records that were already shown, by partition and offset.
 export class Shown {
   #places = new Set<string>();
 

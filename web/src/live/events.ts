@@ -1,13 +1,14 @@
-// Server-sent events by fetch: EventSource can neither send the key of a login nor tell why it was refused.
+// A server-sent events client built on fetch, because EventSource can neither send the session key nor report why a request was
+// rejected.
 //
-// Holds    comes back by itself, with Last-Event-ID, until it is closed or the server refuses it
+// Invariants: reconnects automatically with Last-Event-ID until it is closed or the server rejects the request.
 const kAgain = 1000; // ms
 
 export interface Listener {
   open: () => void;
   event: (name: string, data: string) => void;
-  away: () => void; // it tries again
-  refused: (status: number) => void; // for good
+  away: () => void; // the client will retry
+  refused: (status: number) => void; // the client will not retry
 }
 
 export class Events {
@@ -40,7 +41,7 @@ export class Events {
         this.to.open();
         await this.#read(answer.body);
       } catch {
-        // cut, or closed by us
+        // the connection failed or close() was called
       }
       if (signal.aborted) return;
       this.to.away();
@@ -51,7 +52,7 @@ export class Events {
   async #read(body: ReadableStream<Uint8Array>): Promise<void> {
     const reader = body.getReader();
     const decoder = new TextDecoder();
-    let rest = ''; // of an event that has not come whole
+    let rest = ''; // an incomplete event
     for (;;) {
       const { done, value } = await reader.read();
       if (done || this.#closed.signal.aborted) return;

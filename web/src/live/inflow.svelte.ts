@@ -1,4 +1,4 @@
-// What flows into the node, second by second: the water over the crest.
+// The node's incoming records and bytes per second.
 import { number_of } from '../lib/format.js';
 import { live } from './live.svelte.js';
 import { kFlow } from './panels.js';
@@ -9,8 +9,8 @@ export interface Second {
   bytes: number;
 }
 
-const kSteady = 5; // seconds that a rate is the mean of: one alone jumps
-const kLate = 4000; // ms without a row after which nothing flows
+const kSteady = 5; // seconds averaged into a rate, to smooth it
+const kLate = 4000; // ms without a row after which the node counts as idle
 
 class Inflow {
   seconds: Second[] = $derived.by(() =>
@@ -26,12 +26,12 @@ class Inflow {
       .sort((a, b) => a.at - b.at),
   );
   total: number = $derived(this.seconds.reduce((sum, second) => sum + second.records, 0));
-  // Of the last whole seconds; a second without a row is one in which nothing came. null: not known yet.
+  // Averages over the last complete seconds; a second without a row counts as zero. null until known.
   rate: number | null = $derived(live.rows(kFlow) && this.#mean((second) => second.records));
   bytes_rate: number | null = $derived(live.rows(kFlow) && this.#mean((second) => second.bytes));
 
   #mean(of: (second: Second) => number): number {
-    const newest = this.seconds.at(-1)?.at ?? 0; // still under way
+    const newest = this.seconds.at(-1)?.at ?? 0; // still incomplete
     const until = live.now - newest < kLate ? newest - 1000 : live.now - kLate;
     return (
       this.seconds.filter(({ at }) => at > until - kSteady * 1000 && at <= until).reduce((sum, second) => sum + of(second), 0) /

@@ -1,4 +1,4 @@
-// This tab's way to the Stream: through the SharedWorker, or a Stream of its own where there is none.
+// Connects this tab to the Stream in the SharedWorker, or to its own Stream if the browser lacks SharedWorker.
 import { Stream, type Message, type Reader } from './stream.js';
 import type { Word } from './worker.js';
 

@@ -1,21 +1,21 @@
-// The one clock and the one set of numbers of a page. Components read `live`; it changes at most once a second, and the first change
-// after a quiet second shows at once. Pause stops all of it: what comes in meanwhile is kept and shown afterwards.
+// The page's clock and live data. Components read `live`, which changes at most once per second; the first change after an idle
+// second is shown immediately. While the page is paused, updates are buffered and shown on resume.
 import { login } from '../lib/login.svelte.js';
 import { link } from './link.js';
 import { apply, kFlow, sorted, type Epoch, type Row, type Rows } from './panels.js';
 import type { Message } from './stream.js';
 
 const kPace = 1000; // ms
-const kGrace = 2500; // ms that the stream may be away before the page says so: a restart, a change of page
-const kPatience = 12_000; // ms after which a person may want to look why
+const kGrace = 2500; // ms before a disconnection is shown, which hides restarts and page changes
+const kPatience = 12_000; // ms before the connection error banner is shown
 
 class Live {
-  now = $state(Date.now()); // the server's clock, as far as it can be told
+  now = $state(Date.now()); // an estimate of the server's clock
   paused = $state(false);
   epoch = $state.raw<Epoch | null>(null);
-  lost = $state<number | null>(null); // since when the server has not answered
-  cut_off = $state(false); // for so long that it is no restart
-  refusals = $state.raw<string[]>([]); // why panels that are needed cannot be shown
+  lost = $state<number | null>(null); // the time of the last contact, while disconnected
+  cut_off = $state(false); // disconnected for longer than a restart takes
+  refusals = $state.raw<string[]>([]); // the errors of subscribed panels
   #shown = $state.raw<Record<string, Row[]>>({});
 
   #rows = new Map<string, Rows>();
@@ -25,7 +25,7 @@ class Live {
   #asking = false;
   #message: Message | null = null;
   #painted = 0;
-  #away = 0; // since when there has been no stream, by this browser's clock
+  #away = 0; // when the stream was lost, by the browser's clock
   #skew = 0;
   #link = link((message) => this.#take(message));
 
@@ -34,12 +34,12 @@ class Live {
     document.addEventListener('visibilitychange', () => this.#paint());
   }
 
-  // null: not answered yet. The same array as before when nothing in it changed.
+  // Returns null until the first response. Returns the same array for as long as the rows are unchanged.
   rows(panel: string): Row[] | null {
     return this.#shown[panel] ?? null;
   }
 
-  // Returns what ends the need: for $effect.
+  // Subscribes to `panels`. Returns the function that unsubscribes, for use in $effect.
   need(panels: string[]): () => void {
     for (const panel of panels) this.#needed.set(panel, (this.#needed.get(panel) ?? 0) + 1);
     this.#ask();
@@ -63,12 +63,12 @@ class Live {
     this.#link.again();
   }
 
-  // Before anything is needed.
+  // Must be called before the first subscription.
   log_in(): void {
     this.#link.log_in(login.headers());
   }
 
-  // Once for all that the components of a page say in one go.
+  // Batches the subscription changes of all components into one request.
   #ask(): void {
     if (this.#asking) return;
     this.#asking = true;
@@ -96,7 +96,7 @@ class Live {
     if (this.#changed.size && (first || Date.now() - this.#painted >= kPace)) this.#paint();
   }
 
-  // The newest second of the inflow is the server's now. A difference below a few seconds is the way, not the clock.
+  // Estimates clock skew from the newest second of throughput data. A difference of a few seconds is treated as latency.
   #compare_clocks(): void {
     let newest = 0;
     for (const key of this.#rows.get(kFlow)!.keys()) newest = Math.max(newest, Number(key));

@@ -1,4 +1,4 @@
-// What SQL has made on this node. A page asks for the rows of a view only once the view is there.
+// The SQL objects on this node. A page subscribes to a view only after it appears here.
 import type { Row } from './panels.js';
 import { live } from './live.svelte.js';
 
@@ -6,5 +6,5 @@ export const kObjects = '~objects';
 
 export const object = (name: string): Row | undefined => live.rows(kObjects)?.find((row) => row.name === name);
 
-// True when all of them are there, null when it is not known yet.
+// True if all of the objects exist; null until known.
 export const has = (...names: string[]): boolean | null => live.rows(kObjects) && names.every((name) => object(name));

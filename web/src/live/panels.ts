@@ -1,5 +1,5 @@
-// What a page shows of the server's live numbers, and how changes are put into it: docs/http.md, "Live".
-// A panel is named by its specification, "views_per_user;order=-views;limit=8", everywhere but in the URL.
+// Panels, the live row sets that pages subscribe to, and how changes are applied to them; see docs/http.md, "Live". Except in the
+// URL, a panel is identified by its specification, such as "views_per_user;order=-views;limit=8".
 
 export type Value = string | number | boolean | null | Value[] | { [name: string]: Value };
 export type Row = Record<string, Value>;
@@ -9,7 +9,7 @@ export interface Change {
   reset?: boolean;
   rows?: [key: string, row: Row][];
   gone?: string[];
-  error?: string; // why it is empty
+  error?: string; // why the panel is empty
 }
 
 // One event of the stream. Times are milliseconds since 1970.
@@ -24,7 +24,7 @@ export interface Event extends Epoch {
   panels: Record<string, Change>;
 }
 
-// What flowed in, second by second: all that the node remembers.
+// Throughput per second, for the whole period that the node retains.
 export const kFlow = '~flow;order=-second;limit=1200';
 
 export const apply = (rows: Rows, change: Change): void => {
@@ -34,13 +34,13 @@ export const apply = (rows: Rows, change: Change): void => {
 };
 
 const compare = (a: Value | undefined, b: Value | undefined): number => {
-  if (a == null || b == null) return a == null ? (b == null ? 0 : 1) : -1; // unknown last
+  if (a == null || b == null) return a == null ? (b == null ? 0 : 1) : -1; // nulls last
   const [x, y] = [Number(a), Number(b)];
   if (!Number.isNaN(x) && !Number.isNaN(y)) return x - y;
   return String(a) < String(b) ? -1 : a === b ? 0 : 1;
 };
 
-// The rows as the specification orders them.
+// Sorts the rows in the order that the panel's specification gives.
 export const sorted = (panel: string, rows: Rows): Row[] => {
   const orders = panel
     .split(';')

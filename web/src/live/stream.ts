@@ -1,20 +1,20 @@
-// The one server-sent event stream of a browser: asks for what its readers need, keeps the rows, and tells each reader what changed.
+// The browser's single event stream. It subscribes to the panels that its readers need, stores their rows, and notifies each
+// reader of changes. It runs in a SharedWorker (worker.ts), or in the page if the browser lacks SharedWorker.
 //
-// Runs in a SharedWorker (worker.ts), or in the page where the browser has none.
-// Holds    - Events comes back by itself with Last-Event-ID as long as the set of panels is the same
-//          - panels that nobody needs any more stay in the set, up to kPanelsMax, so that going back and forth between pages asks for
-//            nothing anew
+// Invariants:
+// - The client reconnects with Last-Event-ID for as long as the set of panels is unchanged.
+// - Unused panels stay in the set, up to kPanelsMax, so that switching between pages does not open a new stream.
 import { Events } from './events.js';
 import { apply, type Change, type Epoch, type Event, type Rows } from './panels.js';
 
 const kPanelsMax = 24;
-const kAgain = 5_000; // ms until a stream that was given up is begun anew
-const kSilence = 10_000; // ms without an event after which the server is asked whether it is there
+const kAgain = 5_000; // ms before a rejected stream is reopened
+const kSilence = 10_000; // ms without an event before the server's health is checked
 
 export interface Message {
   answering: boolean; // the stream is open
-  refused: boolean; // nobody is logged in
-  heard: number; // when the server last said something
+  refused: boolean; // the session is not authenticated
+  heard: number; // the time of the last contact with the server
   epoch: Epoch | null;
   panels: Record<string, Change>;
 }
@@ -25,12 +25,12 @@ export interface Reader {
 
 export class Stream {
   #readers = new Set<Reader>();
-  #rows = new Map<string, Rows>(); // of the panels that have been answered
-  #errors = new Map<string, string | undefined>(); // of those that cannot be shown
+  #rows = new Map<string, Rows>(); // for the panels that have received data
+  #errors = new Map<string, string | undefined>(); // for the panels that failed
   #asked: string[] = []; // in the order of their ids in the URL
-  #recent: string[] = []; // last needed last
+  #recent: string[] = []; // least recently used first
   #source: Events | null = null;
-  #headers: Record<string, string> = {}; // of whoever is logged in
+  #headers: Record<string, string> = {}; // the session's credentials
   #refused = false;
   #epoch: Epoch | null = null;
   #answering = false;
@@ -41,7 +41,7 @@ export class Stream {
     setInterval(() => void this.#watch(), kSilence / 2);
   }
 
-  // Also when what a reader needs is another set than before: it is told all rows of its panels.
+  // Adds a reader and sends it all rows of its panels. Also called when a reader's set of panels changes.
   join(reader: Reader): void {
     this.#readers.add(reader);
     this.#recent = [...new Set([...this.#recent.filter((panel) => !reader.panels.includes(panel)), ...reader.panels])];
@@ -55,7 +55,7 @@ export class Stream {
     this.#readers.delete(reader);
   }
 
-  // Another reader sees nothing of what was for the one before.
+  // Sets the credentials. Drops cached rows, so that a new user sees none of the previous user's data.
   log_in(headers: Record<string, string>): void {
     if (JSON.stringify(headers) === JSON.stringify(this.#headers) && !this.#refused) return;
     this.#headers = headers;
@@ -65,7 +65,7 @@ export class Stream {
     if (this.#readers.size) this.#open();
   }
 
-  // A person does not want to wait.
+  // Reconnects immediately, at the user's request.
   again(): void {
     if (!this.#answering) this.#open();
   }
@@ -93,7 +93,7 @@ export class Stream {
       this.#refused = status === 401;
       this.#answering = false;
       this.#tell();
-      // An answer that is no stream, for example: begin anew.
+      // Retry after any other failure, such as a response that is not a stream.
       if (!this.#refused) this.#again = setTimeout(() => this.#open(), kAgain);
     };
     this.#source = new Events('/api/live?' + query.toString(), this.#headers, {
@@ -129,7 +129,7 @@ export class Stream {
     this.#tell(named);
   }
 
-  // A cut cable ends no connection: silence is checked.
+  // Checks the server's health after a period of silence, because a network failure does not close the connection.
   async #watch(): Promise<void> {
     if (!this.#answering || Date.now() - this.#heard < kSilence) return;
     const there = await fetch('/healthz', { signal: AbortSignal.timeout(kSilence / 2) }).then(

@@ -1,9 +1,9 @@
-// The SharedWorker: one Stream for all tabs. A tab that was closed says so, one that crashed falls silent.
+// The SharedWorker, which holds one Stream for all tabs. A tab that closes unsubscribes; a tab that crashes times out.
 import { Stream, type Reader } from './stream.js';
 
-const kSilent = 200_000; // ms; a tab in the background speaks once a minute at least
+const kSilent = 200_000; // ms; a background tab sends a heartbeat at least once per minute
 
-// `need` is also the sign of life: a tab that was frozen for long is taken back with it.
+// `need` doubles as the heartbeat, and resubscribes a tab that timed out while frozen.
 export type Word = { need: string[] } | { again: true } | { bye: true } | { headers: Record<string, string> };
 
 const stream = new Stream();

@@ -1,4 +1,4 @@
-<!-- Alerts: the rules, what they fired for, and why. /alerts/ID opens one firing. -->
+<!-- The Alerts page: rules, their firings, and the cause of each. /alerts/ID opens one firing. -->
 <script lang="ts">
   import Fresh from '../parts/Fresh.svelte';
   import Stopped from '../parts/Stopped.svelte';
@@ -21,7 +21,7 @@
   const newest = $derived((live.rows(kNewest) ?? []).map(firing_of));
   const sum = (column: string) => (rules ?? []).reduce((total, rule) => total + (number_of(rule[column]) ?? 0), 0);
 
-  // The rule that was chosen, or that of the firing in the address, or the first.
+  // The selected rule; otherwise the rule of the firing in the URL, or the first rule.
   let chosen = $state<string | null>(null);
   const opened = $derived(newest.find(({ id }) => id === route.id));
   const rule = $derived(chosen ?? opened?.alert ?? (rules?.[0] ? String(rules[0].name) : null));
@@ -29,7 +29,7 @@
   $effect(() => (panel ? live.need([panel]) : undefined));
   const firings = $derived(panel ? live.rows(panel)?.map(firing_of) : undefined);
 
-  // Without an address the newest that has ended is shown, and stays while others come.
+  // If the URL names no firing, select the newest one that is no longer waiting, and keep it selected as new ones arrive.
   let first = $state<string | null>(null);
   $effect(() => {
     if (firings && (!first || !firings.some(({ id }) => id === first))) first = (firings.find(({ state }) => state !== 'waiting') ?? firings[0])?.id ?? null;

@@ -1,4 +1,5 @@
-<!-- What alerts have sent, as text: all of it with a mail server, and without one too. /inbox/ID opens what firing ID sent. -->
+<!-- The Inbox page: the notifications of all alerts as plain text, with or without a mail server. /inbox/ID opens the
+     notifications of firing ID. -->
 <script lang="ts">
   import Fresh from '../parts/Fresh.svelte';
   import Icon from '../parts/Icon.svelte';
@@ -13,7 +14,7 @@
 
   const kMore = 20;
   let shown = $state(kMore);
-  const panel = $derived(`~firings;order=-appeared;order=-id;limit=${2 * shown}`); // about half of them may have sent nothing
+  const panel = $derived(`~firings;order=-appeared;order=-id;limit=${2 * shown}`); // allows for firings that sent nothing
   $effect(() => live.need([panel, '~alerts']));
   const letters = $derived(
     live
@@ -23,7 +24,7 @@
       .slice(0, shown),
   );
   const today = $derived((live.rows('~alerts') ?? []).reduce((sum, alert) => sum + (number_of(alert.today) ?? 0), 0));
-  const server = $derived(login.sees_node ? live.rows('~about')?.[0]?.mail : undefined); // null: there is none
+  const server = $derived(login.sees_node ? live.rows('~about')?.[0]?.mail : undefined); // null if no mail server is configured
 
   let first = $state<string | null>(null);
   $effect(() => {

@@ -1,4 +1,4 @@
-<!-- Shown in the place of every page until somebody has logged in. Then the page that was asked for is there. -->
+<!-- The login form. It replaces every page until the user logs in; the requested page is then shown. -->
 <script lang="ts">
   import { login } from '../lib/login.svelte.js';
 

@@ -1,4 +1,4 @@
-<!-- The node: what needs a person, what flows in, what is kept, who reads, what SQL has made. -->
+<!-- The Overview page: issues that need attention, throughput, storage, consumers and SQL objects. -->
 <script lang="ts">
   import Command from '../parts/Command.svelte';
   import Fresh from '../parts/Fresh.svelte';

@@ -1,4 +1,4 @@
-<!-- The shop of demo/shop.sql: its views as they change, and the alert for shoppers that hesitate. -->
+<!-- The dashboard for demo/shop.sql: its live views and the hesitant_shopper alert. -->
 <script lang="ts">
   import Fresh from '../parts/Fresh.svelte';
   import Stopped from '../parts/Stopped.svelte';

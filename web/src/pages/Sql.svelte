@@ -1,4 +1,4 @@
-<!-- SQL: typed, run, and what comes of it. What stands behind the # of the address is put into the editor: a link to a query. -->
+<!-- The SQL page: editor and results. The URL fragment is loaded into the editor, so a link can carry a query. -->
 <script lang="ts">
   import { onMount, untrack } from 'svelte';
   import Mistake from '../parts/Mistake.svelte';

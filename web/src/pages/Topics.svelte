@@ -1,4 +1,4 @@
-<!-- The topics of the cluster; /topics/NAME shows the records of one. -->
+<!-- The Topics page. /topics/NAME shows the records of one topic. -->
 <script lang="ts">
   import Command from '../parts/Command.svelte';
   import { curl } from '../lib/curl.js';

@@ -1,4 +1,4 @@
-<!-- The bar over every page: where to go, what flows in, Pause and the theme. -->
+<!-- The top bar: navigation, throughput, Pause and the theme switch. -->
 <script lang="ts">
   import { count } from '../lib/format.js';
   import { login } from '../lib/login.svelte.js';

@@ -1,14 +1,15 @@
-<!-- One series over time, filled down to zero and to scale. Charts of one `group` share the cursor; arrows move it point by point. -->
+<!-- An area chart of one time series, with a zero baseline. Charts in the same `group` share a cursor, which the arrow keys move
+     point by point. -->
 <script module lang="ts">
   import { SvelteMap } from 'svelte/reactivity';
   import type { Series } from '../lib/series.js';
 
   const kSteps = [60, 300, 600, 900, 1800, 3600, 7200, 14_400, 28_800, 86_400].map((seconds) => seconds * 1000);
-  const kLabel = 76; // px that a time on the axis takes
-  const kGutter = 50; // px for the numbers on the right
-  const kHeads = [1, 1.5, 2, 3, 4, 5, 6, 8, 10]; // of round numbers
+  const kLabel = 76; // px per time label
+  const kGutter = 50; // px for the value labels on the right
+  const kHeads = [1, 1.5, 2, 3, 4, 5, 6, 8, 10]; // mantissas allowed for the axis maximum
 
-  const cursors = new SvelteMap<string, number>(); // by group: the time that is pointed at
+  const cursors = new SvelteMap<string, number>(); // the cursor's time, by group
 
   const round_above = (value: number): number => {
     if (!(value > 0)) return 1;
@@ -33,11 +34,11 @@
 
   interface Props {
     series: Series;
-    label: string; // what is drawn, for those that do not see it
+    label: string; // the description for screen readers
     span: number; // ms
     until: number;
     group?: string;
-    axis?: boolean; // the times below
+    axis?: boolean; // whether to show the time axis
   }
   let { series, label, span, until, group = label, axis = true }: Props = $props();
 
@@ -59,7 +60,7 @@
   };
   const draw_end = (plot: uPlot) => {
     const last = series.at.length - 1;
-    if (last < 0 || until - series.at[last]! > 60_000) return; // the figure beside the chart is this point
+    if (last < 0 || until - series.at[last]! > 60_000) return; // the dot marks the value shown next to the chart
     const { ctx } = plot;
     ctx.beginPath();
     ctx.arc(plot.valToPos(series.at[last]!, 'x', true), plot.valToPos(series.value[last]!, 'y', true), 2.6 * devicePixelRatio, 0, 7);
@@ -129,7 +130,7 @@
     const at = cursors.get(group);
     return at == null || !series.at.length ? null : nearest(at);
   });
-  // The line and the words stand at the time that is pointed at.
+  // Moves the crosshair and the tooltip to the cursor.
   $effect(() => {
     if (pointed == null || !chart) return;
     const [x, width] = [chart.valToPos(series.at[pointed]!, 'x'), chart.over.clientWidth];

@@ -1,4 +1,4 @@
-<!-- SQL as it was typed. Can be scrolled by keyboard. -->
+<!-- Highlighted SQL in a region that can be scrolled by keyboard. -->
 <script lang="ts">
   import { pieces } from '../lib/sql.js';
   let { text, label }: { text: string; label: string } = $props();

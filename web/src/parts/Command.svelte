@@ -1,4 +1,4 @@
-<!-- A command that works when it is pasted. -->
+<!-- A shell command that can be pasted as is. -->
 <script lang="ts">
   let { text }: { text: string } = $props();
 </script>

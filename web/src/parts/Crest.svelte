@@ -1,5 +1,5 @@
-<!-- The weir under the bar: what flowed into the node in the last 20 minutes, a pixel a second, to scale. The water leaves through the
-     notch under the open page. -->
+<!-- The throughput graph under the top bar: incoming records over the last 20 minutes, at one pixel or more per second. It is
+     drawn as water behind a weir, with a notch that marks the current page. -->
 <script lang="ts">
   import { tick } from 'svelte';
   import { fit } from '../lib/canvas.js';
@@ -11,15 +11,15 @@
 
   const span = 1200; // seconds
   const crest = 20.5; // px from the top
-  const deep = 15; // px of water at the most
+  const deep = 15; // px: the maximum height of the graph
   const notch = 7; // px
-  const calm = 10; // seconds that the surface is the mean of
+  const calm = 10; // seconds in the moving average
 
   const title = $derived(login.is_in && login.sees_node ? 'Incoming records, last 20 minutes' : undefined);
 
   let canvas: HTMLCanvasElement;
 
-  // Depths by second, 0 where nothing came; from the first known second on.
+  // The smoothed rate for each second since the first known one. A second without a row counts as zero.
   const surface = $derived.by(() => {
     const { seconds } = inflow;
     if (!seconds.length) return [];

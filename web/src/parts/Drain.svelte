@@ -1,4 +1,4 @@
-<!-- The delay of an alert, running out. It runs in the time of events, which the watermark tells. -->
+<!-- A countdown of an alert's delay. It runs in event time, as given by the watermark. -->
 <script lang="ts">
   import type { Firing } from '../lib/firing.js';
   import { is_shop } from '../lib/firing.js';

@@ -1,9 +1,9 @@
-<!-- How old the numbers are: the age of the newest state of the views, not of the last message. -->
+<!-- The freshness of the data: the age of the views' latest published state, not of the last message. -->
 <script lang="ts">
   import { duration, moment, time, utc } from '../lib/format.js';
   import { live } from '../live/live.svelte.js';
 
-  const kQuiet = 5000; // ms without news after which nothing is behind, but nothing comes either
+  const kQuiet = 5000; // ms without updates after which the views count as idle and up to date
 
   const kDay = 86_400_000; // ms
 

@@ -1,4 +1,4 @@
-<!-- A filled length on a ruled scale: a share of the whole. The number beside it says the same. -->
+<!-- A bar that shows a share of a total. It is decorative: the number next to it has the same information. -->
 <script lang="ts">
   let { part, of, tone = '' }: { part: number | null; of: number; tone?: '' | 'warn' | 'bad' } = $props();
   const share = $derived(of > 0 ? Math.min(1, Math.max(0, (part ?? 0) / of)) * 100 : 0);

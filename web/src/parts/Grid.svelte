@@ -1,19 +1,19 @@
-<!-- Rows of a query; the chosen one is shown whole below them. -->
+<!-- The result rows of a query. The selected row is shown in full below the table. -->
 <script lang="ts">
   import { is_number, type Cell, type Column } from '../lib/query.js';
   import Scroll from './Scroll.svelte';
 
-  // `count`: how many of `rows` there are by now; the array only grows.
+  // `count` is the current length of `rows`, which is append-only.
   let { columns, rows, count }: { columns: Column[]; rows: Cell[][]; count: number } = $props();
 
-  const kMeasured = 200; // rows that say how wide a column is
+  const kMeasured = 200; // rows sampled to compute column widths
   const kWidest = 44; // characters
   const kCharacter = 7.6; // px
 
   let chosen = $state<number | null>(null);
   const whole = $derived(chosen == null ? null : rows[chosen]);
 
-  // They stay once they are known: a table must not jump while it is scrolled.
+  // Widths are fixed once the sample is complete, so that the table does not shift during scrolling.
   const measured = $derived(Math.min(count, kMeasured));
   const widths = $derived.by(() => {
     const sample = rows.slice(0, measured);

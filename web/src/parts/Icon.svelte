@@ -1,4 +1,4 @@
-<!-- Icons of 16 px, drawn here. The words beside an icon carry its meaning. -->
+<!-- Inline 16 px icons. They are decorative: the adjacent text carries the meaning. -->
 <script module lang="ts">
   const shapes = {
     warn: 'M8 1.8 14.8 14H1.2zM8 6.2v4M8 11.6v.9',

@@ -1,7 +1,7 @@
-<!-- The keyboard: what each key does, and the list of them. -->
+<!-- Keyboard shortcuts and the dialog that lists them. -->
 <script module lang="ts">
   const kSingle = 'weir-single-keys';
-  const kPrefix = 900; // ms between "g" and the letter of a page
+  const kPrefix = 900; // ms allowed between "g" and a page's letter
 </script>
 
 <script lang="ts">

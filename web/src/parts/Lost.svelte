@@ -1,4 +1,4 @@
-<!-- Cut off: the browser no longer reaches Weir. The same strip on every page. -->
+<!-- The banner that every page shows when the browser cannot reach Weir. -->
 <script lang="ts">
   import { time } from '../lib/format.js';
   import { live } from '../live/live.svelte.js';

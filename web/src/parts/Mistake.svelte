@@ -1,8 +1,8 @@
-<!-- What the node says about wrong SQL, word for word, with the caret where it put it. -->
+<!-- An SQL error exactly as the node reported it, including the caret. -->
 <script lang="ts">
   let { error, skip = 0 }: { error: string; skip?: number } = $props();
 
-  // `skip`: lines that came before what a person typed.
+  // `skip` is the number of generated lines before the user's input. If it is set, line numbers are hidden.
   const lines = $derived(
     error.split('\n').map((line, i, all) => {
       const [label] = /^line \d+: /.exec(line) ?? [''];

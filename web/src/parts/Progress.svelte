@@ -1,4 +1,4 @@
-<!-- How far something has got, to scale. The words beside it say the same. -->
+<!-- A progress bar. The adjacent text has the same information. -->
 <script lang="ts">
   let { done, total, label }: { done: number; total: number; label: string } = $props();
   const part = $derived(total ? Math.min(1, done / total) : 0);

@@ -1,24 +1,24 @@
-<!-- A table of as many rows as there are: only those that can be seen are in the page. Arrows and a click choose one. -->
+<!-- A virtualized table: only the visible rows are in the DOM. A row is selected by click or with the arrow keys. -->
 <script lang="ts">
   import { untrack, type Snippet } from 'svelte';
 
   interface Props {
     label: string;
     count: number;
-    widths: (number | null)[]; // px; null: what is left
+    widths: (number | null)[]; // px; null takes the remaining width
     chosen: number | null;
     choose: (index: number) => void;
     head: Snippet;
-    row: Snippet<[number]>; // its cells
-    end?: () => void; // the last rows can be seen: there may be more
+    row: Snippet<[number]>; // renders the cells of a row
+    end?: () => void; // called when the last rows become visible, to load more
   }
   let { label, count, widths, chosen, choose, head, row, end }: Props = $props();
 
-  const kSpare = 10; // rows above and below what can be seen
+  const kSpare = 10; // extra rows rendered above and below the viewport
 
   let top = $state(0);
   let height = $state(0);
-  let line = $state(29); // px, of a row
+  let line = $state(29); // the row height in px
   let sheet: HTMLElement;
 
   const from = $derived(Math.max(0, Math.min(Math.floor(top / line), count) - kSpare));
@@ -33,7 +33,7 @@
   });
 
   const width = $derived(widths.reduce<number>((sum, one) => sum + (one ?? 200), 0));
-  // Styles in markup are refused by the content policy; set by scripts they are not.
+  // The content security policy blocks style attributes in markup, but allows styles set by scripts.
   const sized = (node: HTMLElement, [side, px]: ['height' | 'width' | 'minWidth', number]) => {
     const set = ([, now]: [string, number]) => (node.style[side] = `${now}px`);
     set([side, px]);

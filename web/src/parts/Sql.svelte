@@ -1,4 +1,4 @@
-<!-- The SQL behind what is shown: fetched when somebody wants to see it. -->
+<!-- The SQL definition of an object, fetched when the user expands it. -->
 <script lang="ts">
   import { ask } from '../lib/ask.js';
   import Code from './Code.svelte';

@@ -1,4 +1,4 @@
-<!-- The views stand still: what, since when, what it means. -->
+<!-- The banner for stopped views: when they stopped, why, and the consequences. -->
 <script lang="ts">
   import { time } from '../lib/format.js';
   import { live } from '../live/live.svelte.js';

@@ -1,4 +1,4 @@
-<!-- What was sent, when, and what the other side said. -->
+<!-- The delivery status of a firing: when it was sent and how the destination responded. -->
 <script lang="ts">
   import Icon from '../../parts/Icon.svelte';
   import { is_mail, type Evidence } from '../../lib/firing.js';

@@ -1,4 +1,4 @@
-<!-- Alerts are SQL: what to write, and how it gets here. -->
+<!-- An example CREATE ALERT statement and the command that loads it. -->
 <script lang="ts">
   import Code from '../../parts/Code.svelte';
   import { command, kExample } from './example.js';

@@ -1,4 +1,4 @@
-<!-- Firings of one alert, newest first. Arrows go through them. -->
+<!-- The firings of one alert, newest first. The arrow keys move the selection. -->
 <script lang="ts">
   import Icon from '../../parts/Icon.svelte';
   import { fate, what, who, type Firing } from '../../lib/firing.js';

@@ -1,4 +1,4 @@
-<!-- The records behind a firing, as they lie in their topics. One opens to its whole text. -->
+<!-- The topic records that caused a firing. A record expands to show its full value. -->
 <script lang="ts">
   import { count, time, utc } from '../../lib/format.js';
   import { text_of, type Cause } from '../../lib/firing.js';

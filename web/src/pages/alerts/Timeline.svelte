@@ -1,11 +1,11 @@
-<!-- The records of a firing over time, then the delay, then its end. -->
+<!-- The timeline of a firing: its records, the delay, and the outcome. -->
 <script lang="ts">
   import { fate, type Evidence } from '../../lib/firing.js';
   import { duration, time } from '../../lib/format.js';
 
   let { firing }: { firing: Evidence } = $props();
 
-  const base = 74; // px: the ground
+  const base = 74; // px: the baseline
   const kMarks = 50;
   let width = $state(0);
 

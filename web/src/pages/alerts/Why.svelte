@@ -1,4 +1,4 @@
-<!-- Why an alert fired: the records behind it, in words, as a picture and as a list, then what was sent. -->
+<!-- Explains a firing with a summary, a timeline, the records that caused it, and the delivery status. -->
 <script lang="ts">
   import Delivery from './Delivery.svelte';
   import Records from './Records.svelte';
@@ -11,7 +11,7 @@
   let { id, now }: { id: string; now: Firing | undefined } = $props();
 
   let answer = $state.raw<{ id: string; answer: Answer<Evidence> }>();
-  // Asked again when something has become of it.
+  // The details are fetched again when the status changes.
   const moved = $derived(`${now?.state} ${now?.attempts} ${now?.error}`);
   $effect(() => {
     void moved;
@@ -31,7 +31,7 @@
   // An alert over an existing view has no records: its evidence is the row.
   const cause = $derived(shown?.records.length ? plural(shown.records.length, 'record') : 'This row');
   const within = $derived(span >= 1000 ? ` in ${duration(span)}` : '');
-  // Goes on behind the count.
+  // The rest of the sentence after the count.
   const then = $derived.by(() => {
     if (!shown) return '';
     const waits = duration(delay);

@@ -1,6 +1,6 @@
 import { curl } from '../../lib/curl.js';
 
-// An alert to begin from: it needs no source but the one of the shop.
+// An example alert. It needs only the demo shop's source.
 export const kExample = `CREATE ALERT big_order AS
   SELECT user_id, product, price * quantity AS worth
   FROM events WHERE event = 'purchase' AND price * quantity > 500

@@ -1,4 +1,4 @@
-// When a rule fires, from the text of its statement: what the author wrote above it, else the condition itself.
+// Describes when a rule fires, using the comment above its statement or, without one, its condition.
 const kClauses = /^(?:having|where|group|key|delay|cooldown|notify|order|limit)\b/i;
 
 // The text of the clause that begins with `word`, outside parentheses.

@@ -1,4 +1,4 @@
-<!-- One message as it was sent. Whatever stands in it is text. -->
+<!-- One notification as it was sent. Its content is always rendered as plain text. -->
 <script lang="ts">
   import { ask, type Answer } from '../../lib/ask.js';
   import { fate, firing_of, type Firing, type Message } from '../../lib/firing.js';
@@ -9,7 +9,7 @@
   let { id, now }: { id: string; now: Firing | undefined } = $props();
 
   let answer = $state.raw<Answer<Row & { messages: Message[] }>>();
-  const moved = $derived(now?.state); // asked again then
+  const moved = $derived(now?.state); // a change triggers a new fetch
   $effect(() => {
     void moved;
     const asked = id;

@@ -9,7 +9,7 @@
 
   let { topics }: { topics: Row[] } = $props();
 
-  const span = 1_200_000; // ms that the node remembers
+  const span = 1_200_000; // ms of history that the node retains
   const kShown = 4;
 
   const until = $derived(live.lost ?? live.now);

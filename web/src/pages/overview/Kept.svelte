@@ -1,4 +1,4 @@
-<!-- What the disk holds, as a basin that fills. -->
+<!-- Disk usage, drawn as a fill level, and the largest topics. -->
 <script lang="ts">
   import { bytes, duration, number_of, percent } from '../../lib/format.js';
   import { login } from '../../lib/login.svelte.js';

@@ -1,4 +1,4 @@
-<!-- What SQL has made: sources, views, alerts. -->
+<!-- The SQL objects: sources, views and alerts. -->
 <script lang="ts">
   import Sql from '../../parts/Sql.svelte';
   import Warning from '../../parts/Warning.svelte';

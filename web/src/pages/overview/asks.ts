@@ -1,4 +1,4 @@
-// What needs a person: what it is, what it does to them, what to do. In that order, in words, the worst first.
+// The issues that need attention, most severe first. Each states the problem, its effect and the remedy.
 import { bytes, count, duration, number_of, percent, plural } from '../../lib/format.js';
 import type { Row } from '../../live/panels.js';
 
@@ -10,7 +10,7 @@ export interface Ask {
 }
 
 const kBehind = 60_000; // ms
-const kFull = 0.8; // of the disk
+const kFull = 0.8; // fraction of the disk
 const kNearlyFull = 0.95;
 
 const of_disk = (node: Row | undefined): Ask[] => {

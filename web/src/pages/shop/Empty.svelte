@@ -1,4 +1,4 @@
-<!-- What to type so that there is something to see. -->
+<!-- The empty state: commands that produce data for the dashboard. -->
 <script lang="ts">
   import Command from '../../parts/Command.svelte';
   import { curl } from '../../lib/curl.js';

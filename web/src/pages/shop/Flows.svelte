@@ -1,4 +1,4 @@
-<!-- Three gauges over one time axis: each has its own scale, so that views do not flatten purchases. -->
+<!-- Three charts on one time axis. Each has its own scale, so that views do not dwarf purchases. -->
 <script lang="ts">
   import Chart from '../../parts/Chart.svelte';
   import Sql from '../../parts/Sql.svelte';
@@ -8,7 +8,7 @@
 
   let { span }: { span: number } = $props();
 
-  const kWindow = 10_000; // ms: the view's
+  const kWindow = 10_000; // ms: the view's window size
   const lines = [
     { column: 'views', title: 'Views' },
     { column: 'carts', title: 'Added to cart' },
@@ -20,7 +20,7 @@
 
   const rows = $derived(live.rows(panel) ?? []);
   const newest = $derived(time_of(rows[0]?.window_start) ?? live.now);
-  // What has stopped stays where it was; events of long ago are shown in their own time.
+  // If updates have stopped, the series ends at that time. Old events are shown at their event time.
   const halted = $derived(live.lost != null || live.epoch?.stopped != null);
   const ended = $derived(live.now - newest > span ? newest + kWindow : live.now);
   const known = $derived(halted ? Math.min(ended, live.lost ?? live.epoch?.published ?? ended) : ended);

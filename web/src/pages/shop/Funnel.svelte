@@ -1,4 +1,5 @@
-<!-- The funnel as a row of weirs, all depths to scale: what stays behind a wall did not go on, the sheet over its crest did. -->
+<!-- The conversion funnel, drawn to scale as a series of pools. The flow over each wall is the share that reached the next
+     step. -->
 <script lang="ts">
   import Sql from '../../parts/Sql.svelte';
   import { count, minute, percent, short } from '../../lib/format.js';
@@ -7,8 +8,8 @@
   let { hour }: { hour: Hour } = $props();
 
   const deep = 76; // px
-  const bed = deep + 4; // the river's
-  const bend = 14; // px that falling water reaches out at the most
+  const bed = deep + 4; // px: the baseline
+  const bend = 14; // px: the maximum width of the curve between two steps
 
   let width = $state(0);
   const steps = $derived([
@@ -36,7 +37,7 @@
       if (next == null) return;
       const land = bed - Math.max(next, 1);
       walls += `M${right} ${bed}V${Math.min(bed, top + Math.max(next, 1.5))}`;
-      if (land <= top) return; // more went on than came: there is no fall
+      if (land <= top) return; // the next step is not smaller, so no curve is drawn
       const out = right + Math.min(bend, (land - top) * 0.6);
       const inner = Math.max(right + 2, out - next);
       surface += `C${out} ${top} ${out} ${land} ${out} ${land}`;

@@ -1,4 +1,4 @@
-<!-- Firings of the alert hesitant_shopper: a rule that waits before it writes. Each ends in what happened. -->
+<!-- The firings of the hesitant_shopper alert, each with its countdown or outcome. -->
 <script lang="ts">
   import Drain from '../../parts/Drain.svelte';
   import Icon from '../../parts/Icon.svelte';

@@ -1,4 +1,4 @@
-// The view `conversion` as the page tells it: the hour that runs, and the one before it while this one is young.
+// Summarizes the view `conversion` for the current hour. Early in an hour, the previous hour is included.
 import { number_of } from '../../lib/format.js';
 import { time_of } from '../../lib/series.js';
 import type { Row } from '../../live/panels.js';
@@ -9,12 +9,12 @@ const kYoung = 600_000; // ms
 const counts = ['views', 'clicks', 'carts', 'purchases'] as const;
 export type Hour = Record<(typeof counts)[number], number> & {
   since: number;
-  lookers: number | null; // shoppers, which cannot be added up over hours
+  lookers: number | null; // distinct shoppers, which cannot be summed across hours
   buyers: number | null;
-  before: number | null; // the share of looks that ended in a purchase, an hour earlier
+  before: number | null; // the conversion rate of the preceding hour
 };
 
-// `rows`: newest first. null when nothing was counted.
+// `rows` are ordered newest first. Returns null if it is empty.
 export const recent_hours = (rows: Row[], now: number): Hour | null => {
   const [newest, earlier] = rows;
   if (!newest) return null;

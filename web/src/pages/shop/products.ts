@@ -1,9 +1,9 @@
-// The view `top_products`, of ten minutes each: the newest two windows together, so that the table does not begin at nothing again.
+// Sums the two newest ten-minute windows of the view `top_products`, so that the table does not reset with each window.
 import { number_of } from '../../lib/format.js';
 import { time_of } from '../../lib/series.js';
 import type { Row } from '../../live/panels.js';
 
-const kRows = 200; // of a shop with more products in ten minutes the newest window alone is told
+const kRows = 200; // if this limit is reached, only the newest window is shown
 const kShown = 8;
 export const kProducts = `top_products;order=-window_start;order=-views;limit=${kRows}`;
 

@@ -1,4 +1,4 @@
-<!-- What came of the statements: rows as they come, how far the query is, the plan; and rows to take along. -->
+<!-- The output of the statements: streamed rows, progress, the plan, and export buttons. -->
 <script lang="ts">
   import Grid from '../../parts/Grid.svelte';
   import Progress from '../../parts/Progress.svelte';
@@ -15,7 +15,7 @@
   let tab = $state<(typeof kTabs)[number]>('rows');
   let form = $state<'CSV' | 'JSON'>('CSV');
 
-  // Of several statements the last one that gave rows, until another is chosen.
+  // Shows the last statement that returned rows, unless the user selects another.
   let chosen = $state<number | null>(null);
   const with_rows = $derived(desk.results.filter(({ columns }) => columns.length));
   const result = $derived(with_rows[chosen ?? with_rows.length - 1] ?? null);

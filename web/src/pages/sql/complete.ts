@@ -1,4 +1,5 @@
-// What could be typed next: relations behind FROM, else columns of the relations that the statement names, functions and words.
+// Autocompletion. After FROM it suggests relations; elsewhere it suggests the columns of the statement's relations, functions and
+// keywords.
 import type { Completion, CompletionContext, CompletionResult } from '@codemirror/autocomplete';
 import { quoted } from '../../lib/names.js';
 import type { Column } from '../../lib/query.js';
@@ -20,11 +21,11 @@ export interface Named {
   relation: string;
   alias: string | null;
 }
-// The relations that stand in a statement.
+// The relations that a statement references.
 export const named_in = (sql: string): Named[] =>
   [...sql.matchAll(kNamed)].map(([, relation, alias]) => ({ relation: relation!, alias: alias ?? null }));
 
-// The statement around a place.
+// The statement that contains position `at`.
 export const statement_at = (text: string, at: number): string => {
   const begin = text.lastIndexOf(';', at - 1) + 1;
   const end = text.indexOf(';', at);

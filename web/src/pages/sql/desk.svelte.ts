@@ -1,19 +1,19 @@
-// What is on the SQL page: the text, what came of it, and what was typed before. It stays while other pages are looked at.
+// The state of the SQL page: editor text, results and history. It is preserved while other pages are open.
 import { mistake_of, place_of } from '../../lib/mistake.js';
 import { run, type Cell, type Column, type End, type Progress } from '../../lib/query.js';
 import { store, stored } from '../../lib/theme.svelte.js';
 
-const kRowsMax = 100_000; // what a browser holds with ease
-const kPace = 100; // ms between two looks at what has come
+const kRowsMax = 100_000; // limits the browser's memory use
+const kPace = 100; // ms between display updates
 const kText = 'weir-sql';
 const kHistory = 'weir-sql-history';
 const kHistoryMax = 50;
-const kHistoryBytes = 20_000; // of one text
+const kHistoryBytes = 20_000; // per entry
 
-// Of one statement.
+// The result of one statement.
 export interface Result {
   columns: Column[];
-  rows: Cell[][]; // grows
+  rows: Cell[][]; // append-only
   end: End | null;
 }
 
@@ -34,11 +34,11 @@ class Desk {
   count = $state(0); // rows of the last result
   progress = $state.raw<Progress | null>(null);
   error = $state<string | null>(null);
-  wrong = $state.raw<[number, number] | null>(null); // where in the text
+  wrong = $state.raw<[number, number] | null>(null); // the error's range in the text
   nearest = $state<string | null>(null);
-  took = $state<number | null>(null); // ms; null: nothing has run
+  took = $state<number | null>(null); // ms; null if nothing has run
   stopped = $state<'' | 'by hand' | 'full'>('');
-  awaits_run = $state(false); // the text came from a link and would change something
+  awaits_run = $state(false); // the SQL came from a link and is not read-only
   plan = $state.raw<{ of: string; text: string; error: boolean } | null>(null);
 
   #stop: AbortController | null = null;
@@ -50,7 +50,7 @@ class Desk {
     store(kText, text);
   }
 
-  // `from`: where `sql` begins in the text. A text from a link runs only if the node finds that it changes nothing.
+  // `from` is the position of `sql` in the editor text. SQL from a link runs only if the node finds it read-only.
   async run(sql: string, from: number, by: 'user' | 'link'): Promise<void> {
     if (!sql.trim()) return;
     this.#stop?.abort();

@@ -1,7 +1,7 @@
-// The editor: CodeMirror with Weir's words and the page's colours. Loaded when the SQL page is opened.
+// The SQL editor: CodeMirror with Weir's keywords and the page's colors. It is loaded when the SQL page opens.
 //
-// It lives in a shadow root: there CodeMirror brings its styles as style sheets of the document, which the content policy allows; as
-// elements it does not.
+// The editor is mounted in a shadow root, where CodeMirror uses constructed style sheets. The content security policy allows
+// those, but blocks the <style> elements that CodeMirror uses elsewhere.
 import { autocompletion, closeBrackets, closeBracketsKeymap, completionKeymap } from '@codemirror/autocomplete';
 import { defaultKeymap, history, historyKeymap } from '@codemirror/commands';
 import { SQLDialect } from '@codemirror/lang-sql';
@@ -14,7 +14,7 @@ import { kFunctions, kTypes, kWords } from './words.js';
 
 export interface Editor {
   text: string;
-  // What is selected, or all: what is run.
+  // The text to run: the selection, or the whole document if nothing is selected.
   chosen: () => { text: string; from: number };
   insert: (text: string) => void;
   mark: (place: [number, number] | null) => void;
@@ -60,7 +60,7 @@ const look = EditorView.theme({
 });
 
 const set_wrong = StateEffect.define<[number, number] | null>();
-// Typing takes the mark away.
+// Editing clears the error mark.
 const wrong = StateField.define<DecorationSet>({
   create: () => Decoration.none,
   update: (marks, change) => {

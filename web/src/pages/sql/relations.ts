@@ -1,4 +1,4 @@
-// What can stand behind FROM: topics, sources and views, with their columns once somebody needs them.
+// The relations that can follow FROM: topics, sources and views. Their columns are fetched on demand.
 import { quoted, relation_of_topic } from '../../lib/names.js';
 import { describe, type Column } from '../../lib/query.js';
 import { live } from '../../live/live.svelte.js';
@@ -7,7 +7,7 @@ import { kObjects } from '../../live/objects.svelte.js';
 export const kTopicNames = '~topics;order=name';
 
 export interface Relation {
-  name: string; // as SQL wants it
+  name: string; // quoted for SQL
   kind: string;
 }
 
@@ -21,7 +21,7 @@ export const relations = (): Relation[] => [
   ...(live.rows(kTopicNames) ?? []).map(({ name }) => ({ name: relation_of_topic(String(name)), kind: 'topic' })),
 ];
 
-// Columns that records have beside their fields.
+// The metadata columns of a record.
 const kOfRecords: Column[] = [
   { name: '_key', type: 'text' },
   { name: '_partition', type: 'integer' },

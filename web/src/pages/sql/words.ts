@@ -1,4 +1,4 @@
-// The words of Weir's SQL that are worth completing: docs/sql.md.
+// The keywords, types and functions offered for completion; see docs/sql.md.
 export const kWords = (
   'SELECT FROM WHERE GROUP ORDER BY HAVING LIMIT OFFSET DISTINCT AS AND OR NOT IN IS NULL BETWEEN LIKE ILIKE CASE WHEN THEN ELSE END ' +
   'ASC DESC FILTER JOIN LEFT ON UNION ALL WITH VALUES CREATE REPLACE SOURCE VIEW MATERIALIZED ALERT DROP IF EXISTS CASCADE SHOW SOURCES ' +

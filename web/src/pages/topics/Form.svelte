@@ -1,4 +1,4 @@
-<!-- What to look for in a topic: an SQL condition, where, and from when on. -->
+<!-- The search form of a topic: an SQL condition, a partition and a start position. -->
 <script lang="ts">
   import type { Question, Start } from './question.js';
 
@@ -17,9 +17,9 @@
   let partition = $state('');
   let start = $state<Start>('newest');
   let offset = $state('');
-  let moment = $state(''); // as the browser's field has it, by the reader's clock
+  let moment = $state(''); // the value of the datetime-local input, in local time
 
-  // That of the address, too, while it is not known how many there are.
+  // Includes the partition from the URL even before the partition count is known.
   const all = $derived(Array.from({ length: Math.max(partitions, Number(question.partition || -1) + 1) }, (_, i) => String(i)));
 
   const local = (ms: number) => new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);

@@ -1,4 +1,4 @@
-<!-- One record, whole: its value as it was sent, key, headers and where it lies. -->
+<!-- One record in full: its value as produced, key, headers, partition and offset. -->
 <script lang="ts">
   import type { Answer } from '../../lib/ask.js';
   import { bytes, count, time, utc } from '../../lib/format.js';
@@ -9,7 +9,7 @@
 
   let { topic, place }: { topic: string; place: string } = $props();
 
-  const kShown = 200_000; // characters: a browser is slow with more in one element
+  const kShown = 200_000; // characters; browsers are slow with more in one element
 
   let answer = $state.raw<Answer<WholeMessage>>();
   $effect(() => {

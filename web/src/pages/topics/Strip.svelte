@@ -1,5 +1,5 @@
-<!-- The topic itself, over all the time that it spans: how many records came when, how far they have been looked at, and where something
-     was found. A click starts there. -->
+<!-- A histogram of the topic's records over time, which marks the searched range and the matches. A click starts a search at that
+     time. -->
 <script lang="ts">
   import { fit } from '../../lib/canvas.js';
   import { minute } from '../../lib/format.js';
@@ -8,7 +8,7 @@
 
   let { search, choose }: { search: Search; choose: (time: number) => void } = $props();
 
-  const high = 44; // px of the tallest bar and the room above it
+  const high = 44; // px: the tallest bar plus its margin
   const kDay = 86_400_000; // ms
   let canvas = $state<HTMLCanvasElement>();
 
@@ -64,7 +64,7 @@
   };
 </script>
 
-<!-- By keyboard, "From a time" does the same. -->
+<!-- The keyboard equivalent is "From a time". -->
 <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_noninteractive_element_interactions -->
 <div class="when" onclick={start} role="img" aria-label="Records over time, and the range that has been searched">
   <canvas bind:this={canvas}></canvas>

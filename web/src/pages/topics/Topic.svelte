@@ -1,4 +1,4 @@
-<!-- Records of one topic: looked for, looked at, and followed as they come. What is asked for stands in the address. -->
+<!-- The record browser for one topic: search, inspect and follow. The search parameters are stored in the URL. -->
 <script lang="ts">
   import { untrack } from 'svelte';
   import Command from '../../parts/Command.svelte';
@@ -19,9 +19,9 @@
   let { name, now }: { name: string; now: Row | undefined } = $props();
 
   // svelte-ignore state_referenced_locally
-  const search = new Search(name); // a page is made anew for each topic
+  const search = new Search(name); // the component is recreated for each topic
 
-  // The address says what is looked for: a link leads to the same records.
+  // The search is read from the URL, so a link leads to the same records.
   const asked = $derived(JSON.stringify(question_in(route.rest)));
   $effect(() => {
     const question = JSON.parse(asked) as Question;
@@ -33,7 +33,7 @@
     else route.go(address_of(name, question));
   };
 
-  // The record in the address, or the first one.
+  // The record in the URL, or the first one.
   const in_address = $derived(new URLSearchParams(route.rest).get('record'));
   const chosen = $derived(in_address ?? (search.found[0] && !search.following ? place_of(search.found[0]) : null));
   const index = $derived.by(() => {
@@ -52,7 +52,7 @@
   const is_narrow = $derived(width <= 760);
   const widths = $derived([many_days ? 140 : 100, ...(is_narrow ? [] : [128]), 112, null]);
 
-  // New ones come by themselves until one is chosen: then the list holds still.
+  // New records appear automatically until one is selected, which pauses the list.
   $effect(() => {
     if (search.following && !in_address && search.waiting.length) search.show_waiting();
   });
@@ -68,7 +68,7 @@
     const begin = where.slice(fix!.column);
     ask({ ...search.question, where: where.slice(0, fix!.column) + begin.replace(/^[\w.]+/, fix!.nearest!) });
   };
-  // Without a condition the list goes on by itself.
+  // Without a condition, scrolling to the end loads more records.
   const older = () => {
     if (!finds && search.more && !search.running) void search.go_on();
   };

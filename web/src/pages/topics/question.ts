@@ -1,13 +1,13 @@
-// What somebody wants to see of a topic; as SQL, and in the address of the page.
+// The parameters of a topic search, and their conversion to SQL and to and from the URL.
 import { relation_of_topic } from '../../lib/names.js';
 
 export type Start = 'newest' | 'oldest' | 'offset' | 'time';
 
 export interface Question {
   where: string;
-  partition: string; // "": all
+  partition: string; // "" for all partitions
   start: Start;
-  at: string; // the offset, or milliseconds
+  at: string; // an offset, or a time in ms
 }
 export const kEverything: Question = { where: '', partition: '', start: 'newest', at: '' };
 
@@ -25,7 +25,7 @@ export const address_of = (topic: string, question: Question, record = ''): stri
 
 const time = (ms: number) => `'${new Date(ms).toISOString()}'`;
 
-// The condition stands on lines of its own, so that a mistake in it is shown as it was typed.
+// The condition is on its own lines, so that an error shows it as the user typed it.
 export const kLinesBefore = 3;
 export const sql_of = (topic: string, question: Question, since?: number, until?: number): string => {
   const conditions = [
@@ -40,7 +40,7 @@ export const sql_of = (topic: string, question: Question, since?: number, until?
   return `SELECT _timestamp, _partition, _offset, _key, *\nFROM ${relation_of_topic(topic)}${all && '\nWHERE ' + all}`;
 };
 
-// The same for people, to go on with on the SQL page.
+// The same query, formatted for editing on the SQL page.
 export const sql_for_reading = (topic: string, question: Question): string => {
   const way = question.start === 'newest' ? 'DESC' : 'ASC';
   const sql = sql_of(topic, { ...question, where: question.where.trim() });

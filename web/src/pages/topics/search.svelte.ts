@@ -1,21 +1,22 @@
-// Records of a topic that somebody looks for. Without a condition they are read as they lie in the topic; with one, SQL finds them.
+// Searches the records of a topic. Without a condition, records are read directly; with one, an SQL query finds them.
 //
-// Newest first, SQL looks at the newest part of the topic, then at what lies before it, each time at as many records as all the times
-// before: a query reads on to the end of the topic, whatever its conditions say of later records. It rests when there is a page full.
+// A newest-first search scans the newest time range, then successively older ones. Each range has as many records as all previous
+// ranges together, because a query always reads to the end of the topic, even if its conditions exclude later records. The search
+// pauses when it has found a full page.
 import { run, type Cell, type Column } from '../../lib/query.js';
 import { ask_messages, ask_topic, Shown, type Message, type OverTime } from '../../lib/topic.js';
 import { live } from '../../live/live.svelte.js';
 import { kEverything, sql_of, type Question } from './question.js';
 
-const kEnough = 500; // found newest first, before it rests
-const kMost = 10_000; // that a page holds
-const kPace = 150; // ms between two looks at what has come
-const kParts = 160; // of the time that a topic spans
+const kEnough = 500; // matches after which a newest-first search pauses
+const kMost = 10_000; // the maximum number of records in the list
+const kPace = 150; // ms between display updates
+const kParts = 160; // time buckets in the histogram
 const kFirstPart = 20_000; // records
 const kFollow = 1000; // ms
-const kLate = 60_000; // ms that a record's own time may lie behind its arrival, to be found while following
+const kLate = 60_000; // ms by which a record's timestamp may precede its arrival and still match while following
 
-// SQL gives fields; the list shows them as the JSON that they were.
+// SQL returns columns; the list shows them reassembled as JSON.
 const reader_of = (columns: Column[]) => {
   const names = columns.map(({ name }) => name);
   const [time, partition, offset, key] = [0, 1, 2, 3];
@@ -41,22 +42,22 @@ export class Search {
   topic: string;
   question = $state.raw<Question>(kEverything);
   found = $state.raw<Message[]>([]);
-  waiting = $state.raw<Message[]>([]); // newer ones that are not shown yet
+  waiting = $state.raw<Message[]>([]); // newer records that are not shown yet
   running = $state(false);
   following = $state(false);
-  more = $state(false); // it rests, and can go on
+  more = $state(false); // the search is paused and can continue
   full = $state(false);
   error = $state<string | null>(null);
-  done = $state(0); // records that were looked at
+  done = $state(0); // records scanned
   took = $state(0); // ms
   over_time = $state.raw<OverTime | null>(null);
-  reached = $state<number | null>(null); // newest first: everything from this time on has been looked at
+  reached = $state<number | null>(null); // newest first: all records from this time on have been scanned
 
   #stop = new AbortController();
   #older: string | null = null;
   #newer: string | null = null;
-  #part = 0; // of `over_time`: what lies before it has not been looked at
-  #given = 0; // of the part before it: rows that were found already
+  #part = 0; // an index into `over_time`; earlier buckets have not been scanned
+  #given = 0; // rows already returned from the range that ends at `#part`
   #shown = new Shown();
   #follows_from = 0;
 
@@ -102,7 +103,7 @@ export class Search {
     this.more = this.question.where.trim() ? this.question.start === 'newest' && this.#part > 0 : this.#older != null;
   }
 
-  // What comes next in the same order.
+  // Loads the next page in the same order.
   async go_on(): Promise<void> {
     if (this.#stop.signal.aborted) this.#stop = new AbortController();
     const stop = this.#stop.signal;
@@ -117,7 +118,7 @@ export class Search {
     this.running = false;
   }
 
-  // New records come on top, until stop().
+  // Adds new records at the top until stop() is called.
   async follow(): Promise<void> {
     if (this.question.start !== 'newest' || !this.found.length) await this.begin({ ...this.question, start: 'newest', at: '' });
     this.stop();
@@ -134,7 +135,7 @@ export class Search {
     this.waiting = [];
   }
 
-  // Of `found`, in its order.
+  // Merges records into `found`, keeping it sorted.
   #add(some: Message[]): void {
     const fresh = this.#shown.fresh(some);
     if (!fresh.length) return;
@@ -169,7 +170,7 @@ export class Search {
     this.reached = start === 'newest' ? (this.more ? (this.found.at(-1)?.time ?? null) : 0) : null;
   }
 
-  // Runs one query, whose rows come into the list as they are found. Returns how many; it ends when a page holds no more.
+  // Runs one query and adds its rows to the list as they arrive. Stops when the list is full. Returns the number of rows.
   async #query(sql: string, stop: AbortSignal, progress: (part: number) => void): Promise<number> {
     const query = new AbortController();
     const end = () => query.abort();
@@ -241,7 +242,7 @@ ORDER BY _timestamp DESC, _partition DESC, _offset DESC LIMIT ${limit} OFFSET ${
     const what: Record<string, string> = { limit: '1000', from: this.#newer ?? '' };
     if (this.question.partition) what.partition = this.question.partition;
     const answer = await ask_messages(this.topic, what);
-    if (stop.aborted || 'error' in answer) return; // it comes with the next one
+    if (stop.aborted || 'error' in answer) return; // the next poll retries
     this.#newer = answer.value.from;
     this.#wait(answer.value.records);
   }
