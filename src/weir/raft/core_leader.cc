@@ -49,8 +49,9 @@ MonoTime Leader::last_fetch(const Voter& voter) const {
 }
 
 MonoTime Leader::quorum_lost_at() const {
-  const MonoTime heard = state_.log.voters().reached_by_majority<MonoTime>([&](const Voter& voter) { return last_fetch(voter); });
-  return heard == kFarFuture ? kFarFuture : heard + state_.options.quorum_timeout;
+  const MonoTime last_majority_fetch =
+      state_.log.voters().reached_by_majority<MonoTime>([&](const Voter& voter) { return last_fetch(voter); });
+  return last_majority_fetch == kFarFuture ? kFarFuture : last_majority_fetch + state_.options.quorum_timeout;
 }
 
 // The snapshot or diverging epoch for a replica that cannot continue from its fetch offset.

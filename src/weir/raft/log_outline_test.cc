@@ -53,9 +53,9 @@ TEST(LogOutline, agrees_with_the_batches) {
       ASSERT_EQ(outline.end(), log.back().outline.end) << "seed " << seed;
       ASSERT_EQ(outline.last_epoch(), log.back().outline.epoch) << "seed " << seed;
       ASSERT_EQ(outline.voters(), log.back().voters) << "seed " << seed;
-      for (int32_t asked = oldest.epoch.value(); asked <= epoch + 1; ++asked) {
-        ASSERT_EQ(outline.end_of_epoch(LeaderEpoch(asked)), plain_end_of_epoch(log, oldest, LeaderEpoch(asked)))
-            << "seed " << seed << " epoch " << asked;
+      for (int32_t queried = oldest.epoch.value(); queried <= epoch + 1; ++queried) {
+        ASSERT_EQ(outline.end_of_epoch(LeaderEpoch(queried)), plain_end_of_epoch(log, oldest, LeaderEpoch(queried)))
+            << "seed " << seed << " epoch " << queried;
       }
     }
   }

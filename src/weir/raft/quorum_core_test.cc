@@ -381,13 +381,13 @@ TEST(QuorumCore, grows_from_one_voter_to_three) {
 // address.
 TEST(QuorumCore, probes_all_known_nodes_for_the_leader) {
   OneCore one(log_of(voters({2, 3}), {}), {.epoch = LeaderEpoch(2)});
-  std::vector<BrokerId> asked;
+  std::vector<BrokerId> probed;
   for (int i = 0; i < 6; ++i) {
     const std::vector<Send> sent = one.wait_for<FetchRequest>();
-    asked.push_back(sent.at(0).to);
+    probed.push_back(sent.at(0).to);
     one.step(RequestFailed{sent[0].call});
   }
-  EXPECT_THAT(asked, ElementsAre(BrokerId(2), BrokerId(3), kNoBroker, BrokerId(2), BrokerId(3), kNoBroker));
+  EXPECT_THAT(probed, ElementsAre(BrokerId(2), BrokerId(3), kNoBroker, BrokerId(2), BrokerId(3), kNoBroker));
 }
 
 // Property: a static sole voter is recorded in the log before another voter is added. Fails if a log with kraft.version 0 gets a

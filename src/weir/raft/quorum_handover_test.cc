@@ -60,7 +60,7 @@ TEST(QuorumHandover, removes_the_leader) {
     QuorumModel model(three_voters(seed));
     ASSERT_TRUE(time_to_lead(model, -1, 10s).has_value()) << "seed " << seed;
     const int leader = model.serving_leader();
-    model.ask_for_voters(leader, VoterRequest::Kind::kRemove, leader);
+    model.request_voter_change(leader, VoterRequest::Kind::kRemove, leader);
     ASSERT_TRUE(time_to_lead(model, leader, 8s).has_value()) << "seed " << seed;
     model.run_until(model.now() + 3s);
     EXPECT_EQ(model.core(leader).role(), Role::kFollower) << "seed " << seed;

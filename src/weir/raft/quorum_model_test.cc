@@ -139,7 +139,7 @@ bool QuorumModel::append(int node) {
   return true;
 }
 
-void QuorumModel::ask_for_voters(int node, VoterRequest::Kind kind, int voter) {
+void QuorumModel::request_voter_change(int node, VoterRequest::Kind kind, int voter) {
   if (up(node)) step(node, RequestReceived{next_request_++, VoterRequest{kind, model_voter(voter)}});
 }
 

@@ -50,7 +50,7 @@ class QuorumModel {
   // Appends a batch if `node` considers itself the leader.
   bool append(int node);
   // Sends a voter change to `node` and ignores the response.
-  void ask_for_voters(int node, VoterRequest::Kind kind, int voter);
+  void request_voter_change(int node, VoterRequest::Kind kind, int voter);
   // Takes a snapshot at a random committed batch and moves the log start to it.
   void take_snapshot(int node);
 

@@ -107,7 +107,7 @@ class Schedule {
     for (int i = 0; i < 2; ++i) {
       const int voter = any_node();
       const bool there = model_.core(leader).log().voters().find(model_voter(voter).id) != nullptr;
-      model_.ask_for_voters(leader, there ? VoterRequest::Kind::kRemove : VoterRequest::Kind::kAdd, voter);
+      model_.request_voter_change(leader, there ? VoterRequest::Kind::kRemove : VoterRequest::Kind::kAdd, voter);
     }
   }
 

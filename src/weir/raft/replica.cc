@@ -62,7 +62,7 @@ Task<void> Replica::abandon() {
 
 Task<Result<void>> Replica::ready(rpc::Patience patience) {
   for (;;) {
-    if (const auto refused = unavailable_error()) co_return fail(*refused);
+    if (const auto error = unavailable_error()) co_return fail(*error);
     if (leading_ || caught_up_) co_return Result<void>();
     if (cluster_mismatch_ && core_->leader() == kNoBroker) co_return fail(*cluster_mismatch_);
     const Result<void> woken = co_await changed_.wait(environment_.executor, patience.deadline, patience.stop);

@@ -39,8 +39,8 @@ TEST(Replica, observers_follow_a_leader) {
     EXPECT_FALSE(cluster.quorum(id)->leads());
     EXPECT_EQ(cluster.quorum(id)->leader_endpoint()->text(), "node1:9093");
     EXPECT_EQ(cluster.quorum(id)->epoch(), cluster.quorum(1)->epoch());
-    const auto refused = cluster.world.run(cluster.machine(id), cluster.quorum(id)->append({to_bytes("no")}));
-    EXPECT_EQ(refused.error().code(), ErrorCode::kNotController);
+    const auto rejected = cluster.world.run(cluster.machine(id), cluster.quorum(id)->append({to_bytes("no")}));
+    EXPECT_EQ(rejected.error().code(), ErrorCode::kNotController);
   }
   const QuorumDescription description = cluster.quorum(1)->describe();
   EXPECT_EQ(description.voters.size(), 1u);
@@ -240,21 +240,21 @@ std::vector<int32_t> voters_of(Cluster& cluster, int32_t id) {
   return ids;
 }
 
-ErrorCode add_voter(Cluster& cluster, int32_t asked, int32_t id) {
+ErrorCode add_voter(Cluster& cluster, int32_t target, int32_t id) {
   protocol::AddRaftVoterRequest request;
   request.cluster_id.reset();
   request.timeout_ms = 5'000;
   request.voter_id = BrokerId(id);
   request.voter_directory_id = Cluster::directory_of(id);
   request.listeners = {{"CONTROLLER", fmt::format("node{}", id), 9093}};
-  return cluster.call(asked, request).error_code;
+  return cluster.call(target, request).error_code;
 }
-ErrorCode remove_voter(Cluster& cluster, int32_t asked, int32_t id) {
+ErrorCode remove_voter(Cluster& cluster, int32_t target, int32_t id) {
   protocol::RemoveRaftVoterRequest request;
   request.cluster_id.reset();
   request.voter_id = BrokerId(id);
   request.voter_directory_id = Cluster::directory_of(id);
-  return cluster.call(asked, request).error_code;
+  return cluster.call(target, request).error_code;
 }
 
 // Property: an operator can add and remove voters one at a time, including the leader, and gets a specific error otherwise. Fails

@@ -13,7 +13,7 @@ namespace {
 
 struct PeerDecision {
   std::string principal, host, name;
-  int type = 0, operation = 0, answer = 0;
+  int type = 0, operation = 0, decision = 0;
 };
 
 metadata::Acl read_acl(std::istream& line) {
@@ -31,11 +31,11 @@ metadata::Acl read_acl(std::istream& line) {
 TEST(AclPeer, matches_apache_kafka) {
   const char* const file = std::getenv("WEIR_KAFKA_ANSWERS");
   if (file == nullptr) GTEST_SKIP() << "NOT COMPARED with Kafka: run tests/peers/authorizer_check";
-  std::ifstream answers(file);
+  std::ifstream decisions(file);
   AclIndex index;
   bool allows_without_acl = false;
-  size_t asked = 0;
-  for (std::string text; std::getline(answers, text);) {
+  size_t checks = 0;
+  for (std::string text; std::getline(decisions, text);) {
     std::istringstream line(text);
     std::string word;
     line >> word;
@@ -47,16 +47,16 @@ TEST(AclPeer, matches_apache_kafka) {
     } else {
       ASSERT_EQ(word, "ask");
       PeerDecision one;
-      line >> one.principal >> one.host >> one.type >> one.name >> one.operation >> one.answer;
+      line >> one.principal >> one.host >> one.type >> one.name >> one.operation >> one.decision;
       const Resource resource{static_cast<ResourceType>(one.type), one.name};
       const bool may = index.permissions(one.principal, one.host, resource).may(static_cast<Operation>(one.operation)) ||
                        (allows_without_acl && !index.has_acl_for(resource));
-      ASSERT_EQ(may, one.answer == 1) << "question " << asked << ": " << text;
-      ++asked;
+      ASSERT_EQ(may, one.decision == 1) << "check " << checks << ": " << text;
+      ++checks;
     }
   }
-  ASSERT_GE(asked, 10'000u);
-  RecordProperty("asked", static_cast<int>(asked));
+  ASSERT_GE(checks, 10'000u);
+  RecordProperty("asked", static_cast<int>(checks));
 }
 
 }  // namespace

@@ -64,8 +64,8 @@ TEST(Jwt, modified_tokens_are_rejected) {
       std::string changed(token);
       changed[at] = changed[at] == 'A' ? 'B' : 'A';
       // The last character of a part contains padding bits.
-      const bool says_something = at + 1 < token.size() && token[at + 1] != '.' && token[at] != '.';
-      if (says_something) EXPECT_FALSE(check_jwt(changed, keys(), rules(), kWithin).has_value()) << at;
+      const bool is_significant = at + 1 < token.size() && token[at + 1] != '.' && token[at] != '.';
+      if (is_significant) EXPECT_FALSE(check_jwt(changed, keys(), rules(), kWithin).has_value()) << at;
     }
   }
 }
@@ -77,19 +77,19 @@ TEST(Jwt, claims_are_validated) {
     const auto checked = check_jwt(kByCurve, keys(), by, now);
     return checked ? ErrorCode::kNone : checked.error().code();
   };
-  constexpr ErrorCode kRefused = ErrorCode::kSaslAuthenticationFailed;
+  constexpr ErrorCode kRejected = ErrorCode::kSaslAuthenticationFailed;
   EXPECT_EQ(code(rules(), kWithin), ErrorCode::kNone);
   EXPECT_EQ(code(rules(), 2'005'000), ErrorCode::kNone) << "clocks differ";
-  EXPECT_EQ(code(rules(), 2'010'000), kRefused);
+  EXPECT_EQ(code(rules(), 2'010'000), kRejected);
   auth::BearerRules other = rules();
   other.issuer = "https://evil.example";
-  EXPECT_EQ(code(other, kWithin), kRefused);
+  EXPECT_EQ(code(other, kWithin), kRejected);
   other = rules();
   other.audiences = {"payments"};
-  EXPECT_EQ(code(other, kWithin), kRefused);
+  EXPECT_EQ(code(other, kWithin), kRejected);
   other = rules();
   other.user_claim = "email";
-  EXPECT_EQ(code(other, kWithin), kRefused);
+  EXPECT_EQ(code(other, kWithin), kRejected);
   EXPECT_EQ(check_jwt(kByCurve, {}, rules(), kWithin).error().code(), ErrorCode::kNotFound);
 }
 

@@ -33,7 +33,7 @@ struct FetchedPartition {
 class FetchPass {
  public:
   // With a `replica` everything that is written is read, whatever the isolation. A consumer that says its `rack` may read any copy, and is
-  // told of one that is nearer (nearest_copy.h).
+  // told of one that is nearer (preferred_read_replica.h).
   FetchPass(HandlerContext& context, const FetchContext& fetch, replication::Isolation isolation,
             std::optional<FetchingReplica> replica = std::nullopt, std::string_view rack = {})
       : context_(context), fetch_(fetch), isolation_(isolation), replica_(replica), rack_(rack) {}

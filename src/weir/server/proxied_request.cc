@@ -24,7 +24,7 @@ using security::Operation;
 
 // Removes what the handlers would omit for this user. The guards cover everything else.
 template <typename Response>
-void filter_response(const HandlerContext& /*context*/, Response& /*answer*/) {}
+void filter_response(const HandlerContext& /*context*/, Response& /*response*/) {}
 
 // Every response is checked, because a permission can be revoked during a fetch session. A topic ID that this node does not know
 // cannot be authorized; UNKNOWN_TOPIC_ID makes the client refresh its metadata.

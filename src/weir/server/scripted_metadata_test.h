@@ -94,10 +94,10 @@ class ScriptedController {
       return response;
     }
     for (const auto& topic : request.topics) {
-      auto& answered = response.topics.emplace_back();
-      answered.topic_id = topic.topic_id;
+      auto& topic_result = response.topics.emplace_back();
+      topic_result.topic_id = topic.topic_id;
       for (const auto& row : topic.partitions) {
-        auto& result = answered.partitions.emplace_back();
+        auto& result = topic_result.partitions.emplace_back();
         result.partition_index = row.partition_index;
         result.error_code = alter(request.broker_id, row);
       }

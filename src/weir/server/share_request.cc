@@ -47,8 +47,8 @@ bool may_read_shared(const HandlerContext& context, Uuid topic) {
 
 Result<void> may_change_shares(const HandlerContext& context, const std::string& group) {
   if (!share_groups_enabled(context)) return fail(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled));
-  WEIR_TRY(const coordinator::share::ShareGroup* const kept, context.services().groups.share_groups().find(group));
-  if (kept->member_count() > 0) return fail(ErrorCode::kNonEmptyGroup, fmt::format("Group {} is not empty.", group));
+  WEIR_TRY(const coordinator::share::ShareGroup* const found, context.services().groups.share_groups().find(group));
+  if (found->member_count() > 0) return fail(ErrorCode::kNonEmptyGroup, fmt::format("Group {} is not empty.", group));
   return {};
 }
 

@@ -37,12 +37,12 @@ Partitions all_held(const coordinator::consumer::MemberAssignment& assignment) {
   return partitions;
 }
 
-void describe(const HandlerContext& context, const ConsumerGroup& kept, Response::DescribedGroup& result) {
-  const coordinator::consumer::State& group = kept.group();
-  result.group_state = kept.state();
+void describe(const HandlerContext& context, const ConsumerGroup& found, Response::DescribedGroup& result) {
+  const coordinator::consumer::State& group = found.group();
+  result.group_state = found.state();
   result.group_epoch = group.epoch;
   result.assignment_epoch = group.target_epoch;
-  result.assignor_name = kept.assignor();
+  result.assignor_name = found.assignor();
   for (const auto& [id, member] : group.members) {
     Response::Member& row = result.members.emplace_back();
     row.member_id = id;
@@ -72,14 +72,14 @@ Task<Response> consumer_group_describe(HandlerContext& context, const protocol::
       continue;
     }
     const Result<void> settled = co_await groups.wait_committed(id);
-    const Result<const ConsumerGroup*> kept = settled ? groups.consumer_groups().find(id) : fail(settled.error());
-    if (!kept) {
-      result.error_code = kept.error().code();
-      result.error_message = error_message_of(kept.error());
+    const Result<const ConsumerGroup*> found = settled ? groups.consumer_groups().find(id) : fail(settled.error());
+    if (!found) {
+      result.error_code = found.error().code();
+      result.error_message = error_message_of(found.error());
       continue;
     }
     if (request.include_authorized_operations) result.authorized_operations = context.operations(security::group(id));
-    describe(context, **kept, result);
+    describe(context, **found, result);
     hide_unauthorized_topics(context, result);
   }
   co_return response;

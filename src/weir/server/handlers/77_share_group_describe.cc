@@ -12,10 +12,10 @@ namespace {
 
 using ShareDescribed = protocol::ShareGroupDescribeResponse;
 
-void describe_share_group(const HandlerContext& context, const coordinator::share::ShareGroup& kept,
+void describe_share_group(const HandlerContext& context, const coordinator::share::ShareGroup& found,
                           ShareDescribed::DescribedGroup& result) {
-  const coordinator::share::GroupState& group = kept.group();
-  result.group_state = kept.state();
+  const coordinator::share::GroupState& group = found.group();
+  result.group_state = found.state();
   result.group_epoch = group.epoch;
   result.assignment_epoch = group.target_epoch;
   result.assignor_name = "simple";
@@ -49,14 +49,14 @@ Task<ShareDescribed> share_group_describe(HandlerContext& context, const protoco
       continue;
     }
     const Result<void> settled = co_await groups.wait_committed(id);
-    const auto kept = settled ? groups.share_groups().find(id) : fail(settled.error());
-    if (!kept) {
-      result.error_code = kept.error().code();
-      result.error_message = error_message_of(kept.error());
+    const auto found = settled ? groups.share_groups().find(id) : fail(settled.error());
+    if (!found) {
+      result.error_code = found.error().code();
+      result.error_message = error_message_of(found.error());
       continue;
     }
     if (request.include_authorized_operations) result.authorized_operations = context.operations(security::group(id));
-    describe_share_group(context, **kept, result);
+    describe_share_group(context, **found, result);
     hide_unauthorized_topics(context, result);
   }
   co_return response;

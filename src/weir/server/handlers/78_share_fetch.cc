@@ -84,8 +84,8 @@ class ShareFetchPass {
 
   Task<void> acquire_once() {
     const Services& services = context_.services();
-    const auto bytes_asked = static_cast<size_t>(std::max(0, std::min(request_.max_bytes, services.options.fetch_max_bytes)));
-    const size_t bytes_max = std::min(bytes_asked, services.bytes.answers.room());
+    const auto bytes_requested = static_cast<size_t>(std::max(0, std::min(request_.max_bytes, services.options.fetch_max_bytes)));
+    const size_t bytes_max = std::min(bytes_requested, services.bytes.answers.room());
     for (FetchedShare& row : rows_) {
       if (session_.is_closed() || records_ >= request_.max_records || (bytes_ > 0 && bytes_ >= bytes_max)) co_return;
       row.wait_entry.was_woken = false;

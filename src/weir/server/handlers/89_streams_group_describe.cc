@@ -38,12 +38,12 @@ Task<protocol::StreamsGroupDescribeResponse> streams_group_describe(HandlerConte
       why = Error(ErrorCode::kUnsupportedVersion);
     if (why.code() == ErrorCode::kNone) {
       const Result<void> settled = co_await groups.wait_committed(id);
-      const Result<const coordinator::streams::StreamsGroup*> kept =
+      const Result<const coordinator::streams::StreamsGroup*> found =
           settled ? groups.streams_groups().find(id) : fail(settled.error());
-      if (kept)
-        result = coordinator::streams::describe((*kept)->group(), (*kept)->volatile_state());
+      if (found)
+        result = coordinator::streams::describe((*found)->group(), (*found)->volatile_state());
       else
-        why = kept.error();
+        why = found.error();
     }
     result.group_id = id;
     result.error_code = why.code();
