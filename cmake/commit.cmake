@@ -1,5 +1,5 @@
-# Writes OUT: which commit the sources of SOURCE are, empty outside a clone. Run at every build (cmake -P); the file is only
-# touched when the answer is another one, so that nothing is compiled again for nothing.
+# Writes the Git commit of SOURCE to the header OUT; the commit is empty outside a clone. Runs at every build (cmake -P) and
+# rewrites the file only if it changes, to avoid needless recompilation.
 set(commit "")
 set(changed false)
 find_program(GIT git)

@@ -1,5 +1,5 @@
 # Reads src/weir/FLOORS and turns each row into one library: weir_<module>, made of every *.cc below src/weir/<module>
-# (except *_test.cc, *_fuzz.cc, *_bench.cc, main.cc), linked with the modules on its row. Tests beside the code become
+# (except *_test.cc, *_fuzz.cc, *_bench.cc, main.cc), linked with the modules on its row. Tests in the module become
 # weir_<module>_test, fuzzers weir_fuzz_<name> (with WEIR_FUZZ), benchmarks weir_<module>_bench.
 
 set(WEIR_SOURCE ${CMAKE_SOURCE_DIR}/src)
@@ -27,7 +27,7 @@ function(weir_add_module module floors)
     target_link_libraries(weir_${module} PUBLIC ${floors} fmt::fmt ${WEIR_LIBRARIES_${module}})
     if(WEIR_UNITY)
       set_target_properties(weir_${module} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 8)
-      # generated sources repeat helper names from file to file only by accident; hand-written ones must not
+      # Names in anonymous namespaces must be unique within a module, because eight files are compiled as one.
     endif()
     if(WEIR_FUZZ)
       target_compile_options(weir_${module} PRIVATE -fsanitize=fuzzer-no-link)

@@ -45,7 +45,7 @@ void check_spans(const Tree& tree, const Floors& floors, const File& file, size_
     if (close == std::string_view::npos) return;
     const std::string path = path_named(text.substr(open + 1, close - open - 1), floors);
     if (!path.empty() && !tree.exists(path)) {
-      findings.push_back({file.path, line, path + " does not exist", "name what is there now, or say it without a path", "path"});
+      findings.push_back({file.path, line, path + " does not exist", "correct the path or remove it", "path"});
     }
     open = text.find('`', close + 1);
   }
@@ -60,7 +60,7 @@ void check_links(const Tree& tree, const File& file, size_t line, std::vector<Fi
     link = link.substr(0, link.find('#'));
     if (link.empty() || link.find(':') != std::string_view::npos) continue;
     if (const std::string path = resolve(file.path, link); !tree.exists(path)) {
-      findings.push_back({file.path, line, "the link to " + path + " leads nowhere", "mend the link", "path"});
+      findings.push_back({file.path, line, "the link to " + path + " is broken", "fix the link", "path"});
     }
   }
 }
@@ -85,8 +85,8 @@ void check_documents(const Tree& tree, const Floors& floors, std::vector<Finding
   for (const std::string& module : with_code) {
     const std::string page = "docs/internals/" + module + ".md";
     if (tree.find(page) == nullptr) {
-      findings.push_back({page, 1, "module " + module + " has code and no page",
-                          "write it: purpose, main types, invariants, what is not obvious", "internals"});
+      findings.push_back({page, 1, "module " + module + " has no page in docs/internals",
+                          "add one that covers its purpose, main types, invariants and non-obvious details", "internals"});
     }
   }
 }

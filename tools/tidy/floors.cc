@@ -11,7 +11,7 @@ Floors Floors::parse(const File& file, std::vector<Finding>& findings) {
     if (row.empty() || row.starts_with('#')) continue;
     const size_t colon = row.find(':');
     if (colon == std::string_view::npos) {
-      findings.push_back({file.path, i + 1, "this row has no colon", "write it as `module: floor floor`", "floors"});
+      findings.push_back({file.path, i + 1, "this row has no colon", "write it as `module: dependency dependency`", "floors"});
       continue;
     }
     const std::string module(trim(row.substr(0, colon)));
@@ -20,8 +20,8 @@ Floors Floors::parse(const File& file, std::vector<Finding>& findings) {
     for (std::string name; names >> name;) {
       const auto below = floors.reach_.find(name);
       if (below == floors.reach_.end()) {
-        findings.push_back({file.path, i + 1, module + " stands on " + name + ", which no row above defines",
-                            "move the row of " + name + " above this one; a cycle cannot be mended that way", "floors"});
+        findings.push_back({file.path, i + 1, module + " depends on " + name + ", which is not defined in an earlier row",
+                            "move the row of " + name + " above this one; dependency cycles are not allowed", "floors"});
         continue;
       }
       reach.insert(below->second.begin(), below->second.end());

@@ -16,7 +16,7 @@ int run(const std::string& root, bool show_warnings) {
   const Tree tree = Tree::load(root);
   const File* rows = tree.find("src/weir/FLOORS");
   if (rows == nullptr) {
-    std::fprintf(stderr, "weir_tidy: %s has no src/weir/FLOORS: give the root of the repository\n", root.c_str());
+    std::fprintf(stderr, "weir_tidy: %s has no src/weir/FLOORS; specify the root of the repository\n", root.c_str());
     return 2;
   }
   std::vector<Finding> findings;

@@ -49,14 +49,14 @@ void check_sizes(const Tree& tree, std::vector<Finding>& findings) {
     ceilings.erase(it);
     if (lines <= kLinesMax) {
       findings.push_back({std::string(kSizes), ceiling.row, path + " has " + number(lines) + " lines now",
-                          "take its row out: it needs none", "size"});
+                          "remove its row; it is now within the limit", "size"});
     } else if (lines > ceiling.lines) {
-      findings.push_back({path, lines, number(lines) + " lines; its ceiling is " + number(ceiling.lines),
-                          "large files may shrink, not grow: put the new part in a file of its own", "size"});
+      findings.push_back({path, lines, number(lines) + " lines; its limit is " + number(ceiling.lines),
+                          "large files must not grow; move the new code to its own file", "size"});
     }
   }
   for (const auto& [path, ceiling] : ceilings) {
-    findings.push_back({std::string(kSizes), ceiling.row, path + " does not exist", "take its row out", "size"});
+    findings.push_back({std::string(kSizes), ceiling.row, path + " does not exist", "remove its row", "size"});
   }
 }
 
@@ -72,7 +72,7 @@ void apply_exceptions(const Tree& tree, std::vector<Finding>& findings) {
       return f.rule == rule && f.path == path && f.wrong.find(word) != std::string::npos;
     };
     if (std::erase_if(findings, allowed) == 0) {
-      findings.push_back({std::string(kExceptions), i + 1, "nothing needs this exception", "take the row out", "exception"});
+      findings.push_back({std::string(kExceptions), i + 1, "this exception is unused", "remove the row", "exception"});
     }
   }
 }

@@ -37,7 +37,7 @@ void check_unfinished(const Tree& tree, std::vector<Finding>& findings) {
       for (std::string_view word : kUnfinished) {
         if (find_word(file.lines[i], word) != std::string_view::npos) {
           findings.push_back(
-              {path, i + 1, std::string(word) + " in the tree", "finish it, or file an issue and drop the line", "unfinished"});
+              {path, i + 1, std::string(word) + " in the tree", "finish the work, or file an issue and remove the line", "unfinished"});
         }
       }
     }
@@ -49,8 +49,8 @@ void check_properties(const Tree& tree, std::vector<Finding>& warnings) {
     if (!file.is_cpp()) continue;
     for (size_t i = 0; i < file.code.size(); ++i) {
       if (starts_test(file.code[i]) && !has_property(file, i)) {
-        warnings.push_back({path, i + 1, "this test does not say which property it checks",
-                            "begin it with `// Property: ...` and what would make it fail", "property"});
+        warnings.push_back({path, i + 1, "this test has no Property comment",
+                            "precede it with `// Property: ... Fails if ...`", "property"});
       }
     }
   }
