@@ -1,8 +1,8 @@
-// Turns the built pages into one file of bytes and the table that names its parts: src/weir/console/assets.h.
+// Packs the built console into one binary file and a C++ table that indexes it; see src/weir/console/assets.h.
 //
 //   node embed.mjs DIST TABLE.cc BYTES
 //
-// Both files stay as they are when nothing changed, so that nothing is compiled for nothing.
+// Unchanged files are not rewritten, which avoids recompilation.
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, extname, join, resolve } from 'node:path';
@@ -14,7 +14,7 @@ const types = {
   '.css': 'text/css; charset=utf-8',
   '.svg': 'image/svg+xml',
 };
-const worth = 0.95; // a compressed form that is hardly shorter is left out
+const worth = 0.95; // a compressed variant is omitted unless it is below this ratio
 
 const [dist, table, bytes] = process.argv.slice(2).map((path) => resolve(path));
 if (!bytes) throw new Error('usage: node embed.mjs DIST TABLE.cc BYTES');

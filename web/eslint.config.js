@@ -11,7 +11,7 @@ export default ts.config(
   { languageOptions: { globals: { ...globals.browser, ...globals.node } } },
   { files: ['**/*.svelte', '**/*.svelte.ts'], languageOptions: { parserOptions: { parser: ts.parser } } },
   {
-    files: ['**/*.svelte'], // their layout; that of everything else is Prettier's
+    files: ['**/*.svelte'], // formatting rules; Prettier formats all other files
     rules: {
       'max-len': ['error', { code: 160, ignorePattern: ' d=".{40}' }],
       'no-trailing-spaces': 'error',
@@ -29,8 +29,8 @@ export default ts.config(
   {
     rules: {
       eqeqeq: ['error', 'always', { null: 'ignore' }],
-      'svelte/no-at-html-tags': 'error', // all text of users is text
-      'svelte/no-inline-styles': ['error', { allowTransitions: false }], // the content policy refuses style=""
+      'svelte/no-at-html-tags': 'error', // user data is never rendered as HTML
+      'svelte/no-inline-styles': ['error', { allowTransitions: false }], // the content security policy blocks style=""
       'svelte/no-navigation-without-resolve': 'off', // a rule for SvelteKit
     },
   },

@@ -1,7 +1,7 @@
 import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig, type Plugin } from 'vite';
 
-// A chosen theme must be known before the first picture: browsers that can wait with it do.
+// Blocks rendering until the script has run, where the browser supports it, so that the first paint has the selected theme.
 const wait_for_script: Plugin = {
   name: 'wait-for-script',
   transformIndexHtml: {

@@ -1,9 +1,9 @@
-// Everybody can use the pages, and they come quickly.
+// Accessibility, page weight and the content security policy.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { axe_source, Lab, text, until } from './lab.mjs';
 
-const kFirstScreenMax = 350 * 1024; // bytes, as sent
+const kFirstScreenMax = 350 * 1024; // bytes transferred
 const pages = [
   '/overview',
   '/topics',
@@ -32,7 +32,7 @@ describe('access', () => {
   afterEach(() => lab.close_pages());
   after(() => lab.close());
 
-  // Fails when axe finds anything, or a page is wider than the screen.
+  // Fails if axe reports a violation, or a page is wider than the screen.
   for (const path of pages) {
     for (const theme of ['light', 'dark']) {
       for (const width of [1280, 390]) {
@@ -48,7 +48,7 @@ describe('access', () => {
     }
   }
 
-  // Fails when a font, a library or a picture makes the pages heavy. The stream of numbers is not counted: it goes on for ever.
+  // Fails if a font, library or image exceeds the size budget. The event stream is excluded, because it never ends.
   test('the first page load is small', async () => {
     const context = await lab.browser.createBrowserContext();
     lab.contexts.push(context);
@@ -62,7 +62,7 @@ describe('access', () => {
     assert.ok(bytes > 10_000 && bytes <= kFirstScreenMax, `${bytes} bytes`);
   });
 
-  // Fails when something inline would run, or another host would be asked: the policy is the node's, the pages must live with it.
+  // Fails if the node's policy allows inline code or requests to another host.
   test('the content policy is strict', async () => {
     const policy =
       (await fetch(lab.url + '/shop', { headers: { accept: 'text/html' } })).headers.get('content-security-policy') ?? '';
@@ -70,7 +70,7 @@ describe('access', () => {
     assert.doesNotMatch(policy, /unsafe|\*|https?:/);
   });
 
-  // Fails when a page cannot be used without a mouse, or the focus cannot be seen.
+  // Fails if a page requires a mouse, or the focus is not visible.
   test('works with the keyboard alone', async () => {
     const page = await lab.page('/shop');
     await page.keyboard.type('ga');

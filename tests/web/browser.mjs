@@ -1,4 +1,4 @@
-// The message browser: records of a topic as they are, found, opened and followed.
+// The record browser: listing, searching, opening and following the records of a topic.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { Lab, number, text, until } from './lab.mjs';
@@ -18,7 +18,7 @@ describe('records', () => {
   afterEach(() => lab.close_pages());
   after(() => lab.close());
 
-  // Fails when a record is shown with the value, key or headers of another one, or not whole.
+  // Fails if a record is incomplete, or is shown with the value, key or headers of another.
   test('a record matches the API', async () => {
     const page = await lab.page(`/topics/${kTopic}`);
     await until(page, () => document.querySelector('.rec .code'), 'a record is open');
@@ -40,7 +40,7 @@ describe('records', () => {
     assert.deepEqual(page.problems, []);
   });
 
-  // Fails when the newest are not first, or a list that is scrolled has a gap.
+  // Fails if the newest records are not first, or scrolling leaves a gap.
   test('lists newest first and loads older records', async () => {
     const page = await lab.page(`/topics/${kTopic}`);
     await until(page, () => document.querySelectorAll('.duo .pick').length > 10, 'there are records');
@@ -60,7 +60,7 @@ describe('records', () => {
     assert.deepEqual(page.problems, []);
   });
 
-  // Fails when the condition is not kept to, or lost on the way to the SQL page.
+  // Fails if the condition is not applied, or is not passed to the SQL page.
   test('filters by a condition', async () => {
     const page = await lab.page(`/topics/${kTopic}`);
     await ask_for(page, "event = 'purchase'");
@@ -76,7 +76,7 @@ describe('records', () => {
     assert.deepEqual(page.problems, []);
   });
 
-  // Fails when the caret points into SQL that nobody typed.
+  // Fails if the caret points into generated SQL.
   test('an error is shown against the typed condition', async () => {
     const page = await lab.page(`/topics/${kTopic}`);
     await ask_for(page, "event = 'cart' AND produkt = 'x'");
@@ -89,7 +89,7 @@ describe('records', () => {
     assert.match(await page.$eval('.where input', (input) => input.value), /^event = 'cart' AND \w+ = 'x'$/);
   });
 
-  // Fails when a followed topic stands still, or moves under somebody who reads.
+  // Fails if a followed topic does not update, or updates while a record is selected.
   test('follows a topic', async () => {
     const page = await lab.page(`/topics/${kTopic}`);
     await until(page, () => document.querySelector('.duo .pick'), 'there are records');

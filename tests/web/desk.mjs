@@ -1,4 +1,4 @@
-// The SQL page: what is typed, run and taken along.
+// The SQL page: editing, running and exporting.
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ const type = async (page, sql) => {
   await page.keyboard.type(sql);
 };
 const run = async (page) => {
-  await page.keyboard.press('Escape'); // the list of names, if there is one
+  await page.keyboard.press('Escape'); // closes the completion list, if it is open
   await page.keyboard.down('Control');
   await page.keyboard.press('Enter');
   await page.keyboard.up('Control');
@@ -33,7 +33,7 @@ describe('sql', () => {
   afterEach(() => lab.close_pages());
   after(() => lab.close());
 
-  // Fails when rows are lost, changed or in another order than the node gives them.
+  // Fails if rows are missing, altered or ordered differently from the node's response.
   test('rows match the API', async () => {
     const { rows } = await lab.ask('/views/conversion?order=window_start&limit=2');
     const page = await lab.page('/sql');
@@ -49,7 +49,7 @@ describe('sql', () => {
     assert.deepEqual(page.problems, []);
   });
 
-  // Fails when all rows are in the page at once, or those below cannot be reached by keyboard.
+  // Fails if all rows are in the DOM at once, or later rows cannot be reached by keyboard.
   test('a large result is virtualized', async () => {
     const page = await lab.page('/sql');
     await type(page, `SELECT _partition, _offset FROM ${kSource} LIMIT 5000`);
@@ -66,7 +66,7 @@ describe('sql', () => {
     assert.deepEqual(page.problems, []);
   });
 
-  // Fails when the place of a mistake is not shown, or the suggested name is put elsewhere.
+  // Fails if the error position is not shown, or the suggested name is inserted in the wrong place.
   test('an error has a position and a button that fixes it', async () => {
     const page = await lab.page('/sql');
     await type(page, `SELECT produkt FROM ${kSource} LIMIT 3`);
@@ -81,7 +81,7 @@ describe('sql', () => {
     assert.equal(await editor_text(page), `SELECT ${name} FROM ${kSource} LIMIT 3`);
   });
 
-  // Fails when names have to be known by heart. The editor takes no key for a list that nobody can have read yet (75 ms).
+  // Fails if names are not completed. The editor ignores keys for 75 ms after the completion list opens.
   test('names are completed', async () => {
     const page = await lab.page('/sql');
     const options = () => page.$$eval('.ed >>> .cm-completionLabel', (all) => all.map((one) => one.textContent));
@@ -102,7 +102,7 @@ describe('sql', () => {
     await offers('user_id');
   });
 
-  // Fails when something that was run cannot be found again.
+  // Fails if a query that was run is missing from the history.
   test('keeps a query history', async () => {
     const page = await lab.page('/sql');
     await type(page, `SELECT count(*) FROM conversion`);
@@ -119,7 +119,7 @@ describe('sql', () => {
     assert.equal(await editor_text(page), 'SELECT count(*) FROM conversion');
   });
 
-  // Fails when a file has other rows than the page, or cells are not quoted.
+  // Fails if the exported rows differ from the displayed ones, or cells are not quoted.
   test('rows as CSV and JSON', async () => {
     const page = await lab.page('/sql');
     await page.browserContext().overridePermissions(lab.url, ['clipboard-read', 'clipboard-write', 'clipboard-sanitized-write']);
@@ -154,14 +154,14 @@ describe('sql', () => {
   });
 });
 
-// These need a node that is slow, or changed.
+// These tests need a slow node, or modify the node.
 describe('sql on a mock node', () => {
   let lab;
   before(async () => (lab = await Lab.open({ pretended: true })));
   afterEach(() => lab.close_pages());
   after(() => lab.close());
 
-  // Fails when the page is silent until all rows are there, or Stop leaves the query running.
+  // Fails if no progress is shown before the query ends, or Stop leaves the query running.
   test('a long query shows its progress and can be stopped', async () => {
     const page = await lab.page('/sql');
     await type(page, `SELECT user_id, product FROM ${kSource} WHERE event = 'purchase'`);
@@ -178,7 +178,7 @@ describe('sql on a mock node', () => {
     assert.deepEqual(page.problems, []);
   });
 
-  // Fails when statements without rows say nothing, or the plan is that of another text.
+  // Fails if a statement without rows shows no result, or the plan belongs to different SQL.
   test('shows DDL results and plans', async () => {
     const page = await lab.page('/sql');
     await type(page, 'DROP VIEW nothing');

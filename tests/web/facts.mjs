@@ -1,4 +1,4 @@
-// What the pages say is what the node answers.
+// Checks that the pages show what the node's API returns.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { Lab, number, text, texts, until } from './lab.mjs';
@@ -11,8 +11,8 @@ describe('facts', () => {
   afterEach(() => lab.close_pages());
   after(() => lab.close());
 
-  // Property: a count that only grows stands on the page between what the node says before and after. Fails when the page shows another
-  // view, another row or a number that is too old.
+  // Property: a monotonic count on the page is between the API's values before and after it is read. Fails if the page shows the
+  // wrong view, the wrong row or a stale value.
   test('shop: views per user', async () => {
     const earlier = await lab.ask('/views/views_per_user?order=-views&limit=8');
     const page = await lab.page('/shop');
@@ -29,7 +29,7 @@ describe('facts', () => {
     assert.deepEqual(page.problems, []);
   });
 
-  // Fails when a step of the funnel comes from another column, or the hours are added wrongly.
+  // Fails if a funnel step uses the wrong column, or the hours are summed incorrectly.
   test('shop: the funnel', async () => {
     const hours = async () => (await lab.ask('/views/conversion?order=-window_start&limit=2')).rows;
     const earlier = await hours();
@@ -45,7 +45,7 @@ describe('facts', () => {
     });
   });
 
-  // Fails when numbers stand still, or when a page needs to be loaded anew for them.
+  // Fails if the numbers do not update without a reload.
   test('shop: the numbers update', async () => {
     const page = await lab.page('/shop');
     await until(page, () => document.querySelector('.steps .fig'), 'there is a funnel');
@@ -54,7 +54,7 @@ describe('facts', () => {
     assert.deepEqual(page.problems, []);
   });
 
-  // Fails when the link of a firing leads to another one, or records are missing or in another order.
+  // Fails if a firing links to another one, or its records are missing or out of order.
   test('alerts: show me why', async () => {
     const page = await lab.page('/shop');
     await until(page, () => document.querySelector('#alerts a'), 'the alert has fired');
@@ -75,7 +75,7 @@ describe('facts', () => {
     assert.deepEqual(page.problems, []);
   });
 
-  // Fails when a mail is not shown word for word.
+  // Fails if an email is not shown verbatim.
   test('inbox: an email is shown as sent', async () => {
     const page = await lab.page('/inbox');
     await until(page, () => document.querySelector('.letter .body'), 'an email is shown');
@@ -86,7 +86,7 @@ describe('facts', () => {
     assert.deepEqual(page.problems, []);
   });
 
-  // Fails when an object is missing, or the page says that nothing is there.
+  // Fails if an object is missing, or the page shows its empty state.
   test('overview: SQL objects', async () => {
     const page = await lab.page('/overview');
     const { objects } = await lab.ask('/views');
@@ -97,7 +97,7 @@ describe('facts', () => {
     assert.deepEqual(page.problems, []);
   });
 
-  // Fails when times are the server's or UTC.
+  // Fails if times are shown in the server's time zone or in UTC.
   test('times are in the zone of the browser', async () => {
     const [here, there] = [await lab.page('/shop', { zone: 'UTC' }), await lab.page('/shop', { zone: 'Asia/Kolkata' })];
     const minutes = async (page) => {

@@ -1,4 +1,4 @@
-// What the pages say when something is wrong or missing. The node is a pretended one: a real one does not fail when asked to.
+// The error and empty states of the pages. The tests use the mock node, because a real node cannot be made to fail on demand.
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, test } from 'node:test';
 import { Lab, text, until } from './lab.mjs';
@@ -8,7 +8,7 @@ describe('faults', () => {
   beforeEach(async () => (lab = await Lab.open({ pretended: true })));
   afterEach(() => lab.close());
 
-  // Fails when the page goes blank, or needs a person, while a node restarts.
+  // Fails if the page goes blank, or needs user action, while the node restarts.
   test('a restart shows a small notice, then the page resumes', async () => {
     const page = await lab.page('/shop');
     await until(page, () => document.querySelector('.users tbody tr'), 'there are users');
@@ -20,7 +20,7 @@ describe('faults', () => {
     await until(page, () => /complete up to/.test(document.querySelector('.fresh').innerText), 'the page resumes');
   });
 
-  // Fails when old numbers look like live ones.
+  // Fails if stale numbers look live.
   test('stopped views are reported with the reason', async () => {
     lab.pretend.set('stopped');
     const page = await lab.page('/shop');
@@ -30,7 +30,7 @@ describe('faults', () => {
     await until(overview, () => document.querySelector('.ask'), 'the overview lists an issue');
   });
 
-  // Fails when an empty page does not say what to type.
+  // Fails if an empty page shows no command to run.
   test('an empty node shows commands to start with', async () => {
     lab.pretend.set('bare');
     for (const path of ['/overview', '/shop', '/alerts', '/inbox']) {
@@ -49,7 +49,7 @@ describe('faults', () => {
     await until(page, () => document.querySelector('.shop'), 'the first event appears without a reload');
   });
 
-  // Fails when a mail server's refusal is hidden.
+  // Fails if a rejection by the mail server is not shown.
   test('email delivery errors are shown', async () => {
     lab.pretend.set('mail_down');
     const page = await lab.page('/alerts');
@@ -60,7 +60,7 @@ describe('faults', () => {
     );
   });
 
-  // Fails when any text of a user is taken for markup.
+  // Fails if any user data is interpreted as markup.
   test('user text is not interpreted as HTML', async () => {
     const evil = '<img src=x onerror="document.title=1"><script>document.title=2</script>{{7*7}}';
     const [firing] = lab.pretend.story.firings.filter(({ state }) => state === 'sent').slice(-1);

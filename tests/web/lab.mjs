@@ -1,4 +1,4 @@
-// A browser and a node to look at, for tests and pictures.
+// The fixture for tests and screenshots: a browser and a node.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { createServer } from 'node:net';
@@ -6,13 +6,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Pretend, serve } from '../../web/dev/pretend.mjs';
 
-const require = createRequire(import.meta.url); // finds packages by NODE_PATH, which import does not
+const require = createRequire(import.meta.url); // honors NODE_PATH, unlike import
 const puppeteer = require('puppeteer-core');
 export const axe_source = require('axe-core').source;
 
 const kPatience = 30_000; // ms
 
-// Text looks as on most people's machines, wherever the test runs.
+// Pins the fonts, so that text renders as on a typical machine wherever the test runs.
 const fonts = `<?xml version="1.0"?><!DOCTYPE fontconfig SYSTEM "fonts.dtd">
 <fontconfig><include>/etc/fonts/fonts.conf</include>
 <match target="pattern"><test name="family"><string>system-ui</string></test>
@@ -23,7 +23,7 @@ const is_free = (port) =>
     const probe = createServer().once('error', () => done(false));
     probe.listen(port, () => probe.close(() => done(true)));
   });
-// Of four in a row: Kafka, the controller, HTTP, SQL.
+// Returns the first of four consecutive free ports, for Kafka, the controller, HTTP and SQL.
 export const free_port = async () => {
   for (;;) {
     const first = 20_000 + Math.floor(Math.random() * 10_000);
@@ -52,7 +52,7 @@ export class Lab {
   static #browser;
   static #dir;
 
-  // One browser for all: it takes seconds to start.
+  // All tests share one browser, which takes seconds to start.
   static async #start() {
     Lab.#dir = mkdtempSync(join(tmpdir(), 'weir-web-'));
     writeFileSync(join(Lab.#dir, 'fonts.conf'), fonts);
@@ -63,7 +63,7 @@ export class Lab {
     if (Lab.#dir) rmSync(Lab.#dir, { recursive: true, force: true });
   }
 
-  // The node of `url` or --url, or a pretended one.
+  // Uses the node at `url` or --url, or starts a mock node.
   static async open({ pretended = false, url = process.env.WEIR_WEB_URL, browser } = {}) {
     const lab = new Lab();
     lab.browser = browser ?? (await (Lab.#browser ??= Lab.#start()));
@@ -76,7 +76,7 @@ export class Lab {
     return lab;
   }
 
-  // Live pages cost time while they are open: after each test.
+  // Call after each test, because open live pages use CPU time.
   async close_pages() {
     for (const context of this.contexts.splice(0)) await context.close();
   }
@@ -87,8 +87,8 @@ export class Lab {
     clearInterval(this.pretend?.timer);
   }
 
-  // A page in a profile of its own. `problems` is what a user would not see, but a developer's console: errors, refused content,
-  // requests to anybody else.
+  // Opens a page in its own profile. `problems` collects what only the developer console would show: errors, blocked content and
+  // requests to other hosts.
   async page(path, { width = 1280, height = 900, theme = 'light', zone, still = false } = {}) {
     const context = await this.browser.createBrowserContext();
     this.contexts.push(context);
@@ -119,8 +119,8 @@ export class Lab {
   }
 }
 
-// Waits until `holds` is true in the page. It may throw, for example while an element is not there yet: puppeteer alone would never
-// ask again after that.
+// Waits until `holds` is true in the page. It may throw, for example while an element does not exist yet; puppeteer on its own
+// would stop polling after that.
 export const until = (page, holds, what, ...args) => {
   const asked = `(() => { try { return (${holds})(...${JSON.stringify(args)}); } catch { return false; } })()`;
   return page.waitForFunction(asked, { timeout: kPatience, polling: 100 }).catch(async () => {
@@ -131,5 +131,5 @@ export const until = (page, holds, what, ...args) => {
 
 export const text = (page, selector) => page.$eval(selector, (element) => element.innerText);
 export const texts = (page, selector) => page.$$eval(selector, (elements) => elements.map((element) => element.innerText));
-// Numbers as they are written on the pages, "12,480", to numbers.
+// Parses a displayed number such as "12,480".
 export const number = (written) => Number(written.replace(/[^\d.-]/g, ''));

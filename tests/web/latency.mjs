@@ -1,4 +1,5 @@
-// How long an event takes until the browser has the number that it changed. Asks a node that runs: weir demo run --rate 10000
+// Measures the time from sending an event until the browser has the updated value. Needs a running node: weir demo run --rate
+// 10000
 import { Lab } from './lab.mjs';
 
 const kEvents = 500;
@@ -8,7 +9,7 @@ const lab = await Lab.open();
 const page = await lab.page('/inbox');
 const times = await page.evaluate(
   async (events, pause) => {
-    const user = 1_000_000_000 + Math.floor(Math.random() * 1e9); // whom nobody else has
+    const user = 1_000_000_000 + Math.floor(Math.random() * 1e9); // an id that no simulated shopper uses
     const headers = { 'content-type': 'application/json' };
     const sent = [];
     const arrived = [];

@@ -1,4 +1,4 @@
-// Links into the console and saved rows, on a real node: neither may do anything that the user has not asked for.
+// Console links and exported rows, on a real node. Neither may trigger an action that the user did not request.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -54,14 +54,14 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
     rmSync(home, { recursive: true, force: true });
   });
 
-  // Fails when a link to a query no longer shows its rows.
+  // Fails if a link to a query does not show its rows.
   test('a link runs a query', async () => {
     const page = await lab.page(link("SELECT id, 'DROP VIEW kept' AS words FROM items"));
     await has_rows(page);
     assert.match(await text(page, '#ostat'), /^1 row/);
   });
 
-  // Fails when opening a link changes anything, or when Run does not.
+  // Fails if opening a link changes anything, or if Run does not.
   test('a link that changes something waits for Run', async () => {
     for (const statement of ['DROP VIEW kept', 'SELECT 1; DELETE FROM items', 'SELECT pg_terminate_backend(1)']) {
       await is_held(await lab.page(link(statement)));
@@ -75,7 +75,7 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
     await sql('DROP VIEW made');
   });
 
-  // Fails when the condition in a topic's address can carry a second statement.
+  // Fails if the condition in a topic's URL can carry a second statement.
   test('a link to records changes nothing', async () => {
     const page = await lab.page(
       '/topics/items#' + new URLSearchParams({ start: 'oldest', where: 'true); DELETE FROM items WHERE (true' }),
@@ -84,7 +84,7 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
     assert.deepEqual(await state(), kUntouched);
   });
 
-  // Fails when the Plan tab, which puts EXPLAIN before the first statement only, executes the second.
+  // Fails if the Plan tab, which prefixes only the first statement with EXPLAIN, executes the second.
   test('a plan changes nothing', async () => {
     const page = await lab.page(link('SELECT id FROM items'));
     await has_rows(page);
@@ -97,7 +97,7 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
     assert.deepEqual(await state(), kUntouched);
   });
 
-  // Fails when a view that skipped a record looks complete, in a query's output or in the overview.
+  // Fails if a view that skipped a record looks complete, in a query's output or in the overview.
   test('an incomplete view is marked', async () => {
     const headers = { 'content-type': 'application/json' };
     await fetch(`${lab.url}/topics/sales`, { method: 'POST', headers, body: '{"amount":1} {"amount":"two"}' });
@@ -111,7 +111,7 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
     await sql('DROP SOURCE sales CASCADE');
   });
 
-  // Fails when a spreadsheet would evaluate a cell or a column name, or when numbers and ordinary text are altered.
+  // Fails if a spreadsheet would evaluate a cell or a column name, or if numbers and ordinary text are altered.
   test('CSV has no formulas', async () => {
     const cells = [
       ["'=1+1'", "'=1+1"],

@@ -1,4 +1,4 @@
-// Logging in: a node of its own that asks who comes, by https with the certificate that it signs itself.
+// Login, against a dedicated node that requires authentication and serves HTTPS with a self-signed certificate.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
@@ -22,7 +22,7 @@ const log_in = async (page, user, password) => {
 describe('login', { skip: program ? false : 'weir is not built' }, () => {
   const home = mkdtempSync(join(tmpdir(), 'weir-login-'));
   const data = join(home, 'data');
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('WEIR_'))); // would be its options
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('WEIR_'))); // the node would read them as options
   const weir = (args, input = '') => execFileSync(program, [...args, '--data-dir', data], { input, env, encoding: 'utf8' });
   let node;
   let lab;
@@ -43,7 +43,7 @@ describe('login', { skip: program ? false : 'weir is not built' }, () => {
     weir(['produce', 'orders.new'], '{"order":17}\n');
     weir(['user', 'add', 'alice', '--read', 'orders.*', '--password-file', '-'], 'secret of alice\n');
     weir(['user', 'add', 'admin', '--password-file', '-'], 'secret of admin\n');
-    // What a company does with the authority of its nodes: browsers are told to trust it.
+    // Adds the node's CA to the browser's trust store, as an organization would.
     const trusted = join(home, '.pki/nssdb');
     mkdirSync(trusted, { recursive: true });
     execFileSync('certutil', ['-d', `sql:${trusted}`, '-N', '--empty-password']);
@@ -59,14 +59,14 @@ describe('login', { skip: program ? false : 'weir is not built' }, () => {
     rmSync(home, { recursive: true, force: true });
   });
 
-  // Fails when a wrong password opens anything, the page that was asked for is lost on the way, or a login outlives its end.
+  // Fails if a wrong password grants access, the requested page is lost during login, or a session survives logout.
   test('logs in only with the right password, and logs out', async () => {
     const page = await lab.page('/topics');
     assert.equal(await page.title(), 'Log in - Weir');
     await log_in(page, 'alice', 'wrong');
     await until(page, () => document.querySelector('[role=alert]'), 'the login is rejected');
     assert.match(await text(page, '[role=alert]'), /user or the password is wrong/);
-    await page.keyboard.type('secret of alice'); // the field is chosen
+    await page.keyboard.type('secret of alice'); // the field's text is selected
     await page.keyboard.press('Enter');
     await until(page, () => document.querySelector('main table tbody tr'), 'the topics are listed');
     assert.match(await text(page, '.reader'), /alice/);
@@ -91,7 +91,7 @@ describe('login', { skip: program ? false : 'weir is not built' }, () => {
     for (const tab of [page, other]) await until(tab, () => /Log in/.test(document.title), 'all tabs are logged out');
   });
 
-  // Fails when rights are those of whoever was here before, or the cookie can be read by scripts, or by http.
+  // Fails if the previous user's permissions apply, or the cookie is exposed to scripts or plain HTTP.
   test('another user sees more', async () => {
     const page = await lab.page('/topics');
     await log_in(page, 'admin', 'secret of admin');

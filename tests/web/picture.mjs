@@ -1,11 +1,11 @@
-// The picture of the README: the shop's page as a new user sees it.
+// Takes the README's screenshot: the shop dashboard as a new user sees it.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Lab, until } from './lab.mjs';
 
 const kBytesMax = 300 * 1024;
-const kQuiet = 3000; // ms, for the numbers to move in
+const kQuiet = 3000; // ms to wait for the data to load
 
 const file = process.argv[2] ?? join(fileURLToPath(import.meta.url), '../../../docs/pictures/shop.png');
 const lab = await Lab.open();

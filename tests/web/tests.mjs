@@ -1,4 +1,4 @@
-// All tests of the pages. Those of faults pretend a node; the others look at the one of --url, when there is one.
+// Runs all console tests. Fault tests use the mock node; the others use the node at --url, if one is given.
 import { after } from 'node:test';
 import { Lab } from './lab.mjs';
 import './browser.mjs';

@@ -1,4 +1,4 @@
-// A made-up topic: any record can be told from its place, so that millions of them need no room.
+// A synthetic topic. Each record is computed from its partition and offset, so millions of them take no memory.
 import { random } from './story.mjs';
 
 const kPartitions = 6;
@@ -68,7 +68,7 @@ const shown = ({ value, ...record }) => {
   return { ...record, value: text, bytes: text.length };
 };
 
-// GET /api/topics/...; undefined for what is not there.
+// Handles GET /api/topics/...; returns undefined if the resource does not exist.
 export const answer_topic = (log, url) => {
   const [, , , topic, records, partition, offset] = url.pathname.split('/').map(decodeURIComponent);
   if (topic !== 'shop.events') return undefined;

@@ -1,9 +1,9 @@
-// Pretends to be a Weir node: speaks docs/http.md, as far as the pages ask, with the numbers of a made-up shop. For working on the pages
-// and for their tests; nothing of it is in the product. Listens on loopback only.
+// A mock Weir node for developing and testing the console; it is not part of the product. It implements the parts of docs/http.md
+// that the console uses, with data from a simulated shop, and listens on loopback only.
 //
-//   node dev/pretend.mjs [PORT] [DIST]     the pages of DIST too, when it is given
+//   node dev/pretend.mjs [PORT] [DIST]     also serves the built console from DIST, if given
 //
-// POST /pretend?state=ok|empty|bare|stopped|mail_down puts it into that state: empty has views without events, bare has nothing.
+// POST /pretend?state=ok|empty|bare|stopped|mail_down sets the state: empty has views but no events, bare has no objects.
 import { createServer } from 'node:http';
 import { readFileSync } from 'node:fs';
 import { extname, join, normalize } from 'node:path';
@@ -14,7 +14,7 @@ import { answer_sql } from './queries.mjs';
 import { Story } from './story.mjs';
 
 const kHistory = 32 * 60_000;
-const kBeat = 500; // ms between news
+const kBeat = 500; // ms between updates
 const read_statements = () =>
   readFileSync(new URL('../../demo/shop.sql', import.meta.url), 'utf8')
     .split(/;\s*(?:\n|$)/)
@@ -60,7 +60,7 @@ export class Pretend {
     return this.statements.map((object) => ({ ...object, rows: this.rows(object.name)?.length ?? 0, state, reason }));
   }
 
-  // [key, row][] of a view or a list.
+  // The [key, row] pairs of a view or a list.
   rows(name) {
     const { story } = this;
     const bare = this.state === 'bare';
@@ -198,7 +198,7 @@ const stream = (pretend, request, response, url) => {
   request.on('close', () => clearInterval(timer));
 };
 
-// Answers what docs/http.md names; false for anything else.
+// Handles the endpoints of docs/http.md. Returns false for any other request.
 export const answer = (pretend, request, response) => {
   const url = new URL(request.url, 'http://localhost');
   const json = (value, status = 200) => {
@@ -240,7 +240,7 @@ const types = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '
 const policy =
   "default-src 'none'; script-src 'self'; worker-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-// Serves `dist` and what `pretend` says. `stop` cuts all connections, as the end of a process does; `listen` begins again.
+// Serves `dist` and the mock API. `stop` closes all connections, as a process exit would; `listen` starts the server again.
 export const serve = async (pretend, dist, port = 0) => {
   const server = createServer((request, response) => {
     if (answer(pretend, request, response)) return;

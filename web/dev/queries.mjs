@@ -1,9 +1,9 @@
-// Answers a little SQL as the node does: SELECT of columns or count(*) from one relation, with comparisons put together by AND. Nothing of
-// it is a model for the real one; pages need rows, progress and mistakes.
+// A minimal SQL mock: SELECT of columns or count(*) from one relation, with comparisons joined by AND. It is not a model of the
+// real engine; it only gives the console rows, progress and errors.
 import { columns, hidden } from './log.mjs';
 
-const kPiece = 15; // ms between two pieces of news
-const kLook = 5000; // records of the made-up topic that are looked at between them
+const kPiece = 15; // ms between chunks
+const kLook = 5000; // records of the synthetic topic scanned per chunk
 
 const mistake = (sql, word, sentence, hint) => {
   const at = sql.search(new RegExp(`\\b${word}\\b`));
@@ -31,7 +31,7 @@ const relation = (pretend, name) => {
 const kQuery =
   /^\s*select\s+([\s\S]+?)\s+from\s+([\w."]+)(?:\s+where\s+([\s\S]+?))?(?:\s+order\s+by\s+(\w+)(\s+desc)?[^]*?)?(?:\s+limit\s+(\d+))?(?:\s+offset\s+(\d+))?[\s;]*$/i;
 
-// What it asks for, or { error }.
+// Parses a query. Returns { error } if it is invalid.
 const read = (pretend, sql) => {
   const bare = sql.replace(/--[^\n]*/g, '');
   const [, list, from, where, order, descending, limit, offset] = kQuery.exec(bare) ?? [];

@@ -1,5 +1,6 @@
-// A made-up shop: shoppers look, fill carts and buy; some look at one thing again and again. Keeps what the views and the alert of
-// demo/shop.sql would say. Only for working on the pages without a server; the demo of the product has a story of its own.
+// A simulated shop, in which shoppers view products, fill carts and buy, and some view one product repeatedly. It maintains the
+// rows that the views and the alert of demo/shop.sql would have. It is used only by the mock node; `weir demo` has its own
+// generator.
 const names = [
   'Heron rain jacket',
   'Alder walking boots',
@@ -13,7 +14,7 @@ const names = [
   'Rowan tent for two',
   'Dipper water filter',
   'Curlew map case',
-]; // prettier than numbers
+]; // easier to read than ids
 const prices = [129.9, 149, 119.5, 24.9, 39.9, 15.9, 54.5, 69.9, 27.9, 249, 42.9, 18.9];
 
 export const random = (seed) => () => {
@@ -39,8 +40,8 @@ export class Story {
   bytes = 48.2 * 2 ** 30;
 
   #random = random(7);
-  #people = new Map(); // lookers and buyers by hour
-  #products = new Map(); // looked at, by user
+  #people = new Map(); // viewers and buyers by hour
+  #products = new Map(); // viewed products, by user
   #planned = [];
   #users = 1000;
   #hesitant = 0;
@@ -52,14 +53,14 @@ export class Story {
     this.#hesitant = at;
   }
 
-  // Everything that happens until `now`.
+  // Simulates all events up to `now`.
   run(now, { mail_down = false } = {}) {
     this.#mail_down = mail_down;
     while (this.at < now) {
       const second = Math.floor(this.at / 1000) * 1000;
       const swell = 1 + 0.15 * Math.sin(this.at / 240_000) + 0.08 * Math.sin(this.at / 61_000);
       this.at += kStep / swell;
-      const records = 1 + Math.round(this.#random() * 46); // other topics carry more
+      const records = 1 + Math.round(this.#random() * 46); // includes the traffic of other topics
       const flow = row_of(this.seconds, second, () => ({ second, records: 0, bytes: 0 }));
       flow.records += records;
       flow.bytes += records * 290;
@@ -155,7 +156,7 @@ export class Story {
     if (hesitant) this.#watch({ event, user, product, at });
   }
 
-  // The alert: five looks without a purchase, and 20 seconds to think.
+  // The alert: five views without a purchase, with a delay of 20 seconds.
   #watch({ event, user, product, at }) {
     const record = {
       topic: 'shop.events',

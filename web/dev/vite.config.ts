@@ -1,4 +1,4 @@
-// npm run dev: the pages as they are typed, with the numbers of a pretended node (pretend.mjs).
+// npm run dev: serves the console with hot reloading, backed by the mock node (pretend.mjs).
 import { defineConfig, mergeConfig, type Plugin } from 'vite';
 import pages from '../vite.config.js';
 import { answer, Pretend } from './pretend.mjs';
