@@ -1,7 +1,7 @@
 // Accessibility, page weight and the content security policy.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { axe_source, Lab, text, until } from './lab.mjs';
+import { axe_source, Fixture, text, until } from './fixture.mjs';
 
 const kFirstScreenMax = 350 * 1024; // bytes transferred
 const pages = [
@@ -27,17 +27,17 @@ const findings = async (page) => {
 };
 
 describe('access', () => {
-  let lab;
-  before(async () => (lab = await Lab.open()));
-  afterEach(() => lab.close_pages());
-  after(() => lab.close());
+  let fixture;
+  before(async () => (fixture = await Fixture.open()));
+  afterEach(() => fixture.close_pages());
+  after(() => fixture.close());
 
   // Fails if axe reports a violation, or a page is wider than the screen.
   for (const path of pages) {
     for (const theme of ['light', 'dark']) {
       for (const width of [1280, 390]) {
         test(`axe: ${path} ${theme} ${width}`, async () => {
-          const page = await lab.page(path, { theme, width, still: true });
+          const page = await fixture.page(path, { theme, width, still: true });
           await until(page, () => document.querySelector('main table tbody tr'), 'there are rows');
           assert.deepEqual(await findings(page), []);
           const over = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
@@ -50,14 +50,14 @@ describe('access', () => {
 
   // Fails if a font, library or image exceeds the size budget. The event stream is excluded, because it never ends.
   test('the first page load is small', async () => {
-    const context = await lab.browser.createBrowserContext();
-    lab.contexts.push(context);
+    const context = await fixture.browser.createBrowserContext();
+    fixture.contexts.push(context);
     const page = await context.newPage();
     const wire = await page.createCDPSession();
     await wire.send('Network.enable');
     let bytes = 0;
     wire.on('Network.loadingFinished', ({ encodedDataLength }) => (bytes += encodedDataLength));
-    await page.goto(lab.url + '/shop', { waitUntil: 'load' });
+    await page.goto(fixture.url + '/shop', { waitUntil: 'load' });
     await new Promise((done) => setTimeout(done, 500));
     assert.ok(bytes > 10_000 && bytes <= kFirstScreenMax, `${bytes} bytes`);
   });
@@ -65,14 +65,14 @@ describe('access', () => {
   // Fails if the node's policy allows inline code or requests to another host.
   test('the content policy is strict', async () => {
     const policy =
-      (await fetch(lab.url + '/shop', { headers: { accept: 'text/html' } })).headers.get('content-security-policy') ?? '';
+      (await fetch(fixture.url + '/shop', { headers: { accept: 'text/html' } })).headers.get('content-security-policy') ?? '';
     assert.match(policy, /default-src 'none'/);
     assert.doesNotMatch(policy, /unsafe|\*|https?:/);
   });
 
   // Fails if a page requires a mouse, or the focus is not visible.
   test('works with the keyboard alone', async () => {
-    const page = await lab.page('/shop');
+    const page = await fixture.page('/shop');
     await page.keyboard.type('ga');
     await until(
       page,

@@ -1,7 +1,7 @@
 // The record browser: listing, searching, opening and following the records of a topic.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { Lab, number, text, until } from './lab.mjs';
+import { Fixture, number, text, until } from './fixture.mjs';
 
 const kTopic = 'shop.events';
 const ask_for = async (page, where) => {
@@ -13,20 +13,20 @@ const places = (page) =>
   page.$$eval('.duo .pick', (rows) => rows.map((row) => row.cells[1].innerText.replaceAll(',', '').replace(' : ', ':')));
 
 describe('records', () => {
-  let lab;
-  before(async () => (lab = await Lab.open()));
-  afterEach(() => lab.close_pages());
-  after(() => lab.close());
+  let fixture;
+  before(async () => (fixture = await Fixture.open()));
+  afterEach(() => fixture.close_pages());
+  after(() => fixture.close());
 
   // Fails if a record is incomplete, or is shown with the value, key or headers of another.
   test('a record matches the API', async () => {
-    const page = await lab.page(`/topics/${kTopic}`);
+    const page = await fixture.page(`/topics/${kTopic}`);
     await until(page, () => document.querySelector('.rec .code'), 'a record is open');
     await page.focus('.duo .rows');
     await page.keyboard.press('ArrowDown');
     await until(page, () => /record=/.test(location.hash), 'the URL names it');
     const place = new URLSearchParams(await page.evaluate(() => location.hash.slice(1))).get('record');
-    const record = await lab.ask(`/api/topics/${kTopic}/records/${place.replace(':', '/')}`);
+    const record = await fixture.ask(`/api/topics/${kTopic}/records/${place.replace(':', '/')}`);
     await until(
       page,
       (key) => document.querySelector('.rec h3 + p')?.innerText === key,
@@ -42,11 +42,11 @@ describe('records', () => {
 
   // Fails if the newest records are not first, or scrolling leaves a gap.
   test('lists newest first and loads older records', async () => {
-    const page = await lab.page(`/topics/${kTopic}`);
+    const page = await fixture.page(`/topics/${kTopic}`);
     await until(page, () => document.querySelectorAll('.duo .pick').length > 10, 'there are records');
     const last = () => page.$eval('.prog b', (count) => Number(count.innerText.replaceAll(',', '')));
     const before = await last();
-    const { records } = await lab.ask(`/api/topics/${kTopic}/records?limit=1`);
+    const { records } = await fixture.ask(`/api/topics/${kTopic}/records?limit=1`);
     const [first] = await places(page);
     assert.ok(number(first.split(':')[1]) <= records[0].offset + 1_000_000);
     await page.focus('.duo .rows');
@@ -62,7 +62,7 @@ describe('records', () => {
 
   // Fails if the condition is not applied, or is not passed to the SQL page.
   test('filters by a condition', async () => {
-    const page = await lab.page(`/topics/${kTopic}`);
+    const page = await fixture.page(`/topics/${kTopic}`);
     await ask_for(page, "event = 'purchase'");
     await until(
       page,
@@ -78,7 +78,7 @@ describe('records', () => {
 
   // Fails if the caret points into generated SQL.
   test('an error is shown against the typed condition', async () => {
-    const page = await lab.page(`/topics/${kTopic}`);
+    const page = await fixture.page(`/topics/${kTopic}`);
     await ask_for(page, "event = 'cart' AND produkt = 'x'");
     await until(page, () => document.querySelector('.err pre'), 'the error is shown');
     const [line, caret] = (await text(page, '.err pre')).split('\n');
@@ -91,7 +91,7 @@ describe('records', () => {
 
   // Fails if a followed topic does not update, or updates while a record is selected.
   test('follows a topic', async () => {
-    const page = await lab.page(`/topics/${kTopic}`);
+    const page = await fixture.page(`/topics/${kTopic}`);
     await until(page, () => document.querySelector('.duo .pick'), 'there are records');
     await page.$$eval('.ask-log button', (all) => all.find((button) => button.innerText === 'Follow').click());
     const [first] = await places(page);

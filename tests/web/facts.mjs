@@ -1,21 +1,21 @@
 // Checks that the pages show what the node's API returns.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { Lab, number, text, texts, until } from './lab.mjs';
+import { Fixture, number, text, texts, until } from './fixture.mjs';
 
 const sum = (rows, column) => rows.reduce((total, row) => total + Number(row[column]), 0);
 
 describe('facts', () => {
-  let lab;
-  before(async () => (lab = await Lab.open()));
-  afterEach(() => lab.close_pages());
-  after(() => lab.close());
+  let fixture;
+  before(async () => (fixture = await Fixture.open()));
+  afterEach(() => fixture.close_pages());
+  after(() => fixture.close());
 
   // Property: a monotonic count on the page is between the API's values before and after it is read. Fails if the page shows the
   // wrong view, the wrong row or a stale value.
   test('shop: views per user', async () => {
-    const earlier = await lab.ask('/views/views_per_user?order=-views&limit=8');
-    const page = await lab.page('/shop');
+    const earlier = await fixture.ask('/views/views_per_user?order=-views&limit=8');
+    const page = await fixture.page('/shop');
     await until(page, () => document.querySelectorAll('.users tbody tr').length === 8, 'there are eight users');
     const shown = await page.$$eval('.users tbody tr', (rows) =>
       rows.map((row) => [row.cells[0].innerText, row.cells[2].innerText]),
@@ -23,7 +23,7 @@ describe('facts', () => {
     for (const [name, views] of shown) {
       const id = number(name);
       const least = earlier.rows.find((row) => row.user_id === id)?.views ?? 0;
-      const [{ views: most }] = (await lab.ask(`/views/views_per_user?user_id=${id}`)).rows;
+      const [{ views: most }] = (await fixture.ask(`/views/views_per_user?user_id=${id}`)).rows;
       assert.ok(least <= number(views) && number(views) <= most, `shopper ${id}: ${least} <= ${views} <= ${most}`);
     }
     assert.deepEqual(page.problems, []);
@@ -31,9 +31,9 @@ describe('facts', () => {
 
   // Fails if a funnel step uses the wrong column, or the hours are summed incorrectly.
   test('shop: the funnel', async () => {
-    const hours = async () => (await lab.ask('/views/conversion?order=-window_start&limit=2')).rows;
+    const hours = async () => (await fixture.ask('/views/conversion?order=-window_start&limit=2')).rows;
     const earlier = await hours();
-    const page = await lab.page('/shop');
+    const page = await fixture.page('/shop');
     await until(page, () => document.querySelectorAll('.steps .fig').length === 4, 'there are four steps');
     const shown = await texts(page, '.steps .fig');
     const later = await hours();
@@ -47,7 +47,7 @@ describe('facts', () => {
 
   // Fails if the numbers do not update without a reload.
   test('shop: the numbers update', async () => {
-    const page = await lab.page('/shop');
+    const page = await fixture.page('/shop');
     await until(page, () => document.querySelector('.steps .fig'), 'there is a funnel');
     const before = await text(page, '.fresh time');
     await until(page, (then) => document.querySelector('.fresh time').innerText !== then, 'the page is newer', before);
@@ -56,11 +56,11 @@ describe('facts', () => {
 
   // Fails if a firing links to another one, or its records are missing or out of order.
   test('alerts: show me why', async () => {
-    const page = await lab.page('/shop');
+    const page = await fixture.page('/shop');
     await until(page, () => document.querySelector('#alerts a'), 'the alert has fired');
     const links = await page.$$eval('#alerts a', (all) => all.map((link) => new URL(link.href).pathname));
     const id = links.at(-1).split('/').at(-1);
-    const firing = await lab.ask(`/api/firings/${id}`);
+    const firing = await fixture.ask(`/api/firings/${id}`);
     await page.$$eval('#alerts a', (all) => all.at(-1).click());
     await until(page, () => document.querySelector('.recs tbody tr'), 'there are records');
     assert.equal(await text(page, '.why h2'), `Why Shopper ${firing.row.user_id}?`);
@@ -77,10 +77,10 @@ describe('facts', () => {
 
   // Fails if an email is not shown verbatim.
   test('inbox: an email is shown as sent', async () => {
-    const page = await lab.page('/inbox');
+    const page = await fixture.page('/inbox');
     await until(page, () => document.querySelector('.letter .body'), 'an email is shown');
     const id = new URL(await page.$eval('.letter header a', (link) => link.href)).pathname.split('/').at(-1);
-    const { messages } = await lab.ask(`/api/firings/${id}`);
+    const { messages } = await fixture.ask(`/api/firings/${id}`);
     assert.equal(await text(page, '.letter .body'), messages[0].body);
     assert.deepEqual((await texts(page, '.letter dd')).slice(0, 2), [messages[0].to, messages[0].subject]);
     assert.deepEqual(page.problems, []);
@@ -88,8 +88,8 @@ describe('facts', () => {
 
   // Fails if an object is missing, or the page shows its empty state.
   test('overview: SQL objects', async () => {
-    const page = await lab.page('/overview');
-    const { objects } = await lab.ask('/views');
+    const page = await fixture.page('/overview');
+    const { objects } = await fixture.ask('/views');
     await until(page, () => document.querySelector('.objects tbody tr'), 'there are objects');
     const shown = await texts(page, '.objects td:first-child');
     assert.deepEqual(shown.sort(), objects.map(({ name }) => name).sort());
@@ -99,7 +99,7 @@ describe('facts', () => {
 
   // Fails if times are shown in the server's time zone or in UTC.
   test('times are in the zone of the browser', async () => {
-    const [here, there] = [await lab.page('/shop', { zone: 'UTC' }), await lab.page('/shop', { zone: 'Asia/Kolkata' })];
+    const [here, there] = [await fixture.page('/shop', { zone: 'UTC' }), await fixture.page('/shop', { zone: 'Asia/Kolkata' })];
     const minutes = async (page) => {
       await until(page, () => document.querySelector('.fresh time'), 'the freshness is shown');
       const [h, m] = (await text(page, '.fresh time')).split(':').map(Number);

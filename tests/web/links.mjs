@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { Lab, free_port, text, until } from './lab.mjs';
+import { Fixture, free_port, text, until } from './fixture.mjs';
 
 const program = process.env.WEIR_WEB_PROGRAM;
 
@@ -19,15 +19,18 @@ const is_held = (page) => until(page, () => document.querySelector('#held'), 'th
 describe('links and CSV', { skip: program ? false : 'weir is not built' }, () => {
   const home = mkdtempSync(join(tmpdir(), 'weir-links-'));
   let node;
-  let lab;
+  let fixture;
 
   const sql = async (body) => {
-    const answer = await fetch(`${lab.url}/sql`, { method: 'POST', headers: { 'content-type': 'application/sql' }, body });
-    const { results, error } = await answer.json();
-    assert.ok(answer.ok, error);
+    const response = await fetch(`${fixture.url}/sql`, { method: 'POST', headers: { 'content-type': 'application/sql' }, body });
+    const { results, error } = await response.json();
+    assert.ok(response.ok, error);
     return results.at(-1).rows;
   };
-  const state = async () => [(await lab.ask('/views')).objects.map(({ name }) => name).sort(), await sql('SELECT id FROM items')];
+  const state = async () => [
+    (await fixture.ask('/views')).objects.map(({ name }) => name).sort(),
+    await sql('SELECT id FROM items'),
+  ];
   const kUntouched = [['items', 'kept'], [[1]]];
 
   before(async () => {
@@ -41,13 +44,13 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
       ...listeners.flatMap((one) => ['--override', one]),
     ];
     node = spawn(program, ['serve', ...options], { env: { HOME: home }, stdio: 'ignore' });
-    lab = await Lab.open({ url: `http://127.0.0.1:${port + 2}` });
-    for (let left = 600; left > 0 && !(await lab.ask('/views').catch(() => null)); --left)
+    fixture = await Fixture.open({ url: `http://127.0.0.1:${port + 2}` });
+    for (let left = 600; left > 0 && !(await fixture.ask('/views').catch(() => null)); --left)
       await new Promise((done) => setTimeout(done, 100));
     await sql('CREATE TABLE items (id int PRIMARY KEY); CREATE VIEW kept AS SELECT id FROM items');
     await sql('INSERT INTO items VALUES (1)');
   });
-  afterEach(() => lab?.close_pages());
+  afterEach(() => fixture?.close_pages());
   after(async () => {
     const ended = new Promise((done) => node.on('exit', done));
     if (node.kill()) await ended;
@@ -56,7 +59,7 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
 
   // Fails if a link to a query does not show its rows.
   test('a link runs a query', async () => {
-    const page = await lab.page(link("SELECT id, 'DROP VIEW kept' AS words FROM items"));
+    const page = await fixture.page(link("SELECT id, 'DROP VIEW kept' AS words FROM items"));
     await has_rows(page);
     assert.match(await text(page, '#ostat'), /^1 row/);
   });
@@ -64,10 +67,10 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
   // Fails if opening a link changes anything, or if Run does not.
   test('a link that changes something waits for Run', async () => {
     for (const statement of ['DROP VIEW kept', 'SELECT 1; DELETE FROM items', 'SELECT pg_terminate_backend(1)']) {
-      await is_held(await lab.page(link(statement)));
-      await lab.close_pages();
+      await is_held(await fixture.page(link(statement)));
+      await fixture.close_pages();
     }
-    const page = await lab.page(link('CREATE VIEW made AS SELECT id FROM items'));
+    const page = await fixture.page(link('CREATE VIEW made AS SELECT id FROM items'));
     await is_held(page);
     assert.deepEqual(await state(), kUntouched);
     await click(page, '.acts button', 'Run');
@@ -77,7 +80,7 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
 
   // Fails if the condition in a topic's URL can carry a second statement.
   test('a link to records changes nothing', async () => {
-    const page = await lab.page(
+    const page = await fixture.page(
       '/topics/items#' + new URLSearchParams({ start: 'oldest', where: 'true); DELETE FROM items WHERE (true' }),
     );
     await until(page, () => /read-only/.test(document.querySelector('.err').innerText), 'the search is rejected');
@@ -86,7 +89,7 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
 
   // Fails if the Plan tab, which prefixes only the first statement with EXPLAIN, executes the second.
   test('a plan changes nothing', async () => {
-    const page = await lab.page(link('SELECT id FROM items'));
+    const page = await fixture.page(link('SELECT id FROM items'));
     await has_rows(page);
     await page.keyboard.down('Control');
     await page.keyboard.press('End');
@@ -100,14 +103,14 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
   // Fails if a view that skipped a record looks complete, in a query's output or in the overview.
   test('an incomplete view is marked', async () => {
     const headers = { 'content-type': 'application/json' };
-    await fetch(`${lab.url}/topics/sales`, { method: 'POST', headers, body: '{"amount":1} {"amount":"two"}' });
+    await fetch(`${fixture.url}/topics/sales`, { method: 'POST', headers, body: '{"amount":1} {"amount":"two"}' });
     await sql(
       "CREATE SOURCE sales (amount int) WITH (topic = 'sales'); CREATE MATERIALIZED VIEW total AS SELECT sum(amount) FROM sales",
     );
     const is_marked = (page) =>
       until(page, () => /skipped 1 record/.test(document.querySelector('main').innerText), 'it is marked');
-    await is_marked(await lab.page('/overview'));
-    await is_marked(await lab.page(link('SELECT * FROM total')));
+    await is_marked(await fixture.page('/overview'));
+    await is_marked(await fixture.page(link('SELECT * FROM total')));
     await sql('DROP SOURCE sales CASCADE');
   });
 
@@ -124,8 +127,10 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
       ['-1.50', '-1.50'],
       ["'a-b=c'", 'a-b=c'],
     ];
-    const page = await lab.page(link('SELECT ' + cells.map(([value], i) => `${value} AS "=${i}"`).join(', ')));
-    await page.browserContext().overridePermissions(lab.url, ['clipboard-read', 'clipboard-write', 'clipboard-sanitized-write']);
+    const page = await fixture.page(link('SELECT ' + cells.map(([value], i) => `${value} AS "=${i}"`).join(', ')));
+    await page
+      .browserContext()
+      .overridePermissions(fixture.url, ['clipboard-read', 'clipboard-write', 'clipboard-sanitized-write']);
     await has_rows(page);
     await click(page, '.out-h button', 'Copy');
     await until(page, () => document.querySelector('[aria-live]').innerText.endsWith('CSV'), 'it is copied');

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { Lab, free_port, launch, text, texts, until } from './lab.mjs';
+import { Fixture, free_port, launch, text, texts, until } from './fixture.mjs';
 
 const program = process.env.WEIR_WEB_PROGRAM;
 const kHost = 'weir.test';
@@ -25,7 +25,7 @@ describe('login', { skip: program ? false : 'weir is not built' }, () => {
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('WEIR_'))); // the node would read them as options
   const weir = (args, input = '') => execFileSync(program, [...args, '--data-dir', data], { input, env, encoding: 'utf8' });
   let node;
-  let lab;
+  let fixture;
 
   before(async () => {
     const options = ['--host', kHost, '--port', await free_port(), '--data-dir', data];
@@ -49,11 +49,11 @@ describe('login', { skip: program ? false : 'weir is not built' }, () => {
     execFileSync('certutil', ['-d', `sql:${trusted}`, '-N', '--empty-password']);
     execFileSync('certutil', ['-d', `sql:${trusted}`, '-A', '-t', 'C,,', '-n', 'weir', '-i', join(data, 'state/access/ca.pem')]);
     const browser = await launch([`--host-resolver-rules=MAP ${kHost} 127.0.0.1`], { HOME: home });
-    lab = await Lab.open({ url, browser });
+    fixture = await Fixture.open({ url, browser });
   });
-  afterEach(() => lab?.close_pages());
+  afterEach(() => fixture?.close_pages());
   after(async () => {
-    await lab?.browser.close();
+    await fixture?.browser.close();
     const ended = new Promise((done) => node.on('exit', done));
     if (node.kill()) await ended;
     rmSync(home, { recursive: true, force: true });
@@ -61,7 +61,7 @@ describe('login', { skip: program ? false : 'weir is not built' }, () => {
 
   // Fails if a wrong password grants access, the requested page is lost during login, or a session survives logout.
   test('logs in only with the right password, and logs out', async () => {
-    const page = await lab.page('/topics');
+    const page = await fixture.page('/topics');
     assert.equal(await page.title(), 'Log in - Weir');
     await log_in(page, 'alice', 'wrong');
     await until(page, () => document.querySelector('[role=alert]'), 'the login is rejected');
@@ -73,13 +73,13 @@ describe('login', { skip: program ? false : 'weir is not built' }, () => {
     assert.deepEqual(await texts(page, 'main tbody td:first-child'), ['orders.new', 'orders.paid']);
 
     const other = await page.browserContext().newPage();
-    await other.goto(lab.url + '/topics/orders.new');
+    await other.goto(fixture.url + '/topics/orders.new');
     await until(
       other,
       () => /17/.test(document.querySelector('.rec .code')?.innerText),
       'another tab is logged in, and shows a record',
     );
-    await other.goto(lab.url + '/topics/salaries');
+    await other.goto(fixture.url + '/topics/salaries');
     await until(
       other,
       () => /does not exist or permission denied/.test(document.querySelector('main').innerText),
@@ -93,7 +93,7 @@ describe('login', { skip: program ? false : 'weir is not built' }, () => {
 
   // Fails if the previous user's permissions apply, or the cookie is exposed to scripts or plain HTTP.
   test('another user sees more', async () => {
-    const page = await lab.page('/topics');
+    const page = await fixture.page('/topics');
     await log_in(page, 'admin', 'secret of admin');
     await until(page, () => document.querySelectorAll('main tbody tr').length === 3, 'all topics are listed');
     const [cookie, ...others] = await page.cookies();

@@ -1,5 +1,5 @@
 // A synthetic topic. Each record is computed from its partition and offset, so millions of them take no memory.
-import { random } from './story.mjs';
+import { random } from './shop_simulation.mjs';
 
 const kPartitions = 6;
 const kDay = 86_400_000;
@@ -69,7 +69,7 @@ const shown = ({ value, ...record }) => {
 };
 
 // Handles GET /api/topics/...; returns undefined if the resource does not exist.
-export const answer_topic = (log, url) => {
+export const handle_topic = (log, url) => {
   const [, , , topic, records, partition, offset] = url.pathname.split('/').map(decodeURIComponent);
   if (topic !== 'shop.events') return undefined;
   const asked = Object.fromEntries(url.searchParams);

@@ -2,8 +2,8 @@
 // real engine; it only gives the console rows, progress and errors.
 import { columns, hidden } from './log.mjs';
 
-const kPiece = 15; // ms between chunks
-const kLook = 5000; // records of the synthetic topic scanned per chunk
+const kChunkInterval = 15; // ms between chunks
+const kRecordsPerChunk = 5000; // records of the synthetic topic scanned per chunk
 
 const mistake = (sql, word, sentence, hint) => {
   const at = sql.search(new RegExp(`\\b${word}\\b`));
@@ -16,10 +16,10 @@ const mistake = (sql, word, sentence, hint) => {
 const type_of = (value) => (typeof value === 'number' ? (Number.isInteger(value) ? 'bigint' : 'numeric') : 'text');
 const cell = (value) => (value == null ? null : typeof value === 'object' ? JSON.stringify(value) : String(value));
 
-const relation = (pretend, name) => {
-  if (/^topics\."?shop\.events"?$/.test(name)) return { columns, hidden, log: pretend.log };
-  if (name === 'events') return { columns, hidden, log: pretend.log };
-  const rows = pretend.rows(name)?.map(([, row]) => row);
+const relation = (mock, name) => {
+  if (/^topics\."?shop\.events"?$/.test(name)) return { columns, hidden, log: mock.log };
+  if (name === 'events') return { columns, hidden, log: mock.log };
+  const rows = mock.rows(name)?.map(([, row]) => row);
   if (!rows || name.startsWith('~')) return null;
   return {
     columns: Object.entries(rows[0] ?? { nothing: '' }).map(([column, value]) => [column, type_of(value)]),
@@ -32,14 +32,14 @@ const kQuery =
   /^\s*select\s+([\s\S]+?)\s+from\s+([\w."]+)(?:\s+where\s+([\s\S]+?))?(?:\s+order\s+by\s+(\w+)(\s+desc)?[^]*?)?(?:\s+limit\s+(\d+))?(?:\s+offset\s+(\d+))?[\s;]*$/i;
 
 // Parses a query. Returns { error } if it is invalid.
-const read = (pretend, sql) => {
+const read = (mock, sql) => {
   const bare = sql.replace(/--[^\n]*/g, '');
   const [, list, from, where, order, descending, limit, offset] = kQuery.exec(bare) ?? [];
   if (!list)
     return {
       error: mistake(sql, /\w+/.exec(bare)?.[0] ?? '', 'syntax error', 'expected SELECT, CREATE, DROP, SHOW or EXPLAIN'),
     };
-  const source = relation(pretend, from);
+  const source = relation(mock, from);
   if (!source) return { error: mistake(sql, from, `relation "${from}" does not exist`, 'did you mean "events"?') };
   const known = new Map([...source.columns, ...source.hidden]);
   const conditions = [];
@@ -103,10 +103,10 @@ const answer_select = async (query, tell, is_gone) => {
       else give(row);
     }
     if (!query.order && given >= query.limit) break;
-    if (looked % kLook) continue;
+    if (looked % kRecordsPerChunk) continue;
     flush();
     tell({ progress: { read: looked, left: Math.max(0, all - looked) } });
-    await new Promise((done) => setTimeout(done, kPiece));
+    await new Promise((done) => setTimeout(done, kChunkInterval));
     if (is_gone()) return;
   }
   const sign = query.descending ? -1 : 1;
@@ -125,7 +125,7 @@ const body_of = async (request) => {
 };
 
 // POST /api/query and /api/describe.
-export const answer_sql = async (pretend, request, response, path) => {
+export const handle_sql = async (mock, request, response, path) => {
   const sql = await body_of(request);
   const refuse = (error) => {
     response.writeHead(400, { 'content-type': 'application/json' });
@@ -140,7 +140,7 @@ export const answer_sql = async (pretend, request, response, path) => {
     tell({ end: { tag: change.toUpperCase(), text: null, warning: null } });
     return response.end();
   }
-  const query = read(pretend, sql.replace(/^\s*explain\s/i, ''));
+  const query = read(mock, sql.replace(/^\s*explain\s/i, ''));
   if (query.error) return refuse(query.error);
   if (path === '/api/describe') {
     response.writeHead(200, { 'content-type': 'application/json' });

@@ -1,14 +1,14 @@
-// npm run dev: serves the console with hot reloading, backed by the mock node (pretend.mjs).
+// npm run dev: serves the console with hot reloading, backed by the mock node (mock_node.mjs).
 import { defineConfig, mergeConfig, type Plugin } from 'vite';
 import pages from '../vite.config.js';
-import { answer, Pretend } from './pretend.mjs';
+import { handle_request, MockNode } from './mock_node.mjs';
 
-const pretended: Plugin = {
-  name: 'pretended-weir',
+const mocked: Plugin = {
+  name: 'mock-weir',
   configureServer(server) {
-    const pretend = new Pretend();
-    server.middlewares.use((request, response, next) => void (answer(pretend, request, response) || next()));
+    const mock = new MockNode();
+    server.middlewares.use((request, response, next) => void (handle_request(mock, request, response) || next()));
   },
 };
 
-export default mergeConfig(pages, defineConfig({ plugins: [pretended], server: { host: '127.0.0.1', port: 5173 } }));
+export default mergeConfig(pages, defineConfig({ plugins: [mocked], server: { host: '127.0.0.1', port: 5173 } }));

@@ -5,6 +5,6 @@ const quoted = (text: string): string => (/^[\w./:-]+$/.test(text) ? text : `'${
 
 export const curl = (path: string): string => {
   const { host, protocol } = location;
-  const who = login.user ? `-u ${quoted(login.user)} ` : '';
-  return `curl ${who}${quoted((protocol === 'https:' ? 'https://' : '') + host + path)}`;
+  const user_option = login.user ? `-u ${quoted(login.user)} ` : '';
+  return `curl ${user_option}${quoted((protocol === 'https:' ? 'https://' : '') + host + path)}`;
 };

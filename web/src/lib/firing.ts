@@ -63,12 +63,12 @@ export const text_of = (value: Value | undefined): string =>
 export const is_shop = ({ row }: Firing): boolean => 'user_id' in row && 'product' in row && 'looks' in row;
 
 // The title and details of a firing: "Shopper 412" and "Otter dry bag" for the demo, otherwise the first column and the rest.
-export const who = (firing: Firing): string => {
+export const title_of = (firing: Firing): string => {
   if (is_shop(firing)) return `Shopper ${String(firing.row.user_id)}`;
   const [first] = Object.entries(firing.row);
   return first ? `${first[0]} ${String(first[1])}` : firing.alert;
 };
-export const what = (firing: Firing): string =>
+export const details_of = (firing: Firing): string =>
   is_shop(firing)
     ? String(firing.row.product)
     : Object.entries(firing.row)
@@ -80,7 +80,7 @@ const nth = (n: number) => n + (n % 10 === 2 && n !== 12 ? 'nd' : n % 10 === 3 &
 export const is_mail = ({ to }: Firing): boolean => !to || !/^https?:/.test(to);
 
 // The firing's status as displayed.
-export const fate = (firing: Firing): { icon: IconName; text: string; tone: '' | 'bad' | 'warn' } => {
+export const status_of = (firing: Firing): { icon: IconName; text: string; tone: '' | 'bad' | 'warn' } => {
   const [icon, thing]: [IconName, string] = is_mail(firing) ? ['mail', 'email'] : ['hook', 'webhook'];
   switch (firing.state) {
     case 'waiting':

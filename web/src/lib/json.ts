@@ -14,18 +14,18 @@ export const pieces_of_json = (text: string): Piece[] | null => {
   const found: Piece[] = [];
   const put = (words: string, kind: Piece['kind'] = '') => found.push({ text: words, kind });
   let depth = 0;
-  let behind_name = false;
+  let after_name = false;
   let opened = false;
   const line = () => {
-    if (!behind_name && found.length) put('\n' + '  '.repeat(depth));
-    behind_name = false;
+    if (!after_name && found.length) put('\n' + '  '.repeat(depth));
+    after_name = false;
   };
   for (const [, string, colon, plain, bracket] of text.matchAll(kParts)) {
     if (bracket === '}' || bracket === ']') {
       --depth;
       if (!opened) line();
       put(bracket);
-      opened = behind_name = false;
+      opened = after_name = false;
       continue;
     }
     line();
@@ -37,7 +37,7 @@ export const pieces_of_json = (text: string): Piece[] | null => {
     } else if (string && colon) {
       put(kName.exec(string)?.[1] ?? string);
       put(': ', 'com');
-      behind_name = true;
+      after_name = true;
     } else {
       put((string ?? plain)!, string ? 'str' : plain === 'null' ? 'com' : 'num');
     }

@@ -1,5 +1,5 @@
 // Runs SQL on the node and reads the response line by line; see docs/http.md, "Queries".
-import { ask_as_reader } from './login.svelte.js';
+import { authorized_fetch } from './login.svelte.js';
 
 export interface Column {
   name: string;
@@ -29,9 +29,9 @@ export interface Listener {
 
 const kReadOnlyViolation = '25006'; // SQLSTATE
 
-const kAway = 'Cannot connect to Weir. Try again later.';
+const kConnectionError = 'Cannot connect to Weir. Try again later.';
 
-const tell = (line: Line, to: Listener): void => {
+const dispatch = (line: Line, to: Listener): void => {
   if (line.columns) to.columns?.(line.columns);
   if (line.rows) to.rows?.(line.rows);
   if (line.progress) to.progress?.(line.progress);
@@ -50,7 +50,7 @@ const read_lines = async (body: ReadableStream<Uint8Array>, to: Listener): Promi
       if (!text) continue;
       const line = JSON.parse(text) as Line;
       if (line.error != null) return line.error;
-      tell(line, to);
+      dispatch(line, to);
     }
     if (done) return rest ? 'The response ended unexpectedly.' : null;
   }
@@ -60,30 +60,30 @@ const read_lines = async (body: ReadableStream<Uint8Array>, to: Listener): Promi
 // from a link, so the node rejects changes unless `may_change` is set, which only the Run button does.
 export const run = async (sql: string, to: Listener, stop: AbortSignal, may_change = false): Promise<string | null> => {
   try {
-    const answer = await ask_as_reader(may_change ? '/api/query' : '/api/query?read_only=true', {
+    const response = await authorized_fetch(may_change ? '/api/query' : '/api/query?read_only=true', {
       method: 'POST',
       headers: { 'content-type': 'application/sql' },
       body: sql,
       signal: stop,
     });
-    if (answer.ok) return await read_lines(answer.body!, to);
-    const { error, sqlstate } = (await answer.json()) as { error?: string; sqlstate?: string };
+    if (response.ok) return await read_lines(response.body!, to);
+    const { error, sqlstate } = (await response.json()) as { error?: string; sqlstate?: string };
     if (sqlstate === kReadOnlyViolation) to.not_read_only?.();
-    return error ?? `Request failed with HTTP status ${answer.status}.`;
+    return error ?? `Request failed with HTTP status ${response.status}.`;
   } catch {
-    return stop.aborted ? null : kAway;
+    return stop.aborted ? null : kConnectionError;
   }
 };
 
 // The result columns of the last statement, or null if it returns no rows or is invalid.
 export const describe = async (sql: string): Promise<Column[] | null> => {
   try {
-    const answer = await ask_as_reader('/api/describe', {
+    const response = await authorized_fetch('/api/describe', {
       method: 'POST',
       headers: { 'content-type': 'application/sql' },
       body: sql,
     });
-    return answer.ok ? ((await answer.json()) as { columns: Column[] | null }).columns : null;
+    return response.ok ? ((await response.json()) as { columns: Column[] | null }).columns : null;
   } catch {
     return null;
   }

@@ -1,7 +1,7 @@
 // Exports text to the clipboard or to a file.
 
 // The Clipboard API is unavailable on pages served over plain HTTP from another host; execCommand still works there.
-const copy_old_way = (text: string): boolean => {
+const copy_with_exec_command = (text: string): boolean => {
   const sheet = document.createElement('textarea');
   sheet.value = text;
   sheet.className = 'sr';
@@ -17,7 +17,7 @@ export const copy = async (text: string): Promise<boolean> => {
     await navigator.clipboard.writeText(text);
     return true;
   } catch {
-    return copy_old_way(text);
+    return copy_with_exec_command(text);
   }
 };
 

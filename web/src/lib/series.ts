@@ -19,7 +19,7 @@ export const kMinute = 60_000;
 
 // The count over the minute before each point, computed from windows of `width` ms. A missing window counts as zero. The last
 // point is at `now`, and includes a proportional share of the window that only partly overlaps its minute.
-export const a_minute = (rows: Row[], column: string, width: number, now: number): Series => {
+export const per_minute = (rows: Row[], column: string, width: number, now: number): Series => {
   const counts = new Map<number, number>();
   for (const row of rows) counts.set(time_of(row.window_start) ?? 0, number_of(row[column]) ?? 0);
   const series: Series = { at: [], value: [] };
@@ -41,18 +41,18 @@ export const a_minute = (rows: Row[], column: string, width: number, now: number
   return series;
 };
 
-const kCalm = 10_000; // ms averaged into one point
+const kBucketWidth = 10_000; // ms averaged into one point
 
 // Records per second. A second without a row counts as zero. The last point is `rate`, the figure shown next to the chart.
-export const a_second = (seconds: { at: number; records: number }[], until: number, rate: number): Series => {
+export const per_second = (seconds: { at: number; records: number }[], until: number, rate: number): Series => {
   const series: Series = { at: [], value: [] };
   if (!seconds.length) return series;
   const sums = new Map<number, number>();
-  const slot = (at: number) => Math.floor(at / kCalm);
+  const slot = (at: number) => Math.floor(at / kBucketWidth);
   for (const { at, records } of seconds) sums.set(slot(at), (sums.get(slot(at)) ?? 0) + records);
-  for (let i = slot(seconds[0]!.at) + 1; (i + 1) * kCalm <= until - 1000; ++i) {
-    series.at.push((i + 1) * kCalm);
-    series.value.push((sums.get(i) ?? 0) / (kCalm / 1000));
+  for (let i = slot(seconds[0]!.at) + 1; (i + 1) * kBucketWidth <= until - 1000; ++i) {
+    series.at.push((i + 1) * kBucketWidth);
+    series.value.push((sums.get(i) ?? 0) / (kBucketWidth / 1000));
   }
   series.at.push(until);
   series.value.push(rate);

@@ -1,6 +1,6 @@
 // The light or dark theme, which follows the system until the user chooses one. Also resolves the colors of styles/tokens.css for
 // canvases.
-const kStored = 'weir-theme';
+const kStorageKey = 'weir-theme';
 
 export const stored = (key: string): string | null => {
   try {
@@ -24,14 +24,14 @@ class Theme {
   #probe = document.createElement('i');
 
   constructor() {
-    const chosen = stored(kStored);
+    const chosen = stored(kStorageKey);
     this.#probe.hidden = true;
     this.#set(chosen === 'dark' || chosen === 'light' ? chosen === 'dark' : null);
-    this.#system.addEventListener('change', () => this.#set(stored(kStored) ? this.dark : null));
+    this.#system.addEventListener('change', () => this.#set(stored(kStorageKey) ? this.dark : null));
   }
 
   toggle(): void {
-    store(kStored, this.dark ? 'light' : 'dark');
+    store(kStorageKey, this.dark ? 'light' : 'dark');
     this.#set(!this.dark);
   }
 

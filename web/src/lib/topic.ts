@@ -1,5 +1,5 @@
 // Reads the records of a topic; see docs/http.md, "Records of a topic".
-import { ask, type Answer } from './ask.js';
+import { get_json, type ApiResult } from './api.js';
 
 export interface Message {
   partition: number;
@@ -9,7 +9,7 @@ export interface Message {
   value: string | null; // truncated in lists
   bytes?: number;
 }
-export interface WholeMessage extends Message {
+export interface FullMessage extends Message {
   headers: [name: string, value: string | null][];
 }
 // A page of records. Cursors are lists of partition:offset, such as "0:120,1:77".
@@ -19,7 +19,7 @@ export interface Messages {
   from: string; // the cursor for newer records
   is_over?: boolean; // oldest first: the end of the topic was reached
 }
-export interface OverTime {
+export interface Histogram {
   since: number;
   until: number;
   records: number[]; // counts per time bucket; all buckets have the same length
@@ -27,22 +27,22 @@ export interface OverTime {
 export interface Topic {
   topic: string;
   partitions: { partition: number; first: number; next: number }[];
-  over_time: OverTime | null;
+  over_time: Histogram | null;
 }
 
 const path = (topic: string) => '/api/topics/' + encodeURIComponent(topic);
 // `partition` restricts the histogram to one partition; "" counts all of them.
-export const ask_topic = (topic: string, parts: number, partition = ''): Promise<Answer<Topic>> =>
-  ask(`${path(topic)}?parts=${parts}${partition && '&partition=' + partition}`);
-export const ask_messages = (topic: string, what: Record<string, string>): Promise<Answer<Messages>> =>
-  ask(`${path(topic)}/records?${new URLSearchParams(what).toString()}`);
-export const ask_message = (topic: string, place: string): Promise<Answer<WholeMessage>> =>
-  ask(`${path(topic)}/records/${place.replace(':', '/')}`);
+export const fetch_topic = (topic: string, parts: number, partition = ''): Promise<ApiResult<Topic>> =>
+  get_json(`${path(topic)}?parts=${parts}${partition && '&partition=' + partition}`);
+export const fetch_messages = (topic: string, options: Record<string, string>): Promise<ApiResult<Messages>> =>
+  get_json(`${path(topic)}/records?${new URLSearchParams(options).toString()}`);
+export const fetch_message = (topic: string, place: string): Promise<ApiResult<FullMessage>> =>
+  get_json(`${path(topic)}/records/${place.replace(':', '/')}`);
 
 export const place_of = ({ partition, offset }: Message): string => `${partition}:${offset}`;
 
 // Filters out records that were already shown, by partition and offset.
-export class Shown {
+export class SeenRecords {
   #places = new Set<string>();
 
   fresh(some: Message[]): Message[] {

@@ -9,7 +9,7 @@ export interface Second {
   bytes: number;
 }
 
-const kSteady = 5; // seconds averaged into a rate, to smooth it
+const kRateWindow = 5; // seconds averaged into a rate, to smooth it
 const kLate = 4000; // ms without a row after which the node counts as idle
 
 class Inflow {
@@ -34,8 +34,9 @@ class Inflow {
     const newest = this.seconds.at(-1)?.at ?? 0; // still incomplete
     const until = live.now - newest < kLate ? newest - 1000 : live.now - kLate;
     return (
-      this.seconds.filter(({ at }) => at > until - kSteady * 1000 && at <= until).reduce((sum, second) => sum + of(second), 0) /
-      kSteady
+      this.seconds
+        .filter(({ at }) => at > until - kRateWindow * 1000 && at <= until)
+        .reduce((sum, second) => sum + of(second), 0) / kRateWindow
     );
   }
 }

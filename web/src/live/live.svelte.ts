@@ -5,32 +5,32 @@ import { link } from './link.js';
 import { apply, kFlow, sorted, type Epoch, type Row, type Rows } from './panels.js';
 import type { Message } from './stream.js';
 
-const kPace = 1000; // ms
+const kUpdateInterval = 1000; // ms
 const kGrace = 2500; // ms before a disconnection is shown, which hides restarts and page changes
-const kPatience = 12_000; // ms before the connection error banner is shown
+const kTimeout = 12_000; // ms before the connection error banner is shown
 
 class Live {
   now = $state(Date.now()); // an estimate of the server's clock
   paused = $state(false);
   epoch = $state.raw<Epoch | null>(null);
   lost = $state<number | null>(null); // the time of the last contact, while disconnected
-  cut_off = $state(false); // disconnected for longer than a restart takes
-  refusals = $state.raw<string[]>([]); // the errors of subscribed panels
+  is_unreachable = $state(false); // disconnected for longer than a restart takes
+  panel_errors = $state.raw<string[]>([]); // the errors of subscribed panels
   #shown = $state.raw<Record<string, Row[]>>({});
 
   #rows = new Map<string, Rows>();
   #errors = new Map<string, string>();
   #changed = new Set<string>();
-  #needed = new Map<string, number>();
-  #asking = false;
+  #subscriptions = new Map<string, number>();
+  #request_pending = false;
   #message: Message | null = null;
   #painted = 0;
-  #away = 0; // when the stream was lost, by the browser's clock
+  #disconnected_at = 0; // when the stream was lost, by the browser's clock
   #skew = 0;
-  #link = link((message) => this.#take(message));
+  #link = link((message) => this.#handle(message));
 
   constructor() {
-    setInterval(() => this.#paint(), kPace);
+    setInterval(() => this.#paint(), kUpdateInterval);
     document.addEventListener('visibilitychange', () => this.#paint());
   }
 
@@ -40,16 +40,16 @@ class Live {
   }
 
   // Subscribes to `panels`. Returns the function that unsubscribes, for use in $effect.
-  need(panels: string[]): () => void {
-    for (const panel of panels) this.#needed.set(panel, (this.#needed.get(panel) ?? 0) + 1);
-    this.#ask();
+  subscribe(panels: string[]): () => void {
+    for (const panel of panels) this.#subscriptions.set(panel, (this.#subscriptions.get(panel) ?? 0) + 1);
+    this.#send_subscriptions();
     return () => {
       for (const panel of panels) {
-        const readers = this.#needed.get(panel)! - 1;
-        if (readers) this.#needed.set(panel, readers);
-        else this.#needed.delete(panel);
+        const readers = this.#subscriptions.get(panel)! - 1;
+        if (readers) this.#subscriptions.set(panel, readers);
+        else this.#subscriptions.delete(panel);
       }
-      this.#ask();
+      this.#send_subscriptions();
     };
   }
 
@@ -59,8 +59,8 @@ class Live {
     if (!on) this.#paint();
   }
 
-  again(): void {
-    this.#link.again();
+  reconnect(): void {
+    this.#link.reconnect();
   }
 
   // Must be called before the first subscription.
@@ -69,19 +69,19 @@ class Live {
   }
 
   // Batches the subscription changes of all components into one request.
-  #ask(): void {
-    if (this.#asking) return;
-    this.#asking = true;
+  #send_subscriptions(): void {
+    if (this.#request_pending) return;
+    this.#request_pending = true;
     setTimeout(() => {
-      this.#asking = false;
-      this.#link.need([...this.#needed.keys()].sort());
+      this.#request_pending = false;
+      this.#link.subscribe([...this.#subscriptions.keys()].sort());
     });
   }
 
-  #take(message: Message): void {
-    if (message.refused) return login.ended();
+  #handle(message: Message): void {
+    if (message.rejected) return login.ended();
     this.#message = message;
-    this.#away = message.answering ? 0 : this.#away || Date.now();
+    this.#disconnected_at = message.connected ? 0 : this.#disconnected_at || Date.now();
     let first = false;
     for (const [panel, change] of Object.entries(message.panels)) {
       first ||= !this.#rows.has(panel);
@@ -93,7 +93,7 @@ class Live {
       this.#changed.add(panel);
     }
     if (message.panels[kFlow]) this.#compare_clocks();
-    if (this.#changed.size && (first || Date.now() - this.#painted >= kPace)) this.#paint();
+    if (this.#changed.size && (first || Date.now() - this.#painted >= kUpdateInterval)) this.#paint();
   }
 
   // Estimates clock skew from the newest second of throughput data. A difference of a few seconds is treated as latency.
@@ -109,15 +109,15 @@ class Live {
     if (this.paused || document.hidden) return;
     this.#painted = Date.now();
     this.now = Date.now() - this.#skew;
-    const away = this.#away ? Date.now() - this.#away : 0;
-    this.lost = away > kGrace ? (this.#message?.heard ?? this.#away) - this.#skew : null;
-    this.cut_off = away > kPatience;
+    const disconnected = this.#disconnected_at ? Date.now() - this.#disconnected_at : 0;
+    this.lost = disconnected > kGrace ? (this.#message?.last_contact ?? this.#disconnected_at) - this.#skew : null;
+    this.is_unreachable = disconnected > kTimeout;
     if (!this.#changed.size) return;
     this.epoch = this.#message?.epoch ?? null;
     const shown = { ...this.#shown };
     for (const panel of this.#changed) shown[panel] = sorted(panel, this.#rows.get(panel)!);
     this.#changed.clear();
-    this.refusals = [...new Set([...this.#errors].filter(([panel]) => this.#needed.has(panel)).map(([, why]) => why))];
+    this.panel_errors = [...new Set([...this.#errors].filter(([panel]) => this.#subscriptions.has(panel)).map(([, why]) => why))];
     this.#shown = shown;
   }
 }

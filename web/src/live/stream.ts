@@ -4,41 +4,41 @@
 // Invariants:
 // - The client reconnects with Last-Event-ID for as long as the set of panels is unchanged.
 // - Unused panels stay in the set, up to kPanelsMax, so that switching between pages does not open a new stream.
-import { Events } from './events.js';
+import { EventClient } from './event_client.js';
 import { apply, type Change, type Epoch, type Event, type Rows } from './panels.js';
 
 const kPanelsMax = 24;
-const kAgain = 5_000; // ms before a rejected stream is reopened
-const kSilence = 10_000; // ms without an event before the server's health is checked
+const kRetryDelay = 5_000; // ms before a rejected stream is reopened
+const kIdleTimeout = 10_000; // ms without an event before the server's health is checked
 
 export interface Message {
-  answering: boolean; // the stream is open
-  refused: boolean; // the session is not authenticated
-  heard: number; // the time of the last contact with the server
+  connected: boolean; // the stream is open
+  rejected: boolean; // the session is not authenticated
+  last_contact: number; // the time of the last contact with the server
   epoch: Epoch | null;
   panels: Record<string, Change>;
 }
 export interface Reader {
   panels: string[];
-  tell: (message: Message) => void;
+  notify: (message: Message) => void;
 }
 
 export class Stream {
   #readers = new Set<Reader>();
   #rows = new Map<string, Rows>(); // for the panels that have received data
   #errors = new Map<string, string | undefined>(); // for the panels that failed
-  #asked: string[] = []; // in the order of their ids in the URL
+  #requested: string[] = []; // in the order of their ids in the URL
   #recent: string[] = []; // least recently used first
-  #source: Events | null = null;
+  #source: EventClient | null = null;
   #headers: Record<string, string> = {}; // the session's credentials
-  #refused = false;
+  #rejected = false;
   #epoch: Epoch | null = null;
-  #answering = false;
-  #heard = Date.now();
-  #again: ReturnType<typeof setTimeout> | undefined;
+  #connected = false;
+  #last_contact = Date.now();
+  #retry_timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor() {
-    setInterval(() => void this.#watch(), kSilence / 2);
+    setInterval(() => void this.#check_health(), kIdleTimeout / 2);
   }
 
   // Adds a reader and sends it all rows of its panels. Also called when a reader's set of panels changes.
@@ -47,8 +47,8 @@ export class Stream {
     this.#recent = [...new Set([...this.#recent.filter((panel) => !reader.panels.includes(panel)), ...reader.panels])];
     const known = reader.panels.filter((panel) => this.#rows.has(panel));
     const all = (panel: string): Change => ({ reset: true, rows: [...this.#rows.get(panel)!], error: this.#errors.get(panel) });
-    reader.tell(this.#message(Object.fromEntries(known.map((panel) => [panel, all(panel)]))));
-    if (reader.panels.some((panel) => !this.#asked.includes(panel))) this.#open();
+    reader.notify(this.#message(Object.fromEntries(known.map((panel) => [panel, all(panel)]))));
+    if (reader.panels.some((panel) => !this.#requested.includes(panel))) this.#open();
   }
 
   leave(reader: Reader): void {
@@ -57,68 +57,68 @@ export class Stream {
 
   // Sets the credentials. Drops cached rows, so that a new user sees none of the previous user's data.
   log_in(headers: Record<string, string>): void {
-    if (JSON.stringify(headers) === JSON.stringify(this.#headers) && !this.#refused) return;
+    if (JSON.stringify(headers) === JSON.stringify(this.#headers) && !this.#rejected) return;
     this.#headers = headers;
-    this.#refused = false;
+    this.#rejected = false;
     this.#rows.clear();
     this.#errors.clear();
     if (this.#readers.size) this.#open();
   }
 
   // Reconnects immediately, at the user's request.
-  again(): void {
-    if (!this.#answering) this.#open();
+  reconnect(): void {
+    if (!this.#connected) this.#open();
   }
 
   #message(panels: Record<string, Change>): Message {
-    return { answering: this.#answering, refused: this.#refused, heard: this.#heard, epoch: this.#epoch, panels };
+    return { connected: this.#connected, rejected: this.#rejected, last_contact: this.#last_contact, epoch: this.#epoch, panels };
   }
 
-  #tell(panels: Record<string, Change> = {}): void {
+  #notify(panels: Record<string, Change> = {}): void {
     for (const reader of this.#readers) {
       const own = Object.entries(panels).filter(([panel]) => reader.panels.includes(panel));
-      reader.tell(this.#message(Object.fromEntries(own)));
+      reader.notify(this.#message(Object.fromEntries(own)));
     }
   }
 
   #open(): void {
-    clearTimeout(this.#again);
+    clearTimeout(this.#retry_timer);
     this.#source?.close();
     const needed = new Set([...this.#readers].flatMap((reader) => reader.panels));
     this.#recent = this.#recent.filter((panel, i) => needed.has(panel) || i >= this.#recent.length - kPanelsMax);
-    this.#asked = [...this.#recent];
-    for (const panel of this.#rows.keys()) if (!this.#asked.includes(panel)) this.#rows.delete(panel);
-    const query = new URLSearchParams(this.#asked.map((panel, i) => ['panel', `p${i}=${panel}`]));
-    const refused = (status: number) => {
-      this.#refused = status === 401;
-      this.#answering = false;
-      this.#tell();
+    this.#requested = [...this.#recent];
+    for (const panel of this.#rows.keys()) if (!this.#requested.includes(panel)) this.#rows.delete(panel);
+    const query = new URLSearchParams(this.#requested.map((panel, i) => ['panel', `p${i}=${panel}`]));
+    const rejected = (status: number) => {
+      this.#rejected = status === 401;
+      this.#connected = false;
+      this.#notify();
       // Retry after any other failure, such as a response that is not a stream.
-      if (!this.#refused) this.#again = setTimeout(() => this.#open(), kAgain);
+      if (!this.#rejected) this.#retry_timer = setTimeout(() => this.#open(), kRetryDelay);
     };
-    this.#source = new Events('/api/live?' + query.toString(), this.#headers, {
-      open: () => this.#hear(true),
-      event: (name, data) => name === 'panels' && this.#take(JSON.parse(data) as Event),
-      away: () => this.#hear(false),
-      refused,
+    this.#source = new EventClient('/api/live?' + query.toString(), this.#headers, {
+      open: () => this.#set_connected(true),
+      event: (name, data) => name === 'panels' && this.#handle(JSON.parse(data) as Event),
+      disconnected: () => this.#set_connected(false),
+      rejected,
     });
   }
 
-  #hear(answering: boolean): void {
-    if (answering) this.#heard = Date.now();
-    if (this.#answering === answering) return;
-    this.#answering = answering;
-    this.#tell();
+  #set_connected(connected: boolean): void {
+    if (connected) this.#last_contact = Date.now();
+    if (this.#connected === connected) return;
+    this.#connected = connected;
+    this.#notify();
   }
 
-  #take(event: Event): void {
-    this.#heard = Date.now();
-    this.#answering = true;
+  #handle(event: Event): void {
+    this.#last_contact = Date.now();
+    this.#connected = true;
     const { panels, ...epoch } = event;
     this.#epoch = epoch;
     const named: Record<string, Change> = {};
     for (const [id, change] of Object.entries(panels ?? {})) {
-      const panel = this.#asked[Number(id.slice(1))];
+      const panel = this.#requested[Number(id.slice(1))];
       if (!panel) continue;
       const rows = this.#rows.get(panel) ?? new Map();
       this.#rows.set(panel, rows);
@@ -126,20 +126,20 @@ export class Stream {
       this.#errors.set(panel, change.error);
       named[panel] = change;
     }
-    this.#tell(named);
+    this.#notify(named);
   }
 
   // Checks the server's health after a period of silence, because a network failure does not close the connection.
-  async #watch(): Promise<void> {
-    if (!this.#answering || Date.now() - this.#heard < kSilence) return;
-    const there = await fetch('/healthz', { signal: AbortSignal.timeout(kSilence / 2) }).then(
-      (answer) => answer.ok,
+  async #check_health(): Promise<void> {
+    if (!this.#connected || Date.now() - this.#last_contact < kIdleTimeout) return;
+    const is_healthy = await fetch('/healthz', { signal: AbortSignal.timeout(kIdleTimeout / 2) }).then(
+      (response) => response.ok,
       () => false,
     );
-    if (there) {
-      this.#heard = Date.now();
-    } else if (Date.now() - this.#heard >= kSilence) {
-      this.#hear(false);
+    if (is_healthy) {
+      this.#last_contact = Date.now();
+    } else if (Date.now() - this.#last_contact >= kIdleTimeout) {
+      this.#set_connected(false);
       this.#open();
     }
   }

@@ -1,6 +1,6 @@
 <!-- The Alerts page: rules, their firings, and the cause of each. /alerts/ID opens one firing. -->
 <script lang="ts">
-  import Fresh from '../parts/Fresh.svelte';
+  import Freshness from '../parts/Freshness.svelte';
   import Stopped from '../parts/Stopped.svelte';
   import { firing_of } from '../lib/firing.js';
   import { count, number_of, plural } from '../lib/format.js';
@@ -11,11 +11,11 @@
   import Example from './alerts/Example.svelte';
   import Firings from './alerts/Firings.svelte';
   import Rules from './alerts/Rules.svelte';
-  import Why from './alerts/Why.svelte';
+  import FiringDetails from './alerts/FiringDetails.svelte';
 
   const kAlerts = '~alerts';
   const kNewest = '~firings;order=-appeared;order=-id;limit=100';
-  $effect(() => live.need([kAlerts, kNewest]));
+  $effect(() => live.subscribe([kAlerts, kNewest]));
 
   const rules = $derived(live.rows(kAlerts));
   const newest = $derived((live.rows(kNewest) ?? []).map(firing_of));
@@ -26,7 +26,7 @@
   const opened = $derived(newest.find(({ id }) => id === route.id));
   const rule = $derived(chosen ?? opened?.alert ?? (rules?.[0] ? String(rules[0].name) : null));
   const panel = $derived(rule && `~firings;where=alert:${rule};order=-appeared;order=-id;limit=15`);
-  $effect(() => (panel ? live.need([panel]) : undefined));
+  $effect(() => (panel ? live.subscribe([panel]) : undefined));
   const firings = $derived(panel ? live.rows(panel)?.map(firing_of) : undefined);
 
   // If the URL names no firing, select the newest one that is no longer waiting, and keep it selected as new ones arrive.
@@ -59,7 +59,7 @@
         {#if failed}<span class="bad">{count(failed)} failed.</span>{:else}No delivery failures.{/if}
       </p>
     {/if}
-    <Fresh />
+    <Freshness />
   {/if}
 </div>
 
@@ -77,7 +77,7 @@
     <Rules {rules} selected={rule} {choose} />
     <div class="duo list" class:opened={route.id}>
       <Firings {firings} alert={rule ?? ''} {selected} />
-      {#if selected}<Why id={selected} now={firings?.find(({ id }) => id === selected) ?? opened} />{/if}
+      {#if selected}<FiringDetails id={selected} now={firings?.find(({ id }) => id === selected) ?? opened} />{/if}
     </div>
   </div>
 {/if}

@@ -1,21 +1,21 @@
 <!-- The Inbox page: the notifications of all alerts as plain text, with or without a mail server. /inbox/ID opens the
      notifications of firing ID. -->
 <script lang="ts">
-  import Fresh from '../parts/Fresh.svelte';
+  import Freshness from '../parts/Freshness.svelte';
   import Icon from '../parts/Icon.svelte';
   import { firing_of, is_mail, type Firing } from '../lib/firing.js';
   import { count, moment, number_of } from '../lib/format.js';
   import { login } from '../lib/login.svelte.js';
   import { route } from '../lib/route.svelte.js';
-  import { reveal, step } from '../lib/steps.js';
+  import { reveal, step } from '../lib/list_navigation.js';
   import { live } from '../live/live.svelte.js';
-  import Letter from './inbox/Letter.svelte';
+  import NotificationView from './inbox/NotificationView.svelte';
   import Command from '../parts/Command.svelte';
 
   const kMore = 20;
   let shown = $state(kMore);
   const panel = $derived(`~firings;order=-appeared;order=-id;limit=${2 * shown}`); // allows for firings that sent nothing
-  $effect(() => live.need([panel, '~alerts']));
+  $effect(() => live.subscribe([panel, '~alerts']));
   const letters = $derived(
     live
       .rows(panel)
@@ -52,7 +52,7 @@
     {:else}
       <p class="say">No notifications have been sent yet.</p>
     {/if}
-    <Fresh />
+    <Freshness />
   {/if}
 </div>
 
@@ -85,7 +85,7 @@
       </table>
       {#if letters.length === shown}<p class="more"><button class="b" onclick={() => (shown += kMore)}>Show older messages</button></p>{/if}
     </section>
-    {#if selected}<Letter id={selected} now={letters.find(({ id }) => id === selected)} />{/if}
+    {#if selected}<NotificationView id={selected} now={letters.find(({ id }) => id === selected)} />{/if}
   </div>
 {:else if letters}
   <div class="blank">

@@ -13,12 +13,12 @@
 
   $effect(() => first.focus());
 
-  const enter = async (event: SubmitEvent) => {
+  const log_in = async (event: SubmitEvent) => {
     event.preventDefault();
     if (is_busy) return;
     is_busy = true;
     error = null;
-    error = await login.enter(user, password);
+    error = await login.log_in(user, password);
     is_busy = false;
     if (error) second?.select();
   };
@@ -27,14 +27,16 @@
 <main>
   <div class="head">
     <h1>Log in</h1>
-    <p class="say">{login.farewell ? sentence_of(login.farewell) : login.has_ended ? 'Your session has ended.' : 'This node requires authentication.'}</p>
+    <p class="say">
+      {login.logout_message ? sentence_of(login.logout_message) : login.has_ended ? 'Your session has ended.' : 'This node requires authentication.'}
+    </p>
   </div>
   {#if error}
     <div class="stop" role="alert">
       <p><strong class="bad">Login failed.</strong> {sentence}</p>
     </div>
   {/if}
-  <form class="login" onsubmit={enter}>
+  <form class="login" onsubmit={log_in}>
     <label>User <input type="text" bind:this={first} bind:value={user} autocomplete="username" autocapitalize="none" spellcheck="false" required /></label>
     <label>Password <input type="password" bind:this={second} bind:value={password} autocomplete="current-password" required /></label>
     <button class="b main" disabled={is_busy}>{is_busy ? 'Logging in' : 'Log in'}</button>

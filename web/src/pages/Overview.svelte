@@ -1,29 +1,29 @@
 <!-- The Overview page: issues that need attention, throughput, storage, consumers and SQL objects. -->
 <script lang="ts">
   import Command from '../parts/Command.svelte';
-  import Fresh from '../parts/Fresh.svelte';
+  import Freshness from '../parts/Freshness.svelte';
   import Icon from '../parts/Icon.svelte';
   import { number_of } from '../lib/format.js';
   import { login } from '../lib/login.svelte.js';
   import { live } from '../live/live.svelte.js';
   import { kObjects } from '../live/objects.svelte.js';
-  import { asks_of } from './overview/asks.js';
-  import Happened from './overview/Happened.svelte';
+  import { issues_of } from './overview/issues.js';
+  import RecentFirings from './overview/RecentFirings.svelte';
   import Inflow from './overview/Inflow.svelte';
-  import Kept from './overview/Kept.svelte';
+  import StorageUsage from './overview/StorageUsage.svelte';
   import Node from './overview/Node.svelte';
   import Objects from './overview/Objects.svelte';
-  import Readers from './overview/Readers.svelte';
+  import Consumers from './overview/Consumers.svelte';
 
   const [kAbout, kTopics, kGroups, kAlerts] = ['~about', '~topics;order=-rate;order=name', '~groups;order=-behind;order=-lag', '~alerts'];
-  $effect(() => live.need([kAbout, kTopics, kGroups, kObjects, kAlerts]));
+  $effect(() => live.subscribe([kAbout, kTopics, kGroups, kObjects, kAlerts]));
 
   const node = $derived(live.rows(kAbout)?.[0]);
   const topics = $derived(live.rows(kTopics));
   const groups = $derived(live.rows(kGroups) ?? []);
   const objects = $derived(live.rows(kObjects) ?? []);
   const is_empty = $derived(topics && !topics.length && !objects.length);
-  const asks = $derived(asks_of({ node, groups, objects, alerts: live.rows(kAlerts) ?? [] }));
+  const issues = $derived(issues_of({ node, groups, objects, alerts: live.rows(kAlerts) ?? [] }));
   const number = ['No issues', 'One issue', 'Two issues', 'Three issues', 'Four issues', 'Five issues'];
   const disk = $derived({ used: number_of(node?.disk_used), total: number_of(node?.disk_total) ?? 0 });
 </script>
@@ -36,13 +36,13 @@
     <p class="say">The node is running and has no topics yet.</p>
   {:else if topics}
     <p class="say">
-      {#if asks.length}
-        {#if !asks.some(({ tone }) => tone === 'bad')}No errors.{/if}
-        <span class={asks[0]!.tone}>{number[asks.length] ?? `${asks.length} issues`}</span> {asks.length === 1 ? 'needs' : 'need'} attention.
+      {#if issues.length}
+        {#if !issues.some(({ tone }) => tone === 'bad')}No errors.{/if}
+        <span class={issues[0]!.tone}>{number[issues.length] ?? `${issues.length} issues`}</span> {issues.length === 1 ? 'needs' : 'need'} attention.
       {:else}No issues detected.{/if}
     </p>
   {/if}
-  <Fresh />
+  <Freshness />
 </div>
 
 {#if is_empty && !login.creates}
@@ -74,22 +74,22 @@
   <div class="over">
     <section class="s asks" aria-labelledby="h1">
       <header><h2 id="h1">Needs attention</h2></header>
-      {#each asks as ask (ask.what)}
+      {#each issues as issue (issue.problem)}
         <div class="ask">
-          <Icon name={ask.tone} tone={ask.tone} />
-          <div><p><strong>{ask.what}</strong></p><p>{ask.then}</p></div>
-          {#if ask.link}<a class="b" href={ask.link.to}>{ask.link.text}</a>{/if}
+          <Icon name={issue.tone} tone={issue.tone} />
+          <div><p><strong>{issue.problem}</strong></p><p>{issue.remedy}</p></div>
+          {#if issue.link}<a class="b" href={issue.link.to}>{issue.link.text}</a>{/if}
         </div>
       {:else}
         <p class="muted">No issues. Consumer lag, low disk space, stopped views and failed notifications are listed here.</p>
       {/each}
     </section>
-    <Happened />
+    <RecentFirings />
 
     <div class="river">
       <Inflow {topics} />
-      <Kept {topics} {disk} />
-      <Readers {groups} />
+      <StorageUsage {topics} {disk} />
+      <Consumers {groups} />
     </div>
 
     <Objects {objects} />

@@ -1,6 +1,6 @@
 <!-- The dashboard for demo/shop.sql: its live views and the hesitant_shopper alert. -->
 <script lang="ts">
-  import Fresh from '../parts/Fresh.svelte';
+  import Freshness from '../parts/Freshness.svelte';
   import Stopped from '../parts/Stopped.svelte';
   import { has, kObjects } from '../live/objects.svelte.js';
   import { login } from '../lib/login.svelte.js';
@@ -21,9 +21,9 @@
   ];
   let span = $state(ranges[0]!.span);
 
-  $effect(() => live.need([kObjects]));
+  $effect(() => live.subscribe([kObjects]));
   const ready = $derived(has('views_per_user', 'carts', 'all_carts', 'conversion', 'flow', 'top_products'));
-  $effect(() => (ready ? live.need([kHours]) : undefined));
+  $effect(() => (ready ? live.subscribe([kHours]) : undefined));
 
   const hours = $derived(live.rows(kHours));
   const hour = $derived(hours && recent_hours(hours, live.now));
@@ -39,7 +39,7 @@
       </select>
     </div>
     <p class="say">Of every 1,000 product views, <b>{of_thousand(hour.carts)}</b> reach a cart and <b>{of_thousand(hour.purchases)}</b> end in a purchase.</p>
-    <Fresh />
+    <Freshness />
   {:else if ready === false}
     <p class="say">{login.creates ? 'The shop is not set up on this node yet.' : 'You do not have access to any dashboards.'}</p>
   {:else if hours}

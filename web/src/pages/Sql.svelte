@@ -1,23 +1,23 @@
 <!-- The SQL page: editor and results. The URL fragment is loaded into the editor, so a link can carry a query. -->
 <script lang="ts">
   import { onMount, untrack } from 'svelte';
-  import Mistake from '../parts/Mistake.svelte';
+  import SqlError from '../parts/SqlError.svelte';
   import { route } from '../lib/route.svelte.js';
   import { live } from '../live/live.svelte.js';
   import { kObjects } from '../live/objects.svelte.js';
-  import { desk } from './sql/desk.svelte.js';
+  import { session } from './sql/session.svelte.js';
   import type { Editor } from './sql/editor.js';
   import Output from './sql/Output.svelte';
   import { columns_of, kTopicNames, relations } from './sql/relations.js';
 
-  $effect(() => live.need([kObjects, kTopicNames]));
+  $effect(() => live.subscribe([kObjects, kTopicNames]));
 
   let host: HTMLElement;
   let editor = $state.raw<Editor>();
 
   const run = () => {
     const { text, from } = editor!.chosen();
-    void desk.run(text, from, 'user');
+    void session.run(text, from, 'user');
   };
   const put = (text: string) => {
     editor!.text = text;
@@ -28,7 +28,7 @@
     let gone = false;
     void import('./sql/editor.js').then(({ edit }) => {
       if (gone) return;
-      editor = edit(host, desk.text, { relations, columns: columns_of }, { changed: (text) => desk.write(text), run });
+      editor = edit(host, session.text, { relations, columns: columns_of }, { changed: (text) => session.write(text), run });
     });
     return () => {
       gone = true;
@@ -41,19 +41,19 @@
     untrack(() => {
       route.go('/sql', true);
       put(sql);
-      void desk.run(sql, 0, 'link');
+      void session.run(sql, 0, 'link');
     });
   });
-  $effect(() => editor?.mark(desk.wrong));
+  $effect(() => editor?.mark(session.error_range));
 
   const fix = () => {
-    const [from, to] = desk.wrong!;
-    put(desk.text.slice(0, from) + desk.nearest! + desk.text.slice(to));
-    desk.error = null;
+    const [from, to] = session.error_range!;
+    put(session.text.slice(0, from) + session.nearest! + session.text.slice(to));
+    session.error = null;
   };
 
-  const is_query = $derived(/^\s*(--[^\n]*\n\s*)*(select|with)\b/i.test(desk.text));
-  const whole = () => desk.text.replace(/[\s;]+$/, '');
+  const is_query = $derived(/^\s*(--[^\n]*\n\s*)*(select|with)\b/i.test(session.text));
+  const whole = () => session.text.replace(/[\s;]+$/, '');
   const starters = $derived.by(() => {
     const first = relations().find(({ kind }) => kind === 'topic') ?? relations()[0];
     if (!first) return [{ title: 'Run a first query', sql: 'SELECT 1 + 1 AS two, version()' }];
@@ -69,7 +69,7 @@
     <h1 class="sr">SQL</h1>
     <div class="ed" bind:this={host} data-filter></div>
     <div class="row acts">
-      {#if desk.running}<button class="b main" onclick={() => desk.stop()}>Stop</button>
+      {#if session.running}<button class="b main" onclick={() => session.stop()}>Stop</button>
       {:else}<button class="b main" disabled={!editor} onclick={run}>Run</button>{/if}
       <kbd>Ctrl Enter</kbd>
       <span class="push"></span>
@@ -79,19 +79,19 @@
       {/if}
     </div>
 
-    {#if desk.awaits_run}
+    {#if session.awaits_run}
       <p class="warn" id="held" role="status">The SQL in this link makes changes, so it was not run. Review it, then choose Run.</p>
     {/if}
-    {#if desk.error != null}
-      <Mistake error={desk.error} />
+    {#if session.error != null}
+      <SqlError error={session.error} />
       <p class="row fix">
-        {#if desk.wrong && desk.nearest}<button class="b" onclick={fix}>Use {desk.nearest}</button>{/if}
+        {#if session.error_range && session.nearest}<button class="b" onclick={fix}>Use {session.nearest}</button>{/if}
         <span class="muted">Nothing was changed.</span>
       </p>
     {/if}
-    {#if desk.took != null || desk.running}
-      <Output sql={() => editor?.chosen().text ?? desk.text} />
-    {:else if !desk.text.trim() && editor}
+    {#if session.took != null || session.running}
+      <Output sql={() => editor?.chosen().text ?? session.text} />
+    {:else if !session.text.trim() && editor}
       <div class="blank">
         <p>Every topic can be queried as a table. Start with an example:</p>
         <ol>
@@ -105,9 +105,9 @@
 
   <aside aria-label="Query history, tables and views">
     <section class="s" aria-labelledby="q1">
-      <header><h2 id="q1">History</h2>{#if desk.history.length}<button class="l note" onclick={() => desk.forget()}>Clear</button>{/if}</header>
+      <header><h2 id="q1">History</h2>{#if session.history.length}<button class="l note" onclick={() => session.clear_history()}>Clear</button>{/if}</header>
       <ul class="past">
-        {#each desk.history as text (text)}
+        {#each session.history as text (text)}
           <li><button class="l m" title={text} onclick={() => put(text)}>{text.replace(/\s+/g, ' ').slice(0, 80)}</button></li>
         {:else}<li class="muted">No queries yet.</li>{/each}
       </ul>

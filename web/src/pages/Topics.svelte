@@ -9,12 +9,12 @@
   import type { Row } from '../live/panels.js';
   import { kTopicNames } from './sql/relations.js';
   import Topic from './topics/Topic.svelte';
-  import { kEverything, address_of } from './topics/question.js';
+  import { kDefaultSearch, url_of } from './topics/search_params.js';
 
-  $effect(() => live.need([kTopicNames]));
+  $effect(() => live.subscribe([kTopicNames]));
   const topics = $derived(live.rows(kTopicNames));
   const rate = $derived((topics ?? []).reduce((sum, topic) => sum + (number_of(topic.rate) ?? 0), 0));
-  const kept = ({ keeps }: Row) => {
+  const retention = ({ keeps }: Row) => {
     const ms = number_of(keeps);
     return ms == null ? '-' : ms < 0 ? 'unlimited' : duration(ms);
   };
@@ -40,9 +40,9 @@
         <tbody>
           {#each topics as topic (topic.name)}
             <tr>
-              <td class="m"><a href={address_of(String(topic.name), kEverything)}>{topic.name}</a></td><td class="n opt">{count(topic.partitions)}</td>
+              <td class="m"><a href={url_of(String(topic.name), kDefaultSearch)}>{topic.name}</a></td><td class="n opt">{count(topic.partitions)}</td>
               <td class="n">{count(topic.records)}</td><td class="n">{count(topic.rate)}</td><td class="n opt">{bytes(topic.bytes)}</td>
-              <td class="opt muted">{kept(topic)}</td>
+              <td class="opt muted">{retention(topic)}</td>
             </tr>
           {/each}
         </tbody>

@@ -10,7 +10,7 @@
 
   const flows = $derived.by(() => {
     if (!login.sees_node) return '';
-    if (live.lost != null) return live.cut_off ? 'Disconnected' : 'Reconnecting';
+    if (live.lost != null) return live.is_unreachable ? 'Disconnected' : 'Reconnecting';
     if (inflow.rate == null) return '';
     return inflow.total ? `${count(inflow.rate)} records per second` : 'No records received yet';
   });
@@ -21,7 +21,7 @@
     <svg width="24" height="16" viewBox="0 0 24 16" aria-hidden="true">
       <path d="M0 5h24v3h-6.2L15.4 14H8.6L6.2 8H0z" fill="currentColor" opacity=".38" /><path d="M0 7.5h6.5L9 14h6l2.5-6.5H24" fill="none" stroke="currentColor" stroke-width="2" />
     </svg>weir</a>
-  {#if login.is_in}
+  {#if login.is_logged_in}
     <nav class="nav" aria-label="Pages">
       {#each pages as page (page.name)}
         <a href="/{page.name}" aria-current={route.page === page.name ? 'page' : undefined}>{page.title}</a>
@@ -29,11 +29,11 @@
     </nav>
   {/if}
   <div class="tools">
-    {#if login.is_in}
+    {#if login.is_logged_in}
       <p id="inflow" class="opt">{flows}</p>
       {#if login.user}
         <p class="reader" title="Logged in as {login.user}"><span class="sr">Logged in as</span> {login.user}</p>
-        <button class="b" onclick={() => void login.leave()}>Log out</button>
+        <button class="b" onclick={() => void login.log_out()}>Log out</button>
       {/if}
       <button class="b" onclick={() => live.pause(!live.paused)}><Icon name={live.paused ? 'play' : 'pause'} />{live.paused ? 'Resume' : 'Pause'}</button>
     {/if}

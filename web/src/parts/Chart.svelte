@@ -29,7 +29,7 @@
   import uPlot from 'uplot';
   import 'uplot/dist/uPlot.min.css';
   import { minute, short } from '../lib/format.js';
-  import { say } from '../lib/say.svelte.js';
+  import { announcer } from '../lib/announcer.svelte.js';
   import { theme } from '../lib/theme.svelte.js';
 
   interface Props {
@@ -148,7 +148,7 @@
     const from = cursors.get(group);
     const i = Math.min(series.at.length - 1, Math.max(0, from == null ? series.at.length - 1 : nearest(from) + way));
     cursors.set(group, series.at[i]!);
-    say.text = text(i);
+    announcer.text = text(i);
   };
   const leave = () => cursors.delete(group);
 </script>

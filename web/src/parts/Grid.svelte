@@ -1,7 +1,7 @@
 <!-- The result rows of a query. The selected row is shown in full below the table. -->
 <script lang="ts">
   import { is_number, type Cell, type Column } from '../lib/query.js';
-  import Scroll from './Scroll.svelte';
+  import VirtualTable from './VirtualTable.svelte';
 
   // `count` is the current length of `rows`, which is append-only.
   let { columns, rows, count }: { columns: Column[]; rows: Cell[][]; count: number } = $props();
@@ -24,14 +24,14 @@
   });
 </script>
 
-<Scroll label="Rows" {count} {widths} {chosen} choose={(index) => (chosen = index)}>
+<VirtualTable label="Rows" {count} {widths} {chosen} choose={(index) => (chosen = index)}>
   {#snippet head()}
     {#each columns as column, i (i)}<th class:n={is_number(column)} title="{column.name}: {column.type}" scope="col">{column.name}</th>{/each}
   {/snippet}
   {#snippet row(index)}
     {#each rows[index]! as cell, i (i)}<td class:n={is_number(columns[i]!)} class:muted={cell == null}>{cell ?? 'null'}</td>{/each}
   {/snippet}
-</Scroll>
+</VirtualTable>
 {#if whole}
   <section class="s whole" aria-labelledby="row-title">
     <header><h2 id="row-title">Row {chosen! + 1}</h2><button class="b" onclick={() => (chosen = null)}>Close</button></header>

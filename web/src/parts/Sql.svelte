@@ -1,6 +1,6 @@
 <!-- The SQL definition of an object, fetched when the user expands it. -->
 <script lang="ts">
-  import { ask } from '../lib/ask.js';
+  import { get_json } from '../lib/api.js';
   import Code from './Code.svelte';
 
   let { of }: { of: string } = $props();
@@ -13,8 +13,8 @@
 
   const show = async () => {
     if (!details.open) return;
-    const answer = await ask<Objects>('/views');
-    text = 'error' in answer ? `-- ${answer.error}` : (answer.value.objects.find(({ name }) => name === of)?.sql ?? `-- ${of} does not exist`);
+    const result = await get_json<Objects>('/views');
+    text = 'error' in result ? `-- ${result.error}` : (result.value.objects.find(({ name }) => name === of)?.sql ?? `-- ${of} does not exist`);
   };
 </script>
 

@@ -1,10 +1,10 @@
 <!-- The firings of one alert, newest first. The arrow keys move the selection. -->
 <script lang="ts">
   import Icon from '../../parts/Icon.svelte';
-  import { fate, what, who, type Firing } from '../../lib/firing.js';
+  import { status_of, details_of, title_of, type Firing } from '../../lib/firing.js';
   import { moment } from '../../lib/format.js';
   import { route } from '../../lib/route.svelte.js';
-  import { reveal, step } from '../../lib/steps.js';
+  import { reveal, step } from '../../lib/list_navigation.js';
   import { live } from '../../live/live.svelte.js';
 
   let { firings, alert, selected }: { firings: Firing[] | undefined; alert: string; selected: string | null } = $props();
@@ -24,14 +24,14 @@
       <thead><tr><th class="pad">Time</th><th>Subject</th><th>Status</th></tr></thead>
       <tbody>
         {#each firings as firing (firing.id)}
-          {@const end = fate(firing)}
+          {@const end = status_of(firing)}
           <tr class="pick" class:on={firing.id === selected} onclick={() => choose(firing.id)}>
             <td class="pad">
               <button class="l" aria-current={firing.id === selected || undefined} onkeydown={(event) => step(event, ids, selected, open)}>
                 {moment(firing.appeared, live.now)}
               </button>
             </td>
-            <td title={what(firing)}>{who(firing)}</td>
+            <td title={details_of(firing)}>{title_of(firing)}</td>
             <td><span class="out {end.tone}"><Icon name={end.icon} tone={end.tone} />{end.text}</span></td>
           </tr>
         {/each}

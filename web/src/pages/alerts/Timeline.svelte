@@ -1,6 +1,6 @@
 <!-- The timeline of a firing: its records, the delay, and the outcome. -->
 <script lang="ts">
-  import { fate, type Evidence } from '../../lib/firing.js';
+  import { status_of, type Evidence } from '../../lib/firing.js';
   import { duration, time } from '../../lib/format.js';
 
   let { firing }: { firing: Evidence } = $props();
@@ -15,8 +15,8 @@
   const margin = $derived(Math.max(1, end - first) * 0.04);
   const x = $derived((at: number) => ((at - first + margin) / (end - first + 2 * margin)) * width);
   const crowded = $derived(marks.length > 12);
-  const word = $derived(firing.state === 'cancelled' ? 'resolved' : fate(firing).text);
-  const story = $derived(
+  const word = $derived(firing.state === 'cancelled' ? 'resolved' : status_of(firing).text);
+  const description = $derived(
     `${marks.length} records from ${time(first)}, condition met at ${time(firing.appeared)}, delay of ${duration(end - firing.appeared)}, status: ${word}`,
   );
   const height = (i: number) => 8 + ((i + 1) / marks.length) * 36;
@@ -25,7 +25,7 @@
 <div bind:clientWidth={width}>
   {#if width}
     {@const [left, right] = [x(firing.appeared), x(end)]}
-    <svg class="tl" {width} height="104" role="img" aria-label={story}>
+    <svg class="tl" {width} height="104" role="img" aria-label={description}>
       <rect x={x(first)} y="30" width={Math.max(0, left - x(first))} height={base - 30} fill="var(--water-2)" opacity=".5" />
       <path d="M{left} {base}V30H{right}V{base}" fill="none" stroke="var(--water)" stroke-dasharray="2 3" />
       {#each marks as at, i (i)}

@@ -2,7 +2,7 @@
   import Chart from '../../parts/Chart.svelte';
   import { bytes, count, short } from '../../lib/format.js';
   import { login } from '../../lib/login.svelte.js';
-  import { a_second } from '../../lib/series.js';
+  import { per_second } from '../../lib/series.js';
   import { inflow } from '../../live/inflow.svelte.js';
   import { live } from '../../live/live.svelte.js';
   import type { Row } from '../../live/panels.js';
@@ -13,7 +13,7 @@
   const kShown = 4;
 
   const until = $derived(live.lost ?? live.now);
-  const series = $derived(a_second(inflow.seconds, until, inflow.rate ?? 0));
+  const series = $derived(per_second(inflow.seconds, until, inflow.rate ?? 0));
 </script>
 
 <section class="s" aria-labelledby="h3">

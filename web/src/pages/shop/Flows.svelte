@@ -3,7 +3,7 @@
   import Chart from '../../parts/Chart.svelte';
   import Sql from '../../parts/Sql.svelte';
   import { short } from '../../lib/format.js';
-  import { a_minute, kMinute, time_of } from '../../lib/series.js';
+  import { per_minute, kMinute, time_of } from '../../lib/series.js';
   import { live } from '../../live/live.svelte.js';
 
   let { span }: { span: number } = $props();
@@ -16,7 +16,7 @@
   ];
 
   const panel = $derived(`flow;order=-window_start;limit=${(span + kMinute) / kWindow}`);
-  $effect(() => live.need([panel]));
+  $effect(() => live.subscribe([panel]));
 
   const rows = $derived(live.rows(panel) ?? []);
   const newest = $derived(time_of(rows[0]?.window_start) ?? live.now);
@@ -33,7 +33,7 @@
 <section class="s flows" aria-labelledby="h-flow">
   <header><h2 id="h-flow">Events per minute</h2><Sql of="flow" /></header>
   {#each lines as { column, title }, i (column)}
-    {@const series = a_minute(rows, column, kWindow, known)}
+    {@const series = per_minute(rows, column, kWindow, known)}
     <div class="flow" class:last={i === lines.length - 1}>
       <div>
         <h3>{title}</h3>

@@ -19,7 +19,7 @@
     { title: 'Bought', count: hour.purchases, of: 'carts' },
   ]);
 
-  const story = $derived(
+  const description = $derived(
     `Of ${count(hour.views)} views, ${count(hour.clicks)} led to a click, ${count(hour.carts)} to a cart and ${count(hour.purchases)} to a purchase`,
   );
 
@@ -50,7 +50,7 @@
 <section class="s falls" aria-labelledby="h-fun">
   <header><h2 id="h-fun">Conversion funnel</h2><span class="muted">since {minute(hour.since)}</span><Sql of="conversion" /></header>
   <div id="funnel" bind:clientWidth={width}>
-    <svg {width} height={bed + 2} role="img" aria-label={story}>
+    <svg {width} height={bed + 2} role="img" aria-label={description}>
       <path d={drawing.water} fill="var(--water-2)" />
       <path d={drawing.surface} fill="none" stroke="var(--water)" stroke-width="1.6" />
       <path d={drawing.walls} fill="none" stroke="var(--plate)" stroke-width="2.5" />

@@ -1,14 +1,14 @@
 <!-- The firings of the hesitant_shopper alert, each with its countdown or outcome. -->
 <script lang="ts">
-  import Drain from '../../parts/Drain.svelte';
+  import Countdown from '../../parts/Countdown.svelte';
   import Icon from '../../parts/Icon.svelte';
-  import { fate, firing_of, text_of, what, who, type Firing } from '../../lib/firing.js';
+  import { status_of, firing_of, text_of, details_of, title_of, type Firing } from '../../lib/firing.js';
   import { seconds } from '../../lib/format.js';
   import { live } from '../../live/live.svelte.js';
   import { has } from '../../live/objects.svelte.js';
 
   const panel = '~firings;where=alert:hesitant_shopper;order=-appeared;order=-id;limit=5';
-  $effect(() => live.need([panel]));
+  $effect(() => live.subscribe([panel]));
   const firings = $derived((live.rows(panel) ?? []).map(firing_of));
 
   const ended = (firing: Firing): string => {
@@ -16,7 +16,7 @@
     if (firing.state === 'sent') return `10 % off emailed${ago}`;
     if (firing.state === 'cancelled') return 'Purchased, no email sent';
     if (firing.state === 'pending') return firing.error ? 'Waiting for the mail server' : 'Sending the email';
-    return fate(firing).text;
+    return status_of(firing).text;
   };
 </script>
 
@@ -27,11 +27,11 @@
       {#each firings as firing (firing.id)}
         {@const waits = firing.state === 'waiting'}
         <li class:waits>
-          <p><strong>{who(firing)}</strong> <span class="muted">·</span> {what(firing)}</p>
+          <p><strong>{title_of(firing)}</strong> <span class="muted">·</span> {details_of(firing)}</p>
           <p>Viewed {text_of(firing.row.looks)} times{firing.state === 'cancelled' ? '.' : ', did not buy.'}</p>
           <p class="out">
-            {#if waits}<Drain {firing} />{:else}<Icon name={fate(firing).icon} tone={fate(firing).tone} />{ended(firing)}{/if}
-            <a href="/alerts/{firing.id}" aria-label="Show me why: {who(firing)}">Show me why</a>
+            {#if waits}<Countdown {firing} />{:else}<Icon name={status_of(firing).icon} tone={status_of(firing).tone} />{ended(firing)}{/if}
+            <a href="/alerts/{firing.id}" aria-label="Show me why: {title_of(firing)}">Show me why</a>
           </p>
         </li>
       {/each}

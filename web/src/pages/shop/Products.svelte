@@ -1,21 +1,21 @@
 <script lang="ts">
   import Gauge from '../../parts/Gauge.svelte';
   import Sql from '../../parts/Sql.svelte';
-  import { Calm, hold } from '../../lib/calm.js';
+  import { StableOrder, freeze_on_hover } from '../../lib/stable_order.js';
   import { count, minute } from '../../lib/format.js';
   import { live } from '../../live/live.svelte.js';
   import { kProducts, top_products } from './products.js';
 
-  $effect(() => live.need([kProducts]));
+  $effect(() => live.subscribe([kProducts]));
   const top = $derived(top_products(live.rows(kProducts) ?? []));
-  const calm = new Calm();
-  const products = $derived(calm.order(top.products, 'product_id', live.now));
+  const stable = new StableOrder();
+  const products = $derived(stable.order(top.products, 'product_id', live.now));
   const most = $derived(Math.max(0, ...top.products.map(({ views }) => views)));
 </script>
 
 <section class="s top" aria-labelledby="h-top">
   <header><h2 id="h-top">Top products</h2>{#if top.since}<span class="muted">since {minute(top.since)}</span>{/if}<Sql of="top_products" /></header>
-  <table class="t" use:hold={calm}>
+  <table class="t" use:freeze_on_hover={stable}>
     <thead>
       <tr>
         <th>Product</th><th class="opt"><span class="sr">Share</span></th><th class="n">Views</th><th class="n">Carts</th><th class="n">Bought</th>

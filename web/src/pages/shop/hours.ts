@@ -4,7 +4,7 @@ import { time_of } from '../../lib/series.js';
 import type { Row } from '../../live/panels.js';
 
 export const kHours = 'conversion;order=-window_start;limit=3';
-const kYoung = 600_000; // ms
+const kEarlyInHour = 600_000; // ms
 
 const counts = ['views', 'clicks', 'carts', 'purchases'] as const;
 export type Hour = Record<(typeof counts)[number], number> & {
@@ -19,7 +19,7 @@ export const recent_hours = (rows: Row[], now: number): Hour | null => {
   const [newest, earlier] = rows;
   if (!newest) return null;
   const start = time_of(newest.window_start) ?? 0;
-  const both = now - start < kYoung && earlier != null;
+  const both = now - start < kEarlyInHour && earlier != null;
   const shown = both ? [earlier, newest] : [newest];
   const sum = (column: string) => shown.reduce((total, row) => total + (number_of(row[column]) ?? 0), 0);
   const before = rows[shown.length];

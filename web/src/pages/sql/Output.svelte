@@ -6,8 +6,8 @@
   import { duration, plural, short } from '../../lib/format.js';
   import { to_csv, to_json } from '../../lib/query.js';
   import { copy, save } from '../../lib/save.js';
-  import { say } from '../../lib/say.svelte.js';
-  import { desk } from './desk.svelte.js';
+  import { announcer } from '../../lib/announcer.svelte.js';
+  import { session } from './session.svelte.js';
 
   let { sql }: { sql: () => string } = $props();
 
@@ -17,20 +17,20 @@
 
   // Shows the last statement that returned rows, unless the user selects another.
   let chosen = $state<number | null>(null);
-  const with_rows = $derived(desk.results.filter(({ columns }) => columns.length));
+  const with_rows = $derived(session.results.filter(({ columns }) => columns.length));
   const result = $derived(with_rows[chosen ?? with_rows.length - 1] ?? null);
-  const others = $derived(desk.results.filter(({ columns }) => !columns.length));
-  const rows = $derived(result === desk.results.at(-1) ? desk.count : (result?.rows.length ?? 0));
+  const others = $derived(session.results.filter(({ columns }) => !columns.length));
+  const rows = $derived(result === session.results.at(-1) ? session.count : (result?.rows.length ?? 0));
   $effect(() => {
-    if (desk.running) chosen = null;
+    if (session.running) chosen = null;
   });
   $effect(() => {
-    if (desk.running) tab = 'rows';
+    if (session.running) tab = 'rows';
   });
 
   const open = (to: (typeof kTabs)[number], focus = false) => {
     tab = to;
-    if (to === 'plan') void desk.explain(sql());
+    if (to === 'plan') void session.explain(sql());
     if (focus) document.getElementById('t-' + to)?.focus();
   };
   const press = (event: KeyboardEvent) => {
@@ -40,13 +40,13 @@
 
   const text = () => (form === 'CSV' ? to_csv : to_json)(result!.columns, result!.rows);
   const to_clipboard = async () => {
-    say.text = (await copy(text())) ? `${plural(rows, 'row')} copied as ${form}` : 'The browser denied access to the clipboard';
+    announcer.text = (await copy(text())) ? `${plural(rows, 'row')} copied as ${form}` : 'The browser denied access to the clipboard';
   };
   const to_file = () => {
     const type = form === 'CSV' ? 'text/csv' : 'application/json';
     save(`rows.${form.toLowerCase()}`, type, text());
   };
-  const total = $derived(desk.progress?.left == null ? null : desk.progress.read + desk.progress.left);
+  const total = $derived(session.progress?.left == null ? null : session.progress.read + session.progress.left);
 </script>
 
 <section aria-label="Output">
@@ -72,22 +72,22 @@
       </select>
     {/if}
     <p class="muted" id="ostat">
-      {#if desk.running}
-        {#if result}<b>{plural(rows, 'row')}</b> so far{:else}Running{/if}{#if desk.progress?.read}, {short(desk.progress.read)}
+      {#if session.running}
+        {#if result}<b>{plural(rows, 'row')}</b> so far{:else}Running{/if}{#if session.progress?.read}, {short(session.progress.read)}
           {#if total}of {short(total)}{/if} records read{/if}
-      {:else if desk.error == null && desk.took != null}
-        {#if result}<b>{plural(rows, 'row')}</b> in {duration(desk.took)}{/if}{#if desk.stopped}.
-          {desk.stopped === 'full' ? 'The result was truncated; narrow it with WHERE or LIMIT.' : 'Stopped.'}{/if}
+      {:else if session.error == null && session.took != null}
+        {#if result}<b>{plural(rows, 'row')}</b> in {duration(session.took)}{/if}{#if session.stopped}.
+          {session.stopped === 'full' ? 'The result was truncated; narrow it with WHERE or LIMIT.' : 'Stopped.'}{/if}
       {/if}
     </p>
-    {#if result && rows && !desk.running}
+    {#if result && rows && !session.running}
       <span class="push"></span>
       <select aria-label="Export format" bind:value={form}><option>CSV</option><option>JSON</option></select>
       <button class="b" onclick={to_clipboard}>Copy</button>
       <button class="b" onclick={to_file}>Save</button>
     {/if}
   </div>
-  {#if desk.running && desk.progress && total}<Progress done={desk.progress.read} {total} label="Records read" />{/if}
+  {#if session.running && session.progress && total}<Progress done={session.progress.read} {total} label="Records read" />{/if}
 
   <div role="tabpanel" id="p-rows" aria-labelledby="t-rows" hidden={tab !== 'rows'}>
     {#each others as { end }, i (i)}
@@ -103,9 +103,9 @@
     {/if}
   </div>
   <div role="tabpanel" id="p-plan" aria-labelledby="t-plan" hidden={tab !== 'plan'}>
-    {#if desk.plan}
+    {#if session.plan}
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-      <pre class="code" class:bad={desk.plan.error} tabindex="0" role="region" aria-label="Plan">{desk.plan.text}</pre>
+      <pre class="code" class:bad={session.plan.error} tabindex="0" role="region" aria-label="Plan">{session.plan.text}</pre>
     {/if}
   </div>
 </section>

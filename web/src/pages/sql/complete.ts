@@ -5,7 +5,7 @@ import { quoted } from '../../lib/names.js';
 import type { Column } from '../../lib/query.js';
 import { kFunctions, kWords } from './words.js';
 
-export interface Known {
+export interface Schema {
   relations: () => { name: string; kind: string }[];
   columns: (relation: string) => Promise<Column[]>;
 }
@@ -37,11 +37,11 @@ const words: Completion[] = [
   ...kFunctions.map((label) => ({ label, type: 'function', apply: label + '(', boost: -1 })),
 ];
 
-export const completion = (known: Known) => {
+export const completion = (schema: Schema) => {
   const columns = async (of: Named[]): Promise<Completion[]> => {
-    const there = new Set(known.relations().map(({ name }) => name));
+    const there = new Set(schema.relations().map(({ name }) => name));
     const found = await Promise.all(
-      of.filter(({ relation }) => there.has(relation)).map(({ relation }) => known.columns(relation)),
+      of.filter(({ relation }) => there.has(relation)).map(({ relation }) => schema.columns(relation)),
     );
     const options = found.flat().map(({ name, type }) => ({
       label: quoted(name),
@@ -51,7 +51,7 @@ export const completion = (known: Known) => {
     }));
     return [...new Map(options.map((option) => [option.label, option])).values()];
   };
-  const relations = (): Completion[] => known.relations().map(({ name, kind }) => ({ label: name, detail: kind, type: 'type' }));
+  const relations = (): Completion[] => schema.relations().map(({ name, kind }) => ({ label: name, detail: kind, type: 'type' }));
 
   return async (context: CompletionContext): Promise<CompletionResult | null> => {
     const typed = context.matchBefore(/[\w.$"-]*$/);

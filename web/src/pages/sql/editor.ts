@@ -9,7 +9,7 @@ import { bracketMatching, HighlightStyle, LanguageSupport, syntaxHighlighting } 
 import { EditorState, StateEffect, StateField } from '@codemirror/state';
 import { Decoration, drawSelection, EditorView, keymap, lineNumbers, type DecorationSet } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
-import { completion, type Known } from './complete.js';
+import { completion, type Schema } from './complete.js';
 import { kFunctions, kTypes, kWords } from './words.js';
 
 export interface Editor {
@@ -78,12 +78,12 @@ const wrong = StateField.define<DecorationSet>({
 export const edit = (
   host: HTMLElement,
   text: string,
-  known: Known,
-  tell: { changed: (text: string) => void; run: () => void },
+  schema: Schema,
+  handlers: { changed: (text: string) => void; run: () => void },
 ): Editor => {
   const root = host.shadowRoot ?? host.attachShadow({ mode: 'open', delegatesFocus: true });
-  const language = new LanguageSupport(dialect.language, [dialect.language.data.of({ autocomplete: completion(known) })]);
-  const run = { key: 'Mod-Enter', run: () => (tell.run(), true) };
+  const language = new LanguageSupport(dialect.language, [dialect.language.data.of({ autocomplete: completion(schema) })]);
+  const run = { key: 'Mod-Enter', run: () => (handlers.run(), true) };
   const view = new EditorView({
     parent: root,
     root,
@@ -102,7 +102,7 @@ export const edit = (
         wrong,
         look,
         EditorView.contentAttributes.of({ 'aria-label': 'SQL', spellcheck: 'false' }),
-        EditorView.updateListener.of((update) => update.docChanged && tell.changed(update.state.doc.toString())),
+        EditorView.updateListener.of((update) => update.docChanged && handlers.changed(update.state.doc.toString())),
       ],
     }),
   });

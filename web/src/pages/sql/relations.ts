@@ -22,24 +22,24 @@ export const relations = (): Relation[] => [
 ];
 
 // The metadata columns of a record.
-const kOfRecords: Column[] = [
+const kMetadataColumns: Column[] = [
   { name: '_key', type: 'text' },
   { name: '_partition', type: 'integer' },
   { name: '_offset', type: 'bigint' },
   { name: '_timestamp', type: 'timestamp with time zone' },
 ];
 
-const kKept = 30_000; // ms
-const known = new Map<string, { columns: Promise<Column[]>; until: number }>();
+const kCacheTtl = 30_000; // ms
+const cache = new Map<string, { columns: Promise<Column[]>; until: number }>();
 
 export const columns_of = (relation: string): Promise<Column[]> => {
-  const kept = known.get(relation);
-  if (kept && kept.until > Date.now()) return kept.columns;
+  const cached = cache.get(relation);
+  if (cached && cached.until > Date.now()) return cached.columns;
   const is_log = relation.startsWith('topics.') || relations().some(({ name, kind }) => name === relation && kind === 'source');
   const columns = describe(`SELECT * FROM ${relation}`).then((found) => [
     ...(found ?? []),
-    ...(found && is_log ? kOfRecords : []),
+    ...(found && is_log ? kMetadataColumns : []),
   ]);
-  known.set(relation, { columns, until: Date.now() + kKept });
+  cache.set(relation, { columns, until: Date.now() + kCacheTtl });
   return columns;
 };

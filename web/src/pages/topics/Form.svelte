@@ -1,15 +1,15 @@
 <!-- The search form of a topic: an SQL condition, a partition and a start position. -->
 <script lang="ts">
-  import type { Question, Start } from './question.js';
+  import type { SearchParams, Start } from './search_params.js';
 
   interface Props {
-    question: Question;
+    params: SearchParams;
     partitions: number;
-    ask: (question: Question) => void;
+    submit: (params: SearchParams) => void;
     follow: () => void;
     following: boolean;
   }
-  let { question, partitions, ask, follow, following }: Props = $props();
+  let { params, partitions, submit, follow, following }: Props = $props();
 
   const names: [Start, string][] = [['newest', 'Newest first'], ['oldest', 'Oldest first'], ['offset', 'From an offset'], ['time', 'From a time']];
 
@@ -20,19 +20,19 @@
   let moment = $state(''); // the value of the datetime-local input, in local time
 
   // Includes the partition from the URL even before the partition count is known.
-  const all = $derived(Array.from({ length: Math.max(partitions, Number(question.partition || -1) + 1) }, (_, i) => String(i)));
+  const all = $derived(Array.from({ length: Math.max(partitions, Number(params.partition || -1) + 1) }, (_, i) => String(i)));
 
   const local = (ms: number) => new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
   $effect(() => {
-    [where, partition, start] = [question.where, question.partition, question.start];
-    offset = question.start === 'offset' ? question.at : '';
-    moment = question.start === 'time' && question.at ? local(Number(question.at)) : '';
+    [where, partition, start] = [params.where, params.partition, params.start];
+    offset = params.start === 'offset' ? params.at : '';
+    moment = params.start === 'time' && params.at ? local(Number(params.at)) : '';
   });
 
   const send = (event: SubmitEvent) => {
     event.preventDefault();
     const at = start === 'offset' ? offset : start === 'time' && moment ? String(new Date(moment).getTime()) : '';
-    ask({ where: where.trim(), partition, start, at });
+    submit({ where: where.trim(), partition, start, at });
   };
 </script>
 

@@ -1,30 +1,30 @@
 <!-- One record in full: its value as produced, key, headers, partition and offset. -->
 <script lang="ts">
-  import type { Answer } from '../../lib/ask.js';
+  import type { ApiResult } from '../../lib/api.js';
   import { bytes, count, time, utc } from '../../lib/format.js';
   import { pieces_of_json } from '../../lib/json.js';
   import { copy } from '../../lib/save.js';
-  import { say } from '../../lib/say.svelte.js';
-  import { ask_message, type WholeMessage } from '../../lib/topic.js';
+  import { announcer } from '../../lib/announcer.svelte.js';
+  import { fetch_message, type FullMessage } from '../../lib/topic.js';
 
   let { topic, place }: { topic: string; place: string } = $props();
 
   const kShown = 200_000; // characters; browsers are slow with more in one element
 
-  let answer = $state.raw<Answer<WholeMessage>>();
+  let result = $state.raw<ApiResult<FullMessage>>();
   $effect(() => {
-    const asked = place;
-    void ask_message(topic, asked).then((got) => {
-      if (asked === place) answer = got;
+    const requested = place;
+    void fetch_message(topic, requested).then((got) => {
+      if (requested === place) result = got;
     });
   });
-  const record = $derived(answer && 'value' in answer ? answer.value : null);
+  const record = $derived(result && 'value' in result ? result.value : null);
   const value = $derived(record?.value ?? null);
   const pieces = $derived((value != null && value.length <= kShown && pieces_of_json(value)) || [{ text: value?.slice(0, kShown) ?? 'null', kind: '' }]);
   const [partition, offset] = $derived(place.split(':'));
 
   const take = async (text: string, what: string) => {
-    say.text = (await copy(text)) ? `${what} copied` : 'The browser denied access to the clipboard';
+    announcer.text = (await copy(text)) ? `${what} copied` : 'The browser denied access to the clipboard';
   };
 </script>
 
@@ -50,5 +50,5 @@
       {#if record.time != null}<time title={utc(record.time)}>{new Date(record.time).toLocaleDateString('en-GB')} {time(record.time, 3)}</time>,{/if}
       {bytes(record.bytes)}
     </p>
-  {:else if answer && 'error' in answer}<p class="muted">{answer.error}</p>{/if}
+  {:else if result && 'error' in result}<p class="muted">{result.error}</p>{/if}
 </section>

@@ -4,13 +4,13 @@
 // ranges together, because a query always reads to the end of the topic, even if its conditions exclude later records. The search
 // pauses when it has found a full page.
 import { run, type Cell, type Column } from '../../lib/query.js';
-import { ask_messages, ask_topic, Shown, type Message, type OverTime } from '../../lib/topic.js';
+import { fetch_messages, fetch_topic, SeenRecords, type Message, type Histogram } from '../../lib/topic.js';
 import { live } from '../../live/live.svelte.js';
-import { kEverything, sql_of, type Question } from './question.js';
+import { kDefaultSearch, sql_of, type SearchParams } from './search_params.js';
 
-const kEnough = 500; // matches after which a newest-first search pauses
-const kMost = 10_000; // the maximum number of records in the list
-const kPace = 150; // ms between display updates
+const kPageSize = 500; // matches after which a newest-first search pauses
+const kRecordsMax = 10_000; // the maximum number of records in the list
+const kUpdateInterval = 150; // ms between display updates
 const kParts = 160; // time buckets in the histogram
 const kFirstPart = 20_000; // records
 const kFollow = 1000; // ms
@@ -40,7 +40,7 @@ const reader_of = (columns: Column[]) => {
 
 export class Search {
   topic: string;
-  question = $state.raw<Question>(kEverything);
+  params = $state.raw<SearchParams>(kDefaultSearch);
   found = $state.raw<Message[]>([]);
   waiting = $state.raw<Message[]>([]); // newer records that are not shown yet
   running = $state(false);
@@ -50,15 +50,15 @@ export class Search {
   error = $state<string | null>(null);
   done = $state(0); // records scanned
   took = $state(0); // ms
-  over_time = $state.raw<OverTime | null>(null);
+  over_time = $state.raw<Histogram | null>(null);
   reached = $state<number | null>(null); // newest first: all records from this time on have been scanned
 
   #stop = new AbortController();
   #older: string | null = null;
   #newer: string | null = null;
   #part = 0; // an index into `over_time`; earlier buckets have not been scanned
-  #given = 0; // rows already returned from the range that ends at `#part`
-  #shown = new Shown();
+  #returned = 0; // rows already returned from the range that ends at `#part`
+  #shown = new SeenRecords();
   #follows_from = 0;
 
   constructor(topic: string) {
@@ -69,10 +69,10 @@ export class Search {
     return (this.over_time?.records ?? []).reduce((sum, count) => sum + count, 0);
   }
 
-  async begin(question: Question): Promise<void> {
+  async begin(params: SearchParams): Promise<void> {
     this.stop();
     const stop = (this.#stop = new AbortController());
-    this.question = question;
+    this.params = params;
     [this.found, this.waiting, this.error, this.more, this.full, this.done, this.took, this.reached] = [
       [],
       [],
@@ -84,35 +84,35 @@ export class Search {
       null,
     ];
     [this.#older, this.#newer, this.#follows_from] = [null, null, live.now];
-    this.#shown = new Shown();
+    this.#shown = new SeenRecords();
     this.running = true;
-    const topic = await ask_topic(this.topic, kParts, question.partition);
+    const topic = await fetch_topic(this.topic, kParts, params.partition);
     if (stop.signal.aborted) return;
     if ('error' in topic) {
       [this.running, this.error] = [false, topic.error];
       return;
     }
     this.over_time = topic.value.over_time;
-    [this.#part, this.#given] = [this.over_time?.records.length ?? 0, 0];
-    await this.go_on();
+    [this.#part, this.#returned] = [this.over_time?.records.length ?? 0, 0];
+    await this.load_more();
   }
 
   stop(): void {
     this.#stop.abort();
     [this.running, this.following] = [false, false];
-    this.more = this.question.where.trim() ? this.question.start === 'newest' && this.#part > 0 : this.#older != null;
+    this.more = this.params.where.trim() ? this.params.start === 'newest' && this.#part > 0 : this.#older != null;
   }
 
   // Loads the next page in the same order.
-  async go_on(): Promise<void> {
+  async load_more(): Promise<void> {
     if (this.#stop.signal.aborted) this.#stop = new AbortController();
     const stop = this.#stop.signal;
     [this.running, this.more] = [true, false];
     const began = performance.now();
-    const { where, start } = this.question;
+    const { where, start } = this.params;
     if (!where.trim()) await this.#read(stop);
-    else if (start === 'newest') await this.#look_back(stop);
-    else await this.#look_on(stop);
+    else if (start === 'newest') await this.#search_backward(stop);
+    else await this.#search_forward(stop);
     if (stop.aborted) return;
     this.took += performance.now() - began;
     this.running = false;
@@ -120,18 +120,18 @@ export class Search {
 
   // Adds new records at the top until stop() is called.
   async follow(): Promise<void> {
-    if (this.question.start !== 'newest' || !this.found.length) await this.begin({ ...this.question, start: 'newest', at: '' });
+    if (this.params.start !== 'newest' || !this.found.length) await this.begin({ ...this.params, start: 'newest', at: '' });
     this.stop();
     const stop = (this.#stop = new AbortController()).signal;
     this.following = true;
     while (!stop.aborted) {
-      if (!live.paused && !document.hidden) await (this.question.where.trim() ? this.#find_new(stop) : this.#read_new(stop));
+      if (!live.paused && !document.hidden) await (this.params.where.trim() ? this.#find_new(stop) : this.#read_new(stop));
       await new Promise((done) => setTimeout(done, kFollow));
     }
   }
 
   show_waiting(): void {
-    this.found = [...this.waiting, ...this.found].slice(0, kMost);
+    this.found = [...this.waiting, ...this.found].slice(0, kRecordsMax);
     this.waiting = [];
   }
 
@@ -139,33 +139,33 @@ export class Search {
   #add(some: Message[]): void {
     const fresh = this.#shown.fresh(some);
     if (!fresh.length) return;
-    const sign = this.question.start === 'newest' ? -1 : 1;
+    const sign = this.params.start === 'newest' ? -1 : 1;
     const order = (a: Message, b: Message) =>
       sign * ((a.time ?? 0) - (b.time ?? 0) || a.partition - b.partition || a.offset - b.offset);
-    this.found = [...this.found, ...fresh].sort(order).slice(0, kMost);
+    this.found = [...this.found, ...fresh].sort(order).slice(0, kRecordsMax);
   }
 
   async #read(stop: AbortSignal): Promise<void> {
-    const { partition, start, at } = this.question;
-    const what: Record<string, string> = { limit: '200' };
-    if (partition) what.partition = partition;
+    const { partition, start, at } = this.params;
+    const options: Record<string, string> = { limit: '200' };
+    if (partition) options.partition = partition;
     if (start === 'newest') {
-      if (this.#older) what.before = this.#older;
-    } else if (this.#newer) what.from = this.#newer;
-    else if (start === 'time') what.since = at || '0';
-    else what.offset = start === 'offset' ? at || '0' : '0';
-    const answer = await ask_messages(this.topic, what);
+      if (this.#older) options.before = this.#older;
+    } else if (this.#newer) options.from = this.#newer;
+    else if (start === 'time') options.since = at || '0';
+    else options.offset = start === 'offset' ? at || '0' : '0';
+    const result = await fetch_messages(this.topic, options);
     if (stop.aborted) return;
-    if ('error' in answer) {
-      this.error = answer.error;
+    if ('error' in result) {
+      this.error = result.error;
       return;
     }
-    const { records, before, from, is_over } = answer.value;
+    const { records, before, from, is_over } = result.value;
     this.#add(records);
     this.#older = before ?? null;
     if (start !== 'newest' || !this.#newer) this.#newer = from;
     this.done += records.length;
-    this.full = this.found.length >= kMost;
+    this.full = this.found.length >= kRecordsMax;
     this.more = !this.full && (start === 'newest' ? before != null : !is_over);
     this.reached = start === 'newest' ? (this.more ? (this.found.at(-1)?.time ?? null) : 0) : null;
   }
@@ -182,7 +182,7 @@ export class Search {
       if (!stop.aborted) this.#add(fresh);
       fresh = [];
     };
-    const timer = setInterval(show, kPace);
+    const timer = setInterval(show, kUpdateInterval);
     const error = await run(
       sql,
       {
@@ -190,7 +190,7 @@ export class Search {
         rows: (rows) => {
           for (const row of rows) fresh.push(reader(row));
           count += rows.length;
-          if (this.found.length + fresh.length >= kMost) end();
+          if (this.found.length + fresh.length >= kRecordsMax) end();
         },
         progress: ({ read, left }) => left != null && !stop.aborted && progress(read / Math.max(1, read + left)),
       },
@@ -201,50 +201,50 @@ export class Search {
     show();
     if (stop.aborted) return count;
     if (error != null) this.error = error;
-    this.full = this.found.length >= kMost;
+    this.full = this.found.length >= kRecordsMax;
     return count;
   }
 
-  async #look_back(stop: AbortSignal): Promise<void> {
+  async #search_backward(stop: AbortSignal): Promise<void> {
     const { since, until, records } = this.over_time ?? { since: 0, until: 0, records: [] };
     const edge = (part: number) => since + Math.floor(((until - since) * part) / records.length);
-    const enough = this.found.length + kEnough;
+    const enough = this.found.length + kPageSize;
     this.reached ??= until;
     while (this.#part > 0 && this.found.length < enough) {
       const behind = records.slice(this.#part).reduce((sum, count) => sum + count, 0);
       let [from, count] = [this.#part, 0];
       while (from > 0 && count < Math.max(kFirstPart, behind)) count += records[--from]!;
       const limit = enough - this.found.length;
-      const sql = `${sql_of(this.topic, this.question, from ? edge(from) : undefined, edge(this.#part))}
-ORDER BY _timestamp DESC, _partition DESC, _offset DESC LIMIT ${limit} OFFSET ${this.#given}`;
+      const sql = `${sql_of(this.topic, this.params, from ? edge(from) : undefined, edge(this.#part))}
+ORDER BY _timestamp DESC, _partition DESC, _offset DESC LIMIT ${limit} OFFSET ${this.#returned}`;
       const found = await this.#query(sql, stop, (share) => (this.done = behind + Math.round(count * share)));
       if (stop.aborted || this.error != null || this.full) return;
       this.done = behind + count;
       if (found === limit) {
-        this.#given += found;
+        this.#returned += found;
         this.reached = this.found.at(-1)?.time ?? this.reached;
         this.done = records.reduce((sum, one, part) => (edge(part) >= this.reached! ? sum + one : sum), 0);
         break;
       }
-      [this.#part, this.#given] = [from, 0];
+      [this.#part, this.#returned] = [from, 0];
       this.reached = edge(from);
     }
     this.more = this.#part > 0;
   }
 
-  async #look_on(stop: AbortSignal): Promise<void> {
+  async #search_forward(stop: AbortSignal): Promise<void> {
     const total = this.total;
-    await this.#query(sql_of(this.topic, this.question), stop, (share) => (this.done = Math.round(total * share)));
+    await this.#query(sql_of(this.topic, this.params), stop, (share) => (this.done = Math.round(total * share)));
     if (!stop.aborted && !this.full && this.error == null) this.done = total;
   }
 
   async #read_new(stop: AbortSignal): Promise<void> {
-    const what: Record<string, string> = { limit: '1000', from: this.#newer ?? '' };
-    if (this.question.partition) what.partition = this.question.partition;
-    const answer = await ask_messages(this.topic, what);
-    if (stop.aborted || 'error' in answer) return; // the next poll retries
-    this.#newer = answer.value.from;
-    this.#wait(answer.value.records);
+    const options: Record<string, string> = { limit: '1000', from: this.#newer ?? '' };
+    if (this.params.partition) options.partition = this.params.partition;
+    const result = await fetch_messages(this.topic, options);
+    if (stop.aborted || 'error' in result) return; // the next poll retries
+    this.#newer = result.value.from;
+    this.#wait(result.value.records);
   }
 
   async #find_new(stop: AbortSignal): Promise<void> {
@@ -253,7 +253,7 @@ ORDER BY _timestamp DESC, _partition DESC, _offset DESC LIMIT ${limit} OFFSET ${
     const since = this.#follows_from - kLate;
     this.#follows_from = live.now;
     await run(
-      sql_of(this.topic, this.question, since),
+      sql_of(this.topic, this.params, since),
       { columns: (columns) => (reader = reader_of(columns)), rows: (rows) => rows.forEach((row) => fresh.push(reader(row))) },
       stop,
     );
@@ -262,6 +262,7 @@ ORDER BY _timestamp DESC, _partition DESC, _offset DESC LIMIT ${limit} OFFSET ${
 
   #wait(some: Message[]): void {
     const fresh = this.#shown.fresh(some);
-    if (fresh.length) this.waiting = [...fresh.sort((a, b) => (b.time ?? 0) - (a.time ?? 0)), ...this.waiting].slice(0, kMost);
+    if (fresh.length)
+      this.waiting = [...fresh.sort((a, b) => (b.time ?? 0) - (a.time ?? 0)), ...this.waiting].slice(0, kRecordsMax);
   }
 }

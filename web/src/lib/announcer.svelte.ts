@@ -1,5 +1,5 @@
 // The text of the ARIA live region, which screen readers announce. Keep announcements rare and short.
-class Say {
+class Announcer {
   text = $state('');
 }
-export const say = new Say();
+export const announcer = new Announcer();

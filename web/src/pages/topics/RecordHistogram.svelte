@@ -16,7 +16,7 @@
     const sheet = canvas && fit(canvas);
     const over = search.over_time;
     if (!sheet || !over) return;
-    const { pen, width } = sheet;
+    const { context, width } = sheet;
     const span = over.until - over.since;
     const bar = width / over.records.length;
     const most = Math.max(...over.records, 1);
@@ -26,30 +26,30 @@
       if (part >= 0 && part < found.length) ++found[part]!;
     }
     const is_seen = (part: number) => search.reached == null || over.since + (part * span) / over.records.length >= search.reached;
-    const finds = search.question.where.trim() !== '';
+    const finds = search.params.where.trim() !== '';
     const bars = (color: string, height: (part: number) => number) => {
-      pen.fillStyle = theme.color(color);
-      over.records.forEach((_, part) => pen.fillRect(part * bar, high - height(part), Math.max(bar - 1, 0.5), height(part)));
+      context.fillStyle = theme.color(color);
+      over.records.forEach((_, part) => context.fillRect(part * bar, high - height(part), Math.max(bar - 1, 0.5), height(part)));
     };
     const tall = (count: number) => (count ? Math.max(1, (count / most) * high * 0.92) : 0);
     bars('--line', (part) => (is_seen(part) ? 0 : tall(over.records[part]!)));
     bars('--water-2', (part) => (is_seen(part) ? tall(over.records[part]!) : 0));
     if (finds) bars('--water', (part) => (found[part] ? Math.max(2, tall(Math.min(found[part], over.records[part]!))) : 0));
-    pen.fillStyle = theme.color('--plate');
-    pen.fillRect(0, high, width, 1);
-    if (search.reached != null && search.reached > over.since) pen.fillRect(((search.reached - over.since) / span) * width, 0, 1.5, high);
-    pen.fillStyle = theme.color('--muted');
-    pen.font = `12px ${getComputedStyle(document.body).fontFamily}`;
-    pen.textBaseline = 'top';
+    context.fillStyle = theme.color('--plate');
+    context.fillRect(0, high, width, 1);
+    if (search.reached != null && search.reached > over.since) context.fillRect(((search.reached - over.since) / span) * width, 0, 1.5, high);
+    context.fillStyle = theme.color('--muted');
+    context.font = `12px ${getComputedStyle(document.body).fontFamily}`;
+    context.textBaseline = 'top';
     const labels = Math.max(2, Math.floor(width / 170));
     for (let i = 0; i < labels; ++i) {
       const at = over.since + (span * i) / labels;
       const day = new Date(at).toLocaleDateString('en-GB', { weekday: 'short', day: 'numeric', month: 'short' });
-      pen.fillText(span > labels * kDay ? day : span > kDay ? `${day} ${minute(at)}` : minute(at), (width * i) / labels, high + 5);
+      context.fillText(span > labels * kDay ? day : span > kDay ? `${day} ${minute(at)}` : minute(at), (width * i) / labels, high + 5);
     }
   };
   $effect(() => {
-    void [search.over_time, search.found, search.reached, search.question, theme.dark];
+    void [search.over_time, search.found, search.reached, search.params, theme.dark];
     draw();
   });
   $effect(() => {

@@ -2,15 +2,15 @@
 // or the focus. Their values keep updating.
 import type { Row } from '../live/panels.js';
 
-const kRest = 5000; // ms
+const kReorderInterval = 5000; // ms
 
-export class Calm {
-  held = false;
+export class StableOrder {
+  frozen = false;
   #rows: Row[] = [];
   #at = 0;
 
   order(rows: Row[], key: string, now: number): Row[] {
-    if (!this.#rows.length || (!this.held && (now - this.#at >= kRest || rows.length !== this.#rows.length))) {
+    if (!this.#rows.length || (!this.frozen && (now - this.#at >= kReorderInterval || rows.length !== this.#rows.length))) {
       this.#at = now;
       return (this.#rows = rows);
     }
@@ -20,8 +20,8 @@ export class Calm {
 }
 
 // Svelte action for the element that contains the list.
-export const hold = (node: HTMLElement, calm: Calm): void => {
-  const set = (held: boolean) => () => (calm.held = held);
+export const freeze_on_hover = (node: HTMLElement, stable: StableOrder): void => {
+  const set = (frozen: boolean) => () => (stable.frozen = frozen);
   node.addEventListener('pointerenter', set(true));
   node.addEventListener('focusin', set(true));
   node.addEventListener('pointerleave', set(false));
@@ -29,7 +29,7 @@ export const hold = (node: HTMLElement, calm: Calm): void => {
 };
 
 // Svelte action that briefly highlights an element when its value changes.
-export const wash = (node: HTMLElement, value: unknown) => ({
+export const highlight = (node: HTMLElement, value: unknown) => ({
   update(next: unknown) {
     if (next === value) return;
     value = next;

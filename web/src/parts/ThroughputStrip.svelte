@@ -10,12 +10,12 @@
   import { live } from '../live/live.svelte.js';
 
   const span = 1200; // seconds
-  const crest = 20.5; // px from the top
-  const deep = 15; // px: the maximum height of the graph
+  const baseline = 20.5; // px from the top
+  const max_height = 15; // px: the maximum height of the graph
   const notch = 7; // px
-  const calm = 10; // seconds in the moving average
+  const smoothing = 10; // seconds in the moving average
 
-  const title = $derived(login.is_in && login.sees_node ? 'Incoming records, last 20 minutes' : undefined);
+  const title = $derived(login.is_logged_in && login.sees_node ? 'Incoming records, last 20 minutes' : undefined);
 
   let canvas: HTMLCanvasElement;
 
@@ -25,7 +25,7 @@
     if (!seconds.length) return [];
     const from = seconds[0]!.at;
     const until = live.lost ?? Math.max(seconds.at(-1)!.at, live.now - 2000);
-    const flow = new Array<number>(Math.min(span + calm, Math.max(1, Math.round((until - from) / 1000)))).fill(0);
+    const flow = new Array<number>(Math.min(span + smoothing, Math.max(1, Math.round((until - from) / 1000)))).fill(0);
     const start = until - flow.length * 1000;
     for (const { at, records } of seconds) {
       const i = Math.round((at - start) / 1000);
@@ -33,50 +33,50 @@
     }
     let sum = 0;
     return flow.map((records, i) => {
-      sum += records - (flow[i - calm] ?? 0);
-      return { at: start + i * 1000, depth: sum / Math.min(i + 1, calm) };
+      sum += records - (flow[i - smoothing] ?? 0);
+      return { at: start + i * 1000, depth: sum / Math.min(i + 1, smoothing) };
     });
   });
 
   const draw = () => {
     const sheet = canvas && fit(canvas);
     if (!sheet) return;
-    const { pen, width } = sheet;
+    const { context, width } = sheet;
     const most = Math.max(...surface.map(({ depth }) => depth));
     const flowing = most > 0 && live.lost == null;
     const second = Math.max(1, width / span);
     const x = (at: number) => width - ((live.now - at) / 1000) * second;
     if (most > 0) {
-      const points = surface.map(({ at, depth }) => [x(at), crest - (depth / most) * deep] as const).filter(([at]) => at > -second * 2);
+      const points = surface.map(({ at, depth }) => [x(at), baseline - (depth / most) * max_height] as const).filter(([at]) => at > -second * 2);
       const last = points.at(-1)!;
       if (flowing) points.push([width + 2, last[1]]);
-      pen.beginPath();
-      pen.moveTo(points[0]![0], crest);
-      for (const point of points) pen.lineTo(...point);
-      pen.lineTo(points.at(-1)![0], crest);
-      pen.fillStyle = theme.color('--water-2');
-      pen.fill();
-      pen.beginPath();
-      for (const point of points) pen.lineTo(...point);
-      pen.strokeStyle = theme.color('--water');
-      pen.lineWidth = 1.2;
-      pen.stroke();
+      context.beginPath();
+      context.moveTo(points[0]![0], baseline);
+      for (const point of points) context.lineTo(...point);
+      context.lineTo(points.at(-1)![0], baseline);
+      context.fillStyle = theme.color('--water-2');
+      context.fill();
+      context.beginPath();
+      for (const point of points) context.lineTo(...point);
+      context.strokeStyle = theme.color('--water');
+      context.lineWidth = 1.2;
+      context.stroke();
     }
     const open = document.querySelector('.nav [aria-current]')?.getBoundingClientRect();
     const [left, right] = open ? [open.left + 10, open.right - 10] : [-20, -12];
-    const way: [number, number][] = [[left, crest], [left + 4, crest + notch], [right - 4, crest + notch], [right, crest]];
-    pen.beginPath();
-    for (const point of way) pen.lineTo(...point);
-    pen.closePath();
-    pen.fillStyle = theme.color(flowing ? '--water' : '--line');
-    pen.fill();
-    pen.beginPath();
-    pen.moveTo(0, crest);
-    for (const point of way) pen.lineTo(...point);
-    pen.lineTo(width, crest);
-    pen.strokeStyle = theme.color('--plate');
-    pen.lineWidth = 1;
-    pen.stroke();
+    const way: [number, number][] = [[left, baseline], [left + 4, baseline + notch], [right - 4, baseline + notch], [right, baseline]];
+    context.beginPath();
+    for (const point of way) context.lineTo(...point);
+    context.closePath();
+    context.fillStyle = theme.color(flowing ? '--water' : '--line');
+    context.fill();
+    context.beginPath();
+    context.moveTo(0, baseline);
+    for (const point of way) context.lineTo(...point);
+    context.lineTo(width, baseline);
+    context.strokeStyle = theme.color('--plate');
+    context.lineWidth = 1;
+    context.stroke();
   };
 
   $effect(() => {

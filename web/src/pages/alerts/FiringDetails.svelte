@@ -3,26 +3,26 @@
   import Delivery from './Delivery.svelte';
   import Records from './Records.svelte';
   import Timeline from './Timeline.svelte';
-  import { ask, type Answer } from '../../lib/ask.js';
-  import { firing_of, is_shop, text_of, what, who, type Evidence, type Firing } from '../../lib/firing.js';
+  import { get_json, type ApiResult } from '../../lib/api.js';
+  import { firing_of, is_shop, text_of, details_of, title_of, type Evidence, type Firing } from '../../lib/firing.js';
   import { duration, plural } from '../../lib/format.js';
   import type { Row } from '../../live/panels.js';
 
   let { id, now }: { id: string; now: Firing | undefined } = $props();
 
-  let answer = $state.raw<{ id: string; answer: Answer<Evidence> }>();
+  let result = $state.raw<{ id: string; result: ApiResult<Evidence> }>();
   // The details are fetched again when the status changes.
   const moved = $derived(`${now?.state} ${now?.attempts} ${now?.error}`);
   $effect(() => {
     void moved;
-    const asked = id;
-    void ask<Row & { records: Evidence['records']; messages: Evidence['messages'] }>('/api/firings/' + encodeURIComponent(asked)).then((got) => {
-      if (asked !== id) return;
+    const requested = id;
+    void get_json<Row & { records: Evidence['records']; messages: Evidence['messages'] }>('/api/firings/' + encodeURIComponent(requested)).then((got) => {
+      if (requested !== id) return;
       const value = 'value' in got ? { ...firing_of(got.value), records: got.value.records ?? [], messages: got.value.messages ?? [] } : null;
-      answer = { id: asked, answer: value ? { value } : (got as { error: string }) };
+      result = { id: requested, result: value ? { value } : (got as { error: string }) };
     });
   });
-  const shown = $derived(answer && 'value' in answer.answer ? answer.answer.value : null);
+  const shown = $derived(result && 'value' in result.result ? result.result.value : null);
 
   const times = $derived((shown?.records ?? []).map(({ time }) => time).filter((time) => time != null));
   const span = $derived(times.length ? Math.max(...times) - Math.min(...times) : 0);
@@ -46,14 +46,14 @@
 
 <section class="s why" aria-labelledby="a3">
   {#if shown}
-    <header><h2 id="a3">Why {who(shown)}?</h2><span class="muted">{what(shown)}</span></header>
+    <header><h2 id="a3">Why {title_of(shown)}?</h2><span class="muted">{details_of(shown)}</span></header>
     <p class="because">{looks ? 'Viewed ' : ''}<b>{looks ? `${looks} times` : cause}{within}</b>{then}</p>
     <Timeline firing={shown} />
     {#if shown.records.length}<Records records={shown.records} />{/if}
     <Delivery firing={shown} />
-  {:else if answer && 'error' in answer.answer}
+  {:else if result && 'error' in result.result}
     <header><h2 id="a3">Firing {id}</h2></header>
-    <p class="muted">{answer.answer.error}</p>
+    <p class="muted">{result.result.error}</p>
   {:else}
     <header><h2 id="a3">Firing {id}</h2></header>
   {/if}

@@ -2,10 +2,10 @@
 import { bytes, count, duration, number_of, percent, plural } from '../../lib/format.js';
 import type { Row } from '../../live/panels.js';
 
-export interface Ask {
+export interface Issue {
   tone: 'warn' | 'bad';
-  what: string;
-  then: string;
+  problem: string;
+  remedy: string;
   link?: { to: string; text: string };
 }
 
@@ -13,47 +13,47 @@ const kBehind = 60_000; // ms
 const kFull = 0.8; // fraction of the disk
 const kNearlyFull = 0.95;
 
-const of_disk = (node: Row | undefined): Ask[] => {
+const of_disk = (node: Row | undefined): Issue[] => {
   const [used, total] = [number_of(node?.disk_used), number_of(node?.disk_total)];
   if (!used || !total || used < kFull * total) return [];
-  const then = `${bytes(total - used)} free. Topics with unlimited retention keep growing; set a retention limit on the largest one, or add disk space.`;
-  return [{ tone: used > kNearlyFull * total ? 'bad' : 'warn', what: `The disk is ${percent(used, total)} full.`, then }];
+  const remedy = `${bytes(total - used)} free. Topics with unlimited retention keep growing; set a retention limit on the largest one, or add disk space.`;
+  return [{ tone: used > kNearlyFull * total ? 'bad' : 'warn', problem: `The disk is ${percent(used, total)} full.`, remedy }];
 };
 
-const of_group = (group: Row): Ask[] => {
+const of_group = (group: Row): Issue[] => {
   const behind = number_of(group.behind);
   if (behind == null || behind < kBehind) return [];
   const members = number_of(group.members) ?? 0;
-  const then = members
+  const remedy = members
     ? `The lag is ${plural(number_of(group.lag) ?? 0, 'record')}, with ${plural(members, 'member')}. If it keeps growing, add a consumer.`
     : `The lag is ${plural(number_of(group.lag) ?? 0, 'record')}, and the group has no members.`;
-  return [{ tone: 'warn', what: `Group ${String(group.name)} is ${duration(behind)} behind.`, then }];
+  return [{ tone: 'warn', problem: `Group ${String(group.name)} is ${duration(behind)} behind.`, remedy }];
 };
 
-const of_object = (object: Row): Ask[] =>
+const of_object = (object: Row): Issue[] =>
   object.state === 'stopped'
     ? [
         {
           tone: 'bad',
-          what: `The ${String(object.kind)} ${String(object.name)} has stopped.`,
-          then: `${String(object.reason ?? 'The reason is unknown.')} Stored records are safe, and it will resume where it stopped.`,
+          problem: `The ${String(object.kind)} ${String(object.name)} has stopped.`,
+          remedy: `${String(object.reason ?? 'The reason is unknown.')} Stored records are safe, and it will resume where it stopped.`,
         },
       ]
     : [];
 
-const of_alert = (alert: Row): Ask[] =>
+const of_alert = (alert: Row): Issue[] =>
   number_of(alert.failed)
     ? [
         {
           tone: 'bad',
-          what: `${count(alert.failed)} notifications of ${String(alert.name)} could not be sent.`,
-          then: 'The destination rejected them permanently. See the firings for the reason.',
+          problem: `${count(alert.failed)} notifications of ${String(alert.name)} could not be sent.`,
+          remedy: 'The destination rejected them permanently. See the firings for the reason.',
           link: { to: '/alerts', text: 'Open alerts' },
         },
       ]
     : [];
 
-export const asks_of = (seen: { node: Row | undefined; groups: Row[]; objects: Row[]; alerts: Row[] }): Ask[] =>
+export const issues_of = (seen: { node: Row | undefined; groups: Row[]; objects: Row[]; alerts: Row[] }): Issue[] =>
   [
     ...seen.objects.flatMap(of_object),
     ...seen.alerts.flatMap(of_alert),

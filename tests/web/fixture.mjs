@@ -4,13 +4,13 @@ import { createRequire } from 'node:module';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Pretend, serve } from '../../web/dev/pretend.mjs';
+import { MockNode, serve } from '../../web/dev/mock_node.mjs';
 
 const require = createRequire(import.meta.url); // honors NODE_PATH, unlike import
 const puppeteer = require('puppeteer-core');
 export const axe_source = require('axe-core').source;
 
-const kPatience = 30_000; // ms
+const kTimeout = 30_000; // ms
 
 // Pins the fonts, so that text renders as on a typical machine wherever the test runs.
 const fonts = `<?xml version="1.0"?><!DOCTYPE fontconfig SYSTEM "fonts.dtd">
@@ -43,10 +43,10 @@ export const launch = (args = [], env = {}) =>
       ...args,
     ],
     env: { ...process.env, ...env },
-    timeout: 4 * kPatience,
+    timeout: 4 * kTimeout,
   });
 
-export class Lab {
+export class Fixture {
   contexts = [];
 
   static #browser;
@@ -54,26 +54,26 @@ export class Lab {
 
   // All tests share one browser, which takes seconds to start.
   static async #start() {
-    Lab.#dir = mkdtempSync(join(tmpdir(), 'weir-web-'));
-    writeFileSync(join(Lab.#dir, 'fonts.conf'), fonts);
-    return launch([], { FONTCONFIG_FILE: join(Lab.#dir, 'fonts.conf') });
+    Fixture.#dir = mkdtempSync(join(tmpdir(), 'weir-web-'));
+    writeFileSync(join(Fixture.#dir, 'fonts.conf'), fonts);
+    return launch([], { FONTCONFIG_FILE: join(Fixture.#dir, 'fonts.conf') });
   }
   static async end() {
-    await (await Lab.#browser)?.close();
-    if (Lab.#dir) rmSync(Lab.#dir, { recursive: true, force: true });
+    await (await Fixture.#browser)?.close();
+    if (Fixture.#dir) rmSync(Fixture.#dir, { recursive: true, force: true });
   }
 
   // Uses the node at `url` or --url, or starts a mock node.
-  static async open({ pretended = false, url = process.env.WEIR_WEB_URL, browser } = {}) {
-    const lab = new Lab();
-    lab.browser = browser ?? (await (Lab.#browser ??= Lab.#start()));
-    lab.url = url?.replace(/\/$/, '');
-    if (pretended || !lab.url) {
-      lab.pretend = new Pretend();
-      lab.server = await serve(lab.pretend, process.env.WEIR_WEB_PAGES);
-      lab.url = lab.server.url;
+  static async open({ mocked = false, url = process.env.WEIR_WEB_URL, browser } = {}) {
+    const fixture = new Fixture();
+    fixture.browser = browser ?? (await (Fixture.#browser ??= Fixture.#start()));
+    fixture.url = url?.replace(/\/$/, '');
+    if (mocked || !fixture.url) {
+      fixture.mock = new MockNode();
+      fixture.server = await serve(fixture.mock, process.env.WEIR_WEB_PAGES);
+      fixture.url = fixture.server.url;
     }
-    return lab;
+    return fixture;
   }
 
   // Call after each test, because open live pages use CPU time.
@@ -84,7 +84,7 @@ export class Lab {
   async close() {
     await this.close_pages();
     await this.server?.stop();
-    clearInterval(this.pretend?.timer);
+    clearInterval(this.mock?.timer);
   }
 
   // Opens a page in its own profile. `problems` collects what only the developer console would show: errors, blocked content and
@@ -113,9 +113,9 @@ export class Lab {
   }
 
   async ask(path) {
-    const answer = await fetch(this.url + path);
-    if (!answer.ok) throw new Error(`${path} returned ${answer.status}: ${await answer.text()}`);
-    return answer.json();
+    const response = await fetch(this.url + path);
+    if (!response.ok) throw new Error(`${path} returned ${response.status}: ${await response.text()}`);
+    return response.json();
   }
 }
 
@@ -123,7 +123,7 @@ export class Lab {
 // would stop polling after that.
 export const until = (page, holds, what, ...args) => {
   const asked = `(() => { try { return (${holds})(...${JSON.stringify(args)}); } catch { return false; } })()`;
-  return page.waitForFunction(asked, { timeout: kPatience, polling: 100 }).catch(async () => {
+  return page.waitForFunction(asked, { timeout: kTimeout, polling: 100 }).catch(async () => {
     const text = await page.evaluate(() => document.body.innerText.slice(0, 1500));
     throw new Error(`timed out waiting until ${what}; page text:\n${text}\n${page.problems.join('\n')}`);
   });

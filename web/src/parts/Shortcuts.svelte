@@ -6,7 +6,7 @@
 
 <script lang="ts">
   import { pages, route } from '../lib/route.svelte.js';
-  import { say } from '../lib/say.svelte.js';
+  import { announcer } from '../lib/announcer.svelte.js';
   import { store, stored } from '../lib/theme.svelte.js';
   import { live } from '../live/live.svelte.js';
 
@@ -31,7 +31,7 @@
     if (event.key === 'g') prefix = Date.now();
     else if (event.key === 'p') {
       live.pause(!live.paused);
-      say.text = live.paused ? 'Live updates paused' : 'Live updates resumed';
+      announcer.text = live.paused ? 'Live updates paused' : 'Live updates resumed';
     } else if (event.key === '?') show();
     else if (event.key === '/') {
       const filter = document.querySelector<HTMLElement>('[data-filter]');

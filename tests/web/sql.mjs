@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { Lab, number, text, texts, until } from './lab.mjs';
+import { Fixture, number, text, texts, until } from './fixture.mjs';
 
 const kEditor = '.ed >>> .cm-content';
 const kSource = 'topics.shop.events';
@@ -28,15 +28,15 @@ const ended = (page) =>
 const editor_text = (page) => page.$$eval('.ed >>> .cm-line', (lines) => lines.map((line) => line.textContent).join('\n'));
 
 describe('sql', () => {
-  let lab;
-  before(async () => (lab = await Lab.open()));
-  afterEach(() => lab.close_pages());
-  after(() => lab.close());
+  let fixture;
+  before(async () => (fixture = await Fixture.open()));
+  afterEach(() => fixture.close_pages());
+  after(() => fixture.close());
 
   // Fails if rows are missing, altered or ordered differently from the node's response.
   test('rows match the API', async () => {
-    const { rows } = await lab.ask('/views/conversion?order=window_start&limit=2');
-    const page = await lab.page('/sql');
+    const { rows } = await fixture.ask('/views/conversion?order=window_start&limit=2');
+    const page = await fixture.page('/sql');
     await type(page, 'SELECT window_start, views FROM conversion ORDER BY window_start LIMIT 2');
     await run(page);
     await ended(page);
@@ -51,7 +51,7 @@ describe('sql', () => {
 
   // Fails if all rows are in the DOM at once, or later rows cannot be reached by keyboard.
   test('a large result is virtualized', async () => {
-    const page = await lab.page('/sql');
+    const page = await fixture.page('/sql');
     await type(page, `SELECT _partition, _offset FROM ${kSource} LIMIT 5000`);
     await run(page);
     await ended(page);
@@ -68,7 +68,7 @@ describe('sql', () => {
 
   // Fails if the error position is not shown, or the suggested name is inserted in the wrong place.
   test('an error has a position and a button that fixes it', async () => {
-    const page = await lab.page('/sql');
+    const page = await fixture.page('/sql');
     await type(page, `SELECT produkt FROM ${kSource} LIMIT 3`);
     await run(page);
     await until(page, () => document.querySelector('.err pre'), 'the error is shown');
@@ -83,7 +83,7 @@ describe('sql', () => {
 
   // Fails if names are not completed. The editor ignores keys for 75 ms after the completion list opens.
   test('names are completed', async () => {
-    const page = await lab.page('/sql');
+    const page = await fixture.page('/sql');
     const options = () => page.$$eval('.ed >>> .cm-completionLabel', (all) => all.map((one) => one.textContent));
     const offers = async (name) => {
       for (let left = 100; left > 0; --left) {
@@ -104,7 +104,7 @@ describe('sql', () => {
 
   // Fails if a query that was run is missing from the history.
   test('keeps a query history', async () => {
-    const page = await lab.page('/sql');
+    const page = await fixture.page('/sql');
     await type(page, `SELECT count(*) FROM conversion`);
     await run(page);
     await ended(page);
@@ -121,8 +121,10 @@ describe('sql', () => {
 
   // Fails if the exported rows differ from the displayed ones, or cells are not quoted.
   test('rows as CSV and JSON', async () => {
-    const page = await lab.page('/sql');
-    await page.browserContext().overridePermissions(lab.url, ['clipboard-read', 'clipboard-write', 'clipboard-sanitized-write']);
+    const page = await fixture.page('/sql');
+    await page
+      .browserContext()
+      .overridePermissions(fixture.url, ['clipboard-read', 'clipboard-write', 'clipboard-sanitized-write']);
     await type(page, `SELECT _partition, _offset, product, event FROM ${kSource} LIMIT 2`);
     await run(page);
     await ended(page);
@@ -156,14 +158,14 @@ describe('sql', () => {
 
 // These tests need a slow node, or modify the node.
 describe('sql on a mock node', () => {
-  let lab;
-  before(async () => (lab = await Lab.open({ pretended: true })));
-  afterEach(() => lab.close_pages());
-  after(() => lab.close());
+  let fixture;
+  before(async () => (fixture = await Fixture.open({ mocked: true })));
+  afterEach(() => fixture.close_pages());
+  after(() => fixture.close());
 
   // Fails if no progress is shown before the query ends, or Stop leaves the query running.
   test('a long query shows its progress and can be stopped', async () => {
-    const page = await lab.page('/sql');
+    const page = await fixture.page('/sql');
     await type(page, `SELECT user_id, product FROM ${kSource} WHERE event = 'purchase'`);
     await run(page);
     await until(
@@ -180,7 +182,7 @@ describe('sql on a mock node', () => {
 
   // Fails if a statement without rows shows no result, or the plan belongs to different SQL.
   test('shows DDL results and plans', async () => {
-    const page = await lab.page('/sql');
+    const page = await fixture.page('/sql');
     await type(page, 'DROP VIEW nothing');
     await run(page);
     await until(page, () => document.querySelector('.done'), 'it is done');

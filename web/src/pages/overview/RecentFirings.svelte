@@ -1,10 +1,10 @@
 <script lang="ts">
-  import { fate, firing_of, who } from '../../lib/firing.js';
+  import { status_of, firing_of, title_of } from '../../lib/firing.js';
   import { minute } from '../../lib/format.js';
   import { live } from '../../live/live.svelte.js';
 
   const panel = '~firings;order=-appeared;order=-id;limit=5';
-  $effect(() => live.need([panel]));
+  $effect(() => live.subscribe([panel]));
   const firings = $derived((live.rows(panel) ?? []).map(firing_of));
 </script>
 
@@ -13,7 +13,9 @@
   {#if firings.length}
     <ol id="feed">
       {#each firings as firing (firing.id)}
-        <li><time>{minute(firing.appeared)}</time><span><a href="/alerts/{encodeURIComponent(firing.id)}">{who(firing)}</a>: {fate(firing).text}</span></li>
+        <li>
+          <time>{minute(firing.appeared)}</time><span><a href="/alerts/{encodeURIComponent(firing.id)}">{title_of(firing)}</a>: {status_of(firing).text}</span>
+        </li>
       {/each}
     </ol>
   {:else}

@@ -14,15 +14,15 @@
   }
   let { label, count, widths, chosen, choose, head, row, end }: Props = $props();
 
-  const kSpare = 10; // extra rows rendered above and below the viewport
+  const kOverscan = 10; // extra rows rendered above and below the viewport
 
   let top = $state(0);
   let height = $state(0);
   let line = $state(29); // the row height in px
   let sheet: HTMLElement;
 
-  const from = $derived(Math.max(0, Math.min(Math.floor(top / line), count) - kSpare));
-  const to = $derived(Math.min(count, Math.ceil((top + height) / line) + kSpare));
+  const from = $derived(Math.max(0, Math.min(Math.floor(top / line), count) - kOverscan));
+  const to = $derived(Math.min(count, Math.ceil((top + height) / line) + kOverscan));
   const seen = $derived(Array.from({ length: to - from }, (_, i) => from + i));
 
   $effect(() => {

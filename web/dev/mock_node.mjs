@@ -1,20 +1,20 @@
 // A mock Weir node for developing and testing the console; it is not part of the product. It implements the parts of docs/http.md
 // that the console uses, with data from a simulated shop, and listens on loopback only.
 //
-//   node dev/pretend.mjs [PORT] [DIST]     also serves the built console from DIST, if given
+//   node dev/mock_node.mjs [PORT] [DIST]     also serves the built console from DIST, if given
 //
-// POST /pretend?state=ok|empty|bare|stopped|mail_down sets the state: empty has views but no events, bare has no objects.
+// POST /mock?state=ok|empty|bare|stopped|mail_down sets the state: empty has views but no events, bare has no objects.
 import { createServer } from 'node:http';
 import { readFileSync } from 'node:fs';
 import { extname, join, normalize } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import { answer_topic, Log } from './log.mjs';
-import { answer_sql } from './queries.mjs';
-import { Story } from './story.mjs';
+import { handle_topic, Log } from './log.mjs';
+import { handle_sql } from './queries.mjs';
+import { ShopSimulation } from './shop_simulation.mjs';
 
 const kHistory = 32 * 60_000;
-const kBeat = 500; // ms between updates
+const kTickInterval = 500; // ms between updates
 const read_statements = () =>
   readFileSync(new URL('../../demo/shop.sql', import.meta.url), 'utf8')
     .split(/;\s*(?:\n|$)/)
@@ -25,30 +25,30 @@ const read_statements = () =>
       return { kind: kind.toLowerCase(), name, unit: 'shop', sql: text + ';' };
     });
 
-export class Pretend {
+export class MockNode {
   started = Date.now() - 3 * 86_400_000;
   state = 'ok';
   epoch = 1;
   mail = 'smtp.example.com';
   statements = read_statements();
-  story = new Story(Date.now() - kHistory);
+  shop = new ShopSimulation(Date.now() - kHistory);
   log = new Log();
 
   constructor() {
-    this.story.run(Date.now());
-    this.timer = setInterval(() => this.tick(), kBeat).unref();
+    this.shop.run(Date.now());
+    this.timer = setInterval(() => this.tick(), kTickInterval).unref();
   }
 
   tick() {
     if (['stopped', 'empty', 'bare'].includes(this.state)) return;
-    this.story.run(Date.now(), { mail_down: this.state === 'mail_down' });
+    this.shop.run(Date.now(), { mail_down: this.state === 'mail_down' });
     this.published = Date.now();
     ++this.epoch;
   }
 
   set(state) {
     const begins = (name) => name === 'empty' || name === 'bare';
-    if (begins(this.state) || begins(state)) this.story = new Story(Date.now());
+    if (begins(this.state) || begins(state)) this.shop = new ShopSimulation(Date.now());
     this.state = state;
     this.tick();
   }
@@ -62,12 +62,12 @@ export class Pretend {
 
   // The [key, row] pairs of a view or a list.
   rows(name) {
-    const { story } = this;
+    const { shop } = this;
     const bare = this.state === 'bare';
     const empty = bare || this.state === 'empty';
     const keyed = (key, rows) => rows.map((row) => [String(row[key]), row]);
-    const seen = story.firings.filter(({ state }) => state !== 'watched');
-    const carts = [...story.views.carts.values()];
+    const seen = shop.firings.filter(({ state }) => state !== 'watched');
+    const carts = [...shop.views.carts.values()];
     const lists = {
       all_carts: () => [
         [
@@ -82,7 +82,7 @@ export class Pretend {
           {
             node: 1,
             version: '0.1.0',
-            cluster: 'pretended',
+            cluster: 'mock',
             kafka: 'localhost:9092',
             mail: this.mail,
             started: this.started,
@@ -92,8 +92,8 @@ export class Pretend {
             disk_total: 120 * 2 ** 30,
           },
         ]),
-      '~flow': () => (empty ? [] : keyed('second', [...story.seconds.values()])),
-      '~topics': () => (empty ? [] : keyed('name', topics(story))),
+      '~flow': () => (empty ? [] : keyed('second', [...shop.seconds.values()])),
+      '~topics': () => (empty ? [] : keyed('name', topics(shop))),
       '~groups': () => (empty ? [] : keyed('name', groups(this.epoch))),
       '~objects': () =>
         keyed(
@@ -120,7 +120,7 @@ export class Pretend {
         ),
     };
     if (lists[name]) return lists[name]();
-    const view = bare ? null : story.views[name];
+    const view = bare ? null : shop.views[name];
     return view && [...view].map(([key, { pieces, ...row }]) => (void pieces, [key, row]));
   }
 
@@ -144,8 +144,8 @@ export class Pretend {
 }
 
 const sum = (rows, column) => Math.round(rows.reduce((total, row) => total + row[column], 0) * 100) / 100;
-const topics = (story) => {
-  const rate = [...story.seconds.values()].at(-2)?.records ?? 0;
+const topics = (shop) => {
+  const rate = [...shop.seconds.values()].at(-2)?.records ?? 0;
   const topic = (name, part, gib, keeps) => ({
     name,
     partitions: 6,
@@ -162,7 +162,7 @@ const groups = (epoch) => [
   { name: 'weir.views', state: 'stable', members: 1, lag: 12, behind: 100 },
 ];
 
-const stream = (pretend, request, response, url) => {
+const stream = (mock, request, response, url) => {
   response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' });
   const panels = url.searchParams
     .getAll('panel')
@@ -171,7 +171,7 @@ const stream = (pretend, request, response, url) => {
   const send = () => {
     const changes = {};
     for (const [id, text] of panels) {
-      const rows = pretend.panel(text);
+      const rows = mock.panel(text);
       if (!rows) continue;
       const before = sent.get(id);
       const now = new Map(rows.map(([key, row]) => [key, JSON.stringify(row)]));
@@ -181,56 +181,55 @@ const stream = (pretend, request, response, url) => {
       if (!before) changes[id] = { reset: true, rows, gone: [] };
       else if (changed.length || gone.length) changes[id] = { rows: changed, gone };
     }
-    const stopped = pretend.state === 'stopped' ? 'shop.events: partition 4 is offline' : null;
+    const stopped = mock.state === 'stopped' ? 'shop.events: partition 4 is offline' : null;
     const event = {
-      epoch: pretend.epoch,
-      watermark: pretend.published - 5000,
-      published: pretend.published,
+      epoch: mock.epoch,
+      watermark: mock.published - 5000,
+      published: mock.published,
       behind: 0,
       stopped,
       panels: changes,
     };
-    if (Object.keys(changes).length)
-      response.write(`id: dev.${pretend.epoch}\nevent: panels\ndata: ${JSON.stringify(event)}\n\n`);
+    if (Object.keys(changes).length) response.write(`id: dev.${mock.epoch}\nevent: panels\ndata: ${JSON.stringify(event)}\n\n`);
   };
   send();
-  const timer = setInterval(send, kBeat);
+  const timer = setInterval(send, kTickInterval);
   request.on('close', () => clearInterval(timer));
 };
 
 // Handles the endpoints of docs/http.md. Returns false for any other request.
-export const answer = (pretend, request, response) => {
+export const handle_request = (mock, request, response) => {
   const url = new URL(request.url, 'http://localhost');
   const json = (value, status = 200) => {
     response.writeHead(status, { 'content-type': 'application/json' });
     response.end(JSON.stringify(value));
     return true;
   };
-  if (url.pathname === '/pretend' && request.method === 'POST') return (pretend.set(url.searchParams.get('state')), json({}));
-  if (url.pathname === '/api/live') return (stream(pretend, request, response, url), true);
+  if (url.pathname === '/mock' && request.method === 'POST') return (mock.set(url.searchParams.get('state')), json({}));
+  if (url.pathname === '/api/live') return (stream(mock, request, response, url), true);
   if (url.pathname === '/healthz') return json({});
   if (url.pathname === '/api/login') return json({ user: null, sees_node: true, creates: true });
-  if (url.pathname === '/views') return json({ objects: pretend.objects() });
+  if (url.pathname === '/views') return json({ objects: mock.objects() });
   if (url.pathname.startsWith('/views/')) {
     const options = [...url.searchParams].map(([name, value]) =>
       name === 'order' || name === 'limit' ? `${name}=${value}` : `where=${name}:${value}`,
     );
     const name = decodeURIComponent(url.pathname.slice(7));
-    const rows = pretend.panel([name, ...options].join(';'));
+    const rows = mock.panel([name, ...options].join(';'));
     return rows
-      ? json({ view: name, epoch: pretend.epoch, rows: rows.map(([, row]) => row) })
+      ? json({ view: name, epoch: mock.epoch, rows: rows.map(([, row]) => row) })
       : json({ error: `view "${name}" does not exist` }, 404);
   }
   if (request.method === 'POST' && /^\/api\/(query|describe)$/.test(url.pathname))
-    return (void answer_sql(pretend, request, response, url.pathname), true);
+    return (void handle_sql(mock, request, response, url.pathname), true);
   if (url.pathname.startsWith('/api/topics/')) {
-    const found = answer_topic(pretend.log, url);
+    const found = handle_topic(mock.log, url);
     return found ? json(found) : json({ error: 'topic or record does not exist' }, 404);
   }
   if (url.pathname === '/api/firings')
-    return json({ firings: pretend.panel('~firings;order=-appeared;order=-id').map(([, row]) => row) });
+    return json({ firings: mock.panel('~firings;order=-appeared;order=-id').map(([, row]) => row) });
   if (url.pathname.startsWith('/api/firings/')) {
-    const firing = pretend.story.firings.find(({ id }) => String(id) === url.pathname.slice(13));
+    const firing = mock.shop.firings.find(({ id }) => String(id) === url.pathname.slice(13));
     return firing ? json({ messages: [], ...firing }) : json({ error: 'firing does not exist' }, 404);
   }
   return false;
@@ -241,9 +240,9 @@ const policy =
   "default-src 'none'; script-src 'self'; worker-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 // Serves `dist` and the mock API. `stop` closes all connections, as a process exit would; `listen` starts the server again.
-export const serve = async (pretend, dist, port = 0) => {
+export const serve = async (mock, dist, port = 0) => {
   const server = createServer((request, response) => {
-    if (answer(pretend, request, response)) return;
+    if (handle_request(mock, request, response)) return;
     const path = normalize(new URL(request.url, 'http://localhost').pathname);
     const file = path.startsWith('/assets/') ? path : '/index.html';
     try {
@@ -271,6 +270,6 @@ export const serve = async (pretend, dist, port = 0) => {
 };
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
-  const { url } = await serve(new Pretend(), process.argv[3] ?? 'dist', Number(process.argv[2] ?? 8090));
-  console.log(`a pretended Weir on ${url}`);
+  const { url } = await serve(new MockNode(), process.argv[3] ?? 'dist', Number(process.argv[2] ?? 8090));
+  console.log(`mock Weir node listening on ${url}`);
 }

@@ -1,10 +1,10 @@
 // The state of the SQL page: editor text, results and history. It is preserved while other pages are open.
-import { mistake_of, place_of } from '../../lib/mistake.js';
+import { parse_error_position, place_of } from '../../lib/error_position.js';
 import { run, type Cell, type Column, type End, type Progress } from '../../lib/query.js';
 import { store, stored } from '../../lib/theme.svelte.js';
 
 const kRowsMax = 100_000; // limits the browser's memory use
-const kPace = 100; // ms between display updates
+const kUpdateInterval = 100; // ms between display updates
 const kText = 'weir-sql';
 const kHistory = 'weir-sql-history';
 const kHistoryMax = 50;
@@ -26,7 +26,7 @@ const read_history = (): string[] => {
   }
 };
 
-class Desk {
+class SqlSession {
   text = $state(stored(kText) ?? '');
   history = $state.raw(read_history());
   running = $state(false);
@@ -34,7 +34,7 @@ class Desk {
   count = $state(0); // rows of the last result
   progress = $state.raw<Progress | null>(null);
   error = $state<string | null>(null);
-  wrong = $state.raw<[number, number] | null>(null); // the error's range in the text
+  error_range = $state.raw<[number, number] | null>(null); // the error's range in the text
   nearest = $state<string | null>(null);
   took = $state<number | null>(null); // ms; null if nothing has run
   stopped = $state<'' | 'by hand' | 'full'>('');
@@ -46,7 +46,7 @@ class Desk {
 
   write(text: string): void {
     this.text = text;
-    this.wrong = null;
+    this.error_range = null;
     store(kText, text);
   }
 
@@ -57,7 +57,7 @@ class Desk {
     const stop = (this.#stop = new AbortController());
     if (by === 'user') this.#remember(sql.trim());
     this.#began = performance.now();
-    [this.running, this.error, this.wrong, this.nearest, this.progress, this.stopped] = [true, null, null, null, null, ''];
+    [this.running, this.error, this.error_range, this.nearest, this.progress, this.stopped] = [true, null, null, null, null, ''];
     [this.results, this.count, this.took, this.awaits_run] = [[], 0, null, false];
 
     const results: Result[] = [];
@@ -72,7 +72,7 @@ class Desk {
       this.progress = progress;
       this.took = performance.now() - this.#began;
     };
-    const timer = setInterval(show, kPace);
+    const timer = setInterval(show, kUpdateInterval);
     const error = await run(
       sql,
       {
@@ -105,7 +105,7 @@ class Desk {
       return;
     }
     if (by === 'link') this.#remember(sql.trim());
-    if (error != null) this.#refuse(error, sql, from);
+    if (error != null) this.#set_error(error, sql, from);
   }
 
   stop(): void {
@@ -121,18 +121,18 @@ class Desk {
     this.plan = { of: sql, text: error ?? text, error: error != null };
   }
 
-  forget(): void {
+  clear_history(): void {
     this.history = [];
     store(kHistory, '[]');
   }
 
-  #refuse(error: string, sql: string, from: number): void {
+  #set_error(error: string, sql: string, from: number): void {
     this.error = error;
-    const mistake = mistake_of(error);
-    if (!mistake || this.text.slice(from, from + sql.length) !== sql) return;
-    const [begin, end] = place_of(sql, mistake);
-    this.wrong = [from + begin, from + end];
-    this.nearest = mistake.nearest;
+    const position = parse_error_position(error);
+    if (!position || this.text.slice(from, from + sql.length) !== sql) return;
+    const [begin, end] = place_of(sql, position);
+    this.error_range = [from + begin, from + end];
+    this.nearest = position.nearest;
   }
 
   #remember(sql: string): void {
@@ -142,4 +142,4 @@ class Desk {
   }
 }
 
-export const desk = new Desk();
+export const session = new SqlSession();

@@ -2,16 +2,16 @@
 // rejected.
 //
 // Invariants: reconnects automatically with Last-Event-ID until it is closed or the server rejects the request.
-const kAgain = 1000; // ms
+const kRetryDelay = 1000; // ms
 
 export interface Listener {
   open: () => void;
   event: (name: string, data: string) => void;
-  away: () => void; // the client will retry
-  refused: (status: number) => void; // the client will not retry
+  disconnected: () => void; // the client will retry
+  rejected: (status: number) => void; // the client will not retry
 }
 
-export class Events {
+export class EventClient {
   #closed = new AbortController();
   #last_id = '';
 
@@ -36,16 +36,16 @@ export class Events {
           accept: 'text/event-stream',
           ...(this.#last_id && { 'last-event-id': this.#last_id }),
         };
-        const answer = await fetch(this.path, { headers, signal, cache: 'no-store' });
-        if (!answer.ok || !answer.body) return signal.aborted ? undefined : this.to.refused(answer.status);
+        const response = await fetch(this.path, { headers, signal, cache: 'no-store' });
+        if (!response.ok || !response.body) return signal.aborted ? undefined : this.to.rejected(response.status);
         this.to.open();
-        await this.#read(answer.body);
+        await this.#read(response.body);
       } catch {
         // the connection failed or close() was called
       }
       if (signal.aborted) return;
-      this.to.away();
-      await new Promise((done) => setTimeout(done, kAgain));
+      this.to.disconnected();
+      await new Promise((done) => setTimeout(done, kRetryDelay));
     }
   }
 
@@ -58,11 +58,11 @@ export class Events {
       if (done || this.#closed.signal.aborted) return;
       const events = (rest + decoder.decode(value, { stream: true })).split('\n\n');
       rest = events.pop()!;
-      for (const event of events) this.#take(event);
+      for (const event of events) this.#handle(event);
     }
   }
 
-  #take(text: string): void {
+  #handle(text: string): void {
     let name = 'message';
     const data: string[] = [];
     for (const line of text.split('\n')) {

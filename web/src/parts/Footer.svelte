@@ -4,7 +4,7 @@
 
   let { keys }: { keys: () => void } = $props();
 
-  $effect(() => live.need(['~about']));
+  $effect(() => live.subscribe(['~about']));
   const node = $derived(live.rows('~about')?.[0]);
   const started = $derived(number_of(node?.started));
 </script>

@@ -33,7 +33,7 @@ const row_of = (table, key, empty) => {
   return table.get(key);
 };
 
-export class Story {
+export class ShopSimulation {
   views = { views_per_user: new Map(), carts: new Map(), conversion: new Map(), flow: new Map(), top_products: new Map() };
   seconds = new Map();
   firings = [];

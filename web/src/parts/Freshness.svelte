@@ -3,7 +3,7 @@
   import { duration, moment, time, utc } from '../lib/format.js';
   import { live } from '../live/live.svelte.js';
 
-  const kQuiet = 5000; // ms without updates after which the views count as idle and up to date
+  const kIdleAfter = 5000; // ms without updates after which the views count as idle and up to date
 
   const kDay = 86_400_000; // ms
 
@@ -18,7 +18,7 @@
   <p class="fresh dead"><b>{duration(age)}</b> old</p>
 {:else if age != null}
   <p class="fresh">
-    {#if epoch?.behind}<b>Catching up</b>{:else if age > kQuiet}<b>Up to date</b>{:else}<b>{duration(age)}</b> old{/if}
+    {#if epoch?.behind}<b>Catching up</b>{:else if age > kIdleAfter}<b>Up to date</b>{:else}<b>{duration(age)}</b> old{/if}
     {#if until}· complete up to <time title={utc(until)}>{live.now - until < kDay ? time(until, 1) : moment(until, live.now)}</time>{/if}
   </p>
 {/if}

@@ -8,7 +8,7 @@
 
   const kShown = 4;
   const largest = $derived([...topics].sort((a, b) => (number_of(b.bytes) ?? 0) - (number_of(a.bytes) ?? 0)).slice(0, kShown));
-  const kept = (topic: Row) => {
+  const retention = (topic: Row) => {
     const ms = number_of(topic.keeps);
     return ms == null ? '-' : ms < 0 ? 'unlimited' : duration(ms);
   };
@@ -35,7 +35,7 @@
     <thead><tr><th>Topic</th><th>Retention</th><th class="n">Size</th></tr></thead>
     <tbody>
       {#each largest as topic (topic.name)}
-        <tr><td class="m">{topic.name}</td><td class="muted">{kept(topic)}</td><td class="n">{bytes(topic.bytes)}</td></tr>
+        <tr><td class="m">{topic.name}</td><td class="muted">{retention(topic)}</td><td class="n">{bytes(topic.bytes)}</td></tr>
       {/each}
     </tbody>
   </table>

@@ -1,11 +1,11 @@
 // Parses the position from an SQL error, which consists of a message, the source line, and a caret line with a hint.
-export interface Mistake {
+export interface ErrorPosition {
   line: number; // 1-based
   column: number; // 0-based
   nearest: string | null; // the suggested name, if any
 }
 
-export const mistake_of = (error: string): Mistake | null => {
+export const parse_error_position = (error: string): ErrorPosition | null => {
   const lines = error.split('\n');
   const at = lines.findIndex((line, i) => /^line \d+: /.test(line) && /^\s*\^/.test(lines[i + 1] ?? ''));
   if (at < 0) return null;
@@ -20,7 +20,7 @@ export const mistake_of = (error: string): Mistake | null => {
 };
 
 // The range [from, to] of the token in `text` that the error points at.
-export const place_of = (text: string, { line, column }: Mistake): [number, number] => {
+export const place_of = (text: string, { line, column }: ErrorPosition): [number, number] => {
   const lines = text.split('\n');
   const begin = lines.slice(0, line - 1).reduce((sum, one) => sum + one.length + 1, 0);
   const from = Math.min(begin + Math.max(column, 0), text.length);

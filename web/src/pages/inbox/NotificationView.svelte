@@ -1,24 +1,24 @@
 <!-- One notification as it was sent. Its content is always rendered as plain text. -->
 <script lang="ts">
-  import { ask, type Answer } from '../../lib/ask.js';
-  import { fate, firing_of, type Firing, type Message } from '../../lib/firing.js';
+  import { get_json, type ApiResult } from '../../lib/api.js';
+  import { status_of, firing_of, type Firing, type Message } from '../../lib/firing.js';
   import { moment, utc } from '../../lib/format.js';
   import type { Row } from '../../live/panels.js';
   import { live } from '../../live/live.svelte.js';
 
   let { id, now }: { id: string; now: Firing | undefined } = $props();
 
-  let answer = $state.raw<Answer<Row & { messages: Message[] }>>();
+  let result = $state.raw<ApiResult<Row & { messages: Message[] }>>();
   const moved = $derived(now?.state); // a change triggers a new fetch
   $effect(() => {
     void moved;
-    const asked = id;
-    void ask<Row & { messages: Message[] }>('/api/firings/' + encodeURIComponent(asked)).then((got) => {
-      if (asked === id) answer = got;
+    const requested = id;
+    void get_json<Row & { messages: Message[] }>('/api/firings/' + encodeURIComponent(requested)).then((got) => {
+      if (requested === id) result = got;
     });
   });
-  const firing = $derived(answer && 'value' in answer ? firing_of(answer.value) : null);
-  const messages = $derived(answer && 'value' in answer ? (answer.value.messages ?? []) : []);
+  const firing = $derived(result && 'value' in result ? firing_of(result.value) : null);
+  const messages = $derived(result && 'value' in result ? (result.value.messages ?? []) : []);
 </script>
 
 <section class="s letter" aria-labelledby="i2">
@@ -32,7 +32,7 @@
         <dd>
           {#if firing.state === 'sent' && firing.settled}
             <time title={utc(firing.settled)}>{moment(firing.settled, live.now)}</time>
-          {:else}{fate(firing).text}{/if}
+          {:else}{status_of(firing).text}{/if}
           {#if firing.error}<span class="bad">{firing.error}</span>{/if}
         </dd>
         <dt>Alert</dt><dd class="m">{firing.alert}</dd>
@@ -44,6 +44,6 @@
     {/each}
   {:else}
     <header><h2 id="i2">Message {id}</h2></header>
-    {#if answer && 'error' in answer}<p class="muted">{answer.error}</p>{/if}
+    {#if result && 'error' in result}<p class="muted">{result.error}</p>{/if}
   {/if}
 </section>
