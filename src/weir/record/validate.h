@@ -1,7 +1,7 @@
 // What a partition leader asks of the records a producer sends, before anything is appended. A pure function.
 //
 // Owner    the handler's turn; the result shares the bytes it was given.
-// Format   docs/formats/record-batch.md, "What a broker refuses".
+// Format   docs/formats/record-batch.md, "Validation of produced batches".
 // Holds    - on the usual path (no key rule, codec kept, timestamps in range) the batch is never copied, compressed records
 //            are not decompressed, and of uncompressed ones only the lengths are walked
 //          - bytes change in place only: LogAppendTime, and a header whose timestamps disagree with its records
