@@ -51,9 +51,9 @@ TEST(FetchPlan, truncates_at_the_divergence) {
   const struct {
     int64_t leader_end;
     int64_t end_here;
-    int64_t cut;
+    int64_t truncation;
   } kDivergences[] = {{80, 90, 80}, {90, 80, 80}, {120, 100, 100}, {100, 100, 100}, {70, -1, 70}};
-  for (const auto& [leader_end, end_here, cut] : kDivergences) {
+  for (const auto& [leader_end, end_here, truncation] : kDivergences) {
     FetchPlan plan(kEpoch);
     const Divergence divergence{{LeaderEpoch(3), Offset(leader_end)}, {LeaderEpoch(3), Offset(end_here)}};
     const FetchOutcome response{.diverging = divergence,
@@ -61,7 +61,7 @@ TEST(FetchPlan, truncates_at_the_divergence) {
                                 .log_start = Offset(20),
                                 .high_watermark = Offset(100)};
     const LogChange change = plan.accept(next_position(plan, kLogTo100), response, kLogTo100, at(0s));
-    EXPECT_EQ(change.truncate_to, Offset(cut));
+    EXPECT_EQ(change.truncate_to, Offset(truncation));
     EXPECT_EQ(change.append, 0u);
     EXPECT_FALSE(change.high_watermark || change.log_start || change.restart_at);
   }
@@ -138,19 +138,19 @@ TEST(FetchPlan, recovers_from_offset_out_of_range) {
   const struct {
     int64_t start;
     int64_t end;
-    std::optional<Offset> anew;
-    std::optional<Offset> cut;
+    std::optional<Offset> restart;
+    std::optional<Offset> truncation;
   } kRanges[] = {{200, 300, Offset(200), std::nullopt}, {0, 90, std::nullopt, Offset(90)}, {50, 150, std::nullopt, std::nullopt}};
-  for (const auto& [start, end, anew, cut] : kRanges) {
+  for (const auto& [start, end, restart, truncation] : kRanges) {
     FetchPlan plan(kEpoch);
     EXPECT_TRUE(
         is_nothing(plan.accept(next_position(plan, kLogTo100), {.error = ErrorCode::kOffsetOutOfRange}, kLogTo100, at(0s))));
     const FetchPosition range = next_position(plan, kLogTo100);
     EXPECT_EQ(range.kind, RequestKind::kRange);
     const LogChange change = plan.accept(range, {.log_start = Offset(start), .log_end = Offset(end)}, kLogTo100, at(0s));
-    EXPECT_EQ(change.restart_at, anew);
-    EXPECT_EQ(change.high_watermark, anew);
-    EXPECT_EQ(change.truncate_to, cut);
+    EXPECT_EQ(change.restart_at, restart);
+    EXPECT_EQ(change.high_watermark, restart);
+    EXPECT_EQ(change.truncate_to, truncation);
     EXPECT_EQ(next_position(plan, kLogTo100, at(1s)).kind, RequestKind::kRecords);
   }
 }

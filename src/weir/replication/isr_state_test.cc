@@ -31,7 +31,7 @@ struct LeaderOfThree {
     }
     return isr;
   }
-  void answer(ErrorCode error) { isr_state.on_response(*last, error); }
+  void respond(ErrorCode error) { isr_state.on_response(*last, error); }
   int64_t committed_end(int min_insync_replicas = 1) const {
     return isr_state.high_watermark(view(), min_insync_replicas).value();
   }
@@ -99,7 +99,7 @@ TEST(IsrState, waits_for_the_image) {
   leader.fetched(3, 60);
   ASSERT_EQ(leader.proposed(), brokers({1, 2}));
   for (const bool has_response : {false, true}) {
-    if (has_response) leader.answer(ErrorCode::kNone);
+    if (has_response) leader.respond(ErrorCode::kNone);
     EXPECT_EQ(leader.committed_end(), 60);
     EXPECT_TRUE(leader.isr_state.is_in_maximal(BrokerId(3)));
     EXPECT_EQ(leader.proposed(), brokers({}));
@@ -133,7 +133,7 @@ TEST(IsrState, handles_each_response) {
     leader.fetched(3, 100);
     ASSERT_EQ(leader.proposed(), brokers({1, 2, 3}));
     const IsrProposal first = *leader.last;
-    leader.answer(error);
+    leader.respond(error);
     EXPECT_EQ(leader.isr_state.is_pending(), then != Then::kFree) << static_cast<int>(error);
     EXPECT_EQ(leader.isr_state.is_in_maximal(BrokerId(3)), then != Then::kFree);
     leader.eligible = {};  // nothing new to propose
@@ -152,7 +152,7 @@ TEST(IsrState, proposes_another_replica_after_a_rejection) {
   leader.fetched(3, 100);
   for (const auto& isr : {brokers({1, 2}), brokers({1, 3}), brokers({1, 2})}) {
     EXPECT_EQ(leader.proposed(), isr);
-    leader.answer(ErrorCode::kIneligibleReplica);
+    leader.respond(ErrorCode::kIneligibleReplica);
   }
 }
 

@@ -121,8 +121,8 @@ TEST(PartitionReplicas, too_few_in_sync) {
     co_await rest(env);
     EXPECT_EQ(outcome, ErrorCode::kNotEnoughReplicasAfterAppend);
     EXPECT_EQ(kit.partition->high_watermark(), Offset(0));
-    const auto refused = kit.partition->append(make_batch({}), client(), -1);
-    EXPECT_TRUE(!refused && refused.error().code() == ErrorCode::kNotEnoughReplicas);
+    const auto rejected = kit.partition->append(make_batch({}), client(), -1);
+    EXPECT_TRUE(!rejected && rejected.error().code() == ErrorCode::kNotEnoughReplicas);
     EXPECT_EQ(kit.partition->log_end_offset(), Offset(1));
     // acks=1 does not need other replicas.
     const auto taken = kit.partition->append(make_batch({}), client(), 1);

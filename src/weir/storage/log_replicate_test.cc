@@ -142,9 +142,9 @@ Task<void> not_from_a_leader(runtime::Environment& env) {
   damaged.mutable_view().back() ^= std::byte{1};
   const SharedBytes cut = placed(9, 4).slice(0, 40);
   for (const SharedBytes& second : {damaged, cut, placed(8, 4), placed(9, 5)}) {
-    const Result<Offset> refused = (*log)->append_replicated(both(good, second), LeaderEpoch(4));
-    EXPECT_FALSE(refused);
-    if (!refused) EXPECT_EQ(refused.error().code(), ErrorCode::kCorruptMessage);
+    const Result<Offset> rejected = (*log)->append_replicated(both(good, second), LeaderEpoch(4));
+    EXPECT_FALSE(rejected);
+    if (!rejected) EXPECT_EQ(rejected.error().code(), ErrorCode::kCorruptMessage);
     EXPECT_EQ((*log)->end_offset(), Offset(8));
   }
   EXPECT_TRUE(co_await (*log)->written(Offset(8), Deadline::never()));

@@ -96,14 +96,14 @@ struct Writer {
 };
 
 void write_something(Log& log, Prng& prng, std::array<Writer, kTransactional>& writers) {
-  const size_t who = prng.below(kTransactional + 1);
+  const size_t writer_index = prng.below(kTransactional + 1);
   const int records = static_cast<int>(prng.between(1, 4));
-  if (who == kTransactional) {
+  if (writer_index == kTransactional) {
     EXPECT_TRUE(log.append(make_batch({.records = records, .value_bytes = prng.below(200)}), client()));
     return;
   }
-  Writer& writer = writers[who];
-  const ProducerId id(static_cast<int64_t>(who));
+  Writer& writer = writers[writer_index];
+  const ProducerId id(static_cast<int64_t>(writer_index));
   if (writer.is_open && prng.chance(40)) {
     const bool is_version_2 = prng.chance(50);
     if (is_version_2) writer = {.epoch = static_cast<int16_t>(writer.epoch + 1)};

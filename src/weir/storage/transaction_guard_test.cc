@@ -16,7 +16,7 @@ constexpr TimestampMs kAnyTime = 1'764'000'000'000;
 // Producer state without a log. A rejected batch changes nothing.
 class Ledger {
  public:
-  std::optional<TransactionGuard> ask(int16_t epoch, int32_t sequence, bool begins_at_zero = false) {
+  std::optional<TransactionGuard> guard_for(int16_t epoch, int32_t sequence, bool begins_at_zero = false) {
     return state_.guard({kWriter, ProducerEpoch(epoch), sequence, begins_at_zero}, kAnyTime);
   }
   ErrorCode write(int16_t epoch, int32_t sequence, TransactionGuard guard, bool is_transactional = true) {
@@ -50,11 +50,11 @@ class Ledger {
 // Fails if a guard survives a marker, so that the batch starts a transaction that never ends and blocks consumers.
 TEST(TransactionGuard, a_marker_invalidates_it) {
   Ledger log;
-  const auto guard = log.ask(0, 0);
+  const auto guard = log.guard_for(0, 0);
   ASSERT_TRUE(guard);
   EXPECT_EQ(log.mark(0, 1, ControlType::kAbort), ErrorCode::kNone);
   EXPECT_EQ(log.write(0, 0, *guard), ErrorCode::kInvalidTxnState);
-  const auto next = log.ask(0, 0);
+  const auto next = log.guard_for(0, 0);
   ASSERT_TRUE(next);
   EXPECT_NE(*next, *guard);
   EXPECT_EQ(log.write(0, 0, *next), ErrorCode::kNone);
@@ -65,8 +65,8 @@ TEST(TransactionGuard, a_marker_invalidates_it) {
 TEST(TransactionGuard, is_needed_once_per_transaction) {
   Ledger log;
   EXPECT_EQ(log.write(0, 0, TransactionGuard::kNone), ErrorCode::kInvalidTxnState);
-  EXPECT_EQ(log.write(0, 0, *log.ask(0, 0)), ErrorCode::kNone);
-  EXPECT_FALSE(log.ask(0, 1));
+  EXPECT_EQ(log.write(0, 0, *log.guard_for(0, 0)), ErrorCode::kNone);
+  EXPECT_FALSE(log.guard_for(0, 1));
   EXPECT_EQ(log.write(0, 1, TransactionGuard::kNone), ErrorCode::kNone);
   EXPECT_EQ(log.mark(0, 1), ErrorCode::kNone);
   EXPECT_EQ(log.write(0, 2, TransactionGuard::kNone), ErrorCode::kInvalidTxnState);
@@ -77,10 +77,10 @@ TEST(TransactionGuard, is_needed_once_per_transaction) {
 // forgotten when its batch is rejected, which breaks the producer's order.
 TEST(TransactionGuard, later_batches_do_not_overtake) {
   Ledger log;
-  (void)log.ask(0, 5);  // the coordinator was busy, so the producer retries
-  const auto second = log.ask(0, 6);
+  (void)log.guard_for(0, 5);  // the coordinator was busy, so the producer retries
+  const auto second = log.guard_for(0, 6);
   EXPECT_EQ(log.write(0, 6, *second), ErrorCode::kOutOfOrderSequenceNumber);
-  EXPECT_EQ(log.write(0, 5, *log.ask(0, 5)), ErrorCode::kNone);
+  EXPECT_EQ(log.write(0, 5, *log.guard_for(0, 5)), ErrorCode::kNone);
   EXPECT_EQ(log.write(0, 6, TransactionGuard::kNone), ErrorCode::kNone);
 }
 
@@ -88,21 +88,21 @@ TEST(TransactionGuard, later_batches_do_not_overtake) {
 // Fails if the rules are confused, so that lost batches go unnoticed or old producers cannot continue.
 TEST(TransactionGuard, unknown_producers_begin_at_zero_in_version_2) {
   Ledger first;
-  EXPECT_EQ(first.write(0, 5, *first.ask(0, 5)), ErrorCode::kNone);
+  EXPECT_EQ(first.write(0, 5, *first.guard_for(0, 5)), ErrorCode::kNone);
   Ledger second;
-  EXPECT_EQ(second.write(0, 5, *second.ask(0, 5, true)), ErrorCode::kOutOfOrderSequenceNumber);
-  EXPECT_EQ(second.write(0, 0, *second.ask(0, 0, true)), ErrorCode::kNone);
+  EXPECT_EQ(second.write(0, 5, *second.guard_for(0, 5, true)), ErrorCode::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(second.write(0, 0, *second.guard_for(0, 0, true)), ErrorCode::kNone);
 }
 
 // Property (KIP-1228): in version 2, a late marker does not end a later transaction, and a retried marker is accepted. Fails if
 // epochs are compared as in version 1.
 TEST(TransactionGuard, late_markers_end_nothing_in_version_2) {
   Ledger log;
-  EXPECT_EQ(log.write(0, 0, *log.ask(0, 0, true)), ErrorCode::kNone);
+  EXPECT_EQ(log.write(0, 0, *log.guard_for(0, 0, true)), ErrorCode::kNone);
   EXPECT_EQ(log.mark(0, 2), ErrorCode::kInvalidProducerEpoch);
   EXPECT_EQ(log.mark(1, 2), ErrorCode::kNone);
   EXPECT_EQ(log.mark(1, 2), ErrorCode::kNone);
-  EXPECT_EQ(log.write(1, 0, *log.ask(1, 0, true)), ErrorCode::kNone);
+  EXPECT_EQ(log.write(1, 0, *log.guard_for(1, 0, true)), ErrorCode::kNone);
   EXPECT_EQ(log.mark(1, 2), ErrorCode::kInvalidProducerEpoch);
   EXPECT_EQ(log.mark(0, 2), ErrorCode::kInvalidProducerEpoch);
   EXPECT_EQ(log.mark(1, 1), ErrorCode::kNone);  // version 1 has no other way to end the transaction

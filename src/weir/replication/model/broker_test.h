@@ -110,7 +110,7 @@ class ModelBroker {
     if (is_leader()) log_.move_start(Offset(events_.prng.between(log_.start().value(), high_watermark_.value())));
   }
 
-  FetchReply answer(const FetchPosition& position, const FollowerFetch& fetch) {
+  FetchReply handle_fetch(const FetchPosition& position, const FollowerFetch& fetch) {
     if (!is_leader()) return {.error = ErrorCode::kNotLeaderOrFollower};
     if (position.leader_epoch < image_.partition.leader_epoch) return {.error = ErrorCode::kFencedLeaderEpoch};
     if (position.leader_epoch > image_.partition.leader_epoch) return {.error = ErrorCode::kUnknownLeaderEpoch};
@@ -179,9 +179,9 @@ class ModelBroker {
   void sync() {
     if (syncing_ || busy_ || log_.durable_end() == log_.end()) return;
     syncing_ = true;
-    events_.soon(10ms, in_this_life([this, end = log_.end(), cuts = cuts_] {
+    events_.soon(10ms, in_this_life([this, end = log_.end(), truncations = truncations_] {
                    syncing_ = false;
-                   if (cuts == cuts_) log_.synced_to(end);
+                   if (truncations == truncations_) log_.synced_to(end);
                    advance();
                  }));
   }
@@ -246,18 +246,18 @@ class ModelBroker {
   }
   void take(const FetchPosition& position, const FetchReply& reply) {
     if (!following_ || busy_) return;
-    FetchOutcome answer{
+    FetchOutcome outcome{
         .error = reply.error, .log_start = reply.log_start, .log_end = reply.log_end, .high_watermark = reply.high_watermark};
-    if (reply.diverging) answer.diverging = {*reply.diverging, log_.end_offset_for_epoch(reply.diverging->leader_epoch)};
+    if (reply.diverging) outcome.diverging = {*reply.diverging, log_.end_offset_for_epoch(reply.diverging->leader_epoch)};
     Offset at = position.offset;
     for (const Record& record : reply.records) {
-      answer.batches.push_back({at, at.next(), record.epoch});
+      outcome.batches.push_back({at, at.next(), record.epoch});
       at = at.next();
     }
     if (bug_ == PlantedBug::kHwBeforeTruncate && position.leader_epoch == image_.partition.leader_epoch) {
       raise_high_watermark(std::min(reply.high_watermark, log_.end()));
     }
-    change(following_->accept(position, answer, follower_log(), events_.now()), reply.records);
+    change(following_->accept(position, outcome, follower_log(), events_.now()), reply.records);
   }
   void change(const LogChange& change, const std::vector<Record>& records) {
     if (change.truncate_to) {
@@ -266,7 +266,7 @@ class ModelBroker {
       return;
     }
     if (change.restart_at) {
-      ++cuts_;
+      ++truncations_;
       log_.restart_at(*change.restart_at);
     }
     for (size_t i = 0; i < change.append; ++i) log_.append(records[i]);
@@ -274,7 +274,7 @@ class ModelBroker {
     if (change.high_watermark) raise_high_watermark(*change.high_watermark);
   }
   void truncate(Offset to) {
-    ++cuts_;
+    ++truncations_;
     log_.truncate_to(to, bug_ == PlantedBug::kKeepEpochsAtEnd);
     high_watermark_ = std::clamp(high_watermark_, log_.start(), log_.end());
     busy_ = false;
@@ -307,7 +307,7 @@ class ModelBroker {
   std::optional<FetchPlan> following_;
   bool busy_ = false;  // a truncation is in progress
   bool syncing_ = false;
-  uint64_t cuts_ = 0;
+  uint64_t truncations_ = 0;
   uint64_t questions_ = 0;
   uint64_t pending_request_ = 0;  // the number of the request in flight
 };

@@ -141,7 +141,7 @@ class ModelCluster final : ModelNetwork {
     if (cut_links_.contains(link)) return;
     events_.send([this, leader, link, position, fetch, done = std::move(done)] {
       if (!brokers_[leader]->is_running() || cut_links_.contains(link)) return;
-      events_.send([reply = brokers_[leader]->answer(position, fetch), done] { done(reply); });
+      events_.send([reply = brokers_[leader]->handle_fetch(position, fetch), done] { done(reply); });
     });
   }
 
