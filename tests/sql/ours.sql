@@ -1,7 +1,7 @@
 -- ours
 -- What PostgreSQL answers otherwise: docs/sql-differences.md says why.
 SELECT id FROM events WHERE (id, 1) IS NULL;
---> error: there are no rows as values
+--> error: row values are not supported
 SELECT kind, (SELECT count(*) FROM events e WHERE e.quantity = max(p.stock)) FROM products p GROUP BY kind ORDER BY 1;
 --> error: aggregate functions are not allowed in WHERE
 SELECT +1, + 1.5, +(-2), - -3, 1e300 * 10, 1e-60;

@@ -209,7 +209,7 @@ TEST(Job, stops_when_unread_records_are_lost) {
     ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
     const std::string message = at.stop().error().message();
     EXPECT_TRUE(
-        message.starts_with(is_recreated ? "topic \"shop\" was deleted and recreated" : "shop-0: offset 10 is not in the log"))
+        message.starts_with(is_recreated ? "topic \"shop\" was deleted and recreated" : "shop-0: offset 10 is out of range"))
         << message;
     EXPECT_TRUE(message.ends_with("drop and recreate the objects that read it to start from the available records")) << message;
   }
