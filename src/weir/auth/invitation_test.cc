@@ -35,7 +35,7 @@ TEST(Invitation, is_valid_for_its_cluster_until_it_expires) {
   EXPECT_THAT(ours.accept(secret.reveal()).error().message(), testing::HasSubstr("has expired"));
   clock.now = kNow;
   const Invitations other(clock, to_bytes("another key"), kFingerprint, to_bytes("shared"));
-  EXPECT_THAT(other.accept(secret.reveal()).error().message(), testing::HasSubstr("wrong"));
+  EXPECT_THAT(other.accept(secret.reveal()).error().message(), testing::HasSubstr("invalid join secret"));
 }
 
 // Property: an invitation is rejected if its expiry, CA or proof is modified, or if it is truncated. Fails if the proof does not
