@@ -4,23 +4,23 @@
 
 namespace weir::console {
 
-Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineReader& engine, SqlRoutes& sql, NodeWatch& watch,
-                 Visitor visitor)
-    : watch_(watch),
-      visitor_(std::move(visitor)),
-      lists_(engine, cluster, watch.history(), visitor_),
+Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineReader& engine, SqlRoutes& sql, NodeSampler& sampler,
+                 ConsoleUser user)
+    : sampler_(sampler),
+      user_(std::move(user)),
+      lists_(engine, cluster, sampler.history(), user_),
       sql_(sql),
-      firing_pages_(engine, cluster),
-      topic_pages_(cluster),
-      live_(env, engine, lists_, visitor_),
+      firing_routes_(engine, cluster),
+      topic_routes_(cluster),
+      live_(env, engine, lists_, user_),
       tasks_(env.executor) {
-  tasks_.spawn(&Console::tell_of_node, this);
+  tasks_.spawn(&Console::publish_samples, this);
 }
 
 void Console::add_routes(http::Router& router) {
   sql_.add_routes(router);
-  firing_pages_.add_routes(router);
-  topic_pages_.add_routes(router);
+  firing_routes_.add_routes(router);
+  topic_routes_.add_routes(router);
   live_.add_routes(router);
   router.add("GET", "/api/about", *this, &Console::about);
 }
@@ -33,13 +33,13 @@ Task<void> Console::close() {
 }
 
 Task<http::Response> Console::about(http::Request /*request*/) {
-  co_await watch_.look();
-  co_return http::json_response(watch_.history().about_json(visitor_.sees_node()));
+  co_await sampler_.sample();
+  co_return http::json_response(sampler_.history().about_json(user_.can_describe_cluster()));
 }
 
-Task<void> Console::tell_of_node(Console* self) {
+Task<void> Console::publish_samples(Console* self) {
   const runtime::StopToken stop = self->stop_.token();
-  while (co_await self->watch_.next(stop)) {
+  while (co_await self->sampler_.next(stop)) {
     self->live_.list_changed("~about");
     self->live_.list_changed("~flow");
   }

@@ -9,33 +9,33 @@
 // HTTP server's and the cluster's.
 #pragma once
 
-#include "weir/console/firing_pages.h"
-#include "weir/console/lists/node_watch.h"
+#include "weir/console/console_user.h"
+#include "weir/console/firing_routes.h"
+#include "weir/console/lists/node_sampler.h"
 #include "weir/console/live/live.h"
 #include "weir/console/sql_routes.h"
-#include "weir/console/topic/topic_pages.h"
-#include "weir/console/visitor.h"
+#include "weir/console/topic/topic_routes.h"
 
 namespace weir::console {
 
 class Console {
  public:
-  Console(runtime::Environment& env, client::Cluster& cluster, EngineReader& engine, SqlRoutes& sql, NodeWatch& watch,
-          Visitor visitor);
+  Console(runtime::Environment& env, client::Cluster& cluster, EngineReader& engine, SqlRoutes& sql, NodeSampler& sampler,
+          ConsoleUser user);
 
   void add_routes(http::Router& router);
   Task<void> close();
 
  private:
   Task<http::Response> about(http::Request request);
-  static Task<void> tell_of_node(Console* self);
+  static Task<void> publish_samples(Console* self);
 
-  NodeWatch& watch_;
-  const Visitor visitor_;
+  NodeSampler& sampler_;
+  const ConsoleUser user_;
   Lists lists_;
   SqlRoutes& sql_;
-  FiringPages firing_pages_;
-  TopicPages topic_pages_;
+  FiringRoutes firing_routes_;
+  TopicRoutes topic_routes_;
   Live live_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;

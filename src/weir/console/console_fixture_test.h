@@ -7,8 +7,8 @@
 
 #include "weir/codec/json.h"
 #include "weir/console/console.h"
+#include "weir/console/fake_access_control_test.h"
 #include "weir/console/fake_engine_test.h"
-#include "weir/console/fake_gate_test.h"
 #include "weir/console/local_sql_routes.h"
 #include "weir/console/login/auth_handler.h"
 #include "weir/http/fetch.h"
@@ -51,20 +51,20 @@ struct FakeProvider final : auth::BearerTokenValidator {
   bool has_keys = false;
 };
 
-// What all nodes know, while `is_there`.
-struct FakeEndedLogins final : EndedLogins {
+// What all nodes know, while `is_available`.
+struct FakeRevokedLogins final : RevokedLogins {
   bool has(std::string_view login) const override { return known.contains(login); }
   Task<Result<void>> add(std::string login, TimestampMs until) override {
-    if (!is_there) co_return fail(ErrorCode::kUnavailable, "nobody leads");
+    if (!is_available) co_return fail(ErrorCode::kUnavailable, "nobody leads");
     known[std::move(login)] = until;
     co_return Result<void>();
   }
   std::map<std::string, TimestampMs, std::less<>> known;
-  bool is_there = true;
+  bool is_available = true;
 };
 
-struct OneRoom final : AuthenticatedHandler {
-  explicit OneRoom(http::Router& router) : router(router) {}
+struct SingleUserHandler final : AuthenticatedHandler {
+  explicit SingleUserHandler(http::Router& router) : router(router) {}
   Task<http::Response> handle_as(auth::Caller caller, http::Request request) override {
     last = std::move(caller);
     return router.handle(std::move(request));
@@ -75,8 +75,8 @@ struct OneRoom final : AuthenticatedHandler {
 };
 
 // As if requests came by https.
-struct Sealed final : http::Handler {
-  explicit Sealed(http::Handler& inner) : inner(inner) {}
+struct FakeTls final : http::Handler {
+  explicit FakeTls(http::Handler& inner) : inner(inner) {}
   Task<http::Response> handle(http::Request request) override {
     request.is_encrypted = is_on;
     return inner.handle(std::move(request));
@@ -99,49 +99,50 @@ struct ConsoleTest : testing::Test {
   }
   ~ConsoleTest() override {
     server.request_stop();
-    entrance.request_stop();
+    auth_handler.request_stop();
     world.run_for(2s);
     node.spawn(
-        [](Console* console, NodeWatch* watch, client::Cluster* cluster) -> Task<void> {
+        [](Console* console, NodeSampler* sampler, client::Cluster* cluster) -> Task<void> {
           co_await console->close();
-          co_await watch->close();
+          co_await sampler->close();
           co_await cluster->shut_down();
         },
-        &console, &watch, &cluster);
+        &console, &sampler, &cluster);
     world.run_for(2s);
     EXPECT_EQ(node.tasks(), 0u) << "something did not end";
   }
 
-  http::Response ask(http::Request request) {
-    const Deadline deadline = Deadline::at(visitor_environment.executor.now() + 60s);
-    auto answer = world.run(visitor, http::fetch(visitor_environment, {"server", 8080}, std::move(request), deadline));
-    EXPECT_TRUE(answer) << answer.error().describe();
-    return answer ? std::move(*answer) : http::Response{};
+  http::Response fetch(http::Request request) {
+    const Deadline deadline = Deadline::at(client_environment.executor.now() + 60s);
+    auto response = world.run(client_node, http::fetch(client_environment, {"server", 8080}, std::move(request), deadline));
+    EXPECT_TRUE(response) << response.error().describe();
+    return response ? std::move(*response) : http::Response{};
   }
   http::Response get(const std::string& target, std::vector<http::Field> fields = {}) {
-    return ask({.method = "GET", .target = target, .fields = std::move(fields), .body = ""});
+    return fetch({.method = "GET", .target = target, .fields = std::move(fields), .body = ""});
   }
 
   runtime::SimWorld world{1};
   runtime::SimNode& node = world.add_node("server");
-  runtime::SimNode& visitor = world.add_node("visitor");
+  runtime::SimNode& client_node = world.add_node("visitor");
   runtime::Environment environment = node.environment();
-  runtime::Environment visitor_environment = visitor.environment();
+  runtime::Environment client_environment = client_node.environment();
   FakeEngine engine{environment.executor};
   client::Cluster cluster{environment, {.bootstrap = {{"nowhere", 9092}}}};
   FixedFacts facts;
   PlainFront plain;
-  FakeGate gate;
-  NodeWatch watch{environment, facts};
+  FakeAccessControl access_control;
+  NodeSampler sampler{environment, facts};
   LocalSqlRoutes sql_routes{environment, engine};
-  Console console{environment, cluster, engine, sql_routes, watch, {gate, {}}};
+  Console console{environment, cluster, engine, sql_routes, sampler, {access_control, {}}};
   http::Router router{http::CsrfGuard({"server"}), &plain};
-  OneRoom room{router};
+  SingleUserHandler user_handler{router};
   FakeProvider provider;
-  FakeEndedLogins ended;
-  AuthHandler entrance{environment, gate, http::CsrfGuard({"server"}), room, plain, &provider, &ended, kTestAssets};
-  Sealed sealed{entrance};
-  http::Server server{environment, sealed};
+  FakeRevokedLogins revoked;
+  AuthHandler auth_handler{environment, access_control, http::CsrfGuard({"server"}), user_handler, plain, &provider,
+                           &revoked,    kTestAssets};
+  FakeTls tls{auth_handler};
+  http::Server server{environment, tls};
 };
 
 }  // namespace weir::console

@@ -42,7 +42,7 @@ TEST_F(ConsoleTest, pages_are_shut_and_kept) {
 // page cannot send any.
 TEST_F(ConsoleTest, sql) {
   const auto post = [&](std::string body, std::vector<http::Field> fields) {
-    return ask({.method = "POST", .target = "/sql?unit=shop", .fields = std::move(fields), .body = std::move(body)});
+    return fetch({.method = "POST", .target = "/sql?unit=shop", .fields = std::move(fields), .body = std::move(body)});
   };
   EXPECT_EQ(post("SHOW x", {{"Content-Type", "application/sql"}}).body,
             "{\"results\":[{\"tag\":\"RAN shop\",\"text\":\"SHOW x\"}]}\n");
@@ -79,9 +79,9 @@ TEST_F(ConsoleTest, views) {
 // Property: as many rows as there are come through, whole, in pieces.
 TEST_F(ConsoleTest, many_rows) {
   for (int64_t user = 0; user < 3000; ++user) engine.set("users", user, 1);
-  const auto answer = codec::parse_json(get("/views/users?limit=1000000").body);
-  ASSERT_TRUE(answer) << answer.error().describe();
-  EXPECT_EQ(answer->field("rows")->items.size(), 3000u);
+  const auto response = codec::parse_json(get("/views/users?limit=1000000").body);
+  ASSERT_TRUE(response) << response.error().describe();
+  EXPECT_EQ(response->field("rows")->items.size(), 3000u);
 }
 
 // Property: firings are told with their ids as texts, which a browser does not round, and one with what was sent; records that

@@ -81,7 +81,7 @@ class FakeEngine final : public EngineAccess {
     co_return described;
   }
   Task<Result<std::vector<engine::ObjectStatus>>> objects() override {
-    ++asked_for_objects;
+    ++object_requests;
     std::vector<engine::ObjectStatus> objects;
     for (const auto& [name, users] : views_) {
       engine::ObjectStatus& object = objects.emplace_back();
@@ -94,18 +94,18 @@ class FakeEngine final : public EngineAccess {
   }
   Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override {
     ++rounds;
-    std::vector<Result<engine::ViewRows>> answers;
+    std::vector<Result<engine::ViewRows>> results;
     for (const auto& query : queries) {
       ++reads;
       last_query = query;
       const auto found = views_.find(query.view);
       if (found == views_.end()) {
-        answers.push_back(fail(ErrorCode::kNotFound, "there is no view \"" + query.view + "\""));
+        results.push_back(fail(ErrorCode::kNotFound, "there is no view \"" + query.view + "\""));
       } else {
-        answers.push_back(rows_of(found->second));
+        results.push_back(rows_of(found->second));
       }
     }
-    co_return answers;
+    co_return results;
   }
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override {
     const Deadline deadline = Deadline::at(executor_.now() + within);
@@ -128,7 +128,7 @@ class FakeEngine final : public EngineAccess {
 
   int rounds = 0;
   int reads = 0;
-  int asked_for_objects = 0;
+  int object_requests = 0;
   engine::Engine::ReadQuery last_query;
   int64_t behind = 0;
   std::string failure;

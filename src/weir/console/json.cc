@@ -57,7 +57,7 @@ std::string json_of_row(const std::vector<std::pair<std::string, columnar::Value
 
 std::string_view state_of(const engine::ObjectStatus& object) {
   if (object.job.failure) return "stopped";
-  const bool is_behind = object.job.is_catching_up || object.job.behind_records < 0 || object.job.behind_records >= kBehindMin;
+  const bool is_behind = object.job.is_catching_up || object.job.behind_records < 0 || object.job.behind_records >= kLagMin;
   return object.has_job() && is_behind ? "catching up" : "up to date";
 }
 
@@ -74,7 +74,7 @@ engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings) {
         .text(firing.alert)
         .json(json_of_row(firing.row))
         .text(std::string(name_of(firing.state)));
-    rows.time(firing.appeared).time(firing.due).time(firing.settled).whole(firing.attempts).text_or_null(firing.last_error);
+    rows.time(firing.appeared).time(firing.due).time(firing.settled).integer(firing.attempts).text_or_null(firing.last_error);
     rows.text_or_null(first == nullptr ? "" : first->to).text_or_null(first == nullptr ? "" : first->subject);
   }
   return std::move(rows).take();

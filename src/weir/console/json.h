@@ -12,7 +12,7 @@
 namespace weir::console {
 
 // Below it a reader that keeps up is not called behind: there is always something under way.
-inline constexpr int64_t kBehindMin = 10'000;  // records
+inline constexpr int64_t kLagMin = 10'000;  // records
 
 // "null" for an empty text.
 std::string json_or_null(std::string_view text);

@@ -34,7 +34,7 @@ std::string JsonList::whole() {
   return std::exchange(text_, {});
 }
 
-http::Response list_answer(std::unique_ptr<JsonList> list, size_t items) {
+http::Response list_response(std::unique_ptr<JsonList> list, size_t items) {
   http::Response response{.content_type = "application/json", .fields = {}, .body = {}};
   if (items <= kWholeItemsMax)
     response.body = list->whole();

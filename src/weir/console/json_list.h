@@ -31,6 +31,6 @@ class JsonList : public http::BodySource {
 };
 
 // Whole when it has few items, so that the connection can go on; else as a stream.
-http::Response list_answer(std::unique_ptr<JsonList> list, size_t items);
+http::Response list_response(std::unique_ptr<JsonList> list, size_t items);
 
 }  // namespace weir::console

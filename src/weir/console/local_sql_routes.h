@@ -1,26 +1,26 @@
 // The routes of SQL, served by an engine in this process.
 #pragma once
 
-#include "weir/console/query/query_pages.h"
+#include "weir/console/query/query_routes.h"
 #include "weir/console/sql_routes.h"
-#include "weir/console/view_pages.h"
+#include "weir/console/view_routes.h"
 
 namespace weir::console {
 
 class LocalSqlRoutes final : public SqlRoutes {
  public:
   // Both outlive the routes.
-  LocalSqlRoutes(runtime::Environment& env, EngineAccess& engine) : view_pages_(engine), query_pages_(env, engine) {}
+  LocalSqlRoutes(runtime::Environment& env, EngineAccess& engine) : view_routes_(engine), query_routes_(env, engine) {}
 
   void add_routes(http::Router& router) override {
-    view_pages_.add_routes(router);
-    query_pages_.add_routes(router);
+    view_routes_.add_routes(router);
+    query_routes_.add_routes(router);
   }
-  Task<void> close() override { return query_pages_.close(); }
+  Task<void> close() override { return query_routes_.close(); }
 
  private:
-  ViewPages view_pages_;
-  QueryPages query_pages_;
+  ViewRoutes view_routes_;
+  QueryRoutes query_routes_;
 };
 
 }  // namespace weir::console

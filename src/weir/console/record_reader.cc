@@ -8,7 +8,7 @@ namespace weir::console {
 namespace {
 
 // A record this close behind the last one comes with the next answer anyway.
-constexpr int64_t kSameAnswer = 200;
+constexpr int64_t kSeekThreshold = 200;
 
 client::ConsumerOptions record_reader_options() {
   client::ConsumerOptions options;
@@ -23,9 +23,10 @@ client::Start at_offset(Offset offset) { return {.kind = client::Start::Kind::kO
 
 }  // namespace
 
-runtime::Task<std::map<RecordPlace, std::optional<std::string>>> read_records(client::Cluster& cluster, std::string topic,
-                                                                              std::vector<RecordPlace> places, Duration within) {
-  std::map<RecordPlace, std::optional<std::string>> found;
+runtime::Task<std::map<RecordPosition, std::optional<std::string>>> read_records(client::Cluster& cluster, std::string topic,
+                                                                                 std::vector<RecordPosition> places,
+                                                                                 Duration within) {
+  std::map<RecordPosition, std::optional<std::string>> found;
   std::map<PartitionIndex, std::set<Offset>> wanted;
   for (const auto& [partition, offset] : places) wanted[partition].insert(offset);
 
@@ -42,14 +43,14 @@ runtime::Task<std::map<RecordPlace, std::optional<std::string>>> read_records(cl
     for (const record::Record& record : (*batch)->records) {
       if (!offsets->second.contains(record.offset)) continue;
       const auto value = record.value ? std::optional(std::string(as_text(*record.value))) : std::nullopt;
-      found.emplace(RecordPlace{(*batch)->partition, record.offset}, value);
+      found.emplace(RecordPosition{(*batch)->partition, record.offset}, value);
     }
     const Offset last = (*batch)->records.back().offset;
     offsets->second.erase(offsets->second.begin(), offsets->second.upper_bound(last));
     if (offsets->second.empty()) {
       consumer.unassign(topic, offsets->first);
       wanted.erase(offsets);
-    } else if (offsets->second.begin()->value() > last.value() + kSameAnswer) {
+    } else if (offsets->second.begin()->value() > last.value() + kSeekThreshold) {
       consumer.assign(topic, offsets->first, at_offset(*offsets->second.begin()));
     }
   }

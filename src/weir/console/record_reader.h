@@ -11,10 +11,11 @@
 
 namespace weir::console {
 
-using RecordPlace = std::pair<PartitionIndex, Offset>;
+using RecordPosition = std::pair<PartitionIndex, Offset>;
 
 // The values of those that are still there, as far as they come within `within`. `cluster` outlives the call.
-runtime::Task<std::map<RecordPlace, std::optional<std::string>>> read_records(client::Cluster& cluster, std::string topic,
-                                                                              std::vector<RecordPlace> places, Duration within);
+runtime::Task<std::map<RecordPosition, std::optional<std::string>>> read_records(client::Cluster& cluster, std::string topic,
+                                                                                 std::vector<RecordPosition> places,
+                                                                                 Duration within);
 
 }  // namespace weir::console

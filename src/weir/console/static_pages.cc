@@ -36,7 +36,7 @@ bool names_etag(std::string_view names, std::string_view etag) {
   return false;
 }
 
-std::string_view wanted(const http::Request& request, std::string_view field) {
+std::string_view header_of(const http::Request& request, std::string_view field) {
   const std::string* const value = request.field(field);
   return value == nullptr ? std::string_view() : std::string_view(*value);
 }
@@ -53,35 +53,35 @@ void StaticPages::add_routes(http::Router& router) {
 }
 
 Task<http::Response> StaticPages::front(http::Request request) {
-  const std::string_view accept = wanted(request, "Accept");
+  const std::string_view accept = header_of(request, "Accept");
   const bool is_browser = http::accept_quality(accept, "text/html") > http::accept_quality(accept, "text/plain");
-  if (is_browser && !assets_.empty()) co_return answer(request, kPage);
+  if (is_browser && !assets_.empty()) co_return serve_asset(request, kPage);
   http::Response response = co_await plain_.handle(std::move(request));
   response.fields.push_back({"Vary", "Accept"});
   co_return response;
 }
 
-Task<http::Response> StaticPages::page(http::Request request) { co_return answer(request, kPage); }
-Task<http::Response> StaticPages::file(http::Request request) { co_return answer(request, request.path()); }
+Task<http::Response> StaticPages::page(http::Request request) { co_return serve_asset(request, kPage); }
+Task<http::Response> StaticPages::file(http::Request request) { co_return serve_asset(request, request.path()); }
 
-http::Response StaticPages::answer(const http::Request& request, std::string_view path) const {
+http::Response StaticPages::serve_asset(const http::Request& request, std::string_view path) const {
   const auto found = std::ranges::find(assets_, path, &Asset::path);
   if (found == assets_.end()) return http::json_error(404, fmt::format("there is no {}", path));
   const Asset& asset = *found;
-  const bool is_kept = path.starts_with(kHashed);
+  const bool is_immutable = path.starts_with(kHashed);
   http::Response response{.content_type = std::string(asset.content_type),
                           .fields = {{"ETag", std::string(asset.etag)},
-                                     {"Cache-Control", is_kept ? "public, max-age=31536000, immutable" : "no-cache"},
+                                     {"Cache-Control", is_immutable ? "public, max-age=31536000, immutable" : "no-cache"},
                                      {"Vary", path == kPage ? "Accept, Accept-Encoding" : "Accept-Encoding"},
                                      {"Content-Security-Policy", std::string(kPolicy)},
                                      {"Referrer-Policy", "no-referrer"},
                                      {"Cross-Origin-Resource-Policy", "same-origin"}},
                           .body = {}};
-  if (names_etag(wanted(request, "If-None-Match"), asset.etag)) {
+  if (names_etag(header_of(request, "If-None-Match"), asset.etag)) {
     response.status = 304;
     return response;
   }
-  const std::string_view encodings = wanted(request, "Accept-Encoding");
+  const std::string_view encodings = header_of(request, "Accept-Encoding");
   std::string_view bytes = asset.bytes;
   std::string_view encoding;
   if (!asset.brotli.empty() && http::accept_quality(encodings, "br") > 0) {

@@ -21,7 +21,7 @@ class StaticPages {
   runtime::Task<http::Response> front(http::Request request);
   runtime::Task<http::Response> page(http::Request request);
   runtime::Task<http::Response> file(http::Request request);
-  http::Response answer(const http::Request& request, std::string_view path) const;
+  http::Response serve_asset(const http::Request& request, std::string_view path) const;
 
   std::span<const Asset> assets_;
   http::Handler& plain_;

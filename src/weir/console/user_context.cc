@@ -8,7 +8,7 @@ UserContext::UserContext(const SharedServices& services, auth::Caller caller)
     : backends_(services.backends.backends_for(caller)),
       cluster_(services.environment, backends_.client),
       node_pages_(services.plain, {services.access_control, caller}),
-      console_(services.environment, cluster_, *backends_.engine, *backends_.sql, services.watch,
+      console_(services.environment, cluster_, *backends_.engine, *backends_.sql, services.sampler,
                {services.access_control, std::move(caller)}),
       intake_(cluster_),
       router_(http::CsrfGuard(services.names), &node_pages_) {
@@ -24,11 +24,11 @@ Task<void> UserContext::close() {
 }
 
 Task<http::Response> UserContext::NodePages::handle(http::Request request) {
-  if (visitor.sees_node()) co_return co_await pages.handle(std::move(request));
+  if (user.can_describe_cluster()) co_return co_await pages.handle(std::move(request));
   co_return http::json_error(
       403,
       fmt::format("permission denied: {} requires DESCRIBE on the cluster; grant it with: weir acl allow {} describe cluster",
-                  request.path(), visitor.who.who.name));
+                  request.path(), user.caller.who.name));
 }
 
 }  // namespace weir::console

@@ -45,7 +45,7 @@ struct SharedServices {
   runtime::Environment& environment;
   const auth::AccessControl& access_control;
   UserBackendFactory& backends;
-  NodeWatch& watch;
+  NodeSampler& sampler;
   http::Handler& plain;  // the node's status pages
   HostNames names;
 };
@@ -62,10 +62,10 @@ class UserContext final : public http::Handler {
  private:
   // The status pages describe the whole node, so they require DESCRIBE on the cluster.
   struct NodePages final : http::Handler {
-    NodePages(http::Handler& pages, Visitor visitor) : pages(pages), visitor(std::move(visitor)) {}
+    NodePages(http::Handler& pages, ConsoleUser user) : pages(pages), user(std::move(user)) {}
     Task<http::Response> handle(http::Request request) override;
     http::Handler& pages;
-    Visitor visitor;
+    ConsoleUser user;
   };
 
   UserBackends backends_;

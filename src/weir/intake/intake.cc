@@ -7,9 +7,9 @@
 #include "weir/client/produce.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
+#include "weir/intake/delivery_tracker.h"
 #include "weir/intake/record_splitter.h"
 #include "weir/intake/record_text.h"
-#include "weir/intake/tally.h"
 
 namespace weir::intake {
 
@@ -61,28 +61,28 @@ Result<RecordRules> rules_of(const http::Request& request) {
 }
 
 // One request under way.
-struct Storing {
+struct IngestRequest {
   client::Producer& producer;
   runtime::Executor& executor;
   std::string topic;
   RecordRules rules;
   RecordSplitter splitter;
-  Tally tally;
+  DeliveryTracker deliveries;
 
   // Sends every whole record that has come. False when nothing more is to be taken.
   Task<bool> send_all() {
     for (;;) {
       const Result<std::optional<std::string_view>> text = splitter.next();
-      if (!text) tally.refuse_next(text.error(), splitter.line());
-      if (tally.has_failed()) co_return false;
+      if (!text) deliveries.reject_next(text.error(), splitter.line());
+      if (deliveries.has_failed()) co_return false;
       if (!*text) co_return true;
       const Result<ReadRecord> record = read_record(**text, rules);
       if (!record) {
-        tally.refuse_next(record.error(), splitter.line());
+        deliveries.reject_next(record.error(), splitter.line());
         co_return false;
       }
       co_await send(*record);
-      while (tally.count_under_way() >= Intake::kUnderWayMax) co_await tally.settle_one(executor);
+      while (deliveries.in_flight_count() >= Intake::kInFlightMax) co_await deliveries.await_oldest(executor);
     }
   }
 
@@ -101,9 +101,9 @@ struct Storing {
     if (record.value) out.value = as_bytes(*record.value);
     Result<client::Delivery> delivery = co_await producer.send(out, {Deadline::at(executor.now() + kSendTimeout), {}});
     if (delivery)
-      tally.under_way(std::move(*delivery));
+      deliveries.add_in_flight(std::move(*delivery));
     else
-      tally.refuse_next(delivery.error());
+      deliveries.reject_next(delivery.error());
   }
 };
 
@@ -140,9 +140,9 @@ Task<Result<void>> Intake::find_topic(std::string name) {
                    fmt::format("\"{}\" is no name for a topic: it has 1 to 249 letters, digits, \".\", \"_\" and \"-\"", name));
   }
   if (known.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return fail(known.error());
-  const auto made = co_await client::auto_create_topic(cluster_, name, patience);
-  if (made) co_return Result<void>();
-  if (made.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return fail(made.error());
+  const auto created = co_await client::auto_create_topic(cluster_, name, patience);
+  if (created) co_return Result<void>();
+  if (created.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return fail(created.error());
   co_return fail(
       ErrorCode::kUnknownTopicOrPartition,
       fmt::format("there is no topic \"{}\", and auto.create.topics.enable does not let it be made by naming it", name));
@@ -157,31 +157,31 @@ Task<http::Response> Intake::store(http::Request request) {
 
   runtime::Executor& executor = cluster_.environment().executor;
   const ProducerPtr producer = producer_;
-  Storing storing{.producer = *producer,
-                  .executor = executor,
-                  .topic = topic,
-                  .rules = *rules,
-                  .splitter = RecordSplitter(!is_in_lines(request)),
-                  .tally = Tally(topic)};
-  for (bool goes_on = true, is_over = false; goes_on && !is_over;) {
+  IngestRequest ingest{.producer = *producer,
+                       .executor = executor,
+                       .topic = topic,
+                       .rules = *rules,
+                       .splitter = RecordSplitter(!is_in_lines(request)),
+                       .deliveries = DeliveryTracker(topic)};
+  for (bool continues = true, is_over = false; continues && !is_over;) {
     const Result<std::string> piece = co_await http::next_piece(request);
     is_over = piece && piece->empty();
     if (!piece)
-      storing.tally.refuse_next(piece.error());
+      ingest.deliveries.reject_next(piece.error());
     else if (is_over)
-      storing.splitter.end();
+      ingest.splitter.end();
     else
-      storing.splitter.add(*piece);
-    goes_on = co_await storing.send_all();
+      ingest.splitter.add(*piece);
+    continues = co_await ingest.send_all();
     co_await runtime::yield(executor);
   }
-  if (storing.splitter.is_blank() && !storing.tally.has_failed()) {
+  if (ingest.splitter.is_blank() && !ingest.deliveries.has_failed()) {
     co_return http::json_error(400, "the body is empty: send a JSON value, an array of them, or one on each line");
   }
-  while (storing.tally.count_under_way() > 0) co_await storing.tally.settle_one(executor);
+  while (ingest.deliveries.in_flight_count() > 0) co_await ingest.deliveries.await_oldest(executor);
   // Who may write nowhere gets no producer id, which ends the producer; he may be allowed to write later.
-  if (storing.tally.failure() == ErrorCode::kClusterAuthorizationFailed) replace(producer);
-  co_return storing.tally.answer();
+  if (ingest.deliveries.failure() == ErrorCode::kClusterAuthorizationFailed) replace(producer);
+  co_return ingest.deliveries.response();
 }
 
 }  // namespace weir::intake

@@ -19,7 +19,7 @@ namespace weir::intake {
 
 class Intake {
  public:
-  static constexpr size_t kUnderWayMax = 10'000;
+  static constexpr size_t kInFlightMax = 10'000;
   static constexpr uint64_t kBodyBytesMax = 64ull << 30;
 
   explicit Intake(client::Cluster& cluster);

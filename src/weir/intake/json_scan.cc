@@ -13,23 +13,23 @@ bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_hex_digit(char c) { return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F'); }
 
 // Walks over one value. Every function returns false once something is wrong; `wanted` then says what should have been at `at`.
-class JsonWalk {
+class JsonScanner {
  public:
-  JsonWalk(std::string_view text, std::vector<RawMember>* members) : text_(text), members_(members) {}
+  JsonScanner(std::string_view text, std::vector<RawMember>* members) : text_(text), members_(members) {}
 
   Result<void> walk() {
     if (value(0) && at_ == text_.size()) return {};
-    if (wanted_.empty()) wanted_ = "the end";
+    if (expected_.empty()) expected_ = "the end";
     const std::string found = at_ >= text_.size() ? "it ends" : fmt::format("there is {}", codec::json_string(shown()));
-    return fail(ErrorCode::kInvalidArgument, fmt::format("expected {} at byte {}, where {}", wanted_, at_ + 1, found));
+    return fail(ErrorCode::kInvalidArgument, fmt::format("expected {} at byte {}, where {}", expected_, at_ + 1, found));
   }
 
   // After a walk that failed: what is there is the beginning of a value.
-  bool is_cut_off() const { return at_ >= text_.size(); }
+  bool is_truncated() const { return at_ >= text_.size(); }
 
  private:
   bool value(int depth) {
-    if (depth > kDepthMax) return wants("less than 200 levels of brackets");
+    if (depth > kDepthMax) return expected("less than 200 levels of brackets");
     switch (here()) {
       case '{': return object(depth);
       case '[': return array(depth);
@@ -47,18 +47,18 @@ class JsonWalk {
     if (take('}')) return true;
     for (;;) {
       const size_t name_at = at_;
-      if (here() != '"') return wants("a name in quotes");
+      if (here() != '"') return expected("a name in quotes");
       if (!string()) return false;
       const std::string_view name = text_.substr(name_at, at_ - name_at);
       skip_space();
-      if (!take(':')) return wants("\":\"");
+      if (!take(':')) return expected("\":\"");
       skip_space();
       const size_t value_at = at_;
       if (!value(depth + 1)) return false;
       if (depth == 0 && members_ != nullptr) members_->push_back({name, text_.substr(value_at, at_ - value_at)});
       skip_space();
       if (take('}')) return true;
-      if (!take(',')) return wants("\",\" or \"}\"");
+      if (!take(',')) return expected("\",\" or \"}\"");
       skip_space();
     }
   }
@@ -71,7 +71,7 @@ class JsonWalk {
       if (!value(depth + 1)) return false;
       skip_space();
       if (take(']')) return true;
-      if (!take(',')) return wants("\",\" or \"]\"");
+      if (!take(',')) return expected("\",\" or \"]\"");
       skip_space();
     }
   }
@@ -84,32 +84,32 @@ class JsonWalk {
       if (c == '\\') {
         if (!escape()) return false;
       } else if (static_cast<uint8_t>(c) < 0x20) {
-        return wants("no control character in a text");
+        return expected("no control character in a text");
       } else {
         const size_t bytes = http::utf8_bytes(text_.substr(at_));
-        if (bytes == 0) return wants("UTF-8");
+        if (bytes == 0) return expected("UTF-8");
         at_ += bytes;
       }
     }
-    return wants("a closing quote");
+    return expected("a closing quote");
   }
 
   bool escape() {
     ++at_;
     if (here() != 'u') {
-      if (at_ >= text_.size() || !std::string_view("\"\\/bfnrt").contains(here())) return wants("an escape that JSON has");
+      if (at_ >= text_.size() || !std::string_view("\"\\/bfnrt").contains(here())) return expected("an escape that JSON has");
       ++at_;
       return true;
     }
     ++at_;
     const int unit = four_digits();
-    if (unit < 0) return wants("four hexadecimal digits");
+    if (unit < 0) return expected("four hexadecimal digits");
     if (unit < 0xd800 || unit > 0xdfff) return true;
     if (unit < 0xdc00 && take('\\') && take('u')) {
       const int second = four_digits();
       if (second >= 0xdc00 && second <= 0xdfff) return true;
     }
-    return wants("both halves of a character above \\uffff");
+    return expected("both halves of a character above \\uffff");
   }
 
   // -1 when they are not there.
@@ -126,12 +126,12 @@ class JsonWalk {
   bool number() {
     const size_t begin = at_;
     take('-');
-    if (!take('0') && !digits()) return at_ == begin ? wants("a value") : wants("a digit");
-    if (take('.') && !digits()) return wants("a digit");
+    if (!take('0') && !digits()) return at_ == begin ? expected("a value") : expected("a digit");
+    if (take('.') && !digits()) return expected("a digit");
     if (here() != 'e' && here() != 'E') return true;
     ++at_;
     if (!take('+')) take('-');
-    return digits() || wants("a digit");
+    return digits() || expected("a digit");
   }
 
   bool digits() {
@@ -141,7 +141,7 @@ class JsonWalk {
   }
 
   bool word(std::string_view word) {
-    if (!text_.substr(at_).starts_with(word)) return wants("a value");
+    if (!text_.substr(at_).starts_with(word)) return expected("a value");
     at_ += word.size();
     return true;
   }
@@ -155,8 +155,8 @@ class JsonWalk {
   void skip_space() {
     while (at_ < text_.size() && std::string_view(" \t\r\n").contains(text_[at_])) ++at_;
   }
-  bool wants(std::string_view what) {
-    wanted_ = what;
+  bool expected(std::string_view what) {
+    expected_ = what;
     return false;
   }
   // What stands there, for the person that sent it; never half a character.
@@ -174,16 +174,16 @@ class JsonWalk {
   std::string_view text_;
   std::vector<RawMember>* members_;
   size_t at_ = 0;
-  std::string_view wanted_;
+  std::string_view expected_;
 };
 
 }  // namespace
 
-Result<void> check_json(std::string_view text, std::vector<RawMember>* members) { return JsonWalk(text, members).walk(); }
+Result<void> check_json(std::string_view text, std::vector<RawMember>* members) { return JsonScanner(text, members).walk(); }
 
-bool is_beginning_of_json(std::string_view text) {
-  JsonWalk walk(text, nullptr);
-  return walk.walk() || walk.is_cut_off();
+bool is_json_prefix(std::string_view text) {
+  JsonScanner walk(text, nullptr);
+  return walk.walk() || walk.is_truncated();
 }
 
 std::string text_of_string(std::string_view raw) {

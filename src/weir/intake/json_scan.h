@@ -24,7 +24,7 @@ struct RawMember {
 Result<void> check_json(std::string_view text, std::vector<RawMember>* members = nullptr);
 
 // Whether it may become one with more behind it.
-bool is_beginning_of_json(std::string_view text);
+bool is_json_prefix(std::string_view text);
 
 // What a JSON string says, which passed check_json and has its quotes.
 std::string text_of_string(std::string_view raw);

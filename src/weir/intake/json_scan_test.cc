@@ -11,7 +11,7 @@ namespace {
 
 using testing::HasSubstr;
 
-std::string why_not(std::string_view text) {
+std::string error_of(std::string_view text) {
   const Result<void> checked = check_json(text);
   return checked ? "" : checked.error().message();
 }
@@ -21,12 +21,12 @@ std::string why_not(std::string_view text) {
 TEST(JsonScan, tells_what_was_expected) {
   for (const char* good : {"1", "-0.5e+3", "\"a\\u00e9\\n\"", "{}", "[]", "{\"a\":[1,{\"b\":null}],\"a\":true}", "[ 1 , 2 ]",
                            "\"\\ud83e\\udd8a\""}) {
-    EXPECT_EQ(why_not(good), "") << good;
+    EXPECT_EQ(error_of(good), "") << good;
   }
-  EXPECT_EQ(why_not("{\"a\" 1}"), "expected \":\" at byte 6, where there is \"1}\"");
-  EXPECT_THAT(why_not("{\"a\":}"), HasSubstr("expected a value at byte 6"));
-  EXPECT_THAT(why_not("{\"a\":1"), HasSubstr("expected \",\" or \"}\" at byte 7, where it ends"));
-  EXPECT_THAT(why_not("[1,]"), HasSubstr("expected a value at byte 4"));
+  EXPECT_EQ(error_of("{\"a\" 1}"), "expected \":\" at byte 6, where there is \"1}\"");
+  EXPECT_THAT(error_of("{\"a\":}"), HasSubstr("expected a value at byte 6"));
+  EXPECT_THAT(error_of("{\"a\":1"), HasSubstr("expected \",\" or \"}\" at byte 7, where it ends"));
+  EXPECT_THAT(error_of("[1,]"), HasSubstr("expected a value at byte 4"));
   for (const char* bad : {"",
                           "01",
                           "1.",
@@ -48,9 +48,9 @@ TEST(JsonScan, tells_what_was_expected) {
                           "NaN",
                           "{\"a\":1,}",
                           "\xef\xbb\xbf{}"}) {
-    EXPECT_NE(why_not(bad), "") << bad;
+    EXPECT_NE(error_of(bad), "") << bad;
   }
-  EXPECT_THAT(why_not(std::string(300, '[') + std::string(300, ']')), HasSubstr("200 levels"));
+  EXPECT_THAT(error_of(std::string(300, '[') + std::string(300, ']')), HasSubstr("200 levels"));
 }
 
 // Property: it agrees with the parser that this project uses elsewhere on whatever comes out when good text is damaged.

@@ -25,11 +25,11 @@ void RecordSplitter::skip_space() {
 }
 
 // A byte order mark is no value. Nothing is returned before it is known whether there is one.
-Result<bool> RecordSplitter::pass_mark() {
+Result<bool> RecordSplitter::skip_byte_order_mark() {
   constexpr size_t kMarkBytesMax = 4;
-  if (is_mark_passed_) return true;
+  if (is_mark_skipped_) return true;
   if (buffer_.size() < kMarkBytesMax && !is_ended_) return false;
-  is_mark_passed_ = true;
+  is_mark_skipped_ = true;
   const Result<std::string_view> text = text_of_first_piece(buffer_);
   if (!text) return fail(ErrorCode::kInvalidArgument, text.error().message());
   at_ = scan_ = buffer_.size() - text->size();
@@ -37,28 +37,28 @@ Result<bool> RecordSplitter::pass_mark() {
 }
 
 Result<bool> RecordSplitter::reach_value() {
-  WEIR_TRY(const bool is_passed, pass_mark());
+  WEIR_TRY(const bool is_passed, skip_byte_order_mark());
   if (!is_passed) return false;
   if (scan_ > at_) return true;  // within one
   line_ += std::exchange(lines_in_value_, 0);
   for (;;) {
     skip_space();
     if (at_ == buffer_.size()) {
-      const bool is_whole = place_ == Place::kStart || place_ == Place::kValues || place_ == Place::kBehindArray;
+      const bool is_whole = state_ == State::kStart || state_ == State::kValues || state_ == State::kAfterArray;
       if (is_ended_ && !is_whole) return fail(ErrorCode::kInvalidArgument, "the array has no end: expected \"]\"");
       return false;
     }
     const char c = buffer_[at_];
-    if (place_ == Place::kStart) {
-      place_ = c == '[' ? Place::kFirstItem : Place::kValues;
+    if (state_ == State::kStart) {
+      state_ = c == '[' ? State::kFirstItem : State::kValues;
       if (c != '[') return true;
-    } else if (place_ == Place::kFirstItem) {
+    } else if (state_ == State::kFirstItem) {
       if (c != ']') return true;
-      place_ = Place::kBehindArray;
-    } else if (place_ == Place::kBehindItem) {
+      state_ = State::kAfterArray;
+    } else if (state_ == State::kAfterItem) {
       if (c != ',' && c != ']') return fail(ErrorCode::kInvalidArgument, "expected \",\" or \"]\" behind an item of the array");
-      place_ = c == ',' ? Place::kItem : Place::kBehindArray;
-    } else if (place_ == Place::kBehindArray) {
+      state_ = c == ',' ? State::kItem : State::kAfterArray;
+    } else if (state_ == State::kAfterArray) {
       return fail(ErrorCode::kInvalidArgument, "expected nothing behind the array");
     } else {
       return true;
@@ -70,16 +70,16 @@ Result<bool> RecordSplitter::reach_value() {
 bool RecordSplitter::reach_end_of_value() {
   for (; scan_ < buffer_.size(); ++scan_) {
     const char c = buffer_[scan_];
-    if (in_text_) {
+    if (in_string_) {
       if (is_escaped_)
         is_escaped_ = false;
       else if (c == '\\')
         is_escaped_ = true;
       else if (c == '"')
-        in_text_ = false;
-      if (!in_text_ && depth_ == 0) return ++scan_, true;
+        in_string_ = false;
+      if (!in_string_ && depth_ == 0) return ++scan_, true;
     } else if (c == '"') {
-      in_text_ = true;
+      in_string_ = true;
     } else if (c == '{' || c == '[') {
       ++depth_;
     } else if (c == '}' || c == ']') {
@@ -94,7 +94,7 @@ bool RecordSplitter::reach_end_of_value() {
     }
     if (c == '\n') ++lines_in_value_;
   }
-  return is_ended_ && depth_ == 0 && !in_text_;
+  return is_ended_ && depth_ == 0 && !in_string_;
 }
 
 Result<std::optional<std::string_view>> RecordSplitter::next() {
@@ -104,14 +104,14 @@ Result<std::optional<std::string_view>> RecordSplitter::next() {
   const std::string_view value = std::string_view(buffer_).substr(at_, scan_ - at_);
   if (!is_whole && value.size() <= record_bytes_max_ && !is_ended_) return std::nullopt;
   // A bracket or quote that is missing takes in all that follows: say where it went wrong, not where it ended.
-  if (!is_whole && (is_ended_ || !is_beginning_of_json(value))) WEIR_CHECK(check_json(value));
+  if (!is_whole && (is_ended_ || !is_json_prefix(value))) WEIR_CHECK(check_json(value));
   if (value.size() > record_bytes_max_) {
     return fail(ErrorCode::kMessageTooLarge, fmt::format("it has more than {} bytes", record_bytes_max_));
   }
   at_ = scan_;
   depth_ = 0;
-  in_text_ = is_escaped_ = false;
-  if (place_ != Place::kValues) place_ = Place::kBehindItem;
+  in_string_ = is_escaped_ = false;
+  if (state_ != State::kValues) state_ = State::kAfterItem;
   return value;
 }
 

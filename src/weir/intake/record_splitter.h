@@ -21,7 +21,7 @@ class RecordSplitter {
   static constexpr size_t kRecordBytesMax = 16 << 20;
 
   explicit RecordSplitter(bool splits_arrays, size_t record_bytes_max = kRecordBytesMax)
-      : record_bytes_max_(record_bytes_max), place_(splits_arrays ? Place::kStart : Place::kValues) {}
+      : record_bytes_max_(record_bytes_max), state_(splits_arrays ? State::kStart : State::kValues) {}
 
   void add(std::string_view piece);
   void end() { is_ended_ = true; }
@@ -29,13 +29,13 @@ class RecordSplitter {
   // kInvalidArgument, kMessageTooLarge.
   Result<std::optional<std::string_view>> next();
   // Nothing but space has come, where an array or a value was expected.
-  bool is_blank() const { return place_ == Place::kStart; }
+  bool is_blank() const { return state_ == State::kStart; }
   // Of the record that next() looked at last, or stopped in: 1 is the first.
   size_t line() const { return line_; }
 
  private:
-  enum class Place : uint8_t { kStart, kValues, kFirstItem, kItem, kBehindItem, kBehindArray };
-  Result<bool> pass_mark();
+  enum class State : uint8_t { kStart, kValues, kFirstItem, kItem, kAfterItem, kAfterArray };
+  Result<bool> skip_byte_order_mark();
   void skip_space();
   // Takes what lies between values. False when no value can begin here yet.
   Result<bool> reach_value();
@@ -47,10 +47,10 @@ class RecordSplitter {
   size_t at_ = 0;    // of what has not been returned yet
   size_t scan_ = 0;  // how far the value at at_ has been looked at
   int depth_ = 0;    // of brackets, there
-  bool in_text_ = false;
+  bool in_string_ = false;
   bool is_escaped_ = false;
-  Place place_;
-  bool is_mark_passed_ = false;
+  State state_;
+  bool is_mark_skipped_ = false;
   bool is_ended_ = false;
   size_t line_ = 1;
   size_t lines_in_value_ = 0;

@@ -17,7 +17,7 @@ std::optional<std::string> plain_text(std::string_view raw) {
   return raw.starts_with('"') ? text_of_string(raw) : std::string(raw);
 }
 
-Result<int64_t> whole_number(std::string_view name, std::string_view raw, int64_t most) {
+Result<int64_t> parse_integer(std::string_view name, std::string_view raw, int64_t most) {
   int64_t value = -1;
   const auto [end, error] = std::from_chars(raw.data(), raw.data() + raw.size(), value);
   if (error != std::errc() || end != raw.data() + raw.size() || value < 0 || value > most) {
@@ -53,11 +53,11 @@ Result<ReadRecord> read_envelope(std::string_view text, const std::vector<RawMem
       WEIR_CHECK(read_headers(member.value, record));
     } else if (name == "partition") {
       if (member.value == "null") continue;
-      WEIR_TRY(const int64_t partition, whole_number(name, member.value, INT32_MAX));
+      WEIR_TRY(const int64_t partition, parse_integer(name, member.value, INT32_MAX));
       record.partition = PartitionIndex(static_cast<int32_t>(partition));
     } else if (name == "timestamp") {
       if (member.value == "null") continue;
-      WEIR_TRY(const int64_t timestamp, whole_number(name, member.value, INT64_MAX));
+      WEIR_TRY(const int64_t timestamp, parse_integer(name, member.value, INT64_MAX));
       record.timestamp = TimestampMs(timestamp);
     } else {
       return fail(ErrorCode::kInvalidArgument,

@@ -63,7 +63,7 @@ std::string argument(const std::vector<Token>& tokens, size_t at, std::string_vi
 
 }  // namespace
 
-std::string sent_by(std::string_view statement) {
+std::string notification_summary(std::string_view statement) {
   const std::vector<Token> tokens = tokens_of(statement);
   std::string said;
   bool is_notified = false;

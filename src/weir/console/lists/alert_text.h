@@ -8,6 +8,6 @@ namespace weir::console {
 
 // "email to shopper-{{user_id}}@shop.example, webhook to hooks.example": of a URL its host only, since the rest may be a
 // password. Empty when the alert is only listed.
-std::string sent_by(std::string_view statement);
+std::string notification_summary(std::string_view statement);
 
 }  // namespace weir::console

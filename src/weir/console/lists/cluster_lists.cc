@@ -19,7 +19,7 @@ using client::TopicPtr;
 
 namespace {
 
-constexpr Duration kClusterPatience = 10s;
+constexpr Duration kClusterTimeout = 10s;
 constexpr Duration kRetentionAge = 30s;
 constexpr size_t kEndsMax = 300;  // 10 minutes of looking
 
@@ -40,7 +40,7 @@ bool is_deleted_by_age(const protocol::DescribeConfigsResponse::DescribeConfigsR
 }  // namespace
 
 client::Patience ClusterLists::patience() const {
-  return {Deadline::at(cluster_.environment().executor.now() + kClusterPatience), {}};
+  return {Deadline::at(cluster_.environment().executor.now() + kClusterTimeout), {}};
 }
 
 // One question to each leader about all that it leads.
@@ -61,8 +61,8 @@ Task<Result<ClusterLists::Offsets>> ClusterLists::offsets(const std::vector<Topi
   for (auto& [leader, request] : requests) {
     request.replica_id = kNoBroker;
     WEIR_CO_TRY(const client::ConnectionPtr broker, co_await cluster_.broker(leader, rpc::Lane::kQuick, patience()));
-    WEIR_CO_TRY(const protocol::ListOffsetsResponse answer, co_await broker->call(std::move(request), patience()));
-    for (const auto& topic : answer.topics) {
+    WEIR_CO_TRY(const protocol::ListOffsetsResponse response, co_await broker->call(std::move(request), patience()));
+    for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
         if (partition.error_code == ErrorCode::kNone) found[{topic.name, partition.partition_index}] = partition.offset;
       }
@@ -80,8 +80,8 @@ Task<Result<std::map<std::string, int64_t>>> ClusterLists::sizes() {
                 co_await cluster_.connection(broker.endpoint, rpc::Lane::kQuick, patience()));
     protocol::DescribeLogDirsRequest request;
     request.topics.reset();
-    WEIR_CO_TRY(const protocol::DescribeLogDirsResponse answer, co_await connection->call(std::move(request), patience()));
-    for (const auto& dir : answer.results) {
+    WEIR_CO_TRY(const protocol::DescribeLogDirsResponse response, co_await connection->call(std::move(request), patience()));
+    for (const auto& dir : response.results) {
       for (const auto& topic : dir.topics) {
         for (const auto& partition : topic.partitions) {
           int64_t& bytes = largest[{topic.name, partition.partition_index}];
@@ -95,34 +95,35 @@ Task<Result<std::map<std::string, int64_t>>> ClusterLists::sizes() {
   co_return by_topic;
 }
 
-Task<void> ClusterLists::learn_retention(const std::vector<TopicPtr>* topics) {
+Task<void> ClusterLists::refresh_retention(const std::vector<TopicPtr>* topics) {
   const MonoTime now = cluster_.environment().executor.now();
   protocol::DescribeConfigsRequest request;
   for (const TopicPtr& topic : *topics) {
-    const auto known = known_.find(topic->name);
-    if (known != known_.end() && known->second.configured != MonoTime() && now - known->second.configured < kRetentionAge)
+    const auto known = topic_states_.find(topic->name);
+    if (known != topic_states_.end() && known->second.config_read_at != MonoTime() &&
+        now - known->second.config_read_at < kRetentionAge)
       continue;
     request.resources.push_back({.resource_type = static_cast<int8_t>(client::ResourceType::kTopic),
                                  .resource_name = topic->name,
                                  .configuration_keys = std::vector<std::string>{"retention.ms", "cleanup.policy"}});
   }
   if (request.resources.empty()) co_return;
-  const auto answer = co_await cluster_.call_any(std::move(request), patience());
-  if (!answer) co_return;  // as it was
-  for (const auto& topic : answer->results) {
-    Known& known = known_[topic.resource_name];
+  const auto response = co_await cluster_.call_any(std::move(request), patience());
+  if (!response) co_return;  // as it was
+  for (const auto& topic : response->results) {
+    TopicState& known = topic_states_[topic.resource_name];
     if (topic.error_code != ErrorCode::kNone)
-      known.keeps_ms.reset();
+      known.retention_ms.reset();
     else
-      known.keeps_ms = is_deleted_by_age(topic) ? config_number(topic, "retention.ms", -1) : -1;
-    known.configured = now;
+      known.retention_ms = is_deleted_by_age(topic) ? config_number(topic, "retention.ms", -1) : -1;
+    known.config_read_at = now;
   }
 }
 
 // Records a second since the last look; below 0 at the first one.
-double ClusterLists::rate_of(Known& known, int64_t written) const {
+double ClusterLists::rate_of(TopicState& known, int64_t written) const {
   const MonoTime now = cluster_.environment().executor.now();
-  const double seconds = std::chrono::duration<double>(now - std::exchange(known.looked, now)).count();
+  const double seconds = std::chrono::duration<double>(now - std::exchange(known.sampled_at, now)).count();
   const int64_t before = std::exchange(known.written, written);
   if (before < 0 || seconds <= 0) return -1;
   return std::round(static_cast<double>(std::max<int64_t>(written - before, 0)) / seconds * 10) / 10;
@@ -134,7 +135,7 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
   WEIR_CO_TRY(const Offsets begins, co_await offsets(&topics, client::kEarliest));
   WEIR_CO_TRY(const Offsets ends, co_await offsets(&topics, client::kLatest));
   WEIR_CO_TRY(const auto bytes, co_await sizes());
-  co_await learn_retention(&topics);
+  co_await refresh_retention(&topics);
 
   ListRows rows({"name", "partitions", "records", "bytes", "rate", "keeps"});
   std::set<std::string> names;
@@ -149,27 +150,27 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
       written += end->second.value();
       records += end->second.value() - begin->second.value();
     }
-    Known& known = known_[topic->name];
+    TopicState& known = topic_states_[topic->name];
     const double rate = rate_of(known, written);
     const auto size = bytes.find(topic->name);
     rows.text(topic->name)
-        .whole(static_cast<int64_t>(topic->partitions.size()))
-        .whole(records)
-        .whole_or_null(size == bytes.end() ? (bytes.empty() ? -1 : 0) : size->second);
+        .integer(static_cast<int64_t>(topic->partitions.size()))
+        .integer(records)
+        .integer_or_null(size == bytes.end() ? (bytes.empty() ? -1 : 0) : size->second);
     if (rate < 0)
-      rows.whole_or_null(-1);
+      rows.integer_or_null(-1);
     else
       rows.real(rate);
-    if (known.keeps_ms)
-      rows.whole(*known.keeps_ms);
+    if (known.retention_ms)
+      rows.integer(*known.retention_ms);
     else
-      rows.whole_or_null(-1);
+      rows.integer_or_null(-1);
   }
-  std::erase_if(known_, [&](const auto& topic) { return !names.contains(topic.first); });
+  std::erase_if(topic_states_, [&](const auto& topic) { return !names.contains(topic.first); });
   co_return std::move(rows).take();
 }
 
-void ClusterLists::note_ends(const Offsets& ends) {
+void ClusterLists::record_end_offsets(const Offsets& ends) {
   const TimestampMs now = cluster_.environment().clock.wall_ms();
   std::erase_if(ends_, [&](const auto& partition) { return !ends.contains(partition.first); });
   for (const auto& [partition, end] : ends) {
@@ -180,7 +181,7 @@ void ClusterLists::note_ends(const Offsets& ends) {
 }
 
 // How long ago the first record that is not read yet was written, as far as it was watched; -1: longer.
-int64_t ClusterLists::behind_ms(const PartitionKey& partition, Offset committed) const {
+int64_t ClusterLists::lag_ms(const PartitionKey& partition, Offset committed) const {
   const auto seen = ends_.find(partition);
   if (seen == ends_.end() || seen->second.back().second <= committed) return 0;
   if (seen->second.front().second > committed) return -1;
@@ -203,7 +204,7 @@ Task<Result<engine::ViewRows>> ClusterLists::groups() {
   WEIR_CO_TRY(const std::vector<TopicPtr> topics,
               co_await cluster_.refresh({topic_names.begin(), topic_names.end()}, patience()));
   WEIR_CO_TRY(const Offsets ends, co_await offsets(&topics, client::kLatest));
-  note_ends(ends);
+  record_end_offsets(ends);
 
   ListRows rows({"name", "state", "members", "lag", "behind"});
   for (const client::ListedGroup& group : groups) {
@@ -214,13 +215,13 @@ Task<Result<engine::ViewRows>> ClusterLists::groups() {
       const auto end = ends.find(partition);
       if (end == ends.end()) continue;
       lag += std::max<int64_t>(end->second.value() - position.offset.value(), 0);
-      const int64_t here = behind_ms(partition, position.offset);
+      const int64_t here = lag_ms(partition, position.offset);
       behind = here < 0 || behind < 0 ? -1 : std::max(behind, here);
     }
     rows.text(group.name)
         .text(described ? described->state : group.state)
-        .whole(described ? static_cast<int64_t>(described->members.size()) : 0);
-    rows.whole(lag).whole_or_null(behind);
+        .integer(described ? static_cast<int64_t>(described->members.size()) : 0);
+    rows.integer(lag).integer_or_null(behind);
   }
   co_return std::move(rows).take();
 }

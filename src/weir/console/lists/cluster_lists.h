@@ -34,11 +34,11 @@ class ClusterLists {
  private:
   using Offsets = std::map<client::PartitionKey, Offset>;
   // What is asked for seldom, or told by comparing.
-  struct Known {
-    std::optional<int64_t> keeps_ms = -1;  // none: who asks may not know
-    int64_t written = -1;                  // offsets of all partitions, when it was looked at last
-    MonoTime looked;
-    MonoTime configured;
+  struct TopicState {
+    std::optional<int64_t> retention_ms = -1;  // none: who asks may not know
+    int64_t written = -1;                      // offsets of all partitions, when it was looked at last
+    MonoTime sampled_at;
+    MonoTime config_read_at;
   };
   // When a partition ended where.
   using Ends = std::deque<std::pair<TimestampMs, Offset>>;
@@ -46,13 +46,13 @@ class ClusterLists {
   client::Patience patience() const;
   Task<Result<Offsets>> offsets(const std::vector<client::TopicPtr>* topics, int64_t mark);
   Task<Result<std::map<std::string, int64_t>>> sizes();
-  Task<void> learn_retention(const std::vector<client::TopicPtr>* topics);
-  double rate_of(Known& known, int64_t written) const;
-  void note_ends(const Offsets& ends);
-  int64_t behind_ms(const client::PartitionKey& partition, Offset committed) const;
+  Task<void> refresh_retention(const std::vector<client::TopicPtr>* topics);
+  double rate_of(TopicState& known, int64_t written) const;
+  void record_end_offsets(const Offsets& ends);
+  int64_t lag_ms(const client::PartitionKey& partition, Offset committed) const;
 
   client::Cluster& cluster_;
-  std::map<std::string, Known> known_;
+  std::map<std::string, TopicState> topic_states_;
   std::map<client::PartitionKey, Ends> ends_;
 };
 

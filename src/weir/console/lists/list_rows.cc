@@ -49,12 +49,12 @@ ListRows& ListRows::add(TypeKind kind, decltype(Value::datum) value) {
 
 ListRows& ListRows::text(std::string value) { return add(TypeKind::kText, std::move(value)); }
 ListRows& ListRows::text_or_null(std::string value) { return value.empty() ? add(TypeKind::kText, {}) : text(std::move(value)); }
-ListRows& ListRows::whole(int64_t value) { return add(TypeKind::kBigint, value); }
-ListRows& ListRows::whole_or_null(int64_t value) { return value < 0 ? add(TypeKind::kBigint, {}) : whole(value); }
+ListRows& ListRows::integer(int64_t value) { return add(TypeKind::kBigint, value); }
+ListRows& ListRows::integer_or_null(int64_t value) { return value < 0 ? add(TypeKind::kBigint, {}) : integer(value); }
 ListRows& ListRows::real(double value) { return add(TypeKind::kFloat8, value); }
 ListRows& ListRows::json(std::string value) { return add(TypeKind::kJsonb, std::move(value)); }
 ListRows& ListRows::time(columnar::TimestampUs value) {
-  return value == streams::kNoTime || value == 0 ? add(TypeKind::kBigint, {}) : whole(value / 1000);
+  return value == streams::kNoTime || value == 0 ? add(TypeKind::kBigint, {}) : integer(value / 1000);
 }
 
 Result<engine::ViewRows> select_rows(const engine::ViewRows& all, const engine::Engine::ReadQuery& query) {

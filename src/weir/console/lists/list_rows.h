@@ -17,8 +17,8 @@ class ListRows {
   // A cell for each column, in order: these add one.
   ListRows& text(std::string value);
   ListRows& text_or_null(std::string value);
-  ListRows& whole(int64_t value);
-  ListRows& whole_or_null(int64_t value);  // null below 0
+  ListRows& integer(int64_t value);
+  ListRows& integer_or_null(int64_t value);  // null below 0
   ListRows& real(double value);
   ListRows& json(std::string value);
   ListRows& time(columnar::TimestampUs value);  // in milliseconds, null before any

@@ -33,9 +33,9 @@ std::span<const ListKind> Lists::kinds() { return kListKinds; }
 Task<Result<engine::ViewRows>> Lists::read(engine::Engine::ReadQuery query) {
   Result<engine::ViewRows> all = fail(ErrorCode::kNotFound, fmt::format("there is no list \"{}\"", query.view));
   if (query.view == "~about")
-    all = history_.about(visitor_.sees_node());
+    all = history_.about(user_.can_describe_cluster());
   else if (query.view == "~flow")
-    all = visitor_.sees_node() ? history_.flow() : NodeHistory().flow();
+    all = user_.can_describe_cluster() ? history_.flow() : NodeHistory().flow();
   else if (query.view == "~topics")
     all = co_await cluster_lists_.topics();
   else if (query.view == "~groups")
@@ -54,7 +54,7 @@ Task<Result<engine::ViewRows>> Lists::objects() {
   WEIR_CO_TRY(const std::vector<engine::ObjectStatus> objects, co_await engine_.objects());
   ListRows rows({"name", "kind", "rows", "state", "reason", "warning"});
   for (const engine::ObjectStatus& object : objects) {
-    rows.text(object.name).text(object.kind).whole(static_cast<int64_t>(object.rows)).text(std::string(state_of(object)));
+    rows.text(object.name).text(object.kind).integer(static_cast<int64_t>(object.rows)).text(std::string(state_of(object)));
     rows.text_or_null(reason_of(object)).text_or_null(fmt::format("{}", fmt::join(object.warnings, "\n")));
   }
   co_return std::move(rows).take();
@@ -78,10 +78,10 @@ Task<Result<engine::ViewRows>> Lists::alerts() {
     const FiringCounts& of_alert = counts[object.name];
     rows.text(object.name)
         .text(object.sql)
-        .text_or_null(sent_by(object.sql))
-        .whole(of_alert.today)
-        .whole(of_alert.waiting)
-        .whole(of_alert.failed);
+        .text_or_null(notification_summary(object.sql))
+        .integer(of_alert.today)
+        .integer(of_alert.waiting)
+        .integer(of_alert.failed);
   }
   co_return std::move(rows).take();
 }

@@ -5,10 +5,10 @@
 
 #include <span>
 
+#include "weir/console/console_user.h"
 #include "weir/console/engine_reader.h"
 #include "weir/console/lists/cluster_lists.h"
 #include "weir/console/lists/node_history.h"
-#include "weir/console/visitor.h"
 
 namespace weir::console {
 
@@ -16,14 +16,14 @@ struct ListKind {
   std::string_view name;
   // How often it is read while somebody looks; 0: when it is said to have changed.
   Duration period;
-  bool is_of_engine;  // as long as the engine has changed nothing, neither has this
-  bool is_long;       // only what somebody wants of it is read
+  bool follows_engine;  // as long as the engine has changed nothing, neither has this
+  bool is_long;         // only what somebody wants of it is read
 };
 
 class Lists {
  public:
-  Lists(EngineReader& engine, client::Cluster& cluster, const NodeHistory& history, const Visitor& visitor)
-      : engine_(engine), cluster_lists_(cluster), history_(history), visitor_(visitor), clock_(cluster.environment().clock) {}
+  Lists(EngineReader& engine, client::Cluster& cluster, const NodeHistory& history, const ConsoleUser& user)
+      : engine_(engine), cluster_lists_(cluster), history_(history), user_(user), clock_(cluster.environment().clock) {}
 
   static std::span<const ListKind> kinds();
 
@@ -39,7 +39,7 @@ class Lists {
   EngineReader& engine_;
   ClusterLists cluster_lists_;
   const NodeHistory& history_;
-  const Visitor& visitor_;
+  const ConsoleUser& user_;
   runtime::Clock& clock_;
 };
 

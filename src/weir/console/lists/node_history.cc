@@ -32,21 +32,21 @@ void NodeHistory::tick(const NodeFacts& facts, const runtime::DiskSpace& disk, T
 engine::ViewRows NodeHistory::flow() const {
   ListRows rows({"second", "records", "bytes"});
   for (const Second& second : seconds_) {
-    rows.whole(second.at).whole(static_cast<int64_t>(second.records)).whole(static_cast<int64_t>(second.bytes));
+    rows.integer(second.at).integer(static_cast<int64_t>(second.records)).integer(static_cast<int64_t>(second.bytes));
   }
   return std::move(rows).take();
 }
 
 engine::ViewRows NodeHistory::about(bool with_state) const {
   ListRows rows({"node", "version", "cluster", "kafka", "mail", "started", "cpu", "memory", "disk_used", "disk_total"});
-  rows.whole(facts_.node).text(facts_.version).text(facts_.cluster).text(facts_.kafka);
+  rows.integer(facts_.node).text(facts_.version).text(facts_.cluster).text(facts_.kafka);
   if (!with_state) {
     for (int unknown = 0; unknown < 6; ++unknown) rows.text_or_null("");
     return std::move(rows).take();
   }
-  rows.text_or_null(facts_.mail).whole(facts_.started).real(cpu_);
-  rows.whole(static_cast<int64_t>(facts_.memory_bytes)).whole(static_cast<int64_t>(disk_.total_bytes - disk_.usable_bytes));
-  rows.whole(static_cast<int64_t>(disk_.total_bytes));
+  rows.text_or_null(facts_.mail).integer(facts_.started).real(cpu_);
+  rows.integer(static_cast<int64_t>(facts_.memory_bytes)).integer(static_cast<int64_t>(disk_.total_bytes - disk_.usable_bytes));
+  rows.integer(static_cast<int64_t>(disk_.total_bytes));
   return std::move(rows).take();
 }
 

@@ -15,7 +15,7 @@ namespace weir::console {
 namespace {
 
 // The head alone is told so often.
-constexpr Duration kHeadPace = 1s;
+constexpr Duration kStatusInterval = 1s;
 
 std::string json_of_time(streams::TimestampUs time) {
   return time == streams::kNoTime || time == 0 ? "null" : fmt::format("{}", time / 1000);
@@ -25,43 +25,43 @@ std::string json_of_time(streams::TimestampUs time) {
 
 class Live::Browser final : public http::EventFeed {
  public:
-  Browser(Live& live, Shown shown, uint64_t seen) : live_(live), shown_(std::move(shown)), seen_(seen) {}
+  Browser(Live& live, ClientPanels shown, uint64_t seen) : live_(live), shown_(std::move(shown)), seen_(seen) {}
   ~Browser() override {
-    for (const auto& [id, place] : shown_) live_.look_away(*place);
+    for (const auto& [id, subscription] : shown_) live_.unsubscribe(*subscription);
   }
 
   Task<Result<http::Event>> next(Deadline deadline, runtime::StopToken gone) override {
     runtime::Executor& executor = live_.env_.executor;
-    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, told_ + kPaceMin, gone));
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, sent_at_ + kEventIntervalMin, gone));
     for (;;) {
       std::string panels;
-      for (const auto& [id, place] : shown_) {
-        const std::string changes = place->panel.changes_since(seen_);
+      for (const auto& [id, subscription] : shown_) {
+        const std::string changes = subscription->panel.changes_since(seen_);
         if (!changes.empty()) panels += fmt::format("{}{}:{}", panels.empty() ? "" : ",", codec::json_string(id), changes);
       }
-      std::string head = live_.head_of_event(shown_);
-      if (!panels.empty() || (head != head_ && executor.now() - told_ >= kHeadPace)) {
+      std::string head = live_.status_fields(shown_);
+      if (!panels.empty() || (head != head_ && executor.now() - sent_at_ >= kStatusInterval)) {
         seen_ = live_.revision_;
-        told_ = executor.now();
+        sent_at_ = executor.now();
         head_ = std::move(head);
-        co_return http::Event{.id = fmt::format("{:x}.{}", live_.life_, seen_),
+        co_return http::Event{.id = fmt::format("{:x}.{}", live_.run_id_, seen_),
                               .name = "panels",
                               .data = fmt::format("{{{},\"panels\":{{{}}}}}", head_, panels)};
       }
-      WEIR_CO_CHECK(co_await live_.news_.wait(executor, deadline, gone));
+      WEIR_CO_CHECK(co_await live_.updated_.wait(executor, deadline, gone));
     }
   }
 
  private:
   Live& live_;
-  Shown shown_;
+  ClientPanels shown_;
   uint64_t seen_;
-  MonoTime told_;
+  MonoTime sent_at_;
   std::string head_;
 };
 
-Live::Live(runtime::Environment& env, EngineReader& engine, Lists& lists, const Visitor& visitor)
-    : env_(env), engine_(engine), lists_(lists), visitor_(visitor), life_(env.random.word() >> 16), tasks_(env.executor) {
+Live::Live(runtime::Environment& env, EngineReader& engine, Lists& lists, const ConsoleUser& user)
+    : env_(env), engine_(engine), lists_(lists), user_(user), run_id_(env.random.word() >> 16), tasks_(env.executor) {
   tasks_.spawn(&Live::watch_engine, this);
   tasks_.spawn(&Live::read_views, this);
   for (const ListKind& kind : Lists::kinds()) {
@@ -98,47 +98,51 @@ Task<http::Response> Live::open(http::Request request) {
     co_return http::json_error(
         400, fmt::format("name what you want to see, at most {} of them: ?panel=ID=SOURCE&panel=...", kPanelsMax));
   }
-  Shown shown;
-  for (const PanelSpec& spec : specs) shown.emplace_back(spec.id, look_at(spec));
-  co_return http::event_stream(env_.executor, std::make_unique<Browser>(*this, std::move(shown), seen_by(request)));
+  ClientPanels shown;
+  for (const PanelSpec& spec : specs) shown.emplace_back(spec.id, subscribe(spec));
+  co_return http::event_stream(env_.executor, std::make_unique<Browser>(*this, std::move(shown), last_seen_revision(request)));
 }
 
-Live::PlacePtr Live::look_at(const PanelSpec& spec) {
+Live::SubscriptionPtr Live::subscribe(const PanelSpec& spec) {
   const MonoTime now = env_.executor.now();
-  std::erase_if(places_, [&](const auto& place) { return place.second->browsers == 0 && now - place.second->left > kPlaceKept; });
-  PlacePtr& place = places_[spec.text];
-  if (place == nullptr) place = std::make_shared<Place>(Place{.spec = spec, .panel = {}, .browsers = 0, .left = {}, .change = 0});
-  ++place->browsers;
+  std::erase_if(subscriptions_, [&](const auto& subscription) {
+    return subscription.second->browsers == 0 && now - subscription.second->left > kPanelRetention;
+  });
+  SubscriptionPtr& subscription = subscriptions_[spec.text];
+  if (subscription == nullptr)
+    subscription =
+        std::make_shared<Subscription>(Subscription{.spec = spec, .panel = {}, .browsers = 0, .left = {}, .change = 0});
+  ++subscription->browsers;
   ++browsers_;
-  looking_.set();
+  subscribed_.set();
   (spec.is_list() ? lists_due_.at(spec.query.view) : views_due_).set();
-  return place;
+  return subscription;
 }
 
-void Live::look_away(Place& place) {
-  --place.browsers;
+void Live::unsubscribe(Subscription& subscription) {
+  --subscription.browsers;
   --browsers_;
-  place.left = env_.executor.now();
+  subscription.left = env_.executor.now();
 }
 
-uint64_t Live::seen_by(const http::Request& request) const {
+uint64_t Live::last_seen_revision(const http::Request& request) const {
   const std::string* const id = request.field("Last-Event-ID");
-  const std::string life = fmt::format("{:x}.", life_);
-  if (id == nullptr || !id->starts_with(life)) return 0;
+  const std::string prefix = fmt::format("{:x}.", run_id_);
+  if (id == nullptr || !id->starts_with(prefix)) return 0;
   uint64_t seen = 0;
-  std::from_chars(id->data() + life.size(), id->data() + id->size(), seen);
+  std::from_chars(id->data() + prefix.size(), id->data() + id->size(), seen);
   return seen <= revision_ ? seen : 0;
 }
 
 // How the first view does that the browser looks at; without one, the first that is there.
-std::string Live::head_of_event(const Shown& shown) const {
+std::string Live::status_fields(const ClientPanels& shown) const {
   const auto is_live = [](const Health& health) { return health.frontier.epoch > 0 || !health.stopped.empty(); };
   auto health = health_.end();
   streams::Frontier frontier;
-  for (const auto& [id, place] : shown) {
-    if (place->spec.is_list()) continue;
-    health = std::ranges::find(health_, place->spec.query.view, &Health::name);
-    frontier = place->panel.frontier();
+  for (const auto& [id, subscription] : shown) {
+    if (subscription->spec.is_list()) continue;
+    health = std::ranges::find(health_, subscription->spec.query.view, &Health::name);
+    frontier = subscription->panel.frontier();
     if (health != health_.end()) break;
   }
   if (health == health_.end()) health = std::ranges::find_if(health_, is_live);

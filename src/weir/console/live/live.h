@@ -27,12 +27,12 @@ namespace weir::console {
 class Live {
  public:
   static constexpr size_t kPanelsMax = 64;  // of one browser
-  static constexpr Duration kPaceMin = 50ms;
-  static constexpr Duration kPlaceKept = 60s;  // without a browser: it may come back
-  static constexpr Duration kRightsKept = 3s;
+  static constexpr Duration kEventIntervalMin = 50ms;
+  static constexpr Duration kPanelRetention = 60s;  // without a browser: it may come back
+  static constexpr Duration kPermissionRecheckInterval = 3s;
 
   // What a visitor with rights is shown is read again after kRightsKept, though nothing in the engine has changed: they may go.
-  Live(runtime::Environment& env, EngineReader& engine, Lists& lists, const Visitor& visitor);
+  Live(runtime::Environment& env, EngineReader& engine, Lists& lists, const ConsoleUser& user);
   ~Live();
 
   void add_routes(http::Router& router);
@@ -42,7 +42,7 @@ class Live {
 
  private:
   // A panel that somebody looks at, or did a moment ago.
-  struct Place {
+  struct Subscription {
     PanelSpec spec;
     Panel panel;
     size_t browsers = 0;
@@ -50,8 +50,8 @@ class Live {
     uint64_t change = 0;  // of the engine, that it shows
     MonoTime read = {};
   };
-  using PlacePtr = std::shared_ptr<Place>;
-  using Shown = std::vector<std::pair<std::string, PlacePtr>>;  // by the browser's names
+  using SubscriptionPtr = std::shared_ptr<Subscription>;
+  using ClientPanels = std::vector<std::pair<std::string, SubscriptionPtr>>;  // by the browser's names
   class Browser;
   // How a view or an alert does.
   struct Health {
@@ -62,38 +62,38 @@ class Live {
   };
 
   Task<http::Response> open(http::Request request);
-  PlacePtr look_at(const PanelSpec& spec);
-  void look_away(Place& place);
+  SubscriptionPtr subscribe(const PanelSpec& spec);
+  void unsubscribe(Subscription& subscription);
   // What the browser saw last, when that was of this run.
-  uint64_t seen_by(const http::Request& request) const;
-  std::string head_of_event(const Shown& shown) const;
+  uint64_t last_seen_revision(const http::Request& request) const;
+  std::string status_fields(const ClientPanels& shown) const;
 
   // These run until close().
   static Task<void> watch_engine(Live* self);
   static Task<void> read_views(Live* self);
   static Task<void> read_list(Live* self, ListKind kind);
   Task<void> read_health();
-  Task<void> read_views_once(std::vector<PlacePtr> places);
-  Task<void> read_list_once(ListKind kind, std::vector<PlacePtr> places);
-  std::vector<PlacePtr> looked_at(std::string_view list) const;
-  std::vector<PlacePtr> views_to_read() const;
-  bool is_old(const Place& place) const;
-  void show(Place& place, const Result<engine::ViewRows>& found, uint64_t change);
+  Task<void> read_views_once(std::vector<SubscriptionPtr> subscriptions);
+  Task<void> read_list_once(ListKind kind, std::vector<SubscriptionPtr> subscriptions);
+  std::vector<SubscriptionPtr> subscriptions_of(std::string_view list) const;
+  std::vector<SubscriptionPtr> views_to_read() const;
+  bool is_stale(const Subscription& subscription) const;
+  void update_panel(Subscription& subscription, const Result<engine::ViewRows>& found, uint64_t change);
 
   runtime::Environment& env_;
   EngineReader& engine_;
   Lists& lists_;
-  const Visitor& visitor_;
-  const uint64_t life_;  // tells this run's revisions from another's
+  const ConsoleUser& user_;
+  const uint64_t run_id_;  // tells this run's revisions from another's
   uint64_t revision_ = 1;
   uint64_t engine_change_ = 1;
-  std::map<std::string, PlacePtr> places_;  // by PanelSpec::text
-  size_t browsers_ = 0;                     // of all places
+  std::map<std::string, SubscriptionPtr> subscriptions_;  // by PanelSpec::text
+  size_t browsers_ = 0;                                   // of all places
   std::vector<Health> health_;
   MonoTime health_read_;
   uint64_t health_change_ = 0;  // of the engine, that it shows
-  runtime::WaitQueue news_;     // browsers wait here
-  runtime::Event looking_;      // somebody began to look
+  runtime::WaitQueue updated_;  // browsers wait here
+  runtime::Event subscribed_;   // somebody began to look
   runtime::Event views_due_;
   std::map<std::string_view, runtime::Event> lists_due_;
   runtime::StopSource stop_;

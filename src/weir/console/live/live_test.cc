@@ -71,7 +71,7 @@ struct LiveTest : ConsoleTest {
     browser.head.clear();
     browser.left.clear();
     browser.is_over = false;
-    visitor.spawn(&browse, visitor.environment(), &browser, target, last_id);
+    client_node.spawn(&browse, client_node.environment(), &browser, target, last_id);
   }
   void close(TestBrowser& browser) {
     browser.stream->close();
@@ -131,12 +131,12 @@ TEST_F(LiveTest, rights_are_looked_at_again) {
   TestBrowser browser;
   open(browser, kUsers);
   world.run_for(200ms);
-  gate.is_shut = true;
+  access_control.is_enabled = true;
   set(7, 1);
   world.run_for(200ms);
   EXPECT_EQ(browser.panels["u"].size(), 2u);
   engine.set("users", 412, 0);  // and no word of it
-  world.run_for(2 * Live::kRightsKept);
+  world.run_for(2 * Live::kPermissionRecheckInterval);
   EXPECT_EQ(browser.panels["u"].size(), 1u);
   close(browser);
 }
@@ -147,7 +147,7 @@ TEST_F(LiveTest, only_what_somebody_sees_is_read) {
     set(1, i);
     world.run_for(100ms);
   }
-  EXPECT_EQ(engine.reads + engine.asked_for_objects, 0);
+  EXPECT_EQ(engine.reads + engine.object_requests, 0);
   TestBrowser browsers[5];
   for (TestBrowser& browser : browsers) open(browser, kUsers);
   world.run_for(1s);
@@ -162,10 +162,10 @@ TEST_F(LiveTest, only_what_somebody_sees_is_read) {
     close(browser);
   }
   world.run_for(2s);
-  const int after = engine.reads + engine.asked_for_objects;
+  const int after = engine.reads + engine.object_requests;
   set(1, 500);
   world.run_for(10s);
-  EXPECT_EQ(engine.reads + engine.asked_for_objects, after);
+  EXPECT_EQ(engine.reads + engine.object_requests, after);
 }
 
 // Property: a browser that comes back gets what changed while it was away, or begins anew when that is not known any more. Fails
@@ -204,10 +204,10 @@ TEST_F(LiveTest, a_browser_that_reads_nothing) {
   engine.publish();
   TestBrowser quick;
   open(quick, "/api/live?panel=u%3Dusers");
-  auto stream = world.run(visitor, visitor_environment.network.connect({"server", 8080}, Deadline::never()));
+  auto stream = world.run(client_node, client_environment.network.connect({"server", 8080}, Deadline::never()));
   const std::string request = "GET /api/live?panel=u%3Dusers HTTP/1.1\r\nHost: a\r\n\r\n";
   const ByteView part = as_bytes(request);
-  EXPECT_TRUE(world.run(visitor, (*stream)->write_all({&part, 1})));
+  EXPECT_TRUE(world.run(client_node, (*stream)->write_all({&part, 1})));
   for (int64_t i = 2; i <= 20; ++i) {
     for (int64_t user = 0; user < 900; ++user) engine.set("users", user, i);
     engine.publish();
@@ -219,7 +219,7 @@ TEST_F(LiveTest, a_browser_that_reads_nothing) {
   world.run_for(http::Server::kIdleTimeout);
   // Let go: its connection is closed behind what it has not read.
   bool is_closed = false;
-  visitor.spawn(
+  client_node.spawn(
       [](runtime::Stream* stream, bool* is_closed) -> Task<void> {
         Bytes buffer(1 << 20);
         Result<size_t> count = 1;

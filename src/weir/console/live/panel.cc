@@ -21,16 +21,16 @@ std::string key_text(const std::vector<size_t>& key, const std::vector<columnar:
 }  // namespace
 
 bool Panel::update(const engine::ViewRows& found, uint64_t revision) {
-  const bool is_first = begun_ == 0 || !error_.empty();
+  const bool is_first = history_start_ == 0 || !error_.empty();
   if (is_first) {
     rows_.clear();
     gone_.clear();
     error_.clear();
-    begun_ = changed_ = revision;
+    history_start_ = changed_ = revision;
   }
   frontier_ = found.frontier;
   const RowWriter writer(found.schema);
-  size_t place = 0;
+  size_t index = 0;
   for (const std::vector<columnar::Value>& values : found.rows) {
     std::string json;
     writer.add(json, values);
@@ -39,7 +39,7 @@ bool Panel::update(const engine::ViewRows& found, uint64_t revision) {
     while (found.key.empty() && rows_.contains(key) && rows_[key].seen == revision) key += '+';
     Row& row = rows_[std::move(key)];
     row.seen = revision;
-    row.place = place++;
+    row.index = index++;
     if (row.json == json) continue;
     row.json = std::move(json);
     row.changed = changed_ = revision;
@@ -59,7 +59,7 @@ bool Panel::update(const engine::ViewRows& found, uint64_t revision) {
 
 void Panel::forget_oldest_gone() {
   while (gone_.size() > kGoneMax) {
-    begun_ = gone_.front().first;
+    history_start_ = gone_.front().first;
     gone_.pop_front();
   }
 }
@@ -69,21 +69,21 @@ bool Panel::fail_with(std::string why, uint64_t revision) {
   rows_.clear();
   gone_.clear();
   error_ = std::move(why);
-  begun_ = changed_ = revision;
+  history_start_ = changed_ = revision;
   return true;
 }
 
 std::string Panel::changes_since(uint64_t seen) const {
   if (changed_ <= seen) return "";
-  const bool is_reset = seen < begun_;
+  const bool is_reset = seen < history_start_;
   std::string text = is_reset ? "{\"reset\":true,\"rows\":[" : "{\"rows\":[";
-  std::vector<const std::pair<const std::string, Row>*> told;
+  std::vector<const std::pair<const std::string, Row>*> changed_rows;
   for (const auto& row : rows_) {
-    if (is_reset || row.second.changed > seen) told.push_back(&row);
+    if (is_reset || row.second.changed > seen) changed_rows.push_back(&row);
   }
-  std::ranges::sort(told, {}, [](const auto* row) { return row->second.place; });
-  for (const auto* const row : told) {
-    text += fmt::format("{}[{},{}]", row == told.front() ? "" : ",", codec::json_string(row->first), row->second.json);
+  std::ranges::sort(changed_rows, {}, [](const auto* row) { return row->second.index; });
+  for (const auto* const row : changed_rows) {
+    text += fmt::format("{}[{},{}]", row == changed_rows.front() ? "" : ",", codec::json_string(row->first), row->second.json);
   }
   text += "],\"gone\":[";
   for (auto gone = gone_.rbegin(); !is_reset && gone != gone_.rend() && gone->first > seen; ++gone) {

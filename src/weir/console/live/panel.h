@@ -28,20 +28,20 @@ class Panel {
 
   // Of what was read last.
   const streams::Frontier& frontier() const { return frontier_; }
-  bool is_known() const { return begun_ > 0; }
+  bool is_known() const { return history_start_ > 0; }
 
  private:
   struct Row {
     std::string json;
     uint64_t changed = 0;
     uint64_t seen = 0;
-    size_t place = 0;  // in what was read
+    size_t index = 0;  // in what was read
   };
   void forget_oldest_gone();
 
   std::map<std::string, Row> rows_;                    // by key
   std::deque<std::pair<uint64_t, std::string>> gone_;  // revision and key, oldest first
-  uint64_t begun_ = 0;                                 // changes up to it are not known one by one; 0: nothing has been read yet
+  uint64_t history_start_ = 0;                         // changes up to it are not known one by one; 0: nothing has been read yet
   uint64_t changed_ = 0;                               // last
   std::string error_;
   streams::Frontier frontier_;

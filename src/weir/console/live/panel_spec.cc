@@ -4,12 +4,12 @@
 
 #include <fmt/format.h>
 
-#include "weir/console/view_pages.h"
+#include "weir/console/view_routes.h"
 
 namespace weir::console {
 namespace {
 
-std::unexpected<Error> no_panel(std::string_view text) {
+std::unexpected<Error> invalid_panel(std::string_view text) {
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("\"{}\" is no panel: it is ID=SOURCE, then ;order=[-]COLUMN, ;limit=N or ;where=COLUMN:VALUE", text));
 }
@@ -18,16 +18,16 @@ std::unexpected<Error> no_panel(std::string_view text) {
 
 Result<PanelSpec> parse_panel(std::string_view text) {
   const size_t id_end = text.find('=');
-  if (id_end == 0 || id_end == std::string_view::npos) return no_panel(text);
+  if (id_end == 0 || id_end == std::string_view::npos) return invalid_panel(text);
   PanelSpec spec{.id = std::string(text.substr(0, id_end)), .text = std::string(text.substr(id_end + 1)), .query = {}};
-  spec.query.limit = kPanelRowsUsual;
+  spec.query.limit = kPanelRowsDefault;
   std::string_view rest = spec.text;
   for (bool is_first = true; is_first || !rest.empty(); is_first = false) {
     const size_t end = std::min(rest.find(';'), rest.size());
     const std::string_view part = rest.substr(0, end);
     rest.remove_prefix(std::min(end + 1, rest.size()));
     if (is_first) {
-      if (part.empty()) return no_panel(text);
+      if (part.empty()) return invalid_panel(text);
       spec.query.view = part;
     } else if (part.starts_with("order=")) {
       const bool descending = part.substr(6).starts_with('-');
@@ -37,7 +37,7 @@ Result<PanelSpec> parse_panel(std::string_view text) {
     } else if (const size_t colon = part.find(':'); part.starts_with("where=") && colon != std::string_view::npos) {
       spec.query.equals.emplace_back(part.substr(6, colon - 6), part.substr(colon + 1));
     } else {
-      return no_panel(text);
+      return invalid_panel(text);
     }
   }
   return spec;

@@ -10,7 +10,7 @@
 
 namespace weir::console {
 
-inline constexpr size_t kPanelRowsUsual = 1000;
+inline constexpr size_t kPanelRowsDefault = 1000;
 inline constexpr size_t kPanelRowsMax = 10'000;
 
 struct PanelSpec {

@@ -18,16 +18,16 @@ constexpr std::string_view kKeyField = "Weir-Login";  // sent by the console alo
 constexpr std::string_view kJson[] = {"application/json"};
 constexpr std::string_view kNoBody[] = {""};
 constexpr size_t kLoginBytesMax = 64 << 10;  // a token is longer than a password
-constexpr std::string_view kDoor = "HTTP";
-constexpr ptrdiff_t kDotsOfWebToken = 2;  // a JSON Web Token has three parts, a ticket with its key four
+constexpr std::string_view kAuditService = "HTTP";
+constexpr ptrdiff_t kJwtDots = 2;  // a JSON Web Token has three parts, a ticket with its key four
 
-bool is_of_console(const http::Request& request) { return request.field(kKeyField) != nullptr; }
+bool is_from_console(const http::Request& request) { return request.field(kKeyField) != nullptr; }
 
-bool is_of_this_machine(std::string_view address) {
+bool is_loopback(std::string_view address) {
   return address == "::1" || address.starts_with("127.") || address.starts_with("::ffff:127.");
 }
 // Nobody else's machine is on the way.
-bool is_unread(const http::Request& request) { return request.is_encrypted || is_of_this_machine(request.peer.host); }
+bool is_secure(const http::Request& request) { return request.is_encrypted || is_loopback(request.peer.host); }
 
 // Browsers take a name with this prefix by https only, and from no other host.
 std::string_view cookie_name(const http::Request& request) { return request.is_encrypted ? "__Host-weir" : "weir"; }
@@ -61,69 +61,71 @@ std::optional<std::string_view> credentials_of(const http::Request& request, std
 }
 
 // Why somebody is not let in. A browser asks for a password itself when it hears of Basic: in the console its page does.
-http::Response refusal(const http::Request& request, const Error& why) {
+http::Response authentication_error(const http::Request& request, const Error& why) {
   if (why.code() != ErrorCode::kSaslAuthenticationFailed) return http::json_error(why);
   http::Response response = http::json_error(401, why.message());
   response.is_for_anybody = true;
-  if (!is_of_console(request)) response.fields.push_back({"WWW-Authenticate", "Basic realm=\"weir\", charset=\"UTF-8\""});
+  if (!is_from_console(request)) response.fields.push_back({"WWW-Authenticate", "Basic realm=\"weir\", charset=\"UTF-8\""});
   response.fields.push_back({"WWW-Authenticate", "Bearer realm=\"weir\""});
   response.fields.push_back({"Cache-Control", "no-store"});
   return response;
 }
 
-std::unexpected<Error> not_in() {
+std::unexpected<Error> authentication_required() {
   return fail(ErrorCode::kSaslAuthenticationFailed,
               "log in first: send user and password (curl -u USER), or open / in a browser");
 }
-std::unexpected<Error> ended_login() { return fail(ErrorCode::kSaslAuthenticationFailed, "this login has ended; log in again"); }
-std::unexpected<Error> would_be_read() {
+std::unexpected<Error> session_expired() {
+  return fail(ErrorCode::kSaslAuthenticationFailed, "this login has ended; log in again");
+}
+std::unexpected<Error> https_required() {
   return fail(ErrorCode::kPermissionDenied, "logins are taken by https only: others could read them on the way");
 }
 
 }  // namespace
 
-class AuthHandler::EndingBody final : public http::BodySource {
+class AuthHandler::RevocableBody final : public http::BodySource {
  public:
-  EndingBody(const AuthHandler& entrance, Pass pass, std::unique_ptr<http::BodySource> source)
-      : entrance_(entrance), pass_(std::move(pass)), source_(std::move(source)) {}
+  RevocableBody(const AuthHandler& handler, Identity identity, std::unique_ptr<http::BodySource> source)
+      : handler_(handler), identity_(std::move(identity)), source_(std::move(source)) {}
 
   Task<std::string> next(runtime::StopToken gone) override {
-    if (!entrance_.holds(pass_)) co_return "";
+    if (!handler_.is_valid(identity_)) co_return "";
     std::string piece = co_await source_->next(std::move(gone));
-    if (!entrance_.holds(pass_)) co_return "";
+    if (!handler_.is_valid(identity_)) co_return "";
     co_return piece;
   }
 
  private:
-  const AuthHandler& entrance_;
-  Pass pass_;
+  const AuthHandler& handler_;
+  Identity identity_;
   std::unique_ptr<http::BodySource> source_;
 };
 
-AuthHandler::AuthHandler(runtime::Environment& env, const auth::AccessControl& gate, http::CsrfGuard guard,
-                         AuthenticatedHandler& inside, http::Handler& plain, auth::BearerTokenValidator* provider,
-                         EndedLogins* ended, std::span<const Asset> assets)
+AuthHandler::AuthHandler(runtime::Environment& env, const auth::AccessControl& access_control, http::CsrfGuard guard,
+                         AuthenticatedHandler& inner, http::Handler& plain, auth::BearerTokenValidator* provider,
+                         RevokedLogins* revoked, std::span<const Asset> assets)
     : env_(env),
-      gate_(gate),
-      inside_(inside),
+      access_control_(access_control),
+      inner_(inner),
       plain_(plain),
       provider_(provider),
       guard_(guard),
-      tickets_(gate.credentials()),
-      passwords_(env, gate.credentials()),
-      ended_(ended),
-      pages_(assets, rest_),
-      open_(std::move(guard), &rest_) {
+      tickets_(access_control.credentials()),
+      passwords_(env, access_control.credentials()),
+      revoked_(revoked),
+      pages_(assets, fallback_),
+      open_(std::move(guard), &fallback_) {
   pages_.add_routes(open_);
   open_.add("GET", "/healthz", *this, &AuthHandler::health);
   open_.add("GET", "/readyz", *this, &AuthHandler::health);
-  open_.add("GET", kLoginPath, *this, &AuthHandler::who);
+  open_.add("GET", kLoginPath, *this, &AuthHandler::current_user);
   open_.add("POST", kLoginPath, *this, &AuthHandler::log_in, {.content_types = kJson, .body_bytes_max = kLoginBytesMax});
   open_.add("DELETE", kLoginPath, *this, &AuthHandler::log_out, {.content_types = kNoBody});
 }
 
 Task<http::Response> AuthHandler::handle(http::Request request) {
-  if (!open_.has_route_for(request)) co_return co_await let_in(std::move(request));
+  if (!open_.has_route_for(request)) co_return co_await dispatch(std::move(request));
   http::Response response = co_await open_.handle(std::move(request));
   if (response.source == nullptr) response.is_for_anybody = true;
   co_return response;
@@ -131,14 +133,14 @@ Task<http::Response> AuthHandler::handle(http::Request request) {
 
 http::BodyRule AuthHandler::body_rule(const http::Request& head) const {
   if (open_.has_route_for(head)) return open_.body_rule(head);
-  http::BodyRule rule = inside_.body_rule(head);
+  http::BodyRule rule = inner_.body_rule(head);
   // Nobody reads what a stranger sends.
-  if (gate_.requires_authentication()) rule.in_pieces = true;
+  if (access_control_.requires_authentication()) rule.in_pieces = true;
   return rule;
 }
 
 Task<Result<void>> AuthHandler::read_body(http::Request* request) const {
-  if (request->reader == nullptr || inside_.body_rule(*request).in_pieces) co_return Result<void>();
+  if (request->reader == nullptr || inner_.body_rule(*request).in_pieces) co_return Result<void>();
   for (;;) {
     WEIR_CO_TRY(const std::string piece, co_await request->reader->next());
     if (piece.empty()) break;
@@ -151,143 +153,145 @@ Task<Result<void>> AuthHandler::read_body(http::Request* request) const {
 // A page of somebody else whose name leads to this machine would be read by its own script: its browser takes it for that site's.
 Result<void> AuthHandler::check_host(const http::Request& request) const {
   const std::string_view path = request.path();
-  const bool is_watched = path == "/metrics" || path == "/healthz" || path == "/readyz";
-  return is_watched || !is_of_this_machine(request.local.host) ? Result<void>() : guard_.check_host(request);
+  const bool is_monitoring_path = path == "/metrics" || path == "/healthz" || path == "/readyz";
+  return is_monitoring_path || !is_loopback(request.local.host) ? Result<void>() : guard_.check_host(request);
 }
 
 Task<http::Response> AuthHandler::health(http::Request request) { return plain_.handle(std::move(request)); }
 
-Task<http::Response> AuthHandler::let_in(http::Request request) {
-  if (!gate_.requires_authentication()) {
+Task<http::Response> AuthHandler::dispatch(http::Request request) {
+  if (!access_control_.requires_authentication()) {
     const Result<void> named = check_host(request);
     if (!named) co_return http::json_error(named.error());
     auth::Caller owner{.who = {}, .host = request.peer.host, .is_owner = true};
-    co_return co_await inside_.handle_as(std::move(owner), std::move(request));
+    co_return co_await inner_.handle_as(std::move(owner), std::move(request));
   }
-  Result<Pass> pass = co_await identify(&request);
-  if (!pass) co_return refusal(request, pass.error());
+  Result<Identity> identity = co_await identify(&request);
+  if (!identity) co_return authentication_error(request, identity.error());
   const Result<void> read = co_await read_body(&request);
   if (!read) co_return http::json_error(read.error());
-  http::Response response = co_await inside_.handle_as(pass->caller, std::move(request));
+  http::Response response = co_await inner_.handle_as(identity->caller, std::move(request));
   if (response.source != nullptr) {
-    response.source = std::make_unique<EndingBody>(*this, std::move(*pass), std::move(response.source));
+    response.source = std::make_unique<RevocableBody>(*this, std::move(*identity), std::move(response.source));
   }
   co_return response;
 }
 
-Task<Result<AuthHandler::Pass>> AuthHandler::identify(const http::Request* request) {
-  if (is_of_console(*request)) co_return holder_of_cookie(*request);
+Task<Result<AuthHandler::Identity>> AuthHandler::identify(const http::Request* request) {
+  if (is_from_console(*request)) co_return identity_from_cookie(*request);
   if (const auto token = credentials_of(*request, "Bearer")) {
-    if (provider_ != nullptr && std::ranges::count(*token, '.') == kDotsOfWebToken)
-      co_return co_await holder_at_provider(request, *token);
+    if (provider_ != nullptr && std::ranges::count(*token, '.') == kJwtDots)
+      co_return co_await identity_from_provider(request, *token);
     const size_t dot = std::min(token->rfind('.'), token->size());
-    co_return holder_of(*request, token->substr(0, dot), token->substr(std::min(dot + 1, token->size())));
+    co_return identity_from_ticket(*request, token->substr(0, dot), token->substr(std::min(dot + 1, token->size())));
   }
   const auto basic = credentials_of(*request, "Basic");
-  if (!basic) co_return not_in();
-  if (!is_unread(*request)) co_return would_be_read();
+  if (!basic) co_return authentication_required();
+  if (!is_secure(*request)) co_return https_required();
   const std::optional<Bytes> decoded = base64_decode(*basic);
   const std::string_view both = decoded ? as_text(*decoded) : std::string_view();
   const size_t colon = both.find(':');
-  if (colon == std::string_view::npos) co_return not_in();
+  if (colon == std::string_view::npos) co_return authentication_required();
   std::string user(both.substr(0, colon));
-  if (auth::is_token_login(gate_, user)) co_return co_await holder_at_provider(request, both.substr(colon + 1));
-  Bytes mark = mark_of_password(gate_.credentials(), user);
+  if (auth::is_token_login(access_control_, user)) co_return co_await identity_from_provider(request, both.substr(colon + 1));
+  Bytes fingerprint = password_fingerprint(access_control_.credentials(), user);
   WEIR_CO_TRY(auth::Caller caller, co_await check(user, std::string(both.substr(colon + 1)), request->peer.host));
-  if (caller.who.by_token) co_return holder_of_token(std::move(caller), std::move(user));
-  co_return Pass{.caller = std::move(caller), .mark = std::move(mark), .login = {}};
+  if (caller.who.by_token) co_return identity_from_token(std::move(caller), std::move(user));
+  co_return Identity{.caller = std::move(caller), .fingerprint = std::move(fingerprint), .login = {}};
 }
 
 // For as long as the token is there.
-AuthHandler::Pass AuthHandler::holder_of_token(auth::Caller caller, std::string id) const {
-  const std::optional<auth::TokenLogin> token = gate_.credentials().token(id);
+AuthHandler::Identity AuthHandler::identity_from_token(auth::Caller caller, std::string id) const {
+  const std::optional<auth::TokenLogin> token = access_control_.credentials().token(id);
   return {.caller = std::move(caller),
           .until = token ? token->until : 0,
-          .mark = {},
+          .fingerprint = {},
           .login = {},
           .token = {.kind = auth::CredentialRef::Kind::kToken, .name = std::move(id)}};
 }
 
 Task<Result<auth::Caller>> AuthHandler::check(std::string user, std::string password, std::string host) {
   Result<auth::Principal> known = fail(ErrorCode::kSaslAuthenticationFailed);
-  if (auth::is_token_login(gate_, user)) {
-    auto bearer = co_await auth::check_token(*gate_.provider(), password, env_.clock.wall_ms());
+  if (auth::is_token_login(access_control_, user)) {
+    auto bearer = co_await auth::check_token(*access_control_.provider(), password, env_.clock.wall_ms());
     known = bearer ? Result<auth::Principal>(auth::Principal{.name = std::move(bearer->user)}) : fail(bearer.error());
   } else {
     known = co_await passwords_.check(std::move(user), auth::Secret(std::move(password)), host);
   }
   auth::Caller caller{.who = known ? std::move(*known) : auth::Principal(), .host = std::move(host)};
-  gate_.audit_login(caller, kDoor, known.has_value());
+  access_control_.audit_login(caller, kAuditService, known.has_value());
   if (!known) co_return fail(known.error());
   co_return caller;
 }
 
-Result<AuthHandler::Pass> AuthHandler::holder_of(const http::Request& request, std::string_view ticket,
-                                                 std::string_view key) const {
-  if (!is_unread(request)) return would_be_read();
+Result<AuthHandler::Identity> AuthHandler::identity_from_ticket(const http::Request& request, std::string_view ticket,
+                                                                std::string_view key) const {
+  if (!is_secure(request)) return https_required();
   const std::optional<Tickets::Holder> holder = tickets_.holder_of(ticket, key, env_.clock.wall_ms());
-  std::string login = holder ? Tickets::name_of(holder->user, ticket) : "";
-  if (!holder || was_ended(login)) return ended_login();
-  return Pass{.caller = {.who = {.name = holder->user}, .host = request.peer.host},
-              .until = holder->until,
-              .mark = mark_of_password(gate_.credentials(), holder->user),
-              .login = std::move(login)};
+  std::string login = holder ? Tickets::id_of(holder->user, ticket) : "";
+  if (!holder || is_revoked(login)) return session_expired();
+  return Identity{.caller = {.who = {.name = holder->user}, .host = request.peer.host},
+                  .until = holder->until,
+                  .fingerprint = password_fingerprint(access_control_.credentials(), holder->user),
+                  .login = std::move(login)};
 }
 
-Task<Result<AuthHandler::Pass>> AuthHandler::holder_at_provider(const http::Request* request, std::string_view token) {
-  if (!is_unread(*request)) co_return would_be_read();
+Task<Result<AuthHandler::Identity>> AuthHandler::identity_from_provider(const http::Request* request, std::string_view token) {
+  if (!is_secure(*request)) co_return https_required();
   const Result<auth::Bearer> found = co_await auth::check_token(*provider_, token, env_.clock.wall_ms());
   auth::Caller caller{.who = {.name = found ? found->user : ""}, .host = request->peer.host};
   if (!found) {
-    gate_.audit_login(caller, kDoor, false);
+    access_control_.audit_login(caller, kAuditService, false);
     co_return fail(found.error());
   }
-  Bytes mark = mark_of_password(gate_.credentials(), found->user);
-  co_return Pass{.caller = std::move(caller), .until = found->until, .mark = std::move(mark), .login = {}};
+  Bytes fingerprint = password_fingerprint(access_control_.credentials(), found->user);
+  co_return Identity{.caller = std::move(caller), .until = found->until, .fingerprint = std::move(fingerprint), .login = {}};
 }
 
-Result<AuthHandler::Pass> AuthHandler::holder_of_cookie(const http::Request& request) const {
+Result<AuthHandler::Identity> AuthHandler::identity_from_cookie(const http::Request& request) const {
   const std::string_view ticket = cookie_of(request);
   const std::string* const key = request.field(kKeyField);
-  if (ticket.empty() || key == nullptr || key->empty()) return not_in();
-  return holder_of(request, ticket, *key);
+  if (ticket.empty() || key == nullptr || key->empty()) return authentication_required();
+  return identity_from_ticket(request, ticket, *key);
 }
 
-bool AuthHandler::holds(const Pass& pass) const {
-  if (env_.clock.wall_ms() >= pass.until || was_ended(pass.login)) return false;
-  if (pass.token.kind == auth::CredentialRef::Kind::kToken) return pass.token.is_still_valid(gate_.credentials());
-  return mark_of_password(gate_.credentials(), pass.caller.who.name) == pass.mark;
+bool AuthHandler::is_valid(const Identity& identity) const {
+  if (env_.clock.wall_ms() >= identity.until || is_revoked(identity.login)) return false;
+  if (identity.token.kind == auth::CredentialRef::Kind::kToken)
+    return identity.token.is_still_valid(access_control_.credentials());
+  return password_fingerprint(access_control_.credentials(), identity.caller.who.name) == identity.fingerprint;
 }
 
-bool AuthHandler::was_ended(const std::string& login) const {
-  return !login.empty() && (ended_here_.contains(login) || (ended_ != nullptr && ended_->has(login)));
+bool AuthHandler::is_revoked(const std::string& login) const {
+  return !login.empty() && (revoked_locally_.contains(login) || (revoked_ != nullptr && revoked_->has(login)));
 }
 
-void AuthHandler::end_here(const Pass& pass) {
+void AuthHandler::revoke_locally(const Identity& identity) {
   const TimestampMs now = env_.clock.wall_ms();
   const auto until = [](const auto& one) { return one.second; };
-  if (ended_here_.size() >= kEndedMax) std::erase_if(ended_here_, [&](const auto& one) { return one.second <= now; });
-  if (ended_here_.size() >= kEndedMax) ended_here_.erase(std::ranges::min_element(ended_here_, {}, until));
-  ended_here_[pass.login] = pass.until;
+  if (revoked_locally_.size() >= kRevokedMax) std::erase_if(revoked_locally_, [&](const auto& one) { return one.second <= now; });
+  if (revoked_locally_.size() >= kRevokedMax) revoked_locally_.erase(std::ranges::min_element(revoked_locally_, {}, until));
+  revoked_locally_[identity.login] = identity.until;
 }
 
 // What the console says of its reader, and leaves out for him.
-std::string AuthHandler::about(const auth::Caller& caller) const {
+std::string AuthHandler::add_user_fields(const auth::Caller& caller) const {
   return fmt::format("\"user\":{},\"sees_node\":{},\"creates\":{}", codec::json_string(http::sanitize_utf8(caller.who.name)),
-                     gate_.may_on_cluster(caller, auth::Permission::kDescribe),
-                     gate_.may_on_cluster(caller, auth::Permission::kCreate));
+                     access_control_.may_on_cluster(caller, auth::Permission::kDescribe),
+                     access_control_.may_on_cluster(caller, auth::Permission::kCreate));
 }
 
-Task<http::Response> AuthHandler::who(http::Request request) {
-  if (!gate_.requires_authentication()) co_return http::json_response("{\"user\":null,\"sees_node\":true,\"creates\":true}");
-  const Result<Pass> pass = co_await identify(&request);
-  if (!pass) co_return refusal(request, pass.error());
-  co_return http::json_response("{" + about(pass->caller) + "}");
+Task<http::Response> AuthHandler::current_user(http::Request request) {
+  if (!access_control_.requires_authentication())
+    co_return http::json_response("{\"user\":null,\"sees_node\":true,\"creates\":true}");
+  const Result<Identity> identity = co_await identify(&request);
+  if (!identity) co_return authentication_error(request, identity.error());
+  co_return http::json_response("{" + add_user_fields(identity->caller) + "}");
 }
 
 Task<http::Response> AuthHandler::log_in(http::Request request) {
-  if (!gate_.requires_authentication()) co_return http::json_error(400, "nobody is asked to log in here");
-  if (!is_unread(request)) co_return http::json_error(would_be_read().error());
+  if (!access_control_.requires_authentication()) co_return http::json_error(400, "nobody is asked to log in here");
+  if (!is_secure(request)) co_return http::json_error(https_required().error());
   const Result<codec::JsonValue> body = codec::parse_json(request.body);
   const codec::JsonValue* const user = body ? body->field("user") : nullptr;
   const codec::JsonValue* const password = body ? body->field("password") : nullptr;
@@ -296,7 +300,7 @@ Task<http::Response> AuthHandler::log_in(http::Request request) {
   };
   if (!is_text(user) || !is_text(password)) co_return http::json_error(400, "send {\"user\":\"NAME\",\"password\":\"...\"}");
   const Result<auth::Caller> caller = co_await check(user->text, password->text, request.peer.host);
-  if (!caller) co_return refusal(request, caller.error());
+  if (!caller) co_return authentication_error(request, caller.error());
   if (caller->who.by_token) {
     co_return http::json_error(400,
                                "a delegation token is a login by itself: send its id and HMAC as user and password each time");
@@ -304,10 +308,11 @@ Task<http::Response> AuthHandler::log_in(http::Request request) {
 
   const TimestampMs now = env_.clock.wall_ms();
   const Ticket ticket = tickets_.issue(caller->who.name, now, env_.random);
-  const bool for_console = is_of_console(request);
+  const bool for_console = is_from_console(request);
   const std::string secret = for_console ? ticket.key : ticket.text + "." + ticket.key;
-  http::Response response = http::json_response(fmt::format(
-      "{{{},\"{}\":{},\"until\":{}}}", about(*caller), for_console ? "key" : "token", codec::json_string(secret), ticket.until));
+  http::Response response =
+      http::json_response(fmt::format("{{{},\"{}\":{},\"until\":{}}}", add_user_fields(*caller), for_console ? "key" : "token",
+                                      codec::json_string(secret), ticket.until));
   response.fields.push_back({"Cache-Control", "no-store"});
   if (for_console) response.fields.push_back(cookie(request, ticket.text, Tickets::kLifeMs / 1000));
   co_return response;
@@ -315,14 +320,14 @@ Task<http::Response> AuthHandler::log_in(http::Request request) {
 
 // One that has ended already is no mistake.
 Task<http::Response> AuthHandler::log_out(http::Request request) {
-  const Result<Pass> pass = co_await identify(&request);
-  Result<void> told;
-  if (pass && !pass->login.empty()) {
-    end_here(*pass);
-    if (ended_ != nullptr) told = co_await ended_->add(pass->login, pass->until);
+  const Result<Identity> identity = co_await identify(&request);
+  Result<void> stored;
+  if (identity && !identity->login.empty()) {
+    revoke_locally(*identity);
+    if (revoked_ != nullptr) stored = co_await revoked_->add(identity->login, identity->until);
   }
-  http::Response response = told ? http::json_response("{}") : http::json_error(told.error());
-  if (is_of_console(request)) response.fields.push_back(cookie(request, "", 0));
+  http::Response response = stored ? http::json_response("{}") : http::json_error(stored.error());
+  if (is_from_console(request)) response.fields.push_back(cookie(request, "", 0));
   co_return response;
 }
 

@@ -23,8 +23,8 @@
 #include "weir/auth/bearer.h"
 #include "weir/auth/credential_ref.h"
 #include "weir/console/assets.h"
-#include "weir/console/login/ended_logins.h"
-#include "weir/console/login/passwords.h"
+#include "weir/console/login/password_verifier.h"
+#include "weir/console/login/revoked_logins.h"
 #include "weir/console/login/ticket.h"
 #include "weir/console/static_pages.h"
 #include "weir/http/router.h"
@@ -44,13 +44,13 @@ class AuthenticatedHandler {
 
 class AuthHandler final : public http::Handler {
  public:
-  static constexpr size_t kEndedMax = 10'000;  // logins that were ended here, until they would have ended by themselves
+  static constexpr size_t kRevokedMax = 10'000;  // logins that were ended here, until they would have ended by themselves
 
   // `plain` answers /healthz and /readyz. `provider`: whose tokens are taken, too. `ended`: what other nodes ended, and are told
   // of. Both may be null.
-  AuthHandler(runtime::Environment& env, const auth::AccessControl& gate, http::CsrfGuard guard, AuthenticatedHandler& inside,
-              http::Handler& plain, auth::BearerTokenValidator* provider = nullptr, EndedLogins* ended = nullptr,
-              std::span<const Asset> assets = built_assets());
+  AuthHandler(runtime::Environment& env, const auth::AccessControl& access_control, http::CsrfGuard guard,
+              AuthenticatedHandler& inner, http::Handler& plain, auth::BearerTokenValidator* provider = nullptr,
+              RevokedLogins* revoked = nullptr, std::span<const Asset> assets = built_assets());
 
   Task<http::Response> handle(http::Request request) override;
   http::BodyRule body_rule(const http::Request& head) const override;
@@ -58,26 +58,26 @@ class AuthHandler final : public http::Handler {
 
  private:
   // Somebody who was let in, and for how long.
-  struct Pass {
+  struct Identity {
     auth::Caller caller;
     TimestampMs until = INT64_MAX;
-    Bytes mark;                 // mark_of_password
+    Bytes fingerprint;          // mark_of_password
     std::string login;          // Tickets::name_of; none: the request had the password
     auth::CredentialRef token;  // a delegation token, which outlives the password
   };
-  class EndingBody;
+  class RevocableBody;
   // What is open to all goes this way when it is not: programs ask for / too.
-  struct Rest final : http::Handler {
-    explicit Rest(AuthHandler& entrance) : entrance(entrance) {}
-    Task<http::Response> handle(http::Request request) override { return entrance.let_in(std::move(request)); }
-    AuthHandler& entrance;
+  struct Fallback final : http::Handler {
+    explicit Fallback(AuthHandler& handler) : handler(handler) {}
+    Task<http::Response> handle(http::Request request) override { return handler.dispatch(std::move(request)); }
+    AuthHandler& handler;
   };
 
   Task<http::Response> log_in(http::Request request);
-  Task<http::Response> who(http::Request request);
+  Task<http::Response> current_user(http::Request request);
   Task<http::Response> log_out(http::Request request);
   Task<http::Response> health(http::Request request);
-  Task<http::Response> let_in(http::Request request);
+  Task<http::Response> dispatch(http::Request request);
   Result<void> check_host(const http::Request& request) const;
   // Once it is known who sent it.
   Task<Result<void>> read_body(http::Request* request) const;
@@ -85,27 +85,27 @@ class AuthHandler final : public http::Handler {
   // Errors: kSaslAuthenticationFailed, kPermissionDenied, kUnavailable.
   // Errors: kSaslAuthenticationFailed.
   Task<Result<auth::Caller>> check(std::string user, std::string password, std::string host);
-  Task<Result<Pass>> identify(const http::Request* request);
-  Result<Pass> holder_of(const http::Request& request, std::string_view ticket, std::string_view key) const;
-  Task<Result<Pass>> holder_at_provider(const http::Request* request, std::string_view token);
-  Pass holder_of_token(auth::Caller caller, std::string id) const;
-  Result<Pass> holder_of_cookie(const http::Request& request) const;
-  bool holds(const Pass& pass) const;
-  bool was_ended(const std::string& login) const;
-  void end_here(const Pass& pass);
-  std::string about(const auth::Caller& caller) const;
+  Task<Result<Identity>> identify(const http::Request* request);
+  Result<Identity> identity_from_ticket(const http::Request& request, std::string_view ticket, std::string_view key) const;
+  Task<Result<Identity>> identity_from_provider(const http::Request* request, std::string_view token);
+  Identity identity_from_token(auth::Caller caller, std::string id) const;
+  Result<Identity> identity_from_cookie(const http::Request& request) const;
+  bool is_valid(const Identity& identity) const;
+  bool is_revoked(const std::string& login) const;
+  void revoke_locally(const Identity& identity);
+  std::string add_user_fields(const auth::Caller& caller) const;
 
   runtime::Environment& env_;
-  const auth::AccessControl& gate_;
-  AuthenticatedHandler& inside_;
+  const auth::AccessControl& access_control_;
+  AuthenticatedHandler& inner_;
   http::Handler& plain_;
   auth::BearerTokenValidator* provider_;
   const http::CsrfGuard guard_;
   Tickets tickets_;
-  Passwords passwords_;
-  std::map<std::string, TimestampMs, std::less<>> ended_here_;  // logins, until when
-  EndedLogins* ended_;
-  Rest rest_{*this};
+  PasswordVerifier passwords_;
+  std::map<std::string, TimestampMs, std::less<>> revoked_locally_;  // logins, until when
+  RevokedLogins* revoked_;
+  Fallback fallback_{*this};
   StaticPages pages_;
   http::Router open_;
 };

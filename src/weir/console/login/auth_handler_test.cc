@@ -9,9 +9,9 @@ using testing::HasSubstr;
 
 struct AuthHandlerTest : ConsoleTest {
   AuthHandlerTest() {
-    gate.is_shut = true;
-    gate.passwords = {{"alice", "p:w"}};
-    sealed.is_on = true;
+    access_control.is_enabled = true;
+    access_control.passwords = {{"alice", "p:w"}};
+    tls.is_on = true;
   }
 
   static http::Field basic(std::string_view user_and_password) {
@@ -19,18 +19,18 @@ struct AuthHandlerTest : ConsoleTest {
   }
   http::Response log_in(std::string body, std::vector<http::Field> fields = {}) {
     fields.push_back({"Content-Type", "application/json"});
-    return ask({.method = "POST", .target = "/api/login", .fields = std::move(fields), .body = std::move(body)});
+    return fetch({.method = "POST", .target = "/api/login", .fields = std::move(fields), .body = std::move(body)});
   }
   // What a browser sends once it has logged in.
   std::vector<http::Field> log_in_browser() {
     const http::Response in = log_in(kAlice, {{"Weir-Login", ""}});
     EXPECT_EQ(in.status, 200) << in.body;
     const std::string* const cookie = http::find_field(in.fields, "Set-Cookie");
-    const auto said = codec::parse_json(in.body);
-    if (cookie == nullptr || !said || said->field("key") == nullptr) return {};
+    const auto parsed = codec::parse_json(in.body);
+    if (cookie == nullptr || !parsed || parsed->field("key") == nullptr) return {};
     EXPECT_THAT(*cookie, HasSubstr("; HttpOnly; SameSite=Strict; Secure"));
-    EXPECT_EQ(said->field("token"), nullptr) << "a script could take all of it along";
-    return {{"Cookie", "other=1; " + cookie->substr(0, cookie->find(';'))}, {"Weir-Login", said->field("key")->text}};
+    EXPECT_EQ(parsed->field("token"), nullptr) << "a script could take all of it along";
+    return {{"Cookie", "other=1; " + cookie->substr(0, cookie->find(';'))}, {"Weir-Login", parsed->field("key")->text}};
   }
 
   static constexpr const char* kAlice = R"({"user":"alice","password":"p:w"})";
@@ -43,10 +43,10 @@ TEST_F(AuthHandlerTest, strangers_see_nothing) {
   EXPECT_EQ(get("/").status, 401);
   for (const std::string& route : router.routes()) {
     const size_t space = route.find(' ');
-    const http::Response answer =
-        ask({.method = route.substr(0, space), .target = route.substr(space + 1), .fields = {}, .body = "x"});
-    EXPECT_EQ(answer.status, 401) << route;
-    EXPECT_NE(http::find_field(answer.fields, "WWW-Authenticate"), nullptr) << route;
+    const http::Response response =
+        fetch({.method = route.substr(0, space), .target = route.substr(space + 1), .fields = {}, .body = "x"});
+    EXPECT_EQ(response.status, 401) << route;
+    EXPECT_NE(http::find_field(response.fields, "WWW-Authenticate"), nullptr) << route;
   }
   EXPECT_EQ(get("/metrics").status, 401);
   EXPECT_EQ(get("/nowhere").status, 401);
@@ -57,8 +57,8 @@ TEST_F(AuthHandlerTest, strangers_see_nothing) {
 // wrong.
 TEST_F(AuthHandlerTest, basic) {
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 200);
-  EXPECT_EQ(room.last.who.text(), "User:alice");
-  EXPECT_FALSE(room.last.is_owner);
+  EXPECT_EQ(user_handler.last.who.text(), "User:alice");
+  EXPECT_FALSE(user_handler.last.is_owner);
   const http::Response wrong = get("/views", {basic("alice:no")});
   const http::Response unknown = get("/views", {basic("bob:no")});
   EXPECT_EQ(wrong.status, 401);
@@ -78,12 +78,12 @@ TEST_F(AuthHandlerTest, guessing_is_slow) {
   Duration before{0};
   for (int i = 0; i < 5; ++i) {
     const Duration took = time_of("alice:no");
-    EXPECT_GE(took, before + Passwords::kPauseMin / 2);
+    EXPECT_GE(took, before + PasswordVerifier::kDelayMin / 2);
     before = took;
   }
   for (int i = 0; i < 5; ++i) (void)time_of("alice:no");
-  EXPECT_LT(time_of("alice:no"), Passwords::kPauseMax + Duration(1s));
-  EXPECT_LT(time_of("alice:p:w"), Passwords::kPauseMin);
+  EXPECT_LT(time_of("alice:no"), PasswordVerifier::kDelayMax + Duration(1s));
+  EXPECT_LT(time_of("alice:p:w"), PasswordVerifier::kDelayMin);
 }
 
 // Property: failures of one address keep out nobody else. Fails when a few guessers shut the door.
@@ -105,7 +105,7 @@ TEST_F(AuthHandlerTest, guessers_are_counted_by_address) {
 TEST_F(AuthHandlerTest, bodies_of_strangers_are_not_read) {
   const std::string sql = "SHOW " + std::string(200'000, 'x');
   const auto post = [&](http::Field login) {
-    return ask(
+    return fetch(
         {.method = "POST", .target = "/sql", .fields = {std::move(login), {"Content-Type", "application/sql"}}, .body = sql});
   };
   EXPECT_EQ(post(basic("alice:no")).status, 401);
@@ -114,11 +114,11 @@ TEST_F(AuthHandlerTest, bodies_of_strangers_are_not_read) {
 
 // Property: a name of somebody else's that leads to this machine opens nothing, where nobody is asked who he is.
 TEST_F(AuthHandlerTest, names_of_others) {
-  gate.is_shut = false;
+  access_control.is_enabled = false;
   const auto status = [&](std::string path, std::string host) {
     http::Request request{.method = "GET", .target = std::move(path), .fields = {{"Host", std::move(host)}}, .body = ""};
     request.local = request.peer = {"127.0.0.1", 8080};
-    return world.run(node, entrance.handle(std::move(request))).status;
+    return world.run(node, auth_handler.handle(std::move(request))).status;
   };
   EXPECT_EQ(status("/views", "evil.example:8080"), 403);
   EXPECT_EQ(status("/metrics", "evil.example:8080"), 200);
@@ -129,7 +129,7 @@ TEST_F(AuthHandlerTest, names_of_others) {
 // Property: a password that was changed is refused at once, though the old one was right a moment ago.
 TEST_F(AuthHandlerTest, a_changed_password_counts_at_once) {
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 200);
-  gate.passwords["alice"] = "new";
+  access_control.passwords["alice"] = "new";
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 401);
   EXPECT_EQ(get("/views", {basic("alice:new")}).status, 200);
 }
@@ -137,7 +137,7 @@ TEST_F(AuthHandlerTest, a_changed_password_counts_at_once) {
 // Property: no password, token or cookie is taken that somebody on the way could read.
 TEST_F(AuthHandlerTest, not_in_the_clear) {
   const std::vector<http::Field> browser = log_in_browser();
-  sealed.is_on = false;
+  tls.is_on = false;
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 403);
   EXPECT_EQ(log_in(kAlice).status, 403);
   EXPECT_NE(get("/views", browser).status, 200);
@@ -151,12 +151,12 @@ TEST_F(AuthHandlerTest, browser) {
   const std::vector<http::Field> both = log_in_browser();
   ASSERT_EQ(both.size(), 2u);
   EXPECT_EQ(get("/views", both).status, 200);
-  EXPECT_EQ(room.last.who.text(), "User:alice");
+  EXPECT_EQ(user_handler.last.who.text(), "User:alice");
   EXPECT_EQ(get("/api/login", both).body, "{\"user\":\"alice\",\"sees_node\":false,\"creates\":false}\n");
   EXPECT_EQ(get("/views", {both[0]}).status, 401);
   EXPECT_EQ(get("/views", {both[1]}).status, 401);
 
-  const http::Response out = ask({.method = "DELETE", .target = "/api/login", .fields = both, .body = ""});
+  const http::Response out = fetch({.method = "DELETE", .target = "/api/login", .fields = both, .body = ""});
   EXPECT_EQ(out.status, 200) << out.body;
   EXPECT_THAT(*http::find_field(out.fields, "Set-Cookie"), HasSubstr("Max-Age=0"));
   EXPECT_EQ(get("/views", both).status, 401);
@@ -168,9 +168,9 @@ TEST_F(AuthHandlerTest, browser) {
 TEST_F(AuthHandlerTest, bearer) {
   const http::Response in = log_in(kAlice);
   EXPECT_EQ(http::find_field(in.fields, "Set-Cookie"), nullptr);
-  const auto said = codec::parse_json(in.body);
-  ASSERT_TRUE(said && said->field("token") != nullptr) << in.body;
-  const http::Field token{"Authorization", "Bearer " + said->field("token")->text};
+  const auto parsed = codec::parse_json(in.body);
+  ASSERT_TRUE(parsed && parsed->field("token") != nullptr) << in.body;
+  const http::Field token{"Authorization", "Bearer " + parsed->field("token")->text};
   EXPECT_EQ(get("/views", {token}).status, 200);
   world.run_for(std::chrono::milliseconds(Tickets::kLifeMs));
   EXPECT_EQ(get("/views", {token}).status, 401);
@@ -180,40 +180,43 @@ TEST_F(AuthHandlerTest, bearer) {
 // takes it on, or a browser that logs out ends what programs do.
 TEST_F(AuthHandlerTest, a_login_ends_everywhere) {
   const auto token_of = [&] {
-    const auto said = codec::parse_json(log_in(kAlice).body);
-    return http::Field{"Authorization", "Bearer " + (said && said->field("token") ? said->field("token")->text : "")};
+    const auto parsed = codec::parse_json(log_in(kAlice).body);
+    return http::Field{"Authorization", "Bearer " + (parsed && parsed->field("token") ? parsed->field("token")->text : "")};
   };
-  const http::Field stays = token_of();
-  const http::Field goes = token_of();
-  AuthHandler other_node(environment, gate, http::CsrfGuard({"server"}), room, plain, nullptr, &ended, kTestAssets);
+  const http::Field active = token_of();
+  const http::Field logged_out = token_of();
+  AuthHandler other_node(environment, access_control, http::CsrfGuard({"server"}), user_handler, plain, nullptr, &revoked,
+                         kTestAssets);
   const auto at_other_node = [&](const http::Field& login) {
     http::Request request{.method = "GET", .target = "/views", .fields = {login}, .body = "", .is_encrypted = true};
     return world.run(node, other_node.handle(std::move(request))).status;
   };
-  const auto log_out = [&] { return ask({.method = "DELETE", .target = "/api/login", .fields = {goes}, .body = ""}).status; };
-  EXPECT_EQ(at_other_node(goes), 200);
+  const auto log_out = [&] {
+    return fetch({.method = "DELETE", .target = "/api/login", .fields = {logged_out}, .body = ""}).status;
+  };
+  EXPECT_EQ(at_other_node(logged_out), 200);
   EXPECT_EQ(log_out(), 200);
-  EXPECT_EQ(at_other_node(goes), 401);
-  EXPECT_EQ(get("/views", {goes}).status, 401);
-  EXPECT_EQ(at_other_node(stays), 200);
+  EXPECT_EQ(at_other_node(logged_out), 401);
+  EXPECT_EQ(get("/views", {logged_out}).status, 401);
+  EXPECT_EQ(at_other_node(active), 200);
 }
 
 // Property: a login that other nodes could not be told of has ended here, and whoever ends it hears the truth.
 TEST_F(AuthHandlerTest, others_cannot_be_told) {
   const std::vector<http::Field> both = log_in_browser();
-  ended.is_there = false;
-  EXPECT_EQ(ask({.method = "DELETE", .target = "/api/login", .fields = both, .body = ""}).status, 503);
+  revoked.is_available = false;
+  EXPECT_EQ(fetch({.method = "DELETE", .target = "/api/login", .fields = both, .body = ""}).status, 503);
   EXPECT_EQ(get("/views", both).status, 401);
 }
 
 // Property: a delegation token's id and HMAC let in its owner, until it ends; it cannot be changed into a login that lasts
 // longer.
 TEST_F(AuthHandlerTest, delegation_tokens) {
-  gate.tokens.emplace("id", auth::TokenLogin{.owner = {.name = "alice", .by_token = true},
-                                             .password = auth::Secret("hmac"),
-                                             .until = environment.clock.wall_ms() + 60'000});
+  access_control.tokens.emplace("id", auth::TokenLogin{.owner = {.name = "alice", .by_token = true},
+                                                       .password = auth::Secret("hmac"),
+                                                       .until = environment.clock.wall_ms() + 60'000});
   EXPECT_EQ(get("/views", {basic("id:hmac")}).status, 200);
-  EXPECT_EQ(room.last.who.text(), "User:alice");
+  EXPECT_EQ(user_handler.last.who.text(), "User:alice");
   EXPECT_EQ(get("/views", {basic("id:other")}).status, 401);
   EXPECT_EQ(log_in(R"({"user":"id","password":"hmac"})").status, 400);
   world.run_for(61s);
@@ -225,7 +228,7 @@ TEST_F(AuthHandlerTest, tokens_of_a_provider) {
   provider.tokens = {{"a.b.c", {.user = "carol", .until = environment.clock.wall_ms() + 60'000}}};
   const auto with = [](const char* token) { return std::vector<http::Field>{{"Authorization", std::string("Bearer ") + token}}; };
   EXPECT_EQ(get("/views", with("a.b.c")).status, 200);
-  EXPECT_EQ(room.last.who.text(), "User:carol");
+  EXPECT_EQ(user_handler.last.who.text(), "User:carol");
   EXPECT_EQ(get("/views", with("a.b.d")).status, 401);
   EXPECT_EQ(get("/views", with("")).status, 401);
   world.run_for(61s);
@@ -239,9 +242,9 @@ TEST_F(AuthHandlerTest, a_token_in_the_place_of_a_password) {
   provider.tokens = {{"a.b.c", {.user = "carol", .until = environment.clock.wall_ms() + 60'000}}};
   const std::string with_token = R"({"user":"token","password":"a.b.c"})";
   EXPECT_EQ(log_in(with_token).status, 401);
-  gate.identities = &provider;
+  access_control.identities = &provider;
   EXPECT_EQ(get("/views", {basic("token:a.b.c")}).status, 200);
-  EXPECT_EQ(room.last.who.text(), "User:carol");
+  EXPECT_EQ(user_handler.last.who.text(), "User:carol");
   EXPECT_EQ(get("/views", {basic("token:a.b.d")}).status, 401);
   EXPECT_EQ(log_in(R"({"user":"token","password":"a.b.d"})").status, 401);
   const http::Response in = log_in(with_token);
@@ -256,27 +259,27 @@ TEST_F(AuthHandlerTest, a_token_in_the_place_of_a_password) {
 TEST_F(AuthHandlerTest, live_events_end) {
   std::vector<http::Field> fields = log_in_browser();
   bool is_over = false;
-  visitor.spawn(
+  client_node.spawn(
       [](runtime::Environment* env, std::vector<http::Field> fields, bool* is_over) -> Task<void> {
-        const auto answer = co_await http::fetch(
+        const auto response = co_await http::fetch(
             *env, {"server", 8080},
             {.method = "GET", .target = "/api/live?panel=a=~about", .fields = std::move(fields), .body = ""}, Deadline::never());
-        *is_over = answer && answer->status == 200;
+        *is_over = response && response->status == 200;
       },
-      &visitor_environment, std::move(fields), &is_over);
+      &client_environment, std::move(fields), &is_over);
   world.run_for(10s);
   EXPECT_FALSE(is_over);
-  gate.passwords.erase("alice");
+  access_control.passwords.erase("alice");
   world.run_for(20s);
   EXPECT_TRUE(is_over);
 }
 
 // Property: where nobody is asked, everybody is the owner, and nothing is different.
 TEST_F(AuthHandlerTest, an_open_node_asks_nobody) {
-  gate.is_shut = false;
-  sealed.is_on = false;
+  access_control.is_enabled = false;
+  tls.is_on = false;
   EXPECT_EQ(get("/views").status, 200);
-  EXPECT_TRUE(room.last.is_owner);
+  EXPECT_TRUE(user_handler.last.is_owner);
   EXPECT_EQ(get("/api/login").body, "{\"user\":null,\"sees_node\":true,\"creates\":true}\n");
   EXPECT_EQ(get("/metrics").body, "plain /metrics");
 }

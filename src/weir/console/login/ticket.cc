@@ -21,7 +21,7 @@ std::string in_base64(std::string_view text) { return base64_encode(as_bytes(tex
 
 }  // namespace
 
-Bytes mark_of_password(const auth::Credentials& credentials, std::string_view user) {
+Bytes password_fingerprint(const auth::Credentials& credentials, std::string_view user) {
   std::string known = "password." + in_base64(user);
   if (const std::optional<auth::Secret> plain = credentials.plain_password(user)) {
     // No other opens for him here; and keys that follow from it have another salt on each node.
@@ -37,7 +37,7 @@ Bytes mark_of_password(const auth::Credentials& credentials, std::string_view us
 
 std::string Tickets::proof(std::string_view user, TimestampMs until, std::string_view key) const {
   const std::string all = fmt::format("ticket.{}.{}.{}.{}", in_base64(user), until, in_base64(key),
-                                      base64_encode(mark_of_password(credentials_, user)));
+                                      base64_encode(password_fingerprint(credentials_, user)));
   return base64_encode(auth::hmac(Hash::kSha256, credentials_.server_secret(), as_bytes(all)));
 }
 
@@ -49,7 +49,7 @@ Ticket Tickets::issue(const std::string& user, TimestampMs now, runtime::Random&
   return ticket;
 }
 
-std::string Tickets::name_of(std::string_view user, std::string_view ticket) {
+std::string Tickets::id_of(std::string_view user, std::string_view ticket) {
   const auto part = [](std::string_view text, size_t bytes) {
     const Bytes digest = auth::digest(Hash::kSha256, as_bytes(text));
     return fmt::format("{:02x}", fmt::join(ByteView(digest).first(bytes), ""));

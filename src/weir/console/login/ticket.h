@@ -41,7 +41,7 @@ class Tickets {
   };
   // By which it is known that a ticket was ended by hand; tells nothing of it.
   // Begins with a part that is the user's, up to a dot.
-  static std::string name_of(std::string_view user, std::string_view ticket);
+  static std::string id_of(std::string_view user, std::string_view ticket);
   // Whose it is; nothing when it is none, or has ended.
   std::optional<Holder> holder_of(std::string_view ticket, std::string_view key, TimestampMs now) const;
 
@@ -52,6 +52,6 @@ class Tickets {
 };
 
 // Another one as soon as the user has another password, or none. Tells nothing of it.
-Bytes mark_of_password(const auth::Credentials& credentials, std::string_view user);
+Bytes password_fingerprint(const auth::Credentials& credentials, std::string_view user);
 
 }  // namespace weir::console

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "weir/console/fake_gate_test.h"
+#include "weir/console/fake_access_control_test.h"
 #include "weir/runtime/sim/world.h"
 
 namespace weir::console {
@@ -13,9 +13,9 @@ namespace {
 TEST(Ticket, is_good_for_one_login) {
   runtime::SimWorld world{1};
   runtime::Random& random = world.add_node("n").environment().random;
-  FakeGate gate;
-  gate.passwords = {{"alice", "secret"}, {"bob", "secret"}};
-  const Tickets tickets(gate.credentials());
+  FakeAccessControl access_control;
+  access_control.passwords = {{"alice", "secret"}, {"bob", "secret"}};
+  const Tickets tickets(access_control.credentials());
   constexpr TimestampMs kNow = 1'700'000'000'000;
   const Ticket ticket = tickets.issue("alice", kNow, random);
   const auto holder = tickets.holder_of(ticket.text, ticket.key, kNow + 1);
@@ -33,13 +33,13 @@ TEST(Ticket, is_good_for_one_login) {
     EXPECT_FALSE(tickets.holder_of(changed, ticket.key, kNow)) << changed;
     EXPECT_FALSE(tickets.holder_of(ticket.text.substr(0, i), ticket.key, kNow));
   }
-  gate.passwords["alice"] = "changed";
+  access_control.passwords["alice"] = "changed";
   EXPECT_FALSE(tickets.holder_of(ticket.text, ticket.key, kNow));
-  gate.passwords.erase("alice");
+  access_control.passwords.erase("alice");
   EXPECT_FALSE(tickets.holder_of(ticket.text, ticket.key, kNow));
-  gate.passwords["alice"] = "secret";
+  access_control.passwords["alice"] = "secret";
   EXPECT_TRUE(tickets.holder_of(ticket.text, ticket.key, kNow));
-  gate.secret = "of another cluster";
+  access_control.secret = "of another cluster";
   EXPECT_FALSE(tickets.holder_of(ticket.text, ticket.key, kNow));
 }
 

@@ -24,7 +24,7 @@ struct HttpServiceOptions {
   console::HostNames names = {};
   const runtime::Event* ready = nullptr;           // until it is set, only health checks and metrics are served
   auth::BearerTokenValidator* provider = nullptr;  // validates the tokens of an identity provider
-  console::EndedLogins* ended_logins = nullptr;    // logouts, shared by all nodes
+  console::RevokedLogins* ended_logins = nullptr;  // logouts, shared by all nodes
   server::Services* quotas = nullptr;              // provides the client quotas
   runtime::Network* secure = nullptr;              // the TLS network to listen on; null: the environment's network
 };
@@ -56,7 +56,7 @@ class HttpService {
 
   runtime::Environment environment_;
   runtime::Environment listening_;
-  console::NodeWatch watch_;
+  console::NodeSampler watch_;
   console::UserContextCache users_;
   std::optional<HttpQuotas> quotas_;
   console::AuthHandler auth_handler_;

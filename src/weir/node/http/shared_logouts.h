@@ -14,14 +14,14 @@
 #include <map>
 #include <string>
 
-#include "weir/console/login/ended_logins.h"
+#include "weir/console/login/revoked_logins.h"
 #include "weir/metadata/service.h"
 #include "weir/protocol/incremental_alter_configs.h"
 #include "weir/runtime/task_group.h"
 
 namespace weir::node {
 
-class SharedLogouts final : public console::EndedLogins {
+class SharedLogouts final : public console::RevokedLogins {
  public:
   static constexpr size_t kEndedMax = 10'000;
   static constexpr size_t kPerUserMax = 1'000;

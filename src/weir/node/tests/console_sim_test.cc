@@ -78,10 +78,10 @@ Task<void> look(Environment env, Seen* seen) {
   seen->topics = shown(topics, seen->errors);
   seen->groups = shown(readers, seen->errors);
 
-  const std::vector<console::RecordPlace> places{{PartitionIndex(0), Offset(0)},
-                                                 {PartitionIndex(0), Offset(49)},
-                                                 {PartitionIndex(1), Offset(3)},
-                                                 {PartitionIndex(1), Offset(1000)}};
+  const std::vector<console::RecordPosition> places{{PartitionIndex(0), Offset(0)},
+                                                    {PartitionIndex(0), Offset(49)},
+                                                    {PartitionIndex(1), Offset(3)},
+                                                    {PartitionIndex(1), Offset(1000)}};
   const MonoTime began = env.executor.now();
   const auto records = co_await console::read_records(cluster, "clicks", places, 3s);
   seen->reading = env.executor.now() - began;

@@ -50,7 +50,7 @@ class UserContextCacheTest : public testing::Test {
  protected:
   ~UserContextCacheTest() override {
     machine_.spawn(
-        [](console::UserContextCache* rooms, console::NodeWatch* watch) -> Task<void> {
+        [](console::UserContextCache* rooms, console::NodeSampler* watch) -> Task<void> {
           co_await rooms->close();
           co_await watch->close();
         },
@@ -69,7 +69,7 @@ class UserContextCacheTest : public testing::Test {
   runtime::Environment environment_ = machine_.environment();
   AuthenticatingAccessControl access_control_;
   StubServices services_{environment_};
-  console::NodeWatch watch_{environment_, services_};
+  console::NodeSampler watch_{environment_, services_};
   console::UserContextCache contexts_{{environment_, access_control_, services_, watch_, services_, {}}};
 };
 

@@ -31,21 +31,21 @@ engine::FoundRows piece(std::vector<columnar::Batch> batches, bool is_over, engi
   return {.columns = cells_schema(), .batches = std::move(batches), .is_over = is_over, .warning = "", .progress = progress};
 }
 
-struct QueryPagesTest : ConsoleTest {
+struct QueryRoutesTest : ConsoleTest {
   http::Response post(std::string path, std::string sql) {
-    return ask(
+    return fetch(
         {.method = "POST", .target = std::move(path), .fields = {{"Content-Type", "application/sql"}}, .body = std::move(sql)});
   }
   // Begins to read the answer of a query into `read`, until the test closes the stream.
   void open(std::string sql) {
-    auto connected = world.run(visitor, visitor_environment.network.connect({"server", 8080}, Deadline::never()));
+    auto connected = world.run(client_node, client_environment.network.connect({"server", 8080}, Deadline::never()));
     ASSERT_TRUE(connected);
     stream = std::move(*connected);
     const std::string request =
         "POST /api/query HTTP/1.1\r\nHost: server:8080\r\nContent-Length: " + std::to_string(sql.size()) + "\r\n\r\n" + sql;
     const ByteView part = as_bytes(request);
-    ASSERT_TRUE(world.run(visitor, stream->write_all({&part, 1})));
-    visitor.spawn(
+    ASSERT_TRUE(world.run(client_node, stream->write_all({&part, 1})));
+    client_node.spawn(
         [](runtime::Stream* from, std::string* read) -> Task<void> {
           Bytes buffer(100'000);
           for (Result<size_t> count = 1; count && *count > 0;) {
@@ -62,11 +62,11 @@ struct QueryPagesTest : ConsoleTest {
 
 // Property: a query answers with its columns, rows whose cells are texts, and its end. Fails when a 64-bit number would be
 // rounded by a browser, or NULL is a text.
-TEST_F(QueryPagesTest, rows_as_lines) {
+TEST_F(QueryRoutesTest, rows_as_lines) {
   engine.found.push_back(piece({cells(9'007'199'254'740'993, 1)}, true, {.records = 7, .behind = 0}));
-  const http::Response answer = post("/api/query", "SELECT id FROM x;");
-  EXPECT_EQ(answer.status, 200);
-  EXPECT_EQ(answer.body,
+  const http::Response response = post("/api/query", "SELECT id FROM x;");
+  EXPECT_EQ(response.status, 200);
+  EXPECT_EQ(response.body,
             "{\"columns\":[{\"name\":\"id\",\"type\":\"bigint\"},{\"name\":\"name\",\"type\":\"text\"},"
             "{\"name\":\"more\",\"type\":\"jsonb\"},{\"name\":\"at\",\"type\":\"timestamp with time zone\"}]}\n"
             "{\"rows\":[[\"9007199254740993\",\"<b>\\\"x\\\"</b>\",null,\"1970-01-01T00:00:01Z\"]]}\n"
@@ -75,7 +75,7 @@ TEST_F(QueryPagesTest, rows_as_lines) {
 }
 
 // Property: rows come when they are found, and between them how far the query is. Fails when the answer waits for its end.
-TEST_F(QueryPagesTest, rows_come_as_they_are_found) {
+TEST_F(QueryRoutesTest, rows_come_as_they_are_found) {
   engine.found.push_back(piece({cells(1, 1)}, false, {.records = 10, .behind = 90}));
   open("SELECT id FROM x");
   world.run_for(100ms);
@@ -92,7 +92,7 @@ TEST_F(QueryPagesTest, rows_come_as_they_are_found) {
 }
 
 // Property: a client that goes away ends its query soon. Fails when cursors stay open behind it.
-TEST_F(QueryPagesTest, a_client_that_goes_closes_the_cursor) {
+TEST_F(QueryRoutesTest, a_client_that_goes_closes_the_cursor) {
   engine.found.push_back(piece({cells(1, 1)}, false));
   open("SELECT id FROM x");
   world.run_for(1s);
@@ -106,14 +106,14 @@ TEST_F(QueryPagesTest, a_client_that_goes_closes_the_cursor) {
 }
 
 // Property: many rows come in small pieces, all of them and in order. Fails when a batch holds up the server, or loses its rest.
-TEST_F(QueryPagesTest, many_rows) {
+TEST_F(QueryRoutesTest, many_rows) {
   std::vector<columnar::Batch> batches;
   for (int64_t first = 0; first < 10'000; first += 2000) batches.push_back(cells(first, 2000, std::string(100, 'x')));
   engine.found.push_back(piece(std::move(batches), true));
-  const http::Response answer = post("/api/query", "SELECT id FROM x");
+  const http::Response response = post("/api/query", "SELECT id FROM x");
   int64_t next = 0;
   size_t longest = 0;
-  std::string_view rest = answer.body;
+  std::string_view rest = response.body;
   while (!rest.empty()) {
     const std::string_view line = rest.substr(0, rest.find('\n'));
     rest.remove_prefix(line.size() + 1);
@@ -128,7 +128,7 @@ TEST_F(QueryPagesTest, many_rows) {
 }
 
 // Property: what is wrong is told: before the first row as the answer's status, later as its last line.
-TEST_F(QueryPagesTest, errors) {
+TEST_F(QueryRoutesTest, errors) {
   const http::Response bad = post("/api/query", "SELECT bad");
   EXPECT_EQ(bad.status, 400);
   EXPECT_EQ(bad.body,
@@ -142,25 +142,25 @@ TEST_F(QueryPagesTest, errors) {
 }
 
 // Property: what is no query is executed, and answered in the same form. Fails when two queries in one text are refused.
-TEST_F(QueryPagesTest, other_statements) {
+TEST_F(QueryRoutesTest, other_statements) {
   EXPECT_EQ(post("/api/query", "DROP VIEW x").body, "{\"end\":{\"tag\":\"RAN \",\"text\":\"DROP VIEW x\",\"warning\":null}}\n");
   EXPECT_THAT(post("/api/query", "SELECT 1; SELECT 2").body, HasSubstr("\"RAN \""));
   EXPECT_EQ(post("/api/query", "BAD").status, 400);
   EXPECT_EQ(engine.last_cursor, 0u);
   const http::Response foreign =
-      ask({.method = "POST", .target = "/api/query", .fields = {{"Origin", "http://evil.example"}}, .body = "SELECT 1"});
+      fetch({.method = "POST", .target = "/api/query", .fields = {{"Origin", "http://evil.example"}}, .body = "SELECT 1"});
   EXPECT_EQ(foreign.status, 403);
 }
 
 // Property: the page knows a query's columns before it runs, and that other statements have none.
-TEST_F(QueryPagesTest, describe) {
+TEST_F(QueryRoutesTest, describe) {
   EXPECT_EQ(post("/api/describe", "SELECT * FROM x").body, "{\"columns\":[{\"name\":\"user_id\",\"type\":\"bigint\"}]}\n");
   EXPECT_EQ(post("/api/describe", "DROP VIEW x").body, "{\"columns\":null}\n");
 }
 
 // Property: with read_only, a text that would change something does not reach the engine; neither does any text when the
 // parameter is not understood.
-TEST_F(QueryPagesTest, read_only) {
+TEST_F(QueryRoutesTest, read_only) {
   for (const std::string route : {"/api/query", "/sql"}) {
     const http::Response rejected = post(route + "?read_only=true", "SHOW VIEWS; DROP VIEW v");
     EXPECT_EQ(rejected.status, 400);

@@ -10,9 +10,9 @@
 
 namespace weir::console {
 
-class QueryPages {
+class QueryRoutes {
  public:
-  QueryPages(runtime::Environment& env, EngineAccess& engine) : engine_(engine), closing_(env.executor) {}
+  QueryRoutes(runtime::Environment& env, EngineAccess& engine) : engine_(engine), closing_(env.executor) {}
 
   void add_routes(http::Router& router);
   Task<void> close();

@@ -1,4 +1,4 @@
-#include "weir/console/firing_pages.h"
+#include "weir/console/firing_routes.h"
 
 #include <algorithm>
 #include <charconv>
@@ -10,7 +10,7 @@
 #include "weir/console/json.h"
 #include "weir/console/json_list.h"
 #include "weir/console/record_reader.h"
-#include "weir/console/view_pages.h"
+#include "weir/console/view_routes.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 #include "weir/intake/json_scan.h"
@@ -18,7 +18,7 @@
 namespace weir::console {
 namespace {
 
-constexpr Duration kRecordsWithin = 3s;
+constexpr Duration kRecordsTimeout = 3s;
 
 void add_firing(std::string& out, const alert::Firing& firing) {
   const engine::ViewRows rows = rows_of_firings({&firing, 1});
@@ -59,23 +59,23 @@ std::string messages_of(const alert::Firing& firing) {
 
 }  // namespace
 
-void FiringPages::add_routes(http::Router& router) {
-  router.add("GET", "/api/firings", *this, &FiringPages::list);
-  router.add("GET", "/api/firings/{id}", *this, &FiringPages::one);
+void FiringRoutes::add_routes(http::Router& router) {
+  router.add("GET", "/api/firings", *this, &FiringRoutes::list);
+  router.add("GET", "/api/firings/{id}", *this, &FiringRoutes::one);
 }
 
-Task<http::Response> FiringPages::list(http::Request request) {
+Task<http::Response> FiringRoutes::list(http::Request request) {
   const std::string* const alert = request.parameter("alert");
   const std::string* const asked = request.parameter("limit");
-  const Result<size_t> limit = asked == nullptr ? Result<size_t>(kFiringsUsual) : parse_limit(*asked, kFiringsMax);
+  const Result<size_t> limit = asked == nullptr ? Result<size_t>(kFiringsDefault) : parse_limit(*asked, kFiringsMax);
   if (!limit) co_return http::json_error(limit.error());
   auto firings = co_await engine_.firings(alert == nullptr ? "" : *alert, *limit);
   if (!firings) co_return http::json_error(firings.error());
   const size_t count = firings->size();
-  co_return list_answer(std::make_unique<FiringList>(std::move(*firings)), count);
+  co_return list_response(std::make_unique<FiringList>(std::move(*firings)), count);
 }
 
-Task<http::Response> FiringPages::one(http::Request request) {
+Task<http::Response> FiringRoutes::one(http::Request request) {
   const std::string& text = request.path_value("id");
   uint64_t id = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
@@ -92,17 +92,17 @@ Task<http::Response> FiringPages::one(http::Request request) {
 }
 
 // Oldest first.
-Task<std::string> FiringPages::records_of(alert::Firing firing) {
+Task<std::string> FiringRoutes::records_of(alert::Firing firing) {
   std::ranges::sort(firing.evidence, {},
                     [](const alert::Evidence& one) { return std::tuple(one.time, one.partition, one.offset); });
-  std::vector<std::map<RecordPlace, std::optional<std::string>>> values(firing.topics.size());
+  std::vector<std::map<RecordPosition, std::optional<std::string>>> values(firing.topics.size());
   for (size_t topic = 0; topic < firing.topics.size(); ++topic) {
-    std::vector<RecordPlace> places;
+    std::vector<RecordPosition> places;
     for (const alert::Evidence& evidence : firing.evidence) {
       if (evidence.topic == topic) places.emplace_back(evidence.partition, evidence.offset);
     }
     if (firing.topics[topic].empty() || places.empty()) continue;
-    values[topic] = co_await read_records(cluster_, firing.topics[topic], places, kRecordsWithin);
+    values[topic] = co_await read_records(cluster_, firing.topics[topic], places, kRecordsTimeout);
   }
   std::string json = "[";
   for (const alert::Evidence& evidence : firing.evidence) {

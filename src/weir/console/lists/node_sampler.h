@@ -11,27 +11,27 @@
 
 namespace weir::console {
 
-class NodeWatch {
+class NodeSampler {
  public:
-  NodeWatch(runtime::Environment& env, const NodeFactsSource& node);
+  NodeSampler(runtime::Environment& env, const NodeFactsSource& node);
 
   const NodeHistory& history() const { return history_; }
   // Now, and not only when the second is over.
-  runtime::Task<void> look();
+  runtime::Task<void> sample();
   // Resolves when it has looked again. Errors: kCancelled.
   runtime::Task<Result<void>> next(runtime::StopToken stop);
   runtime::Task<void> close();
 
  private:
-  void look_at_node();
-  runtime::Task<void> look_at_disk();
-  static runtime::Task<void> look_every_second(NodeWatch* self);
+  void sample_node();
+  runtime::Task<void> sample_disk();
+  static runtime::Task<void> sample_every_second(NodeSampler* self);
 
   runtime::Environment& env_;
   const NodeFactsSource& node_;
   NodeHistory history_;
   runtime::DiskSpace disk_;  // the fullest of the node's
-  runtime::WaitQueue looked_;
+  runtime::WaitQueue sampled_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

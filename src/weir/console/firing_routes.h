@@ -9,12 +9,12 @@
 
 namespace weir::console {
 
-class FiringPages {
+class FiringRoutes {
  public:
-  static constexpr size_t kFiringsUsual = 100;
+  static constexpr size_t kFiringsDefault = 100;
   static constexpr size_t kFiringsMax = 1'000'000;
 
-  FiringPages(EngineReader& engine, client::Cluster& cluster) : engine_(engine), cluster_(cluster) {}
+  FiringRoutes(EngineReader& engine, client::Cluster& cluster) : engine_(engine), cluster_(cluster) {}
   void add_routes(http::Router& router);
 
  private:

@@ -14,20 +14,20 @@
 
 namespace weir::intake {
 
-class Tally {
+class DeliveryTracker {
  public:
-  explicit Tally(std::string topic) : topic_(std::move(topic)) {}
+  explicit DeliveryTracker(std::string topic) : topic_(std::move(topic)) {}
 
-  void under_way(client::Delivery delivery) { under_way_.push_back(std::move(delivery)); }
-  size_t count_under_way() const { return under_way_.size(); }
+  void add_in_flight(client::Delivery delivery) { in_flight_.push_back(std::move(delivery)); }
+  size_t in_flight_count() const { return in_flight_.size(); }
   // Waits for the oldest that is under way.
-  runtime::Task<void> settle_one(runtime::Executor& executor);
+  runtime::Task<void> await_oldest(runtime::Executor& executor);
   // Nothing behind the records so far is taken: why, and the line where it stands when the body says so.
-  void refuse_next(Error why, std::optional<size_t> line = std::nullopt);
+  void reject_next(Error why, std::optional<size_t> line = std::nullopt);
   bool has_failed() const { return failure_.has_value(); }
   ErrorCode failure() const { return failure_ ? failure_->code() : ErrorCode::kNone; }
 
-  http::Response answer() const;
+  http::Response response() const;
 
  private:
   struct Span {
@@ -35,11 +35,11 @@ class Tally {
     Offset last;
     uint64_t records = 0;
   };
-  std::string sentence() const;
+  std::string error_message() const;
 
   std::string topic_;
-  std::deque<client::Delivery> under_way_;
-  uint64_t settled_ = 0;
+  std::deque<client::Delivery> in_flight_;
+  uint64_t completed_ = 0;
   uint64_t stored_ = 0;
   std::map<PartitionIndex, Span> spans_;
   std::vector<std::pair<uint64_t, uint64_t>> not_stored_;  // from, to; in order

@@ -8,12 +8,12 @@
 
 namespace weir::console {
 
-class ViewPages {
+class ViewRoutes {
  public:
-  static constexpr size_t kRowsUsual = 1000;
+  static constexpr size_t kRowsDefault = 1000;
   static constexpr size_t kRowsMax = 1'000'000;
 
-  explicit ViewPages(EngineAccess& engine) : engine_(engine) {}
+  explicit ViewRoutes(EngineAccess& engine) : engine_(engine) {}
   void add_routes(http::Router& router);
 
  private:

@@ -1,4 +1,4 @@
-#include "weir/console/view_pages.h"
+#include "weir/console/view_routes.h"
 
 #include <charconv>
 
@@ -18,10 +18,11 @@ namespace weir::console {
 namespace {
 
 Result<engine::Engine::ReadQuery> query_of(const http::Request& request) {
-  engine::Engine::ReadQuery query{.view = request.path_value("name"), .equals = {}, .order = {}, .limit = ViewPages::kRowsUsual};
+  engine::Engine::ReadQuery query{
+      .view = request.path_value("name"), .equals = {}, .order = {}, .limit = ViewRoutes::kRowsDefault};
   for (const auto& [name, value] : request.parameters) {
     if (name == "limit") {
-      WEIR_TRY(query.limit, parse_limit(value, ViewPages::kRowsMax));
+      WEIR_TRY(query.limit, parse_limit(value, ViewRoutes::kRowsMax));
     } else if (name == "order") {
       const bool descending = value.starts_with('-');
       query.order.push_back({.column = value.substr(descending ? 1 : 0), .descending = descending});
@@ -65,13 +66,13 @@ Result<size_t> parse_limit(std::string_view text, size_t most) {
   return fail(ErrorCode::kInvalidArgument, fmt::format("limit must be a whole number from 0 to {}, not \"{}\"", most, text));
 }
 
-void ViewPages::add_routes(http::Router& router) {
-  router.add("POST", "/sql", *this, &ViewPages::run_sql, sql_body());
-  router.add("GET", "/views", *this, &ViewPages::list);
-  router.add("GET", "/views/{name}", *this, &ViewPages::rows);
+void ViewRoutes::add_routes(http::Router& router) {
+  router.add("POST", "/sql", *this, &ViewRoutes::run_sql, sql_body());
+  router.add("GET", "/views", *this, &ViewRoutes::list);
+  router.add("GET", "/views/{name}", *this, &ViewRoutes::rows);
 }
 
-Task<http::Response> ViewPages::run_sql(http::Request request) {
+Task<http::Response> ViewRoutes::run_sql(http::Request request) {
   Result<engine::ExecuteOptions> options = execute_options_of(request);
   if (!options) co_return sql_error(options.error());
   Result<std::string> sql = sql_of(request);
@@ -85,7 +86,7 @@ Task<http::Response> ViewPages::run_sql(http::Request request) {
   co_return results_response(std::move(*results), options->dry_run);
 }
 
-Task<http::Response> ViewPages::list(http::Request request) {
+Task<http::Response> ViewRoutes::list(http::Request request) {
   const auto objects = co_await engine_.objects();
   if (!objects) co_return http::json_error(objects.error());
   std::string json = "{\"objects\":[";
@@ -101,12 +102,12 @@ Task<http::Response> ViewPages::list(http::Request request) {
   co_return http::json_response(json + "]}");
 }
 
-Task<http::Response> ViewPages::rows(http::Request request) {
+Task<http::Response> ViewRoutes::rows(http::Request request) {
   const Result<engine::Engine::ReadQuery> query = query_of(request);
   if (!query) co_return http::json_error(query.error());
-  std::vector<Result<engine::ViewRows>> answers = co_await engine_.read({*query});
-  if (!answers.front()) co_return http::json_error(answers.front().error());
-  engine::ViewRows found = std::move(*answers.front());
+  std::vector<Result<engine::ViewRows>> results = co_await engine_.read({*query});
+  if (!results.front()) co_return http::json_error(results.front().error());
+  engine::ViewRows found = std::move(*results.front());
   std::string key;
   for (const size_t column : found.key) key += (key.empty() ? "" : ",") + codec::json_string(found.schema.fields[column].name);
   const std::string warning = found.warning.empty() ? "" : fmt::format("\"warning\":{},", codec::json_string(found.warning));
@@ -114,7 +115,7 @@ Task<http::Response> ViewPages::rows(http::Request request) {
       fmt::format("{{\"view\":{},\"epoch\":{},\"watermark\":{},\"key\":[{}],{}\"rows\":[", codec::json_string(query->view),
                   found.frontier.epoch, json_of_watermark(found.frontier.watermark), key, warning);
   const size_t count = found.rows.size();
-  co_return list_answer(std::make_unique<RowList>(std::move(begin), std::move(found)), count);
+  co_return list_response(std::make_unique<RowList>(std::move(begin), std::move(found)), count);
 }
 
 }  // namespace weir::console

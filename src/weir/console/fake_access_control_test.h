@@ -11,17 +11,19 @@
 
 namespace weir::console {
 
-class FakeGate final : public auth::AccessControl, auth::Credentials {
+class FakeAccessControl final : public auth::AccessControl, auth::Credentials {
  public:
-  bool requires_authentication() const override { return is_shut; }
+  bool requires_authentication() const override { return is_enabled; }
   const auth::Credentials& credentials() const override { return *this; }
   auth::BearerTokenValidator* provider() const override { return identities; }
-  bool may(const auth::Caller& caller, auth::Permission right, std::string_view topic) const override {
-    return !is_shut || caller.is_owner || rights.contains({caller.who.name, right, std::string(topic)});
+  bool may(const auth::Caller& caller, auth::Permission permission, std::string_view topic) const override {
+    return !is_enabled || caller.is_owner || permissions.contains({caller.who.name, permission, std::string(topic)});
   }
-  bool may_on_cluster(const auth::Caller& caller, auth::Permission right) const override { return may(caller, right, ""); }
-  void audit_login(const auth::Caller& /*caller*/, std::string_view door, bool is_in) const override {
-    logins.emplace_back(door, is_in);
+  bool may_on_cluster(const auth::Caller& caller, auth::Permission permission) const override {
+    return may(caller, permission, "");
+  }
+  void audit_login(const auth::Caller& /*caller*/, std::string_view service, bool succeeded) const override {
+    logins.emplace_back(service, succeeded);
   }
   void audit_change(const auth::Caller& /*caller*/, std::string /*did*/, std::string /*what*/,
                     std::string /*refused*/) const override {}
@@ -39,9 +41,9 @@ class FakeGate final : public auth::AccessControl, auth::Credentials {
     return found == tokens.end() ? std::nullopt : std::optional(found->second);
   }
 
-  bool is_shut = false;
+  bool is_enabled = false;
   std::map<std::string, std::string, std::less<>> passwords;
-  std::set<std::tuple<std::string, auth::Permission, std::string>> rights;  // on the cluster: of the topic ""
+  std::set<std::tuple<std::string, auth::Permission, std::string>> permissions;  // on the cluster: of the topic ""
   std::map<std::string, auth::TokenLogin, std::less<>> tokens;
   auth::BearerTokenValidator* identities = nullptr;
   std::string secret = "of all nodes";

@@ -18,18 +18,18 @@
 
 namespace weir::console {
 
-class Passwords {
+class PasswordVerifier {
  public:
-  static constexpr Duration kKnownFor = 60s;
-  static constexpr size_t kKnownMax = 4096;
-  static constexpr int64_t kAtOnceMax = 8;
-  static constexpr Duration kPauseMin = 100ms;
-  static constexpr Duration kPauseMax = 5s;
-  static constexpr Duration kForgivenAfter = 10min;
+  static constexpr Duration kCacheTtl = 60s;
+  static constexpr size_t kCacheEntriesMax = 4096;
+  static constexpr int64_t kConcurrentMax = 8;
+  static constexpr Duration kDelayMin = 100ms;
+  static constexpr Duration kDelayMax = 5s;
+  static constexpr Duration kFailureExpiry = 10min;
   static constexpr size_t kFailuresMax = 10'000;  // addresses and users that are remembered
   static constexpr size_t kWaitingMax = 16;       // of one address: others must come through
 
-  Passwords(runtime::Environment& env, const auth::Credentials& credentials);
+  PasswordVerifier(runtime::Environment& env, const auth::Credentials& credentials);
 
   // The id and the HMAC of a delegation token are taken as user and password: its owner is in, by token. Errors:
   // kSaslAuthenticationFailed, after a while; kUnavailable, at once, when too many from there failed just now.
@@ -42,18 +42,18 @@ class Passwords {
     int count = 0;
     MonoTime last;
   };
-  Bytes mark(std::string_view user, const auth::Secret& password) const;
-  bool is_known(const Bytes& mark);
-  void remember(Bytes mark);
-  Duration note_failure(const std::string& whose);
-  runtime::Task<Result<auth::Principal>> work(const std::string* user, const auth::Secret* password);
+  Bytes fingerprint(std::string_view user, const auth::Secret& password) const;
+  bool is_cached(const Bytes& fingerprint);
+  void cache(Bytes fingerprint);
+  Duration record_failure(const std::string& key);
+  runtime::Task<Result<auth::Principal>> verify(const std::string* user, const auth::Secret* password);
 
   runtime::Environment& env_;
   const auth::Credentials& credentials_;
   Bytes secret_;                     // of this run
-  std::map<Bytes, MonoTime> known_;  // until when
+  std::map<Bytes, MonoTime> cache_;  // until when
   std::map<std::string, Failures, std::less<>> failures_;
-  runtime::Semaphore working_{kAtOnceMax};
+  runtime::Semaphore working_{kConcurrentMax};
   std::map<std::string, size_t, std::less<>> waiting_;  // for the answer to a failure, by address
   runtime::StopSource stop_;
 };

@@ -1,4 +1,4 @@
-#include "weir/console/lists/node_watch.h"
+#include "weir/console/lists/node_sampler.h"
 
 #include <algorithm>
 #include <optional>
@@ -7,31 +7,31 @@ namespace weir::console {
 
 using runtime::Task;
 
-NodeWatch::NodeWatch(runtime::Environment& env, const NodeFactsSource& node) : env_(env), node_(node), tasks_(env.executor) {
-  look_at_node();
-  tasks_.spawn(&NodeWatch::look_every_second, this);
+NodeSampler::NodeSampler(runtime::Environment& env, const NodeFactsSource& node) : env_(env), node_(node), tasks_(env.executor) {
+  sample_node();
+  tasks_.spawn(&NodeSampler::sample_every_second, this);
 }
 
-Task<void> NodeWatch::look() {
-  co_await look_at_disk();
-  look_at_node();
+Task<void> NodeSampler::sample() {
+  co_await sample_disk();
+  sample_node();
 }
 
-Task<Result<void>> NodeWatch::next(runtime::StopToken stop) {
-  co_return co_await looked_.wait(env_.executor, Deadline::never(), stop);
+Task<Result<void>> NodeSampler::next(runtime::StopToken stop) {
+  co_return co_await sampled_.wait(env_.executor, Deadline::never(), stop);
 }
 
-Task<void> NodeWatch::close() {
+Task<void> NodeSampler::close() {
   stop_.request_stop();
   (void)co_await tasks_.join();
 }
 
-void NodeWatch::look_at_node() {
+void NodeSampler::sample_node() {
   history_.tick(node_.facts(), disk_, env_.clock.wall_ms());
-  looked_.notify_all();
+  sampled_.notify_all();
 }
 
-Task<void> NodeWatch::look_at_disk() {
+Task<void> NodeSampler::sample_disk() {
   const auto left = [](const runtime::DiskSpace& space) {
     return static_cast<double>(space.usable_bytes) / static_cast<double>(std::max<uint64_t>(space.total_bytes, 1));
   };
@@ -45,13 +45,13 @@ Task<void> NodeWatch::look_at_disk() {
 }
 
 // As each second of the wall clock begins, so that what came in one is counted in it.
-Task<void> NodeWatch::look_every_second(NodeWatch* self) {
+Task<void> NodeSampler::sample_every_second(NodeSampler* self) {
   const runtime::StopToken stop = self->stop_.token();
   while (!stop.stop_requested()) {
     const TimestampMs left = 1000 - self->env_.clock.wall_ms() % 1000;
     (void)co_await runtime::sleep_until(self->env_.executor, self->env_.executor.now() + std::chrono::milliseconds(left), stop);
-    self->look_at_node();
-    co_await self->look_at_disk();
+    self->sample_node();
+    co_await self->sample_disk();
   }
 }
 

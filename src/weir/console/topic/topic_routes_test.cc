@@ -7,41 +7,41 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-struct TopicPagesTest : ConsoleTest {
-  TopicPagesTest() { server_of_topics.create("shop.events", 2); }
+struct TopicRoutesTest : ConsoleTest {
+  TopicRoutesTest() { broker.create("shop.events", 2); }
 
   // One record, later than the one before.
   void write(size_t partition, const std::string& value) {
-    server_of_topics.append("shop.events", partition, {value});
+    broker.append("shop.events", partition, {value});
     world.run_for(2ms);
   }
   codec::JsonValue read(const std::string& query) {
-    const http::Response answer = get("/api/topics/shop.events" + query);
-    EXPECT_EQ(answer.status, 200) << answer.body;
-    auto json = codec::parse_json(answer.body);
-    EXPECT_TRUE(json) << answer.body;
+    const http::Response response = get("/api/topics/shop.events" + query);
+    EXPECT_EQ(response.status, 200) << response.body;
+    auto json = codec::parse_json(response.body);
+    EXPECT_TRUE(json) << response.body;
     return std::move(*json);
   }
-  static std::vector<std::string> values(const codec::JsonValue& answer) {
+  static std::vector<std::string> values(const codec::JsonValue& response) {
     std::vector<std::string> all;
-    for (const auto& record : answer.field("records")->items) all.push_back(record.field("value")->text);
+    for (const auto& record : response.field("records")->items) all.push_back(record.field("value")->text);
     return all;
   }
 
-  streams::SourceServer server_of_topics{world.add_node("nowhere")};
+  streams::SourceServer broker{world.add_node("nowhere")};
 };
 
 // Property: the newest records of all partitions come first, by their time; going back gives each of them once. Fails when a busy
 // partition hides a quiet one, or the seam between two answers loses a record.
-TEST_F(TopicPagesTest, newest_first) {
+TEST_F(TopicRoutesTest, newest_first) {
   for (int i = 0; i < 100; ++i) write(i % 10 == 0 ? 1 : 0, std::to_string(i));
-  codec::JsonValue answer = read("/records?limit=12");
-  EXPECT_THAT(values(answer), ElementsAre("99", "98", "97", "96", "95", "94", "93", "92", "91", "90", "89", "88"));
-  EXPECT_EQ(answer.field("from")->text, "0:90,1:10");
-  std::vector<std::string> all = values(answer);
-  while (answer.field("before")->kind == codec::JsonValue::Kind::kText) {
-    answer = read("/records?limit=7&before=" + answer.field("before")->text);
-    for (const std::string& value : values(answer)) all.push_back(value);
+  codec::JsonValue response = read("/records?limit=12");
+  EXPECT_THAT(values(response), ElementsAre("99", "98", "97", "96", "95", "94", "93", "92", "91", "90", "89", "88"));
+  EXPECT_EQ(response.field("from")->text, "0:90,1:10");
+  std::vector<std::string> all = values(response);
+  while (response.field("before")->kind == codec::JsonValue::Kind::kText) {
+    response = read("/records?limit=7&before=" + response.field("before")->text);
+    for (const std::string& value : values(response)) all.push_back(value);
     ASSERT_LE(all.size(), 100u);
   }
   ASSERT_EQ(all.size(), 100u);
@@ -51,30 +51,30 @@ TEST_F(TopicPagesTest, newest_first) {
 
 // Property: whoever watches a topic gets what came since, once. Fails when a record is told twice, or the place moves without
 // one.
-TEST_F(TopicPagesTest, what_came_since) {
+TEST_F(TopicRoutesTest, what_came_since) {
   write(0, "a");
   write(1, "b");
   const std::string from = read("/records").field("from")->text;
-  codec::JsonValue answer = read("/records?from=" + from);
-  EXPECT_THAT(values(answer), ElementsAre());
-  EXPECT_EQ(answer.field("from")->text, from);
+  codec::JsonValue response = read("/records?from=" + from);
+  EXPECT_THAT(values(response), ElementsAre());
+  EXPECT_EQ(response.field("from")->text, from);
   write(1, "c");
   write(0, "d");
-  answer = read("/records?from=" + from);
-  EXPECT_THAT(values(answer), ElementsAre("c", "d"));
-  EXPECT_THAT(values(read("/records?from=" + answer.field("from")->text)), ElementsAre());
+  response = read("/records?from=" + from);
+  EXPECT_THAT(values(response), ElementsAre("c", "d"));
+  EXPECT_THAT(values(read("/records?from=" + response.field("from")->text)), ElementsAre());
   EXPECT_THAT(values(read("/records?offset=1&limit=1")), ElementsAre("c"));
 }
 
 // Property: a list shows the beginning of a large record, and the record by itself is whole. Fails when a character is cut in
 // two.
-TEST_F(TopicPagesTest, one_record) {
+TEST_F(TopicRoutesTest, one_record) {
   std::string large = "x";
   for (int i = 0; i < 1000; ++i) large += "é";
   write(0, "first");
   write(0, large);
-  const codec::JsonValue answer = read("/records?limit=1");
-  const codec::JsonValue& seen = answer.field("records")->items.at(0);
+  const codec::JsonValue response = read("/records?limit=1");
+  const codec::JsonValue& seen = response.field("records")->items.at(0);
   EXPECT_EQ(seen.field("value")->text, large.substr(0, 999));
   EXPECT_EQ(seen.field("bytes")->text, "2001");
   const codec::JsonValue whole = read("/records/0/1");
@@ -85,7 +85,7 @@ TEST_F(TopicPagesTest, one_record) {
 }
 
 // Property: a topic says what it holds; wrong questions are answered with what would be right.
-TEST_F(TopicPagesTest, bounds_and_mistakes) {
+TEST_F(TopicRoutesTest, bounds_and_mistakes) {
   write(0, "a");
   EXPECT_EQ(get("/api/topics/shop.events").body,
             "{\"topic\":\"shop.events\",\"partitions\":[{\"partition\":0,\"first\":0,\"next\":1},"

@@ -16,7 +16,7 @@ namespace weir::console {
 
 using runtime::Task;
 
-struct SeenRecord {
+struct RecordPreview {
   PartitionIndex partition;
   Offset offset;
   TimestampMs time = kNoTimestamp;
@@ -26,23 +26,23 @@ struct SeenRecord {
 };
 
 // What is wanted of each partition: offsets from `begin` to before `end`.
-struct LogSpan {
+struct OffsetRange {
   Offset begin;
   Offset end;
 };
-using LogSpans = std::map<PartitionIndex, LogSpan>;
+using OffsetRanges = std::map<PartitionIndex, OffsetRange>;
 
-using Places = std::map<PartitionIndex, Offset>;
+using PartitionOffsets = std::map<PartitionIndex, Offset>;
 
-struct WalkedRecords {
-  std::vector<SeenRecord> records;
-  Places next;  // where to go on: before it when walking back, else from it on
+struct ScannedRecords {
+  std::vector<RecordPreview> records;
+  PartitionOffsets next;  // where to go on: before it when walking back, else from it on
   bool is_over = true;
 };
 
 // The newest `limit` records of `spans`, newest first.
-Task<Result<WalkedRecords>> walk_back(client::Cluster* cluster, std::string topic, LogSpans spans, size_t limit);
+Task<Result<ScannedRecords>> scan_backward(client::Cluster* cluster, std::string topic, OffsetRanges spans, size_t limit);
 // The oldest ones, oldest first.
-Task<Result<WalkedRecords>> walk_on(client::Cluster* cluster, std::string topic, LogSpans spans, size_t limit);
+Task<Result<ScannedRecords>> scan_forward(client::Cluster* cluster, std::string topic, OffsetRanges spans, size_t limit);
 
 }  // namespace weir::console

@@ -4,18 +4,18 @@
 #pragma once
 
 #include "weir/client/cluster.h"
-#include "weir/console/topic/log_walk.h"
+#include "weir/console/topic/record_scan.h"
 #include "weir/http/router.h"
 
 namespace weir::console {
 
-class TopicPages {
+class TopicRoutes {
  public:
-  static constexpr size_t kRecordsUsual = 100;
+  static constexpr size_t kRecordsDefault = 100;
   static constexpr size_t kRecordsMax = 1000;
   static constexpr size_t kPartsMax = 200;
 
-  explicit TopicPages(client::Cluster& cluster) : cluster_(cluster) {}
+  explicit TopicRoutes(client::Cluster& cluster) : cluster_(cluster) {}
   void add_routes(http::Router& router);
 
  private:
@@ -25,10 +25,10 @@ class TopicPages {
 
   client::Patience patience() const;
   // What the topic holds now.
-  Task<Result<LogSpans>> spans(std::string topic);
+  Task<Result<OffsetRanges>> spans(std::string topic);
   // Where each partition reaches `time`; its end, when it does not.
-  Task<Result<Places>> places_at(std::string topic, TimestampMs time, const LogSpans* spans);
-  Task<Result<std::string>> records_over_time(std::string topic, const LogSpans* spans, const http::Request* request);
+  Task<Result<PartitionOffsets>> offsets_at(std::string topic, TimestampMs time, const OffsetRanges* spans);
+  Task<Result<std::string>> records_over_time(std::string topic, const OffsetRanges* spans, const http::Request* request);
 
   client::Cluster& cluster_;
 };

@@ -1,4 +1,4 @@
-#include "weir/console/login/passwords.h"
+#include "weir/console/login/password_verifier.h"
 
 #include <algorithm>
 
@@ -16,55 +16,57 @@ namespace {
 constexpr size_t kRunSecretBytes = 32;
 constexpr int kDoublingsMax = 6;
 
-std::unexpected<Error> wrong_login() { return fail(ErrorCode::kSaslAuthenticationFailed, "the user or the password is wrong"); }
+std::unexpected<Error> invalid_credentials() {
+  return fail(ErrorCode::kSaslAuthenticationFailed, "the user or the password is wrong");
+}
 
 }  // namespace
 
-Passwords::Passwords(runtime::Environment& env, const auth::Credentials& credentials)
+PasswordVerifier::PasswordVerifier(runtime::Environment& env, const auth::Credentials& credentials)
     : env_(env), credentials_(credentials), secret_(kRunSecretBytes) {
   env.random.fill(secret_);
 }
 
-Bytes Passwords::mark(std::string_view user, const auth::Secret& password) const {
+Bytes PasswordVerifier::fingerprint(std::string_view user, const auth::Secret& password) const {
   const Bytes typed = auth::hmac(auth::Hash::kSha256, secret_, as_bytes(password.reveal()));
-  Bytes both = mark_of_password(credentials_, user);
+  Bytes both = password_fingerprint(credentials_, user);
   both.insert(both.end(), typed.begin(), typed.end());
   return auth::hmac(auth::Hash::kSha256, secret_, both);
 }
 
-bool Passwords::is_known(const Bytes& mark) {
-  const auto known = known_.find(mark);
-  return known != known_.end() && env_.executor.now() < known->second;
+bool PasswordVerifier::is_cached(const Bytes& fingerprint) {
+  const auto known = cache_.find(fingerprint);
+  return known != cache_.end() && env_.executor.now() < known->second;
 }
 
-void Passwords::remember(Bytes mark) {
+void PasswordVerifier::cache(Bytes fingerprint) {
   const MonoTime now = env_.executor.now();
-  if (known_.size() >= kKnownMax) std::erase_if(known_, [&](const auto& one) { return one.second <= now; });
-  if (known_.size() >= kKnownMax) known_.erase(known_.begin());  // any of them: it is worked on again
-  known_[std::move(mark)] = now + kKnownFor;
+  if (cache_.size() >= kCacheEntriesMax) std::erase_if(cache_, [&](const auto& one) { return one.second <= now; });
+  if (cache_.size() >= kCacheEntriesMax) cache_.erase(cache_.begin());  // any of them: it is worked on again
+  cache_[std::move(fingerprint)] = now + kCacheTtl;
 }
 
 // How long the answer must wait.
-Duration Passwords::note_failure(const std::string& whose) {
+Duration PasswordVerifier::record_failure(const std::string& key) {
   const MonoTime now = env_.executor.now();
   if (failures_.size() >= kFailuresMax) {
-    std::erase_if(failures_, [&](const auto& one) { return now - one.second.last > kForgivenAfter; });
+    std::erase_if(failures_, [&](const auto& one) { return now - one.second.last > kFailureExpiry; });
   }
   if (failures_.size() >= kFailuresMax) {
     failures_.erase(std::ranges::min_element(failures_, {}, [](const auto& one) { return one.second.last; }));
   }
-  Failures& failures = failures_[whose];
-  if (now - failures.last > kForgivenAfter) failures.count = 0;
+  Failures& failures = failures_[key];
+  if (now - failures.last > kFailureExpiry) failures.count = 0;
   failures.last = now;
   const int doublings = std::min(failures.count++, kDoublingsMax);
-  return std::min<Duration>(kPauseMin * (1 << doublings), kPauseMax);
+  return std::min<Duration>(kDelayMin * (1 << doublings), kDelayMax);
 }
 
-Task<Result<auth::Principal>> Passwords::work(const std::string* user, const auth::Secret* password) {
-  if (user->find('\0') != std::string::npos) co_return wrong_login();
+Task<Result<auth::Principal>> PasswordVerifier::verify(const std::string* user, const auth::Secret* password) {
+  if (user->find('\0') != std::string::npos) co_return invalid_credentials();
   if (const std::optional<auth::TokenLogin> token = credentials_.token(*user)) {
-    const bool is_right = auth::constant_time_equal(as_bytes(token->password.reveal()), as_bytes(password->reveal()));
-    if (!is_right || token->until <= env_.clock.wall_ms()) co_return wrong_login();
+    const bool is_correct = auth::constant_time_equal(as_bytes(token->password.reveal()), as_bytes(password->reveal()));
+    if (!is_correct || token->until <= env_.clock.wall_ms()) co_return invalid_credentials();
     auth::Principal owner = token->owner;
     owner.by_token = true;
     co_return owner;
@@ -81,22 +83,22 @@ Task<Result<auth::Principal>> Passwords::work(const std::string* user, const aut
     });
     step = exchange->resume();
   }
-  if (!step || !step->who) co_return wrong_login();
+  if (!step || !step->who) co_return invalid_credentials();
   co_return *step->who;
 }
 
-Task<Result<auth::Principal>> Passwords::check(std::string user, auth::Secret password, std::string host) {
-  const Bytes mark = this->mark(user, password);
-  if (is_known(mark)) co_return auth::Principal{.name = user};
+Task<Result<auth::Principal>> PasswordVerifier::check(std::string user, auth::Secret password, std::string host) {
+  const Bytes fingerprint = this->fingerprint(user, password);
+  if (is_cached(fingerprint)) co_return auth::Principal{.name = user};
   const auto waiting = waiting_.find(host);
   if (waiting != waiting_.end() && waiting->second >= kWaitingMax)
     co_return fail(ErrorCode::kUnavailable, "too many logins failed just now; try again in a few seconds");
-  Result<auth::Principal> who = co_await work(&user, &password);
+  Result<auth::Principal> who = co_await verify(&user, &password);
   if (who) {
-    if (!who->by_token) remember(mark);
+    if (!who->by_token) cache(fingerprint);
     co_return who;
   }
-  const Duration pause = std::max(note_failure("host " + host), note_failure("user " + user));
+  const Duration pause = std::max(record_failure("host " + host), record_failure("user " + user));
   ++waiting_[host];
   (void)co_await runtime::sleep_until(env_.executor, env_.executor.now() + pause, stop_.token());
   if (--waiting_[host] == 0) waiting_.erase(host);

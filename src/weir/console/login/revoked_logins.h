@@ -12,9 +12,9 @@
 
 namespace weir::console {
 
-class EndedLogins {
+class RevokedLogins {
  public:
-  virtual ~EndedLogins() = default;
+  virtual ~RevokedLogins() = default;
   // `login` as Tickets::name_of has it.
   virtual bool has(std::string_view login) const = 0;
   // Resolves when it is stored, for all nodes. Errors: kUnavailable: it is not yet, or never will be; the message says which.

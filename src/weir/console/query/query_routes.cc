@@ -1,4 +1,4 @@
-#include "weir/console/query/query_pages.h"
+#include "weir/console/query/query_routes.h"
 
 #include "weir/console/json.h"
 #include "weir/console/query/query_lines.h"
@@ -11,13 +11,13 @@ namespace weir::console {
 namespace {
 
 // Without rows for so long, its client is told how far the query is; and a client that has gone is noticed.
-constexpr Duration kNewsWithin = 250ms;
+constexpr Duration kProgressInterval = 250ms;
 
 }  // namespace
 
-class QueryPages::Feed final : public http::BodySource {
+class QueryRoutes::Feed final : public http::BodySource {
  public:
-  Feed(QueryPages& pages, std::unique_ptr<ListedStatement> listed, engine::FetchedRows found)
+  Feed(QueryRoutes& pages, std::unique_ptr<ListedStatement> listed, engine::FetchedRows found)
       : pages_(pages), listed_(std::move(listed)) {
     add(std::move(found));
   }
@@ -30,7 +30,7 @@ class QueryPages::Feed final : public http::BodySource {
   Task<std::string> next(runtime::StopToken gone) override {
     std::string piece = lines_.take();
     if (!piece.empty() || cursor_ == 0) co_return piece;
-    Result<engine::FetchedRows> found = co_await pages_.engine_.fetch(cursor_, kNewsWithin);
+    Result<engine::FetchedRows> found = co_await pages_.engine_.fetch(cursor_, kProgressInterval);
     add(std::move(found));
     co_return lines_.take();
   }
@@ -43,7 +43,7 @@ class QueryPages::Feed final : public http::BodySource {
     lines_.add(std::move(*found));
   }
 
-  QueryPages& pages_;
+  QueryRoutes& pages_;
   std::unique_ptr<ListedStatement> listed_;
   QueryLines lines_;
   uint64_t cursor_ = 0;  // 0: the query is over
@@ -71,14 +71,14 @@ class ExecutedLines final : public http::BodySource {
 
 }  // namespace
 
-void QueryPages::add_routes(http::Router& router) {
-  router.add("POST", "/api/query", *this, &QueryPages::query, sql_body());
-  router.add("POST", "/api/describe", *this, &QueryPages::describe, sql_body());
+void QueryRoutes::add_routes(http::Router& router) {
+  router.add("POST", "/api/query", *this, &QueryRoutes::query, sql_body());
+  router.add("POST", "/api/describe", *this, &QueryRoutes::describe, sql_body());
 }
 
-Task<void> QueryPages::close() { (void)co_await closing_.join(); }
+Task<void> QueryRoutes::close() { (void)co_await closing_.join(); }
 
-Task<http::Response> QueryPages::query(http::Request request) {
+Task<http::Response> QueryRoutes::query(http::Request request) {
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
   if (const Result<void> allowed = check_read_only(request, *sql); !allowed) co_return sql_error(allowed.error());
@@ -87,7 +87,7 @@ Task<http::Response> QueryPages::query(http::Request request) {
       .content_type = "application/x-ndjson", .fields = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}, .body = {}};
   std::unique_ptr<ListedStatement> listed = engine_.list_statement(*sql, request.peer, request.gone);
   if (is_query(*sql)) {
-    Result<engine::FetchedRows> found = co_await engine_.ask(std::move(*sql), false, kNewsWithin, listed->request());
+    Result<engine::FetchedRows> found = co_await engine_.ask(std::move(*sql), false, kProgressInterval, listed->request());
     if (!found) co_return sql_error(found.error());
     response.source = std::make_unique<Feed>(*this, std::move(listed), std::move(*found));
     co_return response;
@@ -105,7 +105,7 @@ Task<http::Response> QueryPages::query(http::Request request) {
   co_return response;
 }
 
-Task<http::Response> QueryPages::describe(http::Request request) {
+Task<http::Response> QueryRoutes::describe(http::Request request) {
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
   const Result<engine::Described> described = co_await engine_.describe(std::move(*sql), {}, nullptr);

@@ -1,4 +1,4 @@
-#include "weir/intake/tally.h"
+#include "weir/intake/delivery_tracker.h"
 
 #include <algorithm>
 
@@ -10,12 +10,12 @@
 
 namespace weir::intake {
 
-runtime::Task<void> Tally::settle_one(runtime::Executor& executor) {
-  client::Delivery delivery = std::move(under_way_.front());
-  under_way_.pop_front();
+runtime::Task<void> DeliveryTracker::await_oldest(runtime::Executor& executor) {
+  client::Delivery delivery = std::move(in_flight_.front());
+  in_flight_.pop_front();
   // Ends by itself: after the producer's delivery_timeout.
   Result<client::Stored> stored = co_await delivery.wait(executor, {Deadline::never(), {}});
-  const uint64_t number = ++settled_;
+  const uint64_t number = ++completed_;
   if (stored) {
     ++stored_;
     const auto [span, is_new] = spans_.try_emplace(stored->partition, Span{stored->offset, stored->offset});
@@ -34,14 +34,14 @@ runtime::Task<void> Tally::settle_one(runtime::Executor& executor) {
   failed_line_.reset();
 }
 
-void Tally::refuse_next(Error why, std::optional<size_t> line) {
+void DeliveryTracker::reject_next(Error why, std::optional<size_t> line) {
   if (failure_) return;
   failure_ = std::move(why);
-  failed_ = settled_ + under_way_.size() + 1;
+  failed_ = completed_ + in_flight_.size() + 1;
   failed_line_ = line;
 }
 
-std::string Tally::sentence() const {
+std::string DeliveryTracker::error_message() const {
   std::string text = fmt::format("record {}{}: ", failed_, failed_line_ ? fmt::format(" in line {}", *failed_line_) : "");
   const ErrorCode code = failure_->code();
   // Who may write nowhere gets no producer id either.
@@ -57,8 +57,8 @@ std::string Tally::sentence() const {
                               : fmt::format("; records 1 to {} are stored, nothing behind them", stored_));
 }
 
-http::Response Tally::answer() const {
-  std::string json = failure_ ? fmt::format("{{\"error\":{},", codec::json_string(http::sanitize_utf8(sentence()))) : "{";
+http::Response DeliveryTracker::response() const {
+  std::string json = failure_ ? fmt::format("{{\"error\":{},", codec::json_string(http::sanitize_utf8(error_message()))) : "{";
   json += fmt::format("\"topic\":{},\"stored\":{},\"partitions\":[", codec::json_string(http::sanitize_utf8(topic_)), stored_);
   std::string_view between;
   for (const auto& [partition, span] : spans_) {

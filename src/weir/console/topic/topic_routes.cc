@@ -1,4 +1,4 @@
-#include "weir/console/topic/topic_pages.h"
+#include "weir/console/topic/topic_routes.h"
 
 #include <algorithm>
 #include <charconv>
@@ -8,14 +8,14 @@
 #include "weir/client/admin.h"
 #include "weir/client/consumer.h"
 #include "weir/codec/json.h"
-#include "weir/console/view_pages.h"
+#include "weir/console/view_routes.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 
 namespace weir::console {
 namespace {
 
-constexpr Duration kTopicPatience = 10s;
+constexpr Duration kTopicTimeout = 10s;
 
 Result<int64_t> parse_number(std::string_view name, std::string_view text) {
   int64_t number = 0;
@@ -25,14 +25,14 @@ Result<int64_t> parse_number(std::string_view name, std::string_view text) {
 }
 
 // "0:120,1:77": partitions and offsets.
-std::string text_of_places(const Places& places) {
+std::string format_offsets(const PartitionOffsets& offsets) {
   std::string text;
-  for (const auto& [partition, offset] : places) text += fmt::format("{}{}:{}", text.empty() ? "" : ",", partition, offset);
+  for (const auto& [partition, offset] : offsets) text += fmt::format("{}{}:{}", text.empty() ? "" : ",", partition, offset);
   return text;
 }
 
-Result<Places> parse_places(std::string_view name, std::string_view text) {
-  Places places;
+Result<PartitionOffsets> parse_offsets(std::string_view name, std::string_view text) {
+  PartitionOffsets offsets;
   while (!text.empty()) {
     const std::string_view place = text.substr(0, text.find(','));
     const size_t colon = std::min(place.find(':'), place.size());
@@ -41,10 +41,10 @@ Result<Places> parse_places(std::string_view name, std::string_view text) {
     if (!partition || !offset || *partition > INT32_MAX) {
       return fail(ErrorCode::kInvalidArgument, fmt::format("{} must be PARTITION:OFFSET,..., not \"{}\"", name, place));
     }
-    places[PartitionIndex(static_cast<int32_t>(*partition))] = Offset(*offset);
+    offsets[PartitionIndex(static_cast<int32_t>(*partition))] = Offset(*offset);
     text.remove_prefix(std::min(place.size() + 1, text.size()));
   }
-  return places;
+  return offsets;
 }
 
 std::string json_of_bytes(const std::optional<std::string>& bytes) {
@@ -53,7 +53,7 @@ std::string json_of_bytes(const std::optional<std::string>& bytes) {
 
 std::string json_of_time(TimestampMs time) { return time == kNoTimestamp ? "null" : fmt::format("{}", time); }
 
-std::string json_of_record(const SeenRecord& record) {
+std::string json_of_record(const RecordPreview& record) {
   return fmt::format("{{\"partition\":{},\"offset\":{},\"time\":{},\"key\":{},\"value\":{},\"bytes\":{}}}", record.partition,
                      record.offset, json_of_time(record.time), json_of_bytes(record.key), json_of_bytes(record.value),
                      record.bytes);
@@ -71,23 +71,23 @@ std::string json_of_headers(const record::Headers& headers) {
 
 }  // namespace
 
-void TopicPages::add_routes(http::Router& router) {
-  router.add("GET", "/api/topics/{name}", *this, &TopicPages::topic);
-  router.add("GET", "/api/topics/{name}/records", *this, &TopicPages::records);
-  router.add("GET", "/api/topics/{name}/records/{partition}/{offset}", *this, &TopicPages::record);
+void TopicRoutes::add_routes(http::Router& router) {
+  router.add("GET", "/api/topics/{name}", *this, &TopicRoutes::topic);
+  router.add("GET", "/api/topics/{name}/records", *this, &TopicRoutes::records);
+  router.add("GET", "/api/topics/{name}/records/{partition}/{offset}", *this, &TopicRoutes::record);
 }
 
-client::Patience TopicPages::patience() const {
-  return {Deadline::at(cluster_.environment().executor.now() + kTopicPatience), {}};
+client::Patience TopicRoutes::patience() const {
+  return {Deadline::at(cluster_.environment().executor.now() + kTopicTimeout), {}};
 }
 
-Task<Result<LogSpans>> TopicPages::spans(std::string topic) {
+Task<Result<OffsetRanges>> TopicRoutes::spans(std::string topic) {
   client::Admin admin(cluster_);
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> begins,
               co_await admin.list_offsets(topic, {}, client::kEarliest, patience()));
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> ends,
               co_await admin.list_offsets(topic, {}, client::kLatest, patience()));
-  LogSpans spans;
+  OffsetRanges spans;
   for (const client::PartitionOffset& begin : begins) spans[begin.partition] = {begin.offset, begin.offset};
   for (const client::PartitionOffset& end : ends) {
     const auto span = spans.find(end.partition);
@@ -96,24 +96,25 @@ Task<Result<LogSpans>> TopicPages::spans(std::string topic) {
   co_return spans;
 }
 
-Task<Result<Places>> TopicPages::places_at(std::string topic, TimestampMs time, const LogSpans* spans) {
+Task<Result<PartitionOffsets>> TopicRoutes::offsets_at(std::string topic, TimestampMs time, const OffsetRanges* spans) {
   client::Admin admin(cluster_);
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> found, co_await admin.list_offsets(topic, {}, time, patience()));
-  Places places;
-  for (const auto& [partition, span] : *spans) places[partition] = span.end;
+  PartitionOffsets offsets;
+  for (const auto& [partition, span] : *spans) offsets[partition] = span.end;
   for (const client::PartitionOffset& one : found) {
     const auto span = spans->find(one.partition);
     if (span == spans->end() || one.offset == kNoOffset) continue;
-    places[one.partition] = std::clamp(one.offset, span->second.begin, span->second.end);
+    offsets[one.partition] = std::clamp(one.offset, span->second.begin, span->second.end);
   }
-  co_return places;
+  co_return offsets;
 }
 
 // How many records came when, in parts of equal length.
-Task<Result<std::string>> TopicPages::records_over_time(std::string topic, const LogSpans* spans, const http::Request* request) {
-  const std::string* const asked = request->parameter("parts");
-  if (asked == nullptr) co_return "null";
-  WEIR_CO_TRY(const size_t parts, parse_limit(*asked, kPartsMax));
+Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, const OffsetRanges* spans,
+                                                         const http::Request* request) {
+  const std::string* const requested = request->parameter("parts");
+  if (requested == nullptr) co_return "null";
+  WEIR_CO_TRY(const size_t parts, parse_limit(*requested, kPartsMax));
   client::Admin admin(cluster_);
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> oldest, co_await admin.list_offsets(topic, {}, 0, patience()));
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> newest,
@@ -135,20 +136,20 @@ Task<Result<std::string>> TopicPages::records_over_time(std::string topic, const
   int64_t before = 0;
   for (size_t part = 0; part <= parts; ++part) {
     const TimestampMs edge = since + (until - since) * static_cast<int64_t>(part) / static_cast<int64_t>(parts);
-    WEIR_CO_TRY(const Places places, co_await places_at(topic, edge, spans));
+    WEIR_CO_TRY(const PartitionOffsets offsets, co_await offsets_at(topic, edge, spans));
     int64_t passed = 0;
-    for (const auto& [partition, offset] : places) passed += offset.value() - spans->at(partition).begin.value();
+    for (const auto& [partition, offset] : offsets) passed += offset.value() - spans->at(partition).begin.value();
     if (part > 0) counts += fmt::format("{}{}", part == 1 ? "" : ",", std::max<int64_t>(passed - before, 0));
     before = passed;
   }
   co_return fmt::format("{{\"since\":{},\"until\":{},\"records\":[{}]}}", since, until, counts);
 }
 
-Task<http::Response> TopicPages::topic(http::Request request) {
+Task<http::Response> TopicRoutes::topic(http::Request request) {
   const std::string& name = request.path_value("name");
-  const Result<LogSpans> found = co_await spans(name);
+  const Result<OffsetRanges> found = co_await spans(name);
   if (!found) co_return http::json_error(found.error());
-  LogSpans counted = *found;
+  OffsetRanges counted = *found;
   if (const std::string* const only = request.parameter("partition")) {
     std::erase_if(counted, [&](const auto& one) { return fmt::format("{}", one.first) != *only; });
   }
@@ -164,11 +165,11 @@ Task<http::Response> TopicPages::topic(http::Request request) {
 }
 
 // Newest first, unless the request says where to begin.
-Task<http::Response> TopicPages::records(http::Request request) {
+Task<http::Response> TopicRoutes::records(http::Request request) {
   const std::string& name = request.path_value("name");
-  size_t limit = kRecordsUsual;
+  size_t limit = kRecordsDefault;
   std::optional<int64_t> only, offset, since;
-  Places before, from;
+  PartitionOffsets before, from;
   const auto read = [&]() -> Result<void> {
     for (const auto& [parameter, value] : request.parameters) {
       if (parameter == "limit") {
@@ -180,9 +181,9 @@ Task<http::Response> TopicPages::records(http::Request request) {
       } else if (parameter == "since") {
         WEIR_TRY(since, parse_number(parameter, value));
       } else if (parameter == "before") {
-        WEIR_TRY(before, parse_places(parameter, value));
+        WEIR_TRY(before, parse_offsets(parameter, value));
       } else if (parameter == "from") {
-        WEIR_TRY(from, parse_places(parameter, value));
+        WEIR_TRY(from, parse_offsets(parameter, value));
       } else {
         return fail(ErrorCode::kInvalidArgument,
                     fmt::format("there is no {}: there are limit, partition, before, from, offset, since", parameter));
@@ -192,46 +193,46 @@ Task<http::Response> TopicPages::records(http::Request request) {
   };
   if (const Result<void> parameters = read(); !parameters) co_return http::json_error(parameters.error());
 
-  Result<LogSpans> found = co_await spans(name);
+  Result<OffsetRanges> found = co_await spans(name);
   if (!found) co_return http::json_error(found.error());
   if (only) std::erase_if(*found, [&](const auto& one) { return one.first.value() != *only; });
   if (found->empty()) co_return http::json_error(404, fmt::format("{} has no partition {}", name, only.value_or(0)));
   if (since) {
-    Result<Places> places = co_await places_at(name, *since, &*found);
-    if (!places) co_return http::json_error(places.error());
-    from = std::move(*places);
+    Result<PartitionOffsets> offsets = co_await offsets_at(name, *since, &*found);
+    if (!offsets) co_return http::json_error(offsets.error());
+    from = std::move(*offsets);
   }
-  const bool is_back = from.empty() && !offset;
-  Places ends;
+  const bool is_backward = from.empty() && !offset;
+  PartitionOffsets ends;
   for (auto& [partition, span] : *found) {
     ends[partition] = span.end;
-    const Places& places = is_back ? before : from;
-    const auto place = places.find(partition);
-    if (place == places.end() && !offset) continue;
-    const Offset at = std::clamp(place == places.end() ? Offset(*offset) : place->second, span.begin, span.end);
-    (is_back ? span.end : span.begin) = at;
+    const PartitionOffsets& offsets = is_backward ? before : from;
+    const auto place = offsets.find(partition);
+    if (place == offsets.end() && !offset) continue;
+    const Offset at = std::clamp(place == offsets.end() ? Offset(*offset) : place->second, span.begin, span.end);
+    (is_backward ? span.end : span.begin) = at;
   }
-  const Result<WalkedRecords> walked = is_back ? co_await walk_back(&cluster_, name, std::move(*found), limit)
-                                               : co_await walk_on(&cluster_, name, std::move(*found), limit);
-  if (!walked) co_return http::json_error(walked.error());
+  const Result<ScannedRecords> scanned = is_backward ? co_await scan_backward(&cluster_, name, std::move(*found), limit)
+                                                     : co_await scan_forward(&cluster_, name, std::move(*found), limit);
+  if (!scanned) co_return http::json_error(scanned.error());
   std::string json = "{\"records\":[";
-  for (const SeenRecord& record : walked->records) json += (json.ends_with('[') ? "\n" : ",\n") + json_of_record(record);
-  const std::string next = "\"" + text_of_places(walked->next) + "\"";
-  if (is_back)
-    json += fmt::format("],\"before\":{},\"from\":\"{}\"}}", walked->is_over ? "null" : next, text_of_places(ends));
+  for (const RecordPreview& record : scanned->records) json += (json.ends_with('[') ? "\n" : ",\n") + json_of_record(record);
+  const std::string next = "\"" + format_offsets(scanned->next) + "\"";
+  if (is_backward)
+    json += fmt::format("],\"before\":{},\"from\":\"{}\"}}", scanned->is_over ? "null" : next, format_offsets(ends));
   else
-    json += fmt::format("],\"from\":{},\"is_over\":{}}}", next, walked->is_over);
+    json += fmt::format("],\"from\":{},\"is_over\":{}}}", next, scanned->is_over);
   co_return http::json_response(std::move(json));
 }
 
 // All of one record.
-Task<http::Response> TopicPages::record(http::Request request) {
+Task<http::Response> TopicRoutes::record(http::Request request) {
   const std::string& name = request.path_value("name");
   const Result<int64_t> partition = parse_number("the partition", request.path_value("partition"));
   const Result<int64_t> offset = parse_number("the offset", request.path_value("offset"));
   if (!partition) co_return http::json_error(partition.error());
   if (!offset) co_return http::json_error(offset.error());
-  const Result<LogSpans> found = co_await spans(name);
+  const Result<OffsetRanges> found = co_await spans(name);
   if (!found) co_return http::json_error(found.error());
   const auto span = std::ranges::find(*found, *partition, [](const auto& one) { return one.first.value(); });
   const std::string gone = fmt::format("partition {} of {} has no record {}", *partition, name, *offset);
@@ -249,10 +250,10 @@ Task<http::Response> TopicPages::record(http::Request request) {
   const auto whole = [](const std::optional<ByteView>& bytes) {
     return bytes ? std::optional(std::string(as_text(*bytes))) : std::nullopt;
   };
-  SeenRecord seen{.partition = span->first, .offset = record.offset, .time = record.timestamp, .key = whole(record.key)};
-  seen.value = whole(record.value);
-  seen.bytes = record.value ? record.value->size() : 0;
-  std::string json = json_of_record(seen);
+  RecordPreview preview{.partition = span->first, .offset = record.offset, .time = record.timestamp, .key = whole(record.key)};
+  preview.value = whole(record.value);
+  preview.bytes = record.value ? record.value->size() : 0;
+  std::string json = json_of_record(preview);
   json.pop_back();  // the bracket: one record has more
   co_return http::json_response(fmt::format("{},\"headers\":{}}}", json, json_of_headers(record.headers)));
 }

@@ -1,0 +1,17 @@
+// Whom a console serves.
+#pragma once
+
+#include "weir/auth/access_control.h"
+
+namespace weir::console {
+
+struct ConsoleUser {
+  const auth::AccessControl& access_control;
+  auth::Caller caller;
+
+  bool may_lose_permissions() const { return access_control.requires_authentication() && !caller.is_owner; }
+  // How busy the node is, and how much flows into it.
+  bool can_describe_cluster() const { return access_control.may_on_cluster(caller, auth::Permission::kDescribe); }
+};
+
+}  // namespace weir::console

@@ -1,0 +1,172 @@
+#include "weir/console/topic/record_scan.h"
+
+#include <algorithm>
+#include <deque>
+#include <tuple>
+
+#include <fmt/format.h>
+
+#include "weir/client/consumer.h"
+
+namespace weir::console {
+namespace {
+
+constexpr size_t kPreviewBytes = 1000;
+constexpr Duration kWalkTimeMax = 10s;
+constexpr Duration kPollTimeout = 100ms;  // without a record, how often it is seen whether that was all
+constexpr int64_t kStepMin = 8;           // offsets of a partition that are read together
+
+// The part of a partition that is at hand, and what lies behind it.
+struct PartitionBuffer {
+  std::deque<RecordPreview> records;  // the next one first
+  OffsetRange left;
+  int64_t step = 0;
+
+  bool is_known() const { return !records.empty() || left.begin >= left.end; }
+};
+using PartitionBuffers = std::map<PartitionIndex, PartitionBuffer>;
+
+std::optional<std::string> preview_of(const std::optional<ByteView>& bytes) {
+  if (!bytes) return std::nullopt;
+  size_t size = std::min(bytes->size(), kPreviewBytes);
+  const auto is_within_character = [&] { return (static_cast<uint8_t>((*bytes)[size]) & 0xC0) == 0x80; };
+  while (size > 0 && size < bytes->size() && is_within_character()) --size;
+  return std::string(as_text(bytes->first(size)));
+}
+
+class RecordScan {
+ public:
+  RecordScan(client::Cluster& cluster, std::string topic, bool is_backward)
+      : cluster_(cluster), topic_(std::move(topic)), is_backward_(is_backward) {
+    client::ConsumerOptions options;
+    options.wait_max = 100ms;
+    options.partition_bytes_max = 256 << 10;
+    options.prefetch_bytes = 1;
+    options.reset = client::Start::Kind::kBeginning;  // retention has passed it: that part is over
+    consumer_.emplace(cluster, options);
+  }
+
+  Task<Result<ScannedRecords>> run(OffsetRanges spans, size_t limit) {
+    const auto share = static_cast<int64_t>(limit / std::max<size_t>(spans.size(), 1));
+    for (const auto& [partition, span] : spans) buffers_[partition] = {{}, span, std::max(kStepMin, share + share / 4)};
+    const Result<void> scanned = co_await fill_up(limit);
+    co_await consumer_->close();
+    if (!scanned) co_return fail(scanned.error());
+    for (const auto& [partition, buffer] : buffers_) {
+      const bool has_more = !buffer.records.empty();
+      const int64_t first = has_more ? buffer.records.front().offset.value() : 0;
+      if (is_backward_)
+        found_.next[partition] = has_more ? Offset(first + 1) : buffer.left.end;
+      else
+        found_.next[partition] = has_more ? Offset(first) : buffer.left.begin;
+      if (has_more || buffer.left.begin < buffer.left.end) found_.is_over = false;
+    }
+    co_return std::move(found_);
+  }
+
+ private:
+  Task<Result<void>> fill_up(size_t limit) {
+    const MonoTime until = cluster_.environment().executor.now() + kWalkTimeMax;
+    while (found_.records.size() < limit) {
+      if (cluster_.environment().executor.now() >= until) break;  // what there is by now, and where to go on
+      WEIR_CO_CHECK(co_await read_missing());
+      if (!std::ranges::all_of(buffers_, [](const auto& one) { return one.second.is_known(); })) continue;
+      PartitionBuffer* const next = next_buffer();
+      if (next == nullptr) break;
+      found_.records.push_back(std::move(next->records.front()));
+      next->records.pop_front();
+    }
+    co_return Result<void>();
+  }
+
+  PartitionBuffer* next_buffer() {
+    const auto place = [](const RecordPreview& record) { return std::tuple(record.time, record.partition, record.offset); };
+    PartitionBuffer* best = nullptr;
+    for (auto& [partition, buffer] : buffers_) {
+      if (buffer.records.empty()) continue;
+      const bool is_first = best == nullptr || (is_backward_ ? place(buffer.records.front()) > place(best->records.front())
+                                                             : place(buffer.records.front()) < place(best->records.front()));
+      if (is_first) best = &buffer;
+    }
+    return best;
+  }
+
+  // The next part of each partition of which nothing is at hand.
+  Task<Result<void>> read_missing() {
+    std::map<PartitionIndex, OffsetRange> wanted;
+    for (auto& [partition, buffer] : buffers_) {
+      if (buffer.is_known()) continue;
+      OffsetRange& left = buffer.left;
+      OffsetRange part = left;
+      if (is_backward_)
+        left.end = part.begin = Offset(std::max(left.begin.value(), left.end.value() - buffer.step));
+      else
+        left.begin = part.end = Offset(std::min(left.end.value(), left.begin.value() + buffer.step));
+      buffer.step *= 2;  // a part may be compacted away
+      wanted.emplace(partition, part);
+      consumer_->assign(topic_, partition, {.kind = client::Start::Kind::kOffset, .value = part.begin.value()});
+    }
+    const Deadline deadline = Deadline::at(cluster_.environment().executor.now() + kWalkTimeMax);
+    while (!wanted.empty()) {
+      if (cluster_.environment().executor.now() >= deadline.when) {
+        co_return fail(ErrorCode::kDeadlineExceeded,
+                       fmt::format("partition {} of {} does not answer", wanted.begin()->first, topic_));
+      }
+      const client::Patience patience{Deadline::at(cluster_.environment().executor.now() + kPollTimeout), {}};
+      WEIR_CO_TRY(const std::optional<client::ConsumedBatch> batch, co_await consumer_->poll(patience));
+      if (batch) take(*batch, wanted);
+      std::erase_if(wanted, [&](const auto& one) {
+        const std::optional<Offset> position = consumer_->position(topic_, one.first);
+        // Marks of transactions and what was compacted away are no records.
+        const bool is_read = (position && *position >= one.second.end) || consumer_->end_heard(topic_, one.first);
+        if (is_read) consumer_->unassign(topic_, one.first);
+        return is_read;
+      });
+    }
+    co_return Result<void>();
+  }
+
+  void take(const client::ConsumedBatch& batch, const std::map<PartitionIndex, OffsetRange>& wanted) {
+    const auto span = wanted.find(batch.partition);
+    if (span == wanted.end()) return;
+    std::deque<RecordPreview>& records = buffers_.at(batch.partition).records;
+    for (const record::Record& record : batch.records) {
+      if (record.offset < span->second.begin || record.offset >= span->second.end) continue;
+      RecordPreview preview{.partition = batch.partition,
+                            .offset = record.offset,
+                            .time = record.timestamp,
+                            .key = preview_of(record.key),
+                            .value = preview_of(record.value),
+                            .bytes = record.value ? record.value->size() : 0};
+      if (is_backward_)
+        records.push_front(std::move(preview));
+      else
+        records.push_back(std::move(preview));
+    }
+  }
+
+  client::Cluster& cluster_;
+  std::string topic_;
+  bool is_backward_;
+  std::optional<client::Consumer> consumer_;
+  PartitionBuffers buffers_;
+  ScannedRecords found_;
+};
+
+Task<Result<ScannedRecords>> scan_records(client::Cluster* cluster, std::string topic, OffsetRanges spans, size_t limit,
+                                          bool is_backward) {
+  RecordScan scan(*cluster, std::move(topic), is_backward);
+  co_return co_await scan.run(std::move(spans), limit);
+}
+
+}  // namespace
+
+Task<Result<ScannedRecords>> scan_backward(client::Cluster* cluster, std::string topic, OffsetRanges spans, size_t limit) {
+  return scan_records(cluster, std::move(topic), std::move(spans), limit, true);
+}
+
+Task<Result<ScannedRecords>> scan_forward(client::Cluster* cluster, std::string topic, OffsetRanges spans, size_t limit) {
+  return scan_records(cluster, std::move(topic), std::move(spans), limit, false);
+}
+
+}  // namespace weir::console
