@@ -57,7 +57,7 @@ GroupRecords remove_members(const GroupState& group, VolatileState& volatile_sta
 // The partitions of `topics` and of the group's subscriptions that have no share state yet.
 modern::Partitions uninitialized(const GroupState& group, const std::vector<std::string>& topics,
                                  const metadata::MetadataImage& image);
-// Returns the records that mark `partitions` as initialized and the topics in `gone` as uninitialized.
+// Returns the records that mark `partitions` as initialized and the topics in `deleted` as uninitialized.
 GroupRecords initialized(const GroupState& group, const modern::Partitions& partitions, const std::vector<Uuid>& deleted,
                          const metadata::MetadataImage& image);
 // Returns the tombstones of all records of an empty group.
