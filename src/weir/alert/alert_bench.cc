@@ -13,7 +13,7 @@ constexpr TimestampUs kBegin = 1'774'700'000 * kSecondUs;
 // Events that come `rate` a second, `count` of them in an epoch; the watermark is `behind_us` behind.
 void run_alert(benchmark::State& state, int64_t rate, int64_t count, int64_t behind_us) {
   Prng random(1);
-  AlertPart part(hesitant_shopper(), {shop_source()});
+  AlertDataflow part(hesitant_shopper(), {shop_source()});
   TimestampUs time = kBegin;
   int64_t offset = 0;
   uint64_t epoch = 0;

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/alert/alert_part.h"
+#include "weir/alert/alert_dataflow.h"
 #include "weir/columnar/expression/expression.h"
 
 namespace weir::alert {
@@ -115,8 +115,8 @@ inline columnar::Batch view_batch(const std::vector<ViewChange>& changes) {
 }
 
 // The same alert after a restart: only its tables are kept.
-inline std::unique_ptr<AlertPart> restarted(AlertPart& part, const Definition& definition) {
-  auto next = std::make_unique<AlertPart>(definition, std::vector{shop_source()});
+inline std::unique_ptr<AlertDataflow> restarted(AlertDataflow& part, const Definition& definition) {
+  auto next = std::make_unique<AlertDataflow>(definition, std::vector{shop_source()});
   const std::vector<streams::Table*> from = part.tables();
   const std::vector<streams::Table*> into = next->tables();
   for (size_t i = 0; i < from.size(); ++i) {
@@ -130,12 +130,12 @@ inline std::unique_ptr<AlertPart> restarted(AlertPart& part, const Definition& d
 }
 
 // Sends what is in the outbox; returns the recipients, sorted.
-inline std::vector<std::string> deliver_all(AlertPart& part) {
+inline std::vector<std::string> deliver_all(AlertDataflow& part) {
   part.durable(UINT64_MAX);
   std::vector<std::string> recipients;
-  while (const auto parcel = part.outbox().next()) {
-    recipients.push_back(part.outbox().message(*parcel).to);
-    part.outbox().tried(*parcel, {}, 0);
+  while (const auto ref = part.outbox().next()) {
+    recipients.push_back(part.outbox().message(*ref).to);
+    part.outbox().record_attempt(*ref, {}, 0);
   }
   std::ranges::sort(recipients);
   return recipients;
@@ -145,7 +145,7 @@ inline constexpr TimestampUs kShopOpens = 1'774'700'000 * kSecondUs;
 inline TimestampUs second(double seconds) { return kShopOpens + static_cast<TimestampUs>(seconds * kSecondUs); }
 
 // Settles to the end, as a job does.
-inline void settle(AlertPart& part, TimestampUs watermark, TimestampUs now, uint64_t epoch = 1) {
+inline void settle(AlertDataflow& part, TimestampUs watermark, TimestampUs now, uint64_t epoch = 1) {
   const streams::Frontier at{.epoch = epoch, .watermark = watermark, .now = now};
   while (part.settle(at) == streams::Step::kFull) {
   }

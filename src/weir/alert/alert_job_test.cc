@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/alert/alert_fixture_test.h"
-#include "weir/alert/courier.h"
+#include "weir/alert/dispatcher.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/streams/job/job_fixture_test.h"
 
@@ -21,22 +21,22 @@ struct ShopWorld {
   void start() {
     streams::SourceDefinition source = shop_source();
     source.delay_us = 2 * kSecondUs;
-    auto made = std::make_unique<AlertPart>(hesitant_shopper(), std::vector{source});
+    auto made = std::make_unique<AlertDataflow>(hesitant_shopper(), std::vector{source});
     alert = made.get();
     std::vector<std::unique_ptr<streams::Dataflow>> parts;
     parts.push_back(std::move(made));
     at.start({source}, std::move(parts));
     ASSERT_TRUE(at.life->is_open) << at.life->outcome->error().describe();
     environment = std::make_unique<runtime::Environment>(at.machine.environment());
-    courier = std::make_unique<Courier>(*environment, SenderOptions{});
-    courier->add(*alert, at.life->job);
+    dispatcher = std::make_unique<Dispatcher>(*environment, SenderOptions{});
+    dispatcher->add(*alert, at.life->job);
   }
   void stop() {
-    courier.reset();
+    dispatcher.reset();
     (void)at.stop();
   }
   void crash() {
-    courier.reset();
+    dispatcher.reset();
     at.crash();
   }
 
@@ -46,14 +46,14 @@ struct ShopWorld {
   }
 
   streams::JobWorld at;
-  AlertPart* alert = nullptr;
+  AlertDataflow* alert = nullptr;
   std::unique_ptr<runtime::Environment> environment;
-  std::unique_ptr<Courier> courier;
+  std::unique_ptr<Dispatcher> dispatcher;
 };
 
 // Property: a shopper that looks and simply leaves is told, soon after the delay, though no record comes any more. Fails when
 // event time stands still without records, or an idle partition holds it up.
-TEST(AlertJob, tells_though_nothing_comes_any_more) {
+TEST(AlertJob, fires_on_an_idle_source) {
   ShopWorld shop(1, 3);
   shop.start();
   for (size_t i = 0; i < 3; ++i) shop.add(7, "look", i % 2);
@@ -69,7 +69,7 @@ TEST(AlertJob, tells_though_nothing_comes_any_more) {
 
 // Property: through crashes each shopper that hesitates is told, and the list says so once; the others are left alone. Fails when
 // a message is lost with the epoch that made it, or an acknowledgement that was stored is forgotten.
-TEST(AlertJob, tells_each_one_through_crashes) {
+TEST(AlertJob, notifies_each_key_once_across_crashes) {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
     SCOPED_TRACE(seed);
     ShopWorld shop(seed, 2);

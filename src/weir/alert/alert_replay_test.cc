@@ -37,24 +37,24 @@ Log make_log(Prng& random) {
   return log;
 }
 
-struct Told {
+struct Notified {
   int64_t user;
   TimestampUs appeared;
   TimestampUs due;
-  auto operator<=>(const Told&) const = default;
+  auto operator<=>(const Notified&) const = default;
 };
 
 // The simple way: second by second.
-std::set<Told> expected(const Log& log, const Definition& definition, TimestampUs until) {
+std::set<Notified> expected(const Log& log, const Definition& definition, TimestampUs until) {
   std::map<int64_t, std::map<TimestampUs, std::vector<std::string>>> users;
   for (const auto& events : log) {
     for (const ShopEvent& event : events) users[event.user][(event.time / kSecondUs + 1) * kSecondUs].push_back(event.kind);
   }
-  std::set<Told> told;
+  std::set<Notified> notified;
   for (const auto& [user, ticks] : users) {
     int64_t looks = 0, buys = 0;
     TimestampUs since = 0, due = 0, quiet_until = 0;
-    bool was_there = false;
+    bool was_present = false;
     for (TimestampUs now = kFirst; now <= until; now += kSecondUs) {
       if (const auto kinds = ticks.find(now); kinds != ticks.end()) {
         for (const std::string& kind : kinds->second) {
@@ -62,20 +62,20 @@ std::set<Told> expected(const Log& log, const Definition& definition, TimestampU
           buys += kind == "buy" ? 1 : kind == "return" ? -1 : 0;
         }
       }
-      const bool is_there = looks >= 3 && buys == 0;
-      if (is_there && !was_there) {
+      const bool is_present = looks >= 3 && buys == 0;
+      if (is_present && !was_present) {
         since = now;
         due = std::max(now + definition.delay_us, quiet_until);
       }
-      if (!is_there) due = 0;
-      was_there = is_there;
+      if (!is_present) due = 0;
+      was_present = is_present;
       if (due != now) continue;
-      told.insert({user, since, due});
+      notified.insert({user, since, due});
       quiet_until = now + definition.cooldown_us;
       due = 0;
     }
   }
-  return told;
+  return notified;
 }
 
 struct Places {
@@ -99,10 +99,10 @@ struct World {
   explicit World(uint64_t seed) : random(seed), log(make_log(random)), now(kLast - 5 * kSecondUs) { start(); }
 
   void start() {
-    part = std::make_unique<AlertPart>(definition, std::vector{shop_source()});
+    part = std::make_unique<AlertDataflow>(definition, std::vector{shop_source()});
     places = durable;
-    under_way.clear();
-    unsafe.clear();
+    in_flight.clear();
+    uncommitted.clear();
     const std::vector<streams::Table*> tables = part->tables();
     stored.resize(tables.size());
     for (size_t i = 0; i < tables.size(); ++i) {
@@ -138,7 +138,7 @@ struct World {
   }
 
   void store() {
-    Epoch& last = unsafe.emplace_back(Epoch{epoch, places, {}});
+    Epoch& last = uncommitted.emplace_back(Epoch{epoch, places, {}});
     const std::vector<streams::Table*> tables = part->tables();
     for (size_t i = 0; i < tables.size(); ++i) {
       tables[i]->take_changes([&](std::string_view key, std::optional<std::string_view> row) {
@@ -148,7 +148,7 @@ struct World {
   }
 
   void sync() {
-    for (Epoch& one : std::exchange(unsafe, {})) {
+    for (Epoch& one : std::exchange(uncommitted, {})) {
       durable = one.places;
       for (Epoch::Change& change : one.changes) {
         if (change.row)
@@ -161,26 +161,26 @@ struct World {
   }
 
   void send() {
-    while (const auto parcel = part->outbox().next()) under_way.push_back(*parcel);
-    std::vector<Outbox::Parcel> again;
-    for (const Outbox::Parcel& parcel : std::exchange(under_way, {})) {
-      const Message message = part->outbox().message(parcel);
+    while (const auto ref = part->outbox().next()) in_flight.push_back(*ref);
+    std::vector<Outbox::MessageRef> again;
+    for (const Outbox::MessageRef& ref : std::exchange(in_flight, {})) {
+      const Message message = part->outbox().message(ref);
       const uint64_t luck = random.below(10);
       if (luck < 4) {
-        if (!part->outbox().tried(parcel, {.kind = SendOutcome::Kind::kTryAgain, .reason = "later"}, now))
-          again.push_back(parcel);
+        if (!part->outbox().record_attempt(ref, {.kind = SendOutcome::Kind::kRetry, .reason = "later"}, now))
+          again.push_back(ref);
       } else if (luck == 4) {
-        part->outbox().tried(parcel, {.kind = SendOutcome::Kind::kRefused, .reason = "no"}, now);
+        part->outbox().record_attempt(ref, {.kind = SendOutcome::Kind::kRejected, .reason = "no"}, now);
       } else {
         received[message.to].insert(message.id);
         // Now and then the answer is lost.
         if (luck == 5)
-          again.push_back(parcel);
+          again.push_back(ref);
         else
-          part->outbox().tried(parcel, {}, now);
+          part->outbox().record_attempt(ref, {}, now);
       }
     }
-    under_way = again;
+    in_flight = again;
   }
 
   const Definition definition = hesitant_shopper();
@@ -188,12 +188,12 @@ struct World {
   const Log log;
   TimestampUs now;
   uint64_t epoch = 0;
-  std::unique_ptr<AlertPart> part;
+  std::unique_ptr<AlertDataflow> part;
   Places places;
-  std::vector<Epoch> unsafe;  // a crash takes them back
+  std::vector<Epoch> uncommitted;  // a crash takes them back
   Places durable;
   std::vector<std::map<std::string, std::string>> stored;  // by table
-  std::vector<Outbox::Parcel> under_way;
+  std::vector<Outbox::MessageRef> in_flight;
   std::map<std::string, std::set<std::string>> received;  // by address: ids
 };
 
@@ -207,19 +207,19 @@ TEST(AlertReplay, same_firings_however_the_log_is_read) {
     World world(seed);
     const size_t rows_max = size_t{1} << world.random.between(3, 9);
     bool is_open = true;
-    while (is_open || world.part->has_outbox() || !world.under_way.empty()) {
+    while (is_open || world.part->has_outbox() || !world.in_flight.empty()) {
       is_open = world.run_epoch(rows_max);
       if (world.random.chance(70)) world.sync();
       if (world.random.chance(50)) world.send();
       if (world.random.chance(3)) world.start();
     }
 
-    std::set<Told> told;
+    std::set<Notified> notified;
     std::map<std::string, size_t> ids;
     for (const Firing& firing : world.part->firings(100'000)) {
       const int64_t user = std::get<int64_t>(firing.row.at(0).second.datum);
       if (firing.state == Firing::State::kCancelled || firing.state == Firing::State::kWaiting) continue;
-      EXPECT_TRUE(told.insert({user, firing.appeared, firing.due}).second) << "listed twice";
+      EXPECT_TRUE(notified.insert({user, firing.appeared, firing.due}).second) << "listed twice";
       const std::string address = std::to_string(user) + "@shop.example";
       const std::string id = fmt::format("{:016x}", firing.id);
       const bool is_received = world.received[address].contains(id);
@@ -232,14 +232,14 @@ TEST(AlertReplay, same_firings_however_the_log_is_read) {
         case Firing::State::kMissed:
           ++missed;
           EXPECT_FALSE(is_received);
-          EXPECT_LT(firing.due, world.now - AlertPart::kLateMaxUs);
+          EXPECT_LT(firing.due, world.now - AlertDataflow::kLateMaxUs);
           break;
         case Firing::State::kFailed: ++failed; break;
         default: ADD_FAILURE() << "neither sent nor given up";
       }
-      if (is_received) EXPECT_GT(firing.due, kLast - 5 * kSecondUs - AlertPart::kLateMaxUs) << "an old one was sent";
+      if (is_received) EXPECT_GT(firing.due, kLast - 5 * kSecondUs - AlertDataflow::kLateMaxUs) << "an old one was sent";
     }
-    EXPECT_EQ(told, expected(world.log, world.definition, world.places.watermark));
+    EXPECT_EQ(notified, expected(world.log, world.definition, world.places.watermark));
     for (const auto& [address, all] : world.received) EXPECT_EQ(all.size(), ids[address]) << "an id that belongs to no firing";
   }
   EXPECT_GT(sent, 20u);

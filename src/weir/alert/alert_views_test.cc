@@ -41,7 +41,7 @@ Definition over_view_and_source() {
 // Property: over a view, DELAY and COOLDOWN run on the wall clock, through restarts, and the evidence is the row. Fails when the
 // alert waits for a watermark, or a changed row counts as a new one.
 TEST(AlertOverView, delay_and_cooldown_need_no_source) {
-  auto part = std::make_unique<AlertPart>(over_view(), std::vector<streams::SourceDefinition>());
+  auto part = std::make_unique<AlertDataflow>(over_view(), std::vector<streams::SourceDefinition>());
   part->change(0, view_batch({{1, 3}, {2, 3}}));
   settle(*part, kNoTime, second(0));
   part->change(0, view_batch({{1, 3, -1}, {1, 4}, {2, 3, -1}}));
@@ -70,7 +70,7 @@ TEST(AlertOverView, delay_and_cooldown_need_no_source) {
 TEST(AlertOverView, sees_successive_states) {
   Definition definition = over_view();
   definition.delay_us = definition.cooldown_us = 0;
-  AlertPart part(definition, {});
+  AlertDataflow part(definition, {});
   for (const int64_t weight : {1, -1, 1}) {
     part.change(0, view_batch({{1, 3, weight}}));
     settle(part, kNoTime, second(0));
@@ -81,7 +81,7 @@ TEST(AlertOverView, sees_successive_states) {
 // Property: after an outage, what is still in the view is sent, however late, and what has gone is not. Fails when a delay that
 // ended during the outage fires before the view's changes are applied.
 TEST(AlertOverView, after_an_outage) {
-  AlertPart part(over_view(), {});
+  AlertDataflow part(over_view(), {});
   part.change(0, view_batch({{1, 3}, {2, 3}}));
   settle(part, kNoTime, second(0));
   part.change(0, view_batch({{2, 3, -1}}));
@@ -93,7 +93,7 @@ TEST(AlertOverView, after_an_outage) {
 // when the snapshot is lost before the first watermark, or a change of the view is missed because the source's time is old.
 TEST(AlertOverView, joins_a_source) {
   const Definition definition = over_view_and_source();
-  auto part = std::make_unique<AlertPart>(definition, std::vector{shop_source()});
+  auto part = std::make_unique<AlertDataflow>(definition, std::vector{shop_source()});
   part->change(0, view_batch({{1, 3}, {3, 3}}));
   settle(*part, kNoTime, second(9000));
   part->change(0, view_batch({{3, 3, -1}}));

@@ -17,50 +17,50 @@
 
 namespace weir::alert {
 
-inline constexpr Duration kPauseMin = 1s;
-inline constexpr Duration kPauseMax = 300s;
+inline constexpr Duration kBackoffMin = 1s;
+inline constexpr Duration kBackoffMax = 300s;
 inline constexpr size_t kServerSendsMax = 8;
 // How long to wait after so many failures in a row. Up to a fifth less by `random`, so that many do not come back at once.
-Duration pause_after(uint32_t failures, uint64_t random);
+Duration retry_backoff(uint32_t failures, uint64_t random);
 
 class DeliveryQueue {
  public:
-  struct Try {
-    Outbox::Parcel parcel;
+  struct Attempt {
+    Outbox::MessageRef ref;
     uint32_t failures = 0;  // of this parcel alone
   };
 
-  void add(const Try& next) { ready_.push_back(next); }
-  void add_later(const Try& next, MonoTime when) { later_.emplace(when, next); }
+  void add(const Attempt& next) { ready_.push_back(next); }
+  void add_later(const Attempt& next, MonoTime when) { later_.emplace(when, next); }
   // One whose time has come.
-  std::optional<Try> next(MonoTime now);
+  std::optional<Attempt> next(MonoTime now);
   // When there will be one if nothing else happens.
   MonoTime next_at() const;
 
   // Ask before sending, and call answered() or away() afterwards. False: `server` is away or busy, and this one waits for it
   // here.
-  bool may_go(const std::string& server, const Try& next, MonoTime now);
-  void wait_for(const std::string& server, const Try& next) { servers_[server].waiting.push_back(next); }
+  bool try_start(const std::string& server, const Attempt& next, MonoTime now);
+  void wait_for(const std::string& server, const Attempt& next) { servers_[server].waiting.push_back(next); }
   // The server has said something: it is there.
-  void answered(const std::string& server);
+  void mark_available(const std::string& server);
   // True when that is news.
-  bool away(const std::string& server, MonoTime now, Duration pause_min, uint64_t random);
+  bool mark_unavailable(const std::string& server, MonoTime now, Duration backoff_min, uint64_t random);
   // The one that has waited longest for `server` to come back; null: none.
-  const Try* first_waiting(const std::string& server) const;
+  const Attempt* first_waiting(const std::string& server) const;
   void drop_first_waiting(const std::string& server) { servers_.at(server).waiting.pop_front(); }
 
  private:
   struct Server {
     uint32_t failures = 0;  // in a row; 0: it is there
-    MonoTime ask_at;
-    bool is_asked = false;
-    size_t under_way = 0;
-    std::deque<Try> waiting;
+    MonoTime probe_at;
+    bool is_probing = false;
+    size_t in_flight = 0;
+    std::deque<Attempt> waiting;
     // When another parcel may go; kFarFuture: not before one under way has ended.
     MonoTime free_at() const;
   };
-  std::deque<Try> ready_;
-  std::multimap<MonoTime, Try> later_;
+  std::deque<Attempt> ready_;
+  std::multimap<MonoTime, Attempt> later_;
   std::map<std::string, Server> servers_;  // that are away or have parcels under way or waiting
 };
 

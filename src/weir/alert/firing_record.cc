@@ -1,6 +1,6 @@
 #include "weir/alert/firing_record.h"
 
-#include "weir/alert/evidence_book.h"
+#include "weir/alert/evidence_store.h"
 #include "weir/base/assert.h"
 #include "weir/base/reader.h"
 #include "weir/base/writer.h"

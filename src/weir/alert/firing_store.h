@@ -9,15 +9,15 @@
 #include <string>
 #include <vector>
 
+#include "weir/alert/bounded_table.h"
 #include "weir/alert/firing_record.h"
-#include "weir/alert/forgetful_table.h"
 
 namespace weir::alert {
 
 class FiringStore {
  public:
-  static constexpr ForgetfulTable::Bounds kHistory{.rows_max = 100'000, .bytes_max = size_t{64} << 20};
-  static constexpr ForgetfulTable::Bounds kCancelled{.rows_max = 2'000, .bytes_max = size_t{8} << 20};
+  static constexpr BoundedTable::Bounds kHistory{.rows_max = 100'000, .bytes_max = size_t{64} << 20};
+  static constexpr BoundedTable::Bounds kCancelled{.rows_max = 2'000, .bytes_max = size_t{8} << 20};
 
   // `schema`: of the alert's rows.
   FiringStore(std::string alert, columnar::SchemaPtr schema, streams::Table& notes);
@@ -36,24 +36,24 @@ class FiringStore {
   std::vector<Firing> newest(size_t limit) const;
   std::optional<Firing> find(uint64_t id) const;
   // Without headers.
-  Firing shown(FiringRecord record) const;
+  Firing to_firing(FiringRecord record) const;
   // All of them, whole, the oldest first.
-  void each(FunctionRef<void(const FiringRecord&)> visit) const;
+  void for_each(FunctionRef<void(const FiringRecord&)> visit) const;
   // Firings that appeared before that time may be missing from the history; none: it is complete.
-  std::optional<TimestampUs> forgotten_before() const;
+  std::optional<TimestampUs> evicted_before() const;
 
   std::vector<streams::Table*> tables();
 
  private:
-  std::vector<const streams::Table*> shelves() const;
+  std::vector<const streams::Table*> all_tables() const;
 
   std::string alert_;
   columnar::SchemaPtr schema_;
   // The newest is first in each.
   streams::Table waiting_;
   streams::Table unsettled_;
-  ForgetfulTable history_;
-  ForgetfulTable cancelled_;
+  BoundedTable history_;
+  BoundedTable cancelled_;
 };
 
 }  // namespace weir::alert

@@ -14,7 +14,7 @@ using streams::kNoTime;
 constexpr std::string_view kGenerationNote = "generation";
 constexpr std::string_view kReplayEndNote = "replay end";
 constexpr std::string_view kInheritedOffsetNote = "inherited clock offset";
-constexpr std::string_view kForgottenNote = "history forgotten before";
+constexpr std::string_view kEvictedNote = "history forgotten before";
 constexpr std::string_view kMasksNote = "inherited key columns";
 constexpr TimestampUs kForever = INT64_MAX;
 
@@ -31,15 +31,15 @@ std::string mask_of(const std::vector<std::optional<std::string>>& identity) {
   return mask;
 }
 
-std::string identity_place(const std::vector<std::optional<std::string>>& identity, std::string_view mask) {
-  std::string place = kByIdentity + std::string(mask);
+std::string identity_key(const std::vector<std::optional<std::string>>& identity, std::string_view mask) {
+  std::string storage_key = kByIdentity + std::string(mask);
   for (size_t i = 0; i < identity.size(); ++i) {
     const std::optional<std::string>& value = identity[i];
     if (mask[i] == '0' || !value) continue;
-    append_time(place, static_cast<int64_t>(value->size()));
-    place += *value;
+    append_time(storage_key, static_cast<int64_t>(value->size()));
+    storage_key += *value;
   }
-  return place;
+  return storage_key;
 }
 
 const columnar::Field& key_field(const Definition& definition, size_t number) {
@@ -56,13 +56,13 @@ const columnar::Value* value_named(const Row& row, std::string_view name) {
 // Turns the state of a predecessor into marks.
 class Inheritance::Importer {
  public:
-  Importer(Inheritance& heir, const Predecessor& old)
-      : heir_(heir),
+  Importer(Inheritance& successor, const Predecessor& old)
+      : successor_(successor),
         old_(old),
         is_old_replaying_(old.time < old.inheritance.replay_end_),
         is_old_append_only_(streams::is_append_only(*old.definition.plan)),
-        is_new_append_only_(streams::is_append_only(*heir.definition_.plan)) {
-    const Definition& now = heir.definition_;
+        is_new_append_only_(streams::is_append_only(*successor.definition_.plan)) {
+    const Definition& now = successor.definition_;
     has_same_key_ = now.key.size() == old.definition.key.size();
     for (size_t i = 0; i < now.key.size(); ++i) {
       const columnar::Field& field = key_field(now, i);
@@ -76,17 +76,17 @@ class Inheritance::Importer {
   }
 
   void run() {
-    old_.firings.each([&](const FiringRecord& record) { add_firing(record); });
-    old_.inheritance.marks_.scan_all([&](std::string_view place, std::string_view) {
-      add_inherited(place);
+    old_.firings.for_each([&](const FiringRecord& record) { add_firing(record); });
+    old_.inheritance.marks_.scan_all([&](std::string_view storage_key, std::string_view) {
+      add_inherited(storage_key);
       return true;
     });
     if (has_same_key_) add_keys();
     std::string masks;
     for (const std::string& mask : masks_) masks += mask + ';';
-    heir_.notes_.put(kMasksNote, masks);
-    if (const auto time = old_.firings.forgotten_before(); time && is_new_append_only_)
-      put_note(heir_.notes_, kForgottenNote, *time);
+    successor_.notes_.put(kMasksNote, masks);
+    if (const auto time = old_.firings.evicted_before(); time && is_new_append_only_)
+      put_note(successor_.notes_, kEvictedNote, *time);
   }
 
  private:
@@ -101,37 +101,38 @@ class Inheritance::Importer {
     add(identity_of(row), mark);
     if (is_old_append_only_) return;
     const std::optional<std::string> key = old_key_of(row);
-    const std::string present = key ? old_.watch.notified_row(*key) : std::string();
+    const std::string present = key ? old_.tracker.notified_row(*key) : std::string();
     if (!present.empty())
       add(identity_of(named_row(present, *old_.definition.plan->schema)), {.notified_until = kForever, .fired = firing.due});
   }
 
   // The history is bounded; these are complete.
   void add_keys() {
-    old_.watch.each_cooldown(
-        [&](std::string_view key, TimestampUs fired) { heir_.merge(kByKey + std::string(key), {.fired = fired}); });
-    old_.watch.each_row([&](std::string_view key_and_row) { heir_.marks_.put(kPresentRow + std::string(key_and_row), {}); });
+    old_.tracker.each_cooldown(
+        [&](std::string_view key, TimestampUs fired) { successor_.merge(kByKey + std::string(key), {.fired = fired}); });
+    old_.tracker.each_row(
+        [&](std::string_view key_and_row) { successor_.marks_.put(kPresentRow + std::string(key_and_row), {}); });
   }
 
   // Once the predecessor has finished its own replay, only the cooldowns that it inherited still matter.
-  void add_inherited(std::string_view place) {
-    if (place.front() == kPresentRow) {
-      if (has_same_key_ && is_old_replaying_) heir_.marks_.put(place, {});
+  void add_inherited(std::string_view storage_key) {
+    if (storage_key.front() == kPresentRow) {
+      if (has_same_key_ && is_old_replaying_) successor_.marks_.put(storage_key, {});
       return;
     }
-    Mark mark = old_.inheritance.mark_at(place);
+    Mark mark = old_.inheritance.mark_at(storage_key);
     if (!is_old_replaying_) mark = {.fired = mark.fired};
-    if (place.front() == kByKey) {
-      if (has_same_key_) heir_.merge(place, mark);
+    if (storage_key.front() == kByKey) {
+      if (has_same_key_) successor_.merge(storage_key, mark);
       return;
     }
-    const std::string_view mask = place.substr(1, old_.definition.key.size());
-    place.remove_prefix(1 + mask.size());
+    const std::string_view mask = storage_key.substr(1, old_.definition.key.size());
+    storage_key.remove_prefix(1 + mask.size());
     Identity identity(old_names_.size());
     for (size_t i = 0; i < mask.size(); ++i) {
       if (mask[i] == '0') continue;
-      const std::string_view value = place.substr(kTimeBytes, static_cast<size_t>(time_of(place)));
-      place.remove_prefix(kTimeBytes + value.size());
+      const std::string_view value = storage_key.substr(kTimeBytes, static_cast<size_t>(time_of(storage_key)));
+      storage_key.remove_prefix(kTimeBytes + value.size());
       const auto name = std::ranges::find(old_names_, key_field(old_.definition, i).name);
       if (name != old_names_.end()) identity[static_cast<size_t>(name - old_names_.begin())] = value;
     }
@@ -143,14 +144,14 @@ class Inheritance::Importer {
     if (!mask.empty() && !mask.contains('1')) return;
     if (mask.contains('0')) mark.fired = kNoTime;  // a cooldown is of a whole key
     masks_.insert(mask);
-    heir_.merge(identity_place(identity, mask), mark);
+    successor_.merge(identity_key(identity, mask), mark);
   }
 
   Identity identity_of(const Row& row) const {
     Identity identity(old_names_.size());
     for (size_t i = 0; i < identity.size(); ++i) {
       const columnar::Value* value = value_named(row, old_names_[i]);
-      if (value == nullptr) value = value_named(row, key_field(heir_.definition_, i).name);
+      if (value == nullptr) value = value_named(row, key_field(successor_.definition_, i).name);
       if (value != nullptr) identity[i] = identity_text(*value);
     }
     return identity;
@@ -167,7 +168,7 @@ class Inheritance::Importer {
     return key;
   }
 
-  Inheritance& heir_;
+  Inheritance& successor_;
   const Predecessor& old_;
   const bool is_old_replaying_;
   const bool is_old_append_only_;
@@ -209,47 +210,47 @@ void Inheritance::expire(TimestampUs time) {
   if (replay_end_ == kNoTime || time <= replay_end_ || time - definition_.cooldown_us <= replay_end_) return;
   replay_end_ = kNoTime;
   marks_.clear();
-  for (const std::string_view note : {kReplayEndNote, kInheritedOffsetNote, kForgottenNote, kMasksNote}) notes_.erase(note);
+  for (const std::string_view note : {kReplayEndNote, kInheritedOffsetNote, kEvictedNote, kMasksNote}) notes_.erase(note);
 }
 
-std::optional<KeyPast> Inheritance::past_of(std::string_view key, std::string_view row, TimestampUs tick) const {
+std::optional<KeyHistory> Inheritance::history_of(std::string_view key, std::string_view row, TimestampUs tick) const {
   if (replay_end_ == kNoTime) return std::nullopt;
   const Row values = named_row(row, *definition_.plan->schema);
   Identity identity;
   for (const size_t column : definition_.key) identity.emplace_back(identity_text(values[column].second));
   Mark known = mark_at(kByKey + std::string(key));
   for (std::string_view masks = notes_.find(kMasksNote).value_or(""); !masks.empty(); masks.remove_prefix(identity.size() + 1)) {
-    const Mark mark = mark_at(identity_place(identity, masks.substr(0, identity.size())));
+    const Mark mark = mark_at(identity_key(identity, masks.substr(0, identity.size())));
     known = {std::max(known.notified_until, mark.notified_until), std::max(known.fired, mark.fired),
              std::max(known.waiting_since, mark.waiting_since)};
   }
-  KeyPast past{.fired = known.fired};
-  if (tick > replay_end_) return past;
-  past.is_notified = tick <= known.notified_until || tick < find_note(notes_, kForgottenNote).value_or(kNoTime);
+  KeyHistory history{.fired = known.fired};
+  if (tick > replay_end_) return history;
+  history.is_notified = tick <= known.notified_until || tick < find_note(notes_, kEvictedNote).value_or(kNoTime);
   // A snapshot does not say since when its rows are there.
-  if (replay_end_ == kForever) past.waiting_since = known.waiting_since;
-  if (past.is_notified || known.waiting_since != kNoTime) return past;
+  if (replay_end_ == kForever) history.waiting_since = known.waiting_since;
+  if (history.is_notified || known.waiting_since != kNoTime) return history;
   const std::string present = kPresentRow + std::string(key);
-  marks_.scan(present, [&](std::string_view place, std::string_view) {
-    past.is_notified = place.starts_with(present);
+  marks_.scan(present, [&](std::string_view storage_key, std::string_view) {
+    history.is_notified = storage_key.starts_with(present);
     return false;
   });
-  return past;
+  return history;
 }
 
-Inheritance::Mark Inheritance::mark_at(std::string_view place) const {
-  const auto bytes = marks_.find(place);
+Inheritance::Mark Inheritance::mark_at(std::string_view storage_key) const {
+  const auto bytes = marks_.find(storage_key);
   if (!bytes) return {};
   return {time_of(*bytes), time_of(bytes->substr(kTimeBytes)), time_of(bytes->substr(2 * kTimeBytes))};
 }
 
-void Inheritance::merge(std::string_view place, const Mark& mark) {
-  const Mark known = mark_at(place);
+void Inheritance::merge(std::string_view storage_key, const Mark& mark) {
+  const Mark known = mark_at(storage_key);
   std::string bytes;
   append_time(bytes, std::max(known.notified_until, mark.notified_until));
   append_time(bytes, std::max(known.fired, mark.fired));
   append_time(bytes, std::max(known.waiting_since, mark.waiting_since));
-  marks_.put(place, bytes);
+  marks_.put(storage_key, bytes);
 }
 
 }  // namespace weir::alert

@@ -14,7 +14,7 @@
 
 #include "weir/alert/definition.h"
 #include "weir/alert/firing_store.h"
-#include "weir/alert/key_watch.h"
+#include "weir/alert/key_tracker.h"
 
 namespace weir::alert {
 
@@ -26,7 +26,7 @@ class Inheritance {
   struct Predecessor {
     const Definition& definition;
     const Inheritance& inheritance;
-    const KeyWatch& watch;
+    const KeyTracker& tracker;
     const FiringStore& firings;
     TimestampUs time;                        // how far it has come
     std::optional<int64_t> clock_offset_us;  // alert_clock.h; none unless both have the same event time
@@ -46,7 +46,7 @@ class Inheritance {
   void expire(TimestampUs time);
 
   // Of a key whose `row` (columnar/row.h) appears at `tick`; none if the predecessor says nothing about it.
-  std::optional<KeyPast> past_of(std::string_view key, std::string_view row, TimestampUs tick) const;
+  std::optional<KeyHistory> history_of(std::string_view key, std::string_view row, TimestampUs tick) const;
 
   streams::Table& table() { return marks_; }
 
@@ -60,8 +60,8 @@ class Inheritance {
   using Identity = std::vector<std::optional<std::string>>;
   class Importer;
 
-  Mark mark_at(std::string_view place) const;
-  void merge(std::string_view place, const Mark& mark);
+  Mark mark_at(std::string_view storage_key) const;
+  void merge(std::string_view storage_key, const Mark& mark);
   void set_replay_end(TimestampUs time);
 
   const Definition& definition_;

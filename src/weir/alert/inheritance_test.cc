@@ -41,7 +41,7 @@ Definition each_event(int64_t user_min) {
 }
 
 struct Edits {
-  explicit Edits(const Definition& definition) : part(std::make_unique<AlertPart>(definition, std::vector{shop_source()})) {}
+  explicit Edits(const Definition& definition) : part(std::make_unique<AlertDataflow>(definition, std::vector{shop_source()})) {}
 
   // `count` events, a second apart.
   void add(int64_t user, const std::string& kind, int count = 1) {
@@ -56,7 +56,7 @@ struct Edits {
     settle(*part, second(now), second(now));
   }
   void replace(const Definition& definition) {
-    AlertPart next(definition, {shop_source()});
+    AlertDataflow next(definition, {shop_source()});
     next.inherit(*part);
     part = restarted(next, definition);
   }
@@ -76,7 +76,7 @@ struct Edits {
     return users;
   }
 
-  std::unique_ptr<AlertPart> part;
+  std::unique_ptr<AlertDataflow> part;
   Events log;
   double now = 0;
 };
@@ -140,7 +140,7 @@ TEST(AlertEdit, keeps_cooldown_and_delay) {
 
 // Property: the same holds where each record is a row, also when the edit adds columns to the key. Fails when old firings are
 // read with the new columns, or records are notified again because their key has changed.
-TEST(AlertEdit, rows_that_never_go) {
+TEST(AlertEdit, append_only_rows) {
   Edits shop(each_event(5));
   shop.add(7, "look", 2);
   shop.add(4, "look");

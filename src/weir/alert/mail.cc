@@ -177,13 +177,13 @@ Result<TransferRequest> mail_request(const Message& message, const SenderOptions
 }
 
 SendOutcome mail_outcome(const TransferResult& result) {
-  if (result.is_taken) return {.reason = result.said};
-  if (result.is_refused) return {.kind = SendOutcome::Kind::kRefused, .reason = result.said};
+  if (result.is_accepted) return {.reason = result.reply};
+  if (result.is_rejected) return {.kind = SendOutcome::Kind::kRejected, .reason = result.reply};
   // 4yz to a message is about it alone, but for 421, which closes the whole service.
   const bool is_about_message = result.status >= 400 && result.status < 500 && result.status != 421;
-  return {.kind = SendOutcome::Kind::kTryAgain,
-          .reason = is_about_message ? result.said : result.failure + (result.said.empty() ? "" : ": " + result.said),
-          .is_server_away = !is_about_message};
+  return {.kind = SendOutcome::Kind::kRetry,
+          .reason = is_about_message ? result.reply : result.failure + (result.reply.empty() ? "" : ": " + result.reply),
+          .is_server_unavailable = !is_about_message};
 }
 
 }  // namespace weir::alert

@@ -66,7 +66,7 @@ TEST(Mail, lines_are_short_and_ascii) {
 
 // Property: a value can neither add a recipient nor a command. Fails when an address with a comma, a bracket or a line end is
 // taken.
-TEST(Mail, one_address_and_nothing_else) {
+TEST(Mail, accepts_exactly_one_address) {
   EXPECT_EQ(parse_mail_address(" Ann <ann@x.example> ")->mail, "ann@x.example");
   EXPECT_EQ(parse_mail_address("ann@x.example")->name, "");
   for (const char* text :
@@ -103,27 +103,27 @@ TEST(Mail, where_tls_is_needed) {
 
 // Property: what a server says of the message is final when it says so; what it says of us is tried again. Fails when a wrong
 // password throws away a day's mails, or a missing mailbox is asked for a day.
-TEST(Mail, meaning_of_answers) {
-  EXPECT_EQ(mail_outcome({.is_taken = true, .status = 250, .failure = "timeout"}).kind, Kind::kSent);
-  EXPECT_EQ(mail_outcome({.status = 550, .said = "550 no such user", .failure = "x", .is_refused = true}).reason,
+TEST(Mail, classifies_responses) {
+  EXPECT_EQ(mail_outcome({.is_accepted = true, .status = 250, .failure = "timeout"}).kind, Kind::kSent);
+  EXPECT_EQ(mail_outcome({.status = 550, .reply = "550 no such user", .failure = "x", .is_rejected = true}).reason,
             "550 no such user");
-  const SendOutcome busy = mail_outcome({.status = 451, .said = "451 later", .failure = "RCPT failed"});
-  EXPECT_TRUE(busy.kind == Kind::kTryAgain && !busy.is_server_away);
-  const SendOutcome login = mail_outcome({.status = 535, .said = "535 wrong", .failure = "Login denied"});
-  EXPECT_TRUE(login.kind == Kind::kTryAgain && login.is_server_away);
+  const SendOutcome busy = mail_outcome({.status = 451, .reply = "451 later", .failure = "RCPT failed"});
+  EXPECT_TRUE(busy.kind == Kind::kRetry && !busy.is_server_unavailable);
+  const SendOutcome login = mail_outcome({.status = 535, .reply = "535 wrong", .failure = "Login denied"});
+  EXPECT_TRUE(login.kind == Kind::kRetry && login.is_server_unavailable);
   EXPECT_EQ(login.reason, "Login denied: 535 wrong");
 }
 
 // Property: the answer's status decides. Fails when a 2xx with a torn body is sent again, or a 400 is tried for a day.
-TEST(Webhook, meaning_of_answers) {
+TEST(Webhook, classifies_responses) {
   EXPECT_EQ(webhook_outcome({.status = 204}).kind, Kind::kSent);
   EXPECT_EQ(webhook_outcome({.status = 200, .failure = "timeout"}).kind, Kind::kSent);
   for (const int status : {400, 401, 404, 410, 304})
-    EXPECT_EQ(webhook_outcome({.status = status}).kind, Kind::kRefused) << status;
-  for (const int status : {408, 429, 500, 503}) EXPECT_EQ(webhook_outcome({.status = status}).kind, Kind::kTryAgain) << status;
-  EXPECT_EQ(webhook_outcome({.status = 302, .failure = "too many", .is_refused = true}).kind, Kind::kRefused);
+    EXPECT_EQ(webhook_outcome({.status = status}).kind, Kind::kRejected) << status;
+  for (const int status : {408, 429, 500, 503}) EXPECT_EQ(webhook_outcome({.status = status}).kind, Kind::kRetry) << status;
+  EXPECT_EQ(webhook_outcome({.status = 302, .failure = "too many", .is_rejected = true}).kind, Kind::kRejected);
   const SendOutcome away = webhook_outcome({.failure = "connection refused"});
-  EXPECT_TRUE(away.kind == Kind::kTryAgain && away.is_server_away && !away.retry_after);
+  EXPECT_TRUE(away.kind == Kind::kRetry && away.is_server_unavailable && !away.retry_after);
   EXPECT_EQ(webhook_outcome({.status = 429, .retry_after_s = 7}).retry_after, Duration(7s));
 }
 

@@ -58,15 +58,16 @@ void limit_line(std::string& line, std::string_view what, Draft& draft) {
 
 void add_emails(const Notification& notification, size_t number, const Firing& firing, std::vector<Draft>& drafts) {
   Message mail;
-  mail.subject = cut_text(fill(argument_of(notification, "subject").value_or(""), firing.row, Place::kLine), kSubjectBytesMax);
+  mail.subject =
+      cut_text(fill(argument_of(notification, "subject").value_or(""), firing.row, EscapeMode::kLine), kSubjectBytesMax);
   if (mail.subject.empty()) mail.subject = firing.alert;
   const std::optional<std::string_view> body = argument_of(notification, "body");
-  mail.body = body ? fill(*body, firing.row, Place::kText, kBodyBytesMax) : row_as_lines(firing.row);
+  mail.body = body ? fill(*body, firing.row, EscapeMode::kText, kBodyBytesMax) : row_as_lines(firing.row);
   const std::vector<std::string_view> recipients = split_recipients(argument_of(notification, "to").value_or(""));
   for (size_t i = 0; i < recipients.size(); ++i) {
     Draft& draft = drafts.emplace_back(Draft{.message = mail});
     draft.message.id = message_id(firing, number, i);
-    draft.message.to = fill(recipients[i], firing.row, Place::kLine);
+    draft.message.to = fill(recipients[i], firing.row, EscapeMode::kLine);
     limit_line(draft.message.to, "the address", draft);
   }
 }
@@ -77,12 +78,12 @@ Draft webhook_head(const Notification& notification, const Row& row) {
   const std::string_view url = argument_of(notification, "url").value_or("");
   Result<std::string> filled = fill_url(url, row);
   if (!filled) draft.failure = filled.error().message();
-  draft.message.to = filled ? std::move(*filled) : fill(url, row, Place::kUrl);
+  draft.message.to = filled ? std::move(*filled) : fill(url, row, EscapeMode::kUrl);
   limit_line(draft.message.to, "the URL", draft);
   for (const Notification::Argument& argument : notification.arguments) {
     if (!argument.name.starts_with(kHeaderPrefix)) continue;
-    auto& [name, value] =
-        draft.message.headers.emplace_back(argument.name.substr(kHeaderPrefix.size()), fill(argument.text, row, Place::kLine));
+    auto& [name, value] = draft.message.headers.emplace_back(argument.name.substr(kHeaderPrefix.size()),
+                                                             fill(argument.text, row, EscapeMode::kLine));
     std::ranges::replace(name, '_', '-');
     limit_line(value, "header " + name, draft);
   }
@@ -96,12 +97,12 @@ std::string_view content_type_of(const Message& message) {
   return "application/json";
 }
 
-Place place_for(std::string_view content_type) {
+EscapeMode escape_mode_for(std::string_view content_type) {
   std::string type(content_type.substr(0, content_type.find(';')));
   for (char& c : type) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  if (type.contains("json")) return Place::kJson;
-  if (type.contains("x-www-form-urlencoded")) return Place::kUrl;
-  return type.contains("xml") || type.contains("html") ? Place::kMarkup : Place::kText;
+  if (type.contains("json")) return EscapeMode::kJson;
+  if (type.contains("x-www-form-urlencoded")) return EscapeMode::kUrl;
+  return type.contains("xml") || type.contains("html") ? EscapeMode::kMarkup : EscapeMode::kText;
 }
 
 // Some receivers take JSON under another type.
@@ -144,7 +145,7 @@ Draft webhook_draft(const Notification& notification, size_t number, const Firin
     return draft;
   }
   const std::string_view type = content_type_of(message);
-  message.body = fill(*body, firing.row, looks_like_json(*body) ? Place::kJson : place_for(type), kBodyBytesMax);
+  message.body = fill(*body, firing.row, looks_like_json(*body) ? EscapeMode::kJson : escape_mode_for(type), kBodyBytesMax);
   if (adds_a_part(type, *body, message.body)) draft.failure = "a value contains the boundary of the multipart body";
   return draft;
 }
@@ -159,13 +160,18 @@ Row sample_row(const columnar::Schema& schema, std::string_view text) {
   return sample_row(schema, columnar::Value{{columnar::TypeKind::kText}, std::string(text)});
 }
 
-std::unexpected<Error> mistake(std::string message) { return fail(SqlState::kInvalidParameterValue, std::move(message)); }
+std::unexpected<Error> invalid_argument(std::string message) {
+  return fail(SqlState::kInvalidParameterValue, std::move(message));
+}
 
 Result<void> check_email(const Notification& notification, const columnar::Schema& schema) {
   const std::vector<std::string_view> recipients = split_recipients(argument_of(notification, "to").value_or(""));
-  if (recipients.size() > kRecipientsMax) return mistake(fmt::format("an e-mail has more than {} recipients", kRecipientsMax));
+  if (recipients.size() > kRecipientsMax)
+    return invalid_argument(fmt::format("an e-mail has more than {} recipients", kRecipientsMax));
   for (const std::string_view recipient : recipients) {
-    const auto is_address = [&](const Row& row) { return parse_mail_address(fill(recipient, row, Place::kLine)).has_value(); };
+    const auto is_address = [&](const Row& row) {
+      return parse_mail_address(fill(recipient, row, EscapeMode::kLine)).has_value();
+    };
     // A value may be a part of an address, or a whole one.
     Row row = sample_row(schema, "a");
     bool is_possible = is_address(row);
@@ -175,7 +181,7 @@ Result<void> check_email(const Notification& notification, const columnar::Schem
       row[i].second.datum = std::string("a");
     }
     if (!is_possible) {
-      return mistake(
+      return invalid_argument(
           fmt::format("\"{}\" is not a valid e-mail address; write to => 'ops@shop.example, Ann <ann@shop.example>'", recipient));
     }
   }
@@ -187,29 +193,30 @@ Result<void> check_json_body(std::string_view body) {
   const Result<codec::JsonValue> whole = codec::parse_json(body);
   const auto is_json = [](const auto& line) { return line.empty() || codec::parse_json(std::string_view(line)).has_value(); };
   if (whole || std::ranges::all_of(std::views::split(body, '\n'), is_json)) return {};
-  return mistake(fmt::format("the body of the webhook is not valid JSON: {}; for another format set header_content_type",
-                             whole.error().message()));
+  return invalid_argument(fmt::format("the body of the webhook is not valid JSON: {}; for another format set header_content_type",
+                                      whole.error().message()));
 }
 
 Result<void> check_webhook(const Notification& notification, const columnar::Schema& schema) {
   const Row texts = sample_row(schema, "1");
   Draft draft = webhook_head(notification, texts);
-  if (draft.failure) return mistake(*draft.failure);
+  if (draft.failure) return invalid_argument(*draft.failure);
   const std::string_view url = argument_of(notification, "url").value_or("");
   if (const size_t end = url.find("://"); end != std::string_view::npos && url.substr(0, end).contains("{{"))
-    draft.message.to = "http" + fill(url.substr(end), texts, Place::kUrl);
+    draft.message.to = "http" + fill(url.substr(end), texts, EscapeMode::kUrl);
   if (const Result<TransferRequest> request = webhook_request(draft.message, {}); !request)
-    return mistake(request.error().message());
+    return invalid_argument(request.error().message());
   for (const auto& [name, value] : draft.message.headers) {
-    if (equals_ignore_case(name, "content-length")) return mistake("header_content_length cannot be set: it depends on the row");
+    if (equals_ignore_case(name, "content-length"))
+      return invalid_argument("header_content_length cannot be set: it depends on the row");
   }
   const std::string_view body = argument_of(notification, "body").value_or("");
-  if (place_for(content_type_of(draft.message)) != Place::kJson || !looks_like_json(body)) return {};
+  if (escape_mode_for(content_type_of(draft.message)) != EscapeMode::kJson || !looks_like_json(body)) return {};
   Row typed = texts;
   for (size_t i = 0; i < typed.size(); ++i) {
     if (columnar::is_number(schema.fields[i].type.kind)) typed[i].second = {{columnar::TypeKind::kBigint}, int64_t{1}};
   }
-  return check_json_body(fill(body, typed, Place::kJson));
+  return check_json_body(fill(body, typed, EscapeMode::kJson));
 }
 
 }  // namespace

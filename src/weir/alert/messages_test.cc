@@ -85,7 +85,7 @@ TEST(Messages, values_in_bodies) {
 }
 
 // Property: CREATE rejects what can never be sent, and nothing that can.
-TEST(Messages, constant_mistakes) {
+TEST(Messages, rejects_invalid_constants) {
   const Notification::Argument url{"url", "https://h/"};
   for (const Arguments& wrong : std::vector<Arguments>{{{"to", ""}},
                                                        {{"to", "ops"}},

@@ -81,7 +81,7 @@ constexpr Range kLoopback[] = {{"127.0.0.0", 8}, {"0.0.0.0", 8}, {"::1", 128}, {
 constexpr Range kLinkLocal[] = {{"169.254.0.0", 16}, {"fe80::", 10}};
 constexpr Range kPrivate[] = {{"10.0.0.0", 8},    {"172.16.0.0", 12}, {"192.168.0.0", 16}, {"100.64.0.0", 10},
                               {"198.18.0.0", 15}, {"fc00::", 7},      {"fec0::", 10}};
-constexpr Range kNobody[] = {{"224.0.0.0", 3}, {"ff00::", 8}};  // groups and reserved addresses
+constexpr Range kMulticastAndReserved[] = {{"224.0.0.0", 3}, {"ff00::", 8}};  // groups and reserved addresses
 
 std::string lower(std::string_view text) {
   std::string result(text);
@@ -169,7 +169,7 @@ bool OutboundRules::names(std::string_view host, uint16_t port) const {
   return std::find(endpoints_.begin(), endpoints_.end(), fmt::format("{}:{}", plain_host(host), port)) != endpoints_.end();
 }
 
-std::string OutboundRules::refusal(const sockaddr& to, std::string_view host, uint16_t port, bool is_own) const {
+std::string OutboundRules::denial_reason(const sockaddr& to, std::string_view host, uint16_t port, bool is_own) const {
   IpBytes address;
   if (to.sa_family == AF_INET) {
     address = of_ipv4(&reinterpret_cast<const sockaddr_in&>(to).sin_addr);
@@ -194,7 +194,7 @@ std::string OutboundRules::refusal(const sockaddr& to, std::string_view host, ui
     return allowed ? std::string() : fmt::format("{} is a {} address: weir.outbound.allow has no {}", shown, kind, kind);
   };
   if (is_own || is_in(address, kLoopback)) return unless(loopback_, "loopback");
-  if (is_in(address, kNobody)) return fmt::format("{} is the address of no single host", shown);
+  if (is_in(address, kMulticastAndReserved)) return fmt::format("{} is the address of no single host", shown);
   if (is_in(address, kLinkLocal)) return unless(link_local_, "link-local");
   if (is_in(address, kPrivate)) return unless(private_, "private");
   return unless(public_, "public");

@@ -24,7 +24,7 @@ class OutboundRules {
   // Nothing when `to` may be dialled, else why not: "169.254.169.254 is a metadata service: weir.outbound.allow must name it".
   // `host` and `port` are what was asked for. `is_own`: an address of this machine, which counts as loopback whatever it looks
   // like.
-  std::string refusal(const sockaddr& to, std::string_view host, uint16_t port, bool is_own = false) const;
+  std::string denial_reason(const sockaddr& to, std::string_view host, uint16_t port, bool is_own = false) const;
 
  private:
   struct Network {

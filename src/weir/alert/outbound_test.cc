@@ -13,10 +13,10 @@ namespace {
 
 using testing::HasSubstr;
 
-struct Refusal {
+struct AddressCheck {
   OutboundRules rules;
 
-  explicit Refusal(std::string_view text) : rules(*OutboundRules::parse(text)) {}
+  explicit AddressCheck(std::string_view text) : rules(*OutboundRules::parse(text)) {}
   std::string operator()(const std::string& address, std::string_view host = "hooks.example", uint16_t port = 443,
                          bool is_own = false) const {
     sockaddr_storage storage{};
@@ -29,12 +29,12 @@ struct Refusal {
       ipv6.sin6_family = AF_INET6;
       EXPECT_EQ(::inet_pton(AF_INET6, address.c_str(), &ipv6.sin6_addr), 1) << address;
     }
-    return rules.refusal(reinterpret_cast<const sockaddr&>(storage), host, port, is_own);
+    return rules.denial_reason(reinterpret_cast<const sockaddr&>(storage), host, port, is_own);
   }
 };
 
 // Property: each kind of address needs its word. Fails when a range is cut at a wrong bit, or a new one counts as public.
-TEST(OutboundRules, each_kind_of_address_needs_its_word) {
+TEST(OutboundRules, each_address_class_needs_its_rule) {
   struct Row {
     std::string_view word;
     std::vector<std::string> addresses;
@@ -47,41 +47,41 @@ TEST(OutboundRules, each_kind_of_address_needs_its_word) {
   };
   for (const Row& needed : rows) {
     for (const Row& given : rows) {
-      const Refusal refusal(given.word);
+      const AddressCheck denial_reason(given.word);
       for (const std::string& address : needed.addresses) {
         if (given.word == needed.word) {
-          EXPECT_EQ(refusal(address), "") << given.word;
+          EXPECT_EQ(denial_reason(address), "") << given.word;
         } else {
-          EXPECT_THAT(refusal(address), HasSubstr(std::string(needed.word))) << address << " with " << given.word;
+          EXPECT_THAT(denial_reason(address), HasSubstr(std::string(needed.word))) << address << " with " << given.word;
         }
       }
     }
   }
-  EXPECT_NE(Refusal("public,private,loopback,link-local")("224.0.0.251"), "");
-  EXPECT_NE(Refusal("public,private,loopback,link-local")("ff02::1"), "");
+  EXPECT_NE(AddressCheck("public,private,loopback,link-local")("224.0.0.251"), "");
+  EXPECT_NE(AddressCheck("public,private,loopback,link-local")("ff02::1"), "");
 }
 
 // Property: an IPv4 address is judged by what it is, in whatever IPv6 address it travels, and an address of this machine as
 // loopback. Fails when ::ffff:127.0.0.1 passes as public.
 TEST(OutboundRules, disguised_addresses_are_unpacked) {
-  const Refusal refusal("public,private");
-  EXPECT_THAT(refusal("::ffff:127.0.0.1"), HasSubstr("127.0.0.1 is a loopback address"));
-  EXPECT_THAT(refusal("64:ff9b::127.0.0.1"), HasSubstr("loopback"));
-  EXPECT_THAT(refusal("64:ff9b:1::169.254.169.254"), HasSubstr("metadata"));
-  EXPECT_THAT(refusal("2002:7f00:0001::1"), HasSubstr("loopback"));
-  EXPECT_THAT(refusal("93.184.215.14", "hooks.example", 443, true), HasSubstr("loopback"));
-  EXPECT_EQ(refusal("::ffff:93.184.215.14"), "");
+  const AddressCheck denial_reason("public,private");
+  EXPECT_THAT(denial_reason("::ffff:127.0.0.1"), HasSubstr("127.0.0.1 is a loopback address"));
+  EXPECT_THAT(denial_reason("64:ff9b::127.0.0.1"), HasSubstr("loopback"));
+  EXPECT_THAT(denial_reason("64:ff9b:1::169.254.169.254"), HasSubstr("metadata"));
+  EXPECT_THAT(denial_reason("2002:7f00:0001::1"), HasSubstr("loopback"));
+  EXPECT_THAT(denial_reason("93.184.215.14", "hooks.example", 443, true), HasSubstr("loopback"));
+  EXPECT_EQ(denial_reason("::ffff:93.184.215.14"), "");
 }
 
 // Property: a metadata service is reached only when its address stands in the rules with its port. Fails when a wide range, a
 // word or a name that leads there opens it.
 TEST(OutboundRules, metadata_services_must_be_named) {
-  const Refusal wide("public,private,loopback,link-local,0.0.0.0/0,::/0,hooks.example:443");
+  const AddressCheck wide("public,private,loopback,link-local,0.0.0.0/0,::/0,hooks.example:443");
   for (const char* address :
        {"169.254.169.254", "169.254.170.2", "168.63.129.16", "100.100.100.200", "fd00:ec2::254", "fd20:ce::254"}) {
     EXPECT_THAT(wide(address), HasSubstr("is a metadata service: weir.outbound.allow must name it")) << address;
   }
-  const Refusal named("169.254.169.254:80,[FD00:EC2::0:254]:80");
+  const AddressCheck named("169.254.169.254:80,[FD00:EC2::0:254]:80");
   EXPECT_EQ(named("169.254.169.254", "metadata.example", 80), "");
   EXPECT_EQ(named("fd00:ec2::254", "fd00:ec2::254", 80), "");
   EXPECT_THAT(named("169.254.169.254", "metadata.example", 8080), HasSubstr("as 169.254.169.254:8080"));
@@ -90,19 +90,19 @@ TEST(OutboundRules, metadata_services_must_be_named) {
 
 // Property: ranges and endpoints open what they name and nothing else. Fails when a host is allowed on every port.
 TEST(OutboundRules, ranges_and_endpoints) {
-  const Refusal refusal("10.1.0.0/20, Mail.example:587 ,[::1]:25,192.168.1.9");
-  EXPECT_EQ(refusal("10.1.15.255"), "");
-  EXPECT_NE(refusal("10.1.16.0"), "");
-  EXPECT_EQ(refusal("127.0.0.1", "mail.EXAMPLE.", 587), "");
-  EXPECT_NE(refusal("127.0.0.1", "mail.example", 25), "");
-  EXPECT_EQ(refusal("::1", "localhost", 25), "");
-  EXPECT_NE(refusal("::1", "localhost", 26), "");
-  EXPECT_EQ(refusal("192.168.1.9"), "");
-  EXPECT_NE(refusal("93.184.215.14"), "") << "only what is listed is allowed";
+  const AddressCheck denial_reason("10.1.0.0/20, Mail.example:587 ,[::1]:25,192.168.1.9");
+  EXPECT_EQ(denial_reason("10.1.15.255"), "");
+  EXPECT_NE(denial_reason("10.1.16.0"), "");
+  EXPECT_EQ(denial_reason("127.0.0.1", "mail.EXAMPLE.", 587), "");
+  EXPECT_NE(denial_reason("127.0.0.1", "mail.example", 25), "");
+  EXPECT_EQ(denial_reason("::1", "localhost", 25), "");
+  EXPECT_NE(denial_reason("::1", "localhost", 26), "");
+  EXPECT_EQ(denial_reason("192.168.1.9"), "");
+  EXPECT_NE(denial_reason("93.184.215.14"), "") << "only what is listed is allowed";
 }
 
 // Property: a word that is none is told. Fails when a typing error silently allows or refuses everything.
-TEST(OutboundRules, mistakes_are_named) {
+TEST(OutboundRules, invalid_rules_are_reported) {
   for (const char* word :
        {"pubic", "10.0.0.0/33", "::1/129", "10.0.0.0/x", "host:", "host:0", "host:99999", ":80", "[host]:80", "a:b:80"}) {
     const auto rules = OutboundRules::parse(std::string("public,") + word);
@@ -110,7 +110,7 @@ TEST(OutboundRules, mistakes_are_named) {
     EXPECT_THAT(rules.error().message(), HasSubstr(word));
   }
   EXPECT_TRUE(OutboundRules::parse(""));
-  EXPECT_NE(Refusal("")("93.184.215.14"), "");
+  EXPECT_NE(AddressCheck("")("93.184.215.14"), "");
 }
 
 }  // namespace

@@ -28,43 +28,44 @@ void settle_message(FiringRecord& record, size_t number, const std::optional<std
 }
 
 void Outbox::durable(uint64_t epoch) {
-  for (; !unsafe_.empty() && unsafe_.front().epoch <= epoch; unsafe_.pop_front()) give_out(unsafe_.front().key);
+  for (; !uncommitted_.empty() && uncommitted_.front().epoch <= epoch; uncommitted_.pop_front())
+    release(uncommitted_.front().key);
 }
 
 void Outbox::restored() {
   ready_.clear();
-  for (const FiringKey& key : firings_.unsettled()) give_out(key);
+  for (const FiringKey& key : firings_.unsettled()) release(key);
 }
 
-void Outbox::give_out(const FiringKey& key) {
+void Outbox::release(const FiringKey& key) {
   const auto record = firings_.find_open(key);
   WEIR_ASSERT(record, key.id);
   for (size_t i = 0; i < record->deliveries.size(); ++i) {
     if (!record->deliveries[i].is_settled) ready_.push_back({key, i});
   }
-  news_.notify_all();
+  ready_signal_.notify_all();
 }
 
-std::optional<Outbox::Parcel> Outbox::next() {
+std::optional<Outbox::MessageRef> Outbox::next() {
   if (ready_.empty()) return std::nullopt;
-  const Parcel parcel = ready_.front();
+  const MessageRef ref = ready_.front();
   ready_.pop_front();
-  return parcel;
+  return ref;
 }
 
-FiringRecord Outbox::open_record(const Parcel& parcel) const {
-  std::optional<FiringRecord> record = firings_.find_open(parcel.firing);
-  WEIR_ASSERT(record && !record->deliveries[parcel.message].is_settled, parcel.firing.id);
+FiringRecord Outbox::open_record(const MessageRef& ref) const {
+  std::optional<FiringRecord> record = firings_.find_open(ref.firing);
+  WEIR_ASSERT(record && !record->deliveries[ref.message].is_settled, ref.firing.id);
   return *std::move(record);
 }
 
-Message Outbox::message(const Parcel& parcel) const { return message(open_record(parcel), parcel.message); }
+Message Outbox::message(const MessageRef& ref) const { return message(open_record(ref), ref.message); }
 
 Message Outbox::message(const FiringRecord& record, size_t number) const {
   Message message = record.firing.messages[number];
   if (message.is_email) return message;
   const bool has_headers = record.deliveries[number].has_headers;
-  std::vector<Message> current = webhooks_of(definition_, firings_.shown(record));
+  std::vector<Message> current = webhooks_of(definition_, firings_.to_firing(record));
   // Of several webhooks with one URL, the one in the same place.
   std::ranges::rotate(current, std::ranges::find(current, message.id, &Message::id));
   const auto same = std::ranges::find_if(current, [&](const Message& one) {
@@ -82,22 +83,22 @@ Message Outbox::message(const FiringRecord& record, size_t number) const {
   return message;
 }
 
-bool Outbox::is_over(const Parcel& parcel, TimestampUs now) const {
-  const auto record = firings_.find_open(parcel.firing);
-  return record && now - record->firing.settled > kTryMaxUs;
+bool Outbox::is_expired(const MessageRef& ref, TimestampUs now) const {
+  const auto record = firings_.find_open(ref.firing);
+  return record && now - record->firing.settled > kRetryTimeMaxUs;
 }
 
-bool Outbox::tried(const Parcel& parcel, const SendOutcome& outcome, TimestampUs now) {
-  FiringRecord record = open_record(parcel);
+bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) {
+  FiringRecord record = open_record(ref);
   Firing& firing = record.firing;
-  Delivery& delivery = record.deliveries[parcel.message];
+  Delivery& delivery = record.deliveries[ref.message];
   firing.attempts = std::max(firing.attempts, ++delivery.attempts);
   if (outcome.kind == SendOutcome::Kind::kSent) {
-    settle_message(record, parcel.message, std::nullopt, now);
-  } else if (outcome.kind == SendOutcome::Kind::kRefused) {
-    settle_message(record, parcel.message, outcome.reason, now);
-  } else if (now - firing.settled > kTryMaxUs) {
-    settle_message(record, parcel.message, std::string(kGivenUp) + outcome.reason, now);
+    settle_message(record, ref.message, std::nullopt, now);
+  } else if (outcome.kind == SendOutcome::Kind::kRejected) {
+    settle_message(record, ref.message, outcome.reason, now);
+  } else if (now - firing.settled > kRetryTimeMaxUs) {
+    settle_message(record, ref.message, std::string(kGivenUp) + outcome.reason, now);
   } else if (firing.state != Firing::State::kFailed) {
     firing.last_error = outcome.reason;
   }
@@ -106,9 +107,9 @@ bool Outbox::tried(const Parcel& parcel, const SendOutcome& outcome, TimestampUs
   return delivery.is_settled;
 }
 
-void Outbox::give_up(const Parcel& parcel, const std::string& reason, TimestampUs now) {
-  FiringRecord record = open_record(parcel);
-  settle_message(record, parcel.message, std::string(kGivenUp) + reason, now);
+void Outbox::give_up(const MessageRef& ref, const std::string& reason, TimestampUs now) {
+  FiringRecord record = open_record(ref);
+  settle_message(record, ref.message, std::string(kGivenUp) + reason, now);
   firings_.put(record);
   has_changed_ = true;
 }

@@ -19,7 +19,7 @@ KeyState quiet(TimestampUs at, TimestampUs until) {
   return {.phase = Phase::kQuiet, .ends = until};
 }
 
-KeyStep row_came(const KeyState& state, TimestampUs at, const KeyTimes& times) {
+KeyStep on_row_added(const KeyState& state, TimestampUs at, const KeyTimes& times) {
   switch (state.phase) {
     case Phase::kNone: return {waiting(at, streams::kNoTime, times), KeyAction::kWait};
     case Phase::kQuiet: return {waiting(at, state.ends, times), KeyAction::kWait};
@@ -29,7 +29,7 @@ KeyStep row_came(const KeyState& state, TimestampUs at, const KeyTimes& times) {
   WEIR_UNREACHABLE();
 }
 
-KeyStep row_went(const KeyState& state, TimestampUs at) {
+KeyStep on_row_removed(const KeyState& state, TimestampUs at) {
   switch (state.phase) {
     case Phase::kWaiting: return {quiet(at, state.quiet_until), KeyAction::kCancel};
     case Phase::kFired: return {quiet(at, state.ends)};
@@ -50,8 +50,8 @@ KeyStep ended(const KeyState& state, TimestampUs at, const KeyTimes& times) {
 KeyStep step(const KeyState& state, KeyEvent event, TimestampUs at, const KeyTimes& times) {
   const bool is_cooldown_over = state.phase != Phase::kWaiting && at > state.ends;
   switch (event) {
-    case KeyEvent::kRow: return row_came(is_cooldown_over ? KeyState() : state, at, times);
-    case KeyEvent::kGone: return row_went(state, at);
+    case KeyEvent::kRow: return on_row_added(is_cooldown_over ? KeyState() : state, at, times);
+    case KeyEvent::kGone: return on_row_removed(state, at);
     case KeyEvent::kEnds:
       WEIR_ASSERT(state.phase != Phase::kNone && at == state.ends, at, state.ends);
       return ended(state, at, times);
@@ -59,18 +59,18 @@ KeyStep step(const KeyState& state, KeyEvent event, TimestampUs at, const KeyTim
   WEIR_UNREACHABLE();
 }
 
-KeyStep with_past(const KeyStep& wait, const KeyPast& past, const KeyTimes& times) {
+KeyStep with_history(const KeyStep& wait, const KeyHistory& history, const KeyTimes& times) {
   WEIR_ASSERT(wait.action == KeyAction::kWait);
   const TimestampUs at = wait.state.appeared;
-  const bool has_fired = past.fired != streams::kNoTime;
-  if (past.is_notified) {
-    const TimestampUs quiet_until = (has_fired ? past.fired : wait.state.ends) + times.cooldown_us;
+  const bool has_fired = history.fired != streams::kNoTime;
+  if (history.is_notified) {
+    const TimestampUs quiet_until = (has_fired ? history.fired : wait.state.ends) + times.cooldown_us;
     if (times.cooldown_us == 0 || quiet_until <= at) return {};
     return {{.phase = Phase::kFired, .ends = quiet_until}};
   }
   TimestampUs quiet_until = wait.state.quiet_until;
-  if (has_fired && times.cooldown_us > 0) quiet_until = std::max(quiet_until, past.fired + times.cooldown_us);
-  const TimestampUs since = past.waiting_since == streams::kNoTime ? at : std::min(at, past.waiting_since);
+  if (has_fired && times.cooldown_us > 0) quiet_until = std::max(quiet_until, history.fired + times.cooldown_us);
+  const TimestampUs since = history.waiting_since == streams::kNoTime ? at : std::min(at, history.waiting_since);
   return {waiting(since, quiet_until, times), KeyAction::kWait};
 }
 

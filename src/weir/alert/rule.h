@@ -50,12 +50,12 @@ struct KeyTimes {
 KeyStep step(const KeyState& state, KeyEvent event, TimestampUs at, const KeyTimes& times);
 
 // What the definition that an alert replaced knows of a key.
-struct KeyPast {
+struct KeyHistory {
   bool is_notified = false;                      // of the row that appears now
   TimestampUs fired = streams::kNoTime;          // the last time
   TimestampUs waiting_since = streams::kNoTime;  // the row is older than it seems
 };
 // What becomes of `wait`, a step whose action is kWait.
-KeyStep with_past(const KeyStep& wait, const KeyPast& past, const KeyTimes& times);
+KeyStep with_history(const KeyStep& wait, const KeyHistory& history, const KeyTimes& times);
 
 }  // namespace weir::alert

@@ -33,7 +33,7 @@ struct Key {
 
 // Property: a row that lasts fires once, DELAY after it came. Fails when more rows move the timer, or a row that stays fires
 // again.
-TEST(Rule, a_row_that_lasts_fires_once) {
+TEST(Rule, a_persistent_row_fires_once) {
   Key key;
   EXPECT_EQ(key.at(10, KeyEvent::kRow), KeyAction::kWait);
   EXPECT_EQ(key.at(25, KeyEvent::kRow), KeyAction::kNothing);
@@ -43,7 +43,7 @@ TEST(Rule, a_row_that_lasts_fires_once) {
 }
 
 // Property: a row that goes at the last moment fires nothing. Fails when the timer is looked at first.
-TEST(Rule, a_row_that_goes_in_time_cancels) {
+TEST(Rule, a_row_removed_in_time_cancels) {
   Key key;
   key.at(10, KeyEvent::kRow);
   EXPECT_EQ(key.at(30, KeyEvent::kGone), KeyAction::kCancel);
@@ -52,7 +52,7 @@ TEST(Rule, a_row_that_goes_in_time_cancels) {
 }
 
 // Property: a row that comes back during the cooldown and stays fires at its end. Fails when it is forgotten, or told at once.
-TEST(Rule, a_row_that_comes_back_waits_for_the_cooldown) {
+TEST(Rule, a_returning_row_waits_for_the_cooldown) {
   Key key;
   key.at(10, KeyEvent::kRow);
   EXPECT_EQ(key.at(40, KeyEvent::kGone), KeyAction::kNothing);
@@ -64,7 +64,7 @@ TEST(Rule, a_row_that_comes_back_waits_for_the_cooldown) {
 }
 
 // Property: more rows of a key that has fired are no news until the cooldown is over. Fails when each purchase mails again.
-TEST(Rule, more_rows_during_the_cooldown_are_no_news) {
+TEST(Rule, more_rows_during_the_cooldown_do_not_fire) {
   Key key;
   key.at(10, KeyEvent::kRow);
   EXPECT_EQ(key.at(90, KeyEvent::kRow), KeyAction::kNothing);
@@ -79,10 +79,10 @@ TEST(Rule, random_events_keep_the_cooldown) {
   for (uint64_t seed = 0; seed < 200; ++seed) {
     Prng random(seed);
     Key key;
-    bool is_there = false;
+    bool is_present = false;
     for (TimestampUs now = 1; now < 3000; now += random.between(1, 40)) {
-      is_there = !is_there || random.chance(30);
-      key.at(now, is_there ? KeyEvent::kRow : KeyEvent::kGone);
+      is_present = !is_present || random.chance(30);
+      key.at(now, is_present ? KeyEvent::kRow : KeyEvent::kGone);
     }
     for (size_t i = 1; i < key.fired.size(); ++i)
       EXPECT_GE(key.fired[i] - key.fired[i - 1], kTimes.cooldown_us) << "seed " << seed;

@@ -17,16 +17,18 @@ using runtime::Task;
 
 constexpr uint64_t kPasswordBytesMax = 4096;
 // How long a conversation in which nothing moves is left alone.
-constexpr Duration kPauseMin = 1ms;
-constexpr Duration kPauseMax = 32ms;
+constexpr Duration kPollIntervalMin = 1ms;
+constexpr Duration kPollIntervalMax = 32ms;
 
-SendOutcome stopped() { return {.kind = SendOutcome::Kind::kTryAgain, .reason = "the process stops", .is_server_away = true}; }
+SendOutcome stopped() {
+  return {.kind = SendOutcome::Kind::kRetry, .reason = "the process stops", .is_server_unavailable = true};
+}
 
 SendOutcome outcome_of(const Error& error) {
   const bool is_message = error.code() == ErrorCode::kInvalidArgument;
-  return {.kind = is_message ? SendOutcome::Kind::kRefused : SendOutcome::Kind::kTryAgain,
+  return {.kind = is_message ? SendOutcome::Kind::kRejected : SendOutcome::Kind::kRetry,
           .reason = error.message(),
-          .is_server_away = !is_message};
+          .is_server_unavailable = !is_message};
 }
 
 }  // namespace
@@ -59,18 +61,18 @@ Task<Result<std::string>> Sender::State::password() {
 
 // libcurl's part runs on the offload pool, and only while there is something to do: the pool is also the broker's, for its syncs.
 Task<Result<TransferResult>> Sender::State::transfer(TransferRequest request, runtime::StopToken stop) {
-  auto conversation = std::make_unique<Transfer>(std::move(request), options.outbound);
-  Transfer* const running = conversation.get();
-  Transfer::Progress progress = Transfer::Progress::kMoved;
-  for (Duration pause = kPauseMin; progress != Transfer::Progress::kDone;) {
+  auto owned = std::make_unique<Transfer>(std::move(request), options.outbound);
+  Transfer* const running = owned.get();
+  Transfer::Progress progress = Transfer::Progress::kProgressed;
+  for (Duration pause = kPollIntervalMin; progress != Transfer::Progress::kDone;) {
     if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
     progress = co_await env.offload.run(env.executor, [running] { return running->advance(); });
     if (progress == Transfer::Progress::kDone) break;
-    pause = progress == Transfer::Progress::kMoved ? kPauseMin : std::min(2 * pause, kPauseMax);
+    pause = progress == Transfer::Progress::kProgressed ? kPollIntervalMin : std::min(2 * pause, kPollIntervalMax);
     const Result<void> slept = co_await runtime::sleep_until(env.executor, env.executor.now() + pause, stop);
     if (!slept) co_return fail(ErrorCode::kCancelled);
   }
-  co_return conversation->result();
+  co_return owned->result();
 }
 
 Task<SendOutcome> Sender::State::send_mail(Message message, runtime::StopToken stop) {
@@ -95,7 +97,7 @@ Task<SendOutcome> Sender::State::call_webhook(Message message, runtime::StopToke
     request = redirected(message, *request, *result);
   }
   if (!request) co_return outcome_of(request.error());
-  co_return SendOutcome{.kind = SendOutcome::Kind::kRefused, .reason = fmt::format("more than {} redirects", kRedirectsMax)};
+  co_return SendOutcome{.kind = SendOutcome::Kind::kRejected, .reason = fmt::format("more than {} redirects", kRedirectsMax)};
 }
 
 Sender::Sender(runtime::Environment& env, SenderOptions options) : state_(std::make_unique<State>(env, std::move(options))) {}

@@ -28,12 +28,12 @@ struct SenderOptions {
 };
 
 struct SendOutcome {
-  enum class Kind : uint8_t { kSent, kTryAgain, kRefused };
+  enum class Kind : uint8_t { kSent, kRetry, kRejected };
   Kind kind = Kind::kSent;
   std::string reason;  // what the server, or the network, said
   Duration took{0};
   std::optional<Duration> retry_after;  // what a webhook's server asked for
-  bool is_server_away = false;          // kTryAgain, and other messages to the same server would fare alike
+  bool is_server_unavailable = false;   // kTryAgain, and other messages to the same server would fare alike
 };
 
 class Sender {

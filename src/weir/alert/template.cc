@@ -12,7 +12,7 @@ using columnar::Type;
 using columnar::TypeKind;
 using columnar::Value;
 
-constexpr size_t kNowhere = std::string_view::npos;
+constexpr size_t kNpos = std::string_view::npos;
 // Values are not shortened below this: numbers and times stay whole.
 constexpr size_t kValueBytesMin = 64;
 
@@ -70,16 +70,16 @@ std::string markup_escaped(std::string_view text) {
 }
 
 // A value that is shortened is a text, whatever it was.
-std::string shown_at(const Value& value, Place place, bool is_quoted, size_t bytes_max) {
+std::string render_value(const Value& value, EscapeMode mode, bool is_quoted, size_t bytes_max) {
   std::string text = text_of(value);
   const bool is_long = text.size() > bytes_max;
   if (is_long) text = std::string(cut_text(text, bytes_max)) + "…";
-  switch (place) {
-    case Place::kText: return text;
-    case Place::kLine: return one_line(std::move(text));
-    case Place::kUrl: return percent_encoded(text);
-    case Place::kMarkup: return markup_escaped(text);
-    case Place::kJson: break;
+  switch (mode) {
+    case EscapeMode::kText: return text;
+    case EscapeMode::kLine: return one_line(std::move(text));
+    case EscapeMode::kUrl: return percent_encoded(text);
+    case EscapeMode::kMarkup: return markup_escaped(text);
+    case EscapeMode::kJson: break;
   }
   if (!is_quoted) return is_long ? quoted(text) : json_of(value);
   text = quoted(text);
@@ -94,24 +94,24 @@ struct Placeholder {
 
 std::optional<Placeholder> first_placeholder(std::string_view text, const Row& row) {
   const size_t open = text.find("{{");
-  const size_t close = open == kNowhere ? open : text.find("}}", open);
-  if (close == kNowhere) return std::nullopt;
+  const size_t close = open == kNpos ? open : text.find("}}", open);
+  if (close == kNpos) return std::nullopt;
   const auto cell = std::ranges::find(row, trimmed_name(text.substr(open + 2, close - open - 2)), &Row::value_type::first);
   return Placeholder{open, close + 2, cell == row.end() ? nullptr : &cell->second};
 }
 
 // None as soon as it is longer than `bytes_max`.
-std::optional<std::string> fill_within(std::string_view text, const Row& row, Place place, size_t value_bytes_max,
+std::optional<std::string> fill_within(std::string_view text, const Row& row, EscapeMode mode, size_t value_bytes_max,
                                        size_t bytes_max) {
   std::string result;
   bool is_quoted = false;
   const auto add_plain = [&](std::string_view plain) {
-    if (place == Place::kJson) is_quoted = is_quoted_after(plain, is_quoted);
-    result += place == Place::kLine || place == Place::kUrl ? one_line(std::string(plain)) : std::string(plain);
+    if (mode == EscapeMode::kJson) is_quoted = is_quoted_after(plain, is_quoted);
+    result += mode == EscapeMode::kLine || mode == EscapeMode::kUrl ? one_line(std::string(plain)) : std::string(plain);
   };
   while (const std::optional<Placeholder> next = first_placeholder(text, row)) {
     add_plain(text.substr(0, next->value == nullptr ? next->end : next->begin));
-    if (next->value != nullptr) result += shown_at(*next->value, place, is_quoted, value_bytes_max);
+    if (next->value != nullptr) result += render_value(*next->value, mode, is_quoted, value_bytes_max);
     if (result.size() > bytes_max) return std::nullopt;
     text.remove_prefix(next->end);
   }
@@ -123,16 +123,16 @@ std::optional<std::string> fill_within(std::string_view text, const Row& row, Pl
 // The first of `characters` from `from` on that is not in a placeholder; else the size of the text.
 size_t find_literal(std::string_view text, std::string_view characters, size_t from) {
   for (; from < text.size() && !characters.contains(text[from]); ++from) {
-    const size_t close = text.substr(from).starts_with("{{") ? text.find("}}", from) : kNowhere;
-    if (close != kNowhere) from = close + 1;
+    const size_t close = text.substr(from).starts_with("{{") ? text.find("}}", from) : kNpos;
+    if (close != kNpos) from = close + 1;
   }
   return from;
 }
 
 // Servers resolve these, also when they are percent-encoded, and merge slashes.
-bool leads_elsewhere(std::string segment) {
+bool is_unsafe_segment(std::string segment) {
   for (const std::string_view dot : {"%2e", "%2E"}) {
-    for (size_t at = segment.find(dot); at != kNowhere; at = segment.find(dot)) segment.replace(at, dot.size(), ".");
+    for (size_t at = segment.find(dot); at != kNpos; at = segment.find(dot)) segment.replace(at, dot.size(), ".");
   }
   return segment.empty() || segment == "." || segment == "..";
 }
@@ -140,45 +140,45 @@ bool leads_elsewhere(std::string segment) {
 // "api.example{{x}}", where the value was meant to begin the path.
 bool extends_host(std::string_view authority, const Row& row) {
   const size_t open = authority.rfind("{{");
-  if (open == kNowhere || open == 0 || !authority.ends_with("}}") || std::string_view(".@:}").contains(authority[open - 1]))
+  if (open == kNpos || open == 0 || !authority.ends_with("}}") || std::string_view(".@:}").contains(authority[open - 1]))
     return false;
-  return fill(authority.substr(open), row, Place::kUrl).contains('.');
+  return fill(authority.substr(open), row, EscapeMode::kUrl).contains('.');
 }
 
 // Whether a comma after `before` is part of a name, as in "Shop, Inc. <a@x>" and "{{last}}, {{first}} <{{mail}}>".
 bool is_within_name(std::string_view before, std::string_view after) {
   if (before.contains('@') || before.contains('>')) return false;
   const size_t open = after.find_first_of("<@");
-  if (open == kNowhere || after[open] != '<') return false;
+  if (open == kNpos || after[open] != '<') return false;
   const std::string_view rest_of_name = after.substr(0, open);
   return !before.contains("{{") || (rest_of_name.contains("{{") && !rest_of_name.contains(','));
 }
 
 }  // namespace
 
-std::string fill(std::string_view text, const Row& row, Place place, size_t bytes_max) {
+std::string fill(std::string_view text, const Row& row, EscapeMode mode, size_t bytes_max) {
   for (size_t value_bytes_max = bytes_max; value_bytes_max > kValueBytesMin; value_bytes_max -= value_bytes_max / 4) {
-    if (std::optional<std::string> result = fill_within(text, row, place, value_bytes_max, bytes_max)) return *std::move(result);
+    if (std::optional<std::string> result = fill_within(text, row, mode, value_bytes_max, bytes_max)) return *std::move(result);
   }
-  return fill_within(text, row, place, kValueBytesMin, SIZE_MAX).value_or("");
+  return fill_within(text, row, mode, kValueBytesMin, SIZE_MAX).value_or("");
 }
 
 Result<std::string> fill_url(std::string_view text, const Row& row) {
   const size_t scheme_end = text.find("://");
-  const size_t host = scheme_end == kNowhere ? 0 : scheme_end + 3;
+  const size_t host = scheme_end == kNpos ? 0 : scheme_end + 3;
   size_t at = find_literal(text, "/?#", host);
   if (extends_host(text.substr(host, at - host), row))
     return fail(ErrorCode::kInvalidArgument, "a value would change the domain of the URL");
   while (at < text.size() && text[at] == '/') {
     const size_t end = find_literal(text, "/?#", at + 1);
     const std::string_view segment = text.substr(at + 1, end - at - 1);
-    if (segment.contains("{{") && leads_elsewhere(fill(segment, row, Place::kUrl))) {
+    if (segment.contains("{{") && is_unsafe_segment(fill(segment, row, EscapeMode::kUrl))) {
       return fail(ErrorCode::kInvalidArgument,
                   "a value would change the path of the URL: a segment cannot be empty, \".\" or \"..\"");
     }
     at = end;
   }
-  return fill(text, row, Place::kUrl);
+  return fill(text, row, EscapeMode::kUrl);
 }
 
 bool can_fill(std::string_view text, const Row& row) {

@@ -18,7 +18,7 @@ inline constexpr size_t kLineBytesMax = 8 << 10;    // addresses, URLs, headers:
 inline constexpr size_t kBodyBytesMax = 256 << 10;  // the longest values of a longer body are shortened
 
 // Where a text is going to stand.
-enum class Place : uint8_t {
+enum class EscapeMode : uint8_t {
   kText,    // as it is
   kLine,    // control characters become spaces
   kUrl,     // values are percent-encoded
@@ -27,7 +27,7 @@ enum class Place : uint8_t {
 };
 
 // If the result would be longer than `bytes_max`, the longest values are shortened and end in "…". The text around them never is.
-std::string fill(std::string_view text, const Row& row, Place place, size_t bytes_max = SIZE_MAX);
+std::string fill(std::string_view text, const Row& row, EscapeMode mode, size_t bytes_max = SIZE_MAX);
 // Errors: kInvalidArgument if a value would lead elsewhere: it makes a segment of the path empty, "." or "..", or adds labels to
 // the end of a host name.
 Result<std::string> fill_url(std::string_view text, const Row& row);

@@ -22,20 +22,20 @@ const Row kRow = {
 
 // Property: a value stays a value wherever it lands. Fails when a line end reaches a header, a quote ends a JSON string, or a
 // slash changes a URL's path.
-TEST(Template, values_stay_values) {
-  EXPECT_EQ(fill("Dear {{name}}!", kRow, Place::kText), "Dear Ann \"A\"\r\nBcc: x@y!");
-  EXPECT_EQ(fill("For {{ name }}\n", kRow, Place::kLine), "For Ann \"A\"  Bcc: x@y ");
-  EXPECT_EQ(fill("https://h/{{name}}?u={{user_id}}", kRow, Place::kUrl), "https://h/Ann%20%22A%22%0D%0ABcc%3A%20x%40y?u=7");
-  EXPECT_EQ(fill(R"({"u":{{user_id}},"n":{{name}},"t":"\"{{name}}","x":{{none}}})", kRow, Place::kJson),
+TEST(Template, values_are_escaped) {
+  EXPECT_EQ(fill("Dear {{name}}!", kRow, EscapeMode::kText), "Dear Ann \"A\"\r\nBcc: x@y!");
+  EXPECT_EQ(fill("For {{ name }}\n", kRow, EscapeMode::kLine), "For Ann \"A\"  Bcc: x@y ");
+  EXPECT_EQ(fill("https://h/{{name}}?u={{user_id}}", kRow, EscapeMode::kUrl), "https://h/Ann%20%22A%22%0D%0ABcc%3A%20x%40y?u=7");
+  EXPECT_EQ(fill(R"({"u":{{user_id}},"n":{{name}},"t":"\"{{name}}","x":{{none}}})", kRow, EscapeMode::kJson),
             R"({"u":7,"n":"Ann \"A\"\r\nBcc: x@y","t":"\"Ann \"A\"\r\nBcc: x@y","x":null})");
 }
 
 // Property: what is no column, and braces that do not end, are text; a value with braces is not filled again. Fails when a text
 // is lost or a value can name a column.
 TEST(Template, braces_that_are_text) {
-  EXPECT_EQ(fill("{{user}} {{user_id}} {{", kRow, Place::kText), "{{user}} 7 {{");
-  EXPECT_EQ(fill("{{a}}", {{"a", text("{{a}}")}}, Place::kText), "{{a}}");
-  EXPECT_EQ(fill("", kRow, Place::kText), "");
+  EXPECT_EQ(fill("{{user}} {{user_id}} {{", kRow, EscapeMode::kText), "{{user}} 7 {{");
+  EXPECT_EQ(fill("{{a}}", {{"a", text("{{a}}")}}, EscapeMode::kText), "{{a}}");
+  EXPECT_EQ(fill("", kRow, EscapeMode::kText), "");
 }
 
 // Property: a text is cut between characters. Fails when half a character remains, which no reader of UTF-8 takes.

@@ -14,7 +14,7 @@ using columnar::Batch;
 using streams::HiddenColumn;
 
 // Behind the key of a row of a table that says that another one is gone.
-constexpr char kGone = '-';
+constexpr char kRetraction = '-';
 constexpr size_t kKeyBytes = kTimeBytes + 1 + sizeof(int32_t) + sizeof(int64_t);
 
 template <typename T>
@@ -42,7 +42,7 @@ void read_stored(std::string_view row, columnar::BatchBuilder& into, int64_t wei
 }  // namespace
 
 TickRows::TickRows(std::vector<streams::SourceDefinition> sources)
-    : sources_(std::move(sources)), later_("later", streams::Table::Order::kSorted) {}
+    : sources_(std::move(sources)), deferred_("later", streams::Table::Order::kSorted) {}
 
 size_t TickRows::hidden_column(const streams::SourceDefinition& source, HiddenColumn column) {
   return source.declared + static_cast<size_t>(column);
@@ -57,10 +57,10 @@ void TickRows::add(size_t input, const Batch& rows) { batches_.push_back({input,
 void TickRows::begin(TimestampUs done, TimestampUs until) {
   until_ = until;
   for (uint32_t batch = 0; batch < batches_.size(); ++batch) {
-    const Piece& piece = batches_[batch];
-    const columnar::Column& times = *piece.rows.columns[time_column(sources_[piece.input])];
-    const columnar::Column& stamps = *piece.rows.columns[hidden_column(sources_[piece.input], HiddenColumn::kTimestamp)];
-    for (uint32_t row = 0; row < piece.rows.rows; ++row) {
+    const Chunk& chunk = batches_[batch];
+    const columnar::Column& times = *chunk.rows.columns[time_column(sources_[chunk.input])];
+    const columnar::Column& stamps = *chunk.rows.columns[hidden_column(sources_[chunk.input], HiddenColumn::kTimestamp)];
+    for (uint32_t row = 0; row < chunk.rows.rows; ++row) {
       TimestampUs time = times.is_null(row) ? done : times.get<TimestampUs>(row);
       if (!stamps.is_null(row) && time > stamps.get<TimestampUs>(row) + streams::PartitionWatermark::kAheadToleranceUs)
         time = stamps.get<TimestampUs>(row);
@@ -68,30 +68,31 @@ void TickRows::begin(TimestampUs done, TimestampUs until) {
       if (time < until) {
         due_.push_back({tick_of(time), batch, row});
       } else {
-        keep(piece, row, time);
+        defer(chunk, row, time);
       }
     }
   }
-  std::ranges::sort(due_, {}, [](const Place& place) { return std::tuple(place.tick, place.batch, place.row); });
+  std::ranges::sort(due_, {},
+                    [](const RowPosition& position) { return std::tuple(position.tick, position.batch, position.row); });
 }
 
-void TickRows::keep(const Piece& from, uint32_t row, TimestampUs time) {
+void TickRows::defer(const Chunk& from, uint32_t row, TimestampUs time) {
   const streams::SourceDefinition& source = sources_[from.input];
   std::string key;
   append_time(key, time);
   key += static_cast<char>(from.input);
   append_integer(key, from.rows.columns[hidden_column(source, HiddenColumn::kPartition)]->get<int32_t>(row));
   append_integer(key, from.rows.columns[hidden_column(source, HiddenColumn::kOffset)]->get<int64_t>(row));
-  if (from.rows.weight(row) < 0) key += kGone;
+  if (from.rows.weight(row) < 0) key += kRetraction;
   std::string bytes;
   columnar::append_row(bytes, from.rows, row);
-  later_.put(key, bytes);
+  deferred_.put(key, bytes);
 }
 
 std::optional<TimestampUs> TickRows::next() const {
   std::optional<TimestampUs> tick;
   if (taken_ < due_.size()) tick = due_[taken_].tick;
-  later_.scan({}, [&](std::string_view key, std::string_view) {
+  deferred_.scan({}, [&](std::string_view key, std::string_view) {
     const TimestampUs time = time_of(key);
     if (time < until_) tick = std::min(tick.value_or(INT64_MAX), tick_of(time));
     return false;
@@ -99,20 +100,20 @@ std::optional<TimestampUs> TickRows::next() const {
   return tick;
 }
 
-std::optional<TickRows::Piece> TickRows::take(TimestampUs tick) {
-  if (taken_ == due_.size() || due_[taken_].tick != tick) return take_later(tick);
+std::optional<TickRows::Chunk> TickRows::take(TimestampUs tick) {
+  if (taken_ == due_.size() || due_[taken_].tick != tick) return take_deferred(tick);
   const uint32_t batch = due_[taken_].batch;
   std::vector<uint32_t> rows;
   for (; taken_ < due_.size() && due_[taken_].tick == tick && due_[taken_].batch == batch; ++taken_)
     rows.push_back(due_[taken_].row);
-  return Piece{batches_[batch].input, pick(batches_[batch].rows, rows)};
+  return Chunk{batches_[batch].input, pick(batches_[batch].rows, rows)};
 }
 
-std::optional<TickRows::Piece> TickRows::take_later(TimestampUs tick) {
+std::optional<TickRows::Chunk> TickRows::take_deferred(TimestampUs tick) {
   std::vector<std::string> keys;
   std::optional<columnar::BatchBuilder> builder;
   size_t input = 0;
-  later_.scan({}, [&](std::string_view key, std::string_view row) {
+  deferred_.scan({}, [&](std::string_view key, std::string_view row) {
     const auto from = static_cast<size_t>(static_cast<uint8_t>(key[kTimeBytes]));
     if (time_of(key) >= tick || (builder && (builder->is_full() || from != input))) return false;
     input = from;
@@ -122,8 +123,8 @@ std::optional<TickRows::Piece> TickRows::take_later(TimestampUs tick) {
     return true;
   });
   if (!builder) return std::nullopt;
-  for (const std::string& key : keys) later_.erase(key);
-  return Piece{input, builder->finish()};
+  for (const std::string& key : keys) deferred_.erase(key);
+  return Chunk{input, builder->finish()};
 }
 
 void TickRows::end() {

@@ -27,35 +27,35 @@ class TickRows {
   void begin(TimestampUs done, TimestampUs until);
   // The next tick that has rows, up to `until`.
   std::optional<TimestampUs> next() const;
-  struct Piece {
+  struct Chunk {
     size_t input;
     columnar::Batch rows;
   };
   // Some rows of `tick`, which is next(); none when it has no more.
-  std::optional<Piece> take(TimestampUs tick);
+  std::optional<Chunk> take(TimestampUs tick);
   void end();
 
   // Where a source's rows tell their event time.
   static size_t time_column(const streams::SourceDefinition& source);
   static size_t hidden_column(const streams::SourceDefinition& source, streams::HiddenColumn column);
-  bool has_later() const { return later_.size() > 0; }
-  streams::Table& table() { return later_; }
+  bool has_deferred() const { return deferred_.size() > 0; }
+  streams::Table& table() { return deferred_; }
 
  private:
-  struct Place {
+  struct RowPosition {
     TimestampUs tick;
     uint32_t batch;
     uint32_t row;
   };
-  void keep(const Piece& from, uint32_t row, TimestampUs time);
-  std::optional<Piece> take_later(TimestampUs tick);
+  void defer(const Chunk& from, uint32_t row, TimestampUs time);
+  std::optional<Chunk> take_deferred(TimestampUs tick);
 
   std::vector<streams::SourceDefinition> sources_;
-  std::vector<Piece> batches_;  // of this epoch
-  std::vector<Place> due_;      // rows of them, by tick
+  std::vector<Chunk> batches_;    // of this epoch
+  std::vector<RowPosition> due_;  // rows of them, by tick
   size_t taken_ = 0;
   TimestampUs until_ = streams::kNoTime;
-  streams::Table later_;  // time, input, partition, offset -> row
+  streams::Table deferred_;  // time, input, partition, offset -> row
 };
 
 }  // namespace weir::alert

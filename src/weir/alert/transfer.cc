@@ -15,10 +15,10 @@
 namespace weir::alert {
 namespace {
 
-constexpr size_t kSaidBytesMax = 300;
+constexpr size_t kReplyBytesMax = 300;
 // Calls of the progress function that a finished transfer may still make. libcurl waits for a mail server's answer to QUIT, and
 // calls it once a second meanwhile.
-constexpr int kFarewellCallsMax = 4;
+constexpr int kQuitCallsMax = 4;
 
 template <auto Free>
 struct Freed {
@@ -35,7 +35,7 @@ std::string part_of(const Url& url, CURLUPart part, unsigned flags = 0) {
 }
 
 std::string printable(std::string_view text) {
-  std::string result(cut_text(text, kSaidBytesMax));
+  std::string result(cut_text(text, kReplyBytesMax));
   while (!result.empty() && (result.back() == '\r' || result.back() == '\n' || result.back() == ' ')) result.pop_back();
   for (char& c : result) {
     if (static_cast<uint8_t>(c) < 0x20 || c == 0x7f) c = ' ';
@@ -65,24 +65,24 @@ struct Transfer::State {
     list.reset(longer);
   }
   void end(CURLcode code);
-  bool is_refused(CURLcode code) const;
+  bool is_rejected(CURLcode code) const;
   bool may_use_utf8(std::string_view line);
 
   static curl_socket_t open_socket(void* self, curlsocktype, curl_sockaddr* address);
   static size_t on_header(char* text, size_t, size_t size, void* self);
-  static size_t on_answer(char* text, size_t, size_t size, void* self);
+  static size_t on_body(char* text, size_t, size_t size, void* self);
   static size_t on_read(char* into, size_t, size_t size, void* self);
   static int on_progress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t);
 
   TransferRequest request;
   const OutboundRules& rules;
   TransferResult result;
-  std::string refusal;  // of the last address that was tried
-  size_t sent = 0;      // bytes of an e-mail
-  size_t answered = 0;
+  std::string denial_reason;  // of the last address that was tried
+  size_t sent = 0;            // bytes of an e-mail
+  size_t response_bytes = 0;
   int calls_after_end = 0;
   bool is_decided = false;  // the server has answered to the whole e-mail
-  bool moved = false;
+  bool has_progressed = false;
   int greetings = 0;  // responses to EHLO so far
   bool offers_utf8 = false;
   bool lacks_utf8 = false;
@@ -112,7 +112,7 @@ void Transfer::State::set_up() {
   set(CURLOPT_OPENSOCKETDATA, this);
   set(CURLOPT_HEADERFUNCTION, &State::on_header);
   set(CURLOPT_HEADERDATA, this);
-  set(CURLOPT_WRITEFUNCTION, &State::on_answer);
+  set(CURLOPT_WRITEFUNCTION, &State::on_body);
   set(CURLOPT_WRITEDATA, this);
   set(CURLOPT_NOPROGRESS, 0L);
   set(CURLOPT_XFERINFOFUNCTION, &State::on_progress);
@@ -155,7 +155,8 @@ void Transfer::State::set_up_post() {
 curl_socket_t Transfer::State::open_socket(void* self, curlsocktype, curl_sockaddr* address) {
   State& state = *static_cast<State*>(self);
   const std::string host = parts_of(state.request.url).host;
-  const int fd = open_outbound_socket(state.rules, address->addr, address->socktype, address->protocol, host, state.refusal);
+  const int fd =
+      open_outbound_socket(state.rules, address->addr, address->socktype, address->protocol, host, state.denial_reason);
   return fd >= 0 ? fd : CURL_SOCKET_BAD;
 }
 
@@ -168,7 +169,7 @@ bool Transfer::State::may_use_utf8(std::string_view line) {
   lacks_utf8 = ++greetings == greetings_expected && !offers_utf8;
   offers_utf8 = false;
   if (lacks_utf8)
-    result.said = "the mail server does not support SMTPUTF8, which an address with non-ASCII characters before the @ needs";
+    result.reply = "the mail server does not support SMTPUTF8, which an address with non-ASCII characters before the @ needs";
   is_decided = lacks_utf8;
   return !lacks_utf8;
 }
@@ -177,30 +178,30 @@ bool Transfer::State::may_use_utf8(std::string_view line) {
 size_t Transfer::State::on_header(char* text, size_t, size_t size, void* self) {
   State& state = *static_cast<State*>(self);
   const std::string_view line(text, size);
-  state.moved = true;
+  state.has_progressed = true;
   if (state.request.kind == TransferRequest::Kind::kMail) {
     // What comes after the answer to the mail, or to our goodbye, says nothing about the mail.
     if (state.is_decided || line.starts_with("221")) return size;
-    state.result.said = printable(line);
+    state.result.reply = printable(line);
     const bool is_last = line.size() < 4 || line[3] != '-';
     if (state.request.needs_utf8 && !state.may_use_utf8(line)) return 0;
     state.is_decided = is_last && state.sent == state.request.body.size();
-    state.result.is_taken = state.is_decided && line.starts_with('2');
+    state.result.is_accepted = state.is_decided && line.starts_with('2');
   } else if (line.starts_with("HTTP/")) {
-    state.result.said = printable(line);
-    state.answered = 0;
+    state.result.reply = printable(line);
+    state.response_bytes = 0;
   }
   return size;
 }
 
-size_t Transfer::State::on_answer(char* text, size_t, size_t size, void* self) {
+size_t Transfer::State::on_body(char* text, size_t, size_t size, void* self) {
   State& state = *static_cast<State*>(self);
-  state.moved = true;
-  if (state.answered == 0) state.result.said += ": ";
-  if (state.answered < kSaidBytesMax)
-    state.result.said = printable(state.result.said + std::string(text, std::min(size, kSaidBytesMax)));
-  state.answered += size;
-  return state.answered > kAnswerBytesMax ? 0 : size;
+  state.has_progressed = true;
+  if (state.response_bytes == 0) state.result.reply += ": ";
+  if (state.response_bytes < kReplyBytesMax)
+    state.result.reply = printable(state.result.reply + std::string(text, std::min(size, kReplyBytesMax)));
+  state.response_bytes += size;
+  return state.response_bytes > kResponseBytesMax ? 0 : size;
 }
 
 size_t Transfer::State::on_read(char* into, size_t, size_t size, void* self) {
@@ -208,13 +209,13 @@ size_t Transfer::State::on_read(char* into, size_t, size_t size, void* self) {
   const size_t count = std::min(size, state.request.body.size() - state.sent);
   std::memcpy(into, state.request.body.data() + state.sent, count);
   state.sent += count;
-  state.moved = true;
+  state.has_progressed = true;
   return count;
 }
 
 int Transfer::State::on_progress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   State& state = *static_cast<State*>(self);
-  return state.result.is_taken && ++state.calls_after_end > kFarewellCallsMax ? 1 : 0;
+  return state.result.is_accepted && ++state.calls_after_end > kQuitCallsMax ? 1 : 0;
 }
 
 void Transfer::State::end(CURLcode code) {
@@ -224,23 +225,23 @@ void Transfer::State::end(CURLcode code) {
   curl_easy_getinfo(easy.get(), CURLINFO_RETRY_AFTER, &retry_after);
   result.status = static_cast<int>(status);
   result.retry_after_s = retry_after;
-  result.is_refused = lacks_utf8 || is_refused(code);
+  result.is_rejected = lacks_utf8 || is_rejected(code);
   char* location = nullptr;
   curl_easy_getinfo(easy.get(), CURLINFO_REDIRECT_URL, &location);
   if (location != nullptr) result.location = location;
   if (code == CURLE_OK) return;
   result.failure = error[0] != '\0' ? printable(error) : curl_easy_strerror(code);
-  if (code == CURLE_COULDNT_CONNECT && !refusal.empty()) result.failure = refusal;
+  if (code == CURLE_COULDNT_CONNECT && !denial_reason.empty()) result.failure = denial_reason;
 }
 
-bool Transfer::State::is_refused(CURLcode code) const {
+bool Transfer::State::is_rejected(CURLcode code) const {
   if (request.kind == TransferRequest::Kind::kPost) {
     return code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT;
   }
   // An answer to sender, recipient or DATA is a send error; what is answered to the greeting or the login concerns no message.
   const bool is_about_message = code == CURLE_SEND_ERROR || sent == request.body.size();
   const bool is_about_login = result.status == 530 || result.status == 534 || result.status == 535 || result.status == 538;
-  return !result.is_taken && is_about_message && result.status >= 500 && !is_about_login;
+  return !result.is_accepted && is_about_message && result.status >= 500 && !is_about_login;
 }
 
 Transfer::Transfer(TransferRequest request, const OutboundRules& rules)
@@ -252,7 +253,7 @@ Transfer::~Transfer() {
 
 Transfer::Progress Transfer::advance() {
   if (state_->easy == nullptr) state_->set_up();
-  state_->moved = false;
+  state_->has_progressed = false;
   int running = 0;
   const CURLMcode code = curl_multi_perform(state_->multi.get(), &running);
   WEIR_ASSERT(code == CURLM_OK, static_cast<int>(code));
@@ -262,7 +263,7 @@ Transfer::Progress Transfer::advance() {
     state_->end(message->data.result);
     return Progress::kDone;
   }
-  return state_->moved ? Progress::kMoved : Progress::kIdle;
+  return state_->has_progressed ? Progress::kProgressed : Progress::kIdle;
 }
 
 TransferResult Transfer::result() { return state_->result; }

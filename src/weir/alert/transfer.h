@@ -18,7 +18,7 @@
 
 namespace weir::alert {
 
-inline constexpr size_t kAnswerBytesMax = 1 << 20;
+inline constexpr size_t kResponseBytesMax = 1 << 20;
 inline constexpr Duration kConnectTimeMax = 10s;
 
 struct TransferRequest {
@@ -37,11 +37,11 @@ struct TransferRequest {
 };
 
 struct TransferResult {
-  bool is_taken = false;    // the server has answered that it has the e-mail; for kPost the status tells
-  int status = 0;           // of the last answer; 0: there was none
-  std::string said;         // the last answer's line, or the beginning of its body
-  std::string failure;      // why the conversation ended early; empty: it did not
-  bool is_refused = false;  // this message; a later try would fare alike
+  bool is_accepted = false;  // the server has answered that it has the e-mail; for kPost the status tells
+  int status = 0;            // of the last answer; 0: there was none
+  std::string reply;         // the last answer's line, or the beginning of its body
+  std::string failure;       // why the conversation ended early; empty: it did not
+  bool is_rejected = false;  // this message; a later try would fare alike
   int64_t retry_after_s = 0;
   std::string location;  // the absolute URL that a redirect names; Transfer follows none
 };
@@ -52,7 +52,7 @@ class Transfer {
   Transfer(TransferRequest request, const OutboundRules& rules);
   ~Transfer();
 
-  enum class Progress : uint8_t { kDone, kMoved, kIdle };
+  enum class Progress : uint8_t { kDone, kProgressed, kIdle };
   // Does what can be done now.
   Progress advance();
   // After kDone.

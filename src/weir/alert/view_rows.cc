@@ -11,15 +11,15 @@ namespace weir::alert {
 ViewRows::ViewRows(std::vector<columnar::SchemaPtr> schemas)
     : schemas_(std::move(schemas)), held_("view changes", streams::Table::Order::kSorted) {}
 
-std::optional<TickRows::Piece> ViewRows::take() {
+std::optional<TickRows::Chunk> ViewRows::take() {
   if (held_.size() > 0) return take_held();
   if (batches_.empty()) return std::nullopt;
-  TickRows::Piece piece = std::move(batches_.front());
+  TickRows::Chunk chunk = std::move(batches_.front());
   batches_.pop_front();
-  return piece;
+  return chunk;
 }
 
-std::optional<TickRows::Piece> ViewRows::take_held() {
+std::optional<TickRows::Chunk> ViewRows::take_held() {
   std::vector<std::string> keys;
   std::optional<columnar::BatchBuilder> builder;
   size_t input = 0;
@@ -35,17 +35,17 @@ std::optional<TickRows::Piece> ViewRows::take_held() {
   });
   if (!builder) return std::nullopt;
   for (const std::string& key : keys) held_.erase(key);
-  return TickRows::Piece{input, builder->finish()};
+  return TickRows::Chunk{input, builder->finish()};
 }
 
 void ViewRows::end() {
   std::string key;
-  for (const TickRows::Piece& piece : std::exchange(batches_, {})) {
-    for (uint32_t row = 0; row < piece.rows.rows; ++row) {
+  for (const TickRows::Chunk& chunk : std::exchange(batches_, {})) {
+    for (uint32_t row = 0; row < chunk.rows.rows; ++row) {
       key.clear();
-      append_time(key, static_cast<int64_t>(piece.input));
-      append_row(key, piece.rows, row);
-      const int64_t weight = find_note(held_, key).value_or(0) + piece.rows.weight(row);
+      append_time(key, static_cast<int64_t>(chunk.input));
+      append_row(key, chunk.rows, row);
+      const int64_t weight = find_note(held_, key).value_or(0) + chunk.rows.weight(row);
       if (weight == 0) {
         held_.erase(key);
       } else {

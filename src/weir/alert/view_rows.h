@@ -21,17 +21,17 @@ class ViewRows {
   void add(size_t input, const columnar::Batch& delta) { batches_.push_back({input, delta}); }
   bool is_empty() const { return batches_.empty() && held_.size() == 0; }
   // Some of the changes, the older ones first; none when all are taken.
-  std::optional<TickRows::Piece> take();
+  std::optional<TickRows::Chunk> take();
   // At the end of an epoch: what was not taken goes into the table.
   void end();
 
   streams::Table& table() { return held_; }
 
  private:
-  std::optional<TickRows::Piece> take_held();
+  std::optional<TickRows::Chunk> take_held();
 
   std::vector<columnar::SchemaPtr> schemas_;
-  std::deque<TickRows::Piece> batches_;  // of this epoch
+  std::deque<TickRows::Chunk> batches_;  // of this epoch
   streams::Table held_;                  // input, row -> net weight
 };
 

@@ -23,7 +23,7 @@ bool is_header_name(std::string_view name) {
 
 bool is_http(const UrlParts& url) { return (url.scheme == "http" || url.scheme == "https") && !url.host.empty(); }
 
-bool may_have_keys(const UrlParts& from, const UrlParts& to) {
+bool may_forward_credentials(const UrlParts& from, const UrlParts& to) {
   if (!equals_ignore_case(from.host, to.host)) return false;
   const bool is_upgrade = from.scheme == "http" && from.port == "80" && to.scheme == "https" && to.port == "443";
   return is_upgrade || (from.scheme == to.scheme && from.port == to.port);
@@ -31,11 +31,12 @@ bool may_have_keys(const UrlParts& from, const UrlParts& to) {
 
 std::vector<std::string> own_headers(const Message& message) { return {"User-Agent: weir", "Weir-Id: " + message.id}; }
 
-SendOutcome later(const TransferResult& result, std::string reason, bool is_server_away) {
-  SendOutcome outcome{.kind = SendOutcome::Kind::kTryAgain, .reason = std::move(reason), .is_server_away = is_server_away};
+SendOutcome retry_later(const TransferResult& result, std::string reason, bool is_server_unavailable) {
+  SendOutcome outcome{
+      .kind = SendOutcome::Kind::kRetry, .reason = std::move(reason), .is_server_unavailable = is_server_unavailable};
   if (result.retry_after_s > 0) {
     outcome.retry_after = std::chrono::seconds(std::min(result.retry_after_s, kRetryAfterMax_s));
-    outcome.is_server_away = true;  // it asked to be left alone
+    outcome.is_server_unavailable = true;  // it asked to be left alone
   }
   return outcome;
 }
@@ -76,7 +77,7 @@ Result<TransferRequest> redirected(const Message& message, const TransferRequest
   TransferRequest next = sent;
   next.url = to.url;
   next.is_get = sent.is_get || result.status == kSeeOther;
-  if (may_have_keys(from, to)) return next;
+  if (may_forward_credentials(from, to)) return next;
   if (!next.is_get && !message.has_default_body) {
     return fail(ErrorCode::kInvalidArgument, fmt::format("the receiver redirects to another origin, {}, which does not get the "
                                                          "body: it may hold a key; put the new URL into the alert",
@@ -91,11 +92,11 @@ Result<TransferRequest> redirected(const Message& message, const TransferRequest
 
 SendOutcome webhook_outcome(const TransferResult& result) {
   const int status = result.status;
-  if (status >= 200 && status < 300) return {.reason = result.said};  // whatever became of the rest of the answer
-  if (status == 408 || status == 429 || status >= 500) return later(result, result.said, false);
-  if (result.is_refused) return {.kind = SendOutcome::Kind::kRefused, .reason = result.failure};
-  if (status >= 400 || result.failure.empty()) return {.kind = SendOutcome::Kind::kRefused, .reason = result.said};
-  return later(result, result.failure, true);
+  if (status >= 200 && status < 300) return {.reason = result.reply};  // whatever became of the rest of the answer
+  if (status == 408 || status == 429 || status >= 500) return retry_later(result, result.reply, false);
+  if (result.is_rejected) return {.kind = SendOutcome::Kind::kRejected, .reason = result.failure};
+  if (status >= 400 || result.failure.empty()) return {.kind = SendOutcome::Kind::kRejected, .reason = result.reply};
+  return retry_later(result, result.failure, true);
 }
 
 }  // namespace weir::alert

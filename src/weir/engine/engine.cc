@@ -105,7 +105,7 @@ std::vector<ObjectStatus> Engine::objects() const {
     status.job = std::move(subject.status);
     if (job == nullptr) continue;
     if (const streams::View* const view = job->view(entry.name)) status.rows = view->rows();
-    if (const alert::AlertPart* const alert = job->alert(entry.name)) status.unsent = alert->unsent();
+    if (const alert::AlertDataflow* const alert = job->alert(entry.name)) status.unsent = alert->unsent();
     if (const streams::TopicSink* const sink = job->sink(entry.name)) status.unsent = sink->outbox().unsent();
   }
   return found;
@@ -234,7 +234,7 @@ Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit
   std::vector<alert::Firing> found;
   for (const std::string& name : co_await state.privileges.allowed(&caller, auth::Permission::kRead, std::move(names))) {
     const RunningJob* const job = state.jobs.serving(name);
-    const alert::AlertPart* const part = job == nullptr ? nullptr : job->alert(name);
+    const alert::AlertDataflow* const part = job == nullptr ? nullptr : job->alert(name);
     if (part == nullptr) continue;
     std::vector<alert::Firing> some = part->firings(limit);
     std::ranges::move(some, std::back_inserter(found));
@@ -259,7 +259,7 @@ Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller caller) {
   std::string name;
   for (const ObjectEntry& entry : state.store.objects().file.objects) {
     const RunningJob* const job = state.jobs.serving(entry.name);
-    const alert::AlertPart* const part = job == nullptr ? nullptr : job->alert(entry.name);
+    const alert::AlertDataflow* const part = job == nullptr ? nullptr : job->alert(entry.name);
     if (part != nullptr && !found) found = part->firing(id);
     if (found && name.empty()) name = entry.name;
   }

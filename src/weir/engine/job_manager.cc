@@ -60,7 +60,7 @@ streams::JobStatus JobManager::status(std::string_view name) const {
 }
 
 std::unique_ptr<RunningJob> JobManager::make_job(uint64_t id, JobSpec spec) {
-  return std::make_unique<RunningJob>(context_, courier_, job_dir(id), std::move(spec), [this] { connect_inputs(); });
+  return std::make_unique<RunningJob>(context_, dispatcher_, job_dir(id), std::move(spec), [this] { connect_inputs(); });
 }
 
 std::map<uint64_t, JobSpec> JobManager::wanted_jobs() const {

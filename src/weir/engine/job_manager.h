@@ -12,7 +12,7 @@
 #include <memory>
 #include <string>
 
-#include "weir/alert/courier.h"
+#include "weir/alert/dispatcher.h"
 #include "weir/engine/object_store.h"
 #include "weir/engine/running_job.h"
 
@@ -24,7 +24,7 @@ using Unauthorized = std::map<std::string, Error, std::less<>>;
 class JobManager {
  public:
   JobManager(EngineContext& context, ObjectStore& store)
-      : context_(context), store_(store), courier_(context.env, context.options.sender) {}
+      : context_(context), store_(store), dispatcher_(context.env, context.options.sender) {}
 
   ~JobManager();
 
@@ -60,7 +60,7 @@ class JobManager {
 
   EngineContext& context_;
   ObjectStore& store_;
-  alert::Courier courier_;
+  alert::Dispatcher dispatcher_;
   std::map<uint64_t, std::unique_ptr<RunningJob>> jobs_;
   Unauthorized unauthorized_;
 };

@@ -14,9 +14,10 @@ Dataflow* dataflow_named(const std::vector<Dataflow*>& dataflows, std::string_vi
 
 }  // namespace
 
-RunningJob::RunningJob(EngineContext& context, alert::Courier& courier, std::string dir, JobSpec spec, Callback<> on_followable)
+RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, std::string dir, JobSpec spec,
+                       Callback<> on_followable)
     : context_(context),
-      courier_(courier),
+      dispatcher_(dispatcher),
       spec_(std::move(spec)),
       on_followable_(on_followable),
       inputs_([this] {
@@ -36,7 +37,7 @@ RunningJob::RunningJob(EngineContext& context, alert::Courier& courier, std::str
       sinks_.push_back(sink.get());
       made.push_back(std::move(sink));
     } else {
-      auto alert = std::make_unique<alert::AlertPart>(std::get<alert::Definition>(dataflow.what), dataflow.sources);
+      auto alert = std::make_unique<alert::AlertDataflow>(std::get<alert::Definition>(dataflow.what), dataflow.sources);
       alerts_.push_back(alert.get());
       made.push_back(std::move(alert));
     }
@@ -60,7 +61,7 @@ Task<Result<void>> RunningJob::open() {
 void RunningJob::start() {
   if (!is_open_ || is_paused()) return;
   is_started_ = true;
-  for (alert::AlertPart* const alert : alerts_) courier_.add(*alert, *job_);
+  for (alert::AlertDataflow* const alert : alerts_) dispatcher_.add(*alert, *job_);
   tasks_.spawn(&RunningJob::drive, this);
   tasks_.spawn(&RunningJob::announce, this);
   for (streams::TopicSink* const sink : sinks_) {
@@ -111,7 +112,7 @@ void RunningJob::note_progress() {
 Task<void> RunningJob::stop() {
   if (is_stopped()) co_return;
   if (is_started_) {
-    for (alert::AlertPart* const alert : alerts_) co_await courier_.remove(*alert);
+    for (alert::AlertDataflow* const alert : alerts_) co_await dispatcher_.remove(*alert);
   }
   stop_.request_stop();
   (void)co_await tasks_.join();
@@ -127,7 +128,7 @@ Task<void> RunningJob::pause(PauseReasons reasons) {
 }
 
 void RunningJob::inherit(std::string_view name, const RunningJob& predecessor) {
-  alert::AlertPart* const alert = dataflow_named(alerts_, name);
+  alert::AlertDataflow* const alert = dataflow_named(alerts_, name);
   if (alert != nullptr && predecessor.alert(name) != nullptr) alert->inherit(*predecessor.alert(name));
   streams::TopicSink* const sink = dataflow_named(sinks_, name);
   if (sink != nullptr && predecessor.sink(name) != nullptr) sink->inherit(*predecessor.sink(name));
@@ -150,7 +151,7 @@ void RunningJob::follow(size_t input, RunningJob* upstream) {
 
 const streams::View* RunningJob::view(std::string_view name) const { return is_open_ ? dataflow_named(views_, name) : nullptr; }
 
-const alert::AlertPart* RunningJob::alert(std::string_view name) const {
+const alert::AlertDataflow* RunningJob::alert(std::string_view name) const {
   return is_open_ ? dataflow_named(alerts_, name) : nullptr;
 }
 

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "weir/alert/alert_part.h"
-#include "weir/alert/courier.h"
+#include "weir/alert/alert_dataflow.h"
+#include "weir/alert/dispatcher.h"
 #include "weir/base/callback.h"
 #include "weir/engine/context.h"
 #include "weir/engine/job_layout.h"
@@ -28,7 +28,7 @@ namespace weir::engine {
 class RunningJob {
  public:
   // `on_followable` is called when followable_view() may return one more view.
-  RunningJob(EngineContext& context, alert::Courier& courier, std::string dir, JobSpec spec, Callback<> on_followable);
+  RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, std::string dir, JobSpec spec, Callback<> on_followable);
   ~RunningJob();
 
   // Restores the dataflows from the epoch log. Errors: those of Job::open; status() reports them too.
@@ -56,7 +56,7 @@ class RunningJob {
   bool reason_names_state(std::string_view dataflow) const;
   // Null if the job has no such dataflow, or is not open.
   const streams::View* view(std::string_view name) const;
-  const alert::AlertPart* alert(std::string_view name) const;
+  const alert::AlertDataflow* alert(std::string_view name) const;
   const streams::TopicSink* sink(std::string_view name) const;
   streams::JobStatus status() const;
   streams::JobStatus status(std::string_view dataflow) const;
@@ -78,14 +78,14 @@ class RunningJob {
   streams::View* followable_view(std::string_view name) const;
 
   EngineContext& context_;
-  alert::Courier& courier_;
+  alert::Dispatcher& dispatcher_;
   JobSpec spec_;
   Callback<> on_followable_;
   streams::JobInputs inputs_;
   runtime::WaitQueue input_changes_;
-  std::vector<streams::View*> views_;       // owned by job_
-  std::vector<alert::AlertPart*> alerts_;   // owned by job_
-  std::vector<streams::TopicSink*> sinks_;  // owned by job_
+  std::vector<streams::View*> views_;          // owned by job_
+  std::vector<alert::AlertDataflow*> alerts_;  // owned by job_
+  std::vector<streams::TopicSink*> sinks_;     // owned by job_
   std::unique_ptr<streams::Job> job_;
   std::vector<std::unique_ptr<streams::SinkWriter>> writers_;  // by sink
   std::optional<Error> failure_;                               // the error that ended the job

@@ -9,7 +9,7 @@
 #include <memory>
 #include <vector>
 
-#include "weir/alert/alert_part.h"
+#include "weir/alert/alert_dataflow.h"
 #include "weir/alert/delivery_queue.h"
 #include "weir/alert/sender.h"
 #include "weir/runtime/environment.h"
@@ -20,26 +20,26 @@ class Job;
 
 namespace weir::alert {
 
-class Courier {
+class Dispatcher {
  public:
-  Courier(runtime::Environment& env, SenderOptions options);
-  ~Courier();
+  Dispatcher(runtime::Environment& env, SenderOptions options);
+  ~Dispatcher();
 
   // From now on its messages go out. `job` carries the alert, and is woken when something is to be stored.
-  void add(AlertPart& alert, streams::Job& job);
+  void add(AlertDataflow& alert, streams::Job& job);
   // Nothing of it is under way after this; what was not sent stays in its outbox.
-  runtime::Task<void> remove(AlertPart& alert);
+  runtime::Task<void> remove(AlertDataflow& alert);
 
  private:
-  struct Round;
-  static runtime::Task<void> go(Courier* self, Round* round);
-  static runtime::Task<void> deliver(Courier* self, Round* round, std::string server, Message message,
-                                     DeliveryQueue::Try attempt);
-  void take(Round& round, const std::string& server, const SendOutcome& outcome, DeliveryQueue::Try attempt);
+  struct Worker;
+  static runtime::Task<void> run(Dispatcher* self, Worker* worker);
+  static runtime::Task<void> deliver(Dispatcher* self, Worker* worker, std::string server, Message message,
+                                     DeliveryQueue::Attempt attempt);
+  void record_outcome(Worker& worker, const std::string& server, const SendOutcome& outcome, DeliveryQueue::Attempt attempt);
 
   runtime::Environment& env_;
   Sender sender_;
-  std::vector<std::unique_ptr<Round>> rounds_;
+  std::vector<std::unique_ptr<Worker>> workers_;
 };
 
 }  // namespace weir::alert

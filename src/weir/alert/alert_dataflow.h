@@ -17,10 +17,10 @@
 
 #include "weir/alert/alert_clock.h"
 #include "weir/alert/definition.h"
-#include "weir/alert/evidence_book.h"
+#include "weir/alert/evidence_store.h"
 #include "weir/alert/firing_store.h"
 #include "weir/alert/inheritance.h"
-#include "weir/alert/key_watch.h"
+#include "weir/alert/key_tracker.h"
 #include "weir/alert/outbox.h"
 #include "weir/alert/row_filter.h"
 #include "weir/alert/tick_rows.h"
@@ -30,17 +30,17 @@
 
 namespace weir::alert {
 
-class AlertPart final : public streams::Dataflow {
+class AlertDataflow final : public streams::Dataflow {
  public:
   static constexpr int64_t kLateMaxUs = int64_t{3600} * 1'000'000;
 
   // `sources`: at least those that the plan reads. Its other inputs are views, whose snapshot comes in the first epoch.
-  AlertPart(Definition definition, const std::vector<streams::SourceDefinition>& sources);
+  AlertDataflow(Definition definition, const std::vector<streams::SourceDefinition>& sources);
 
   // Takes over the history, the pending messages and the cooldowns of the alert that this one replaces, and learns which rows
   // that one has notified (inheritance.h). Call it before the first epoch, while the predecessor's job is stopped. All of it goes
   // into tables(). The pending messages are in outbox() at once: no courier may have it before the predecessor is gone for good.
-  void inherit(const AlertPart& predecessor);
+  void inherit(const AlertDataflow& predecessor);
 
   // Newest first, without evidence and the bodies of messages: those are of one.
   std::vector<Firing> firings(size_t limit) const { return firings_.newest(limit); }
@@ -71,7 +71,7 @@ class AlertPart final : public streams::Dataflow {
   enum class Stage : uint8_t { kBegin, kRows, kGraph, kKeys, kEnds };
 
   bool is_view(size_t input) const { return inputs_[input].topic.empty(); }
-  std::optional<int64_t> clock_offset_for(const AlertPart& successor) const;
+  std::optional<int64_t> clock_offset_for(const AlertDataflow& successor) const;
   void begin_epoch(const streams::Frontier& at);
   void advance_event_time(const streams::Frontier& at);
   bool begin_tick();
@@ -79,9 +79,9 @@ class AlertPart final : public streams::Dataflow {
   void settle_graph(const streams::Frontier& at);
   void settle_keys(const streams::Frontier& at);
   void end_timers(const streams::Frontier& at);
-  void take(KeyWatch::Turn turn, const streams::Frontier& at);
-  std::string_view why_missed(const FiringRecord& record, TimestampUs now) const;
-  void address(FiringRecord& record, TimestampUs now) const;
+  void apply_transition(KeyTracker::Transition transition, const streams::Frontier& at);
+  std::string_view missed_reason(const FiringRecord& record, TimestampUs now) const;
+  void create_messages(FiringRecord& record, TimestampUs now) const;
 
   const Definition definition_;
   streams::Graph graph_;
@@ -90,17 +90,17 @@ class AlertPart final : public streams::Dataflow {
   const RowFilter filter_;
   TickRows rows_;
   ViewRows view_rows_;
-  KeyWatch watch_;
+  KeyTracker tracker_;
   streams::Table notes_;  // small things under their names
   AlertClock clock_;
   Inheritance inheritance_;
-  EvidenceBook evidence_;
+  EvidenceStore evidence_;
   FiringStore firings_;
   Outbox outbox_;
   const std::vector<streams::Batch> no_changes_;
 
   Stage stage_ = Stage::kBegin;
-  std::optional<TickRows::Piece> piece_;        // that the plan has not finished
+  std::optional<TickRows::Chunk> chunk_;        // that the plan has not finished
   TimestampUs tick_ = streams::kNoTime;         // the last one that was begun
   TimestampUs until_ = streams::kNoTime;        // where event time is
   std::optional<TimestampUs> view_tick_;        // of this epoch: the one that the changes of views join

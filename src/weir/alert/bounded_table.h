@@ -12,14 +12,14 @@
 
 namespace weir::alert {
 
-class ForgetfulTable {
+class BoundedTable {
  public:
   struct Bounds {
     size_t rows_max;
     size_t bytes_max;
   };
   // `notes` remembers under `name` which table is the younger one: after a restart it must be filled before the first question.
-  ForgetfulTable(std::string name, streams::Table::Order order, Bounds bounds, streams::Table& notes);
+  BoundedTable(std::string name, streams::Table::Order order, Bounds bounds, streams::Table& notes);
 
   std::optional<std::string_view> find(std::string_view key) const;
   void put(std::string_view key, std::string_view row);
@@ -28,7 +28,7 @@ class ForgetfulTable {
   const streams::Table& table(size_t which) const { return tables_[which]; }
 
  private:
-  size_t young() const;
+  size_t active() const;
 
   bool is_full();
 
@@ -36,8 +36,8 @@ class ForgetfulTable {
   Bounds bounds_;  // of each table
   streams::Table tables_[2];
   streams::Table& notes_;
-  mutable std::optional<size_t> young_;  // as noted, once somebody has asked
-  size_t bytes_since_look_ = 0;
+  mutable std::optional<size_t> active_;  // as noted, once somebody has asked
+  size_t bytes_since_check_ = 0;
 };
 
 }  // namespace weir::alert

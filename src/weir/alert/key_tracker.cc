@@ -1,4 +1,4 @@
-#include "weir/alert/key_watch.h"
+#include "weir/alert/key_tracker.h"
 
 #include <algorithm>
 #include <cstring>
@@ -12,7 +12,7 @@ namespace {
 
 using streams::Table;
 
-std::string end_key(TimestampUs end, std::string_view key) {
+std::string timer_key(TimestampUs end, std::string_view key) {
   std::string bytes;
   append_time(bytes, end);
   return bytes.append(key);
@@ -28,15 +28,15 @@ std::string bytes_of(const KeyState& state) {
 
 }  // namespace
 
-KeyWatch::KeyWatch(const Definition& definition)
+KeyTracker::KeyTracker(const Definition& definition)
     : key_(definition.key),
       times_{whole_ticks(definition.delay_us), whole_ticks(definition.cooldown_us)},
       keeps_rows_(!streams::is_append_only(*definition.plan)),
       states_("keys", Table::Order::kHashed),
-      ends_("ends", Table::Order::kSorted),
+      timers_("ends", Table::Order::kSorted),
       rows_("rows", Table::Order::kSorted) {}
 
-void KeyWatch::change(const columnar::Batch& delta) {
+void KeyTracker::change(const columnar::Batch& delta) {
   std::string row;
   for (uint32_t i = 0; i < delta.rows; ++i) {
     std::string key;
@@ -49,70 +49,71 @@ void KeyWatch::change(const columnar::Batch& delta) {
       if (change.first_row.empty() || row < change.first_row) change.first_row = row;
       continue;
     }
-    const std::string place = key + row;
-    const Table::RowRef kept = rows_.edit(place, sizeof(int64_t));
+    const std::string storage_key = key + row;
+    const Table::RowRef counter = rows_.edit(storage_key, sizeof(int64_t));
     int64_t count = 0;
-    std::memcpy(&count, kept.row.data(), sizeof count);
+    std::memcpy(&count, counter.row.data(), sizeof count);
     count += delta.weight(i);
-    std::memcpy(kept.row.data(), &count, sizeof count);
-    if (count == 0) rows_.erase(place);
+    std::memcpy(counter.row.data(), &count, sizeof count);
+    if (count == 0) rows_.erase(storage_key);
   }
 }
 
-std::vector<KeyWatch::Turn> KeyWatch::turns(TimestampUs tick, size_t keys_max, PastOf past_of) {
-  std::vector<Turn> turns;
+std::vector<KeyTracker::Transition> KeyTracker::transitions(TimestampUs tick, size_t keys_max, HistoryOf history_of) {
+  std::vector<Transition> transitions;
   for (size_t i = 0; i < keys_max && !changes_.empty(); ++i) {
     const auto node = changes_.extract(changes_.begin());
     std::string row = keeps_rows_ ? row_of(node.key()) : node.mapped().first_row;
-    const bool is_there = !row.empty();
-    if (is_there && node.mapped().rows <= 0) continue;
+    const bool is_present = !row.empty();
+    if (is_present && node.mapped().rows <= 0) continue;
     const KeyState before = state_of(node.key());
-    KeyStep next = step(before, is_there ? KeyEvent::kRow : KeyEvent::kGone, tick, times_);
+    KeyStep next = step(before, is_present ? KeyEvent::kRow : KeyEvent::kGone, tick, times_);
     if (next.action == KeyAction::kWait) {
-      if (const std::optional<KeyPast> past = past_of(node.key(), row)) next = with_past(next, *past, times_);
+      if (const std::optional<KeyHistory> history = history_of(node.key(), row)) next = with_history(next, *history, times_);
     }
-    if (auto turn = take(node.key(), before, next, std::move(row))) turns.push_back(*std::move(turn));
+    if (auto transition = apply_step(node.key(), before, next, std::move(row))) transitions.push_back(*std::move(transition));
   }
-  return turns;
+  return transitions;
 }
 
-std::optional<TimestampUs> KeyWatch::next_end() const {
+std::optional<TimestampUs> KeyTracker::next_timer() const {
   std::optional<TimestampUs> end;
-  ends_.scan({}, [&](std::string_view key, std::string_view) {
+  timers_.scan({}, [&](std::string_view key, std::string_view) {
     end = time_of(key);
     return false;
   });
   return end;
 }
 
-std::vector<KeyWatch::Turn> KeyWatch::ends(TimestampUs tick, size_t keys_max) {
+std::vector<KeyTracker::Transition> KeyTracker::expire_timers(TimestampUs tick, size_t keys_max) {
   std::vector<std::string> keys;
-  ends_.scan({}, [&](std::string_view key, std::string_view) {
+  timers_.scan({}, [&](std::string_view key, std::string_view) {
     if (time_of(key) != tick || keys.size() == keys_max) return false;
     keys.emplace_back(key.substr(kTimeBytes));
     return true;
   });
-  std::vector<Turn> turns;
+  std::vector<Transition> transitions;
   for (const std::string& key : keys) {
     const KeyState before = state_of(key);
-    if (auto turn = take(key, before, step(before, KeyEvent::kEnds, tick, times_), keeps_rows_ ? row_of(key) : std::string()))
-      turns.push_back(*std::move(turn));
+    if (auto transition =
+            apply_step(key, before, step(before, KeyEvent::kEnds, tick, times_), keeps_rows_ ? row_of(key) : std::string()))
+      transitions.push_back(*std::move(transition));
   }
-  return turns;
+  return transitions;
 }
 
-std::string KeyWatch::notified_row(std::string_view key) const {
+std::string KeyTracker::notified_row(std::string_view key) const {
   return state_of(key).phase == KeyState::Phase::kWaiting ? std::string() : row_of(key);
 }
 
-void KeyWatch::each_row(FunctionRef<void(std::string_view)> visit) const {
-  rows_.scan_all([&](std::string_view place, std::string_view) {
-    visit(place);
+void KeyTracker::each_row(FunctionRef<void(std::string_view)> visit) const {
+  rows_.scan_all([&](std::string_view storage_key, std::string_view) {
+    visit(storage_key);
     return true;
   });
 }
 
-void KeyWatch::each_cooldown(FunctionRef<void(std::string_view, TimestampUs)> visit) const {
+void KeyTracker::each_cooldown(FunctionRef<void(std::string_view, TimestampUs)> visit) const {
   states_.scan_all([&](std::string_view key, std::string_view) {
     const KeyState state = state_of(key);
     const TimestampUs until = state.phase == KeyState::Phase::kWaiting ? state.quiet_until : state.ends;
@@ -121,19 +122,19 @@ void KeyWatch::each_cooldown(FunctionRef<void(std::string_view, TimestampUs)> vi
   });
 }
 
-std::optional<KeyWatch::Turn> KeyWatch::take(const std::string& key, const KeyState& before, const KeyStep& next,
-                                             std::string row) {
+std::optional<KeyTracker::Transition> KeyTracker::apply_step(const std::string& key, const KeyState& before, const KeyStep& next,
+                                                             std::string row) {
   set_state(key, before, next.state);
   switch (next.action) {
     case KeyAction::kNothing: return std::nullopt;
-    case KeyAction::kWait: return Turn{next.action, key, next.state.appeared, next.state.ends, std::move(row)};
+    case KeyAction::kWait: return Transition{next.action, key, next.state.appeared, next.state.ends, std::move(row)};
     case KeyAction::kCancel:
-    case KeyAction::kFire: return Turn{next.action, key, before.appeared, before.ends, std::move(row)};
+    case KeyAction::kFire: return Transition{next.action, key, before.appeared, before.ends, std::move(row)};
   }
   WEIR_UNREACHABLE();
 }
 
-KeyState KeyWatch::state_of(std::string_view key) const {
+KeyState KeyTracker::state_of(std::string_view key) const {
   const auto bytes = states_.find(key);
   if (!bytes) return {};
   return {.phase = static_cast<KeyState::Phase>(bytes->front()),
@@ -142,22 +143,22 @@ KeyState KeyWatch::state_of(std::string_view key) const {
           .appeared = time_of(bytes->substr(1 + 2 * kTimeBytes))};
 }
 
-void KeyWatch::set_state(const std::string& key, const KeyState& before, const KeyState& now) {
+void KeyTracker::set_state(const std::string& key, const KeyState& before, const KeyState& now) {
   if (now == before) return;
-  if (before.phase != KeyState::Phase::kNone) ends_.erase(end_key(before.ends, key));
+  if (before.phase != KeyState::Phase::kNone) timers_.erase(timer_key(before.ends, key));
   if (now.phase == KeyState::Phase::kNone) {
     states_.erase(key);
   } else {
     states_.put(key, bytes_of(now));
-    ends_.put(end_key(now.ends, key), {});
+    timers_.put(timer_key(now.ends, key), {});
   }
 }
 
 // A row is never empty: without columns there is no plan.
-std::string KeyWatch::row_of(std::string_view key) const {
+std::string KeyTracker::row_of(std::string_view key) const {
   std::string row;
-  rows_.scan(key, [&](std::string_view place, std::string_view) {
-    if (place.starts_with(key)) row = place.substr(key.size());
+  rows_.scan(key, [&](std::string_view storage_key, std::string_view) {
+    if (storage_key.starts_with(key)) row = storage_key.substr(key.size());
     return false;
   });
   return row;

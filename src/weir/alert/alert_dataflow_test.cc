@@ -1,4 +1,4 @@
-#include "weir/alert/alert_part.h"
+#include "weir/alert/alert_dataflow.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -20,7 +20,7 @@ TimestampUs after(double seconds) { return kBegin + static_cast<TimestampUs>(sec
 const std::vector<ShopEvent> kThreeLooks = {
     {7, "look", after(0.2), 0, 10}, {7, "look", after(1.5), 1, 3}, {7, "look", after(2.5), 0, 11}};
 
-State state_of(const AlertPart& part) {
+State state_of(const AlertDataflow& part) {
   const std::vector<Firing> firings = part.firings(10);
   EXPECT_THAT(firings, SizeIs(1));
   return firings.empty() ? State::kCancelled : firings.front().state;
@@ -28,8 +28,8 @@ State state_of(const AlertPart& part) {
 
 // Property: a row that is there for DELAY of event time gives one message, which leaves when its epoch is on disk. Fails when a
 // clock decides, or when a crash could take back what somebody was told.
-TEST(AlertPart, tells_what_lasts_once_it_is_durable) {
-  AlertPart part(hesitant_shopper(), {shop_source()});
+TEST(AlertDataflow, sends_after_the_delay_once_durable) {
+  AlertDataflow part(hesitant_shopper(), {shop_source()});
   part.change(0, shop_batch(kThreeLooks));
   settle(part, after(22.9), after(23), 1);
   EXPECT_EQ(state_of(part), State::kWaiting);
@@ -43,12 +43,12 @@ TEST(AlertPart, tells_what_lasts_once_it_is_durable) {
   part.durable(2);
   EXPECT_FALSE(part.has_outbox());
 
-  const auto parcel = part.outbox().next();
-  ASSERT_TRUE(parcel);
+  const auto ref = part.outbox().next();
+  ASSERT_TRUE(ref);
   EXPECT_FALSE(part.outbox().next());
-  EXPECT_EQ(part.outbox().message(*parcel).to, "7@shop.example");
+  EXPECT_EQ(part.outbox().message(*ref).to, "7@shop.example");
   EXPECT_FALSE(part.wants_epoch(after(24)));
-  EXPECT_TRUE(part.outbox().tried(*parcel, {}, after(25)));
+  EXPECT_TRUE(part.outbox().record_attempt(*ref, {}, after(25)));
   EXPECT_TRUE(part.wants_epoch(after(24))) << "the acknowledgement must be stored";
 
   const Firing listed = part.firings(10).at(0);
@@ -69,8 +69,8 @@ TEST(AlertPart, tells_what_lasts_once_it_is_durable) {
 
 // Property: what goes in time is told to nobody, also when its record comes late from a partition that lags behind. Fails when
 // the timer rings before event time has passed everywhere.
-TEST(AlertPart, a_purchase_in_time_cancels) {
-  AlertPart part(hesitant_shopper(), {shop_source()});
+TEST(AlertDataflow, a_purchase_in_time_cancels) {
+  AlertDataflow part(hesitant_shopper(), {shop_source()});
   part.change(0, shop_batch(kThreeLooks));
   settle(part, after(10), after(60));
   part.change(0, shop_batch({{7, "buy", after(22.9), 2, 1}}));
@@ -80,8 +80,8 @@ TEST(AlertPart, a_purchase_in_time_cancels) {
 }
 
 // Property: what is long over is listed, not sent, and so is what the alert before this one has told.
-TEST(AlertPart, replays_tell_nobody) {
-  AlertPart late(hesitant_shopper(), {shop_source()});
+TEST(AlertDataflow, replays_send_nothing) {
+  AlertDataflow late(hesitant_shopper(), {shop_source()});
   late.change(0, shop_batch(kThreeLooks));
   settle(late, after(30), after(3624));
   EXPECT_EQ(state_of(late), State::kMissed);
@@ -89,7 +89,7 @@ TEST(AlertPart, replays_tell_nobody) {
 
   Definition successor = hesitant_shopper();
   successor.sends_from_us = after(24);
-  AlertPart next(successor, {shop_source()});
+  AlertDataflow next(successor, {shop_source()});
   next.change(0, shop_batch(kThreeLooks));
   settle(next, after(30), after(31));
   EXPECT_EQ(state_of(next), State::kMissed);
@@ -97,24 +97,24 @@ TEST(AlertPart, replays_tell_nobody) {
 }
 
 // Property: an alert without GROUP BY tells each record, once a cooldown and key.
-TEST(AlertPart, rows_that_never_go) {
+TEST(AlertDataflow, append_only_rows) {
   Definition definition = hesitant_shopper();
   definition.plan = source_plan();
   definition.delay_us = 0;
-  AlertPart part(definition, {shop_source()});
+  AlertDataflow part(definition, {shop_source()});
   part.change(
       0,
       shop_batch(
           {{1, "look", after(0), 0, 0}, {1, "buy", after(0.5), 0, 1}, {2, "look", after(1), 0, 2}, {1, "buy", after(62), 0, 3}}));
   settle(part, after(70), after(70));
-  std::vector<std::pair<std::string, TimestampUs>> told;
-  for (const Firing& firing : part.firings(10)) told.emplace_back(text_of(firing.row.at(0).second), firing.appeared - kBegin);
-  EXPECT_THAT(told, ElementsAre(std::pair("1", 63 * kSecondUs), std::pair("2", 2 * kSecondUs), std::pair("1", kSecondUs)));
+  std::vector<std::pair<std::string, TimestampUs>> notified;
+  for (const Firing& firing : part.firings(10)) notified.emplace_back(text_of(firing.row.at(0).second), firing.appeared - kBegin);
+  EXPECT_THAT(notified, ElementsAre(std::pair("1", 63 * kSecondUs), std::pair("2", 2 * kSecondUs), std::pair("1", kSecondUs)));
 }
 
 // Property: rows that WHERE leaves out neither wait nor count as evidence. Fails when an alert over a few events keeps all of
 // them.
-TEST(AlertPart, only_what_the_query_looks_at) {
+TEST(AlertDataflow, ignores_filtered_rows) {
   const columnar::Type text{columnar::TypeKind::kText};
   const auto kind = columnar::make_column(1, text, "kind");
   const auto is_look = columnar::make_call("=", {kind, columnar::make_literal({text, std::string("look")})}).value();
@@ -126,7 +126,7 @@ TEST(AlertPart, only_what_the_query_looks_at) {
                           .condition = is_look,
                           .columns = {user}});
   definition.delay_us = 0;
-  AlertPart part(definition, {shop_source()});
+  AlertDataflow part(definition, {shop_source()});
   part.change(0, shop_batch({{1, "buy", after(0.1), 0, 5}, {1, "look", after(0.2), 0, 6}, {2, "buy", after(9), 0, 7}}));
   settle(part, after(1), after(1));
   EXPECT_FALSE(part.wants_epoch(after(0))) << "nothing waits";
@@ -138,20 +138,21 @@ TEST(AlertPart, only_what_the_query_looks_at) {
 }
 
 // Property: one message that is refused makes a firing that failed, with the reason, and the others still go.
-TEST(AlertPart, a_refused_message_is_listed_with_its_reason) {
+TEST(AlertDataflow, a_rejected_message_is_listed_with_its_reason) {
   Definition definition = hesitant_shopper();
   definition.notifications.push_back({Notification::Kind::kWebhook, {{"url", "http://shop.example/"}, {"header_x_key", "old"}}});
-  AlertPart part(definition, {shop_source()});
+  AlertDataflow part(definition, {shop_source()});
   part.change(0, shop_batch(kThreeLooks));
   settle(part, after(30), after(31));
   part.durable(1);
   const auto mail = part.outbox().next();
   const auto webhook = part.outbox().next();
   ASSERT_TRUE(mail && webhook);
-  EXPECT_TRUE(part.outbox().tried(*mail, {.kind = SendOutcome::Kind::kRefused, .reason = "550 no such user"}, after(32)));
+  EXPECT_TRUE(
+      part.outbox().record_attempt(*mail, {.kind = SendOutcome::Kind::kRejected, .reason = "550 no such user"}, after(32)));
   EXPECT_EQ(part.outbox().message(*webhook).headers.size(), 1u);
-  EXPECT_FALSE(part.outbox().tried(*webhook, {.kind = SendOutcome::Kind::kTryAgain, .reason = "503"}, after(33)));
-  EXPECT_TRUE(part.outbox().tried(*webhook, {}, after(34)));
+  EXPECT_FALSE(part.outbox().record_attempt(*webhook, {.kind = SendOutcome::Kind::kRetry, .reason = "503"}, after(33)));
+  EXPECT_TRUE(part.outbox().record_attempt(*webhook, {}, after(34)));
   const Firing firing = part.firings(1).at(0);
   EXPECT_EQ(firing.state, State::kFailed);
   EXPECT_EQ(firing.attempts, 2u) << "of the message that was tried most often";
@@ -160,26 +161,26 @@ TEST(AlertPart, a_refused_message_is_listed_with_its_reason) {
 }
 
 // Property: what cannot be sent for a day is given up, with the last reason.
-TEST(AlertPart, gives_up_after_a_day) {
-  AlertPart part(hesitant_shopper(), {shop_source()});
+TEST(AlertDataflow, gives_up_after_a_day) {
+  AlertDataflow part(hesitant_shopper(), {shop_source()});
   part.change(0, shop_batch(kThreeLooks));
   settle(part, after(30), after(31));
   part.durable(1);
-  const auto parcel = part.outbox().next();
-  ASSERT_TRUE(parcel);
-  const SendOutcome away{.kind = SendOutcome::Kind::kTryAgain, .reason = "nobody there", .is_server_away = true};
-  EXPECT_FALSE(part.outbox().tried(*parcel, away, after(86'400)));
-  EXPECT_TRUE(part.outbox().tried(*parcel, away, after(86'432)));
+  const auto ref = part.outbox().next();
+  ASSERT_TRUE(ref);
+  const SendOutcome away{.kind = SendOutcome::Kind::kRetry, .reason = "nobody there", .is_server_unavailable = true};
+  EXPECT_FALSE(part.outbox().record_attempt(*ref, away, after(86'400)));
+  EXPECT_TRUE(part.outbox().record_attempt(*ref, away, after(86'432)));
   EXPECT_EQ(state_of(part), State::kFailed);
   EXPECT_THAT(part.firings(1).at(0).last_error, HasSubstr("nobody there"));
 }
 
 // Property: a delay continues through a restart, and the outage counts. Fails when the time that passed without records is lost,
 // or the firing is missed because event time lags the wall clock.
-TEST(AlertPart, a_restart_does_not_reset_a_delay) {
+TEST(AlertDataflow, a_restart_does_not_reset_a_delay) {
   Definition definition = hesitant_shopper();
   definition.delay_us = 86'400 * kSecondUs;
-  AlertPart first(definition, {shop_source()});
+  AlertDataflow first(definition, {shop_source()});
   first.change(0, shop_batch(kThreeLooks));
   settle(first, after(3), after(3));
   const auto part = restarted(first, definition);
@@ -195,7 +196,7 @@ TEST(AlertPart, a_restart_does_not_reset_a_delay) {
 
 // Property: the evidence of any plan is the records that lead to the row: through a computed key, a window and both sides of a
 // join. Fails when there is none, or it has records of another key or window.
-TEST(AlertPart, evidence_of_any_plan) {
+TEST(AlertDataflow, evidence_of_any_plan) {
   using Kind = streams::PlanNode::Kind;
   const columnar::Type bigint{columnar::TypeKind::kBigint};
   const columnar::Type time{columnar::TypeKind::kTimestamptz};
@@ -213,7 +214,7 @@ TEST(AlertPart, evidence_of_any_plan) {
                             .inputs = {input},
                             .columns = {key},
                             .aggregates = {count_of("look")}});
-    AlertPart part({.name = "a", .plan = plan, .key = {0}, .delay_us = 30 * kSecondUs}, {shop_source(), users});
+    AlertDataflow part({.name = "a", .plan = plan, .key = {0}, .delay_us = 30 * kSecondUs}, {shop_source(), users});
     part.change(0, shop_batch({{1, "look", after(1), 0, 0}, {2, "look", after(11), 0, 1}, {4, "look", after(12), 0, 2}}));
     if (part.inputs().size() > 1) part.change(1, shop_batch({{2, "new", after(0), 0, 7}, {3, "new", after(0), 0, 8}}));
     settle(part, after(60), after(60));
@@ -241,7 +242,7 @@ TEST(AlertPart, evidence_of_any_plan) {
 
 // Property: a firing that was stored without the extension of its record is read. Fails when pending messages of an earlier
 // release are lost.
-TEST(AlertPart, reads_records_without_extension) {
+TEST(AlertDataflow, reads_records_without_extension) {
   constexpr char kRest[] = "\0\0\0\4\003503\0\0\2\3\1a\3a@x\1s\1b\0\1c\4http\0\2{}";  // 4 attempts, "503", two messages
   const std::string stored = '\2' + std::string(16, '\0') + std::string(kRest, sizeof kRest - 1);
   const FiringRecord record = parse_record({}, stored);

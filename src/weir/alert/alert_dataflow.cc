@@ -1,4 +1,4 @@
-#include "weir/alert/alert_part.h"
+#include "weir/alert/alert_dataflow.h"
 
 #include <algorithm>
 #include <set>
@@ -16,7 +16,7 @@ namespace {
 using streams::Frontier;
 using streams::Step;
 
-constexpr size_t kTurnsMax = 512;  // of one step
+constexpr size_t kTransitionsMax = 512;  // of one step
 constexpr TimestampUs kNever = INT64_MAX;
 constexpr std::string_view kTickNote = "tick";
 
@@ -80,7 +80,7 @@ uint64_t id_of(std::string_view alert, int64_t generation, std::string_view key,
 
 }  // namespace
 
-AlertPart::AlertPart(Definition definition, const std::vector<streams::SourceDefinition>& sources)
+AlertDataflow::AlertDataflow(Definition definition, const std::vector<streams::SourceDefinition>& sources)
     : definition_(std::move(definition)),
       graph_(*definition_.plan),
       inputs_(inputs_of(*definition_.plan, graph_.inputs(), sources)),
@@ -88,7 +88,7 @@ AlertPart::AlertPart(Definition definition, const std::vector<streams::SourceDef
       filter_(*definition_.plan),
       rows_(inputs_),
       view_rows_(schemas_of(inputs_)),
-      watch_(definition_),
+      tracker_(definition_),
       notes_("notes", streams::Table::Order::kHashed),
       clock_(notes_),
       inheritance_(definition_, notes_),
@@ -96,10 +96,10 @@ AlertPart::AlertPart(Definition definition, const std::vector<streams::SourceDef
       firings_(definition_.name, definition_.plan->schema, notes_),
       outbox_(definition_, firings_) {}
 
-void AlertPart::inherit(const AlertPart& predecessor) {
+void AlertDataflow::inherit(const AlertDataflow& predecessor) {
   WEIR_ASSERT(tick_ == streams::kNoTime && !predecessor.is_settling_, definition_.name);
   const columnar::SchemaPtr& old_schema = predecessor.definition_.plan->schema;
-  predecessor.firings_.each([&](const FiringRecord& old) {
+  predecessor.firings_.for_each([&](const FiringRecord& old) {
     if (old.firing.state == Firing::State::kWaiting) return;  // the replay finds it again, if it still matches
     FiringRecord record = old;
     if (record.schema == nullptr && *old_schema != *definition_.plan->schema) record.schema = old_schema;
@@ -113,7 +113,7 @@ void AlertPart::inherit(const AlertPart& predecessor) {
   });
   inheritance_.inherit({.definition = predecessor.definition_,
                         .inheritance = predecessor.inheritance_,
-                        .watch = predecessor.watch_,
+                        .tracker = predecessor.tracker_,
                         .firings = predecessor.firings_,
                         .time = predecessor.until_,
                         .clock_offset_us = predecessor.clock_offset_for(*this)},
@@ -121,52 +121,52 @@ void AlertPart::inherit(const AlertPart& predecessor) {
   outbox_.restored();
 }
 
-std::optional<int64_t> AlertPart::clock_offset_for(const AlertPart& successor) const {
+std::optional<int64_t> AlertDataflow::clock_offset_for(const AlertDataflow& successor) const {
   if (time_columns_of(inputs_) != time_columns_of(successor.inputs_)) return std::nullopt;
   return until_ < inheritance_.replay_end() ? inheritance_.clock_offset_us() : clock_.offset_us();
 }
 
-std::optional<Firing> AlertPart::firing(uint64_t id) const {
+std::optional<Firing> AlertDataflow::firing(uint64_t id) const {
   std::optional<Firing> found = firings_.find(id);
   // Records of format 1 do not name their one topic.
   if (found && found->topics.empty() && !found->evidence.empty()) found->topics = evidence_.topics();
   return found;
 }
 
-std::string AlertPart::plan_text() const {
+std::string AlertDataflow::plan_text() const {
   std::string text = fmt::format("alert 1\n{}delay {} cooldown {} key", streams::text_of(*definition_.plan), definition_.delay_us,
                                  definition_.cooldown_us);
   for (const size_t column : definition_.key) text += fmt::format(" {}", column);
   return text;
 }
 
-std::vector<streams::Table*> AlertPart::tables() {
+std::vector<streams::Table*> AlertDataflow::tables() {
   std::vector<streams::Table*> all = graph_.tables();
   const auto add = [&](const std::vector<streams::Table*>& some) { std::ranges::copy(some, std::back_inserter(all)); };
   add({&notes_, &rows_.table(), &evidence_.table().table(0), &evidence_.table().table(1)});
-  add(watch_.tables());
+  add(tracker_.tables());
   add(firings_.tables());
   add({&view_rows_.table(), &inheritance_.table()});
   return all;
 }
 
-void AlertPart::restored() {
+void AlertDataflow::restored() {
   if (const auto tick = find_note(notes_, kTickNote)) tick_ = until_ = *tick;
   clock_.restored();
   inheritance_.restored();
   outbox_.restored();
 }
 
-bool AlertPart::wants_epoch(TimestampUs now) const {
-  const bool waits_for_time = rows_.has_later() || !view_rows_.is_empty() || watch_.next_end();
+bool AlertDataflow::wants_epoch(TimestampUs now) const {
+  const bool waits_for_time = rows_.has_deferred() || !view_rows_.is_empty() || tracker_.next_timer();
   return outbox_.has_changed() || (waits_for_time && now >= settled_at_ + kTickUs);
 }
 
-bool AlertPart::reads_column(size_t input, size_t column) const {
+bool AlertDataflow::reads_column(size_t input, size_t column) const {
   return is_view(input) || std::ranges::binary_search(columns_read(*definition_.plan, inputs_[input].name), column);
 }
 
-Step AlertPart::change(size_t input, const streams::Batch& delta) {
+Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
   if (delta.rows > 0 && !is_view(input)) clock_.records_read();
   const streams::Batch rows = filter_.apply(delta);
   if (rows.rows == 0) return Step::kDone;
@@ -178,7 +178,7 @@ Step AlertPart::change(size_t input, const streams::Batch& delta) {
   return Step::kDone;
 }
 
-Step AlertPart::settle(const Frontier& at) {
+Step AlertDataflow::settle(const Frontier& at) {
   if (!is_settling_) begin_epoch(at);
   // One step of one tick a call, so that others get their turn.
   switch (stage_) {
@@ -200,7 +200,7 @@ Step AlertPart::settle(const Frontier& at) {
   return Step::kDone;
 }
 
-void AlertPart::begin_epoch(const Frontier& at) {
+void AlertDataflow::begin_epoch(const Frontier& at) {
   is_settling_ = true;
   const TimestampUs done = until_;
   view_tick_.reset();
@@ -210,7 +210,7 @@ void AlertPart::begin_epoch(const Frontier& at) {
     if (until_ > done) view_tick_ = done == streams::kNoTime ? rows_.next().value_or(until_) : until_;
     is_view_tick_live_ = done != streams::kNoTime;
     // In a replay only the rows that are still there at its end fire.
-    timers_from_ = watch_.keeps_rows() ? inheritance_.replay_end() : streams::kNoTime;
+    timers_from_ = tracker_.keeps_rows() ? inheritance_.replay_end() : streams::kNoTime;
   } else {
     until_ = std::max(at.now, done + 1);
     view_tick_ = until_;
@@ -221,7 +221,7 @@ void AlertPart::begin_epoch(const Frontier& at) {
   if (view_rows_.is_empty() && (has_event_time_ || tick_ != streams::kNoTime)) view_tick_.reset();
 }
 
-void AlertPart::advance_event_time(const Frontier& at) {
+void AlertDataflow::advance_event_time(const Frontier& at) {
   if (inheritance_.replay_end() == kNever) inheritance_.end_replay(at.now);  // the predecessor still waited for a snapshot
   const TimestampUs time = clock_.advance(at.watermark, at.now);
   if (time != streams::kNoTime) until_ = std::max(until_, tick_before(time));
@@ -235,10 +235,10 @@ void AlertPart::advance_event_time(const Frontier& at) {
 }
 
 // False when nothing happens until time moves on.
-bool AlertPart::begin_tick() {
+bool AlertDataflow::begin_tick() {
   const TimestampUs with_rows = std::min(rows_.next().value_or(kNever), view_tick_.value_or(kNever));
-  const TimestampUs with_ends = std::max({watch_.next_end().value_or(kNever), timers_from_, tick_});
-  const TimestampUs next = std::min(with_rows, with_ends);
+  const TimestampUs with_timers = std::max({tracker_.next_timer().value_or(kNever), timers_from_, tick_});
+  const TimestampUs next = std::min(with_rows, with_timers);
   if (next > until_) return false;
   WEIR_ASSERT(next >= tick_, next, tick_);
   tick_ = next;
@@ -247,82 +247,85 @@ bool AlertPart::begin_tick() {
   return true;
 }
 
-void AlertPart::feed_rows() {
-  if (!piece_ && view_tick_ == tick_) {
-    piece_ = view_rows_.take();
-    if (!piece_) view_tick_.reset();
+void AlertDataflow::feed_rows() {
+  if (!chunk_ && view_tick_ == tick_) {
+    chunk_ = view_rows_.take();
+    if (!chunk_) view_tick_.reset();
     if (is_view_tick_live_) live_tick_ = tick_;
   }
-  if (!piece_) {
-    piece_ = rows_.take(tick_);
-    if (piece_) evidence_.add(*piece_, tick_);
+  if (!chunk_) {
+    chunk_ = rows_.take(tick_);
+    if (chunk_) evidence_.add(*chunk_, tick_);
   }
-  if (!piece_) {
+  if (!chunk_) {
     stage_ = Stage::kGraph;
-  } else if (graph_.change(piece_->input, piece_->rows) == Step::kDone) {
-    piece_.reset();
+  } else if (graph_.change(chunk_->input, chunk_->rows) == Step::kDone) {
+    chunk_.reset();
   }
 }
 
-void AlertPart::settle_graph(const Frontier& at) {
+void AlertDataflow::settle_graph(const Frontier& at) {
   const Frontier tick{.epoch = at.epoch, .positions = {}, .watermark = has_event_time_ ? tick_ : at.watermark, .now = at.now};
   streams::Output out;
   const Step step = graph_.settle(tick, out);
-  for (const streams::Batch& delta : out.batches) watch_.change(delta);
+  for (const streams::Batch& delta : out.batches) tracker_.change(delta);
   if (step == Step::kDone) stage_ = Stage::kKeys;
 }
 
-void AlertPart::settle_keys(const Frontier& at) {
-  const auto past_of = [&](std::string_view key, std::string_view row) { return inheritance_.past_of(key, row, tick_); };
-  for (KeyWatch::Turn& turn : watch_.turns(tick_, kTurnsMax, past_of)) take(std::move(turn), at);
-  if (!watch_.has_changes()) stage_ = Stage::kEnds;
+void AlertDataflow::settle_keys(const Frontier& at) {
+  const auto history_of = [&](std::string_view key, std::string_view row) { return inheritance_.history_of(key, row, tick_); };
+  for (KeyTracker::Transition& transition : tracker_.transitions(tick_, kTransitionsMax, history_of))
+    apply_transition(std::move(transition), at);
+  if (!tracker_.has_changes()) stage_ = Stage::kEnds;
 }
 
-void AlertPart::end_timers(const Frontier& at) {
-  const std::optional<TimestampUs> end = watch_.next_end();
+void AlertDataflow::end_timers(const Frontier& at) {
+  const std::optional<TimestampUs> end = tracker_.next_timer();
   if (!end || *end > tick_ || tick_ < timers_from_) {
     stage_ = Stage::kBegin;
     return;
   }
-  for (KeyWatch::Turn& turn : watch_.ends(*end, kTurnsMax)) take(std::move(turn), at);
+  for (KeyTracker::Transition& transition : tracker_.expire_timers(*end, kTransitionsMax))
+    apply_transition(std::move(transition), at);
 }
 
-void AlertPart::take(KeyWatch::Turn turn, const Frontier& at) {
-  const FiringKey key{turn.appeared, id_of(definition_.name, inheritance_.generation(), turn.key, turn.appeared)};
+void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Frontier& at) {
+  const FiringKey key{transition.appeared,
+                      id_of(definition_.name, inheritance_.generation(), transition.key, transition.appeared)};
   std::optional<FiringRecord> record;
-  if (turn.action == KeyAction::kWait) {
+  if (transition.action == KeyAction::kWait) {
     record = FiringRecord{.firing = {.id = key.id, .appeared = key.appeared}, .is_live = !has_event_time_ || live_tick_ == tick_};
   } else {
     record = firings_.find_open(key);
     WEIR_ASSERT(record, key.id);
   }
   Firing& firing = record->firing;
-  firing.due = turn.due;
-  const std::string_view missed = turn.action == KeyAction::kFire ? why_missed(*record, at.now) : std::string_view();
+  firing.due = transition.due;
+  const std::string_view missed = transition.action == KeyAction::kFire ? missed_reason(*record, at.now) : std::string_view();
   // The history of a replay is the inherited one.
-  const bool is_past = turn.action == KeyAction::kCancel || (!missed.empty() && !watch_.keeps_rows());
-  if (is_past && tick_ <= inheritance_.replay_end()) return firings_.erase_waiting(key);
+  const bool is_historical = transition.action == KeyAction::kCancel || (!missed.empty() && !tracker_.keeps_rows());
+  if (is_historical && tick_ <= inheritance_.replay_end()) return firings_.erase_waiting(key);
 
   firing.settled = at.now;
-  if (turn.action == KeyAction::kCancel) {
+  if (transition.action == KeyAction::kCancel) {
     firing.state = Firing::State::kCancelled;
   } else {
-    if (!turn.row.empty()) record->row = std::move(turn.row);
-    firing.evidence = evidence_.find(turn.key, record->row);
+    if (!transition.row.empty()) record->row = std::move(transition.row);
+    firing.evidence = evidence_.find(transition.key, record->row);
     firing.topics = evidence_.topics();
   }
   if (!missed.empty()) {
     firing.state = Firing::State::kMissed;
     firing.last_error = missed;
-  } else if (turn.action == KeyAction::kFire) {
-    address(*record, at.now);
+  } else if (transition.action == KeyAction::kFire) {
+    create_messages(*record, at.now);
   }
   firings_.put(*record);
   if (record->is_open()) outbox_.add(key, at.epoch);
 }
 
 // Of a firing that has waited and is due; empty: it is sent.
-std::string_view AlertPart::why_missed(const FiringRecord& record, TimestampUs now) const {
+std::string_view AlertDataflow::missed_reason(const FiringRecord& record, TimestampUs now) const {
   const Firing& firing = record.firing;
   if (definition_.notifications.empty() || record.is_live) return {};
   if (inheritance_.generation() == 0 && firing.due < definition_.sends_from_us)
@@ -333,9 +336,9 @@ std::string_view AlertPart::why_missed(const FiringRecord& record, TimestampUs n
   return {};
 }
 
-void AlertPart::address(FiringRecord& record, TimestampUs now) const {
+void AlertDataflow::create_messages(FiringRecord& record, TimestampUs now) const {
   Firing& firing = record.firing;
-  std::vector<Draft> drafts = messages_of(definition_, firings_.shown(record));
+  std::vector<Draft> drafts = messages_of(definition_, firings_.to_firing(record));
   firing.state = drafts.empty() ? Firing::State::kSent : Firing::State::kPending;
   record.deliveries.assign(drafts.size(), {.has_headers = true});
   for (size_t i = 0; i < drafts.size(); ++i) {

@@ -7,28 +7,28 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/alert/bounded_table.h"
 #include "weir/alert/definition.h"
 #include "weir/alert/firing.h"
-#include "weir/alert/forgetful_table.h"
 #include "weir/alert/lineage.h"
 #include "weir/alert/tick_rows.h"
 
 namespace weir::alert {
 
-class EvidenceBook {
+class EvidenceStore {
  public:
-  static constexpr ForgetfulTable::Bounds kBounds{.rows_max = 400'000, .bytes_max = size_t{256} << 20};
+  static constexpr BoundedTable::Bounds kBounds{.rows_max = 400'000, .bytes_max = size_t{256} << 20};
 
   // `inputs`: of the plan, by number. `definition` and `inputs` outlive it.
-  EvidenceBook(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs, streams::Table& notes);
+  EvidenceStore(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs, streams::Table& notes);
 
   // `piece` is of a source. `tick`: the time of records that have none.
-  void add(const TickRows::Piece& piece, TimestampUs tick);
+  void add(const TickRows::Chunk& chunk, TimestampUs tick);
   // Oldest first. `row`: one that has this key (columnar/row.h).
   std::vector<Evidence> find(std::string_view key, std::string_view row) const;
   // What Evidence::topic numbers.
   const std::vector<std::string>& topics() const { return topics_; }
-  ForgetfulTable& table() { return records_; }
+  BoundedTable& table() { return records_; }
 
  private:
   struct Origin {
@@ -45,7 +45,7 @@ class EvidenceBook {
   const std::vector<streams::SourceDefinition>& inputs_;
   std::vector<Origin> origins_;
   std::vector<std::string> topics_;
-  ForgetfulTable records_;
+  BoundedTable records_;
 };
 
 // As bytes, small: what many firings keep. Without their topics.

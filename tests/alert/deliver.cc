@@ -1,4 +1,4 @@
-// Runs one alert over some rows and carries its messages, as the engine does:  weir_alert_tell NAME=VALUE...
+// Runs one alert over some rows and carries its messages, as the engine does:  weir_alert_deliver NAME=VALUE...
 //
 // Prints, once each firing is settled, or was tried `tries` times, or `patience_ms` are over: STATE ATTEMPTS ID LAST_ERROR, a
 // line each.
@@ -7,7 +7,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/alert/courier.h"
+#include "weir/alert/dispatcher.h"
 #include "weir/runtime/real/process.h"
 #include "weir/streams/job/job.h"
 
@@ -66,7 +66,7 @@ std::string setting(const Settings& settings, const std::string& name, std::stri
   return found == settings.end() ? otherwise : found->second;
 }
 
-void settle(alert::AlertPart& part, uint64_t epoch, columnar::TimestampUs now) {
+void settle(alert::AlertDataflow& part, uint64_t epoch, columnar::TimestampUs now) {
   const streams::Frontier at{.epoch = epoch, .watermark = now, .now = now};
   while (part.settle(at) == streams::Step::kFull) {
   }
@@ -74,7 +74,7 @@ void settle(alert::AlertPart& part, uint64_t epoch, columnar::TimestampUs now) {
   part.durable(epoch);
 }
 
-runtime::Task<int> tell(runtime::Environment& env, Settings settings) {
+runtime::Task<int> deliver(runtime::Environment& env, Settings settings) {
   alert::SenderOptions options{.smtp_url = setting(settings, "smtp_url", ""),
                                .smtp_from = setting(settings, "smtp_from", "Weir <weir@shop.example>"),
                                .smtp_password_file = setting(settings, "smtp_password_file", ""),
@@ -83,9 +83,9 @@ runtime::Task<int> tell(runtime::Environment& env, Settings settings) {
                                .timeout = std::chrono::milliseconds(std::atoi(setting(settings, "timeout_ms", "5000").c_str()))};
   client::Cluster cluster(env, {.bootstrap = {{"127.0.0.1", 9092}}});  // nobody asks it anything
   streams::Job job(env, cluster, {}, {}, {});
-  alert::AlertPart part(definition(settings), {source()});
-  alert::Courier courier(env, std::move(options));
-  courier.add(part, job);
+  alert::AlertDataflow part(definition(settings), {source()});
+  alert::Dispatcher dispatcher(env, std::move(options));
+  dispatcher.add(part, job);
 
   const columnar::TimestampUs begin = env.clock.wall_ms() * 1000;
   part.change(0, rows(std::atoi(setting(settings, "rows", "1").c_str()), setting(settings, "name", ""), begin - 2'000'000));
@@ -103,7 +103,7 @@ runtime::Task<int> tell(runtime::Environment& env, Settings settings) {
     (void)co_await runtime::sleep_until(env.executor, env.executor.now() + 10ms);
     firings = part.firings(SIZE_MAX);
   }
-  co_await courier.remove(part);
+  co_await dispatcher.remove(part);
   for (const Firing& firing : part.firings(SIZE_MAX)) {
     fmt::print("{} {} {:016x} {}\n", kStates[static_cast<size_t>(firing.state)], firing.attempts, firing.id, firing.last_error);
   }
@@ -120,5 +120,5 @@ int main(int count, char** arguments) {
     settings[std::string(argument.substr(0, equals))] = argument.substr(std::min(equals + 1, argument.size()));
   }
   runtime::RealProcess process({.log_level = LogLevel::kError});
-  return process.run(tell, std::move(settings));
+  return process.run(deliver, std::move(settings));
 }

@@ -1,4 +1,4 @@
-#include "weir/alert/evidence_book.h"
+#include "weir/alert/evidence_store.h"
 
 #include <algorithm>
 #include <numeric>
@@ -63,8 +63,8 @@ std::vector<Evidence> parse_evidence(std::string_view bytes) {
   return records;
 }
 
-EvidenceBook::EvidenceBook(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs,
-                           streams::Table& notes)
+EvidenceStore::EvidenceStore(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs,
+                             streams::Table& notes)
     : definition_(definition), inputs_(inputs), records_("evidence", streams::Table::Order::kHashed, kBounds, notes) {
   std::vector<Lineage> lineages = lineage_of(*definition.plan, definition.key);
   for (Lineage& lineage : lineages) {
@@ -78,13 +78,13 @@ EvidenceBook::EvidenceBook(const Definition& definition, const std::vector<strea
   }
 }
 
-void EvidenceBook::add(const TickRows::Piece& piece, TimestampUs tick) {
+void EvidenceStore::add(const TickRows::Chunk& chunk, TimestampUs tick) {
   for (const Origin& origin : origins_) {
-    if (origin.input == piece.input) add(origin, piece.rows, tick);
+    if (origin.input == chunk.input) add(origin, chunk.rows, tick);
   }
 }
 
-void EvidenceBook::add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick) {
+void EvidenceStore::add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick) {
   std::vector<uint32_t> wanted = rows_meeting(origin.lineage.conditions, rows);
   if (wanted.empty()) return;
   // They all have the same key.
@@ -106,7 +106,7 @@ void EvidenceBook::add(const Origin& origin, const columnar::Batch& rows, Timest
   }
 }
 
-void EvidenceBook::add(std::string_view key, const Evidence& record) {
+void EvidenceStore::add(std::string_view key, const Evidence& record) {
   std::vector<Evidence> records = stored(key);
   const auto after = std::ranges::upper_bound(records, order_of(record), {}, order_of);
   if (after == records.begin() && records.size() == kEvidenceMax) return;
@@ -115,7 +115,7 @@ void EvidenceBook::add(std::string_view key, const Evidence& record) {
   records_.put(key, bytes_of(records));
 }
 
-std::vector<Evidence> EvidenceBook::find(std::string_view key, std::string_view row) const {
+std::vector<Evidence> EvidenceStore::find(std::string_view key, std::string_view row) const {
   if (origins_.empty()) return {};
   if (const Lineage& first = origins_.front().lineage; origins_.size() == 1 && first.columns == definition_.key)
     return stored(key);
@@ -138,7 +138,7 @@ std::vector<Evidence> EvidenceBook::find(std::string_view key, std::string_view 
   return found;
 }
 
-std::vector<Evidence> EvidenceBook::stored(std::string_view key) const {
+std::vector<Evidence> EvidenceStore::stored(std::string_view key) const {
   const auto bytes = records_.find(key);
   return bytes ? parse_evidence(*bytes) : std::vector<Evidence>();
 }

@@ -1,4 +1,4 @@
-#include "weir/alert/forgetful_table.h"
+#include "weir/alert/bounded_table.h"
 
 #include <string>
 
@@ -11,18 +11,18 @@ using streams::Table;
 
 // Property: the newest half is always there, what is older goes, and a restart goes on in the right table. Fails when the younger
 // table is the one that is emptied.
-TEST(ForgetfulTable, keeps_the_newest) {
+TEST(BoundedTable, keeps_the_newest) {
   constexpr size_t kMax = 100;
-  const ForgetfulTable::Bounds bounds{.rows_max = kMax, .bytes_max = 1 << 20};
+  const BoundedTable::Bounds bounds{.rows_max = kMax, .bytes_max = 1 << 20};
   auto notes = std::make_unique<Table>("notes", Table::Order::kHashed);
-  auto table = std::make_unique<ForgetfulTable>("kept", Table::Order::kHashed, bounds, *notes);
+  auto table = std::make_unique<BoundedTable>("kept", Table::Order::kHashed, bounds, *notes);
   for (int i = 0; i < 1000; ++i) {
     table->put(std::to_string(i), "row");
     for (int j = std::max(0, i - 49); j <= i; ++j) ASSERT_TRUE(table->find(std::to_string(j))) << j << " of " << i;
     ASSERT_LE(table->table(0).size() + table->table(1).size(), kMax);
     if (i % 37 != 0) continue;
     auto next_notes = std::make_unique<Table>("notes", Table::Order::kHashed);
-    auto next = std::make_unique<ForgetfulTable>("kept", Table::Order::kHashed, bounds, *next_notes);
+    auto next = std::make_unique<BoundedTable>("kept", Table::Order::kHashed, bounds, *next_notes);
     const auto copy = [](const Table& from, Table& into) {
       from.scan_all([&](std::string_view key, std::string_view row) {
         into.put(key, row);
@@ -37,9 +37,9 @@ TEST(ForgetfulTable, keeps_the_newest) {
 }
 
 // Property: long rows are forgotten sooner. Fails when a few thousand long messages take all memory.
-TEST(ForgetfulTable, counts_bytes) {
+TEST(BoundedTable, counts_bytes) {
   Table notes("notes", Table::Order::kHashed);
-  ForgetfulTable table("kept", Table::Order::kHashed, {.rows_max = 1'000'000, .bytes_max = 1 << 20}, notes);
+  BoundedTable table("kept", Table::Order::kHashed, {.rows_max = 1'000'000, .bytes_max = 1 << 20}, notes);
   for (int i = 0; i < 1000; ++i) {
     table.put(std::to_string(i), std::string(10'000, 'x'));
     for (size_t which : {0, 1}) table.table(which).take_changes([](std::string_view, std::optional<std::string_view>) {});

@@ -17,12 +17,12 @@
 
 namespace weir::alert {
 
-class KeyWatch {
+class KeyTracker {
  public:
-  explicit KeyWatch(const Definition& definition);
+  explicit KeyTracker(const Definition& definition);
 
   // What became of one key: kWait, kCancel or kFire.
-  struct Turn {
+  struct Transition {
     KeyAction action;
     std::string key;
     TimestampUs appeared;
@@ -32,14 +32,14 @@ class KeyWatch {
   // Changes of the plan's result, all of one tick.
   void change(const columnar::Batch& delta);
   // What they mean, for at most `keys_max` keys. Call it until has_changes() is false.
-  using PastOf = FunctionRef<std::optional<KeyPast>(std::string_view key, std::string_view row)>;
-  std::vector<Turn> turns(TimestampUs tick, size_t keys_max, PastOf past_of);
+  using HistoryOf = FunctionRef<std::optional<KeyHistory>(std::string_view key, std::string_view row)>;
+  std::vector<Transition> transitions(TimestampUs tick, size_t keys_max, HistoryOf history_of);
   bool has_changes() const { return !changes_.empty(); }
 
   // The earliest tick at which something ends by itself.
-  std::optional<TimestampUs> next_end() const;
+  std::optional<TimestampUs> next_timer() const;
   // What ends at `tick`, which is next_end(), for at most `keys_max` keys.
-  std::vector<Turn> ends(TimestampUs tick, size_t keys_max);
+  std::vector<Transition> expire_timers(TimestampUs tick, size_t keys_max);
 
   // Rows of the plan may go again.
   bool keeps_rows() const { return keeps_rows_; }
@@ -48,7 +48,7 @@ class KeyWatch {
   void each_row(FunctionRef<void(std::string_view key_and_row)> visit) const;
   void each_cooldown(FunctionRef<void(std::string_view key, TimestampUs fired)> visit) const;
 
-  std::vector<streams::Table*> tables() { return {&states_, &ends_, &rows_}; }
+  std::vector<streams::Table*> tables() { return {&states_, &timers_, &rows_}; }
 
  private:
   struct Change {
@@ -58,14 +58,14 @@ class KeyWatch {
   KeyState state_of(std::string_view key) const;
   void set_state(const std::string& key, const KeyState& before, const KeyState& now);
   std::string row_of(std::string_view key) const;
-  std::optional<Turn> take(const std::string& key, const KeyState& before, const KeyStep& next, std::string row);
+  std::optional<Transition> apply_step(const std::string& key, const KeyState& before, const KeyStep& next, std::string row);
 
   std::vector<size_t> key_;
   KeyTimes times_;
   bool keeps_rows_;
   std::map<std::string, Change> changes_;
   streams::Table states_;  // key -> state
-  streams::Table ends_;    // end, key ->
+  streams::Table timers_;  // end, key ->
   streams::Table rows_;    // key, row -> how often it is there
 };
 
