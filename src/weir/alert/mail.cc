@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/alert/domain_name.h"
+#include "weir/base/text.h"
 
 namespace weir::alert {
 namespace {
@@ -13,12 +14,6 @@ constexpr size_t kAddressBytesMax = 254;  // RFC 5321
 constexpr size_t kLineMax = 76;
 
 bool is_printable(char c) { return c >= 0x20 && c < 0x7f; }
-
-std::string_view without_spaces(std::string_view text) {
-  while (text.starts_with(' ')) text.remove_prefix(1);
-  while (text.ends_with(' ')) text.remove_suffix(1);
-  return text;
-}
 
 bool is_mailbox(std::string_view mail) {
   const size_t at = mail.find('@');
@@ -88,13 +83,13 @@ bool is_this_machine(std::string_view host) { return host == "localhost" || host
 }  // namespace
 
 std::optional<Address> parse_mail_address(std::string_view text) {
-  text = without_spaces(text);
+  text = trim(text, " ");
   Address address;
   if (const size_t open = text.rfind('<'); open != std::string_view::npos && text.ends_with('>')) {
-    std::string_view name = without_spaces(text.substr(0, open));
+    std::string_view name = trim(text.substr(0, open), " ");
     if (name.size() >= 2 && name.starts_with('"') && name.ends_with('"')) name = name.substr(1, name.size() - 2);
     address.name = name;
-    text = without_spaces(text.substr(open + 1, text.size() - open - 2));
+    text = trim(text.substr(open + 1, text.size() - open - 2), " ");
   }
   if (!is_mailbox(text)) return std::nullopt;
   const size_t at = text.find('@');

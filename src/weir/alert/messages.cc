@@ -11,6 +11,7 @@
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/http/text.h"
 
@@ -19,15 +20,13 @@ namespace {
 
 constexpr std::string_view kHeaderPrefix = "header_";
 
-std::string json_text(std::string_view text) { return json_of(columnar::Value{{columnar::TypeKind::kText}, std::string(text)}); }
-
-std::string row_as_json(const Row& row) {
-  std::string json = "{";
-  for (const auto& [name, value] : row) {
-    if (json.size() > 1) json += ',';
-    json += json_text(name) + ':' + json_of(value);
-  }
-  return json + '}';
+std::string default_webhook_body(const Firing& firing, std::string_view message_id) {
+  codec::JsonWriter json;
+  json.begin_object().field("alert", firing.alert).field("id", message_id);
+  json.field("appeared", columnar::iso_text(firing.appeared)).field("due", columnar::iso_text(firing.due));
+  json.key("row").begin_object();
+  for (const auto& [name, value] : firing.row) json.key(name).raw(json_of(value));
+  return json.end_object().end_object().take();
 }
 
 std::string row_as_lines(const Row& row) {
@@ -98,8 +97,7 @@ std::string_view content_type_of(const Message& message) {
 }
 
 EscapeMode escape_mode_for(std::string_view content_type) {
-  std::string type(content_type.substr(0, content_type.find(';')));
-  for (char& c : type) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  const std::string type = ascii_lower(content_type.substr(0, content_type.find(';')));
   if (type.contains("json")) return EscapeMode::kJson;
   if (type.contains("x-www-form-urlencoded")) return EscapeMode::kUrl;
   return type.contains("xml") || type.contains("html") ? EscapeMode::kMarkup : EscapeMode::kText;
@@ -139,9 +137,7 @@ Draft webhook_draft(const Notification& notification, size_t number, const Firin
   const std::optional<std::string_view> body = argument_of(notification, "body");
   if (!body) {
     message.has_default_body = true;
-    message.body =
-        fmt::format(R"({{"alert":{},"id":"{}","appeared":"{}","due":"{}","row":{}}})", json_text(firing.alert), message.id,
-                    columnar::iso_text(firing.appeared), columnar::iso_text(firing.due), row_as_json(firing.row));
+    message.body = default_webhook_body(firing, message.id);
     return draft;
   }
   const std::string_view type = content_type_of(message);

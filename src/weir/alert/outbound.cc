@@ -1,5 +1,7 @@
 #include "weir/alert/outbound.h"
 
+#include "weir/base/text.h"
+
 #include <algorithm>
 #include <charconv>
 #include <cstring>
@@ -83,19 +85,11 @@ constexpr Range kPrivate[] = {{"10.0.0.0", 8},    {"172.16.0.0", 12}, {"192.168.
                               {"198.18.0.0", 15}, {"fc00::", 7},      {"fec0::", 10}};
 constexpr Range kMulticastAndReserved[] = {{"224.0.0.0", 3}, {"ff00::", 8}};  // groups and reserved addresses
 
-std::string lower(std::string_view text) {
-  std::string result(text);
-  for (char& c : result) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return result;
-}
-
 // "example.com" of "Example.com."; brackets around an IPv6 address go.
 std::string plain_host(std::string_view host) {
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   if (host.ends_with('.')) host.remove_suffix(1);
-  return lower(host);
+  return ascii_lower(host);
 }
 
 std::optional<int> parse_number(std::string_view text, int max) {
@@ -103,12 +97,6 @@ std::optional<int> parse_number(std::string_view text, int max) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc() || end != text.data() + text.size() || number < 0 || number > max) return std::nullopt;
   return number;
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (text.starts_with(' ') || text.starts_with('\t')) text.remove_prefix(1);
-  while (text.ends_with(' ') || text.ends_with('\t')) text.remove_suffix(1);
-  return text;
 }
 
 // "host:port" in its plain form, or nothing.
@@ -134,13 +122,13 @@ Result<OutboundRules> OutboundRules::parse(std::string_view text) {
   rules.public_ = rules.private_ = false;
   for (size_t count = 0; !text.empty(); ++count) {
     const size_t comma = std::min(text.find(','), text.size());
-    const std::string_view word = trimmed(text.substr(0, comma));
+    const std::string_view word = trim(text.substr(0, comma), " \t");
     text.remove_prefix(std::min(comma + 1, text.size()));
     if (word.empty()) continue;
     if (count >= kRulesMax) return fail(ErrorCode::kInvalidArgument, fmt::format("more than {} rules", kRulesMax));
 
     const size_t slash = std::min(word.find('/'), word.size());
-    const std::string name = lower(word);
+    const std::string name = ascii_lower(word);
     if (name == "public") {
       rules.public_ = true;
     } else if (name == "private") {

@@ -1,5 +1,7 @@
 #include "weir/alert/template.h"
 
+#include "weir/base/text.h"
+
 #include <algorithm>
 #include <optional>
 
@@ -37,12 +39,6 @@ std::string one_line(std::string text) {
     if (static_cast<uint8_t>(c) < 0x20 || c == 0x7f) c = ' ';
   }
   return text;
-}
-
-std::string_view trimmed_name(std::string_view name) {
-  while (name.starts_with(' ')) name.remove_prefix(1);
-  while (name.ends_with(' ')) name.remove_suffix(1);
-  return name;
 }
 
 // Whether a JSON text is inside quotes after `text`, given that it was before.
@@ -96,7 +92,7 @@ std::optional<Placeholder> first_placeholder(std::string_view text, const Row& r
   const size_t open = text.find("{{");
   const size_t close = open == kNpos ? open : text.find("}}", open);
   if (close == kNpos) return std::nullopt;
-  const auto cell = std::ranges::find(row, trimmed_name(text.substr(open + 2, close - open - 2)), &Row::value_type::first);
+  const auto cell = std::ranges::find(row, trim(text.substr(open + 2, close - open - 2), " "), &Row::value_type::first);
   return Placeholder{open, close + 2, cell == row.end() ? nullptr : &cell->second};
 }
 
@@ -201,9 +197,8 @@ std::vector<std::string_view> split_recipients(std::string_view text) {
       if (text[at] == '"' || is_quoted || is_within_name(recipient, text.substr(at + 1))) continue;
     }
     begin = at + 1;
-    constexpr std::string_view kBlanks = " \t\r\n";
-    recipient.remove_prefix(std::min(recipient.find_first_not_of(kBlanks), recipient.size()));
-    if (!recipient.empty()) recipients.push_back(recipient.substr(0, recipient.find_last_not_of(kBlanks) + 1));
+    recipient = trim(recipient, " \t\r\n");
+    if (!recipient.empty()) recipients.push_back(recipient);
   }
   if (recipients.empty()) recipients.push_back(text);
   return recipients;
