@@ -329,10 +329,10 @@ std::string_view AlertDataflow::missed_reason(const FiringRecord& record, Timest
   const Firing& firing = record.firing;
   if (definition_.notifications.empty() || record.is_live) return {};
   if (inheritance_.generation() == 0 && firing.due < definition_.sends_from_us)
-    return "the alert that this one replaced was there to tell it";
+    return "was due before this alert replaced its previous definition";
   // On an idle source event time may lag the wall clock. A row that was noticed in time is not late for that.
   const TimestampUs noticed = clock_.is_idle() ? std::max(firing.settled, until_) : now;
-  if (std::min(noticed, now) - kLateMaxUs > firing.due) return "noticed more than an hour after it was due";
+  if (std::min(noticed, now) - kLateMaxUs > firing.due) return "detected more than an hour after it was due";
   return {};
 }
 

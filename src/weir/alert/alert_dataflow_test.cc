@@ -129,7 +129,7 @@ TEST(AlertDataflow, ignores_filtered_rows) {
   AlertDataflow part(definition, {shop_source()});
   part.change(0, shop_batch({{1, "buy", after(0.1), 0, 5}, {1, "look", after(0.2), 0, 6}, {2, "buy", after(9), 0, 7}}));
   settle(part, after(1), after(1));
-  EXPECT_FALSE(part.wants_epoch(after(0))) << "nothing waits";
+  EXPECT_FALSE(part.wants_epoch(after(0))) << "no row is deferred";
   const std::vector<Firing> firings = part.firings(10);
   ASSERT_THAT(firings, SizeIs(1));
   const std::vector<Evidence> evidence = part.firing(firings.front().id)->evidence;
@@ -155,7 +155,7 @@ TEST(AlertDataflow, a_rejected_message_is_listed_with_its_reason) {
   EXPECT_TRUE(part.outbox().record_attempt(*webhook, {}, after(34)));
   const Firing firing = part.firings(1).at(0);
   EXPECT_EQ(firing.state, State::kFailed);
-  EXPECT_EQ(firing.attempts, 2u) << "of the message that was tried most often";
+  EXPECT_EQ(firing.attempts, 2u) << "the maximum over its messages";
   EXPECT_EQ(firing.last_error, "550 no such user");
   EXPECT_THAT(firing.messages.at(1).headers, IsEmpty()) << "they may hold a password";
 }
@@ -168,11 +168,11 @@ TEST(AlertDataflow, gives_up_after_a_day) {
   part.durable(1);
   const auto ref = part.outbox().next();
   ASSERT_TRUE(ref);
-  const SendOutcome away{.kind = SendOutcome::Kind::kRetry, .reason = "nobody there", .is_server_unavailable = true};
+  const SendOutcome away{.kind = SendOutcome::Kind::kRetry, .reason = "connection refused", .is_server_unavailable = true};
   EXPECT_FALSE(part.outbox().record_attempt(*ref, away, after(86'400)));
   EXPECT_TRUE(part.outbox().record_attempt(*ref, away, after(86'432)));
   EXPECT_EQ(state_of(part), State::kFailed);
-  EXPECT_THAT(part.firings(1).at(0).last_error, HasSubstr("nobody there"));
+  EXPECT_THAT(part.firings(1).at(0).last_error, HasSubstr("connection refused"));
 }
 
 // Property: a delay continues through a restart, and the outage counts. Fails when the time that passed without records is lost,

@@ -94,7 +94,7 @@ TEST(AlertJob, notifies_each_key_once_across_crashes) {
     EXPECT_EQ(sent.size(), static_cast<size_t>(kUsers / 2));
     for (const auto& [user, count] : sent) {
       EXPECT_EQ(count, 1) << user;
-      EXPECT_EQ(std::stoi(user) % 2, 1) << "a buyer was told";
+      EXPECT_EQ(std::stoi(user) % 2, 1) << "a buyer was notified";
     }
   }
 }

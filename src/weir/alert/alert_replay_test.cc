@@ -235,7 +235,7 @@ TEST(AlertReplay, same_firings_however_the_log_is_read) {
           EXPECT_LT(firing.due, world.now - AlertDataflow::kLateMaxUs);
           break;
         case Firing::State::kFailed: ++failed; break;
-        default: ADD_FAILURE() << "neither sent nor given up";
+        default: ADD_FAILURE() << "neither sent, missed nor failed";
       }
       if (is_received) EXPECT_GT(firing.due, kLast - 5 * kSecondUs - AlertDataflow::kLateMaxUs) << "an old one was sent";
     }

@@ -25,7 +25,7 @@ TEST(DeliveryQueue, one_message_probes_an_unavailable_server) {
   EXPECT_TRUE(queue.try_start("mail", ref(2), at(0)));
   EXPECT_TRUE(queue.mark_unavailable("mail", at(0), 0s, kNoJitter));
   queue.wait_for("mail", ref(1));
-  EXPECT_FALSE(queue.mark_unavailable("mail", at(0), 0s, kNoJitter)) << "they were on their way together";
+  EXPECT_FALSE(queue.mark_unavailable("mail", at(0), 0s, kNoJitter)) << "both were in flight together";
   queue.wait_for("mail", ref(2));
   EXPECT_FALSE(queue.try_start("mail", ref(3), at(0)));
   EXPECT_TRUE(queue.try_start("other", ref(4), at(0)));
@@ -36,7 +36,7 @@ TEST(DeliveryQueue, one_message_probes_an_unavailable_server) {
   ASSERT_TRUE(probe);
   EXPECT_EQ(probe->ref.firing.id, 1u);
   EXPECT_TRUE(queue.try_start("mail", *probe, at(1)));
-  EXPECT_FALSE(queue.next(at(10))) << "one asks";
+  EXPECT_FALSE(queue.next(at(10))) << "only one probe at a time";
   EXPECT_FALSE(queue.mark_unavailable("mail", at(1), 0s, kNoJitter));
   queue.wait_for("mail", *probe);
   EXPECT_EQ(queue.next_at(), at(3));

@@ -97,7 +97,7 @@ void Dispatcher::record_outcome(Worker& worker, const std::string& server, const
   const bool is_settled = outbox.record_attempt(attempt.ref, outcome, wall);
   if (outcome.is_server_unavailable) {
     if (worker.queue.mark_unavailable(server, now, outcome.retry_after.value_or(Duration(0)), env_.random.word())) {
-      env_.log.warning("alert {}: {} does not take messages: {}", worker.alert.name(), server, without_response(outcome.reason));
+      env_.log.warning("alert {}: {} is unavailable: {}", worker.alert.name(), server, without_response(outcome.reason));
     }
     if (!is_settled) worker.queue.wait_for(server, attempt);
     for (size_t i = 0; i < kExpiredMax; ++i) {
@@ -111,7 +111,7 @@ void Dispatcher::record_outcome(Worker& worker, const std::string& server, const
     ++attempt.failures;
     if (!is_settled) worker.queue.add_later(attempt, now + retry_backoff(attempt.failures, env_.random.word()));
     if (is_settled && outcome.kind != Kind::kSent) {
-      env_.log.warning("alert {}: a message to {} is given up: {}", worker.alert.name(), server,
+      env_.log.warning("alert {}: delivery to {} failed permanently: {}", worker.alert.name(), server,
                        without_response(outcome.reason));
     }
   }

@@ -152,10 +152,11 @@ Result<TransferRequest> mail_request(const Message& message, const SenderOptions
   if (!to) return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is not a valid e-mail address", message.to));
   const auto from = parse_mail_address(options.smtp_from);
   if (!from)
-    return fail(ErrorCode::kInvalidConfig, fmt::format("weir.smtp.from: \"{}\" is no e-mail address", options.smtp_from));
+    return fail(ErrorCode::kInvalidConfig,
+                fmt::format("invalid value \"{}\" for weir.smtp.from: expected an e-mail address", options.smtp_from));
   UrlParts url = parts_of(options.smtp_url);
   if (url.scheme != "smtp" && url.scheme != "smtps") {
-    return fail(ErrorCode::kInvalidConfig, "weir.smtp.url is neither smtp://host:port nor smtps://host:port");
+    return fail(ErrorCode::kInvalidConfig, "invalid value for weir.smtp.url: expected smtp://host:port or smtps://host:port");
   }
   TransferRequest request{.kind = TransferRequest::Kind::kMail, .url = std::move(url.url)};
   request.body = mail_text(message, *from, now);

@@ -21,7 +21,7 @@ std::vector<std::string> lines_of(std::string_view text) {
   std::vector<std::string> lines;
   while (!text.empty()) {
     const size_t end = text.find("\r\n");
-    EXPECT_NE(end, std::string_view::npos) << "a line without its end";
+    EXPECT_NE(end, std::string_view::npos) << "a line without CRLF";
     if (end == std::string_view::npos) break;
     lines.emplace_back(text.substr(0, end));
     text.remove_prefix(end + 2);

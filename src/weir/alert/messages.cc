@@ -163,7 +163,7 @@ std::unexpected<Error> invalid_argument(std::string message) {
 Result<void> check_email(const Notification& notification, const columnar::Schema& schema) {
   const std::vector<std::string_view> recipients = split_recipients(argument_of(notification, "to").value_or(""));
   if (recipients.size() > kRecipientsMax)
-    return invalid_argument(fmt::format("an e-mail has more than {} recipients", kRecipientsMax));
+    return invalid_argument(fmt::format("an e-mail can have at most {} recipients", kRecipientsMax));
   for (const std::string_view recipient : recipients) {
     const auto is_address = [&](const Row& row) {
       return parse_mail_address(fill(recipient, row, EscapeMode::kLine)).has_value();
@@ -178,7 +178,8 @@ Result<void> check_email(const Notification& notification, const columnar::Schem
     }
     if (!is_possible) {
       return invalid_argument(
-          fmt::format("\"{}\" is not a valid e-mail address; write to => 'ops@shop.example, Ann <ann@shop.example>'", recipient));
+          fmt::format("\"{}\" is not a valid e-mail address; use a list such as to => 'ops@shop.example, Ann <ann@shop.example>'",
+                      recipient));
     }
   }
   return {};
@@ -189,8 +190,8 @@ Result<void> check_json_body(std::string_view body) {
   const Result<codec::JsonValue> whole = codec::parse_json(body);
   const auto is_json = [](const auto& line) { return line.empty() || codec::parse_json(std::string_view(line)).has_value(); };
   if (whole || std::ranges::all_of(std::views::split(body, '\n'), is_json)) return {};
-  return invalid_argument(fmt::format("the body of the webhook is not valid JSON: {}; for another format set header_content_type",
-                                      whole.error().message()));
+  return invalid_argument(
+      fmt::format("webhook body is not valid JSON: {}; for another format, set header_content_type", whole.error().message()));
 }
 
 Result<void> check_webhook(const Notification& notification, const columnar::Schema& schema) {

@@ -125,7 +125,7 @@ Result<OutboundRules> OutboundRules::parse(std::string_view text) {
     const std::string_view word = trim(text.substr(0, comma), " \t");
     text.remove_prefix(std::min(comma + 1, text.size()));
     if (word.empty()) continue;
-    if (count >= kRulesMax) return fail(ErrorCode::kInvalidArgument, fmt::format("more than {} rules", kRulesMax));
+    if (count >= kRulesMax) return fail(ErrorCode::kInvalidArgument, fmt::format("at most {} rules are allowed", kRulesMax));
 
     const size_t slash = std::min(word.find('/'), word.size());
     const std::string name = ascii_lower(word);
@@ -141,13 +141,15 @@ Result<OutboundRules> OutboundRules::parse(std::string_view text) {
       const int before = address->starts_with(kMapped) ? 96 : 0;
       const auto bits = slash == word.size() ? 128 - before : parse_number(word.substr(slash + 1), 128 - before);
       if (!bits)
-        return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\": 0 to {} bits follow the slash", word, 128 - before));
+        return fail(ErrorCode::kInvalidArgument,
+                    fmt::format("invalid rule \"{}\": expected a prefix length from 0 to {}", word, 128 - before));
       rules.networks_.push_back({*address, before + *bits});
     } else if (auto endpoint = parse_endpoint(word)) {
       rules.endpoints_.push_back(*std::move(endpoint));
     } else {
-      return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("\"{}\" is none of public, private, loopback, link-local, 10.1.0.0/16, host:port", word));
+      return fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format("invalid rule \"{}\": expected public, private, loopback, link-local, a CIDR range or host:port", word));
     }
   }
   return rules;
@@ -164,14 +166,14 @@ std::string OutboundRules::denial_reason(const sockaddr& to, std::string_view ho
   } else if (to.sa_family == AF_INET6) {
     address = IpBytes(reinterpret_cast<const char*>(&reinterpret_cast<const sockaddr_in6&>(to).sin6_addr), 16);
   } else {
-    return "neither an IPv4 nor an IPv6 address";
+    return "unsupported address family: expected IPv4 or IPv6";
   }
   address = unpacked(address);
   const std::string shown = text_of(address);
   if (names(shown, port)) return {};
   if (is_in(address, kMetadata)) {
     const std::string name = address.starts_with(kMapped) ? shown : "[" + shown + "]";
-    return fmt::format("{} is a metadata service: weir.outbound.allow must name it as {}:{}", shown, name, port);
+    return fmt::format("{} is a cloud metadata service; to allow it, list it in weir.outbound.allow as {}:{}", shown, name, port);
   }
   if (names(host, port)) return {};
   for (const Network& network : networks_) {
@@ -179,10 +181,11 @@ std::string OutboundRules::denial_reason(const sockaddr& to, std::string_view ho
   }
 
   const auto unless = [&](bool allowed, std::string_view kind) {
-    return allowed ? std::string() : fmt::format("{} is a {} address: weir.outbound.allow has no {}", shown, kind, kind);
+    return allowed ? std::string()
+                   : fmt::format("{} is a {} address; to allow it, add {} to weir.outbound.allow", shown, kind, kind);
   };
   if (is_own || is_in(address, kLoopback)) return unless(loopback_, "loopback");
-  if (is_in(address, kMulticastAndReserved)) return fmt::format("{} is the address of no single host", shown);
+  if (is_in(address, kMulticastAndReserved)) return fmt::format("{} is a multicast or reserved address", shown);
   if (is_in(address, kLinkLocal)) return unless(link_local_, "link-local");
   if (is_in(address, kPrivate)) return unless(private_, "private");
   return unless(public_, "public");

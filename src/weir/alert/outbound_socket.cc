@@ -44,7 +44,7 @@ int open_outbound_socket(const OutboundRules& rules, const sockaddr& to, int typ
   denial_reason = rules.denial_reason(to, host, port_of(to), is_own_address(to));
   if (!denial_reason.empty()) return -1;
   const int fd = ::socket(to.sa_family, type | SOCK_CLOEXEC, protocol);
-  if (fd < 0) denial_reason = std::string("no socket: ") + std::strerror(errno);
+  if (fd < 0) denial_reason = std::string("cannot create a socket: ") + std::strerror(errno);
   return fd;
 }
 

@@ -79,7 +79,7 @@ TEST(OutboundRules, metadata_services_must_be_named) {
   const AddressCheck wide("public,private,loopback,link-local,0.0.0.0/0,::/0,hooks.example:443");
   for (const char* address :
        {"169.254.169.254", "169.254.170.2", "168.63.129.16", "100.100.100.200", "fd00:ec2::254", "fd20:ce::254"}) {
-    EXPECT_THAT(wide(address), HasSubstr("is a metadata service: weir.outbound.allow must name it")) << address;
+    EXPECT_THAT(wide(address), HasSubstr("is a cloud metadata service; to allow it, list it in weir.outbound.allow")) << address;
   }
   const AddressCheck named("169.254.169.254:80,[FD00:EC2::0:254]:80");
   EXPECT_EQ(named("169.254.169.254", "metadata.example", 80), "");

@@ -9,7 +9,7 @@
 namespace weir::alert {
 namespace {
 
-constexpr std::string_view kGivenUp = "given up after a day: ";
+constexpr std::string_view kGivenUp = "delivery failed for 24 hours: ";
 
 }  // namespace
 

@@ -39,7 +39,7 @@ TEST(Rule, a_persistent_row_fires_once) {
   EXPECT_EQ(key.at(25, KeyEvent::kRow), KeyAction::kNothing);
   key.run_until(10'000);
   EXPECT_EQ(key.fired, std::vector<TimestampUs>{30});
-  EXPECT_EQ(key.state, KeyState{}) << "a key that has nothing to wait for is forgotten";
+  EXPECT_EQ(key.state, KeyState{}) << "a key without a timer has no state";
 }
 
 // Property: a row that goes at the last moment fires nothing. Fails when the timer is looked at first.

@@ -21,7 +21,7 @@ constexpr Duration kPollIntervalMin = 1ms;
 constexpr Duration kPollIntervalMax = 32ms;
 
 SendOutcome stopped() {
-  return {.kind = SendOutcome::Kind::kRetry, .reason = "the process stops", .is_server_unavailable = true};
+  return {.kind = SendOutcome::Kind::kRetry, .reason = "the process is shutting down", .is_server_unavailable = true};
 }
 
 SendOutcome outcome_of(const Error& error) {
@@ -53,7 +53,7 @@ struct Sender::State {
 Task<Result<std::string>> Sender::State::password() {
   if (options.smtp_password_file.empty()) co_return std::string();
   const Result<Bytes> bytes = co_await read_file(env.disk, options.smtp_password_file, kPasswordBytesMax);
-  if (!bytes) co_return fail(ErrorCode::kInvalidConfig, "weir.smtp.password.file: " + bytes.error().message());
+  if (!bytes) co_return fail(ErrorCode::kInvalidConfig, "cannot read weir.smtp.password.file: " + bytes.error().message());
   std::string password(as_text(*bytes));
   while (password.ends_with('\n') || password.ends_with('\r')) password.pop_back();
   co_return password;

@@ -169,7 +169,7 @@ bool Transfer::State::may_use_utf8(std::string_view line) {
   lacks_utf8 = ++greetings == greetings_expected && !offers_utf8;
   offers_utf8 = false;
   if (lacks_utf8)
-    result.reply = "the mail server does not support SMTPUTF8, which an address with non-ASCII characters before the @ needs";
+    result.reply = "the mail server does not support SMTPUTF8, which is required for non-ASCII characters before the @";
   is_decided = lacks_utf8;
   return !lacks_utf8;
 }

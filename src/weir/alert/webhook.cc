@@ -47,7 +47,7 @@ Result<TransferRequest> webhook_request(const Message& message, const SenderOpti
   const UrlParts url = parts_of(message.to);
   if (!is_http(url)) {
     return fail(ErrorCode::kInvalidArgument,
-                "the URL of the webhook is not valid: it must begin with http:// or https://, name a host and have no spaces");
+                "invalid webhook URL: it must start with http:// or https://, include a host and contain no spaces");
   }
   TransferRequest request{.kind = TransferRequest::Kind::kPost, .url = url.url, .body = message.body};
   request.user = url.user;
@@ -79,9 +79,10 @@ Result<TransferRequest> redirected(const Message& message, const TransferRequest
   next.is_get = sent.is_get || result.status == kSeeOther;
   if (may_forward_credentials(from, to)) return next;
   if (!next.is_get && !message.has_default_body) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("the receiver redirects to another origin, {}, which does not get the "
-                                                         "body: it may hold a key; put the new URL into the alert",
-                                                         to.origin()));
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("the receiver redirects to another origin, {}, and the body is not forwarded because it may contain "
+                            "a secret; use the new URL in the alert",
+                            to.origin()));
   }
   next.user = to.user;
   next.password = to.password;
