@@ -1,5 +1,4 @@
-// What an alert costs for each event of a shop: while the log is read from its beginning, and live, when rows wait for event
-// time.
+// The cost of an alert per event: while it catches up on the log, and live, when rows wait for the watermark.
 #include <benchmark/benchmark.h>
 
 #include "weir/alert/alert_fixture_test.h"
@@ -10,7 +9,7 @@ namespace {
 
 constexpr TimestampUs kBegin = 1'774'700'000 * kSecondUs;
 
-// Events that come `rate` a second, `count` of them in an epoch; the watermark is `behind_us` behind.
+// `rate` events per second, `count` events per epoch. The watermark lags by `behind_us`.
 void run_alert(benchmark::State& state, int64_t rate, int64_t count, int64_t behind_us) {
   Prng random(1);
   AlertDataflow part(hesitant_shopper(), {shop_source()});

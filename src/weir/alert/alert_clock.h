@@ -1,10 +1,12 @@
-// The event time of an alert: the watermark of its sources, which also covers the time that the process was down.
+// The event time of an alert: the watermark of its sources, extended to cover the time that the process was down.
 //
-// Owner    AlertPart. Pure.
-// Rules    - without records the watermark advances by itself, but that progress is not stored. What is stored instead is the
-//            offset of event time from the wall clock, which an idle source does not change
-//          - after a restart, once the sources have been idle for kIdleMinUs, event time resumes at that offset. Records that
-//            producers held back during the outage get that long to arrive; the first record ends the extrapolation
+// Owner: AlertDataflow. Pure.
+//
+// Invariants:
+// - Without records the watermark advances automatically, but that progress is not stored. The offset of event time from the wall
+//   clock is stored instead, because an idle source does not change it.
+// - After a restart, event time resumes at that offset once the sources have been idle for kIdleMinUs. Records that producers
+//   buffered during the outage have that long to arrive; the first record ends the extrapolation.
 #pragma once
 
 #include <optional>
@@ -20,17 +22,17 @@ class AlertClock {
  public:
   static constexpr int64_t kIdleMinUs = 5'000'000;
 
-  // `notes` outlives it.
+  // `notes` must outlive this object.
   explicit AlertClock(streams::Table& notes) : notes_(notes) {}
 
   void restored();
   void records_read() { has_records_ = true; }
-  // Once an epoch. Returns event time, or streams::kNoTime; it may be earlier than in the epoch before.
+  // Called once per epoch. Returns event time, or streams::kNoTime. The result may be earlier than in the previous epoch.
   TimestampUs advance(TimestampUs watermark, TimestampUs now);
-  // The watermark has advanced by itself for kIdleMinUs: all records have been read.
+  // Whether the watermark has advanced without records for kIdleMinUs, which means that all records have been read.
   bool is_idle() const { return idle_us_ >= kIdleMinUs; }
 
-  // Event time minus wall clock time; none before the first watermark.
+  // Event time minus wall clock time; nullopt before the first watermark.
   std::optional<int64_t> offset_us() const { return offset_us_; }
   // Continues as after a restart, at this offset if it is ahead.
   void resume_at(int64_t offset_us);

@@ -16,7 +16,7 @@ namespace {
 using streams::Frontier;
 using streams::Step;
 
-constexpr size_t kTransitionsMax = 512;  // of one step
+constexpr size_t kTransitionsMax = 512;  // per step
 constexpr TimestampUs kNever = INT64_MAX;
 constexpr std::string_view kTickNote = "tick";
 
@@ -52,7 +52,7 @@ std::vector<columnar::SchemaPtr> schemas_of(const std::vector<streams::SourceDef
   return schemas;
 }
 
-// Alerts for which this is equal have the same event time.
+// Alerts with equal results have the same event time.
 std::set<std::string> time_columns_of(const std::vector<streams::SourceDefinition>& inputs) {
   std::set<std::string> columns;
   for (const streams::SourceDefinition& input : inputs) {
@@ -61,7 +61,7 @@ std::set<std::string> time_columns_of(const std::vector<streams::SourceDefinitio
   return columns;
 }
 
-// Where a retry, a crash or a replay comes to the same firing, it must come to the same id: this stays as it is in every release.
+// A firing must get the same ID after a retry, a crash or a replay, so this hash must never change.
 uint64_t id_of(std::string_view alert, int64_t generation, std::string_view key, TimestampUs appeared) {
   uint64_t id = 0xcbf29ce484222325;
   const auto add = [&](std::string_view bytes) {
@@ -100,7 +100,7 @@ void AlertDataflow::inherit(const AlertDataflow& predecessor) {
   WEIR_ASSERT(tick_ == streams::kNoTime && !predecessor.is_settling_, definition_.name);
   const columnar::SchemaPtr& old_schema = predecessor.definition_.plan->schema;
   predecessor.firings_.for_each([&](const FiringRecord& old) {
-    if (old.firing.state == Firing::State::kWaiting) return;  // the replay finds it again, if it still matches
+    if (old.firing.state == Firing::State::kWaiting) return;  // the replay finds it again if it still matches
     FiringRecord record = old;
     if (record.schema == nullptr && *old_schema != *definition_.plan->schema) record.schema = old_schema;
     if (record.firing.topics.empty() && !record.firing.evidence.empty()) record.firing.topics = predecessor.evidence_.topics();
@@ -128,7 +128,7 @@ std::optional<int64_t> AlertDataflow::clock_offset_for(const AlertDataflow& succ
 
 std::optional<Firing> AlertDataflow::firing(uint64_t id) const {
   std::optional<Firing> found = firings_.find(id);
-  // Records of format 1 do not name their one topic.
+  // Records of format 1 do not store the name of their single topic.
   if (found && found->topics.empty() && !found->evidence.empty()) found->topics = evidence_.topics();
   return found;
 }
@@ -180,7 +180,7 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
 
 Step AlertDataflow::settle(const Frontier& at) {
   if (!is_settling_) begin_epoch(at);
-  // One step of one tick a call, so that others get their turn.
+  // Each call performs one step of one tick, so that other dataflows are not starved.
   switch (stage_) {
     case Stage::kBegin:
       if (begin_tick()) return Step::kFull;
@@ -209,24 +209,24 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
     rows_.begin(done, until_);
     if (until_ > done) view_tick_ = done == streams::kNoTime ? rows_.next().value_or(until_) : until_;
     is_view_tick_live_ = done != streams::kNoTime;
-    // In a replay only the rows that are still there at its end fire.
+    // In a replay, only the rows that still exist at its end fire.
     timers_from_ = tracker_.keeps_rows() ? inheritance_.replay_end() : streams::kNoTime;
   } else {
     until_ = std::max(at.now, done + 1);
     view_tick_ = until_;
-    // A row that has gone by now does not fire, even if its delay ended while the process was down.
+    // A row that has been removed by now does not fire, even if its delay expired while the process was down.
     timers_from_ = until_;
   }
-  // The first tick also gives the rows that a plan has without any input, such as a count of 0.
+  // The first tick also produces the rows that a plan has without any input, such as a count of 0.
   if (view_rows_.is_empty() && (has_event_time_ || tick_ != streams::kNoTime)) view_tick_.reset();
 }
 
 void AlertDataflow::advance_event_time(const Frontier& at) {
-  if (inheritance_.replay_end() == kNever) inheritance_.end_replay(at.now);  // the predecessor still waited for a snapshot
+  if (inheritance_.replay_end() == kNever) inheritance_.end_replay(at.now);  // the predecessor was still waiting for a snapshot
   const TimestampUs time = clock_.advance(at.watermark, at.now);
   if (time != streams::kNoTime) until_ = std::max(until_, tick_before(time));
   if (until_ >= inheritance_.replay_end() || !clock_.is_idle()) return;
-  // All records are read. The predecessor's time is later because it has advanced without records since.
+  // All records have been read. The predecessor's time is later only because it advanced while the sources were idle.
   if (const std::optional<int64_t> offset_us = inheritance_.clock_offset_us()) {
     clock_.resume_at(*offset_us);
     until_ = std::max(until_, tick_before(at.now + *offset_us));
@@ -234,7 +234,7 @@ void AlertDataflow::advance_event_time(const Frontier& at) {
   inheritance_.end_replay(until_);
 }
 
-// False when nothing happens until time moves on.
+// Returns false if there is nothing to do until event time advances.
 bool AlertDataflow::begin_tick() {
   const TimestampUs with_rows = std::min(rows_.next().value_or(kNever), view_tick_.value_or(kNever));
   const TimestampUs with_timers = std::max({tracker_.next_timer().value_or(kNever), timers_from_, tick_});
@@ -302,7 +302,7 @@ void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Fr
   Firing& firing = record->firing;
   firing.due = transition.due;
   const std::string_view missed = transition.action == KeyAction::kFire ? missed_reason(*record, at.now) : std::string_view();
-  // The history of a replay is the inherited one.
+  // A replay adds no history; the inherited history covers that period.
   const bool is_historical = transition.action == KeyAction::kCancel || (!missed.empty() && !tracker_.keeps_rows());
   if (is_historical && tick_ <= inheritance_.replay_end()) return firings_.erase_waiting(key);
 
@@ -324,13 +324,13 @@ void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Fr
   if (record->is_open()) outbox_.add(key, at.epoch);
 }
 
-// Of a firing that has waited and is due; empty: it is sent.
+// The reason not to send a firing that is due, or an empty string if it should be sent.
 std::string_view AlertDataflow::missed_reason(const FiringRecord& record, TimestampUs now) const {
   const Firing& firing = record.firing;
   if (definition_.notifications.empty() || record.is_live) return {};
   if (inheritance_.generation() == 0 && firing.due < definition_.sends_from_us)
     return "was due before this alert replaced its previous definition";
-  // On an idle source event time may lag the wall clock. A row that was noticed in time is not late for that.
+  // On an idle source, event time may lag the wall clock. That lag does not make a row late if it was detected in time.
   const TimestampUs noticed = clock_.is_idle() ? std::max(firing.settled, until_) : now;
   if (std::min(noticed, now) - kLateMaxUs > firing.due) return "detected more than an hour after it was due";
   return {};

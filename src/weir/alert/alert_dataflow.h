@@ -1,14 +1,18 @@
-// An alert that runs: its plan over its sources, and who has been told what.
+// A running alert: evaluates its plan over its inputs, turns result rows into firings, and records their notifications.
 //
-// Owner    the job. Shard    the job's. A Courier carries its messages.
-// Holds    - rows count in the order of event time, second by second (tick.h): the same records give the same firings, with the
-// same
-//            ids, however they are cut into epochs and however often they are read again
-//          - a firing is due when event time has passed its delay in all partitions, not when a clock rings: a purchase that is
-//            still on its way counts
-//          - what was due more than kLateMax before the epoch that noticed it is listed as missed, not sent: replays tell nobody
-//          - if all its inputs are views, its time is the wall clock and each epoch is a tick; beside a source, the changes of a
-//            view join the next tick of event time
+// Owner: the job. A Dispatcher delivers its messages.
+//
+// Shard: the job's.
+//
+// Invariants:
+// - Rows are processed in event time order, one second at a time (tick.h). The same records give the same firings with the same
+//   IDs, however they are divided into epochs and however often they are replayed.
+// - A firing is due when event time has passed its delay in all partitions, not by the wall clock, so a canceling record that is
+//   still in transit is taken into account.
+// - A firing that was due more than kLateMaxUs before the epoch that detected it is listed as missed and not sent, so replays
+//   send nothing.
+// - If all inputs are views, time is the wall clock and each epoch is one tick. If there is also a source, the changes of a view
+//   join the next tick of event time.
 #pragma once
 
 #include <optional>
@@ -34,15 +38,16 @@ class AlertDataflow final : public streams::Dataflow {
  public:
   static constexpr int64_t kLateMaxUs = int64_t{3600} * 1'000'000;
 
-  // `sources`: at least those that the plan reads. Its other inputs are views, whose snapshot comes in the first epoch.
+  // `sources` includes at least those that the plan reads. Its other inputs are views, whose snapshots arrive in the first epoch.
   AlertDataflow(Definition definition, const std::vector<streams::SourceDefinition>& sources);
 
-  // Takes over the history, the pending messages and the cooldowns of the alert that this one replaces, and learns which rows
-  // that one has notified (inheritance.h). Call it before the first epoch, while the predecessor's job is stopped. All of it goes
-  // into tables(). The pending messages are in outbox() at once: no courier may have it before the predecessor is gone for good.
+  // Takes over the history, pending messages and cooldowns of the alert that this one replaces, and records which rows that alert
+  // has notified (inheritance.h). All of this is stored in tables(). Call it before the first epoch, while the predecessor's job
+  // is stopped. The pending messages are in outbox() immediately, so do not add this alert to a Dispatcher until the predecessor
+  // has been removed permanently.
   void inherit(const AlertDataflow& predecessor);
 
-  // Newest first, without evidence and the bodies of messages: those are of one.
+  // Newest first, without evidence and message bodies; firing() returns those.
   std::vector<Firing> firings(size_t limit) const { return firings_.newest(limit); }
   std::optional<Firing> firing(uint64_t id) const;
   size_t unsent() const { return firings_.unsettled_count(); }
@@ -67,7 +72,7 @@ class AlertDataflow final : public streams::Dataflow {
   streams::RowLosses losses() const override { return graph_.losses(); }
 
  private:
-  // What is done of a tick.
+  // The stages of processing one tick.
   enum class Stage : uint8_t { kBegin, kRows, kGraph, kKeys, kEnds };
 
   bool is_view(size_t input) const { return inputs_[input].topic.empty(); }
@@ -85,13 +90,13 @@ class AlertDataflow final : public streams::Dataflow {
 
   const Definition definition_;
   streams::Graph graph_;
-  const std::vector<streams::SourceDefinition> inputs_;  // a view has a name and a schema only
-  const bool has_event_time_;                            // one of them is a source
+  const std::vector<streams::SourceDefinition> inputs_;  // a view has only a name and a schema
+  const bool has_event_time_;                            // at least one input is a source
   const RowFilter filter_;
   TickRows rows_;
   ViewRows view_rows_;
   KeyTracker tracker_;
-  streams::Table notes_;  // small things under their names
+  streams::Table notes_;  // scalar state, by name (notes.h)
   AlertClock clock_;
   Inheritance inheritance_;
   EvidenceStore evidence_;
@@ -100,13 +105,13 @@ class AlertDataflow final : public streams::Dataflow {
   const std::vector<streams::Batch> no_changes_;
 
   Stage stage_ = Stage::kBegin;
-  std::optional<TickRows::Chunk> chunk_;        // that the plan has not finished
-  TimestampUs tick_ = streams::kNoTime;         // the last one that was begun
-  TimestampUs until_ = streams::kNoTime;        // where event time is
-  std::optional<TimestampUs> view_tick_;        // of this epoch: the one that the changes of views join
-  bool is_view_tick_live_ = false;              // they are not the snapshot
-  TimestampUs live_tick_ = streams::kNoTime;    // the last one that such changes joined
-  TimestampUs timers_from_ = streams::kNoTime;  // of this epoch: no timer ends in an earlier tick
+  std::optional<TickRows::Chunk> chunk_;        // the input that the plan has not finished
+  TimestampUs tick_ = streams::kNoTime;         // the last tick that was started
+  TimestampUs until_ = streams::kNoTime;        // the current event time
+  std::optional<TimestampUs> view_tick_;        // the tick that this epoch's view changes join
+  bool is_view_tick_live_ = false;              // the view changes are not the initial snapshot
+  TimestampUs live_tick_ = streams::kNoTime;    // the last tick that live view changes joined
+  TimestampUs timers_from_ = streams::kNoTime;  // in this epoch, no timer expires in an earlier tick
   TimestampUs settled_at_ = 0;                  // wall clock
   bool is_settling_ = false;
 };

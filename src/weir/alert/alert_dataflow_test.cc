@@ -26,8 +26,8 @@ State state_of(const AlertDataflow& part) {
   return firings.empty() ? State::kCancelled : firings.front().state;
 }
 
-// Property: a row that is there for DELAY of event time gives one message, which leaves when its epoch is on disk. Fails when a
-// clock decides, or when a crash could take back what somebody was told.
+// Property: a row that exists for DELAY of event time produces one message, which is released once its epoch is durable. Fails if
+// the wall clock decides, or if a crash could undo a firing that was already sent.
 TEST(AlertDataflow, sends_after_the_delay_once_durable) {
   AlertDataflow part(hesitant_shopper(), {shop_source()});
   part.change(0, shop_batch(kThreeLooks));
@@ -67,8 +67,8 @@ TEST(AlertDataflow, sends_after_the_delay_once_durable) {
   EXPECT_THAT(offsets, ElementsAre(10, 3, 11));
 }
 
-// Property: what goes in time is told to nobody, also when its record comes late from a partition that lags behind. Fails when
-// the timer rings before event time has passed everywhere.
+// Property: a row that is removed in time sends nothing, even if the record arrives late from a lagging partition. Fails if the
+// timer expires before event time has passed in all partitions.
 TEST(AlertDataflow, a_purchase_in_time_cancels) {
   AlertDataflow part(hesitant_shopper(), {shop_source()});
   part.change(0, shop_batch(kThreeLooks));
@@ -79,7 +79,7 @@ TEST(AlertDataflow, a_purchase_in_time_cancels) {
   EXPECT_FALSE(part.has_outbox());
 }
 
-// Property: what is long over is listed, not sent, and so is what the alert before this one has told.
+// Property: a firing that is long overdue, or that the previous definition covered, is listed but not sent.
 TEST(AlertDataflow, replays_send_nothing) {
   AlertDataflow late(hesitant_shopper(), {shop_source()});
   late.change(0, shop_batch(kThreeLooks));
@@ -96,7 +96,7 @@ TEST(AlertDataflow, replays_send_nothing) {
   EXPECT_FALSE(next.has_outbox());
 }
 
-// Property: an alert without GROUP BY tells each record, once a cooldown and key.
+// Property: an alert without GROUP BY fires for each record, at most once per key and cooldown.
 TEST(AlertDataflow, append_only_rows) {
   Definition definition = hesitant_shopper();
   definition.plan = source_plan();
@@ -112,8 +112,7 @@ TEST(AlertDataflow, append_only_rows) {
   EXPECT_THAT(notified, ElementsAre(std::pair("1", 63 * kSecondUs), std::pair("2", 2 * kSecondUs), std::pair("1", kSecondUs)));
 }
 
-// Property: rows that WHERE leaves out neither wait nor count as evidence. Fails when an alert over a few events keeps all of
-// them.
+// Property: rows that WHERE excludes are neither deferred nor used as evidence. Fails if a selective alert stores all events.
 TEST(AlertDataflow, ignores_filtered_rows) {
   const columnar::Type text{columnar::TypeKind::kText};
   const auto kind = columnar::make_column(1, text, "kind");
@@ -137,7 +136,7 @@ TEST(AlertDataflow, ignores_filtered_rows) {
   EXPECT_EQ(evidence.front().offset, Offset(6));
 }
 
-// Property: one message that is refused makes a firing that failed, with the reason, and the others still go.
+// Property: one rejected message fails the firing with its reason, and the other messages are still sent.
 TEST(AlertDataflow, a_rejected_message_is_listed_with_its_reason) {
   Definition definition = hesitant_shopper();
   definition.notifications.push_back({Notification::Kind::kWebhook, {{"url", "http://shop.example/"}, {"header_x_key", "old"}}});
@@ -160,7 +159,7 @@ TEST(AlertDataflow, a_rejected_message_is_listed_with_its_reason) {
   EXPECT_THAT(firing.messages.at(1).headers, IsEmpty()) << "they may hold a password";
 }
 
-// Property: what cannot be sent for a day is given up, with the last reason.
+// Property: a message that cannot be sent for a day fails with the last error.
 TEST(AlertDataflow, gives_up_after_a_day) {
   AlertDataflow part(hesitant_shopper(), {shop_source()});
   part.change(0, shop_batch(kThreeLooks));
@@ -175,8 +174,8 @@ TEST(AlertDataflow, gives_up_after_a_day) {
   EXPECT_THAT(part.firings(1).at(0).last_error, HasSubstr("connection refused"));
 }
 
-// Property: a delay continues through a restart, and the outage counts. Fails when the time that passed without records is lost,
-// or the firing is missed because event time lags the wall clock.
+// Property: a delay continues across a restart, and the outage counts toward it. Fails if the time that passed without records is
+// lost, or if the firing is missed because event time lags the wall clock.
 TEST(AlertDataflow, a_restart_does_not_reset_a_delay) {
   Definition definition = hesitant_shopper();
   definition.delay_us = 86'400 * kSecondUs;
@@ -194,8 +193,8 @@ TEST(AlertDataflow, a_restart_does_not_reset_a_delay) {
   EXPECT_EQ(state_of(*stalled), State::kWaiting) << "the source may hold a purchase";
 }
 
-// Property: the evidence of any plan is the records that lead to the row: through a computed key, a window and both sides of a
-// join. Fails when there is none, or it has records of another key or window.
+// Property: for any plan, the evidence is the records that produced the row: through a computed key, a window and both sides of a
+// join. Fails if it is empty or has records of another key or window.
 TEST(AlertDataflow, evidence_of_any_plan) {
   using Kind = streams::PlanNode::Kind;
   const columnar::Type bigint{columnar::TypeKind::kBigint};
@@ -240,8 +239,8 @@ TEST(AlertDataflow, evidence_of_any_plan) {
   EXPECT_THAT(evidence(join, user), ElementsAre("users7", "shop.events1"));
 }
 
-// Property: a firing that was stored without the extension of its record is read. Fails when pending messages of an earlier
-// release are lost.
+// Property: a firing record that was stored without its extension can be read. Fails if pending messages of an earlier release
+// are lost.
 TEST(AlertDataflow, reads_records_without_extension) {
   constexpr char kRest[] = "\0\0\0\4\003503\0\0\2\3\1a\3a@x\1s\1b\0\1c\4http\0\2{}";  // 4 attempts, "503", two messages
   const std::string stored = '\2' + std::string(16, '\0') + std::string(kRest, sizeof kRest - 1);

@@ -1,4 +1,4 @@
-// An alert over a shop's events for tests: who looked three times and has bought nothing, or gave it back.
+// A test alert over a shop's events: it fires for users who looked three times and bought nothing, or returned what they bought.
 #pragma once
 
 #include <algorithm>
@@ -93,7 +93,7 @@ inline Definition hesitant_shopper() {
           .notifications = {{Notification::Kind::kEmail, {{"to", "{{user_id}}@shop.example"}, {"subject", "{{looks}} looks"}}}}};
 }
 
-// A view of the same user_id and looks as the hesitant plan has.
+// A view with the same columns as the hesitant plan: user_id and looks.
 inline streams::PlanPtr view_plan() {
   return node({.kind = streams::PlanNode::Kind::kView, .schema = hesitant_plan()->schema, .name = "lookers"});
 }
@@ -144,7 +144,7 @@ inline std::vector<std::string> deliver_all(AlertDataflow& part) {
 inline constexpr TimestampUs kShopOpens = 1'774'700'000 * kSecondUs;
 inline TimestampUs second(double seconds) { return kShopOpens + static_cast<TimestampUs>(seconds * kSecondUs); }
 
-// Settles to the end, as a job does.
+// Settles the epoch completely, as a job does.
 inline void settle(AlertDataflow& part, TimestampUs watermark, TimestampUs now, uint64_t epoch = 1) {
   const streams::Frontier at{.epoch = epoch, .watermark = watermark, .now = now};
   while (part.settle(at) == streams::Step::kFull) {

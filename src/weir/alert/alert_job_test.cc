@@ -51,8 +51,8 @@ struct ShopWorld {
   std::unique_ptr<Dispatcher> dispatcher;
 };
 
-// Property: a shopper that looks and simply leaves is told, soon after the delay, though no record comes any more. Fails when
-// event time stands still without records, or an idle partition holds it up.
+// Property: a shopper who looks and leaves is notified soon after the delay, although no more records arrive. Fails if event time
+// stalls without records, or if an idle partition holds it back.
 TEST(AlertJob, fires_on_an_idle_source) {
   ShopWorld shop(1, 3);
   shop.start();
@@ -67,8 +67,8 @@ TEST(AlertJob, fires_on_an_idle_source) {
   EXPECT_EQ(shop.alert->firing(firing.id)->evidence.size(), 3u);
 }
 
-// Property: through crashes each shopper that hesitates is told, and the list says so once; the others are left alone. Fails when
-// a message is lost with the epoch that made it, or an acknowledgement that was stored is forgotten.
+// Property: across crashes, each hesitant shopper is notified and listed once, and no other shopper is. Fails if a message is
+// lost with its epoch, or if a stored acknowledgment is lost.
 TEST(AlertJob, notifies_each_key_once_across_crashes) {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
     SCOPED_TRACE(seed);

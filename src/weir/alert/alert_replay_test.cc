@@ -1,5 +1,5 @@
-// One log of events, read in every way there is: cut into epochs at random, with crashes that take back what was not on disk, and
-// a mail server that fails when it likes.
+// Replays one log of events with random epoch boundaries, crashes that discard unsynced epochs, and a mail server that fails at
+// random.
 #include <map>
 #include <set>
 #include <utility>
@@ -44,7 +44,7 @@ struct Notified {
   auto operator<=>(const Notified&) const = default;
 };
 
-// The simple way: second by second.
+// The reference implementation: evaluates every second.
 std::set<Notified> expected(const Log& log, const Definition& definition, TimestampUs until) {
   std::map<int64_t, std::map<TimestampUs, std::vector<std::string>>> users;
   for (const auto& events : log) {
@@ -83,7 +83,7 @@ struct Places {
   std::vector<TimestampUs> newest = std::vector<TimestampUs>(kPartitions, streams::kNoTime);
   TimestampUs watermark = streams::kNoTime;
 };
-// What the log of epochs holds.
+// One entry of the epoch log.
 struct Epoch {
   struct Change {
     size_t table;
@@ -112,7 +112,7 @@ struct World {
     part->restored();
   }
 
-  // False: it was the last one.
+  // Returns false after the last epoch.
   bool run_epoch(size_t rows_max) {
     bool is_end = true;
     TimestampUs clock = INT64_MAX;
@@ -128,7 +128,7 @@ struct World {
       is_end = false;
       clock = std::min(clock, until == 0 ? streams::kNoTime : places.newest[i] - kDisorderUs);
     }
-    // At the end of the log event time runs on by itself.
+    // At the end of the log, event time advances without records.
     if (is_end) clock = std::max(places.watermark, kLast) + kSecondUs;
     places.watermark = std::max(places.watermark, clock);
     now += random.between(0, kSecondUs / 4);
@@ -173,7 +173,7 @@ struct World {
         part->outbox().record_attempt(ref, {.kind = SendOutcome::Kind::kRejected, .reason = "no"}, now);
       } else {
         received[message.to].insert(message.id);
-        // Now and then the answer is lost.
+        // Sometimes the response is lost.
         if (luck == 5)
           again.push_back(ref);
         else
@@ -190,16 +190,16 @@ struct World {
   uint64_t epoch = 0;
   std::unique_ptr<AlertDataflow> part;
   Places places;
-  std::vector<Epoch> uncommitted;  // a crash takes them back
+  std::vector<Epoch> uncommitted;  // lost in a crash
   Places durable;
   std::vector<std::map<std::string, std::string>> stored;  // by table
   std::vector<Outbox::MessageRef> in_flight;
-  std::map<std::string, std::set<std::string>> received;  // by address: ids
+  std::map<std::string, std::set<std::string>> received;  // message IDs by address
 };
 
-// Property: however a log is cut into epochs, whatever crashes and whatever the mail server does, each due firing is listed once,
-// as sent, missed or failed; nobody gets one firing under two ids, and nothing old is sent. Fails when a row counts in the epoch
-// in which it was read, when an id depends on the moment, or when a message leaves before its epoch is safe.
+// Property: for any epoch boundaries, crashes and mail server failures, each due firing is listed once as sent, missed or failed;
+// no recipient gets one firing under two IDs; and nothing overdue is sent. Fails if a row is counted in the epoch that read it,
+// if an ID depends on timing, or if a message is sent before its epoch is durable.
 TEST(AlertReplay, same_firings_however_the_log_is_read) {
   size_t sent = 0, missed = 0, failed = 0;
   for (uint64_t seed = 0; seed < 8; ++seed) {

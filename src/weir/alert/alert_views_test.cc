@@ -1,4 +1,4 @@
-// Alerts that follow a view, alone and beside a source.
+// Tests of alerts that read a view, alone or together with a source.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -38,8 +38,8 @@ Definition over_view_and_source() {
   return definition;
 }
 
-// Property: over a view, DELAY and COOLDOWN run on the wall clock, through restarts, and the evidence is the row. Fails when the
-// alert waits for a watermark, or a changed row counts as a new one.
+// Property: over a view, DELAY and COOLDOWN use the wall clock and survive restarts, and the evidence is the row. Fails if the
+// alert waits for a watermark, or if an updated row counts as a new one.
 TEST(AlertOverView, delay_and_cooldown_need_no_source) {
   auto part = std::make_unique<AlertDataflow>(over_view(), std::vector<streams::SourceDefinition>());
   part->change(0, view_batch({{1, 3}, {2, 3}}));
@@ -66,7 +66,7 @@ TEST(AlertOverView, delay_and_cooldown_need_no_source) {
   EXPECT_THAT(deliver_all(*part), ElementsAre("1@shop.example"));
 }
 
-// Property: each state of the view counts, also several at one instant. Fails when two firings get one id.
+// Property: every state of the view is evaluated, even several at one instant. Fails if two firings get the same ID.
 TEST(AlertOverView, sees_successive_states) {
   Definition definition = over_view();
   definition.delay_us = definition.cooldown_us = 0;
@@ -78,8 +78,8 @@ TEST(AlertOverView, sees_successive_states) {
   EXPECT_THAT(deliver_all(part), SizeIs(2));
 }
 
-// Property: after an outage, what is still in the view is sent, however late, and what has gone is not. Fails when a delay that
-// ended during the outage fires before the view's changes are applied.
+// Property: after an outage, rows that are still in the view are sent, however late, and removed rows are not. Fails if a delay
+// that expired during the outage fires before the view's changes are applied.
 TEST(AlertOverView, after_an_outage) {
   AlertDataflow part(over_view(), {});
   part.change(0, view_batch({{1, 3}, {2, 3}}));
@@ -89,8 +89,9 @@ TEST(AlertOverView, after_an_outage) {
   EXPECT_THAT(deliver_all(part), ElementsAre("1@shop.example"));
 }
 
-// Property: beside a source the view's changes wait for event time, through a restart, and old records still send nothing. Fails
-// when the snapshot is lost before the first watermark, or a change of the view is missed because the source's time is old.
+// Property: together with a source, the view's changes wait for event time, also across a restart, and old records still send
+// nothing. Fails if the snapshot is lost before the first watermark, or if a view change is missed because the source's time is
+// old.
 TEST(AlertOverView, joins_a_source) {
   const Definition definition = over_view_and_source();
   auto part = std::make_unique<AlertDataflow>(definition, std::vector{shop_source()});

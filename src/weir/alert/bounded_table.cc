@@ -15,7 +15,7 @@ size_t BoundedTable::active() const {
   return *active_;
 }
 
-// How much memory a table takes is not known for nothing: it is asked now and then.
+// Measuring a table's memory is expensive, so it is checked only periodically.
 bool BoundedTable::is_full() {
   const Table& table = tables_[active()];
   if (table.size() >= bounds_.rows_max) return true;

@@ -1,7 +1,7 @@
-// A table that keeps what was put last and forgets the rest: between half and all of what it may hold.
+// A table that evicts its oldest rows to stay within bounds. It uses two tables: when the active one is full, the other is
+// cleared and becomes active. Once full, it therefore holds between half and all of its bounds.
 //
-// Owner    a part of AlertPart. Pure.
-// How      two tables: when the younger one is full the older one is emptied and takes its place.
+// Owner: a component of AlertDataflow. Pure.
 #pragma once
 
 #include <optional>
@@ -18,12 +18,12 @@ class BoundedTable {
     size_t rows_max;
     size_t bytes_max;
   };
-  // `notes` remembers under `name` which table is the younger one: after a restart it must be filled before the first question.
+  // `notes` records the active table under `name`. After a restart, it must be restored before the first call.
   BoundedTable(std::string name, streams::Table::Order order, Bounds bounds, streams::Table& notes);
 
   std::optional<std::string_view> find(std::string_view key) const;
   void put(std::string_view key, std::string_view row);
-  // Either of the two. A row that was put again may be in both.
+  // One of the two tables. A key that was written again may be in both.
   streams::Table& table(size_t which) { return tables_[which]; }
   const streams::Table& table(size_t which) const { return tables_[which]; }
 
@@ -33,10 +33,10 @@ class BoundedTable {
   bool is_full();
 
   std::string name_;
-  Bounds bounds_;  // of each table
+  Bounds bounds_;  // per table
   streams::Table tables_[2];
   streams::Table& notes_;
-  mutable std::optional<size_t> active_;  // as noted, once somebody has asked
+  mutable std::optional<size_t> active_;  // cached from `notes_` on first use
   size_t bytes_since_check_ = 0;
 };
 

@@ -9,8 +9,8 @@ namespace {
 
 using streams::Table;
 
-// Property: the newest half is always there, what is older goes, and a restart goes on in the right table. Fails when the younger
-// table is the one that is emptied.
+// Property: the newest half is always present, older rows are evicted, and a restart continues in the right table. Fails if the
+// active table is the one that is cleared.
 TEST(BoundedTable, keeps_the_newest) {
   constexpr size_t kMax = 100;
   const BoundedTable::Bounds bounds{.rows_max = kMax, .bytes_max = 1 << 20};
@@ -36,7 +36,7 @@ TEST(BoundedTable, keeps_the_newest) {
   }
 }
 
-// Property: long rows are forgotten sooner. Fails when a few thousand long messages take all memory.
+// Property: large rows are evicted sooner. Fails if a few thousand long messages exhaust memory.
 TEST(BoundedTable, counts_bytes) {
   Table notes("notes", Table::Order::kHashed);
   BoundedTable table("kept", Table::Order::kHashed, {.rows_max = 1'000'000, .bytes_max = 1 << 20}, notes);

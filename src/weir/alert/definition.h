@@ -1,4 +1,4 @@
-// What CREATE ALERT says, as values: engine makes it from the bound statement.
+// The definition of an alert, which the engine builds from a bound CREATE ALERT statement.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ struct Notification {
   enum class Kind : uint8_t { kEmail, kWebhook };
   struct Argument {
     std::string name;  // email: to, subject, body; webhook: url, body, and header_NAME for each header
-    std::string text;  // with {{column}}
+    std::string text;  // a template with {{column}} placeholders
   };
   Kind kind = Kind::kEmail;
   std::vector<Argument> arguments;
@@ -20,14 +20,14 @@ struct Notification {
 
 struct Definition {
   std::string name;
-  streams::PlanPtr plan;    // a row of it that lasts is what fires
-  std::vector<size_t> key;  // columns of the plan that tell firings apart
+  streams::PlanPtr plan;    // a result row that persists for the delay fires
+  std::vector<size_t> key;  // the columns of the plan that identify a firing
   int64_t delay_us = 0;
   int64_t cooldown_us = 0;
-  // Of an alert that replaced another without AlertPart::inherit(): firings due earlier are kMissed.
+  // For an alert that replaced another without AlertDataflow::inherit(): firings that were due earlier are kMissed.
   streams::TimestampUs sends_from_us = streams::kNoTime;
-  std::vector<Notification> notifications;  // none: it is listed only
-  std::string text;                         // the statement as typed
+  std::vector<Notification> notifications;  // if empty, firings are only listed
+  std::string text;                         // the statement as written
 };
 
 }  // namespace weir::alert

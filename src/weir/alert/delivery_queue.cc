@@ -62,7 +62,7 @@ bool DeliveryQueue::mark_unavailable(const std::string& name, MonoTime now, Dura
   Server& server = servers_[name];
   if (server.in_flight > 0) --server.in_flight;
   const bool is_new = server.failures == 0;
-  // Several were on their way when it went: they tell one failure.
+  // Attempts that were already in flight when the server failed count as one failure.
   if (!is_new && !std::exchange(server.is_probing, false)) return false;
   server.probe_at = now + std::max(backoff_min, retry_backoff(++server.failures, random));
   return is_new;

@@ -1,10 +1,12 @@
-// When each parcel of an alert is tried: at once, later after a failure, and one at a time while its server is away. Pure.
+// Schedules the delivery attempts of one alert: immediately at first, with backoff after a failure, and one at a time while a
+// server is unavailable. Pure.
 //
-// Owner    Courier, one for each alert.
-// Holds    - a server that is away is asked by one parcel at a time, ever more seldom, up to kPauseMax; the others wait for its
-// answer
-//          - a server that is there has at most kServerSendsMax parcels under way
-//          - parcels for other servers go on meanwhile
+// Owner: Dispatcher, one per alert.
+//
+// Invariants:
+// - An unavailable server is probed with one message at a time, with a backoff of up to kBackoffMax. Its other messages wait.
+// - An available server has at most kServerSendsMax messages in flight.
+// - Messages for other servers are not delayed.
 #pragma once
 
 #include <deque>
@@ -20,48 +22,48 @@ namespace weir::alert {
 inline constexpr Duration kBackoffMin = 1s;
 inline constexpr Duration kBackoffMax = 300s;
 inline constexpr size_t kServerSendsMax = 8;
-// How long to wait after so many failures in a row. Up to a fifth less by `random`, so that many do not come back at once.
+// The wait after `failures` consecutive failures. `random` subtracts up to 20% of jitter, so that retries are spread out.
 Duration retry_backoff(uint32_t failures, uint64_t random);
 
 class DeliveryQueue {
  public:
   struct Attempt {
     Outbox::MessageRef ref;
-    uint32_t failures = 0;  // of this parcel alone
+    uint32_t failures = 0;  // of this message only
   };
 
   void add(const Attempt& next) { ready_.push_back(next); }
   void add_later(const Attempt& next, MonoTime when) { later_.emplace(when, next); }
-  // One whose time has come.
+  // An attempt that is due, if any.
   std::optional<Attempt> next(MonoTime now);
-  // When there will be one if nothing else happens.
+  // The time at which the next attempt is due, unless the state changes.
   MonoTime next_at() const;
 
-  // Ask before sending, and call answered() or away() afterwards. False: `server` is away or busy, and this one waits for it
-  // here.
+  // Call this before sending, and mark_available() or mark_unavailable() afterwards. Returns false, and queues the attempt, if
+  // `server` is unavailable or at its limit.
   bool try_start(const std::string& server, const Attempt& next, MonoTime now);
   void wait_for(const std::string& server, const Attempt& next) { servers_[server].waiting.push_back(next); }
-  // The server has said something: it is there.
+  // Records that the server responded.
   void mark_available(const std::string& server);
-  // True when that is news.
+  // Returns true if the server was available until now.
   bool mark_unavailable(const std::string& server, MonoTime now, Duration backoff_min, uint64_t random);
-  // The one that has waited longest for `server` to come back; null: none.
+  // The attempt that has waited longest for `server`, or null.
   const Attempt* first_waiting(const std::string& server) const;
   void drop_first_waiting(const std::string& server) { servers_.at(server).waiting.pop_front(); }
 
  private:
   struct Server {
-    uint32_t failures = 0;  // in a row; 0: it is there
+    uint32_t failures = 0;  // consecutive; 0 if the server is available
     MonoTime probe_at;
     bool is_probing = false;
     size_t in_flight = 0;
     std::deque<Attempt> waiting;
-    // When another parcel may go; kFarFuture: not before one under way has ended.
+    // The time at which another attempt may start, or kFarFuture if one in flight must finish first.
     MonoTime free_at() const;
   };
   std::deque<Attempt> ready_;
   std::multimap<MonoTime, Attempt> later_;
-  std::map<std::string, Server> servers_;  // that are away or have parcels under way or waiting
+  std::map<std::string, Server> servers_;  // those that are unavailable or have messages in flight or waiting
 };
 
 }  // namespace weir::alert

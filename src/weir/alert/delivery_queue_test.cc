@@ -7,9 +7,9 @@ namespace {
 
 DeliveryQueue::Attempt ref(uint64_t id) { return {.ref = {.firing = {.id = id}}}; }
 MonoTime at(int64_t seconds) { return MonoTime{} + std::chrono::seconds(seconds); }
-constexpr uint64_t kNoJitter = 0;  // pauses are as long as they can be
+constexpr uint64_t kNoJitter = 0;  // gives the longest backoff
 
-// Property: pauses double, up to a bound, and never come to nothing. Fails when many failures wait for ever, or not at all.
+// Property: the backoff doubles up to a limit and is never zero. Fails if many failures wait forever, or not at all.
 TEST(DeliveryQueue, backoff_grows) {
   EXPECT_EQ(retry_backoff(1, 0), 1s);
   EXPECT_EQ(retry_backoff(4, 0), 8s);
@@ -17,8 +17,8 @@ TEST(DeliveryQueue, backoff_grows) {
   EXPECT_GE(retry_backoff(1, 999), 800ms);
 }
 
-// Property: a server that is away is asked by one at a time, and once it answers all go. Fails when a thousand mails knock at a
-// server that has just gone, or wait although it is back.
+// Property: an unavailable server is probed with one message at a time, and all are released once it responds. Fails if every
+// message is tried against a failed server, or if messages still wait after it has recovered.
 TEST(DeliveryQueue, one_message_probes_an_unavailable_server) {
   DeliveryQueue queue;
   EXPECT_TRUE(queue.try_start("mail", ref(1), at(0)));
@@ -55,8 +55,8 @@ TEST(DeliveryQueue, one_message_probes_an_unavailable_server) {
   EXPECT_EQ(queue.next_at(), kFarFuture);
 }
 
-// Property: a server that does not respond holds a bounded number of parcels and delays none for another server. Fails when
-// the bound is shared, or a parcel that waits is never sent.
+// Property: a server that does not respond has a bounded number of messages in flight and delays no other server. Fails if the
+// limit is shared, or if a waiting message is never sent.
 TEST(DeliveryQueue, a_slow_server_delays_no_other) {
   DeliveryQueue queue;
   for (uint64_t id = 0; id < 40; ++id) EXPECT_EQ(queue.try_start("slow", ref(id), at(0)), id < kServerSendsMax);
@@ -72,7 +72,7 @@ TEST(DeliveryQueue, a_slow_server_delays_no_other) {
   }
 }
 
-// Property: a server that asks for time gets it.
+// Property: Retry-After is honored.
 TEST(DeliveryQueue, honors_retry_after) {
   DeliveryQueue queue;
   queue.mark_unavailable("hook", at(0), 60s, kNoJitter);
@@ -80,7 +80,7 @@ TEST(DeliveryQueue, honors_retry_after) {
   EXPECT_EQ(queue.next_at(), at(60));
 }
 
-// Property: a message that failed alone holds up no other.
+// Property: a message that failed individually delays no other.
 TEST(DeliveryQueue, a_failed_message_delays_no_other) {
   DeliveryQueue queue;
   queue.add_later(ref(1), at(5));

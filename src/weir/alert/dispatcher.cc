@@ -16,13 +16,13 @@ namespace {
 using runtime::Task;
 using Kind = SendOutcome::Kind;
 
-// Messages of one alert under way, to all of its servers.
+// The maximum number of messages in flight per alert, over all servers.
 constexpr size_t kInFlightMax = 32 * kServerSendsMax;
-// Given up at one time because their day is over.
+// The maximum number of waiting messages that are expired after one failed attempt.
 constexpr size_t kExpiredMax = 1000;
 
-// What is away or slow for one message is so for all others to it. Two webhooks of an alert may be different services behind one
-// origin.
+// The name under which a server's availability and concurrency are tracked. Two webhooks of an alert may be different services
+// behind one origin, so they are tracked separately.
 std::string server_of(const Message& message) {
   if (message.is_email) return "the mail server";
   const size_t number = message.id.find('-');
@@ -32,7 +32,7 @@ std::string server_of(const Message& message) {
 
 }  // namespace
 
-// One alert's.
+// The delivery state of one alert.
 struct Dispatcher::Worker {
   Worker(runtime::Executor& executor, AlertDataflow& alert, streams::Job& job) : alert(alert), job(job), tasks(executor) {}
 
@@ -84,7 +84,7 @@ Task<void> Dispatcher::deliver(Dispatcher* self, Worker* worker, std::string ser
                                DeliveryQueue::Attempt attempt) {
   const SendOutcome outcome = co_await self->sender_.send(std::move(message), worker->stop.token());
   --worker->in_flight;
-  // A send that the end cut short says nothing about the message.
+  // An attempt that was interrupted by shutdown is not recorded.
   if (outcome.kind != Kind::kRetry || !worker->stop.stop_requested()) self->record_outcome(*worker, server, outcome, attempt);
   worker->alert.outbox().ready_signal().notify_all();
 }

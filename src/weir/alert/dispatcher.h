@@ -1,9 +1,12 @@
-// Carries the messages of alerts out of the process, and tells the alerts what became of them.
+// Delivers the messages of alerts and records the outcome of each attempt in the alert's outbox.
 //
-// Owner    engine. Shard    the engine's, which is that of the jobs.
-// Holds    - a message leaves only when the epoch that made it is on disk
-//          - what fails is tried again with growing pauses, for a day; what is refused for good is told at once
-//          - remove() every alert before this is destroyed
+// Owner: the engine. Call remove() for every alert before destroying it.
+//
+// Shard: the engine's, which is also that of the jobs.
+//
+// Invariants:
+// - A message is sent only after the epoch that created it is durable.
+// - A temporary failure is retried with exponential backoff for one day. A permanent rejection is recorded immediately.
 #pragma once
 
 #include <memory>
@@ -25,9 +28,9 @@ class Dispatcher {
   Dispatcher(runtime::Environment& env, SenderOptions options);
   ~Dispatcher();
 
-  // From now on its messages go out. `job` carries the alert, and is woken when something is to be stored.
+  // Starts delivering the alert's messages. `job` runs the alert and is woken when there is an outcome to store.
   void add(AlertDataflow& alert, streams::Job& job);
-  // Nothing of it is under way after this; what was not sent stays in its outbox.
+  // Stops delivery and waits for the attempts in flight. Unsent messages stay in the alert's outbox.
   runtime::Task<void> remove(AlertDataflow& alert);
 
  private:

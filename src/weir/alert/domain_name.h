@@ -1,4 +1,4 @@
-// Internationalized domain names, by libidn2. Pure; independent of the locale.
+// Converts internationalized domain names with libidn2. Pure and independent of the locale.
 #pragma once
 
 #include <optional>
@@ -8,8 +8,8 @@
 namespace weir::alert {
 
 bool is_ascii(std::string_view text);
-// "bücher.example" is "xn--bcher-kva.example" (IDNA2008 with the mapping of UTS 46). A name in ASCII stays as it is. None: the
-// name is not valid.
+// Converts "bücher.example" to "xn--bcher-kva.example" (IDNA2008 with the UTS 46 mapping). An ASCII name is unchanged. Returns
+// nullopt for an invalid name.
 std::optional<std::string> ascii_domain(std::string_view name);
 
 }  // namespace weir::alert

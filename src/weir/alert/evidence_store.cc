@@ -19,7 +19,7 @@ std::vector<uint32_t> rows_meeting(const std::vector<columnar::ExpressionPtr>& c
   std::vector<uint32_t> rows(batch.rows);
   std::iota(rows.begin(), rows.end(), 0);
   columnar::RowErrors errors;
-  // The condition nearest to the source is the last, and may guard the others.
+  // The condition closest to the source is the last, and may guard the others.
   for (size_t i = conditions.size(); i-- > 0 && !rows.empty();) {
     const std::vector<uint32_t> before = rows;
     streams::select_true(*conditions[i]->evaluate(batch, &before, errors), &before, rows);
@@ -36,7 +36,7 @@ void keep_window(std::vector<Evidence>& records, const Lineage::Window& window, 
 
 }  // namespace
 
-// Each record by what it differs from the one before.
+// Offsets and times are delta-encoded.
 std::string bytes_of(const std::vector<Evidence>& records) {
   Writer writer;
   Evidence last{};
@@ -59,7 +59,7 @@ std::vector<Evidence> parse_evidence(std::string_view bytes) {
     last.time += reader.varlong();
     records.push_back(last);
   }
-  WEIR_ASSERT(!reader.failed());  // the log checks what it stores
+  WEIR_ASSERT(!reader.failed());  // the epoch log verifies what it stores
   return records;
 }
 
@@ -87,7 +87,7 @@ void EvidenceStore::add(const TickRows::Chunk& chunk, TimestampUs tick) {
 void EvidenceStore::add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick) {
   std::vector<uint32_t> wanted = rows_meeting(origin.lineage.conditions, rows);
   if (wanted.empty()) return;
-  // They all have the same key.
+  // Without key values, all rows have the same key.
   if (origin.lineage.values.empty() && wanted.size() > kEvidenceMax) wanted.erase(wanted.begin(), wanted.end() - kEvidenceMax);
   columnar::RowErrors errors;
   std::vector<columnar::ColumnPtr> values;

@@ -1,7 +1,8 @@
-// Remembers for each key of an alert which records had it (lineage.h): the newest kEvidenceMax.
+// Stores the evidence for each key of an alert: the positions of the newest kEvidenceMax records that had the key (lineage.h).
 //
-// Owner    AlertPart. Pure.
-// Holds    keys without a record for long are forgotten, so that what is remembered is bounded
+// Owner: AlertDataflow. Pure.
+//
+// Invariants: memory is bounded by kBounds. The keys that have had no record for the longest time are evicted.
 #pragma once
 
 #include <string_view>
@@ -19,14 +20,14 @@ class EvidenceStore {
  public:
   static constexpr BoundedTable::Bounds kBounds{.rows_max = 400'000, .bytes_max = size_t{256} << 20};
 
-  // `inputs`: of the plan, by number. `definition` and `inputs` outlive it.
+  // `inputs` are the plan's inputs, by index. `definition` and `inputs` must outlive this object.
   EvidenceStore(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs, streams::Table& notes);
 
-  // `piece` is of a source. `tick`: the time of records that have none.
+  // `chunk` comes from a source. `tick` is used for records without an event time.
   void add(const TickRows::Chunk& chunk, TimestampUs tick);
-  // Oldest first. `row`: one that has this key (columnar/row.h).
+  // Returns the evidence oldest first. `row` is an encoded row with this key (columnar/row.h).
   std::vector<Evidence> find(std::string_view key, std::string_view row) const;
-  // What Evidence::topic numbers.
+  // The topic names that Evidence::topic indexes.
   const std::vector<std::string>& topics() const { return topics_; }
   BoundedTable& table() { return records_; }
 
@@ -48,7 +49,7 @@ class EvidenceStore {
   BoundedTable records_;
 };
 
-// As bytes, small: what many firings keep. Without their topics.
+// A compact encoding, since many firings store evidence. It omits the topics.
 std::string bytes_of(const std::vector<Evidence>& records);
 std::vector<Evidence> parse_evidence(std::string_view bytes);
 

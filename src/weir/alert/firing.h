@@ -1,4 +1,4 @@
-// One time that an alert's row appeared, and what became of it: what lists, pages and `weir alert show` tell.
+// A firing: one appearance of an alert's row and its outcome, as the web console and `weir alert show` display it.
 #pragma once
 
 #include <string>
@@ -16,44 +16,44 @@ struct Evidence {
   PartitionIndex partition;
   Offset offset;
   TimestampUs time;    // event time
-  uint32_t topic = 0;  // of Firing::topics
+  uint32_t topic = 0;  // an index into Firing::topics
 };
 inline constexpr size_t kEvidenceMax = 50;  // the newest are kept
 
 struct Message {
-  std::string id;  // the same on every try: an e-mail's Message-ID, a webhook's header Weir-Id
+  std::string id;  // stable across attempts: the Message-ID of an e-mail, the Weir-Id header of a webhook
   bool is_email = true;
   std::string to;       // address or URL
-  std::string subject;  // e-mails
+  std::string subject;  // e-mails only
   std::string body;
-  // Of a webhook, as name and value. They may hold its password: readers of firings get none.
+  // A webhook's headers, as name and value. They may contain credentials, so they are never returned to readers of firings.
   std::vector<std::pair<std::string, std::string>> headers;
-  bool has_default_body = false;  // of a webhook: Weir wrote it, so it holds no key
+  bool has_default_body = false;  // webhooks: Weir generated the body, so it contains no secret
 };
 
 using Row = std::vector<std::pair<std::string, columnar::Value>>;
 
 struct Firing {
   enum class State : uint8_t {
-    kWaiting,    // the row is there, the delay runs
-    kCancelled,  // the row went in time: nothing is sent
-    kPending,    // in the outbox; tried again after failures
-    kSent,       // taken by the server, or, without one, in the inbox only
-    kMissed,     // due more than an hour before it could be sent: not sent
-    kFailed,     // refused for good: the dead letters
+    kWaiting,    // the row exists and the delay is running
+    kCancelled,  // the row was removed during the delay; nothing is sent
+    kPending,    // in the outbox; retried after failures
+    kSent,       // accepted by the server; without a mail server, only in the inbox
+    kMissed,     // not sent, because it was due more than an hour earlier
+    kFailed,     // rejected permanently, or undeliverable for a day
   };
   uint64_t id = 0;
   std::string alert;
-  Row row;  // as it was when it appeared, then when it fired
+  Row row;  // the row when it appeared; replaced when it fires
   State state = State::kWaiting;
   TimestampUs appeared = 0;  // event time
   TimestampUs due = 0;       // event time
-  TimestampUs settled = 0;   // wall clock of the last change of state
-  uint32_t attempts = 0;     // of the message that was tried most often
+  TimestampUs settled = 0;   // the wall clock time of the last state change
+  uint32_t attempts = 0;     // the maximum over its messages
   std::string last_error;
   std::vector<Message> messages;
   std::vector<Evidence> evidence;
-  std::vector<std::string> topics = {};  // of the evidence; a name is empty for a user who may not read that topic
+  std::vector<std::string> topics = {};  // of the evidence; a name is empty if the user may not read that topic
 };
 
 }  // namespace weir::alert

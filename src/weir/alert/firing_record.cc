@@ -65,7 +65,7 @@ void add_extension(Writer& writer, const FiringRecord& record) {
   for (const Evidence& evidence : firing.evidence) writer.unsigned_varint(evidence.topic);
 }
 
-// Without evidence the rest is not read.
+// The topics at the end are read only if the evidence was.
 void take_extension(Reader& reader, FiringRecord& record) {
   Firing& firing = record.firing;
   record.is_live = reader.i8() != 0;
@@ -86,7 +86,7 @@ void take_extension(Reader& reader, FiringRecord& record) {
   for (Evidence& evidence : firing.evidence) evidence.topic = reader.unsigned_varint();
 }
 
-// A record without the extension has the sum of its messages' attempts only.
+// A record without the extension stores only the sum of its messages' attempts.
 void spread_attempts(FiringRecord& record) {
   if (record.deliveries.empty()) return;
   const auto count = static_cast<uint32_t>(record.deliveries.size());
@@ -98,7 +98,7 @@ void spread_attempts(FiringRecord& record) {
 
 Row named_row(std::string_view bytes, const columnar::Schema& schema) {
   Result<std::vector<columnar::Value>> values = columnar::read_row(bytes, schema);
-  WEIR_ASSERT(values, values.error().message());  // the log checks what it stores
+  WEIR_ASSERT(values, values.error().message());  // the epoch log verifies what it stores
   Row row;
   for (size_t i = 0; i < values->size(); ++i) row.emplace_back(schema.fields[i].name, std::move((*values)[i]));
   return row;
@@ -156,7 +156,7 @@ FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool is_
   } else {
     spread_attempts(record);
   }
-  WEIR_ASSERT(!reader.failed(), key.id);  // the log checks what it stores
+  WEIR_ASSERT(!reader.failed(), key.id);  // the epoch log verifies what it stores
   return record;
 }
 

@@ -1,4 +1,6 @@
-// A firing as it is stored. The format is described in docs/formats/alert-state.md.
+// The stored form of a firing.
+//
+// Format: docs/formats/alert-state.md.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +13,7 @@
 
 namespace weir::alert {
 
-// A firing is found by both.
+// Both fields are needed to look up a firing.
 struct FiringKey {
   TimestampUs appeared = 0;
   uint64_t id = 0;
@@ -19,27 +21,27 @@ struct FiringKey {
 };
 
 struct Delivery {
-  bool is_settled = false;   // sent or given up
-  bool has_headers = false;  // the message's headers are stored with it: only until it is settled
+  bool is_settled = false;   // sent or failed permanently
+  bool has_headers = false;  // the message's headers are stored with it, until it is settled
   uint32_t attempts = 0;
 };
 
 struct FiringRecord {
   Firing firing;                     // without `alert` and `row`
   std::string row;                   // columnar/row.h
-  columnar::SchemaPtr schema;        // of `row`, if an earlier definition of the alert made it with other columns; else null
-  std::vector<Delivery> deliveries;  // by message
-  bool is_live = false;              // it comes from a change of a view, which is never old
+  columnar::SchemaPtr schema;        // the schema of `row` if an earlier definition with other columns created it; otherwise null
+  std::vector<Delivery> deliveries;  // one per message
+  bool is_live = false;              // caused by a live change of a view, so it is never overdue
 
   FiringKey key() const { return {firing.appeared, firing.id}; }
   bool is_open() const { return !std::ranges::all_of(deliveries, &Delivery::is_settled); }
 };
 
-// Of a stored row.
+// Decodes a stored row.
 Row named_row(std::string_view bytes, const columnar::Schema& schema);
 
 std::string bytes_of(const FiringRecord& record);
-// `is_whole`: with evidence and the bodies of messages.
+// `is_whole` includes the evidence and the message bodies.
 FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool is_whole = true);
 
 }  // namespace weir::alert

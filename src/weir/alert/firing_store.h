@@ -1,8 +1,10 @@
-// The firings of one alert, in tables: those that wait, those whose messages are on their way, and what became of the others.
+// Stores the firings of one alert in tables: waiting firings, firings with unsettled messages, and the history.
 //
-// Owner    AlertPart. Pure.
-// Holds    - a firing is at one place, by its state; what has an unsettled message is never forgotten
-//          - of the others the last ones are kept: kHistory, and apart from them kCancelled, of which there can be many
+// Owner: AlertDataflow. Pure.
+//
+// Invariants:
+// - Each firing is in the one table for its state. A firing with an unsettled message is never evicted.
+// - The history is bounded by kHistory. Canceled firings can be numerous and are bounded separately, by kCancelled.
 #pragma once
 
 #include <optional>
@@ -19,27 +21,27 @@ class FiringStore {
   static constexpr BoundedTable::Bounds kHistory{.rows_max = 100'000, .bytes_max = size_t{64} << 20};
   static constexpr BoundedTable::Bounds kCancelled{.rows_max = 2'000, .bytes_max = size_t{8} << 20};
 
-  // `schema`: of the alert's rows.
+  // `schema` is that of the alert's rows.
   FiringStore(std::string alert, columnar::SchemaPtr schema, streams::Table& notes);
 
-  // Puts it where it belongs.
+  // Stores the record in the table for its state.
   void put(const FiringRecord& record);
-  // Forgets one that waits.
+  // Deletes a waiting firing.
   void erase_waiting(const FiringKey& key);
-  // One that waits or has an unsettled message.
+  // Finds a firing that is waiting or has an unsettled message.
   std::optional<FiringRecord> find_open(const FiringKey& key) const;
   // Firings with an unsettled message, oldest first.
   std::vector<FiringKey> unsettled() const;
   size_t unsettled_count() const { return unsettled_.size(); }
 
-  // Without evidence and the bodies of messages: lists are read often.
+  // Omits evidence and message bodies, because lists are read often.
   std::vector<Firing> newest(size_t limit) const;
   std::optional<Firing> find(uint64_t id) const;
-  // Without headers.
+  // Converts a record for readers, without the headers.
   Firing to_firing(FiringRecord record) const;
-  // All of them, whole, the oldest first.
+  // Visits all firings with their details, oldest first.
   void for_each(FunctionRef<void(const FiringRecord&)> visit) const;
-  // Firings that appeared before that time may be missing from the history; none: it is complete.
+  // Firings that appeared before this time may have been evicted. Returns nullopt if the history is complete.
   std::optional<TimestampUs> evicted_before() const;
 
   std::vector<streams::Table*> tables();
@@ -49,7 +51,7 @@ class FiringStore {
 
   std::string alert_;
   columnar::SchemaPtr schema_;
-  // The newest is first in each.
+  // Each table is sorted newest first.
   streams::Table waiting_;
   streams::Table unsettled_;
   BoundedTable history_;

@@ -18,10 +18,10 @@ constexpr std::string_view kEvictedNote = "history forgotten before";
 constexpr std::string_view kMasksNote = "inherited key columns";
 constexpr TimestampUs kForever = INT64_MAX;
 
-// The first byte of a key of the table of marks.
+// The first byte of a key in the table of marks.
 constexpr char kByIdentity = 'i';  // then a mask, one '0' or '1' for each key column, and the values of those with '1'
 constexpr char kByKey = 'k';       // then the key: both definitions have the same key columns
-constexpr char kPresentRow = 'r';  // then the key and a row that the predecessor had; the same key columns
+constexpr char kPresentRow = 'r';  // then the key and a row that the predecessor had; requires the same key columns
 
 std::string identity_text(const columnar::Value& value) { return value.is_null() ? std::string() : '=' + text_of(value); }
 
@@ -53,7 +53,7 @@ const columnar::Value* value_named(const Row& row, std::string_view name) {
 
 }  // namespace
 
-// Turns the state of a predecessor into marks.
+// Converts the state of a predecessor to marks.
 class Inheritance::Importer {
  public:
   Importer(Inheritance& successor, const Predecessor& old)
@@ -96,7 +96,7 @@ class Inheritance::Importer {
     const Row row = named_row(record.row, record.schema ? *record.schema : *old_.definition.plan->schema);
     if (firing.state == Firing::State::kWaiting) return add(identity_of(row), {.waiting_since = firing.appeared});
     Mark mark{.notified_until = firing.due, .fired = firing.due};
-    // Rows that came during the cooldown count as notified. If they now come from a view, they are all in its snapshot.
+    // Rows that arrived during the cooldown count as notified. If they now come from a view, they are all in its snapshot.
     if (is_old_append_only_) mark.notified_until = is_new_append_only_ ? firing.due + old_.definition.cooldown_us : kForever;
     add(identity_of(row), mark);
     if (is_old_append_only_) return;
@@ -106,7 +106,7 @@ class Inheritance::Importer {
       add(identity_of(named_row(present, *old_.definition.plan->schema)), {.notified_until = kForever, .fired = firing.due});
   }
 
-  // The history is bounded; these are complete.
+  // The history is bounded, but the cooldowns and current rows are complete.
   void add_keys() {
     old_.tracker.each_cooldown(
         [&](std::string_view key, TimestampUs fired) { successor_.merge(kByKey + std::string(key), {.fired = fired}); });
@@ -142,7 +142,7 @@ class Inheritance::Importer {
   void add(const Identity& identity, Mark mark) {
     const std::string mask = mask_of(identity);
     if (!mask.empty() && !mask.contains('1')) return;
-    if (mask.contains('0')) mark.fired = kNoTime;  // a cooldown is of a whole key
+    if (mask.contains('0')) mark.fired = kNoTime;  // a cooldown applies only to a complete key
     masks_.insert(mask);
     successor_.merge(identity_key(identity, mask), mark);
   }
@@ -157,7 +157,7 @@ class Inheritance::Importer {
     return identity;
   }
 
-  // None if the row is of a still earlier definition and lacks a column.
+  // Returns nullopt if the row is from an even earlier definition and lacks a column.
   std::optional<std::string> old_key_of(const Row& row) const {
     std::string key;
     for (size_t i = 0; i < old_.definition.key.size(); ++i) {
@@ -174,7 +174,7 @@ class Inheritance::Importer {
   const bool is_old_append_only_;
   const bool is_new_append_only_;
   bool has_same_key_ = false;
-  std::vector<std::string> old_names_;  // of the new key columns
+  std::vector<std::string> old_names_;  // the old names of the new key columns
   std::set<std::string> masks_;
 };
 
@@ -227,7 +227,7 @@ std::optional<KeyHistory> Inheritance::history_of(std::string_view key, std::str
   KeyHistory history{.fired = known.fired};
   if (tick > replay_end_) return history;
   history.is_notified = tick <= known.notified_until || tick < find_note(notes_, kEvictedNote).value_or(kNoTime);
-  // A snapshot does not say since when its rows are there.
+  // A snapshot does not record when its rows appeared.
   if (replay_end_ == kForever) history.waiting_since = known.waiting_since;
   if (history.is_notified || known.waiting_since != kNoTime) return history;
   const std::string present = kPresentRow + std::string(key);

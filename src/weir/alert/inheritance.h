@@ -1,11 +1,14 @@
-// What an edited alert knows of the notifications of the definition that it replaced, its predecessor.
+// The notification state that an edited alert inherits from the definition that it replaced, its predecessor.
 //
-// Owner    AlertPart. Pure.
-// Why      the new definition reads its input again. Up to the time of the edit that is a replay: a row that the predecessor has
-//          notified must not fire again, and a row that only the new definition matches must.
-// Holds    - rows of the two are the same key if they agree in those of the new key columns that the old rows have, by name; a
-//            column that is in the place of an old key column of the same type was renamed. No such column: every row is new
-//          - all of it is in tables, and is dropped once the last inherited cooldown is over
+// The new definition reads its input again. Up to the time of the edit this is a replay: a row that the predecessor has notified
+// must not fire again, and a row that only the new definition matches must fire.
+//
+// Owner: AlertDataflow. Pure.
+//
+// Invariants:
+// - An old and a new row have the same key if they agree in those new key columns that the old row has, matched by name. A column
+//   in the position of an old key column of the same type counts as renamed. If no column matches, every row is new.
+// - All state is in tables, and is deleted once the last inherited cooldown has expired.
 #pragma once
 
 #include <optional>
@@ -20,7 +23,7 @@ namespace weir::alert {
 
 class Inheritance {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   Inheritance(const Definition& definition, streams::Table& notes);
 
   struct Predecessor {
@@ -28,35 +31,35 @@ class Inheritance {
     const Inheritance& inheritance;
     const KeyTracker& tracker;
     const FiringStore& firings;
-    TimestampUs time;                        // how far it has come
-    std::optional<int64_t> clock_offset_us;  // alert_clock.h; none unless both have the same event time
+    TimestampUs time;                        // the event time that it has reached
+    std::optional<int64_t> clock_offset_us;  // see alert_clock.h; nullopt unless both have the same event time
   };
-  // `awaits_snapshot`: the replay lasts until end_replay(), whatever the time.
+  // With `awaits_snapshot`, the replay lasts until end_replay() regardless of time.
   void inherit(const Predecessor& predecessor, bool awaits_snapshot);
   void restored();
 
   // The number of edits so far.
   int64_t generation() const { return generation_; }
-  // Ticks up to this one are the replay; streams::kNoTime: there is none, or it is long over.
+  // The last tick of the replay, or streams::kNoTime if there is none or it has expired.
   TimestampUs replay_end() const { return replay_end_; }
   std::optional<int64_t> clock_offset_us() const;
-  // The input has been read as far as the predecessor had, and the time is `time`.
+  // Records that the input has been read as far as the predecessor had read it, at event time `time`.
   void end_replay(TimestampUs time);
-  // All ticks up to `time` are done.
+  // Called when all ticks up to `time` have been processed.
   void expire(TimestampUs time);
 
-  // Of a key whose `row` (columnar/row.h) appears at `tick`; none if the predecessor says nothing about it.
+  // The inherited history of a key whose `row` (columnar/row.h) appears at `tick`, or nullopt if nothing is inherited.
   std::optional<KeyHistory> history_of(std::string_view key, std::string_view row, TimestampUs tick) const;
 
   streams::Table& table() { return marks_; }
 
  private:
   struct Mark {
-    TimestampUs notified_until = streams::kNoTime;  // rows that appear until then were notified
+    TimestampUs notified_until = streams::kNoTime;  // rows that appear up to this time were notified
     TimestampUs fired = streams::kNoTime;
     TimestampUs waiting_since = streams::kNoTime;
   };
-  // The key columns of a row as text, in the order of the key; none where the row lacks the column.
+  // The key columns of a row as text, in key order; nullopt where the row lacks the column.
   using Identity = std::vector<std::optional<std::string>>;
   class Importer;
 

@@ -1,4 +1,4 @@
-// Editing an alert: the new definition inherits from the old one, is restarted, and reads the same records again.
+// Tests of editing an alert: the new definition inherits from the old one, is restarted, and reads the same records again.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -15,7 +15,7 @@ using Events = std::vector<ShopEvent>;
 
 const columnar::Type kCountType{columnar::TypeKind::kBigint};
 
-// Users with at least so many looks and no purchase.
+// Matches users with at least `looks_min` looks and no purchase.
 Definition with_looks(int64_t looks_min, int64_t delay_s = 0, int64_t cooldown_s = 0) {
   streams::PlanNode plan = *hesitant_plan();
   const auto enough =
@@ -28,7 +28,7 @@ Definition with_looks(int64_t looks_min, int64_t delay_s = 0, int64_t cooldown_s
   return definition;
 }
 
-// Each event of a user with at least this id.
+// Matches each event of a user whose ID is at least `user_min`.
 Definition each_event(int64_t user_min) {
   Definition definition = with_looks(0);
   const auto user = columnar::make_column(0, kCountType, "user_id");
@@ -60,7 +60,7 @@ struct Edits {
     next.inherit(*part);
     part = restarted(next, definition);
   }
-  // With a restart after every record.
+  // Replays the log with a restart after every record.
   void edit(const Definition& definition) {
     replace(definition);
     for (const ShopEvent& event : log) {
@@ -81,8 +81,8 @@ struct Edits {
   double now = 0;
 };
 
-// Property: an edit sends the rows that only the new definition matches, and those that were pending, each once, and keeps the
-// history. Fails when a notified row is sent again, or a row that has gone since is sent at all.
+// Property: an edit sends the pending rows and those that only the new definition matches, each once, and keeps the history.
+// Fails if a notified row is sent again, or if a row that has since been removed is sent.
 TEST(AlertEdit, sends_what_is_pending_or_newly_matches) {
   Edits shop(with_looks(3));
   shop.add(1, "look", 5);
@@ -104,7 +104,7 @@ TEST(AlertEdit, sends_what_is_pending_or_newly_matches) {
   EXPECT_THAT(shop.part->firings(10), SizeIs(4));
 }
 
-// Property: a second edit before the first has read anything loses nothing of what the first inherited.
+// Property: a second edit, before the first has read anything, keeps everything that the first inherited.
 TEST(AlertEdit, twice_in_a_row) {
   Edits shop(with_looks(3));
   shop.add(1, "look", 5);
@@ -117,7 +117,7 @@ TEST(AlertEdit, twice_in_a_row) {
   EXPECT_EQ(shop.sent(), "2");
 }
 
-// Property: cooldowns and delays continue. Fails when either begins again or is forgotten.
+// Property: cooldowns and delays continue across an edit. Fails if either restarts or is lost.
 TEST(AlertEdit, keeps_cooldown_and_delay) {
   Edits shop(with_looks(3, 20, 100));
   shop.add(1, "look", 3);
@@ -138,8 +138,8 @@ TEST(AlertEdit, keeps_cooldown_and_delay) {
   EXPECT_EQ(shop.sent(), "1");
 }
 
-// Property: the same holds where each record is a row, also when the edit adds columns to the key. Fails when old firings are
-// read with the new columns, or records are notified again because their key has changed.
+// Property: the same holds for append-only rows, even if the edit adds key columns. Fails if old firings are decoded with the new
+// columns, or if records are notified again because their key changed.
 TEST(AlertEdit, append_only_rows) {
   Edits shop(each_event(5));
   shop.add(7, "look", 2);
@@ -172,7 +172,7 @@ TEST(AlertEdit, on_an_idle_source) {
   EXPECT_EQ(shop.sent(), "1");
 }
 
-// Property: the new definition may follow a view, whose snapshot has no history.
+// Property: the new definition may read a view, whose snapshot has no history.
 TEST(AlertEdit, into_an_alert_over_a_view) {
   Edits shop(with_looks(3, 20));
   shop.add(1, "look", 3);
@@ -197,8 +197,8 @@ TEST(AlertEdit, into_an_alert_over_a_view) {
   EXPECT_EQ(shop.sent(), "1");
 }
 
-// Property: a pending webhook gets a corrected key, and never the key of another receiver. Fails when headers are matched by
-// their place in NOTIFY.
+// Property: a pending webhook gets a corrected API key, and never the key of another receiver. Fails if headers are matched by
+// their position in NOTIFY.
 TEST(AlertEdit, keys_stay_with_their_receiver) {
   const auto calling = [](const std::string& url, const std::string& key) {
     Definition definition = with_looks(1);

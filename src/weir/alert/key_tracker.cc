@@ -154,7 +154,7 @@ void KeyTracker::set_state(const std::string& key, const KeyState& before, const
   }
 }
 
-// A row is never empty: without columns there is no plan.
+// An encoded row is never empty, because every plan has a column.
 std::string KeyTracker::row_of(std::string_view key) const {
   std::string row;
   rows_.scan(key, [&](std::string_view storage_key, std::string_view) {

@@ -1,8 +1,10 @@
-// Follows each key of an alert: whether it has rows, and what the rule (rule.h) makes of that.
+// Tracks the rows and the timer of each key of an alert, and applies the state machine of rule.h to them.
 //
-// Owner    AlertPart. Pure.
-// Holds    - at most one timer a key
-//          - a key is forgotten when it waits for nothing
+// Owner: AlertDataflow. Pure.
+//
+// Invariants:
+// - Each key has at most one timer.
+// - A key without a timer has no stored state.
 #pragma once
 
 #include <map>
@@ -21,29 +23,29 @@ class KeyTracker {
  public:
   explicit KeyTracker(const Definition& definition);
 
-  // What became of one key: kWait, kCancel or kFire.
+  // A state change of one key: kWait, kCancel or kFire.
   struct Transition {
     KeyAction action;
     std::string key;
     TimestampUs appeared;
     TimestampUs due;
-    std::string row;  // as it is at this moment (columnar/row.h); empty: as it was
+    std::string row;  // the current row (columnar/row.h); empty if unchanged
   };
-  // Changes of the plan's result, all of one tick.
+  // Adds changes of the plan's result. All belong to one tick.
   void change(const columnar::Batch& delta);
-  // What they mean, for at most `keys_max` keys. Call it until has_changes() is false.
+  // Processes the changes of at most `keys_max` keys. Call it until has_changes() is false.
   using HistoryOf = FunctionRef<std::optional<KeyHistory>(std::string_view key, std::string_view row)>;
   std::vector<Transition> transitions(TimestampUs tick, size_t keys_max, HistoryOf history_of);
   bool has_changes() const { return !changes_.empty(); }
 
-  // The earliest tick at which something ends by itself.
+  // The tick of the earliest timer.
   std::optional<TimestampUs> next_timer() const;
-  // What ends at `tick`, which is next_end(), for at most `keys_max` keys.
+  // Expires the timers of at most `keys_max` keys at `tick`, which must be next_timer().
   std::vector<Transition> expire_timers(TimestampUs tick, size_t keys_max);
 
-  // Rows of the plan may go again.
+  // Whether the plan can retract rows.
   bool keeps_rows() const { return keeps_rows_; }
-  // A row that the key has, unless it waits to fire; else empty.
+  // A row of the key, or an empty string if it has none or is waiting to fire.
   std::string notified_row(std::string_view key) const;
   void each_row(FunctionRef<void(std::string_view key_and_row)> visit) const;
   void each_cooldown(FunctionRef<void(std::string_view key, TimestampUs fired)> visit) const;
@@ -52,8 +54,8 @@ class KeyTracker {
 
  private:
   struct Change {
-    int64_t rows = 0;       // more than before
-    std::string first_row;  // of those that came; only where rows are not kept
+    int64_t rows = 0;       // the net change in the number of rows
+    std::string first_row;  // the least of the added rows; only if rows are not kept
   };
   KeyState state_of(std::string_view key) const;
   void set_state(const std::string& key, const KeyState& before, const KeyState& now);
@@ -65,8 +67,8 @@ class KeyTracker {
   bool keeps_rows_;
   std::map<std::string, Change> changes_;
   streams::Table states_;  // key -> state
-  streams::Table timers_;  // end, key ->
-  streams::Table rows_;    // key, row -> how often it is there
+  streams::Table timers_;  // expiry time, key -> nothing
+  streams::Table rows_;    // key, row -> multiplicity
 };
 
 }  // namespace weir::alert

@@ -29,8 +29,8 @@ Expressions identity_of(const columnar::Schema& schema) {
   return columns;
 }
 
-// `expression` with column i replaced by by[i]; null if one that it reads has no replacement. Computed columns are not put into
-// computed expressions: over many steps the result would grow exponentially.
+// Replaces column i of `expression` by by[i]. Returns null if a column has no replacement. Computed columns are not substituted
+// into computed expressions, because the result would grow exponentially over many steps.
 ExpressionPtr rewritten(const ExpressionPtr& expression, const Expressions& by) {
   const bool is_plain = plain_column(expression).has_value();
   for (const size_t column : columns_in(expression)) {
@@ -39,7 +39,7 @@ ExpressionPtr rewritten(const ExpressionPtr& expression, const Expressions& by) 
   return expression->substitute(by);
 }
 
-// What `above` says of a step's output, said of one of its inputs.
+// Translates `above`, a lineage over a step's output, to one of the step's inputs.
 Lineage below(const Lineage& above, const Expressions& by, const Expressions& by_for_conditions) {
   Lineage lineage{.window = above.window};
   for (size_t i = 0; i < above.values.size(); ++i) {
@@ -54,7 +54,7 @@ Lineage below(const Lineage& above, const Expressions& by, const Expressions& by
   return lineage;
 }
 
-// A column of the other side that is a join key stands for this side's key.
+// A join key column of the other side is replaced by this side's key.
 Lineage below_join(const PlanNode& join, const Lineage& above, size_t side) {
   const size_t left_size = join.inputs[0]->schema->fields.size();
   Expressions own(join.schema->fields.size());
@@ -64,7 +64,7 @@ Lineage below_join(const PlanNode& join, const Lineage& above, size_t side) {
     const std::optional<size_t> other = plain_column(side == 0 ? key.right : key.left);
     if (other) by.at(*other + (side == 0 ? left_size : 0)) = side == 0 ? key.left : key.right;
   }
-  // A condition on the side that an outer join fills with NULL says nothing about that side's records.
+  // A condition on the nullable side of an outer join does not restrict that side's records.
   const bool may_be_null = side == 0 ? join.keeps_right : join.keeps_left;
   return below(above, by, may_be_null ? Expressions() : own);
 }
@@ -78,7 +78,7 @@ std::optional<Lineage::Window> window_in(const PlanNode& window, const Lineage& 
   return above.window;
 }
 
-// False when a view is among the leaves.
+// Returns false if a leaf is a view.
 bool trace(const PlanNode& node, Lineage above, std::vector<Lineage>& found) {
   using Kind = PlanNode::Kind;
   if (node.kind == Kind::kView) return node.name.empty();

@@ -1,7 +1,8 @@
-// Which records of which source lead to a row of an alert: its key columns, traced down the plan. Pure.
+// Traces the key columns of an alert through its plan, to find the source records that produced a row. Pure.
 //
-// Holds    - a source that no key column comes from is evidence only when that is true of all sources
-//          - a plan that reads a view has no lineage: the evidence of its firings is their row
+// Invariants:
+// - A source that contributes no key column provides evidence only if no source contributes one.
+// - A plan that reads a view has no lineage. The evidence of its firings is their row.
 #pragma once
 
 #include <optional>
@@ -12,9 +13,9 @@
 
 namespace weir::alert {
 
-// A record of `source` is evidence for a row if it meets `conditions` and its `values` equal the row's `columns`.
+// A record of `source` is evidence for a row if it satisfies `conditions` and its `values` equal the row's `columns`.
 struct Lineage {
-  // A key column is a bound of a window: the record's event time must lie in that window.
+  // Set if a key column is a window bound. The record's event time must then be in that window.
   struct Window {
     size_t column;  // of the alert's row
     bool is_end;
@@ -27,7 +28,7 @@ struct Lineage {
   std::optional<Window> window;
 };
 
-// In the order of the plan's leaves. Stored evidence is numbered by it.
+// Returns the lineages in the order of the plan's leaves, by which stored evidence is numbered.
 std::vector<Lineage> lineage_of(const streams::PlanNode& plan, const std::vector<size_t>& key);
 
 }  // namespace weir::alert

@@ -57,7 +57,7 @@ std::string encoded_words(std::string_view text, size_t used) {
   return result.append(kEnd);
 }
 
-// A name in front of an address.
+// The display name before an address.
 std::string phrase(std::string name) {
   std::string text = header_text(name, 6);
   if (text != name) return text;
@@ -163,7 +163,7 @@ Result<TransferRequest> mail_request(const Message& message, const SenderOptions
   request.from = from->mail;
   request.to = to->mail;
   request.needs_utf8 = !is_ascii(request.from) || !is_ascii(request.to);
-  // A relay on this machine often has no certificate, and nobody is in between. With a password there is something to protect.
+  // A local relay often has no certificate, and its traffic cannot be intercepted. A password always requires TLS.
   request.needs_tls = !url.user.empty() || !is_this_machine(url.host);
   request.user = std::move(url.user);
   request.password = std::move(password);
@@ -175,7 +175,7 @@ Result<TransferRequest> mail_request(const Message& message, const SenderOptions
 SendOutcome mail_outcome(const TransferResult& result) {
   if (result.is_accepted) return {.reason = result.reply};
   if (result.is_rejected) return {.kind = SendOutcome::Kind::kRejected, .reason = result.reply};
-  // 4yz to a message is about it alone, but for 421, which closes the whole service.
+  // A 4yz reply concerns only this message, except 421, which closes the service.
   const bool is_about_message = result.status >= 400 && result.status < 500 && result.status != 421;
   return {.kind = SendOutcome::Kind::kRetry,
           .reason = is_about_message ? result.reply : result.failure + (result.reply.empty() ? "" : ": " + result.reply),

@@ -1,7 +1,8 @@
-// An alert's e-mail: its text (RFC 5322, MIME) and what a mail server's answer means. Pure.
+// Builds an alert's e-mail (RFC 5322, MIME) and classifies the mail server's reply. Pure.
 //
-// Holds    - lines have at most 78 bytes, all of them ASCII (the local part of an address may not be: it needs SMTPUTF8)
-//          - nothing of a message can end a header or begin another one
+// Invariants:
+// - Lines have at most 78 bytes, all ASCII. Only the local part of an address may be non-ASCII, which requires SMTPUTF8.
+// - No content of a message can terminate a header or start another.
 #pragma once
 
 #include <optional>
@@ -18,17 +19,17 @@ struct Address {
   std::string name;  // "Weir" of "Weir <alerts@shop.example>"
   std::string mail;  // its domain is in ASCII
 };
-// One address; nothing for anything else, a list too: a value must not add recipients.
+// Parses exactly one address. A list is rejected, so that a value cannot add recipients.
 std::optional<Address> parse_mail_address(std::string_view text);
 
-// Of a subject or a name: as it is, or as encoded words (RFC 2047), folded. `used`: bytes of the line before it.
+// A subject or a display name, unchanged or as folded encoded words (RFC 2047). `used` is the length of the line before it.
 std::string header_text(std::string_view text, size_t used);
 std::string quoted_printable(std::string_view text);
 
-// `sent`: the Date header.
+// `sent` is the value of the Date header.
 std::string mail_text(const Message& message, const Address& from, TimestampUs sent);
 
-// Errors: kInvalidArgument for what is wrong with the message itself; kInvalidConfig for what is wrong with the options.
+// Errors: kInvalidArgument for an invalid message; kInvalidConfig for invalid options.
 Result<TransferRequest> mail_request(const Message& message, const SenderOptions& options, std::string password, TimestampUs now);
 SendOutcome mail_outcome(const TransferResult& result);
 

@@ -29,7 +29,7 @@ std::vector<std::string> lines_of(std::string_view text) {
   return lines;
 }
 
-// Property: the e-mail is what RFC 5322 wants, byte for byte. Fails when a header or the empty line before the body is missing.
+// Property: the e-mail conforms to RFC 5322, byte for byte. Fails if a header or the empty line before the body is missing.
 TEST(Mail, text) {
   EXPECT_EQ(mail_text(kMail, {"Shop, Inc.", "shop@shop.example"}, 1'774'748'645'000'000),
             "Date: Sun, 29 Mar 2026 01:44:05 +0000\r\n"
@@ -46,8 +46,8 @@ TEST(Mail, text) {
             "Ann =3D you\r\n");
 }
 
-// Property: any subject and body become short lines of ASCII, whole characters in each encoded word. Fails when a long value
-// makes a line that servers cut, or a character is torn in two.
+// Property: any subject and body become short ASCII lines, with whole characters in each encoded word. Fails if a long value
+// produces a line that servers truncate, or if a character is split.
 TEST(Mail, lines_are_short_and_ascii) {
   std::string text;
   for (int i = 0; i < 200; ++i) text += i % 7 == 0 ? " " : i % 3 == 0 ? "é" : i % 5 == 0 ? "€=\t" : "😀x";
@@ -64,8 +64,8 @@ TEST(Mail, lines_are_short_and_ascii) {
   EXPECT_EQ(header_text("=?utf-8?Q?x?=", 0), "=?utf-8?Q?=3D=3Futf=2D8=3FQ=3Fx=3F=3D?=") << "a text that looks encoded is encoded";
 }
 
-// Property: a value can neither add a recipient nor a command. Fails when an address with a comma, a bracket or a line end is
-// taken.
+// Property: a value can add neither a recipient nor an SMTP command. Fails if an address with a comma, a bracket or a line break
+// is accepted.
 TEST(Mail, accepts_exactly_one_address) {
   EXPECT_EQ(parse_mail_address(" Ann <ann@x.example> ")->mail, "ann@x.example");
   EXPECT_EQ(parse_mail_address("ann@x.example")->name, "");
@@ -81,7 +81,7 @@ TEST(Mail, accepts_exactly_one_address) {
   EXPECT_EQ(request.error().code(), ErrorCode::kInvalidArgument);
 }
 
-// Property: a password leaves only over TLS, and only a relay on this machine is spoken to without it.
+// Property: a password is sent only over TLS, and only a local relay is contacted without TLS.
 TEST(Mail, where_tls_is_needed) {
   SenderOptions options = mail_options();
   const auto with_login = mail_request(kMail, options, "secret", 0);
@@ -101,8 +101,8 @@ TEST(Mail, where_tls_is_needed) {
   EXPECT_EQ(mail_request(kMail, options, "", 0).error().code(), ErrorCode::kInvalidConfig);
 }
 
-// Property: what a server says of the message is final when it says so; what it says of us is tried again. Fails when a wrong
-// password throws away a day's mails, or a missing mailbox is asked for a day.
+// Property: a permanent rejection of the message is final, whereas a rejection of the session is retried. Fails if a wrong
+// password discards a day's mail, or if a missing mailbox is retried for a day.
 TEST(Mail, classifies_responses) {
   EXPECT_EQ(mail_outcome({.is_accepted = true, .status = 250, .failure = "timeout"}).kind, Kind::kSent);
   EXPECT_EQ(mail_outcome({.status = 550, .reply = "550 no such user", .failure = "x", .is_rejected = true}).reason,
@@ -114,7 +114,7 @@ TEST(Mail, classifies_responses) {
   EXPECT_EQ(login.reason, "Login denied: 535 wrong");
 }
 
-// Property: the answer's status decides. Fails when a 2xx with a torn body is sent again, or a 400 is tried for a day.
+// Property: the response status decides the outcome. Fails if a 2xx with a truncated body is sent again, or a 400 is retried.
 TEST(Webhook, classifies_responses) {
   EXPECT_EQ(webhook_outcome({.status = 204}).kind, Kind::kSent);
   EXPECT_EQ(webhook_outcome({.status = 200, .failure = "timeout"}).kind, Kind::kSent);
@@ -127,7 +127,7 @@ TEST(Webhook, classifies_responses) {
   EXPECT_EQ(webhook_outcome({.status = 429, .retry_after_s = 7}).retry_after, Duration(7s));
 }
 
-// Property: a request has its id, a type unless one is given, and no header that is none.
+// Property: a request has its ID and a default content type, and invalid URLs and header names are rejected.
 TEST(Webhook, request) {
   const Message message{
       .id = "abc", .is_email = false, .to = "https://h/x", .body = "{}", .headers = {{"x-key", "k"}, {"empty", ""}}};

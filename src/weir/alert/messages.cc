@@ -48,7 +48,7 @@ std::string message_id(const Firing& firing, size_t notification, size_t recipie
   return id;
 }
 
-// A line that is cut would mean something else.
+// A truncated address, URL or header would mean something else, so the message fails.
 void limit_line(std::string& line, std::string_view what, Draft& draft) {
   if (line.size() <= kLineBytesMax) return;
   draft.failure = fmt::format("{} is longer than {} bytes", what, kLineBytesMax);
@@ -71,7 +71,7 @@ void add_emails(const Notification& notification, size_t number, const Firing& f
   }
 }
 
-// All but the body. header_x_api_key is the header x-api-key: SQL's names have no dashes.
+// Fills everything but the body. header_x_api_key becomes the header x-api-key, because SQL identifiers have no hyphens.
 Draft webhook_head(const Notification& notification, const Row& row) {
   Draft draft{.message = {.is_email = false}};
   const std::string_view url = argument_of(notification, "url").value_or("");
@@ -103,7 +103,7 @@ EscapeMode escape_mode_for(std::string_view content_type) {
   return type.contains("xml") || type.contains("html") ? EscapeMode::kMarkup : EscapeMode::kText;
 }
 
-// Some receivers take JSON under another type.
+// Some receivers accept JSON under another content type.
 bool looks_like_json(std::string_view body) {
   std::string head;
   for (const char c : body) {
@@ -168,7 +168,7 @@ Result<void> check_email(const Notification& notification, const columnar::Schem
     const auto is_address = [&](const Row& row) {
       return parse_mail_address(fill(recipient, row, EscapeMode::kLine)).has_value();
     };
-    // A value may be a part of an address, or a whole one.
+    // A value may be part of an address or a whole one.
     Row row = sample_row(schema, "a");
     bool is_possible = is_address(row);
     for (size_t i = 0; i < row.size() && !is_possible; ++i) {

@@ -1,4 +1,4 @@
-// The messages of a firing: the notifications of its alert, filled with its row. Pure.
+// Builds the messages of a firing by filling its alert's notification templates with its row. Pure.
 #pragma once
 
 #include <optional>
@@ -12,20 +12,20 @@
 
 namespace weir::alert {
 
-inline constexpr size_t kRecipientsMax = 100;  // of one notification
+inline constexpr size_t kRecipientsMax = 100;  // per notification
 
 struct Draft {
   Message message;
   std::optional<std::string> failure;  // why it cannot be sent
 };
-// One for each webhook and each recipient of an e-mail, with ids that are the same whenever this is called.
+// One draft per webhook and per e-mail recipient. The message IDs are deterministic.
 std::vector<Draft> messages_of(const Definition& definition, const Firing& firing);
-// Id, URL and headers of the webhooks among them. The firing may be of an earlier definition: a webhook that needs a column
-// which its row lacks is skipped.
+// The ID, URL and headers of the firing's webhooks. The firing may be from an earlier definition, so a webhook that needs a
+// column missing from its row is skipped.
 std::vector<Message> webhooks_of(const Definition& definition, const Firing& firing);
 
-// Finds the mistakes in addresses, URLs, headers and JSON bodies that no row can make good. For CREATE ALERT only: a stored alert
-// must load in spite of them. Errors: SqlState::kInvalidParameterValue.
+// Rejects addresses, URLs, headers and JSON bodies that are invalid for every row. Call it only for CREATE ALERT, because a
+// stored alert must load despite them. Errors: SqlState::kInvalidParameterValue.
 Result<void> check_notifications(const Definition& definition);
 
 bool is_content_type(std::string_view header_name);

@@ -32,7 +32,7 @@ std::vector<std::string> recipients_of(const std::string& to, const std::string&
   return found;
 }
 
-// Property: the author's commas separate recipients; those of a value or a name do not. Domains become ASCII.
+// Property: commas in the template separate recipients; commas in a value or a display name do not. Domains become ASCII.
 TEST(Messages, recipients) {
   EXPECT_THAT(recipients_of("a@x, Bob <b@x>;\n {{kind}},", "c@x"), ElementsAre("a@x", "b@x", "c@x"));
   EXPECT_THAT(recipients_of("{{kind}}, Bob <b@x>", "c@x"), ElementsAre("c@x", "b@x"));
@@ -45,7 +45,8 @@ TEST(Messages, recipients) {
   EXPECT_NE(two.at(0).message.id, two.at(1).message.id);
 }
 
-// Property: no value leads a call to another endpoint. Fails when a dot segment or an empty one is sent, or a URL is cut.
+// Property: no value can redirect a request to another endpoint. Fails if a dot segment or an empty segment is sent, or if a URL
+// is truncated.
 TEST(Messages, values_in_urls) {
   const auto is_sent = [](const std::string& url, const std::string& kind) {
     return !drafts_for({{"url", url}}, kind).at(0).failure;
@@ -61,8 +62,8 @@ TEST(Messages, values_in_urls) {
   EXPECT_FALSE(is_sent("http://h/{{kind}}/suspend", std::string(kLineBytesMax, 'a')));
 }
 
-// Property: a value is encoded for the type of the body, and a long one is shortened inside it. Fails when a value adds a field,
-// or the end of the body is lost.
+// Property: a value is encoded for the body's content type, and a long value is truncated within the body. Fails if a value adds
+// a field, or if the end of the body is lost.
 TEST(Messages, values_in_bodies) {
   const auto draft = [](const std::string& type, const std::string& body, const std::string& kind) {
     return drafts_for({{"url", "http://h/"}, {"header_content_type", type}, {"body", body}}, kind).at(0);
@@ -84,7 +85,7 @@ TEST(Messages, values_in_bodies) {
   EXPECT_NE(json->field("end"), nullptr);
 }
 
-// Property: CREATE rejects what can never be sent, and nothing that can.
+// Property: CREATE rejects exactly the notifications that can never be sent.
 TEST(Messages, rejects_invalid_constants) {
   const Notification::Argument url{"url", "https://h/"};
   for (const Arguments& wrong : std::vector<Arguments>{{{"to", ""}},
@@ -114,7 +115,7 @@ TEST(Messages, rejects_invalid_constants) {
   }
 }
 
-// Property: a reader gets nothing that the author of a webhook wrote or its receiver returned, but still sees the status.
+// Property: a reader sees the HTTP status, but nothing that a webhook's author wrote or its receiver returned.
 TEST(Messages, readers_get_no_keys) {
   Firing firing{.last_error = "HTTP/1.1 403 KEY: unknown KEY",
                 .messages = {{.is_email = false, .to = "http://h/KEY", .body = "KEY", .headers = {{"a", "KEY"}}}}};

@@ -1,4 +1,4 @@
-// Single numbers in the table "notes" of an alert, by name.
+// Reads and writes named integers in an alert's "notes" table.
 #pragma once
 
 #include <optional>

@@ -62,7 +62,7 @@ bool is_in(std::string_view address, const Range (&ranges)[N]) {
   return std::any_of(std::begin(ranges), std::end(ranges), [&](const Range& range) { return range.contains(address); });
 }
 
-// Where an IPv6 address carries an IPv4 address that the packets end at.
+// IPv6 ranges that embed the destination's IPv4 address, and its byte offset.
 constexpr struct {
   Range range;
   size_t at;
@@ -75,7 +75,7 @@ IpBytes unpacked(const IpBytes& address) {
   return address;
 }
 
-// What answers with credentials to whoever asks from inside a machine of a cloud.
+// Cloud metadata services, which return credentials to any process on the machine.
 constexpr Range kMetadata[] = {{"169.254.169.254", 32}, {"169.254.170.2", 32},   {"169.254.170.23", 32}, {"169.254.0.23", 32},
                                {"169.254.42.42", 32},   {"100.100.100.200", 32}, {"168.63.129.16", 32},  {"192.0.0.192", 32},
                                {"fd00:ec2::254", 128},  {"fd00:ec2::23", 128},   {"fd20:ce::254", 128},  {"fd00:42::42", 128}};
@@ -83,9 +83,9 @@ constexpr Range kLoopback[] = {{"127.0.0.0", 8}, {"0.0.0.0", 8}, {"::1", 128}, {
 constexpr Range kLinkLocal[] = {{"169.254.0.0", 16}, {"fe80::", 10}};
 constexpr Range kPrivate[] = {{"10.0.0.0", 8},    {"172.16.0.0", 12}, {"192.168.0.0", 16}, {"100.64.0.0", 10},
                               {"198.18.0.0", 15}, {"fc00::", 7},      {"fec0::", 10}};
-constexpr Range kMulticastAndReserved[] = {{"224.0.0.0", 3}, {"ff00::", 8}};  // groups and reserved addresses
+constexpr Range kMulticastAndReserved[] = {{"224.0.0.0", 3}, {"ff00::", 8}};
 
-// "example.com" of "Example.com."; brackets around an IPv6 address go.
+// Normalizes "Example.com." to "example.com", and removes the brackets of an IPv6 address.
 std::string plain_host(std::string_view host) {
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   if (host.ends_with('.')) host.remove_suffix(1);
@@ -99,7 +99,7 @@ std::optional<int> parse_number(std::string_view text, int max) {
   return number;
 }
 
-// "host:port" in its plain form, or nothing.
+// The normalized "host:port", or nullopt.
 std::optional<std::string> parse_endpoint(std::string_view word) {
   const size_t colon = word.rfind(':');
   if (colon == std::string_view::npos) return std::nullopt;

@@ -1,9 +1,12 @@
-// Which addresses this process may talk to of its own accord: weir.outbound.allow.
+// The addresses that alerts may connect to: weir.outbound.allow.
 //
-// Rules    public, private, loopback, link-local, a CIDR, or host:port, separated by commas. The default is public,private, and
-//          loopback too while the node itself listens on loopback only. Addresses of cloud metadata services are refused unless
-//          they are named as ADDRESS:PORT: a name that leads to one opens nothing. IPv4 in IPv6 (mapped, NAT64, 6to4) is unpacked
-//          first.
+// Input: a comma-separated list of public, private, loopback, link-local, CIDR ranges and host:port. The default is
+// public,private, plus loopback while the node listens only on loopback.
+//
+// Invariants:
+// - The addresses of cloud metadata services are denied unless they are listed as ADDRESS:PORT. A host name that resolves to one
+//   does not allow it.
+// - An IPv4 address embedded in IPv6 (mapped, NAT64, 6to4) is checked as IPv4.
 #pragma once
 
 #include <cstdint>
@@ -19,11 +22,10 @@ namespace weir::alert {
 
 class OutboundRules {
  public:
-  // Errors: kInvalidArgument with the word that is none.
+  // Errors: kInvalidArgument, naming the invalid rule.
   static Result<OutboundRules> parse(std::string_view text);
-  // Nothing when `to` may be dialled, else why not: "169.254.169.254 is a metadata service: weir.outbound.allow must name it".
-  // `host` and `port` are what was asked for. `is_own`: an address of this machine, which counts as loopback whatever it looks
-  // like.
+  // Returns an empty string if connecting to `to` is allowed, and otherwise the reason. `host` and `port` are the requested
+  // endpoint. `is_own` marks an address of this machine, which always counts as loopback.
   std::string denial_reason(const sockaddr& to, std::string_view host, uint16_t port, bool is_own = false) const;
 
  private:
@@ -37,7 +39,7 @@ class OutboundRules {
   bool loopback_ = false;
   bool link_local_ = false;
   std::vector<Network> networks_;
-  std::vector<std::string> endpoints_;  // host:port, in lower case
+  std::vector<std::string> endpoints_;  // host:port, in lowercase
 };
 
 }  // namespace weir::alert

@@ -1,4 +1,4 @@
-// Where a connection begins: the last look at an address before it is dialled.
+// Creates the sockets of outbound connections, after checking the resolved address against the rules.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace weir::alert {
 
-// A socket for `to`, not connected yet, or -1 with the reason in `refusal`. `host` is the name that led to the address. Any
-// thread.
+// Returns an unconnected socket for `to`, or -1 with the reason in `denial_reason`. `host` is the name that resolved to the
+// address. May be called on any thread.
 int open_outbound_socket(const OutboundRules& rules, const sockaddr& to, int type, int protocol, std::string_view host,
                          std::string& denial_reason);
 

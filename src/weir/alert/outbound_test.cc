@@ -1,4 +1,4 @@
-// The rules alone, over addresses as values: nothing is dialled here.
+// Tests the rules on addresses as values. No connection is opened.
 #include "weir/alert/outbound.h"
 
 #include <cstring>
@@ -33,7 +33,8 @@ struct AddressCheck {
   }
 };
 
-// Property: each kind of address needs its word. Fails when a range is cut at a wrong bit, or a new one counts as public.
+// Property: each class of address needs its own rule. Fails if a range has the wrong prefix length, or a new one counts as
+// public.
 TEST(OutboundRules, each_address_class_needs_its_rule) {
   struct Row {
     std::string_view word;
@@ -61,8 +62,8 @@ TEST(OutboundRules, each_address_class_needs_its_rule) {
   EXPECT_NE(AddressCheck("public,private,loopback,link-local")("ff02::1"), "");
 }
 
-// Property: an IPv4 address is judged by what it is, in whatever IPv6 address it travels, and an address of this machine as
-// loopback. Fails when ::ffff:127.0.0.1 passes as public.
+// Property: an IPv4 address embedded in IPv6 is checked as IPv4, and an address of this machine as loopback. Fails if
+// ::ffff:127.0.0.1 passes as public.
 TEST(OutboundRules, disguised_addresses_are_unpacked) {
   const AddressCheck denial_reason("public,private");
   EXPECT_THAT(denial_reason("::ffff:127.0.0.1"), HasSubstr("127.0.0.1 is a loopback address"));
@@ -73,8 +74,8 @@ TEST(OutboundRules, disguised_addresses_are_unpacked) {
   EXPECT_EQ(denial_reason("::ffff:93.184.215.14"), "");
 }
 
-// Property: a metadata service is reached only when its address stands in the rules with its port. Fails when a wide range, a
-// word or a name that leads there opens it.
+// Property: a metadata service is allowed only if its address and port are listed. Fails if a wide range, an address class or a
+// host name allows it.
 TEST(OutboundRules, metadata_services_must_be_named) {
   const AddressCheck wide("public,private,loopback,link-local,0.0.0.0/0,::/0,hooks.example:443");
   for (const char* address :
@@ -88,7 +89,7 @@ TEST(OutboundRules, metadata_services_must_be_named) {
   EXPECT_THAT(named("fd20:ce::254", "metadata.example", 80), HasSubstr("as [fd20:ce::254]:80"));
 }
 
-// Property: ranges and endpoints open what they name and nothing else. Fails when a host is allowed on every port.
+// Property: ranges and endpoints allow exactly what they name. Fails if a host is allowed on every port.
 TEST(OutboundRules, ranges_and_endpoints) {
   const AddressCheck denial_reason("10.1.0.0/20, Mail.example:587 ,[::1]:25,192.168.1.9");
   EXPECT_EQ(denial_reason("10.1.15.255"), "");
@@ -101,7 +102,7 @@ TEST(OutboundRules, ranges_and_endpoints) {
   EXPECT_NE(denial_reason("93.184.215.14"), "") << "only what is listed is allowed";
 }
 
-// Property: a word that is none is told. Fails when a typing error silently allows or refuses everything.
+// Property: an invalid rule is reported. Fails if a typo silently allows or denies everything.
 TEST(OutboundRules, invalid_rules_are_reported) {
   for (const char* word :
        {"pubic", "10.0.0.0/33", "::1/129", "10.0.0.0/x", "host:", "host:0", "host:99999", ":80", "[host]:80", "a:b:80"}) {

@@ -17,7 +17,7 @@ void settle_message(FiringRecord& record, size_t number, const std::optional<std
   Firing& firing = record.firing;
   record.deliveries[number].is_settled = true;
   record.deliveries[number].has_headers = false;
-  // One message that is lost makes a firing that failed, whatever becomes of the others.
+  // One failed message fails the firing, whatever the outcome of the others.
   if (failure) {
     firing.state = Firing::State::kFailed;
     firing.last_error = *failure;
@@ -66,14 +66,14 @@ Message Outbox::message(const FiringRecord& record, size_t number) const {
   if (message.is_email) return message;
   const bool has_headers = record.deliveries[number].has_headers;
   std::vector<Message> current = webhooks_of(definition_, firings_.to_firing(record));
-  // Of several webhooks with one URL, the one in the same place.
+  // Among several webhooks with the same URL, prefer the one in the same position.
   std::ranges::rotate(current, std::ranges::find(current, message.id, &Message::id));
   const auto same = std::ranges::find_if(current, [&](const Message& one) {
     return one.to == message.to ||
            (!has_headers && one.id == message.id && parts_of(one.to).origin() == parts_of(message.to).origin());
   });
   if (same == current.end()) return message;
-  // The body is written already, and keeps its type.
+  // The body has already been built, so it keeps its content type.
   if (has_headers) {
     std::erase_if(same->headers, [](const auto& header) { return is_content_type(header.first); });
     std::ranges::copy_if(message.headers, std::back_inserter(same->headers),

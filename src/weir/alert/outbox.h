@@ -1,8 +1,12 @@
-// Messages of one alert on their way out: what epochs that are on disk owe to somebody, and what became of it.
+// The unsent messages of one alert, and the outcomes of their delivery attempts.
 //
-// Owner    AlertPart. Shard    the job's.
-// Holds    - a message is given out only when the epoch that made it is durable, and once until the next start
-//          - it is owed until it was sent or given up: its firing stays in the store's table, which the epoch log keeps
+// Owner: AlertDataflow.
+//
+// Shard: the job's.
+//
+// Invariants:
+// - A message is released only after the epoch that created it is durable, and only once per start.
+// - Until a message is sent or fails permanently, its firing stays in the store's table, which the epoch log persists.
 #pragma once
 
 #include <deque>
@@ -15,18 +19,18 @@
 
 namespace weir::alert {
 
-// Message `number` is sent, or lost for the reason `failure`. `now`: wall clock.
+// Marks message `number` as sent, or as failed with the reason `failure`. `now` is the wall clock time.
 void settle_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now);
 
 class Outbox {
  public:
-  // What could not be sent for that long is given up.
+  // A message that cannot be sent for this long fails permanently.
   static constexpr int64_t kRetryTimeMaxUs = int64_t{24} * 3600 * 1'000'000;
 
-  // Both outlive it.
+  // Both arguments must outlive this object.
   Outbox(const Definition& definition, FiringStore& firings) : definition_(definition), firings_(firings) {}
 
-  // `key` has messages since `epoch`.
+  // Records that `epoch` created messages for the firing `key`.
   void add(const FiringKey& key, uint64_t epoch) { uncommitted_.push_back({epoch, key}); }
   bool waits_for_disk() const { return !uncommitted_.empty(); }
   void durable(uint64_t epoch);
@@ -36,22 +40,23 @@ class Outbox {
     FiringKey firing;
     size_t message = 0;
   };
-  // The next one to send, the oldest first.
+  // The next message to send, oldest first.
   std::optional<MessageRef> next();
-  // Resolves when there may be a next one.
+  // Notified when next() may return a message.
   runtime::WaitQueue& ready_signal() { return ready_signal_; }
-  // With the headers that the definition now has for its URL, so that a corrected key counts at once; else with those it had.
+  // Uses the headers that the current definition has for the URL, so that a corrected API key applies immediately. Otherwise it
+  // uses the stored headers.
   Message message(const MessageRef& ref) const;
-  // The same of a record.
+  // The same, for message `number` of `record`.
   Message message(const FiringRecord& record, size_t number) const;
 
-  // True when it was tried for too long.
+  // Whether the message has been pending for longer than kRetryTimeMaxUs.
   bool is_expired(const MessageRef& ref, TimestampUs now) const;
-  // True when the parcel is settled; else it must be tried again. `now`: wall clock.
+  // Returns true if the message is settled, and false if it must be retried. `now` is the wall clock time.
   bool record_attempt(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now);
-  // It is over, and is not tried again: `reason` is why its server is unavailable.
+  // Fails an expired message without another attempt. `reason` is why its server is unavailable.
   void give_up(const MessageRef& ref, const std::string& reason, TimestampUs now);
-  // True after a change that no epoch has seen.
+  // Whether there is a change that no epoch has stored.
   bool has_changed() const { return has_changed_; }
   void stored() { has_changed_ = false; }
 
@@ -65,7 +70,7 @@ class Outbox {
 
   const Definition& definition_;
   FiringStore& firings_;
-  std::deque<Uncommitted> uncommitted_;  // of epochs that a crash may take back
+  std::deque<Uncommitted> uncommitted_;  // from epochs that are not durable yet
   std::deque<MessageRef> ready_;
   runtime::WaitQueue ready_signal_;
   bool has_changed_ = false;

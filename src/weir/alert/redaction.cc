@@ -5,7 +5,7 @@
 namespace weir::alert {
 namespace {
 
-// "HTTP 503" of a reason that quotes a status line; else empty.
+// Returns "HTTP 503" if `reason` quotes such a status line, and otherwise an empty string.
 std::string status_in(std::string_view reason) {
   constexpr size_t kDigits = 3;
   const size_t line = reason.find("HTTP/");

@@ -1,6 +1,6 @@
-// What a user who may read an alert, but not its text, gets of a firing. Pure.
+// Redacts a firing for a user who may read the alert but not its definition. Pure.
 //
-// The URL, the headers and the body of a webhook may hold a key, and its receiver may repeat any of them in its response.
+// The URL, headers and body of a webhook may contain a secret, and the receiver may repeat any of them in its response.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ namespace weir::alert {
 inline constexpr std::string_view kHidden = "(hidden)";
 
 void hide_keys(Firing& firing);
-// A reason why a webhook failed, without the text of the receiver's response: for the log.
+// Removes the receiver's response text from a webhook's failure reason, for logging.
 std::string without_response(std::string_view reason);
 
 }  // namespace weir::alert

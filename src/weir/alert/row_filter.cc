@@ -9,7 +9,7 @@ namespace {
 
 using streams::PlanNode;
 
-// A window adds its columns behind those of its input: what speaks of the others only may come before it.
+// A window only appends columns, so a condition on the other columns can be applied before it.
 const PlanNode* source_below(const PlanNode& plan) {
   const PlanNode* node = &plan;
   while (node->kind == PlanNode::Kind::kWindow) node = node->inputs.front().get();

@@ -1,4 +1,4 @@
-// Which rows of its source a plan looks at. The others need not wait for their turn, and are no evidence.
+// Drops the input rows that a plan's WHERE clause excludes, so that they are neither deferred nor used as evidence.
 #pragma once
 
 #include "weir/columnar/expression/expression.h"
@@ -12,7 +12,7 @@ class RowFilter {
   columnar::Batch apply(const columnar::Batch& rows) const;
 
  private:
-  columnar::ExpressionPtr condition_;  // over the source's columns; null: all rows
+  columnar::ExpressionPtr condition_;  // over the source's columns; null for all rows
 };
 
 }  // namespace weir::alert

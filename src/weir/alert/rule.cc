@@ -33,7 +33,7 @@ KeyStep on_row_removed(const KeyState& state, TimestampUs at) {
   switch (state.phase) {
     case Phase::kWaiting: return {quiet(at, state.quiet_until), KeyAction::kCancel};
     case Phase::kFired: return {quiet(at, state.ends)};
-    case Phase::kNone:  // the cooldown ended while the row was there
+    case Phase::kNone:  // the cooldown ended while the row existed
     case Phase::kQuiet: return {state};
   }
   WEIR_UNREACHABLE();

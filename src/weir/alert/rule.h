@@ -1,4 +1,4 @@
-// When a key of an alert fires: a pure function from its state and an event to its next state and what there is to do.
+// The state machine of one key of an alert: a pure function from a state and an event to the next state and an action.
 //
 //            row                     due                 cooldown over
 //   (none) ------> waiting(DELAY) --------> fired ------------------------> (none)
@@ -6,9 +6,9 @@
 //     |          gone |    | row              v
 //     +---------------+    +--------------- quiet  --- cooldown over ---> (none)
 //
-// Time is event time. Every state has one instant at which it ends by itself, so that nothing is kept for ever.
-// A row that comes back during the cooldown and is still there at its end fires then: a trouble that lasts is told. A key that
-// fires and gets more rows meanwhile (an alert without GROUP BY) has been told already.
+// All times are event time. Every state has an expiry time, so no state is kept forever.
+// A row that returns during the cooldown and still exists at its end fires then, so a persistent problem is reported. Further
+// rows of a key that has just fired (in an alert without GROUP BY) count as already notified.
 #pragma once
 
 #include <cstdint>
@@ -22,15 +22,15 @@ using columnar::TimestampUs;
 struct KeyState {
   enum class Phase : uint8_t { kNone, kWaiting, kFired, kQuiet };
   Phase phase = Phase::kNone;
-  TimestampUs ends = 0;         // kWaiting: it fires; else the cooldown is over. Nothing in kNone
-  TimestampUs quiet_until = 0;  // of a cooldown that was running when the row came; streams::kNoTime: none
-  TimestampUs appeared = 0;     // of the firing that waits
+  TimestampUs ends = 0;         // when it fires (kWaiting) or the cooldown ends; unused in kNone
+  TimestampUs quiet_until = 0;  // the end of a cooldown that was running when the row arrived, or streams::kNoTime
+  TimestampUs appeared = 0;     // of the waiting firing
   friend bool operator==(const KeyState&, const KeyState&) = default;
 };
 
 enum class KeyEvent : uint8_t {
-  kRow,   // there are more rows of this key than before; a changed row is no event
-  kGone,  // there is none any more
+  kRow,   // the key has more rows than before; an update is not an event
+  kGone,  // the key has no more rows
   kEnds,  // event time has reached `ends`
 };
 
@@ -46,16 +46,16 @@ struct KeyTimes {
   int64_t cooldown_us = 0;
 };
 
-// For kRow and kGone `at` may be after `state.ends`: the alert has postponed its timers until it has caught up.
+// For kRow and kGone, `at` may be after `state.ends`, because the alert postpones its timers until it has caught up.
 KeyStep step(const KeyState& state, KeyEvent event, TimestampUs at, const KeyTimes& times);
 
-// What the definition that an alert replaced knows of a key.
+// The history of a key under the alert's previous definition.
 struct KeyHistory {
-  bool is_notified = false;                      // of the row that appears now
-  TimestampUs fired = streams::kNoTime;          // the last time
-  TimestampUs waiting_since = streams::kNoTime;  // the row is older than it seems
+  bool is_notified = false;                      // the row that appears now was already notified
+  TimestampUs fired = streams::kNoTime;          // the last firing
+  TimestampUs waiting_since = streams::kNoTime;  // the row appeared earlier than the replay shows
 };
-// What becomes of `wait`, a step whose action is kWait.
+// Adjusts `wait`, a step whose action is kWait, for the inherited history.
 KeyStep with_history(const KeyStep& wait, const KeyHistory& history, const KeyTimes& times);
 
 }  // namespace weir::alert

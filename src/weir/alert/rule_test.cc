@@ -11,7 +11,7 @@ using Phase = KeyState::Phase;
 
 constexpr KeyTimes kTimes{.delay_us = 20, .cooldown_us = 100};
 
-// A key whose time runs: what ends on the way happens first, as AlertPart does it.
+// One key over time. Timers that expire before an event are processed first, as in AlertDataflow.
 struct Key {
   KeyState state;
   std::vector<TimestampUs> fired;
@@ -31,7 +31,7 @@ struct Key {
   }
 };
 
-// Property: a row that lasts fires once, DELAY after it came. Fails when more rows move the timer, or a row that stays fires
+// Property: a persistent row fires once, DELAY after it appeared. Fails if more rows move the timer, or if a row that stays fires
 // again.
 TEST(Rule, a_persistent_row_fires_once) {
   Key key;
@@ -42,7 +42,7 @@ TEST(Rule, a_persistent_row_fires_once) {
   EXPECT_EQ(key.state, KeyState{}) << "a key without a timer has no state";
 }
 
-// Property: a row that goes at the last moment fires nothing. Fails when the timer is looked at first.
+// Property: a row that is removed at the last moment does not fire. Fails if the timer is processed first.
 TEST(Rule, a_row_removed_in_time_cancels) {
   Key key;
   key.at(10, KeyEvent::kRow);
@@ -51,7 +51,7 @@ TEST(Rule, a_row_removed_in_time_cancels) {
   EXPECT_TRUE(key.fired.empty());
 }
 
-// Property: a row that comes back during the cooldown and stays fires at its end. Fails when it is forgotten, or told at once.
+// Property: a row that returns during the cooldown and stays fires at its end. Fails if it is lost or fires immediately.
 TEST(Rule, a_returning_row_waits_for_the_cooldown) {
   Key key;
   key.at(10, KeyEvent::kRow);
@@ -63,7 +63,7 @@ TEST(Rule, a_returning_row_waits_for_the_cooldown) {
   EXPECT_EQ(key.fired, (std::vector<TimestampUs>{30, 130}));
 }
 
-// Property: more rows of a key that has fired are no news until the cooldown is over. Fails when each purchase mails again.
+// Property: further rows of a key that has fired do not fire until the cooldown ends. Fails if each purchase sends another mail.
 TEST(Rule, more_rows_during_the_cooldown_do_not_fire) {
   Key key;
   key.at(10, KeyEvent::kRow);
@@ -73,8 +73,8 @@ TEST(Rule, more_rows_during_the_cooldown_do_not_fire) {
   EXPECT_EQ(key.fired, (std::vector<TimestampUs>{30, 220}));
 }
 
-// Property: whatever happens, two firings of a key are at least a cooldown apart, and each one had a row for DELAY before it.
-// Fails when a cancelled wait forgets the cooldown that it began in.
+// Property: for any sequence of events, two firings of a key are at least a cooldown apart. Fails if a canceled wait loses the
+// cooldown in which it started.
 TEST(Rule, random_events_keep_the_cooldown) {
   for (uint64_t seed = 0; seed < 200; ++seed) {
     Prng random(seed);

@@ -16,7 +16,7 @@ namespace {
 using runtime::Task;
 
 constexpr uint64_t kPasswordBytesMax = 4096;
-// How long a conversation in which nothing moves is left alone.
+// The interval between polls of an idle transfer.
 constexpr Duration kPollIntervalMin = 1ms;
 constexpr Duration kPollIntervalMax = 32ms;
 
@@ -49,7 +49,7 @@ struct Sender::State {
   runtime::Semaphore mail_permits{kMailsMax};
 };
 
-// Read at each use, so that it can be exchanged while the process runs.
+// The file is read on each use, so that the password can be rotated without a restart.
 Task<Result<std::string>> Sender::State::password() {
   if (options.smtp_password_file.empty()) co_return std::string();
   const Result<Bytes> bytes = co_await read_file(env.disk, options.smtp_password_file, kPasswordBytesMax);
@@ -59,7 +59,7 @@ Task<Result<std::string>> Sender::State::password() {
   co_return password;
 }
 
-// libcurl's part runs on the offload pool, and only while there is something to do: the pool is also the broker's, for its syncs.
+// libcurl runs on the offload pool in short, non-blocking steps, because the broker uses the same pool for fsync.
 Task<Result<TransferResult>> Sender::State::transfer(TransferRequest request, runtime::StopToken stop) {
   auto owned = std::make_unique<Transfer>(std::move(request), options.outbound);
   Transfer* const running = owned.get();

@@ -1,10 +1,15 @@
-// Takes notifications out of the process: e-mails by SMTP, webhooks by HTTP, through libcurl on the offload pool.
+// Sends notifications: e-mails by SMTP and webhooks by HTTP, using libcurl on the offload pool.
 //
-// Owner    engine; alerts of all jobs share one. Shard    the engine's.
-// Holds    - at most kMailsMax e-mails are under way, which all go to one server; webhooks never wait for them or for each other
-//          - without an SMTP server nothing is mailed: the message counts as sent and is in the inbox only
-//          - an address outside OutboundRules is never dialled (checked where libcurl opens its socket, after every redirect)
-//          - what the person who runs this can mend (a password, a certificate, a rule) is tried again, not refused
+// Owner: the engine. The alerts of all jobs share one Sender.
+//
+// Shard: the engine's.
+//
+// Invariants:
+// - At most kMailsMax e-mails are in flight, all to one server. Webhooks never wait for them or for each other.
+// - Without an SMTP server nothing is mailed: the message counts as sent and appears only in the inbox.
+// - No connection is made to an address that OutboundRules denies. This is checked when libcurl opens a socket, also after
+//   redirects.
+// - A failure that the operator can fix, such as a password, a certificate or a rule, is retried and not treated as a rejection.
 #pragma once
 
 #include <memory>
@@ -19,21 +24,21 @@
 namespace weir::alert {
 
 struct SenderOptions {
-  std::string smtp_url;            // weir.smtp.url: smtp://user@host:587, smtps://host; empty: the inbox only
+  std::string smtp_url;            // weir.smtp.url: smtp://user@host:587, smtps://host; empty for the inbox only
   std::string smtp_from;           // weir.smtp.from
   std::string smtp_password_file;  // weir.smtp.password.file
-  std::string ca_file;             // PEM: who vouches for servers, instead of the system's authorities
+  std::string ca_file;             // a PEM file of CA certificates, used instead of the system's
   OutboundRules outbound;          // weir.outbound.allow
-  Duration timeout = 30s;          // of one try
+  Duration timeout = 30s;          // per attempt
 };
 
 struct SendOutcome {
   enum class Kind : uint8_t { kSent, kRetry, kRejected };
   Kind kind = Kind::kSent;
-  std::string reason;  // what the server, or the network, said
+  std::string reason;  // the server's reply or the network error
   Duration took{0};
-  std::optional<Duration> retry_after;  // what a webhook's server asked for
-  bool is_server_unavailable = false;   // kTryAgain, and other messages to the same server would fare alike
+  std::optional<Duration> retry_after;  // a webhook's Retry-After
+  bool is_server_unavailable = false;   // kRetry, and other messages to this server would fail too
 };
 
 class Sender {
@@ -43,7 +48,7 @@ class Sender {
   Sender(runtime::Environment& env, SenderOptions options);
   ~Sender();
 
-  // Tries once. After `stop` it ends soon, as kTryAgain.
+  // Makes one attempt. After `stop` it returns promptly with kRetry.
   runtime::Task<SendOutcome> send(Message message, runtime::StopToken stop = {});
 
  private:

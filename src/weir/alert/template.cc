@@ -15,7 +15,7 @@ using columnar::TypeKind;
 using columnar::Value;
 
 constexpr size_t kNpos = std::string_view::npos;
-// Values are not shortened below this: numbers and times stay whole.
+// Values are never truncated below this length, so that numbers and timestamps stay intact.
 constexpr size_t kValueBytesMin = 64;
 
 std::string quoted(std::string_view text) { return json_of(Value{Type{TypeKind::kText}, std::string(text)}); }
@@ -41,7 +41,7 @@ std::string one_line(std::string text) {
   return text;
 }
 
-// Whether a JSON text is inside quotes after `text`, given that it was before.
+// Whether the position after `text` is inside a JSON string. `quoted` is the state before it.
 bool is_quoted_after(std::string_view text, bool quoted) {
   for (size_t i = 0; i < text.size(); ++i) {
     if (text[i] == '"') {
@@ -65,7 +65,7 @@ std::string markup_escaped(std::string_view text) {
   return result;
 }
 
-// A value that is shortened is a text, whatever it was.
+// A truncated value becomes a string, whatever its type.
 std::string render_value(const Value& value, EscapeMode mode, bool is_quoted, size_t bytes_max) {
   std::string text = text_of(value);
   const bool is_long = text.size() > bytes_max;
@@ -85,7 +85,7 @@ std::string render_value(const Value& value, EscapeMode mode, bool is_quoted, si
 struct Placeholder {
   size_t begin;
   size_t end;
-  const Value* value;  // null: the row has no such column
+  const Value* value;  // null if the row has no such column
 };
 
 std::optional<Placeholder> first_placeholder(std::string_view text, const Row& row) {
@@ -96,7 +96,7 @@ std::optional<Placeholder> first_placeholder(std::string_view text, const Row& r
   return Placeholder{open, close + 2, cell == row.end() ? nullptr : &cell->second};
 }
 
-// None as soon as it is longer than `bytes_max`.
+// Returns nullopt as soon as the result exceeds `bytes_max`.
 std::optional<std::string> fill_within(std::string_view text, const Row& row, EscapeMode mode, size_t value_bytes_max,
                                        size_t bytes_max) {
   std::string result;
@@ -116,7 +116,7 @@ std::optional<std::string> fill_within(std::string_view text, const Row& row, Es
   return result;
 }
 
-// The first of `characters` from `from` on that is not in a placeholder; else the size of the text.
+// The offset of the first of `characters` at or after `from` that is outside a placeholder, or the size of the text.
 size_t find_literal(std::string_view text, std::string_view characters, size_t from) {
   for (; from < text.size() && !characters.contains(text[from]); ++from) {
     const size_t close = text.substr(from).starts_with("{{") ? text.find("}}", from) : kNpos;
@@ -125,7 +125,7 @@ size_t find_literal(std::string_view text, std::string_view characters, size_t f
   return from;
 }
 
-// Servers resolve these, also when they are percent-encoded, and merge slashes.
+// Servers resolve dot segments, even if percent-encoded, and merge slashes.
 bool is_unsafe_segment(std::string segment) {
   for (const std::string_view dot : {"%2e", "%2E"}) {
     for (size_t at = segment.find(dot); at != kNpos; at = segment.find(dot)) segment.replace(at, dot.size(), ".");
@@ -133,7 +133,7 @@ bool is_unsafe_segment(std::string segment) {
   return segment.empty() || segment == "." || segment == "..";
 }
 
-// "api.example{{x}}", where the value was meant to begin the path.
+// Detects "api.example{{x}}", where the value was meant to start the path.
 bool extends_host(std::string_view authority, const Row& row) {
   const size_t open = authority.rfind("{{");
   if (open == kNpos || open == 0 || !authority.ends_with("}}") || std::string_view(".@:}").contains(authority[open - 1]))

@@ -1,7 +1,7 @@
-// Texts of notifications: {{column}} becomes the column's value. Pure.
+// Notification templates: replaces each {{column}} with the column's value. Pure.
 //
-// Holds    - a value is never more than a value where it lands: no new header or recipient of an e-mail, no new field of a body,
-//            no other path of a URL
+// Invariants: values are escaped for their context, so a value cannot add a header or a recipient to an e-mail, add a field to a
+// body, or change the path of a URL.
 #pragma once
 
 #include <string>
@@ -13,30 +13,30 @@
 
 namespace weir::alert {
 
-inline constexpr size_t kSubjectBytesMax = 500;     // a longer subject is cut
-inline constexpr size_t kLineBytesMax = 8 << 10;    // addresses, URLs, headers: a message with a longer one fails
-inline constexpr size_t kBodyBytesMax = 256 << 10;  // the longest values of a longer body are shortened
+inline constexpr size_t kSubjectBytesMax = 500;     // a longer subject is truncated
+inline constexpr size_t kLineBytesMax = 8 << 10;    // a longer address, URL or header fails the message
+inline constexpr size_t kBodyBytesMax = 256 << 10;  // the longest values of a longer body are truncated
 
-// Where a text is going to stand.
+// The context that a template is filled for.
 enum class EscapeMode : uint8_t {
-  kText,    // as it is
+  kText,    // no escaping
   kLine,    // control characters become spaces
   kUrl,     // values are percent-encoded
-  kJson,    // inside quotes values are escaped, elsewhere they are JSON themselves: {"id": {{id}}, "text": "for {{name}}"}
+  kJson,    // values are escaped inside quotes and written as JSON elsewhere: {"id": {{id}}, "text": "for {{name}}"}
   kMarkup,  // XML and HTML: values are escaped
 };
 
-// If the result would be longer than `bytes_max`, the longest values are shortened and end in "…". The text around them never is.
+// If the result would exceed `bytes_max`, the longest values are truncated and end in "…". The template's own text never is.
 std::string fill(std::string_view text, const Row& row, EscapeMode mode, size_t bytes_max = SIZE_MAX);
-// Errors: kInvalidArgument if a value would lead elsewhere: it makes a segment of the path empty, "." or "..", or adds labels to
-// the end of a host name.
+// Errors: kInvalidArgument if a value would change the target: it makes a path segment empty, "." or "..", or appends labels to
+// the host name.
 Result<std::string> fill_url(std::string_view text, const Row& row);
-// Whether each {{column}} of the text is in the row.
+// Whether the row has every column that the template names.
 bool can_fill(std::string_view text, const Row& row);
-// The templates of the recipients in a list, which commas or semicolons separate.
+// Splits a list of recipient templates at commas and semicolons.
 std::vector<std::string_view> split_recipients(std::string_view text);
 
-// At most `bytes_max` bytes of UTF-8, without half a character at the end.
+// Truncates UTF-8 to at most `bytes_max` bytes, at a character boundary.
 std::string_view cut_text(std::string_view text, size_t bytes_max);
 
 }  // namespace weir::alert

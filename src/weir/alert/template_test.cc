@@ -20,8 +20,8 @@ Value number(int64_t value) { return {Type{TypeKind::kBigint}, value}; }
 const Row kRow = {
     {"user_id", number(7)}, {"name", text("Ann \"A\"\r\nBcc: x@y")}, {"none", {Type{TypeKind::kText}, std::monostate()}}};
 
-// Property: a value stays a value wherever it lands. Fails when a line end reaches a header, a quote ends a JSON string, or a
-// slash changes a URL's path.
+// Property: a value is escaped in every context. Fails if a line break reaches a header, a quote ends a JSON string, or a slash
+// changes a URL's path.
 TEST(Template, values_are_escaped) {
   EXPECT_EQ(fill("Dear {{name}}!", kRow, EscapeMode::kText), "Dear Ann \"A\"\r\nBcc: x@y!");
   EXPECT_EQ(fill("For {{ name }}\n", kRow, EscapeMode::kLine), "For Ann \"A\"  Bcc: x@y ");
@@ -30,7 +30,7 @@ TEST(Template, values_are_escaped) {
             R"({"u":7,"n":"Ann \"A\"\r\nBcc: x@y","t":"\"Ann \"A\"\r\nBcc: x@y","x":null})");
 }
 
-// Property: what is no column, and braces that do not end, are text; a value with braces is not filled again. Fails when a text
+// Property: unknown placeholders and unterminated braces are literal text, and braces in a value are not expanded. Fails if text
 // is lost or a value can name a column.
 TEST(Template, braces_that_are_text) {
   EXPECT_EQ(fill("{{user}} {{user_id}} {{", kRow, EscapeMode::kText), "{{user}} 7 {{");
@@ -38,14 +38,14 @@ TEST(Template, braces_that_are_text) {
   EXPECT_EQ(fill("", kRow, EscapeMode::kText), "");
 }
 
-// Property: a text is cut between characters. Fails when half a character remains, which no reader of UTF-8 takes.
+// Property: text is truncated at a character boundary. Fails if the result is invalid UTF-8.
 TEST(Template, cuts_between_characters) {
   EXPECT_EQ(cut_text("aé", 2), "a");
   EXPECT_EQ(cut_text("aé", 3), "aé");
   EXPECT_EQ(cut_text("€", 1), "");
 }
 
-// Property: each notification has its own message, with an id that the firing gives, and what is left out has a sensible default.
+// Property: each notification has its own message with an ID derived from the firing, and omitted arguments have defaults.
 TEST(Template, messages_of_a_firing) {
   using Kind = Notification::Kind;
   const Definition definition{

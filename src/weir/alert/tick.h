@@ -1,5 +1,5 @@
-// Event time of an alert moves in whole seconds: rows of one second count together, so that the same records give the same
-// firings however they are cut into epochs.
+// Ticks: an alert's event time advances in whole seconds. The rows of one second are processed together, so the same records give
+// the same firings however they are divided into epochs.
 #pragma once
 
 #include <cstdint>
@@ -15,18 +15,18 @@ using columnar::TimestampUs;
 
 inline constexpr int64_t kTickUs = 1'000'000;
 
-// The last tick at `time` or before.
+// The last tick at or before `time`.
 constexpr TimestampUs tick_before(TimestampUs time) {
   const int64_t rest = time % kTickUs;
   const TimestampUs tick = time - rest - (rest < 0 ? kTickUs : 0);
-  return tick > time ? time : tick;  // at the beginning of all time there is none before
+  return tick > time ? time : tick;  // guards against underflow at the minimum time
 }
-// The tick that counts a row of `time`: the first one after it.
+// The tick that processes a row with event time `time`: the first one after it.
 constexpr TimestampUs tick_of(TimestampUs time) { return tick_before(time) + kTickUs; }
-// A delay in whole ticks.
+// Rounds a duration up to whole ticks.
 constexpr int64_t whole_ticks(int64_t duration_us) { return (duration_us + kTickUs - 1) / kTickUs * kTickUs; }
 
-// Times in keys of tables: their bytes sort as they do.
+// An order-preserving encoding of times, for table keys.
 inline constexpr size_t kTimeBytes = 8;
 inline void append_time(std::string& key, TimestampUs time) {
   std::byte bytes[kTimeBytes];

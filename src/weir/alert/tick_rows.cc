@@ -13,7 +13,7 @@ namespace {
 using columnar::Batch;
 using streams::HiddenColumn;
 
-// Behind the key of a row of a table that says that another one is gone.
+// The key suffix of a row that retracts an earlier row of a table.
 constexpr char kRetraction = '-';
 constexpr size_t kKeyBytes = kTimeBytes + 1 + sizeof(int32_t) + sizeof(int64_t);
 
@@ -24,7 +24,7 @@ void append_integer(std::string& key, T value) {
   key.append(reinterpret_cast<const char*>(bytes), sizeof(T));
 }
 
-// Rows of before there was a column _headers end without it.
+// Rows that were stored before the _headers column existed lack it.
 void read_stored(std::string_view row, columnar::BatchBuilder& into, int64_t weight) {
   if (read_row(row, into, weight)) return;
   into.drop_unfinished_row();
@@ -32,7 +32,7 @@ void read_stored(std::string_view row, columnar::BatchBuilder& into, int64_t wei
   before.fields.pop_back();
   columnar::BatchBuilder builder(std::make_shared<const columnar::Schema>(std::move(before)));
   const Result<void> read = read_row(row, builder);
-  WEIR_ASSERT(read, read.error().message());  // the log checks what it stores
+  WEIR_ASSERT(read, read.error().message());  // the epoch log verifies what it stores
   const Batch old = builder.finish();
   for (size_t i = 0; i < old.columns.size(); ++i) into.column(i).add_from(*old.columns[i], 0);
   into.column(old.columns.size()).add_null();

@@ -1,9 +1,11 @@
-// Rows of an alert's sources, given out tick by tick once event time has passed them.
+// Buffers the rows of an alert's sources and releases them tick by tick, once event time has passed them.
 //
-// Owner    AlertPart. Pure.
-// Holds    - rows of an epoch that event time has passed already never touch the table: catching up is as quick as for a view
-//          - a row that comes after its tick joins the next one
-//          - a row whose event time is too far ahead to move the watermark counts at its record's timestamp
+// Owner: AlertDataflow. Pure.
+//
+// Invariants:
+// - Rows that event time has already passed in their own epoch never enter the table, so catching up is as fast as for a view.
+// - A row that arrives after its tick joins the next one.
+// - A row whose event time is too far ahead to advance the watermark uses its record's timestamp.
 #pragma once
 
 #include <optional>
@@ -19,11 +21,11 @@ namespace weir::alert {
 
 class TickRows {
  public:
-  // `sources`: by input.
+  // `sources` is indexed by input.
   explicit TickRows(std::vector<streams::SourceDefinition> sources);
 
   void add(size_t input, const columnar::Batch& rows);
-  // Event time is at tick `until`; ticks up to `done` are over.
+  // Starts an epoch: event time is at tick `until`, and the ticks up to `done` have been processed.
   void begin(TimestampUs done, TimestampUs until);
   // The next tick that has rows, up to `until`.
   std::optional<TimestampUs> next() const;
@@ -31,11 +33,11 @@ class TickRows {
     size_t input;
     columnar::Batch rows;
   };
-  // Some rows of `tick`, which is next(); none when it has no more.
+  // A chunk of the rows of `tick`, which must be next(). Returns nullopt when none are left.
   std::optional<Chunk> take(TimestampUs tick);
   void end();
 
-  // Where a source's rows tell their event time.
+  // The column that holds a source's event time.
   static size_t time_column(const streams::SourceDefinition& source);
   static size_t hidden_column(const streams::SourceDefinition& source, streams::HiddenColumn column);
   bool has_deferred() const { return deferred_.size() > 0; }
@@ -52,7 +54,7 @@ class TickRows {
 
   std::vector<streams::SourceDefinition> sources_;
   std::vector<Chunk> batches_;    // of this epoch
-  std::vector<RowPosition> due_;  // rows of them, by tick
+  std::vector<RowPosition> due_;  // their due rows, sorted by tick
   size_t taken_ = 0;
   TimestampUs until_ = streams::kNoTime;
   streams::Table deferred_;  // time, input, partition, offset -> row

@@ -16,8 +16,8 @@ namespace weir::alert {
 namespace {
 
 constexpr size_t kReplyBytesMax = 300;
-// Calls of the progress function that a finished transfer may still make. libcurl waits for a mail server's answer to QUIT, and
-// calls it once a second meanwhile.
+// The number of progress callbacks allowed after a mail was accepted. libcurl waits for the reply to QUIT, and calls the callback
+// once per second meanwhile.
 constexpr int kQuitCallsMax = 4;
 
 template <auto Free>
@@ -77,11 +77,11 @@ struct Transfer::State {
   TransferRequest request;
   const OutboundRules& rules;
   TransferResult result;
-  std::string denial_reason;  // of the last address that was tried
-  size_t sent = 0;            // bytes of an e-mail
+  std::string denial_reason;  // for the last address that was tried
+  size_t sent = 0;            // the bytes of the e-mail sent so far
   size_t response_bytes = 0;
   int calls_after_end = 0;
-  bool is_decided = false;  // the server has answered to the whole e-mail
+  bool is_decided = false;  // the server has replied to the complete e-mail
   bool has_progressed = false;
   int greetings = 0;  // responses to EHLO so far
   bool offers_utf8 = false;
@@ -89,7 +89,7 @@ struct Transfer::State {
   char error[CURL_ERROR_SIZE] = "";
   std::unique_ptr<curl_slist, Freed<curl_slist_free_all>> headers;
   std::unique_ptr<curl_slist, Freed<curl_slist_free_all>> recipients;
-  // The easy handle leaves the multi handle before either ends.
+  // The easy handle is removed from the multi handle before either is destroyed.
   std::unique_ptr<CURL, Freed<curl_easy_cleanup>> easy;
   std::unique_ptr<CURLM, Freed<curl_multi_cleanup>> multi;
 };
@@ -101,8 +101,8 @@ void Transfer::State::set_up() {
   set(CURLOPT_URL, request.url.c_str());
   set(CURLOPT_ERRORBUFFER, error);
   set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_QUICK_EXIT, 1L);  // a look-up under way does not hold its end up
-  set(CURLOPT_PROXY, "");       // none, whatever the environment says
+  set(CURLOPT_QUICK_EXIT, 1L);  // cleanup does not wait for a pending DNS lookup
+  set(CURLOPT_PROXY, "");       // ignore proxy environment variables
   set(CURLOPT_TIMEOUT_MS, milliseconds(request.timeout));
   set(CURLOPT_CONNECTTIMEOUT_MS, milliseconds(std::min(request.timeout, kConnectTimeMax)));
   set(CURLOPT_FORBID_REUSE, 1L);
@@ -147,7 +147,7 @@ void Transfer::State::set_up_post() {
     set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
     set(CURLOPT_POSTFIELDS, request.body.data());
   }
-  add(headers, "Expect:");  // else a server that does not know it costs a second
+  add(headers, "Expect:");  // otherwise a server without 100-continue costs a second
   for (const std::string& header : request.headers) add(headers, header);
   set(CURLOPT_HTTPHEADER, headers.get());
 }
@@ -160,7 +160,7 @@ curl_socket_t Transfer::State::open_socket(void* self, curlsocktype, curl_sockad
   return fd >= 0 ? fd : CURL_SOCKET_BAD;
 }
 
-// False at the end of the last response to EHLO, if that has not offered SMTPUTF8: libcurl would send the address anyway.
+// Returns false at the end of the last EHLO response if it did not offer SMTPUTF8. libcurl would send the address anyway.
 bool Transfer::State::may_use_utf8(std::string_view line) {
   const int greetings_expected = request.needs_tls && parts_of(request.url).scheme == "smtp" ? 2 : 1;  // again after STARTTLS
   if (greetings == greetings_expected || !line.starts_with("250")) return true;
@@ -174,13 +174,13 @@ bool Transfer::State::may_use_utf8(std::string_view line) {
   return !lacks_utf8;
 }
 
-// A line of a mail server's answer, or of an HTTP answer's head.
+// Receives one line of an SMTP reply or of an HTTP response header.
 size_t Transfer::State::on_header(char* text, size_t, size_t size, void* self) {
   State& state = *static_cast<State*>(self);
   const std::string_view line(text, size);
   state.has_progressed = true;
   if (state.request.kind == TransferRequest::Kind::kMail) {
-    // What comes after the answer to the mail, or to our goodbye, says nothing about the mail.
+    // Replies after the one to the message, including the reply to QUIT, do not concern the message.
     if (state.is_decided || line.starts_with("221")) return size;
     state.result.reply = printable(line);
     const bool is_last = line.size() < 4 || line[3] != '-';
@@ -238,7 +238,7 @@ bool Transfer::State::is_rejected(CURLcode code) const {
   if (request.kind == TransferRequest::Kind::kPost) {
     return code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT;
   }
-  // An answer to sender, recipient or DATA is a send error; what is answered to the greeting or the login concerns no message.
+  // A rejection of MAIL, RCPT or DATA is a send error. A rejection of the greeting or of authentication concerns no message.
   const bool is_about_message = code == CURLE_SEND_ERROR || sent == request.body.size();
   const bool is_about_login = result.status == 530 || result.status == 534 || result.status == 535 || result.status == 538;
   return !result.is_accepted && is_about_message && result.status >= 500 && !is_about_login;

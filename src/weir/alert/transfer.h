@@ -1,11 +1,13 @@
-// One conversation with a server, by libcurl: an e-mail handed over or a webhook called. transfer.cc is the only file that knows
-// libcurl.
+// One libcurl transfer: the submission of an e-mail or a webhook request. transfer.cc contains all code that drives libcurl.
 //
-// Owner    Sender. Shard    none: advance() runs on the offload pool, one call at a time.
-// Holds    - advance() does not wait for the network, so that slow servers hold no thread of the pool (a farewell to a mail
-// server
-//            that hangs may take a second)
-//          - proxies of the environment are not used; certificates are checked
+// Owner: Sender.
+//
+// Shard: none. advance() runs on the offload pool, one call at a time.
+//
+// Invariants:
+// - advance() does not block on the network, so a slow server holds no thread of the pool. The exception is QUIT to an
+//   unresponsive mail server, which may take a second.
+// - Proxy environment variables are ignored, and certificates are verified.
 #pragma once
 
 #include <memory>
@@ -25,37 +27,37 @@ struct TransferRequest {
   enum class Kind : uint8_t { kMail, kPost };
   Kind kind = Kind::kPost;
   std::string url;
-  std::string body;                  // a whole e-mail with its head, or what is posted
-  std::vector<std::string> headers;  // "Name: value", of kPost
-  bool is_get = false;               // of kPost, after a 303
-  std::string from, to;              // addresses, of kMail
-  std::string user, password;        // neither: no login
-  bool needs_utf8 = false;           // of kMail: an address is not ASCII, so the server must offer SMTPUTF8
-  bool needs_tls = true;             // of kMail, where the URL is not smtps
-  std::string ca_file;               // PEM, instead of the system's authorities
+  std::string body;                  // a complete e-mail with its headers, or the POST body
+  std::vector<std::string> headers;  // kPost: "Name: value"
+  bool is_get = false;               // kPost: use GET, after a 303
+  std::string from, to;              // kMail: the envelope addresses
+  std::string user, password;        // both empty for no authentication
+  bool needs_utf8 = false;           // kMail: an address is not ASCII, so the server must offer SMTPUTF8
+  bool needs_tls = true;             // kMail: require STARTTLS unless the URL is smtps
+  std::string ca_file;               // a PEM file of CA certificates, used instead of the system's
   Duration timeout = 30s;
 };
 
 struct TransferResult {
-  bool is_accepted = false;  // the server has answered that it has the e-mail; for kPost the status tells
-  int status = 0;            // of the last answer; 0: there was none
-  std::string reply;         // the last answer's line, or the beginning of its body
-  std::string failure;       // why the conversation ended early; empty: it did not
-  bool is_rejected = false;  // this message; a later try would fare alike
+  bool is_accepted = false;  // the server accepted the e-mail; for kPost, see `status`
+  int status = 0;            // of the last response; 0 if there was none
+  std::string reply;         // the last response's status line and the start of its body
+  std::string failure;       // why the transfer failed; empty if it completed
+  bool is_rejected = false;  // this message was rejected, and a retry would be too
   int64_t retry_after_s = 0;
-  std::string location;  // the absolute URL that a redirect names; Transfer follows none
+  std::string location;  // the absolute URL of a redirect, which Transfer does not follow
 };
 
 class Transfer {
  public:
-  // `rules` outlives it.
+  // `rules` must outlive this object.
   Transfer(TransferRequest request, const OutboundRules& rules);
   ~Transfer();
 
   enum class Progress : uint8_t { kDone, kProgressed, kIdle };
-  // Does what can be done now.
+  // Makes progress without blocking.
   Progress advance();
-  // After kDone.
+  // Valid after kDone.
   TransferResult result();
 
  private:
@@ -63,8 +65,8 @@ class Transfer {
   std::unique_ptr<State> state_;
 };
 
-// Parts of a URL, user and password decoded, the host in ASCII; empty where there is none or `url` is not valid. The port may be
-// the scheme's.
+// The parts of a URL, with the user and password decoded and the host in ASCII. A part is empty if it is absent or the URL is
+// invalid. The port defaults to the scheme's.
 struct UrlParts {
   std::string scheme, user, password, host, port;
   std::string url;  // without user and password

@@ -29,7 +29,7 @@ std::optional<TickRows::Chunk> ViewRows::take_held() {
     input = from;
     if (!builder) builder.emplace(schemas_[input]);
     const Result<void> read = read_row(key.substr(kTimeBytes), *builder, time_of(weight));
-    WEIR_ASSERT(read, read.error().message());  // the log checks what it stores
+    WEIR_ASSERT(read, read.error().message());  // the epoch log verifies what it stores
     keys.emplace_back(key);
     return true;
   });

@@ -1,8 +1,10 @@
-// Changes of the views that an alert follows, until its next tick.
+// Buffers the changes of the views that an alert reads until its next tick.
 //
-// Owner    AlertPart. Pure.
-// Holds    - all changes that are held belong to one tick, so the alert sees only states that the views had
-//          - changes that get their tick in the epoch that brought them never touch the table
+// Owner: AlertDataflow. Pure.
+//
+// Invariants:
+// - All buffered changes belong to one tick, so the alert sees only states that the views actually had.
+// - Changes that are processed in the epoch in which they arrive never enter the table.
 #pragma once
 
 #include <deque>
@@ -15,14 +17,14 @@ namespace weir::alert {
 
 class ViewRows {
  public:
-  // `schemas`: by input.
+  // `schemas` is indexed by input.
   explicit ViewRows(std::vector<columnar::SchemaPtr> schemas);
 
   void add(size_t input, const columnar::Batch& delta) { batches_.push_back({input, delta}); }
   bool is_empty() const { return batches_.empty() && held_.size() == 0; }
-  // Some of the changes, the older ones first; none when all are taken.
+  // A chunk of the changes, oldest first. Returns nullopt when none are left.
   std::optional<TickRows::Chunk> take();
-  // At the end of an epoch: what was not taken goes into the table.
+  // Ends an epoch: stores the remaining changes in the table.
   void end();
 
   streams::Table& table() { return held_; }

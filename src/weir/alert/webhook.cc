@@ -36,7 +36,7 @@ SendOutcome retry_later(const TransferResult& result, std::string reason, bool i
       .kind = SendOutcome::Kind::kRetry, .reason = std::move(reason), .is_server_unavailable = is_server_unavailable};
   if (result.retry_after_s > 0) {
     outcome.retry_after = std::chrono::seconds(std::min(result.retry_after_s, kRetryAfterMax_s));
-    outcome.is_server_unavailable = true;  // it asked to be left alone
+    outcome.is_server_unavailable = true;  // Retry-After applies to all messages for this server
   }
   return outcome;
 }
@@ -93,7 +93,7 @@ Result<TransferRequest> redirected(const Message& message, const TransferRequest
 
 SendOutcome webhook_outcome(const TransferResult& result) {
   const int status = result.status;
-  if (status >= 200 && status < 300) return {.reason = result.reply};  // whatever became of the rest of the answer
+  if (status >= 200 && status < 300) return {.reason = result.reply};  // even if the rest of the response was lost
   if (status == 408 || status == 429 || status >= 500) return retry_later(result, result.reply, false);
   if (result.is_rejected) return {.kind = SendOutcome::Kind::kRejected, .reason = result.failure};
   if (status >= 400 || result.failure.empty()) return {.kind = SendOutcome::Kind::kRejected, .reason = result.reply};

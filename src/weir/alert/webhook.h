@@ -1,4 +1,4 @@
-// An alert's webhook: the request, and what the answer means. Pure.
+// Builds an alert's webhook request and classifies the response. Pure.
 #pragma once
 
 #include "weir/alert/firing.h"
@@ -9,14 +9,14 @@ namespace weir::alert {
 
 inline constexpr int kRedirectsMax = 3;
 
-// Errors: kInvalidArgument for what is wrong with the message. They quote no part of it that may hold a key.
+// Errors: kInvalidArgument for an invalid message. The error quotes no part of it that may contain a secret.
 Result<TransferRequest> webhook_request(const Message& message, const SenderOptions& options);
 bool is_redirect(const TransferResult& result);
-// The request that follows the redirect `result` of `sent`, a request for `message`. Headers and credentials stay with the origin
-// of the message's URL; http to https on the same host is no change of origin.
-// Errors: kInvalidArgument for a redirect from https to http, and for one that would take the alert's own body to another origin.
+// The request that follows the redirect `result` of `sent`, a request for `message`. Headers and credentials are sent only to the
+// origin of the message's URL; http to https on the same host counts as the same origin.
+// Errors: kInvalidArgument for a redirect from https to http, and for one that would send a custom body to another origin.
 Result<TransferRequest> redirected(const Message& message, const TransferRequest& sent, const TransferResult& result);
-// 2xx is sent. 408, 429, 5xx and a conversation that failed are tried again. Everything else is refused.
+// 2xx is success. 408, 429, 5xx and failed transfers are retried. Everything else is a permanent rejection.
 SendOutcome webhook_outcome(const TransferResult& result);
 
 }  // namespace weir::alert
