@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/console/json.h"
 #include "weir/console/json_list.h"
 #include "weir/console/record_reader.h"
@@ -48,13 +49,13 @@ std::string json_of_value(const std::optional<std::string>& value) {
 }
 
 std::string messages_of(const alert::Firing& firing) {
-  std::string json = "[";
+  codec::JsonWriter json;
+  json.begin_array();
   for (const alert::Message& message : firing.messages) {
-    json += fmt::format("{}{{\"id\":{},\"kind\":\"{}\",\"to\":{},\"subject\":{},\"body\":{}}}", json.ends_with('[') ? "" : ",",
-                        codec::json_string(message.id), message.is_email ? "email" : "webhook", codec::json_string(message.to),
-                        codec::json_string(message.subject), codec::json_string(message.body));
+    json.begin_object().field("id", message.id).field("kind", message.is_email ? "email" : "webhook");
+    json.field("to", message.to).field("subject", message.subject).field("body", message.body).end_object();
   }
-  return json + "]";
+  return json.end_array().take();
 }
 
 }  // namespace
@@ -87,8 +88,10 @@ Task<http::Response> FiringRoutes::one(http::Request request) {
   const std::string records = co_await records_of(*firing);
   std::string json;
   add_firing(json, *firing);
-  json.pop_back();  // the bracket: one firing has more
-  co_return http::json_response(fmt::format("{},\"records\":{},\"messages\":{}}}", json, records, messages_of(*firing)));
+  codec::JsonWriter details;
+  details.begin_object().key("records").raw(records).key("messages").raw(messages_of(*firing)).end_object();
+  append_fields(json, details.take());
+  co_return http::json_response(std::move(json));
 }
 
 // Oldest first.
@@ -104,16 +107,16 @@ Task<std::string> FiringRoutes::records_of(alert::Firing firing) {
     if (firing.topics[topic].empty() || places.empty()) continue;
     values[topic] = co_await read_records(cluster_, firing.topics[topic], places, kRecordsTimeout);
   }
-  std::string json = "[";
+  codec::JsonWriter json;
+  json.begin_array();
   for (const alert::Evidence& evidence : firing.evidence) {
     if (evidence.topic >= values.size()) continue;
     const auto value = values[evidence.topic].find({evidence.partition, evidence.offset});
-    json +=
-        fmt::format("{}{{\"topic\":{},\"partition\":{},\"offset\":{},\"time\":{},\"value\":{}}}", json.ends_with('[') ? "" : ",",
-                    codec::json_string(firing.topics[evidence.topic]), evidence.partition, evidence.offset, evidence.time / 1000,
-                    value == values[evidence.topic].end() ? "null" : json_of_value(value->second));
+    json.begin_object().field("topic", firing.topics[evidence.topic]).field("partition", evidence.partition);
+    json.field("offset", evidence.offset).field("time", evidence.time / 1000);
+    json.key("value").raw(value == values[evidence.topic].end() ? "null" : json_of_value(value->second)).end_object();
   }
-  co_return json + "]";
+  co_return json.end_array().take();
 }
 
 }  // namespace weir::console

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/console/lists/list_rows.h"
 
 namespace weir::console {
@@ -23,15 +24,20 @@ std::string_view name_of(alert::Firing::State state) {
 
 }  // namespace
 
-std::string json_or_null(std::string_view text) { return text.empty() ? "null" : codec::json_string(text); }
+std::optional<std::string_view> null_if_empty(std::string_view text) { return text.empty() ? std::nullopt : std::optional(text); }
+
+void append_fields(std::string& json, std::string_view more) {
+  if (more == "{}") return;
+  json.insert(json.rfind('}'), "," + std::string(more.substr(1, more.size() - 2)));
+}
 
 std::string json_of_columns(const columnar::Schema& schema) {
-  std::string json = "[";
+  codec::JsonWriter json;
+  json.begin_array();
   for (const columnar::Field& field : schema.fields) {
-    json += fmt::format("{}{{\"name\":{},\"type\":{}}}", json.size() == 1 ? "" : ",", codec::json_string(field.name),
-                        codec::json_string(columnar::name_of(field.type)));
+    json.begin_object().field("name", field.name).field("type", columnar::name_of(field.type)).end_object();
   }
-  return json + "]";
+  return json.end_array().take();
 }
 
 RowWriter::RowWriter(const columnar::Schema& schema) {
@@ -48,11 +54,10 @@ void RowWriter::add(std::string& out, const std::vector<columnar::Value>& row) c
 }
 
 std::string json_of_row(const std::vector<std::pair<std::string, columnar::Value>>& row) {
-  std::string out = "{";
-  for (const auto& [name, value] : row) {
-    out += fmt::format("{}{}:{}", out.size() == 1 ? "" : ",", codec::json_string(name), columnar::json_of(value));
-  }
-  return out + "}";
+  codec::JsonWriter json;
+  json.begin_object();
+  for (const auto& [name, value] : row) json.key(name).raw(columnar::json_of(value));
+  return json.end_object().take();
 }
 
 std::string_view state_of(const engine::ObjectStatus& object) {

@@ -1,6 +1,7 @@
 // Values of the engine as JSON, as docs/http.md shows them. Times are milliseconds since 1970.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -14,8 +15,10 @@ namespace weir::console {
 // Below it a reader that keeps up is not called behind: there is always something under way.
 inline constexpr int64_t kLagMin = 10'000;  // records
 
-// "null" for an empty text.
-std::string json_or_null(std::string_view text);
+// For JsonWriter: an empty string is written as null.
+std::optional<std::string_view> null_if_empty(std::string_view text);
+// Appends the fields of the JSON object `more` to the nonempty JSON object at the end of `json`.
+void append_fields(std::string& json, std::string_view more);
 // [{"name":"user_id","type":"bigint"}]
 std::string json_of_columns(const columnar::Schema& schema);
 // Writes rows as {"user_id":412,"views":148}.

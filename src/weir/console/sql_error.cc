@@ -1,7 +1,5 @@
 #include "weir/console/sql_error.h"
 
-#include <fmt/format.h>
-
 #include "weir/base/sql_state.h"
 #include "weir/console/json.h"
 #include "weir/http/json_response.h"
@@ -9,16 +7,18 @@
 
 namespace weir::console {
 
-std::string sql_error_members(const Error& error) {
+void add_sql_error_fields(codec::JsonWriter& json, const Error& error) {
   const SqlDetail detail = error.sql_detail() != nullptr ? *error.sql_detail() : SqlDetail{};
-  return fmt::format(R"(,"sqlstate":"{}","position":{},"hint":{})", code_of(sql_state_of(error)),
-                     detail.position == 0 ? "null" : std::to_string(detail.position),
-                     json_or_null(http::sanitize_utf8(detail.hint)));
+  json.field("sqlstate", code_of(sql_state_of(error)));
+  json.field("position", detail.position == 0 ? std::nullopt : std::optional(detail.position));
+  json.field("hint", null_if_empty(http::sanitize_utf8(detail.hint)));
 }
 
 http::Response sql_error(const Error& error) {
   http::Response response = http::json_error(error);
-  response.body.insert(response.body.rfind('}'), sql_error_members(error));
+  codec::JsonWriter json;
+  add_sql_error_fields(json.begin_object(), error);
+  append_fields(response.body, json.end_object().take());
   return response;
 }
 

@@ -5,12 +5,13 @@
 #include <string>
 
 #include "weir/base/error.h"
+#include "weir/codec/json_writer.h"
 #include "weir/http/message.h"
 
 namespace weir::console {
 
-// The members after "error", each with its leading comma.
-std::string sql_error_members(const Error& error);
+// Writes the fields that follow "error".
+void add_sql_error_fields(codec::JsonWriter& json, const Error& error);
 http::Response sql_error(const Error& error);
 
 }  // namespace weir::console

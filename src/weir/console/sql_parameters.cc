@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/http/text.h"
 #include "weir/sql/statement_effects.h"
 
@@ -38,18 +38,20 @@ Result<void> check_read_only(const http::Request& request, std::string_view sql)
   return is_read_only ? sql::require_read_only(sql) : Result<void>();
 }
 
-std::string change_members(const std::vector<engine::StatementResult>& results, bool is_dry_run) {
-  std::string json = is_dry_run ? R"(,"dry_run":true)" : "";
-  if (results.empty()) return json;
+std::string changes_json(const std::vector<engine::StatementResult>& results, bool is_dry_run) {
+  codec::JsonWriter json;
+  json.begin_object();
+  if (is_dry_run) json.field("dry_run", true);
+  if (results.empty()) return json.end_object().take();
   const engine::StatementResult& last = results.back();
-  if (!last.unit.empty()) json += R"(,"unit":)" + codec::json_string(last.unit);
-  if (last.changes.empty()) return json;
-  json += R"(,"changes":[)";
+  if (!last.unit.empty()) json.field("unit", last.unit);
+  if (last.changes.empty()) return json.end_object().take();
+  json.key("changes").begin_array();
   for (const engine::ObjectChange& change : last.changes) {
-    json += fmt::format(R"({}{{"name":{},"kind":"{}","action":"{}","loses_records":{}}})", json.ends_with('[') ? "" : ",",
-                        codec::json_string(change.name), change.kind, engine::name_of(change.action), change.loses_records);
+    json.begin_object().field("name", change.name).field("kind", change.kind).field("action", engine::name_of(change.action));
+    json.field("loses_records", change.loses_records).end_object();
   }
-  return json + "]";
+  return json.end_array().end_object().take();
 }
 
 }  // namespace weir::console

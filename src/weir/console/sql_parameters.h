@@ -16,7 +16,7 @@ Result<engine::ExecuteOptions> execute_options_of(const http::Request& request);
 // With `read_only=true`, the errors of sql::require_read_only.
 Result<void> check_read_only(const http::Request& request, std::string_view sql);
 
-// "unit", "changes" and "dry_run", where they apply; each with its leading comma.
-std::string change_members(const std::vector<engine::StatementResult>& results, bool is_dry_run);
+// A JSON object with "dry_run", "unit" and "changes", where they apply.
+std::string changes_json(const std::vector<engine::StatementResult>& results, bool is_dry_run);
 
 }  // namespace weir::console

@@ -45,8 +45,10 @@ class ResultsBody final : public http::BodySource {
   bool fill(size_t bytes) {
     while (text_.size() < bytes && result_ < results_.size()) add_piece(results_[result_]);
     is_over_ = result_ == results_.size();
-    if (is_over_) text_ += "]" + change_members(results_, is_dry_run_) + "}";
-    return is_over_;
+    if (!is_over_) return false;
+    text_ += "]}";
+    append_fields(text_, changes_json(results_, is_dry_run_));
+    return true;
   }
   std::string take() { return std::exchange(text_, {}); }
 

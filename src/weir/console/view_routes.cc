@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/console/json.h"
 #include "weir/console/json_list.h"
 #include "weir/console/sql_error.h"
@@ -89,17 +89,16 @@ Task<http::Response> ViewRoutes::run_sql(http::Request request) {
 Task<http::Response> ViewRoutes::list(http::Request request) {
   const auto objects = co_await engine_.objects();
   if (!objects) co_return http::json_error(objects.error());
-  std::string json = "{\"objects\":[";
+  codec::JsonWriter json;
+  json.begin_object().key("objects").begin_array();
   for (const engine::ObjectStatus& object : *objects) {
-    std::string warnings;
-    for (const std::string& line : object.warnings) warnings += (warnings.empty() ? "" : ",") + codec::json_string(line);
-    json += fmt::format(
-        "{}\n{{\"name\":{},\"kind\":\"{}\",\"unit\":{},\"sql\":{},\"warnings\":[{}],"
-        "\"rows\":{},\"state\":\"{}\",\"reason\":{}}}",
-        json.ends_with('[') ? "" : ",", codec::json_string(object.name), object.kind, codec::json_string(object.unit),
-        codec::json_string(object.sql), warnings, object.rows, state_of(object), json_or_null(reason_of(object)));
+    codec::JsonWriter line;
+    line.begin_object().field("name", object.name).field("kind", object.kind).field("unit", object.unit).field("sql", object.sql);
+    line.key("warnings").array(object.warnings).field("rows", object.rows).field("state", state_of(object));
+    line.field("reason", null_if_empty(reason_of(object))).end_object();
+    json.raw("\n" + line.take());  // one object per line
   }
-  co_return http::json_response(json + "]}");
+  co_return http::json_response(json.end_array().end_object().take());
 }
 
 Task<http::Response> ViewRoutes::rows(http::Request request) {
@@ -108,12 +107,14 @@ Task<http::Response> ViewRoutes::rows(http::Request request) {
   std::vector<Result<engine::ViewRows>> results = co_await engine_.read({*query});
   if (!results.front()) co_return http::json_error(results.front().error());
   engine::ViewRows found = std::move(*results.front());
-  std::string key;
-  for (const size_t column : found.key) key += (key.empty() ? "" : ",") + codec::json_string(found.schema.fields[column].name);
-  const std::string warning = found.warning.empty() ? "" : fmt::format("\"warning\":{},", codec::json_string(found.warning));
-  std::string begin =
-      fmt::format("{{\"view\":{},\"epoch\":{},\"watermark\":{},\"key\":[{}],{}\"rows\":[", codec::json_string(query->view),
-                  found.frontier.epoch, json_of_watermark(found.frontier.watermark), key, warning);
+  codec::JsonWriter json;
+  json.begin_object().field("view", query->view).field("epoch", found.frontier.epoch);
+  json.key("watermark").raw(json_of_watermark(found.frontier.watermark)).key("key").begin_array();
+  for (const size_t column : found.key) json.value(found.schema.fields[column].name);
+  json.end_array();
+  if (!found.warning.empty()) json.field("warning", found.warning);
+  std::string begin = json.key("rows").begin_array().end_array().end_object().take();
+  begin.resize(begin.size() - 2);  // RowList writes the rows and the closing "]}"
   const size_t count = found.rows.size();
   co_return list_response(std::make_unique<RowList>(std::move(begin), std::move(found)), count);
 }

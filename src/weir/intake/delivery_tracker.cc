@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 
@@ -58,25 +58,21 @@ std::string DeliveryTracker::error_message() const {
 }
 
 http::Response DeliveryTracker::response() const {
-  std::string json = failure_ ? fmt::format("{{\"error\":{},", codec::json_string(http::sanitize_utf8(error_message()))) : "{";
-  json += fmt::format("\"topic\":{},\"stored\":{},\"partitions\":[", codec::json_string(http::sanitize_utf8(topic_)), stored_);
-  std::string_view between;
+  codec::JsonWriter json;
+  json.begin_object();
+  if (failure_) json.field("error", http::sanitize_utf8(error_message()));
+  json.field("topic", http::sanitize_utf8(topic_)).field("stored", stored_).key("partitions").begin_array();
   for (const auto& [partition, span] : spans_) {
-    json += fmt::format("{}{{\"partition\":{},\"records\":{},\"first\":{},\"last\":{}}}", between, partition, span.records,
-                        span.first, span.last);
-    between = ",";
+    json.begin_object().field("partition", partition).field("records", span.records);
+    json.field("first", span.first).field("last", span.last).end_object();
   }
-  json += "]";
+  json.end_array();
   if (failure_) {
-    json += ",\"not_stored\":[";
-    between = "";
-    for (const auto& [from, to] : not_stored_) {
-      json += fmt::format("{}[{},{}]", between, from, to);
-      between = ",";
-    }
-    json += "]";
+    json.key("not_stored").begin_array();
+    for (const auto& [from, to] : not_stored_) json.begin_array().value(from).value(to).end_array();
+    json.end_array();
   }
-  return http::json_response(json + "}", failure_ ? http::status_of(failure_->code()) : 200);
+  return http::json_response(json.end_object().take(), failure_ ? http::status_of(failure_->code()) : 200);
 }
 
 }  // namespace weir::intake

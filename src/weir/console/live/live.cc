@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/console/json.h"
 #include "weir/http/event_stream.h"
 #include "weir/http/json_response.h"
@@ -17,8 +17,8 @@ namespace {
 // The head alone is told so often.
 constexpr Duration kStatusInterval = 1s;
 
-std::string json_of_time(streams::TimestampUs time) {
-  return time == streams::kNoTime || time == 0 ? "null" : fmt::format("{}", time / 1000);
+std::optional<int64_t> milliseconds_or_null(streams::TimestampUs time) {
+  return time == streams::kNoTime || time == 0 ? std::nullopt : std::optional(time / 1000);
 }
 
 }  // namespace
@@ -34,19 +34,22 @@ class Live::Browser final : public http::EventFeed {
     runtime::Executor& executor = live_.env_.executor;
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor, sent_at_ + kEventIntervalMin, gone));
     for (;;) {
-      std::string panels;
+      codec::JsonWriter panels;
+      panels.begin_object().key("panels").begin_object();
+      bool has_changes = false;
       for (const auto& [id, subscription] : shown_) {
         const std::string changes = subscription->panel.changes_since(seen_);
-        if (!changes.empty()) panels += fmt::format("{}{}:{}", panels.empty() ? "" : ",", codec::json_string(id), changes);
+        if (changes.empty()) continue;
+        panels.key(id).raw(changes);
+        has_changes = true;
       }
-      std::string head = live_.status_fields(shown_);
-      if (!panels.empty() || (head != head_ && executor.now() - sent_at_ >= kStatusInterval)) {
+      std::string head = live_.status_json(shown_);
+      if (has_changes || (head != head_ && executor.now() - sent_at_ >= kStatusInterval)) {
         seen_ = live_.revision_;
         sent_at_ = executor.now();
-        head_ = std::move(head);
-        co_return http::Event{.id = fmt::format("{:x}.{}", live_.run_id_, seen_),
-                              .name = "panels",
-                              .data = fmt::format("{{{},\"panels\":{{{}}}}}", head_, panels)};
+        head_ = head;
+        append_fields(head, panels.end_object().end_object().take());
+        co_return http::Event{.id = fmt::format("{:x}.{}", live_.run_id_, seen_), .name = "panels", .data = std::move(head)};
       }
       WEIR_CO_CHECK(co_await live_.updated_.wait(executor, deadline, gone));
     }
@@ -135,7 +138,7 @@ uint64_t Live::last_seen_revision(const http::Request& request) const {
 }
 
 // How the first view does that the browser looks at; without one, the first that is there.
-std::string Live::status_fields(const ClientPanels& shown) const {
+std::string Live::status_json(const ClientPanels& shown) const {
   const auto is_live = [](const Health& health) { return health.frontier.epoch > 0 || !health.stopped.empty(); };
   auto health = health_.end();
   streams::Frontier frontier;
@@ -147,9 +150,11 @@ std::string Live::status_fields(const ClientPanels& shown) const {
   }
   if (health == health_.end()) health = std::ranges::find_if(health_, is_live);
   if (health != health_.end() && health->frontier.epoch > frontier.epoch) frontier = health->frontier;
-  return fmt::format("\"epoch\":{},\"watermark\":{},\"published\":{},\"behind\":{},\"stopped\":{}", frontier.epoch,
-                     json_of_time(frontier.watermark), json_of_time(frontier.now), health == health_.end() ? 0 : health->behind,
-                     health == health_.end() ? "null" : json_or_null(health->stopped));
+  const bool has_health = health != health_.end();
+  codec::JsonWriter json;
+  json.begin_object().field("epoch", frontier.epoch).field("watermark", milliseconds_or_null(frontier.watermark));
+  json.field("published", milliseconds_or_null(frontier.now)).field("behind", has_health ? health->behind : 0);
+  return json.field("stopped", has_health ? null_if_empty(health->stopped) : std::nullopt).end_object().take();
 }
 
 }  // namespace weir::console

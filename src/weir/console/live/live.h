@@ -66,7 +66,7 @@ class Live {
   void unsubscribe(Subscription& subscription);
   // What the browser saw last, when that was of this run.
   uint64_t last_seen_revision(const http::Request& request) const;
-  std::string status_fields(const ClientPanels& shown) const;
+  std::string status_json(const ClientPanels& shown) const;
 
   // These run until close().
   static Task<void> watch_engine(Live* self);

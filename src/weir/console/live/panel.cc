@@ -2,9 +2,7 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
-#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/console/json.h"
 
 namespace weir::console {
@@ -13,9 +11,10 @@ namespace {
 // "412"; of several columns, and of NULL, the JSON of all: ["a",7].
 std::string key_text(const std::vector<size_t>& key, const std::vector<columnar::Value>& row) {
   if (key.size() == 1 && !row[key.front()].is_null()) return columnar::text_of(row[key.front()]);
-  std::string text = "[";
-  for (const size_t column : key) text += (text.size() == 1 ? "" : ",") + columnar::json_of(row[column]);
-  return text + "]";
+  codec::JsonWriter json;
+  json.begin_array();
+  for (const size_t column : key) json.raw(columnar::json_of(row[column]));
+  return json.end_array().take();
 }
 
 }  // namespace
@@ -76,23 +75,24 @@ bool Panel::fail_with(std::string why, uint64_t revision) {
 std::string Panel::changes_since(uint64_t seen) const {
   if (changed_ <= seen) return "";
   const bool is_reset = seen < history_start_;
-  std::string text = is_reset ? "{\"reset\":true,\"rows\":[" : "{\"rows\":[";
+  codec::JsonWriter json;
+  json.begin_object();
+  if (is_reset) json.field("reset", true);
   std::vector<const std::pair<const std::string, Row>*> changed_rows;
   for (const auto& row : rows_) {
     if (is_reset || row.second.changed > seen) changed_rows.push_back(&row);
   }
   std::ranges::sort(changed_rows, {}, [](const auto* row) { return row->second.index; });
-  for (const auto* const row : changed_rows) {
-    text += fmt::format("{}[{},{}]", row == changed_rows.front() ? "" : ",", codec::json_string(row->first), row->second.json);
-  }
-  text += "],\"gone\":[";
+  json.key("rows").begin_array();
+  for (const auto* const row : changed_rows) json.begin_array().value(row->first).raw(row->second.json).end_array();
+  json.end_array().key("gone").begin_array();
   for (auto gone = gone_.rbegin(); !is_reset && gone != gone_.rend() && gone->first > seen; ++gone) {
     if (rows_.contains(gone->second)) continue;  // it came back
-    text += (text.ends_with('[') ? "" : ",") + codec::json_string(gone->second);
+    json.value(gone->second);
   }
-  text += "]";
-  if (!error_.empty()) text += ",\"error\":" + codec::json_string(error_);
-  return text + "}";
+  json.end_array();
+  if (!error_.empty()) json.field("error", error_);
+  return json.end_object().take();
 }
 
 }  // namespace weir::console

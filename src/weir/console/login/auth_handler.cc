@@ -7,6 +7,7 @@
 #include "weir/auth/token_login.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 
@@ -275,10 +276,10 @@ void AuthHandler::revoke_locally(const Identity& identity) {
 }
 
 // What the console says of its reader, and leaves out for him.
-std::string AuthHandler::add_user_fields(const auth::Caller& caller) const {
-  return fmt::format("\"user\":{},\"sees_node\":{},\"creates\":{}", codec::json_string(http::sanitize_utf8(caller.who.name)),
-                     access_control_.may_on_cluster(caller, auth::Permission::kDescribe),
-                     access_control_.may_on_cluster(caller, auth::Permission::kCreate));
+void AuthHandler::add_user_fields(codec::JsonWriter& json, const auth::Caller& caller) const {
+  json.field("user", http::sanitize_utf8(caller.who.name));
+  json.field("sees_node", access_control_.may_on_cluster(caller, auth::Permission::kDescribe));
+  json.field("creates", access_control_.may_on_cluster(caller, auth::Permission::kCreate));
 }
 
 Task<http::Response> AuthHandler::current_user(http::Request request) {
@@ -286,7 +287,9 @@ Task<http::Response> AuthHandler::current_user(http::Request request) {
     co_return http::json_response("{\"user\":null,\"sees_node\":true,\"creates\":true}");
   const Result<Identity> identity = co_await identify(&request);
   if (!identity) co_return authentication_error(request, identity.error());
-  co_return http::json_response("{" + add_user_fields(identity->caller) + "}");
+  codec::JsonWriter json;
+  add_user_fields(json.begin_object(), identity->caller);
+  co_return http::json_response(json.end_object().take());
 }
 
 Task<http::Response> AuthHandler::log_in(http::Request request) {
@@ -310,9 +313,10 @@ Task<http::Response> AuthHandler::log_in(http::Request request) {
   const Ticket ticket = tickets_.issue(caller->who.name, now, env_.random);
   const bool for_console = is_from_console(request);
   const std::string secret = for_console ? ticket.key : ticket.text + "." + ticket.key;
-  http::Response response =
-      http::json_response(fmt::format("{{{},\"{}\":{},\"until\":{}}}", add_user_fields(*caller), for_console ? "key" : "token",
-                                      codec::json_string(secret), ticket.until));
+  codec::JsonWriter json;
+  add_user_fields(json.begin_object(), *caller);
+  json.field(for_console ? "key" : "token", secret).field("until", ticket.until).end_object();
+  http::Response response = http::json_response(json.take());
   response.fields.push_back({"Cache-Control", "no-store"});
   if (for_console) response.fields.push_back(cookie(request, ticket.text, Tickets::kLifeMs / 1000));
   co_return response;

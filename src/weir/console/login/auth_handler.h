@@ -22,6 +22,7 @@
 #include "weir/auth/access_control.h"
 #include "weir/auth/bearer.h"
 #include "weir/auth/credential_ref.h"
+#include "weir/codec/json_writer.h"
 #include "weir/console/assets.h"
 #include "weir/console/login/password_verifier.h"
 #include "weir/console/login/revoked_logins.h"
@@ -93,7 +94,7 @@ class AuthHandler final : public http::Handler {
   bool is_valid(const Identity& identity) const;
   bool is_revoked(const std::string& login) const;
   void revoke_locally(const Identity& identity);
-  std::string add_user_fields(const auth::Caller& caller) const;
+  void add_user_fields(codec::JsonWriter& json, const auth::Caller& caller) const;
 
   runtime::Environment& env_;
   const auth::AccessControl& access_control_;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/console/json.h"
 #include "weir/console/sql_error.h"
 
@@ -33,13 +34,15 @@ columnar::Batch batch_of(columnar::SchemaPtr schema, const std::vector<std::vect
 }  // namespace
 
 void QueryLines::add_columns(const columnar::Schema& schema) {
-  parts_.emplace_back("{\"columns\":" + json_of_columns(schema) + "}\n");
+  parts_.emplace_back(codec::JsonWriter().begin_object().key("columns").raw(json_of_columns(schema)).end_object().take_line());
   has_columns_ = true;
 }
 
 void QueryLines::add_end(std::string_view tag, std::string_view text, std::string_view warning) {
-  parts_.emplace_back(fmt::format("{{\"end\":{{\"tag\":{},\"text\":{},\"warning\":{}}}}}\n", codec::json_string(tag),
-                                  json_or_null(text), json_or_null(warning)));
+  codec::JsonWriter json;
+  json.begin_object().key("end").begin_object().field("tag", tag);
+  json.field("text", null_if_empty(text)).field("warning", null_if_empty(warning));
+  parts_.emplace_back(json.end_object().end_object().take_line());
   has_columns_ = false;
   rows_ = 0;
 }
@@ -51,8 +54,10 @@ void QueryLines::add(engine::FoundRows found) {
     parts_.emplace_back(std::move(batch));
   }
   const engine::QueryProgress& progress = found.progress;
-  parts_.emplace_back(fmt::format("{{\"progress\":{{\"read\":{},\"left\":{}}}}}\n", progress.records,
-                                  progress.behind < 0 ? "null" : fmt::format("{}", progress.behind)));
+  codec::JsonWriter json;
+  json.begin_object().key("progress").begin_object().field("read", progress.records);
+  json.field("left", progress.behind < 0 ? std::nullopt : std::optional(progress.behind));
+  parts_.emplace_back(json.end_object().end_object().take_line());
   if (found.is_over) add_end(fmt::format("SELECT {}", rows_), "", found.warning);
 }
 
@@ -67,8 +72,10 @@ void QueryLines::add(engine::StatementResult result) {
 
 void QueryLines::add(const Error& error) {
   const std::string& message = error.message();
-  parts_.emplace_back(fmt::format("{{\"error\":{}{}}}\n", codec::json_string(message.empty() ? error.describe() : message),
-                                  sql_error_members(error)));
+  codec::JsonWriter json;
+  json.begin_object().field("error", message.empty() ? error.describe() : message);
+  add_sql_error_fields(json, error);
+  parts_.emplace_back(json.end_object().take_line());
 }
 
 void QueryLines::take_rows(std::string& out, const columnar::Batch& batch) {

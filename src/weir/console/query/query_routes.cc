@@ -1,5 +1,6 @@
 #include "weir/console/query/query_routes.h"
 
+#include "weir/codec/json_writer.h"
 #include "weir/console/json.h"
 #include "weir/console/query/query_lines.h"
 #include "weir/console/sql_error.h"
@@ -110,7 +111,9 @@ Task<http::Response> QueryRoutes::describe(http::Request request) {
   if (!sql) co_return sql_error(sql.error());
   const Result<engine::Described> described = co_await engine_.describe(std::move(*sql), {}, nullptr);
   if (!described) co_return sql_error(described.error());
-  co_return http::json_response("{\"columns\":" + (described->columns ? json_of_columns(*described->columns) : "null") + "}");
+  codec::JsonWriter json;
+  json.begin_object().key("columns").raw(described->columns ? json_of_columns(*described->columns) : "null");
+  co_return http::json_response(json.end_object().take());
 }
 
 }  // namespace weir::console

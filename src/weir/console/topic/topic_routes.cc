@@ -7,7 +7,7 @@
 
 #include "weir/client/admin.h"
 #include "weir/client/consumer.h"
-#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
 #include "weir/console/view_routes.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
@@ -47,26 +47,23 @@ Result<PartitionOffsets> parse_offsets(std::string_view name, std::string_view t
   return offsets;
 }
 
-std::string json_of_bytes(const std::optional<std::string>& bytes) {
-  return bytes ? codec::json_string(http::sanitize_utf8(*bytes)) : "null";
+std::optional<std::string> sanitized(const std::optional<std::string>& bytes) {
+  return bytes ? std::optional(http::sanitize_utf8(*bytes)) : std::nullopt;
 }
 
-std::string json_of_time(TimestampMs time) { return time == kNoTimestamp ? "null" : fmt::format("{}", time); }
-
-std::string json_of_record(const RecordPreview& record) {
-  return fmt::format("{{\"partition\":{},\"offset\":{},\"time\":{},\"key\":{},\"value\":{},\"bytes\":{}}}", record.partition,
-                     record.offset, json_of_time(record.time), json_of_bytes(record.key), json_of_bytes(record.value),
-                     record.bytes);
+void add_record_fields(codec::JsonWriter& json, const RecordPreview& record) {
+  json.field("partition", record.partition).field("offset", record.offset);
+  json.field("time", record.time == kNoTimestamp ? std::nullopt : std::optional(record.time));
+  json.field("key", sanitized(record.key)).field("value", sanitized(record.value)).field("bytes", record.bytes);
 }
 
-std::string json_of_headers(const record::Headers& headers) {
-  std::string json = "[";
+void add_headers(codec::JsonWriter& json, const record::Headers& headers) {
+  json.key("headers").begin_array();
   for (const record::Header& header : headers.list()) {
     const auto value = header.value ? std::optional(std::string(as_text(*header.value))) : std::nullopt;
-    json += fmt::format("{}[{},{}]", json.size() == 1 ? "" : ",", codec::json_string(http::sanitize_utf8(header.key)),
-                        json_of_bytes(value));
+    json.begin_array().value(http::sanitize_utf8(header.key)).value(sanitized(value)).end_array();
   }
-  return json + "]";
+  json.end_array();
 }
 
 }  // namespace
@@ -132,17 +129,18 @@ Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, cons
     until = std::min(until, time);
   }
   if (since >= until || parts == 0) co_return "null";
-  std::string counts;
+  std::vector<int64_t> counts;
   int64_t before = 0;
   for (size_t part = 0; part <= parts; ++part) {
     const TimestampMs edge = since + (until - since) * static_cast<int64_t>(part) / static_cast<int64_t>(parts);
     WEIR_CO_TRY(const PartitionOffsets offsets, co_await offsets_at(topic, edge, spans));
     int64_t passed = 0;
     for (const auto& [partition, offset] : offsets) passed += offset.value() - spans->at(partition).begin.value();
-    if (part > 0) counts += fmt::format("{}{}", part == 1 ? "" : ",", std::max<int64_t>(passed - before, 0));
+    if (part > 0) counts.push_back(std::max<int64_t>(passed - before, 0));
     before = passed;
   }
-  co_return fmt::format("{{\"since\":{},\"until\":{},\"records\":[{}]}}", since, until, counts);
+  codec::JsonWriter json;
+  co_return json.begin_object().field("since", since).field("until", until).key("records").array(counts).end_object().take();
 }
 
 Task<http::Response> TopicRoutes::topic(http::Request request) {
@@ -155,13 +153,12 @@ Task<http::Response> TopicRoutes::topic(http::Request request) {
   }
   const Result<std::string> over_time = co_await records_over_time(name, &counted, &request);
   if (!over_time) co_return http::json_error(over_time.error());
-  std::string partitions;
+  codec::JsonWriter json;
+  json.begin_object().field("topic", name).key("partitions").begin_array();
   for (const auto& [partition, span] : *found) {
-    partitions += fmt::format("{}{{\"partition\":{},\"first\":{},\"next\":{}}}", partitions.empty() ? "" : ",", partition,
-                              span.begin, span.end);
+    json.begin_object().field("partition", partition).field("first", span.begin).field("next", span.end).end_object();
   }
-  co_return http::json_response(
-      fmt::format("{{\"topic\":{},\"partitions\":[{}],\"over_time\":{}}}", codec::json_string(name), partitions, *over_time));
+  co_return http::json_response(json.end_array().key("over_time").raw(*over_time).end_object().take());
 }
 
 // Newest first, unless the request says where to begin.
@@ -215,14 +212,21 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
   const Result<ScannedRecords> scanned = is_backward ? co_await scan_backward(&cluster_, name, std::move(*found), limit)
                                                      : co_await scan_forward(&cluster_, name, std::move(*found), limit);
   if (!scanned) co_return http::json_error(scanned.error());
-  std::string json = "{\"records\":[";
-  for (const RecordPreview& record : scanned->records) json += (json.ends_with('[') ? "\n" : ",\n") + json_of_record(record);
-  const std::string next = "\"" + format_offsets(scanned->next) + "\"";
-  if (is_backward)
-    json += fmt::format("],\"before\":{},\"from\":\"{}\"}}", scanned->is_over ? "null" : next, format_offsets(ends));
-  else
-    json += fmt::format("],\"from\":{},\"is_over\":{}}}", next, scanned->is_over);
-  co_return http::json_response(std::move(json));
+  codec::JsonWriter json;
+  json.begin_object().key("records").begin_array();
+  for (const RecordPreview& record : scanned->records) {
+    codec::JsonWriter line;
+    add_record_fields(line.begin_object(), record);
+    json.raw("\n" + line.end_object().take());  // one record per line
+  }
+  json.end_array();
+  const std::string next = format_offsets(scanned->next);
+  if (is_backward) {
+    json.field("before", scanned->is_over ? std::nullopt : std::optional(next)).field("from", format_offsets(ends));
+  } else {
+    json.field("from", next).field("is_over", scanned->is_over);
+  }
+  co_return http::json_response(json.end_object().take());
 }
 
 // All of one record.
@@ -253,9 +257,10 @@ Task<http::Response> TopicRoutes::record(http::Request request) {
   RecordPreview preview{.partition = span->first, .offset = record.offset, .time = record.timestamp, .key = whole(record.key)};
   preview.value = whole(record.value);
   preview.bytes = record.value ? record.value->size() : 0;
-  std::string json = json_of_record(preview);
-  json.pop_back();  // the bracket: one record has more
-  co_return http::json_response(fmt::format("{},\"headers\":{}}}", json, json_of_headers(record.headers)));
+  codec::JsonWriter json;
+  add_record_fields(json.begin_object(), preview);
+  add_headers(json, record.headers);
+  co_return http::json_response(json.end_object().take());
 }
 
 }  // namespace weir::console
