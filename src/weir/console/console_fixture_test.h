@@ -40,7 +40,7 @@ struct FakeProvider final : auth::BearerTokenValidator {
   Result<auth::Bearer> check(std::string_view token) const override {
     if (!has_keys) return fail(ErrorCode::kNotFound);
     const auto found = tokens.find(token);
-    return found == tokens.end() ? fail(ErrorCode::kSaslAuthenticationFailed, "a forged one")
+    return found == tokens.end() ? fail(ErrorCode::kSaslAuthenticationFailed, "invalid token")
                                  : Result<auth::Bearer>(found->second);
   }
   Task<void> refresh_keys() override {
@@ -55,7 +55,7 @@ struct FakeProvider final : auth::BearerTokenValidator {
 struct FakeRevokedLogins final : RevokedLogins {
   bool has(std::string_view login) const override { return known.contains(login); }
   Task<Result<void>> add(std::string login, TimestampMs until) override {
-    if (!is_available) co_return fail(ErrorCode::kUnavailable, "nobody leads");
+    if (!is_available) co_return fail(ErrorCode::kUnavailable, "no leader");
     known[std::move(login)] = until;
     co_return Result<void>();
   }
@@ -109,7 +109,7 @@ struct ConsoleTest : testing::Test {
         },
         &console, &sampler, &cluster);
     world.run_for(2s);
-    EXPECT_EQ(node.tasks(), 0u) << "something did not end";
+    EXPECT_EQ(node.tasks(), 0u) << "a task is still running";
   }
 
   http::Response fetch(http::Request request) {

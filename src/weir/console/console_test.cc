@@ -11,7 +11,7 @@ const std::string* header(const http::Response& response, std::string_view name)
 }
 
 // Property: a browser gets the console at / and at each of its paths, anything else the plain page. Fails when curl gets HTML.
-TEST_F(ConsoleTest, the_page_is_for_browsers) {
+TEST_F(ConsoleTest, serves_the_page_only_to_browsers) {
   constexpr const char* kBrowser = "text/html,application/xhtml+xml,*/*;q=0.8";
   EXPECT_EQ(get("/", {{"Accept", kBrowser}}).body, "<!doctype html>");
   EXPECT_EQ(get("/", {{"Accept", "*/*"}}).body, "plain /");
@@ -23,7 +23,7 @@ TEST_F(ConsoleTest, the_page_is_for_browsers) {
 
 // Property: pages may load nothing but what is ours, are kept as long as they are right, and come compressed to those that can
 // read it.
-TEST_F(ConsoleTest, pages_are_shut_and_kept) {
+TEST_F(ConsoleTest, assets_have_security_and_cache_headers) {
   const http::Response page = get("/overview");
   ASSERT_NE(header(page, "Content-Security-Policy"), nullptr);
   EXPECT_THAT(*header(page, "Content-Security-Policy"), StartsWith("default-src 'none'; script-src 'self';"));
@@ -69,7 +69,7 @@ TEST_F(ConsoleTest, views) {
   EXPECT_TRUE(engine.last_query.order[0].column == "views" && engine.last_query.order[0].descending);
   EXPECT_EQ(get("/views/usres").status, 404);
   EXPECT_THAT(get("/views/users?limit=1000001").body,
-              HasSubstr("limit must be a whole number from 0 to 1000000, not \\\"1000001\\\""));
+              HasSubstr("limit must be an integer from 0 to 1000000, not \\\"1000001\\\""));
   engine.behind = 50'000;
   EXPECT_THAT(get("/views").body, HasSubstr("\"rows\":1,\"state\":\"catching up\",\"reason\":null}"));
   engine.failure = "the disk is full";
@@ -115,7 +115,7 @@ TEST_F(ConsoleTest, firings) {
 }
 
 // Property: a page can say how full the disk is on which the node keeps its data.
-TEST_F(ConsoleTest, about_the_disk) {
+TEST_F(ConsoleTest, reports_disk_usage) {
   facts.now.directories = {"/"};
   EXPECT_THAT(get("/api/about").body, HasSubstr("\"disk_used\":0,\"disk_total\":1099511627776}"));
 }

@@ -47,7 +47,7 @@ class FakeEngine final : public EngineAccess {
   Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience,
                                         std::shared_ptr<engine::Request>) override {
     if (sql.starts_with("SELECT bad"))
-      co_return fail(SqlState::kUndefinedColumn, "line 1: SELECT bad\n               ^ nearest: bat");
+      co_return fail(SqlState::kUndefinedColumn, "line 1: SELECT bad\n               ^ did you mean bat?");
     last_cursor = open_cursor = last_cursor + 1;
     co_return co_await fetch(last_cursor, patience);
   }
@@ -100,7 +100,7 @@ class FakeEngine final : public EngineAccess {
       last_query = query;
       const auto found = views_.find(query.view);
       if (found == views_.end()) {
-        results.push_back(fail(ErrorCode::kNotFound, "there is no view \"" + query.view + "\""));
+        results.push_back(fail(ErrorCode::kNotFound, "view \"" + query.view + "\" does not exist"));
       } else {
         results.push_back(rows_of(found->second));
       }
@@ -123,7 +123,7 @@ class FakeEngine final : public EngineAccess {
     for (const alert::Firing& firing : fired) {
       if (firing.id == id) co_return firing;
     }
-    co_return fail(ErrorCode::kNotFound, "there is no such firing");
+    co_return fail(ErrorCode::kNotFound, "the firing does not exist");
   }
 
   int rounds = 0;

@@ -81,7 +81,7 @@ Task<http::Response> FiringRoutes::one(http::Request request) {
   uint64_t id = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
   if (error != std::errc() || end != text.data() + text.size()) {
-    co_return http::json_error(404, fmt::format("there is no firing \"{}\": /api/firings lists them with their ids", text));
+    co_return http::json_error(404, fmt::format("firing \"{}\" does not exist; GET /api/firings lists the ids", text));
   }
   const auto firing = co_await engine_.firing(id);
   if (!firing) co_return http::json_error(firing.error());

@@ -19,7 +19,7 @@ http::RouteOptions sql_body() { return {.content_types = kSqlTypes, .body_bytes_
 
 Result<std::string> sql_of(http::Request& request) {
   Result<std::string> sql = text_of_file(std::move(request.body));
-  if (!sql) return fail(SqlState::kCharacterNotInRepertoire, "the SQL cannot be read: " + sql.error().message());
+  if (!sql) return fail(SqlState::kCharacterNotInRepertoire, "could not read the SQL text: " + sql.error().message());
   return sql;
 }
 

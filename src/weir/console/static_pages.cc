@@ -66,7 +66,7 @@ Task<http::Response> StaticPages::file(http::Request request) { co_return serve_
 
 http::Response StaticPages::serve_asset(const http::Request& request, std::string_view path) const {
   const auto found = std::ranges::find(assets_, path, &Asset::path);
-  if (found == assets_.end()) return http::json_error(404, fmt::format("there is no {}", path));
+  if (found == assets_.end()) return http::json_error(404, fmt::format("{} not found", path));
   const Asset& asset = *found;
   const bool is_immutable = path.starts_with(kHashed);
   http::Response response{.content_type = std::string(asset.content_type),

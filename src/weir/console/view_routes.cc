@@ -63,7 +63,7 @@ Result<size_t> parse_limit(std::string_view text, size_t most) {
   size_t limit = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), limit);
   if (error == std::errc() && end == text.data() + text.size() && limit <= most) return limit;
-  return fail(ErrorCode::kInvalidArgument, fmt::format("limit must be a whole number from 0 to {}, not \"{}\"", most, text));
+  return fail(ErrorCode::kInvalidArgument, fmt::format("limit must be an integer from 0 to {}, not \"{}\"", most, text));
 }
 
 void ViewRoutes::add_routes(http::Router& router) {

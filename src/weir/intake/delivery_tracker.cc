@@ -46,15 +46,14 @@ std::string DeliveryTracker::error_message() const {
   const ErrorCode code = failure_->code();
   // Who may write nowhere gets no producer id either.
   if (code == ErrorCode::kTopicAuthorizationFailed || code == ErrorCode::kClusterAuthorizationFailed)
-    text += "there is no such topic, or you may not write to it";
+    text += "the topic does not exist, or you are not authorized to write to it";
   else
     text += failure_->message().empty() ? std::string(name_of(code)) : failure_->message();
-  if (code == ErrorCode::kDeadlineExceeded) text += "; it may be stored all the same";
+  if (code == ErrorCode::kDeadlineExceeded) text += "; the record may still be stored";
   if (!not_stored_.empty())
-    return text + fmt::format("; {} of the records up to there are stored, not_stored names the others", stored_);
-  if (stored_ == 0) return text + "; nothing is stored";
-  return text + (stored_ == 1 ? "; record 1 is stored, nothing behind it"
-                              : fmt::format("; records 1 to {} are stored, nothing behind them", stored_));
+    return text + fmt::format("; {} of the records sent were stored; not_stored lists the others", stored_);
+  if (stored_ == 0) return text + "; no records were stored";
+  return text + (stored_ == 1 ? "; only record 1 was stored" : fmt::format("; only records 1 to {} were stored", stored_));
 }
 
 http::Response DeliveryTracker::response() const {

@@ -52,11 +52,11 @@ Result<RecordRules> rules_of(const http::Request& request) {
       rules.in_envelopes = value != "false";
     } else {
       return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("\"{}={}\" is not known here: there are key=FIELD and envelope=true", name, value));
+                  fmt::format("invalid parameter \"{}={}\"; supported parameters: key=FIELD, envelope=true", name, value));
     }
   }
   if (rules.key_field && rules.in_envelopes)
-    return fail(ErrorCode::kInvalidArgument, "an envelope has its key in it: leave out key=FIELD");
+    return fail(ErrorCode::kInvalidArgument, "key=FIELD cannot be used with envelope=true; an envelope has its own key");
   return rules;
 }
 
@@ -137,7 +137,7 @@ Task<Result<void>> Intake::find_topic(std::string name) {
   if (known) co_return Result<void>();
   if (known.error().code() == ErrorCode::kInvalidTopicException) {
     co_return fail(ErrorCode::kInvalidTopicException,
-                   fmt::format("\"{}\" is no name for a topic: it has 1 to 249 letters, digits, \".\", \"_\" and \"-\"", name));
+                   fmt::format("invalid topic name \"{}\": expected 1 to 249 letters, digits, \".\", \"_\" and \"-\"", name));
   }
   if (known.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return fail(known.error());
   const auto created = co_await client::auto_create_topic(cluster_, name, patience);
@@ -145,7 +145,8 @@ Task<Result<void>> Intake::find_topic(std::string name) {
   if (created.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return fail(created.error());
   co_return fail(
       ErrorCode::kUnknownTopicOrPartition,
-      fmt::format("there is no topic \"{}\", and auto.create.topics.enable does not let it be made by naming it", name));
+      fmt::format("topic \"{}\" does not exist and was not created automatically; create it, or set auto.create.topics.enable",
+                  name));
 }
 
 Task<http::Response> Intake::store(http::Request request) {
@@ -176,7 +177,7 @@ Task<http::Response> Intake::store(http::Request request) {
     co_await runtime::yield(executor);
   }
   if (ingest.splitter.is_blank() && !ingest.deliveries.has_failed()) {
-    co_return http::json_error(400, "the body is empty: send a JSON value, an array of them, or one on each line");
+    co_return http::json_error(400, "the request body is empty; send a JSON value, an array of values, or one value per line");
   }
   while (ingest.deliveries.in_flight_count() > 0) co_await ingest.deliveries.await_oldest(executor);
   // Who may write nowhere gets no producer id, which ends the producer; he may be allowed to write later.

@@ -19,9 +19,9 @@ class JsonScanner {
 
   Result<void> walk() {
     if (value(0) && at_ == text_.size()) return {};
-    if (expected_.empty()) expected_ = "the end";
-    const std::string found = at_ >= text_.size() ? "it ends" : fmt::format("there is {}", codec::json_string(shown()));
-    return fail(ErrorCode::kInvalidArgument, fmt::format("expected {} at byte {}, where {}", expected_, at_ + 1, found));
+    if (expected_.empty()) expected_ = "the end of the input";
+    const std::string found = at_ >= text_.size() ? "the end of the input" : codec::json_string(shown());
+    return fail(ErrorCode::kInvalidArgument, fmt::format("expected {} at byte {}, found {}", expected_, at_ + 1, found));
   }
 
   // After a walk that failed: what is there is the beginning of a value.
@@ -29,7 +29,7 @@ class JsonScanner {
 
  private:
   bool value(int depth) {
-    if (depth > kDepthMax) return expected("less than 200 levels of brackets");
+    if (depth > kDepthMax) return expected("at most 200 levels of nesting");
     switch (here()) {
       case '{': return object(depth);
       case '[': return array(depth);
@@ -47,7 +47,7 @@ class JsonScanner {
     if (take('}')) return true;
     for (;;) {
       const size_t name_at = at_;
-      if (here() != '"') return expected("a name in quotes");
+      if (here() != '"') return expected("a quoted field name");
       if (!string()) return false;
       const std::string_view name = text_.substr(name_at, at_ - name_at);
       skip_space();
@@ -84,10 +84,10 @@ class JsonScanner {
       if (c == '\\') {
         if (!escape()) return false;
       } else if (static_cast<uint8_t>(c) < 0x20) {
-        return expected("no control character in a text");
+        return expected("an escape sequence instead of a control character");
       } else {
         const size_t bytes = http::utf8_bytes(text_.substr(at_));
-        if (bytes == 0) return expected("UTF-8");
+        if (bytes == 0) return expected("valid UTF-8");
         at_ += bytes;
       }
     }
@@ -97,7 +97,7 @@ class JsonScanner {
   bool escape() {
     ++at_;
     if (here() != 'u') {
-      if (at_ >= text_.size() || !std::string_view("\"\\/bfnrt").contains(here())) return expected("an escape that JSON has");
+      if (at_ >= text_.size() || !std::string_view("\"\\/bfnrt").contains(here())) return expected("a valid escape sequence");
       ++at_;
       return true;
     }
@@ -109,7 +109,7 @@ class JsonScanner {
       const int second = four_digits();
       if (second >= 0xdc00 && second <= 0xdfff) return true;
     }
-    return expected("both halves of a character above \\uffff");
+    return expected("a complete surrogate pair");
   }
 
   // -1 when they are not there.

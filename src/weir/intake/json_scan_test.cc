@@ -18,14 +18,14 @@ std::string error_of(std::string_view text) {
 
 // Property: what is one JSON value passes, anything else is refused with the place and what was expected there. Fails when a
 // record is stored that its readers then call broken.
-TEST(JsonScan, tells_what_was_expected) {
+TEST(JsonScan, reports_the_expected_token) {
   for (const char* good : {"1", "-0.5e+3", "\"a\\u00e9\\n\"", "{}", "[]", "{\"a\":[1,{\"b\":null}],\"a\":true}", "[ 1 , 2 ]",
                            "\"\\ud83e\\udd8a\""}) {
     EXPECT_EQ(error_of(good), "") << good;
   }
-  EXPECT_EQ(error_of("{\"a\" 1}"), "expected \":\" at byte 6, where there is \"1}\"");
+  EXPECT_EQ(error_of("{\"a\" 1}"), "expected \":\" at byte 6, found \"1}\"");
   EXPECT_THAT(error_of("{\"a\":}"), HasSubstr("expected a value at byte 6"));
-  EXPECT_THAT(error_of("{\"a\":1"), HasSubstr("expected \",\" or \"}\" at byte 7, where it ends"));
+  EXPECT_THAT(error_of("{\"a\":1"), HasSubstr("expected \",\" or \"}\" at byte 7, found the end of the input"));
   EXPECT_THAT(error_of("[1,]"), HasSubstr("expected a value at byte 4"));
   for (const char* bad : {"",
                           "01",

@@ -45,7 +45,7 @@ Result<bool> RecordSplitter::reach_value() {
     skip_space();
     if (at_ == buffer_.size()) {
       const bool is_whole = state_ == State::kStart || state_ == State::kValues || state_ == State::kAfterArray;
-      if (is_ended_ && !is_whole) return fail(ErrorCode::kInvalidArgument, "the array has no end: expected \"]\"");
+      if (is_ended_ && !is_whole) return fail(ErrorCode::kInvalidArgument, "unterminated array: expected \"]\"");
       return false;
     }
     const char c = buffer_[at_];
@@ -56,10 +56,10 @@ Result<bool> RecordSplitter::reach_value() {
       if (c != ']') return true;
       state_ = State::kAfterArray;
     } else if (state_ == State::kAfterItem) {
-      if (c != ',' && c != ']') return fail(ErrorCode::kInvalidArgument, "expected \",\" or \"]\" behind an item of the array");
+      if (c != ',' && c != ']') return fail(ErrorCode::kInvalidArgument, "expected \",\" or \"]\" after an array element");
       state_ = c == ',' ? State::kItem : State::kAfterArray;
     } else if (state_ == State::kAfterArray) {
-      return fail(ErrorCode::kInvalidArgument, "expected nothing behind the array");
+      return fail(ErrorCode::kInvalidArgument, "unexpected content after the array");
     } else {
       return true;
     }
@@ -106,7 +106,7 @@ Result<std::optional<std::string_view>> RecordSplitter::next() {
   // A bracket or quote that is missing takes in all that follows: say where it went wrong, not where it ended.
   if (!is_whole && (is_ended_ || !is_json_prefix(value))) WEIR_CHECK(check_json(value));
   if (value.size() > record_bytes_max_) {
-    return fail(ErrorCode::kMessageTooLarge, fmt::format("it has more than {} bytes", record_bytes_max_));
+    return fail(ErrorCode::kMessageTooLarge, fmt::format("the record is larger than {} bytes", record_bytes_max_));
   }
   at_ = scan_;
   depth_ = 0;

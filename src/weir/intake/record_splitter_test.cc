@@ -39,7 +39,7 @@ TEST(RecordSplitter, cr_line_ends) { EXPECT_THAT(split("{\"a\":1}\r2\r{}\r", 3),
 
 // Property: however a body is cut into packets, the same records come out as they were written. Fails when a bracket or a quote
 // within a text counts.
-TEST(RecordSplitter, cut_anywhere) {
+TEST(RecordSplitter, is_independent_of_chunk_boundaries) {
   for (size_t step = 1; step < 40; ++step) {
     EXPECT_THAT(split(" {\"a\": \"}\\\"{\"} ", step), ElementsAre("{\"a\": \"}\\\"{\"}"));
     EXPECT_THAT(split("[ 1,{\"a\":[2,3]} ,\"x,]\" ]\n", step), ElementsAre("1", "{\"a\":[2,3]}", "\"x,]\""));
@@ -54,11 +54,11 @@ TEST(RecordSplitter, cut_anywhere) {
 }
 
 // Property: what is wrong is said with the line where its record begins, and what came before it is there.
-TEST(RecordSplitter, says_what_is_wrong) {
+TEST(RecordSplitter, reports_errors_with_their_line) {
   for (const size_t step : {1u, 7u, 1000u}) {
-    EXPECT_THAT(split("[1,2\n 3]", step), ElementsAre("1", "2", "line 2: expected \",\" or \"]\" behind an item of the array"));
-    EXPECT_THAT(split("[1,\n2", step), ElementsAre("1", "2", "line 2: the array has no end: expected \"]\""));
-    EXPECT_THAT(split("[1] 2", step), ElementsAre("1", "line 1: expected nothing behind the array"));
+    EXPECT_THAT(split("[1,2\n 3]", step), ElementsAre("1", "2", "line 2: expected \",\" or \"]\" after an array element"));
+    EXPECT_THAT(split("[1,\n2", step), ElementsAre("1", "2", "line 2: unterminated array: expected \"]\""));
+    EXPECT_THAT(split("[1] 2", step), ElementsAre("1", "line 1: unexpected content after the array"));
     EXPECT_THAT(split("{\"a\":1}\n{\"a\":2\n{\"a\":3}\n", step),
                 ElementsAre("{\"a\":1}", HasSubstr("line 2: expected \",\" or \"}\" at byte 8")));
   }

@@ -21,14 +21,14 @@ Result<int64_t> parse_integer(std::string_view name, std::string_view raw, int64
   int64_t value = -1;
   const auto [end, error] = std::from_chars(raw.data(), raw.data() + raw.size(), value);
   if (error != std::errc() || end != raw.data() + raw.size() || value < 0 || value > most) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" must be a whole number from 0 to {}, not {}", name, most, raw));
+    return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" must be an integer from 0 to {}, not {}", name, most, raw));
   }
   return value;
 }
 
 Result<void> read_headers(std::string_view raw, ReadRecord& record) {
   if (raw == "null") return {};
-  if (!raw.starts_with('{')) return fail(ErrorCode::kInvalidArgument, "\"headers\" must be an object of names and texts");
+  if (!raw.starts_with('{')) return fail(ErrorCode::kInvalidArgument, "\"headers\" must be an object that maps names to strings");
   std::vector<RawMember> members;
   WEIR_CHECK(check_json(raw, &members));
   for (const RawMember& member : members) record.headers.emplace_back(text_of_string(member.name), plain_text(member.value));
@@ -36,7 +36,7 @@ Result<void> read_headers(std::string_view raw, ReadRecord& record) {
 }
 
 Result<ReadRecord> read_envelope(std::string_view text, const std::vector<RawMember>& members) {
-  if (!text.starts_with('{')) return fail(ErrorCode::kInvalidArgument, "an envelope is an object with a \"value\"");
+  if (!text.starts_with('{')) return fail(ErrorCode::kInvalidArgument, "an envelope must be an object with a \"value\"");
   ReadRecord record;
   bool has_value = false;
   for (const RawMember& member : members) {
@@ -61,10 +61,11 @@ Result<ReadRecord> read_envelope(std::string_view text, const std::vector<RawMem
       record.timestamp = TimestampMs(timestamp);
     } else {
       return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("an envelope has key, value, headers, partition and timestamp, no {}", codec::json_string(name)));
+                  fmt::format("unknown envelope field {}; supported fields: key, value, headers, partition, timestamp",
+                              codec::json_string(name)));
     }
   }
-  if (!has_value) return fail(ErrorCode::kInvalidArgument, "the envelope has no \"value\"; null makes a tombstone");
+  if (!has_value) return fail(ErrorCode::kInvalidArgument, "the envelope has no \"value\"; use null for a tombstone");
   return record;
 }
 
@@ -82,8 +83,7 @@ Result<ReadRecord> read_record(std::string_view text, const RecordRules& rules) 
     return member.name == quoted || (member.name.contains('\\') && text_of_string(member.name) == *rules.key_field);
   });
   if (field == members.end()) {
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("it has no field {} to be its key", codec::json_string(*rules.key_field)));
+    return fail(ErrorCode::kInvalidArgument, fmt::format("key field {} is missing", codec::json_string(*rules.key_field)));
   }
   record.key = plain_text(field->value);
   return record;

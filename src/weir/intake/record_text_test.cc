@@ -29,7 +29,7 @@ TEST(RecordText, plain) {
   EXPECT_EQ(read("{\"user\":\"a\\\"b\"}", {.key_field = "user"}), "a\"b|{\"user\":\"a\\\"b\"}");
   EXPECT_EQ(read("{\"us\\u0065r\":7}", {.key_field = "user"}), "7|{\"us\\u0065r\":7}");
   EXPECT_EQ(read("{\"user\":null}", {.key_field = "user"}), "-|{\"user\":null}");
-  EXPECT_EQ(read("{\"usr\":7}", {.key_field = "user"}), "it has no field \"user\" to be its key");
+  EXPECT_EQ(read("{\"usr\":7}", {.key_field = "user"}), "key field \"user\" is missing");
   EXPECT_THAT(read("{\"a\":", {}), HasSubstr("expected a value"));
 }
 
@@ -43,12 +43,12 @@ TEST(RecordText, envelopes) {
   EXPECT_EQ(read("{\"value\":\"plain text\"}", rules), "-|plain text");
   EXPECT_EQ(read("{\"key\":7,\"value\":null}", rules), "7|-");
   EXPECT_THAT(read("{\"key\":7}", rules), HasSubstr("no \"value\""));
-  EXPECT_THAT(read("{\"value\":1,\"keys\":7}", rules), HasSubstr("no \"keys\""));
+  EXPECT_THAT(read("{\"value\":1,\"keys\":7}", rules), HasSubstr("unknown envelope field \"keys\""));
   EXPECT_THAT(read("{\"value\":1,\"partition\":-1}", rules),
-              HasSubstr("\"partition\" must be a whole number from 0 to 2147483647, not -1"));
+              HasSubstr("\"partition\" must be an integer from 0 to 2147483647, not -1"));
   EXPECT_THAT(read("{\"value\":1,\"timestamp\":\"now\"}", rules), HasSubstr("\"timestamp\" must be"));
   EXPECT_THAT(read("{\"value\":1,\"headers\":[]}", rules), HasSubstr("\"headers\" must be an object"));
-  EXPECT_THAT(read("[1]", rules), HasSubstr("an envelope is an object"));
+  EXPECT_THAT(read("[1]", rules), HasSubstr("an envelope must be an object"));
 }
 
 }  // namespace

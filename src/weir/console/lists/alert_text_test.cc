@@ -6,13 +6,13 @@ namespace weir::console {
 namespace {
 
 // Property: it is told to whom an alert writes, and no password. Fails when a word in a text or a comment counts.
-TEST(AlertText, what_is_sent) {
+TEST(AlertText, summarizes_notifications) {
   EXPECT_EQ(notification_summary("CREATE ALERT a AS SELECT email FROM t KEY (email) -- notify webhook(\n"
                                  "NOTIFY email(subject => 'it''s to => ''x''', to => 'shopper-{{user_id}}@shop.example')"),
             "email to shopper-{{user_id}}@shop.example");
-  EXPECT_EQ(
-      notification_summary("... notify webhook(url => 'https://u:p@hooks.example/T0/secret?k=1'), EMAIL(to => 'a@b.example')"),
-      "webhook to hooks.example, email to a@b.example");
+  EXPECT_EQ(notification_summary("CREATE ALERT a AS SELECT 1 notify webhook(url => 'https://u:p@hooks.example/T0/secret?k=1'), "
+                                 "EMAIL(to => 'a@b.example')"),
+            "webhook to hooks.example, email to a@b.example");
   EXPECT_EQ(notification_summary("CREATE ALERT a AS SELECT 1 KEY (x)"), "");
   EXPECT_EQ(notification_summary("NOTIFY email("), "email");
 }

@@ -31,7 +31,8 @@ Result<size_t> column_of(const engine::ViewRows& all, std::string_view list, std
   if (found) return *found;
   std::string names;
   for (const columnar::Field& field : all.schema.fields) names += (names.empty() ? "" : ", ") + field.name;
-  return fail(ErrorCode::kInvalidArgument, fmt::format("{} has no column \"{}\"; it has {}", list, name, names));
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("column \"{}\" does not exist in {}; available columns: {}", name, list, names));
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ struct FiringCounts {
 std::span<const ListKind> Lists::kinds() { return kListKinds; }
 
 Task<Result<engine::ViewRows>> Lists::read(engine::Engine::ReadQuery query) {
-  Result<engine::ViewRows> all = fail(ErrorCode::kNotFound, fmt::format("there is no list \"{}\"", query.view));
+  Result<engine::ViewRows> all = fail(ErrorCode::kNotFound, fmt::format("list \"{}\" does not exist", query.view));
   if (query.view == "~about")
     all = history_.about(user_.can_describe_cluster());
   else if (query.view == "~flow")

@@ -93,13 +93,13 @@ Task<http::Response> Live::open(http::Request request) {
     if (spec->is_list() && !lists_due_.contains(spec->query.view)) {
       co_return http::json_error(
           404,
-          fmt::format("there is no list {}: there are ~about ~flow ~topics ~groups ~objects ~alerts ~firings", spec->query.view));
+          fmt::format("list \"{}\" does not exist; available lists: ~about, ~flow, ~topics, ~groups, ~objects, ~alerts, ~firings",
+                      spec->query.view));
     }
     specs.push_back(std::move(*spec));
   }
   if (specs.empty() || specs.size() > kPanelsMax) {
-    co_return http::json_error(
-        400, fmt::format("name what you want to see, at most {} of them: ?panel=ID=SOURCE&panel=...", kPanelsMax));
+    co_return http::json_error(400, fmt::format("expected 1 to {} panels: ?panel=ID=SOURCE&panel=...", kPanelsMax));
   }
   ClientPanels shown;
   for (const PanelSpec& spec : specs) shown.emplace_back(spec.id, subscribe(spec));

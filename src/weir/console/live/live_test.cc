@@ -88,7 +88,7 @@ constexpr const char* kUsers = "/api/live?panel=u%3Dusers%3Border%3D-views%3Blim
 
 // Property: a browser has the rows at once, then what changes, and what goes is gone, soon after the engine has it. Fails when a
 // change waits for the next second.
-TEST_F(LiveTest, rows_as_they_change) {
+TEST_F(LiveTest, streams_row_changes) {
   set(412, 148);
   TestBrowser browser;
   open(browser, kUsers);
@@ -126,7 +126,7 @@ TEST_F(LiveTest, many_changes_are_merged) {
 
 // Property: what a visitor may lose the right to see is looked at again, though the engine says nothing. Fails when rows stay in
 // an open page after the right has gone.
-TEST_F(LiveTest, rights_are_looked_at_again) {
+TEST_F(LiveTest, rechecks_permissions) {
   set(412, 148);
   TestBrowser browser;
   open(browser, kUsers);
@@ -142,7 +142,7 @@ TEST_F(LiveTest, rights_are_looked_at_again) {
 }
 
 // Property: nothing is read while nobody looks, and equal panels are read once for all. Fails when closed windows go on costing.
-TEST_F(LiveTest, only_what_somebody_sees_is_read) {
+TEST_F(LiveTest, reads_only_subscribed_panels) {
   for (int i = 1; i < 20; ++i) {
     set(1, i);
     world.run_for(100ms);
@@ -170,7 +170,7 @@ TEST_F(LiveTest, only_what_somebody_sees_is_read) {
 
 // Property: a browser that comes back gets what changed while it was away, or begins anew when that is not known any more. Fails
 // when a row that went meanwhile stays on its page.
-TEST_F(LiveTest, comes_back) {
+TEST_F(LiveTest, resumes_after_a_reconnect) {
   set(1, 1);
   set(2, 2);
   TestBrowser browser;
@@ -199,7 +199,7 @@ TEST_F(LiveTest, comes_back) {
 }
 
 // Property: a browser that reads nothing costs nothing but its connection, holds up nobody, and is let go.
-TEST_F(LiveTest, a_browser_that_reads_nothing) {
+TEST_F(LiveTest, disconnects_a_stalled_browser) {
   for (int64_t user = 0; user < 900; ++user) engine.set("users", user, 1);
   engine.publish();
   TestBrowser quick;
@@ -233,7 +233,7 @@ TEST_F(LiveTest, a_browser_that_reads_nothing) {
 }
 
 // Property: why numbers stand still reaches pages that show them; lists come beside views; a wrong panel says what is right.
-TEST_F(LiveTest, lists_and_reasons) {
+TEST_F(LiveTest, streams_lists_and_reports_errors) {
   set(1, 1);
   TestBrowser browser;
   open(browser, "/api/live?panel=u%3Dusers&panel=a%3D~about&panel=f%3D~flow%3Blimit%3D5&panel=o%3D~objects&panel=m%3Dmissing");
@@ -244,18 +244,18 @@ TEST_F(LiveTest, lists_and_reasons) {
   EXPECT_EQ(
       browser.panels["o"]["users"],
       "{\"name\":\"users\",\"kind\":\"materialized view\",\"rows\":1,\"state\":\"up to date\",\"reason\":null,\"warning\":null}");
-  EXPECT_EQ(browser.resets.size(), 4u) << "a view that is not there is left out";
+  EXPECT_EQ(browser.resets.size(), 4u) << "a view that does not exist is omitted";
   engine.set("missing", 1, 1);
   engine.publish();
   world.run_for(200ms);
   EXPECT_EQ(browser.panels["m"].size(), 1u);
-  engine.failure = "retention has passed our place";
+  engine.failure = "offset out of range";
   engine.publish();
   world.run_for(1500ms);
-  EXPECT_EQ(browser.stopped, "retention has passed our place");
+  EXPECT_EQ(browser.stopped, "offset out of range");
   close(browser);
-  EXPECT_THAT(get("/api/live").body, HasSubstr("name what you want to see"));
-  EXPECT_THAT(get("/api/live?panel=users").body, HasSubstr("it is ID=SOURCE"));
+  EXPECT_THAT(get("/api/live").body, HasSubstr("expected 1 to 64 panels"));
+  EXPECT_THAT(get("/api/live?panel=users").body, HasSubstr("expected ID=SOURCE"));
   EXPECT_THAT(get("/api/live?panel=u%3Dusers%3Bsort%3Dx").body, HasSubstr(";order=[-]COLUMN"));
   EXPECT_EQ(get("/api/live?panel=u%3D~nothing").status, 404);
 }

@@ -10,8 +10,11 @@ namespace weir::console {
 namespace {
 
 std::unexpected<Error> invalid_panel(std::string_view text) {
-  return fail(ErrorCode::kInvalidArgument,
-              fmt::format("\"{}\" is no panel: it is ID=SOURCE, then ;order=[-]COLUMN, ;limit=N or ;where=COLUMN:VALUE", text));
+  return fail(
+      ErrorCode::kInvalidArgument,
+      fmt::format(
+          "invalid panel \"{}\": expected ID=SOURCE, optionally followed by ;order=[-]COLUMN, ;limit=N or ;where=COLUMN:VALUE",
+          text));
 }
 
 }  // namespace

@@ -74,13 +74,13 @@ http::Response authentication_error(const http::Request& request, const Error& w
 
 std::unexpected<Error> authentication_required() {
   return fail(ErrorCode::kSaslAuthenticationFailed,
-              "log in first: send user and password (curl -u USER), or open / in a browser");
+              "authentication required; send a user name and password (curl -u USER), or open / in a browser");
 }
 std::unexpected<Error> session_expired() {
-  return fail(ErrorCode::kSaslAuthenticationFailed, "this login has ended; log in again");
+  return fail(ErrorCode::kSaslAuthenticationFailed, "the session has expired or was revoked; log in again");
 }
 std::unexpected<Error> https_required() {
-  return fail(ErrorCode::kPermissionDenied, "logins are taken by https only: others could read them on the way");
+  return fail(ErrorCode::kPermissionDenied, "credentials from remote clients are accepted only over HTTPS");
 }
 
 }  // namespace
@@ -293,7 +293,7 @@ Task<http::Response> AuthHandler::current_user(http::Request request) {
 }
 
 Task<http::Response> AuthHandler::log_in(http::Request request) {
-  if (!access_control_.requires_authentication()) co_return http::json_error(400, "nobody is asked to log in here");
+  if (!access_control_.requires_authentication()) co_return http::json_error(400, "authentication is not enabled on this node");
   if (!is_secure(request)) co_return http::json_error(https_required().error());
   const Result<codec::JsonValue> body = codec::parse_json(request.body);
   const codec::JsonValue* const user = body ? body->field("user") : nullptr;
@@ -301,12 +301,13 @@ Task<http::Response> AuthHandler::log_in(http::Request request) {
   const auto is_text = [](const codec::JsonValue* value) {
     return value != nullptr && value->kind == codec::JsonValue::Kind::kText;
   };
-  if (!is_text(user) || !is_text(password)) co_return http::json_error(400, "send {\"user\":\"NAME\",\"password\":\"...\"}");
+  if (!is_text(user) || !is_text(password))
+    co_return http::json_error(400, "invalid login request: expected {\"user\":\"NAME\",\"password\":\"...\"}");
   const Result<auth::Caller> caller = co_await check(user->text, password->text, request.peer.host);
   if (!caller) co_return authentication_error(request, caller.error());
   if (caller->who.by_token) {
-    co_return http::json_error(400,
-                               "a delegation token is a login by itself: send its id and HMAC as user and password each time");
+    co_return http::json_error(
+        400, "a delegation token cannot start a session; send its id and HMAC as the user name and password with each request");
   }
 
   const TimestampMs now = env_.clock.wall_ms();

@@ -29,7 +29,7 @@ struct AuthHandlerTest : ConsoleTest {
     const auto parsed = codec::parse_json(in.body);
     if (cookie == nullptr || !parsed || parsed->field("key") == nullptr) return {};
     EXPECT_THAT(*cookie, HasSubstr("; HttpOnly; SameSite=Strict; Secure"));
-    EXPECT_EQ(parsed->field("token"), nullptr) << "a script could take all of it along";
+    EXPECT_EQ(parsed->field("token"), nullptr) << "a script could steal the whole credential";
     return {{"Cookie", "other=1; " + cookie->substr(0, cookie->find(';'))}, {"Weir-Login", parsed->field("key")->text}};
   }
 
@@ -37,7 +37,7 @@ struct AuthHandlerTest : ConsoleTest {
 };
 
 // Property: a stranger gets the page that asks him to log in, health, and nothing else. Fails when a route answers him.
-TEST_F(AuthHandlerTest, strangers_see_nothing) {
+TEST_F(AuthHandlerTest, rejects_unauthenticated_requests) {
   EXPECT_EQ(get("/healthz").body, "plain /healthz");
   EXPECT_EQ(get("/", {{"Accept", "text/html"}}).body, "<!doctype html>");
   EXPECT_EQ(get("/").status, 401);
@@ -69,7 +69,7 @@ TEST_F(AuthHandlerTest, basic) {
 }
 
 // Property: each failure is answered later than the one before, up to a bound, and the right password at once.
-TEST_F(AuthHandlerTest, guessing_is_slow) {
+TEST_F(AuthHandlerTest, delays_failed_logins) {
   const auto time_of = [&](std::string_view login) {
     const MonoTime began = world.now();
     (void)get("/views", {basic(login)});
@@ -87,7 +87,7 @@ TEST_F(AuthHandlerTest, guessing_is_slow) {
 }
 
 // Property: failures of one address keep out nobody else. Fails when a few guessers shut the door.
-TEST_F(AuthHandlerTest, guessers_are_counted_by_address) {
+TEST_F(AuthHandlerTest, limits_failures_per_address) {
   runtime::SimNode& guesser = world.add_node("guesser");
   for (size_t i = 0; i < 100; ++i) {
     guesser.spawn(
@@ -102,7 +102,7 @@ TEST_F(AuthHandlerTest, guessers_are_counted_by_address) {
 }
 
 // Property: a body is read once it is known who sent it, and whole.
-TEST_F(AuthHandlerTest, bodies_of_strangers_are_not_read) {
+TEST_F(AuthHandlerTest, reads_the_body_only_after_authentication) {
   const std::string sql = "SHOW " + std::string(200'000, 'x');
   const auto post = [&](http::Field login) {
     return fetch(
@@ -113,7 +113,7 @@ TEST_F(AuthHandlerTest, bodies_of_strangers_are_not_read) {
 }
 
 // Property: a name of somebody else's that leads to this machine opens nothing, where nobody is asked who he is.
-TEST_F(AuthHandlerTest, names_of_others) {
+TEST_F(AuthHandlerTest, rejects_foreign_host_names) {
   access_control.is_enabled = false;
   const auto status = [&](std::string path, std::string host) {
     http::Request request{.method = "GET", .target = std::move(path), .fields = {{"Host", std::move(host)}}, .body = ""};
@@ -127,7 +127,7 @@ TEST_F(AuthHandlerTest, names_of_others) {
 }
 
 // Property: a password that was changed is refused at once, though the old one was right a moment ago.
-TEST_F(AuthHandlerTest, a_changed_password_counts_at_once) {
+TEST_F(AuthHandlerTest, a_password_change_takes_effect_immediately) {
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 200);
   access_control.passwords["alice"] = "new";
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 401);
@@ -135,7 +135,7 @@ TEST_F(AuthHandlerTest, a_changed_password_counts_at_once) {
 }
 
 // Property: no password, token or cookie is taken that somebody on the way could read.
-TEST_F(AuthHandlerTest, not_in_the_clear) {
+TEST_F(AuthHandlerTest, requires_https_for_credentials) {
   const std::vector<http::Field> browser = log_in_browser();
   tls.is_on = false;
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 403);
@@ -178,7 +178,7 @@ TEST_F(AuthHandlerTest, bearer) {
 
 // Property: a login that is ended by hand ends on every node, and no other one of the same user does. Fails when another node
 // takes it on, or a browser that logs out ends what programs do.
-TEST_F(AuthHandlerTest, a_login_ends_everywhere) {
+TEST_F(AuthHandlerTest, logout_applies_to_all_nodes) {
   const auto token_of = [&] {
     const auto parsed = codec::parse_json(log_in(kAlice).body);
     return http::Field{"Authorization", "Bearer " + (parsed && parsed->field("token") ? parsed->field("token")->text : "")};
@@ -202,7 +202,7 @@ TEST_F(AuthHandlerTest, a_login_ends_everywhere) {
 }
 
 // Property: a login that other nodes could not be told of has ended here, and whoever ends it hears the truth.
-TEST_F(AuthHandlerTest, others_cannot_be_told) {
+TEST_F(AuthHandlerTest, reports_a_logout_that_was_not_replicated) {
   const std::vector<http::Field> both = log_in_browser();
   revoked.is_available = false;
   EXPECT_EQ(fetch({.method = "DELETE", .target = "/api/login", .fields = both, .body = ""}).status, 503);
@@ -224,7 +224,7 @@ TEST_F(AuthHandlerTest, delegation_tokens) {
 }
 
 // Property: a token of the identity provider lets in whom it names, until it ends; no other does.
-TEST_F(AuthHandlerTest, tokens_of_a_provider) {
+TEST_F(AuthHandlerTest, accepts_identity_provider_tokens) {
   provider.tokens = {{"a.b.c", {.user = "carol", .until = environment.clock.wall_ms() + 60'000}}};
   const auto with = [](const char* token) { return std::vector<http::Field>{{"Authorization", std::string("Bearer ") + token}}; };
   EXPECT_EQ(get("/views", with("a.b.c")).status, 200);
@@ -238,7 +238,7 @@ TEST_F(AuthHandlerTest, tokens_of_a_provider) {
 // Property: who has a token of the identity provider and a browser, or a client that knows names and passwords only, comes as
 // "token" and is whom the token names; without a provider that is a name like others. Fails when he stays "token", or anybody
 // comes in so.
-TEST_F(AuthHandlerTest, a_token_in_the_place_of_a_password) {
+TEST_F(AuthHandlerTest, accepts_a_token_as_the_password) {
   provider.tokens = {{"a.b.c", {.user = "carol", .until = environment.clock.wall_ms() + 60'000}}};
   const std::string with_token = R"({"user":"token","password":"a.b.c"})";
   EXPECT_EQ(log_in(with_token).status, 401);
@@ -252,11 +252,11 @@ TEST_F(AuthHandlerTest, a_token_in_the_place_of_a_password) {
   EXPECT_THAT(in.body, HasSubstr("\"user\":\"carol\""));
   const std::string ticket = codec::parse_json(in.body)->field("token")->text;
   world.run_for(61s);
-  EXPECT_EQ(get("/views", {{"Authorization", "Bearer " + ticket}}).status, 200) << "a login lasts longer than what it began with";
+  EXPECT_EQ(get("/views", {{"Authorization", "Bearer " + ticket}}).status, 200) << "the session outlives the token";
 }
 
 // Property: what goes on ends with the login that it was opened with. Fails when live events reach somebody who was shut out.
-TEST_F(AuthHandlerTest, live_events_end) {
+TEST_F(AuthHandlerTest, live_stream_ends_with_the_session) {
   std::vector<http::Field> fields = log_in_browser();
   bool is_over = false;
   client_node.spawn(
@@ -275,7 +275,7 @@ TEST_F(AuthHandlerTest, live_events_end) {
 }
 
 // Property: where nobody is asked, everybody is the owner, and nothing is different.
-TEST_F(AuthHandlerTest, an_open_node_asks_nobody) {
+TEST_F(AuthHandlerTest, treats_every_caller_as_the_owner_without_authentication) {
   access_control.is_enabled = false;
   tls.is_on = false;
   EXPECT_EQ(get("/views").status, 200);

@@ -17,7 +17,7 @@ constexpr size_t kRunSecretBytes = 32;
 constexpr int kDoublingsMax = 6;
 
 std::unexpected<Error> invalid_credentials() {
-  return fail(ErrorCode::kSaslAuthenticationFailed, "the user or the password is wrong");
+  return fail(ErrorCode::kSaslAuthenticationFailed, "invalid user name or password");
 }
 
 }  // namespace
@@ -92,7 +92,7 @@ Task<Result<auth::Principal>> PasswordVerifier::check(std::string user, auth::Se
   if (is_cached(fingerprint)) co_return auth::Principal{.name = user};
   const auto waiting = waiting_.find(host);
   if (waiting != waiting_.end() && waiting->second >= kWaitingMax)
-    co_return fail(ErrorCode::kUnavailable, "too many logins failed just now; try again in a few seconds");
+    co_return fail(ErrorCode::kUnavailable, "too many failed login attempts; try again in a few seconds");
   Result<auth::Principal> who = co_await verify(&user, &password);
   if (who) {
     if (!who->by_token) cache(fingerprint);

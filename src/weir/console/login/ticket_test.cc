@@ -10,7 +10,7 @@ namespace {
 
 // Property: a ticket is its user's for as long as it says, with its key, while the password stays. Fails when one of them, or a
 // byte, does not count.
-TEST(Ticket, is_good_for_one_login) {
+TEST(Ticket, is_bound_to_its_user_key_and_password) {
   runtime::SimWorld world{1};
   runtime::Random& random = world.add_node("n").environment().random;
   FakeAccessControl access_control;

@@ -75,7 +75,7 @@ TEST_F(QueryRoutesTest, rows_as_lines) {
 }
 
 // Property: rows come when they are found, and between them how far the query is. Fails when the answer waits for its end.
-TEST_F(QueryRoutesTest, rows_come_as_they_are_found) {
+TEST_F(QueryRoutesTest, streams_rows_incrementally) {
   engine.found.push_back(piece({cells(1, 1)}, false, {.records = 10, .behind = 90}));
   open("SELECT id FROM x");
   world.run_for(100ms);
@@ -92,7 +92,7 @@ TEST_F(QueryRoutesTest, rows_come_as_they_are_found) {
 }
 
 // Property: a client that goes away ends its query soon. Fails when cursors stay open behind it.
-TEST_F(QueryRoutesTest, a_client_that_goes_closes_the_cursor) {
+TEST_F(QueryRoutesTest, a_disconnect_closes_the_cursor) {
   engine.found.push_back(piece({cells(1, 1)}, false));
   open("SELECT id FROM x");
   world.run_for(1s);
@@ -132,7 +132,7 @@ TEST_F(QueryRoutesTest, errors) {
   const http::Response bad = post("/api/query", "SELECT bad");
   EXPECT_EQ(bad.status, 400);
   EXPECT_EQ(bad.body,
-            "{\"error\":\"line 1: SELECT bad\\n               ^ nearest: bat\","
+            "{\"error\":\"line 1: SELECT bad\\n               ^ did you mean bat?\","
             "\"sqlstate\":\"42703\",\"position\":null,\"hint\":null}\n");
   engine.found.push_back(piece({cells(1, 1)}, false));
   engine.query_failure = "division by zero";

@@ -110,7 +110,7 @@ class RecordScan {
     while (!wanted.empty()) {
       if (cluster_.environment().executor.now() >= deadline.when) {
         co_return fail(ErrorCode::kDeadlineExceeded,
-                       fmt::format("partition {} of {} does not answer", wanted.begin()->first, topic_));
+                       fmt::format("timed out reading partition {} of topic \"{}\"", wanted.begin()->first, topic_));
       }
       const client::Patience patience{Deadline::at(cluster_.environment().executor.now() + kPollTimeout), {}};
       WEIR_CO_TRY(const std::optional<client::ConsumedBatch> batch, co_await consumer_->poll(patience));

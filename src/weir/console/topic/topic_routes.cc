@@ -21,7 +21,7 @@ Result<int64_t> parse_number(std::string_view name, std::string_view text) {
   int64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error == std::errc() && end == text.data() + text.size() && number >= 0) return number;
-  return fail(ErrorCode::kInvalidArgument, fmt::format("{} must be a whole number from 0 on, not \"{}\"", name, text));
+  return fail(ErrorCode::kInvalidArgument, fmt::format("{} must be a nonnegative integer, not \"{}\"", name, text));
 }
 
 // "0:120,1:77": partitions and offsets.
@@ -183,7 +183,8 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
         WEIR_TRY(from, parse_offsets(parameter, value));
       } else {
         return fail(ErrorCode::kInvalidArgument,
-                    fmt::format("there is no {}: there are limit, partition, before, from, offset, since", parameter));
+                    fmt::format("unknown parameter \"{}\"; supported parameters: limit, partition, before, from, offset, since",
+                                parameter));
       }
     }
     return {};
@@ -193,7 +194,8 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
   Result<OffsetRanges> found = co_await spans(name);
   if (!found) co_return http::json_error(found.error());
   if (only) std::erase_if(*found, [&](const auto& one) { return one.first.value() != *only; });
-  if (found->empty()) co_return http::json_error(404, fmt::format("{} has no partition {}", name, only.value_or(0)));
+  if (found->empty())
+    co_return http::json_error(404, fmt::format("partition {} of topic \"{}\" does not exist", only.value_or(0), name));
   if (since) {
     Result<PartitionOffsets> offsets = co_await offsets_at(name, *since, &*found);
     if (!offsets) co_return http::json_error(offsets.error());
@@ -232,14 +234,14 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
 // All of one record.
 Task<http::Response> TopicRoutes::record(http::Request request) {
   const std::string& name = request.path_value("name");
-  const Result<int64_t> partition = parse_number("the partition", request.path_value("partition"));
-  const Result<int64_t> offset = parse_number("the offset", request.path_value("offset"));
+  const Result<int64_t> partition = parse_number("partition", request.path_value("partition"));
+  const Result<int64_t> offset = parse_number("offset", request.path_value("offset"));
   if (!partition) co_return http::json_error(partition.error());
   if (!offset) co_return http::json_error(offset.error());
   const Result<OffsetRanges> found = co_await spans(name);
   if (!found) co_return http::json_error(found.error());
   const auto span = std::ranges::find(*found, *partition, [](const auto& one) { return one.first.value(); });
-  const std::string gone = fmt::format("partition {} of {} has no record {}", *partition, name, *offset);
+  const std::string gone = fmt::format("partition {} of topic \"{}\" has no record at offset {}", *partition, name, *offset);
   if (span == found->end() || *offset < span->second.begin.value() || *offset >= span->second.end.value())
     co_return http::json_error(404, gone);
 

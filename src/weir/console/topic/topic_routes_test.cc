@@ -51,7 +51,7 @@ TEST_F(TopicRoutesTest, newest_first) {
 
 // Property: whoever watches a topic gets what came since, once. Fails when a record is told twice, or the place moves without
 // one.
-TEST_F(TopicRoutesTest, what_came_since) {
+TEST_F(TopicRoutesTest, resumes_from_offsets) {
   write(0, "a");
   write(1, "b");
   const std::string from = read("/records").field("from")->text;
@@ -85,15 +85,15 @@ TEST_F(TopicRoutesTest, one_record) {
 }
 
 // Property: a topic says what it holds; wrong questions are answered with what would be right.
-TEST_F(TopicRoutesTest, bounds_and_mistakes) {
+TEST_F(TopicRoutesTest, reports_offset_ranges_and_invalid_parameters) {
   write(0, "a");
   EXPECT_EQ(get("/api/topics/shop.events").body,
             "{\"topic\":\"shop.events\",\"partitions\":[{\"partition\":0,\"first\":0,\"next\":1},"
             "{\"partition\":1,\"first\":0,\"next\":0}],\"over_time\":null}\n");
   EXPECT_EQ(get("/api/topics/missing").status, 404);
-  EXPECT_THAT(get("/api/topics/shop.events/records?limit=x").body, HasSubstr("limit must be a whole number from 0 to 1000"));
+  EXPECT_THAT(get("/api/topics/shop.events/records?limit=x").body, HasSubstr("limit must be an integer from 0 to 1000"));
   EXPECT_THAT(get("/api/topics/shop.events/records?from=7").body, HasSubstr("from must be PARTITION:OFFSET,..."));
-  EXPECT_THAT(get("/api/topics/shop.events/records?sort=x").body, HasSubstr("there is no sort"));
+  EXPECT_THAT(get("/api/topics/shop.events/records?sort=x").body, HasSubstr("unknown parameter \\\"sort"));
   EXPECT_EQ(get("/api/topics/shop.events/records?partition=9").status, 404);
 }
 

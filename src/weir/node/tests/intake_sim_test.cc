@@ -139,11 +139,11 @@ TEST_F(IntakeSim, single_array_and_line_bodies) {
 TEST_F(IntakeSim, errors_identify_the_record) {
   const std::string answer = post("/topics/t", "{\"a\":1}\n{\"a\":2}\n{\"a\":3\n");
   EXPECT_THAT(answer, StartsWith("400 {\"error\":\"record 3 in line 3: expected \\\",\\\" or \\\"}\\\" at byte"));
-  EXPECT_THAT(answer, HasSubstr("records 1 to 2 are stored, nothing behind them\",\"topic\":\"t\",\"stored\":2"));
+  EXPECT_THAT(answer, HasSubstr("only records 1 to 2 were stored\",\"topic\":\"t\",\"stored\":2"));
   EXPECT_EQ(stored("t").size(), 2u);
-  EXPECT_THAT(post("/topics/t", " "), HasSubstr("400 {\"error\":\"the body is empty"));
-  EXPECT_THAT(post("/topics/t?ke=u", "1"), HasSubstr("\\\"ke=u\\\" is not known here"));
-  EXPECT_THAT(post("/topics/a%20b", "1"), HasSubstr("400 {\"error\":\"\\\"a b\\\" is no name for a topic"));
+  EXPECT_THAT(post("/topics/t", " "), HasSubstr("400 {\"error\":\"the request body is empty"));
+  EXPECT_THAT(post("/topics/t?ke=u", "1"), HasSubstr("invalid parameter \\\"ke=u\\\""));
+  EXPECT_THAT(post("/topics/a%20b", "1"), HasSubstr("400 {\"error\":\"invalid topic name \\\"a b\\\""));
   EXPECT_THAT(post("/topics/t", "1", "text/plain"), StartsWith("415"));
   EXPECT_TRUE(
       world.run(visitor, make_topic(visitor.environment(), {.name = "small", .configs = {{"max.message.bytes", "1000"}}})));
@@ -189,7 +189,8 @@ struct IntakeWithoutTopics : IntakeSim {
 
 // Property: a misspelled name creates no topic if automatic topic creation is disabled.
 TEST_F(IntakeWithoutTopics, a_missing_topic) {
-  EXPECT_THAT(post("/topics/t", "1"), StartsWith("404 {\"error\":\"there is no topic \\\"t\\\", and auto.create.topics.enable"));
+  EXPECT_THAT(post("/topics/t", "1"),
+              StartsWith("404 {\"error\":\"topic \\\"t\\\" does not exist and was not created automatically"));
 }
 
 // Property: a deleted topic that cannot be created gives 404, and accepts records once it exists again. Fails on a timeout
