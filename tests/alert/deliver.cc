@@ -1,7 +1,7 @@
-// Runs one alert over some rows and carries its messages, as the engine does:  weir_alert_deliver NAME=VALUE...
+// Runs one alert over some rows and delivers its messages, as the engine does:  weir_alert_deliver NAME=VALUE...
 //
-// Prints, once each firing is settled, or was tried `tries` times, or `patience_ms` are over: STATE ATTEMPTS ID LAST_ERROR, a
-// line each.
+// Waits until each firing is settled or has had `tries` attempts, or until `patience_ms` has passed. Then prints one line per
+// firing: STATE ATTEMPTS ID LAST_ERROR.
 #include <cstdlib>
 #include <map>
 
@@ -81,7 +81,7 @@ runtime::Task<int> deliver(runtime::Environment& env, Settings settings) {
                                .ca_file = setting(settings, "ca_file", ""),
                                .outbound = alert::OutboundRules::parse(setting(settings, "outbound", "loopback")).value(),
                                .timeout = std::chrono::milliseconds(std::atoi(setting(settings, "timeout_ms", "5000").c_str()))};
-  client::Cluster cluster(env, {.bootstrap = {{"127.0.0.1", 9092}}});  // nobody asks it anything
+  client::Cluster cluster(env, {.bootstrap = {{"127.0.0.1", 9092}}});  // never used
   streams::Job job(env, cluster, {}, {}, {});
   alert::AlertDataflow part(definition(settings), {source()});
   alert::Dispatcher dispatcher(env, std::move(options));
@@ -94,7 +94,7 @@ runtime::Task<int> deliver(runtime::Environment& env, Settings settings) {
       env.executor.now() + std::chrono::milliseconds(std::atoi(setting(settings, "patience_ms", "50000").c_str()));
   const auto tries = static_cast<uint32_t>(std::atoi(setting(settings, "tries", "1000").c_str()));
   const auto is_pending = [&](const Firing& firing) {
-    // A firing fails with its first message, while the others may still be on their way.
+    // A firing fails with its first failed message, while the others may still be in flight.
     const bool is_open = firing.state == Firing::State::kPending || (firing.state == Firing::State::kFailed && part.unsent() > 0);
     return is_open && firing.attempts < tries;
   };

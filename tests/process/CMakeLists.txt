@@ -1,4 +1,4 @@
-# The broker and its SQL process under real signals.
+# Tests the broker and its SQL process with real signals.
 find_program(PYTHON3 python3 REQUIRED)
 if(WEIR_SANITIZE)
   set(sanitized --sanitized)

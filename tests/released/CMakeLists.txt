@@ -1,4 +1,4 @@
-# What earlier versions stored opens whole.
+# Data that earlier releases stored can be opened without loss.
 add_test(NAME released_directories COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run $<TARGET_FILE:weir>)
 set_tests_properties(released_directories PROPERTIES TIMEOUT 180)
 

@@ -1,6 +1,7 @@
-// Answers queries over what a file of SQL makes, for tests/sql/random to compare with PostgreSQL:  weir_answer TABLES < QUERIES
+// Runs queries over the objects of a SQL file, for tests/sql/random to compare with PostgreSQL:  weir_answer TABLES < QUERIES
 //
-// Queries and answers end with a zero byte. An answer is a line a row, as psql -At prints it, or "error: " and a sentence.
+// Each query and each result ends with a zero byte. A result is one line per row, as psql -At prints it, or "error: " and a
+// message.
 #include <iostream>
 #include <string>
 

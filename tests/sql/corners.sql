@@ -26,7 +26,7 @@ SELECT round(var_pop(DISTINCT x), 4), round(stddev(DISTINCT x), 4) FROM (VALUES 
 --> 2.6667|2.0000
 SELECT pg_typeof(bit_and(id)), pg_typeof(bit_or(id::smallint)), pg_typeof(bit_xor(id::bigint)) FROM shoppers;
 --> integer|smallint|bigint
--- Arrays where other values may stand.
+-- Arrays in place of scalar values.
 SELECT min(a), max(a) FROM (VALUES (ARRAY[2, 1]), ('{1,NULL}'), (NULL)) AS v (a);
 --> {1,NULL}|{2,1}
 SELECT ARRAY[id] IN ('{1}', '{3}'), nullif('{2}', ARRAY[id]) FROM shoppers ORDER BY id;
@@ -39,7 +39,7 @@ SELECT array_append(ARRAY[1], 2.5), array_replace(ARRAY[1, 2], 2, 5000000000), a
 --> {1,2.5}|{1,5000000000}|2
 SELECT ARRAY[1] = ANY ('{1}');
 --> error: could not find array type for data type integer[]
--- Subqueries, window functions and set-returning functions within one another.
+-- Nested subqueries, window functions and set-returning functions.
 SELECT n FROM generate_series((SELECT min(id) FROM shoppers), (SELECT 3)) AS g (n) ORDER BY 1;
 --> 1
 --> 2
@@ -65,7 +65,7 @@ WITH shoppers AS (SELECT 99 AS id) SELECT min(id) FROM public.shoppers;
 SELECT 1 UNION ALL (WITH w AS (SELECT 'x' AS t) SELECT '2' FROM w) ORDER BY 1;
 --> 1
 --> 2
--- Single values.
+-- Scalar values.
 SELECT pg_typeof(-2147483648), pg_typeof(-2147483649), pg_typeof(-9223372036854775808);
 --> integer|bigint|bigint
 SELECT 'invoice' SIMILAR TO 'in!"v_i!"ce' ESCAPE '!', 'b' SIMILAR TO 'a|b\"x|\"';

@@ -1,9 +1,9 @@
 // Evaluates expressions over rows, for tests/sql/run to compare with PostgreSQL:  weir_evaluate ROWS EXPRESSIONS
 //
-// ROWS         a line "name type" for each column, an empty line, then rows as COPY writes them
-// EXPRESSIONS  a JSON text a line: "quantity" is a column, "'view" a quoted literal, ["+", "quantity", 1] a call,
+// ROWS         a line "name type" for each column, an empty line, then rows in COPY format
+// EXPRESSIONS  one JSON value per line: "quantity" is a column, "'view" a quoted literal, ["+", "quantity", 1] a call,
 //              ["cast", x, "numeric(10,2)"], ["case", condition, result, ..., otherwise]
-// Answers      lines as COPY writes them: number of the expression, row, value, error. Row 0 has the type, or why there is none.
+// Output       lines in COPY format: expression number, row, value, error. Row 0 has the type, or the type error.
 #include <charconv>
 #include <fstream>
 #include <string>
@@ -35,7 +35,7 @@ std::string escaped(std::string_view text) {
   return out;
 }
 
-// The cells of one line; NULL is a cell that is null.
+// The fields of one line. A NULL field is a null value.
 std::vector<Value> cells(std::string_view line) {
   const Value empty{{TypeKind::kUnknown}, std::string()};
   std::vector<Value> read{empty};
@@ -66,7 +66,7 @@ Result<Type> type_from(std::string_view text) {
   return type;
 }
 
-// As a query has it: the sign is an operator, and the smallest type that holds the digits is meant.
+// Parses a number as a query does: the sign is an operator, and the type is the smallest that holds the digits.
 Result<ExpressionPtr> number_from(std::string_view digits) {
   if (digits.starts_with('-')) {
     WEIR_TRY(ExpressionPtr positive, number_from(digits.substr(1)));

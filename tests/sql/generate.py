@@ -96,7 +96,7 @@ COMPARISONS = ["=", "<>", "<", "<=", ">", ">=", "is distinct from", "is not dist
 
 
 def rows(random, count):
-    """Each a list of texts; None is NULL."""
+    """Each row is a list of strings; None is NULL."""
     made = []
     for number in range(1, count + 1):
         row = [str(number)]
@@ -107,7 +107,7 @@ def rows(random, count):
 
 
 def letters():
-    """Every character there is up to the last that has a large and a small form."""
+    """Every character up to the last one that has an uppercase and a lowercase form."""
     codes = [code for code in range(1, 0x1F000) if not 0xD800 <= code < 0xE000]
     texts = ["".join(map(chr, codes[i : i + 256])) for i in range(0, len(codes), 256)]
     return [[str(i), *(text if name == "word" else None for name in list(COLUMNS)[1:])] for i, text in enumerate(texts, 1)]
@@ -124,7 +124,7 @@ class Generator:
         return self.pick(self.number, self.text, self.truth)(depth)
 
     def call(self, *parts):
-        """A call without columns would be computed before its rows come: PostgreSQL then reports errors that no row has."""
+        """PostgreSQL would fold a call without columns in advance, and then report errors that no row causes."""
         parts = list(parts)
         if not has_column(parts):
             parts[1] = self.pick("word", "other") if isinstance(parts[1], str) else self.pick(*NUMBERS)
@@ -217,7 +217,7 @@ class Generator:
         return self.mixed(self.truth, depth)
 
     def mixed(self, of, depth):
-        """What takes values of any type."""
+        """A call that accepts values of any type."""
         one, two = of(depth - 1), of(depth - 1)
         return self.pick(
             ["case", self.truth(depth - 1), one, two],

@@ -1,4 +1,4 @@
-"""Random queries over tables.sql, as trees that can be made smaller. The same seed makes the same ones."""
+"""Random queries over tables.sql, as trees that can be reduced. The same seed generates the same queries."""
 
 import random
 from collections.abc import Callable, Iterator
@@ -55,7 +55,7 @@ ROWS = {
 
 @dataclass
 class Node:
-    """A part of a query: texts and parts. One with `simplest` may be replaced by it, or by a part of the same sort."""
+    """A part of a query: strings and child nodes. A node with `simplest` can be replaced by it, or by a child of its sort."""
 
     sort: str
     parts: "list[str | Node]" = field(default_factory=list)
@@ -66,14 +66,14 @@ class Node:
         return "".join(part if isinstance(part, str) else part.text() for part in self.parts)
 
     def nodes(self) -> "Iterator[Node]":
-        """This one and all within."""
+        """This node and all its descendants."""
         yield self
         for part in self.parts:
             if isinstance(part, Node):
                 yield from part.nodes()
 
     def smaller(self) -> "Iterator[Node]":
-        """The same tree with one part made smaller, a tree for each way."""
+        """Every tree that results from reducing one node."""
         if self.simplest is not None and self.parts != [self.simplest]:
             yield Node(self.sort, [self.simplest], self.simplest)
         yield from (node for node in self.nodes() if node is not self and node.sort == self.sort)
@@ -85,22 +85,22 @@ class Node:
 
 @dataclass
 class Scope:
-    """What a query's expressions may name: columns by their types, and one column that tells rows apart."""
+    """The columns that an expression may read, by type, and one column that identifies a row."""
 
     columns: dict[str, list[str]]
     key: str
 
 
 class Grammar:
-    """Makes queries."""
+    """Generates queries."""
 
     def __init__(self, seed: int) -> None:
-        """The same seed makes the same query."""
+        """The same seed generates the same query."""
         self.random = random.Random(seed)
         self.aliases = 0
 
     def chance(self, of: float) -> bool:
-        """True so often."""
+        """True with that probability."""
         return self.random.random() < of
 
     def filled(self, pattern: str, make: "Callable[[str], Node]", scope: Scope) -> list[str | Node]:
@@ -134,7 +134,7 @@ class Grammar:
         return Node(sort, self.filled(pattern, lambda of: self.value(of, scope, depth - 1), scope), SIMPLEST[sort])
 
     def nested(self, sort: str, scope: Scope) -> Node:
-        """A query as a value; it may name columns of the one around it."""
+        """A subquery as a value, which may be correlated."""
         source, inner = self.table()
         both = Scope({of: inner.columns.get(of, []) + scope.columns.get(of, []) for of in SIMPLEST}, inner.key)
         where = self.where(both, 1)
@@ -157,7 +157,7 @@ class Grammar:
         return Node("clause", [" WHERE ", self.value("bool", scope, depth)], "")
 
     def table(self) -> tuple[Node, Scope]:
-        """A table with a name of its own, or rows that a function gives."""
+        """A table with an alias, or a set-returning function."""
         name = self.random.choice(list(TABLES))
         self.aliases += 1
         alias = f"t{self.aliases}"
@@ -195,14 +195,14 @@ class Grammar:
         return source, scope
 
     def items(self, sorts: list[str], make: "Callable[[str], Node]") -> list[str | Node]:
-        """What SELECT shows."""
+        """The select list."""
         parts: list[str | Node] = []
         for number, sort in enumerate(sorts):
             parts += [", " if number else "", make(sort)]
         return parts
 
     def plain(self, sorts: list[str]) -> Node:
-        """SELECT without groups."""
+        """SELECT without GROUP BY."""
         source, scope = self.source()
 
         def item(sort: str) -> Node:
@@ -235,7 +235,7 @@ class Grammar:
         return Node("select", ["SELECT ", *parts, " FROM ", source, self.where(scope, 2), group, having])
 
     def select(self, sorts: list[str], depth: int) -> Node:
-        """Any SELECT that shows columns of these types."""
+        """Any SELECT that returns columns of these types."""
         self.aliases = 0
         if depth > 0 and self.chance(0.2):
             word = self.random.choice([" UNION ", " UNION ALL ", " INTERSECT ", " EXCEPT "])
@@ -253,7 +253,7 @@ class Grammar:
         return self.grouped(sorts) if self.chance(0.35) else self.plain(sorts)
 
     def query(self) -> Node:
-        """A whole query, its rows in the order of all columns."""
+        """A complete query, ordered by all columns."""
         sorts = self.random.choices(list(SIMPLEST), [6, 3, 6, 2, 1, 1, 1, 1, 1, 1], k=self.random.randint(1, 4))
         order = "".join(f"{', ' if place else ' ORDER BY '}{place + 1}" for place in range(len(sorts)))
         if self.chance(0.2):

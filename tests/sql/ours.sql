@@ -1,5 +1,5 @@
 -- ours
--- What PostgreSQL answers otherwise: docs/sql-differences.md says why.
+-- Results that differ from PostgreSQL's; docs/sql-differences.md explains why.
 SELECT id FROM events WHERE (id, 1) IS NULL;
 --> error: row values are not supported
 SELECT kind, (SELECT count(*) FROM events e WHERE e.quantity = max(p.stock)) FROM products p GROUP BY kind ORDER BY 1;

@@ -1,4 +1,4 @@
-"""A PostgreSQL of our own: a cluster in a temporary directory, used by one process without any socket."""
+"""A private PostgreSQL cluster in a temporary directory, used by one process without any socket."""
 
 import glob
 import os
@@ -6,7 +6,7 @@ import pwd
 import re
 import subprocess
 
-# For each row of `data` the value of an expression as text, or its error; row 0 has the type, or why there is none.
+# For each row of `data`, the value of an expression as text, or its error. Row 0 has the type, or the type error.
 ANSWERS = """
 create function answers(expression text) returns table (line int, value text, error text) language plpgsql as $$
 declare
@@ -47,7 +47,7 @@ end $$;
 def find_programs():
     places = sorted(glob.glob("/usr/lib/postgresql/*/bin"), key=lambda path: int(path.split("/")[4]))
     if not places:
-        raise SystemExit("sql: there is no PostgreSQL here: apt-get install postgresql-15")
+        raise SystemExit("sql: PostgreSQL is not installed; run apt-get install postgresql-15")
     return places[-1]
 
 
@@ -84,7 +84,7 @@ class Postgres:
         return done.stdout
 
     def run(self, *statements):
-        """Statements without parameters; what they answer goes into files by COPY."""
+        """Runs statements without parameters. They write their results to files with COPY."""
         script = "".join(re.sub(r"\n\n+", "\n", statement.strip()) + ";\n\n" for statement in statements)
         self.call(
             "postgres",

@@ -11,7 +11,7 @@ from grammar import Node
 from sorts import ARRAY_OF, SORTS, any_sort, any_value, literal, quoted
 
 OWN = grammar.read_patterns(Path(__file__).resolve().parent / "signatures.txt")
-# Patterns of expressions.txt that can fail, or that tell equal values apart (1.0 and 1.00): they are probes here.
+# Patterns of expressions.txt that can fail, or that distinguish equal values (1.0 and 1.00): they are probes here.
 NOT_NESTED = re.compile(
     r"\{(numeric|span|json)\}::text|\{numeric\} /|epoch|->> ('a'|0)|LIKE \{text\}|jsonb_set|jsonb_build_array"
     r"|\{numeric\} \* \{numeric\}|day FROM \{span\}"
@@ -72,7 +72,7 @@ class Select:
 
 
 def optional(*parts: str | Node) -> Node:
-    """A part that a reduction may leave out."""
+    """A part that a reduction may omit."""
     return Node("clause", list(parts), "")
 
 
@@ -189,7 +189,7 @@ class Queries:
         return self.rng.choice(pairs) if pairs else ""
 
     def scan(self, relation: Relation) -> tuple[Node, Scope]:
-        """A relation under an alias, sometimes in windows of time."""
+        """A relation under an alias, sometimes in time windows."""
         alias, text, columns, key = self.alias(), relation.name, relation.columns, relation.key
         if relation.event_time and self.chance(0.4):
             lengths = self.rng.choice(["INTERVAL '1 hour'", "INTERVAL '30 minutes', INTERVAL '1 hour'"])
@@ -255,7 +255,7 @@ class Queries:
     def plain(self, depth: int, sorts: list[str] | None) -> Select:
         """SELECT without aggregates."""
         source, scope = self.source(depth)
-        # A view that shows the key of its input is stored by that key.
+        # A view that selects the key of its input is stored by that key.
         shown = scope.key if sorts is None and len(scope.key) <= 4 and self.chance(0.6) else []
         items = [Node(scope.columns[name], [name]) for name in shown]
         items += [self.value(sort, scope, 2) for sort in sorts or self.sorts_for(scope)]
@@ -280,7 +280,7 @@ class Queries:
         keys = self.rng.randint(0, min(2, len(wanted) - 1))
         items += [self.value(sort, scope, 1) for sort in wanted[:keys]]
         by = ordinals(len(items))
-        if self.chance(0.1):  # a key that is not shown
+        if self.chance(0.1):  # a key that is not selected
             by += (", " if by else "") + self.rng.choice(list(scope.columns))
         items += [self.call("aggregates", sort, scope, 2) for sort in wanted[keys:]]
         if sorts is None and self.chance(0.08):
@@ -325,7 +325,7 @@ class Queries:
         return query
 
     def keyed(self) -> Select:
-        """A query that shows the key of a table, and whose rows come and go with the rows of another relation."""
+        """A query that selects the key of a table, and whose rows appear and disappear with those of another relation."""
         source, scope = self.scan(self.rng.choice(self.relations[:2]))
         other, more = self.scan(self.rng.choice(self.relations[:2]))
         ours, theirs = self.rng.choice(scope.of("int")), self.rng.choice(more.of("int"))
@@ -360,7 +360,7 @@ class Queries:
         return Node("query", self.fill(self.rng.choice(OWN["mistakes"]["any"]), lambda sort: self.leaf(sort, Scope()), Scope()))
 
     def careless(self, scope: Scope, depth: int, sort: str = "int") -> Node:
-        """Calls of any kind within one another, with arguments that often have other types than their parameters."""
+        """Nested calls of any kind, whose arguments often do not match the parameter types."""
         if depth == 0 or (depth == 1 and self.chance(0.75)):
             if self.chance(0.15):
                 return Node(sort, [quoted(any_value(self.rng, sort))])

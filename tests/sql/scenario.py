@@ -1,4 +1,4 @@
-"""The steps of one seed: a schema, then views, writes, restarts and queries in turns. No server is involved."""
+"""The steps of one seed: a schema, then views, writes, restarts and queries interleaved. No server is involved."""
 
 import random
 from dataclasses import dataclass
@@ -42,14 +42,14 @@ class Step:
         return self.sql if isinstance(self.sql, str) else self.sql.text()
 
     def statement(self) -> str:
-        """What Weir is sent."""
+        """The statement that is sent to Weir."""
         if self.kind != Kind.VIEW:
             return self.text()
         return f"CREATE {'MATERIALIZED ' if self.is_materialized else ''}VIEW {self.name} AS {self.text()}"
 
 
 class Scenario:
-    """Two tables with a primary key, one without, and a source; each has a topic of its own."""
+    """Two tables with a primary key, one without, and a source; each has its own topic."""
 
     def __init__(self, seed: int) -> None:
         """The same seed gives the same `steps`."""
@@ -78,7 +78,7 @@ class Scenario:
         return Relation(name, columns, key)
 
     def create_source(self, name: str) -> Relation:
-        """Adds the steps that create it. No record is late: event times lie within one day."""
+        """Adds the steps that create it. No record is late: event times are within one day."""
         columns, text = self.columns()
         text = text.replace(" DEFAULT 2", "").replace(" NOT NULL", "") + ", at timestamptz"
         create = f"CREATE SOURCE {name} ({text}, WATERMARK FOR at AS at - INTERVAL '1 minute')"

@@ -34,7 +34,7 @@ def connect_when_ready(process: subprocess.Popen[bytes], connect: Callable[[], C
 
 @contextlib.contextmanager
 def postgres_server() -> Iterator[Connection]:
-    """A session with a new PostgreSQL. It listens on a Unix socket only; PGHOST, PGPORT and PGUSER lead psql to it."""
+    """A session with a new PostgreSQL. It listens on a Unix socket only; PGHOST, PGPORT and PGUSER point psql to it."""
     programs = Path(peer.find_programs())
     with tempfile.TemporaryDirectory(prefix="weir-postgres-") as directory:
         account = peer.account_for(directory)
@@ -66,7 +66,7 @@ class Weir:
     """A node with an empty data directory, and one SQL session. The session ends if the node or its SQL process crashes."""
 
     def __init__(self, program: Path) -> None:
-        """Starts nothing yet."""
+        """Does not start the node."""
         self.program = program
         self.directory = Path(tempfile.mkdtemp(prefix="weir-differential-"))
         self.environment = os.environ | dict.fromkeys(("HOME", "XDG_RUNTIME_DIR", "XDG_STATE_HOME"), str(self.directory))
@@ -91,7 +91,7 @@ class Weir:
         return code
 
     def create_topic(self, topic: str, partitions: int) -> None:
-        """As an operator does."""
+        """Creates the topic as an operator would."""
         command = [self.program, "topic", "create", topic, "--partitions", str(partitions)]
         command += ["--bootstrap-server", f"127.0.0.1:{self.kafka_port}"]
         subprocess.run(command, env=self.environment, check=True, stdout=subprocess.DEVNULL)
@@ -106,7 +106,7 @@ class Weir:
         return "\n".join((self.directory / "log").read_text(encoding="utf-8", errors="replace").splitlines()[-40:])
 
     def remove(self) -> None:
-        """Ends the node and deletes its directory."""
+        """Stops the node and deletes its directory."""
         if self.process is not None:
             self.process.kill()
             self.process.wait()

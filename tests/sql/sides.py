@@ -1,4 +1,4 @@
-"""The two that answer the same queries: a PostgreSQL by psql, and a Weir in one process by weir_answer."""
+"""The two sides of a comparison: PostgreSQL through psql, and Weir in one process through weir_answer."""
 
 import os
 import subprocess
@@ -7,11 +7,11 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 TABLES = HERE / "tables.sql"
 ANSWER = HERE.parent.parent / "build" / "release" / "tests" / "sql" / "weir_answer"
-END = "\x1e"  # of an answer
+END = "\x1e"  # terminates a result
 
 
 def psql(database: str, script: str) -> str:
-    """What psql prints for a script; times are those of UTC. The server is that of PGHOST, PGPORT and PGUSER."""
+    """The output of psql for a script, in time zone UTC. PGHOST, PGPORT and PGUSER select the server."""
     command = ["psql", "-X", "-q", "-At", "-F", "|", "-P", "null=NULL", "-d", database]
     done = subprocess.run(command, input=script, capture_output=True, text=True, env={**os.environ, "PGTZ": "UTC"}, check=False)
     if done.returncode != 0:
@@ -20,16 +20,16 @@ def psql(database: str, script: str) -> str:
 
 
 class Postgres:
-    """A database of its own, with the tables, until `close`."""
+    """A private database with the tables, until `close`."""
 
     def __init__(self, database: str) -> None:
-        """Makes the database anew."""
+        """Creates the database again."""
         self.database = database
         psql("postgres", f"DROP DATABASE IF EXISTS {database};\nCREATE DATABASE {database};\n")
         psql(database, TABLES.read_text(encoding="utf-8"))
 
     def ask(self, queries: list[str]) -> list[str]:
-        """The rows of each query, a line each, or "error: " and its sentence."""
+        """The rows of each query, one per line, or "error: " and its message."""
         after = f"\n\\if :ERROR\n\\echo 'error: ' :LAST_ERROR_MESSAGE\n\\endif\n\\echo '{END}'\n"
         limit = "SET statement_timeout = '10s';\n"
         answers = psql(self.database, limit + "".join(query + after for query in queries)).split(END + "\n")[:-1]
@@ -41,7 +41,7 @@ class Postgres:
 
 
 def ask_weir(program: Path, queries: list[str]) -> list[str]:
-    """The same from Weir. The answer of a query that ends the process is "ended"."""
+    """The same from Weir. The result of a query that crashes the process is "ended"."""
     answers: list[str] = []
     while len(answers) < len(queries):
         rest = "".join(query + "\0" for query in queries[len(answers) :])

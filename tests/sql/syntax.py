@@ -6,7 +6,7 @@ POSTFIX = {"is null", "is not null", "is true", "is not true", "is false", "is n
 
 
 class Number:
-    """A number in a query, with its digits as typed."""
+    """A number in a query, with its digits as written."""
 
     def __init__(self, digits):
         self.digits = digits
@@ -25,7 +25,7 @@ def as_json(tree):
 
 
 def as_sql(tree):
-    """With parentheses everywhere: this tests functions, not the parser."""
+    """Fully parenthesized, because this tests functions and not the parser."""
     if isinstance(tree, Number):
         return f"({tree.digits})"
     if isinstance(tree, str):

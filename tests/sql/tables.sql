@@ -1,4 +1,4 @@
--- What the queries beside this file read: a small shop.
+-- The relations that the queries in this directory read: a small shop.
 CREATE VIEW shoppers AS SELECT * FROM (VALUES
   (1, 'Ada', 'ada@shop.example', 'Berlin', DATE '2024-01-31'),
   (2, 'Ben', 'ben@shop.example', 'Paris', DATE '2024-02-29'),

@@ -39,7 +39,7 @@ class Failure:
     at: int  # the number of the step that showed it
 
     def symptom(self) -> tuple[str, str, bool]:
-        """What a reduced statement must still show."""
+        """The symptom that a reduced statement must still have."""
         return self.theirs.state, self.ours.state, self.theirs.types == self.ours.types
 
 
@@ -47,7 +47,7 @@ class Trial:
     """Both databases, in the same state."""
 
     def __init__(self, postgres: Connection, program: Path, patience_s: float) -> None:
-        """`patience_s`: how long views may take to catch up."""
+        """`patience_s` is how long views may take to catch up."""
         self.postgres = postgres
         self.weir = Weir(program)
         self.patience_s = patience_s
@@ -56,18 +56,18 @@ class Trial:
         self.at = 0
 
     def __enter__(self) -> "Trial":
-        """Both are empty."""
+        """Starts with both databases empty."""
         self.postgres.run("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
         try:
             self.weir.start()
         except ConnectionLostError:
             log = self.weir.log_end()
             self.weir.remove()
-            raise SystemExit(f"differential: the node does not start\n{log}") from None
+            raise SystemExit(f"differential: the node failed to start\n{log}") from None
         return self
 
     def __exit__(self, *_: object) -> None:
-        """Ends the node."""
+        """Stops the node."""
         self.weir.remove()
 
     def ask(self, sql: str) -> Outcome:
@@ -86,7 +86,7 @@ class Trial:
         try:
             self.weir.start()
         except ConnectionLostError as error:
-            return Outcome(state=CRASH, message=f"the node does not start: {error}\n{self.weir.log_end()}")
+            return Outcome(state=CRASH, message=f"the node failed to start: {error}\n{self.weir.log_end()}")
         is_expected = code == (-how if how == signal.SIGKILL else 0)
         return Outcome() if is_expected else Outcome(state=CRASH, message=f"exit code {code}\n{self.weir.log_end()}")
 

@@ -1,4 +1,4 @@
-"""A client for PostgreSQL's simple query protocol. Unlike psql it shows column types and the SQLSTATE, and keeps NULL apart."""
+"""A client for PostgreSQL's simple query protocol. Unlike psql it shows column types and the SQLSTATE, and distinguishes NULL."""
 
 import socket
 import struct

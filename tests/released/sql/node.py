@@ -65,7 +65,7 @@ def free_ports(count):
 
 
 def pack(archive, folder, *names):
-    """weir-spare is left out: it only reserves disk space, with random bytes."""
+    """Omits weir-spare, which only reserves disk space with random bytes."""
     subprocess.run(["tar", "-C", folder, "--exclude=weir-spare", "-czf", archive, *names], check=True)
 
 
@@ -103,7 +103,7 @@ class Node:
                 return
             except (OSError, Failure) as error:
                 if self.process.poll() is not None or time.monotonic() > deadline:
-                    raise Failure(f"the node does not start: {error}\n{(self.work / 'log').read_text()[-1000:]}") from error
+                    raise Failure(f"the node failed to start: {error}\n{(self.work / 'log').read_text()[-1000:]}") from error
                 time.sleep(0.1)
 
     def stop(self, signal):
@@ -124,7 +124,7 @@ class Node:
             raise Failure(f"{path}: {error.code} {error.read().decode().strip()}") from error
 
     def command(self, *words):
-        """The standard output of a command of the program that must succeed."""
+        """Runs a weir command that must succeed, and returns its standard output."""
         return self.run(*words).stdout
 
     def run(self, *words):
@@ -159,7 +159,7 @@ class Node:
         return [(record["key"], record["value"]) for record in map(json.loads, lines)]
 
     def sink_rows(self, topic):
-        """Every record without a key, so that a duplicate shows, and the newest value of each key."""
+        """Every record without a key, so that duplicates are visible, and the latest value of each key."""
         records = self.sink_records(topic)
         newest = {json.dumps(key): value for key, value in records if key is not None}
         rows = [json.dumps(value, ensure_ascii=False) for key, value in records if key is None]

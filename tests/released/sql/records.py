@@ -98,9 +98,9 @@ def readings(round_):
         [("cool a", 1), ("cool b", 1), ("delay a", 1), ("delay b", 1), ("mail-sent", 1)],
         # The mail server defers this e-mail.
         [("cool a", -1), ("cool b", -1), ("mail-pending", 2)],
-        # "cool a" returns within its cooldown and waits; "cool c" is new and fires; "delay b" goes in time.
+        # "cool a" returns within its cooldown and waits; "cool c" is new and fires; "delay b" is removed in time.
         [("cool a", 1), ("delay b", -1), ("cool c", 1)],
-        # The cooldown and the delay are over.
+        # The cooldown and the delay have expired.
         [("cool b", 1)],
     ]
     return [
