@@ -1,14 +1,12 @@
-// The console's built pages, scripts and styles, as bytes of the program. A generated .cc defines the table.
+// The web console's built files, embedded in the binary. A generated .cc file defines the table.
 //
-// Rules    - "/index.html" is the one page: the browser gets it for every path of the console that docs/http.md names, and its
-// script
-//            looks at the path. Without it there is no console, and `/` answers text
-//          - what lies below "/assets/" has its content's hash in its name, and a browser keeps it for ever; everything else is
-//          asked
-//            for again by its etag, and the page every time
-//          - the page may load scripts, styles, fonts and pictures of this table only (pictures as data: too): nothing inline, no
-//          eval,
-//            no frames. A style set by a script (element.style) is allowed, a style="" in the text or a <style> element is not
+// Invariants:
+// - "/index.html" is the only page. It is served for every console path in docs/http.md, and its script routes by path. Without
+//   it there is no console, and `/` returns plain text.
+// - Files under "/assets/" have a content hash in their name and are cached indefinitely. All others are revalidated by ETag on
+//   every use.
+// - The page may load only the scripts, styles, fonts and images in this table, and data: images. Inline code, eval and frames
+//   are blocked. A script may set element.style, but style attributes and <style> elements are blocked.
 #pragma once
 
 #include <span>
@@ -17,15 +15,15 @@
 namespace weir::console {
 
 struct Asset {
-  std::string_view path;          // as in the URL: "/index.html", "/assets/index-B7x2kq9w.js"
+  std::string_view path;          // the URL path: "/index.html", "/assets/index-B7x2kq9w.js"
   std::string_view content_type;  // "text/javascript; charset=utf-8"
-  std::string_view etag;          // with its quotes; another one when `bytes` are others
+  std::string_view etag;          // quoted; changes whenever `bytes` change
   std::string_view bytes;
-  std::string_view gzip;    // the same compressed; empty where that saves nothing
-  std::string_view brotli;  // likewise; empty where the build makes none
+  std::string_view gzip;    // empty if compression saves nothing
+  std::string_view brotli;  // likewise; also empty if the build produces none
 };
 
-// Sorted by path. A program that was built without pages has one that says so.
+// Sorted by path. A build without the web console has one page that explains this.
 std::span<const Asset> built_assets();
 
 }  // namespace weir::console

@@ -1,12 +1,14 @@
-// The console: what pages for people, and programs, ask of views, alerts, topics and the node. docs/http.md.
+// The HTTP API behind the web console: routes for views, alerts, topics and the node (docs/http.md).
 //
-//   console = std::make_unique<Console>(environment, cluster, engine, sql, watch, visitor);
+//   console = std::make_unique<Console>(environment, cluster, engine, sql, sampler, user);
 //   console->add_routes(router);
 //   ...                                     // server.request_stop(), and its serve() returns
 //   co_await console->close();
 //
-// Owner    node; one for each caller, whose rights `cluster` and `engine` keep to. All that it is given outlives it. Shard    the
-// HTTP server's and the cluster's.
+// Owner: UserContext. There is one per caller, and `cluster` and `engine` enforce that caller's permissions. All constructor
+// arguments must outlive it.
+//
+// Shard: that of the HTTP server and of `cluster`.
 #pragma once
 
 #include "weir/console/console_user.h"

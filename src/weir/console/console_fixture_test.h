@@ -1,5 +1,4 @@
-// A console behind a real HTTP server in the simulated world, with an engine that the test fills. For *_test.cc files of this
-// module only.
+// A console behind a real HTTP server in the simulator, with a fake engine. Only for this module's tests.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -35,7 +34,7 @@ inline constexpr Asset kTestAssets[] = {
     {"/index.html", "text/html; charset=utf-8", "\"page1\"", "<!doctype html>", {}, {}},
 };
 
-// An identity provider that signed the tokens it knows, once its keys were asked for.
+// An identity provider that accepts the listed tokens once its keys have been fetched.
 struct FakeProvider final : auth::BearerTokenValidator {
   Result<auth::Bearer> check(std::string_view token) const override {
     if (!has_keys) return fail(ErrorCode::kNotFound);
@@ -51,7 +50,7 @@ struct FakeProvider final : auth::BearerTokenValidator {
   bool has_keys = false;
 };
 
-// What all nodes know, while `is_available`.
+// The cluster-wide revocation list. Writes fail unless `is_available`.
 struct FakeRevokedLogins final : RevokedLogins {
   bool has(std::string_view login) const override { return known.contains(login); }
   Task<Result<void>> add(std::string login, TimestampMs until) override {
@@ -74,7 +73,7 @@ struct SingleUserHandler final : AuthenticatedHandler {
   auth::Caller last;
 };
 
-// As if requests came by https.
+// Marks requests as received over HTTPS.
 struct FakeTls final : http::Handler {
   explicit FakeTls(http::Handler& inner) : inner(inner) {}
   Task<http::Response> handle(http::Request request) override {

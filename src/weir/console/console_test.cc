@@ -10,7 +10,7 @@ const std::string* header(const http::Response& response, std::string_view name)
   return http::find_field(response.fields, name);
 }
 
-// Property: a browser gets the console at / and at each of its paths, anything else the plain page. Fails when curl gets HTML.
+// Property: a browser gets the console at / and at each of its paths; other clients get the plain page. Fails if curl gets HTML.
 TEST_F(ConsoleTest, serves_the_page_only_to_browsers) {
   constexpr const char* kBrowser = "text/html,application/xhtml+xml,*/*;q=0.8";
   EXPECT_EQ(get("/", {{"Accept", kBrowser}}).body, "<!doctype html>");
@@ -21,8 +21,8 @@ TEST_F(ConsoleTest, serves_the_page_only_to_browsers) {
     EXPECT_EQ(get(path).body, "<!doctype html>") << path;
 }
 
-// Property: pages may load nothing but what is ours, are kept as long as they are right, and come compressed to those that can
-// read it.
+// Property: pages have a strict content security policy, are cached while they are current, and are compressed for clients that
+// accept it.
 TEST_F(ConsoleTest, assets_have_security_and_cache_headers) {
   const http::Response page = get("/overview");
   ASSERT_NE(header(page, "Content-Security-Policy"), nullptr);
@@ -38,8 +38,8 @@ TEST_F(ConsoleTest, assets_have_security_and_cache_headers) {
   EXPECT_EQ(get("/assets/app-1.js", {{"Accept-Encoding", "gzip;q=0"}}).body, "let a = 1");
 }
 
-// Property: SQL runs under its unit, from curl as from programs; a sentence with its lines comes back when it is wrong; a foreign
-// page cannot send any.
+// Property: SQL runs in the requested unit for any accepted content type, errors include the offending line, and cross-origin
+// requests are rejected.
 TEST_F(ConsoleTest, sql) {
   const auto post = [&](std::string body, std::vector<http::Field> fields) {
     return fetch({.method = "POST", .target = "/sql?unit=shop", .fields = std::move(fields), .body = std::move(body)});
@@ -55,8 +55,7 @@ TEST_F(ConsoleTest, sql) {
   EXPECT_EQ(post("SHOW x", {{"Origin", "http://evil.example"}}).status, 403);
 }
 
-// Property: rows come with their columns, what is asked for reaches the engine, and wrong questions are answered with what would
-// be right.
+// Property: rows have their column names, query parameters reach the engine, and invalid requests get a helpful error.
 TEST_F(ConsoleTest, views) {
   engine.set("users", 412, 148);
   EXPECT_EQ(get("/views/users").body,
@@ -76,7 +75,7 @@ TEST_F(ConsoleTest, views) {
   EXPECT_THAT(get("/views").body, HasSubstr("\"state\":\"stopped\",\"reason\":\"the disk is full\"}"));
 }
 
-// Property: as many rows as there are come through, whole, in pieces.
+// Property: a large result arrives complete, in chunks.
 TEST_F(ConsoleTest, many_rows) {
   for (int64_t user = 0; user < 3000; ++user) engine.set("users", user, 1);
   const auto response = codec::parse_json(get("/views/users?limit=1000000").body);
@@ -84,8 +83,8 @@ TEST_F(ConsoleTest, many_rows) {
   EXPECT_EQ(response->field("rows")->items.size(), 3000u);
 }
 
-// Property: firings are told with their ids as texts, which a browser does not round, and one with what was sent; records that
-// cannot be had are null, after a bounded time.
+// Property: firing ids are strings, which a browser does not round, and a single firing includes its messages. Records that
+// cannot be read are null, after a bounded wait.
 TEST_F(ConsoleTest, firings) {
   alert::Firing firing{
       .id = 0xfedcba9876543210, .alert = "slow", .row = {{"user_id", {{columnar::TypeKind::kBigint}, int64_t{7}}}}};
@@ -114,7 +113,7 @@ TEST_F(ConsoleTest, firings) {
   EXPECT_THAT(get("/api/about").body, StartsWith("{\"node\":1,\"version\":\"1.2\",\"cluster\":\"c\",\"kafka\":\"broker:9092\""));
 }
 
-// Property: a page can say how full the disk is on which the node keeps its data.
+// Property: /api/about reports the usage of the data directory's disk.
 TEST_F(ConsoleTest, reports_disk_usage) {
   facts.now.directories = {"/"};
   EXPECT_THAT(get("/api/about").body, HasSubstr("\"disk_used\":0,\"disk_total\":1099511627776}"));

@@ -1,4 +1,4 @@
-// Whom a console serves.
+// The user that a console serves.
 #pragma once
 
 #include "weir/auth/access_control.h"
@@ -10,7 +10,7 @@ struct ConsoleUser {
   auth::Caller caller;
 
   bool may_lose_permissions() const { return access_control.requires_authentication() && !caller.is_owner; }
-  // How busy the node is, and how much flows into it.
+  // Required to see the node's resource usage and ingest rate.
   bool can_describe_cluster() const { return access_control.may_on_cluster(caller, auth::Permission::kDescribe); }
 };
 

@@ -1,7 +1,10 @@
-// What the routes of SQL ask of the engine, which runs on another shard of the same process. Every result is a value.
+// The engine interface of the SQL routes. The engine runs on another shard of the same process, so every result is a value.
 //
-// Owner    node. Shard    the HTTP server's.
-// Errors   those of engine::Engine; kUnavailable while there is no engine.
+// Owner: the node.
+//
+// Shard: the HTTP server's.
+//
+// Errors: those of engine::Engine; kUnavailable while the engine is not running.
 #pragma once
 
 #include <memory>
@@ -12,28 +15,28 @@
 
 namespace weir::console {
 
-// The statement of an HTTP request, which pg_stat_activity lists for as long as this exists.
+// Lists the statement of an HTTP request in pg_stat_activity for the lifetime of this object.
 class ListedStatement {
  public:
   virtual ~ListedStatement() = default;
-  // To pass to execute() or ask(). Null: the statement is not listed.
+  // The request to pass to the engine. Null if the statement is not listed.
   virtual std::shared_ptr<engine::Request> request() const { return nullptr; }
-  // It has succeeded: its calls of pg_cancel_backend and pg_terminate_backend take effect.
+  // Call on success, to apply the statement's pg_cancel_backend and pg_terminate_backend calls.
   virtual void complete() {}
 };
 
 class EngineAccess : public EngineReader {
  public:
-  // The statement is cancelled when `gone` stops, or by another session.
+  // The statement is cancelled when `gone` is stopped, or by another session.
   virtual std::unique_ptr<ListedStatement> list_statement(std::string_view sql, const runtime::Endpoint& client,
                                                           const runtime::StopToken& gone) = 0;
   virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) = 0;
-  // As engine::Engine has them.
+  // These forward to engine::Engine.
   virtual Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience,
                                                 std::shared_ptr<engine::Request> request) = 0;
   virtual Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration patience) = 0;
   virtual Task<void> close_cursor(uint64_t cursor) = 0;
-  // As engine::Engine::describe.
+  // Like engine::Engine::describe.
   virtual Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
                                                    std::shared_ptr<engine::Request> request) = 0;
 };

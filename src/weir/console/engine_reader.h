@@ -1,8 +1,11 @@
-// What the console reads from the engine, which runs on another shard or in another process. Every result is a value of bounded
-// size.
+// The console's read-only interface to the engine, which runs on another shard or in another process. Every result is a value of
+// bounded size.
 //
-// Owner    node. Shard    the HTTP server's.
-// Errors   those of engine::Engine; kUnavailable while there is no engine.
+// Owner: the node.
+//
+// Shard: the HTTP server's.
+//
+// Errors: those of engine::Engine; kUnavailable while the engine is not running.
 #pragma once
 
 #include <string>
@@ -18,15 +21,15 @@ class EngineReader {
  public:
   virtual ~EngineReader() = default;
 
-  // False while calls wait for the engine, or there is none.
+  // False while the engine is starting or is not running.
   virtual bool is_ready() const = 0;
 
   virtual Task<Result<std::vector<engine::ObjectStatus>>> objects() = 0;
-  // Each by itself, all in one step of the engine: views of one unit agree with each other.
+  // Runs all queries in one step of the engine, so views of one unit are consistent. Each query has its own result.
   virtual Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) = 0;
-  // Resolves when something that readers see has changed since `change`, with its number. Errors: kDeadlineExceeded.
+  // Waits for a visible change after change number `change`, and returns the new number. Errors: kDeadlineExceeded.
   virtual Task<Result<uint64_t>> changed(uint64_t change, Duration within) = 0;
-  // Newest first; `alert` empty: of all. Their messages may lack bodies.
+  // Newest first. An empty `alert` selects all alerts. The messages may lack their bodies.
   virtual Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit) = 0;
   virtual Task<Result<alert::Firing>> firing(uint64_t id) = 0;
 };

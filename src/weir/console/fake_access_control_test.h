@@ -1,4 +1,5 @@
-// A gate that the test fills with users and rights; at first it asks nobody. For *_test.cc files of this module only.
+// Access control with users and permissions that the test defines. Authentication is off by default. Only for this module's
+// tests.
 #pragma once
 
 #include <map>
@@ -43,11 +44,11 @@ class FakeAccessControl final : public auth::AccessControl, auth::Credentials {
 
   bool is_enabled = false;
   std::map<std::string, std::string, std::less<>> passwords;
-  std::set<std::tuple<std::string, auth::Permission, std::string>> permissions;  // on the cluster: of the topic ""
+  std::set<std::tuple<std::string, auth::Permission, std::string>> permissions;  // topic "" means the cluster
   std::map<std::string, auth::TokenLogin, std::less<>> tokens;
   auth::BearerTokenValidator* identities = nullptr;
   std::string secret = "of all nodes";
-  mutable std::vector<std::pair<std::string, bool>> logins;  // noted: by which door, and whether somebody came in
+  mutable std::vector<std::pair<std::string, bool>> logins;  // audited logins: the service, and whether each succeeded
 };
 
 }  // namespace weir::console

@@ -1,4 +1,4 @@
-// An engine for tests: views that the test fills by hand. For *_test.cc files of this module only.
+// A fake engine whose views the test fills. Only for this module's tests.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ class FakeEngine final : public EngineAccess {
  public:
   explicit FakeEngine(runtime::Executor& executor) : executor_(executor) {}
 
-  // A view of users and their views, keyed by user_id; a user without views is not in it.
+  // Sets a row in a view of (user_id, views), keyed by user_id. A count of zero removes the row.
   void set(const std::string& view, int64_t user, int64_t views) {
     if (views > 0) {
       views_[view][user] = views;
@@ -133,11 +133,11 @@ class FakeEngine final : public EngineAccess {
   int64_t behind = 0;
   std::string failure;
   std::vector<alert::Firing> fired;
-  // What the next query finds, piece by piece; it waits for more until a piece is the last, or it fails.
+  // The chunks that the next query returns. It waits for more until a chunk is the last, or `query_failure` is set.
   std::deque<engine::FoundRows> found;
   std::string query_failure;
   uint64_t last_cursor = 0;
-  uint64_t open_cursor = 0;  // 0: none
+  uint64_t open_cursor = 0;  // 0 if none is open
   int fetches = 0;
 
  private:

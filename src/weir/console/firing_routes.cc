@@ -42,7 +42,7 @@ class FiringList final : public JsonList {
   size_t next_ = 0;
 };
 
-// What is JSON comes as it is, anything else as a text.
+// Valid JSON is embedded as is; anything else becomes a string.
 std::string json_of_value(const std::optional<std::string>& value) {
   if (!value) return "null";
   return intake::check_json(*value) ? *value : codec::json_string(http::sanitize_utf8(*value));

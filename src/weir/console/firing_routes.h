@@ -1,6 +1,6 @@
 // GET /api/firings and /api/firings/ID: docs/http.md, "Firings".
 //
-// Owner    Console. Both references outlive it.
+// Owner: Console. Both references must outlive it.
 #pragma once
 
 #include "weir/client/cluster.h"

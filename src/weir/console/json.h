@@ -1,4 +1,4 @@
-// Values of the engine as JSON, as docs/http.md shows them. Times are milliseconds since 1970.
+// Converts engine values to the JSON of docs/http.md. Times are milliseconds since 1970.
 #pragma once
 
 #include <optional>
@@ -12,7 +12,7 @@
 
 namespace weir::console {
 
-// Below it a reader that keeps up is not called behind: there is always something under way.
+// A smaller lag is not reported, because some records are always in flight.
 inline constexpr int64_t kLagMin = 10'000;  // records
 
 // For JsonWriter: an empty string is written as null.
@@ -32,11 +32,11 @@ class RowWriter {
 };
 std::string json_of_row(const std::vector<std::pair<std::string, columnar::Value>>& row);
 
-// How an object does, and why it stands still.
+// An object's state, and the reason why it has stopped (empty if it has not).
 std::string_view state_of(const engine::ObjectStatus& object);
 std::string reason_of(const engine::ObjectStatus& object);
 
-// As ~firings shows them.
+// The rows of the ~firings list.
 engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings);
 
 }  // namespace weir::console

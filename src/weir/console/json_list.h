@@ -1,4 +1,4 @@
-// A JSON answer with a long list in it, made item by item while it is sent.
+// A JSON response that contains a long list, generated item by item as it is sent.
 #pragma once
 
 #include <memory>
@@ -10,27 +10,27 @@ namespace weir::console {
 
 class JsonList : public http::BodySource {
  public:
-  // What stands before and behind the items, brackets included: `{"rows":[` and `]}`.
+  // `begin` and `end` surround the items, including the brackets: `{"rows":[` and `]}`.
   JsonList(std::string begin, std::string end) : text_(std::move(begin)), end_(std::move(end)) {}
 
   runtime::Task<std::string> next(runtime::StopToken gone) final;
-  // All of it at once.
+  // Generates the entire response at once.
   std::string whole();
 
  protected:
-  // Adds the next item to `out`; false when there is none.
+  // Appends the next item to `out`. Returns false at the end of the list.
   virtual bool add_item(std::string& out) = 0;
 
  private:
   void fill(size_t bytes);
 
-  std::string text_;  // that has not been sent yet
+  std::string text_;  // generated but not yet sent
   std::string end_;
   std::string_view between_ = "\n";
   bool is_over_ = false;
 };
 
-// Whole when it has few items, so that the connection can go on; else as a stream.
+// Sends a short list in one piece, which keeps the connection reusable, and streams a long one.
 http::Response list_response(std::unique_ptr<JsonList> list, size_t items);
 
 }  // namespace weir::console

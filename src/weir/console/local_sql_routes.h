@@ -1,4 +1,4 @@
-// The routes of SQL, served by an engine in this process.
+// The SQL routes, served by an engine in this process.
 #pragma once
 
 #include "weir/console/query/query_routes.h"
@@ -9,7 +9,7 @@ namespace weir::console {
 
 class LocalSqlRoutes final : public SqlRoutes {
  public:
-  // Both outlive the routes.
+  // Both must outlive the routes.
   LocalSqlRoutes(runtime::Environment& env, EngineAccess& engine) : view_routes_(engine), query_routes_(env, engine) {}
 
   void add_routes(http::Router& router) override {

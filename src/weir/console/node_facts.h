@@ -1,4 +1,4 @@
-// What the console tells of the node that it runs in.
+// The information that the console shows about its node.
 #pragma once
 
 #include <cstdint>
@@ -14,21 +14,21 @@ struct NodeFacts {
   int32_t node = 0;
   std::string cluster;
   std::string kafka;  // where Kafka clients connect: "localhost:9092"
-  std::string mail;   // the server for e-mails; empty: they stay in the inbox
+  std::string mail;   // the SMTP server; if empty, e-mails stay in the inbox
   TimestampMs started = 0;
-  double cpu_seconds = 0;  // of the process since its start
-  int cores = 1;           // that it may use
+  double cpu_seconds = 0;  // used by the process since it started
+  int cores = 1;           // available to the process
   uint64_t memory_bytes = 0;
-  uint64_t records_in = 0;  // that producers stored here since the start
+  uint64_t records_in = 0;  // produced to this node since it started
   uint64_t bytes_in = 0;
-  std::vector<std::string> directories = {};  // that it keeps its data in
+  std::vector<std::string> directories = {};  // the data directories
 };
 
-// Node implements it.
+// Implemented by the node.
 class NodeFactsSource {
  public:
   virtual ~NodeFactsSource() = default;
-  // Asked once a second: cheap.
+  // Called once per second, so it must be cheap.
   virtual NodeFacts facts() const = 0;
 };
 

@@ -7,15 +7,15 @@
 namespace weir::console {
 namespace {
 
-// A record this close behind the last one comes with the next answer anyway.
+// A record within this many offsets arrives with the next fetch anyway, so no seek is needed.
 constexpr int64_t kSeekThreshold = 200;
 
 client::ConsumerOptions record_reader_options() {
   client::ConsumerOptions options;
   options.wait_max = 100ms;
-  options.partition_bytes_max = 16 << 10;  // one batch comes whatever its size
+  options.partition_bytes_max = 16 << 10;  // the first batch is returned whatever its size
   options.prefetch_bytes = 1;
-  options.reset = client::Start::Kind::kBeginning;  // retention has passed it: the next one tells
+  options.reset = client::Start::Kind::kBeginning;  // if retention deleted a record, continue with the next
   return options;
 }
 
@@ -35,9 +35,9 @@ runtime::Task<std::map<RecordPosition, std::optional<std::string>>> read_records
   for (const auto& [partition, offsets] : wanted) consumer.assign(topic, partition, at_offset(*offsets.begin()));
   while (!wanted.empty()) {
     const Result<std::optional<client::ConsumedBatch>> batch = co_await consumer.poll(patience);
-    if (batch && !*batch) break;  // out of time
+    if (batch && !*batch) break;  // timed out
     if (!batch && batch.error().code() == ErrorCode::kCancelled) break;
-    if (!batch) continue;  // of one partition, which rests: the others go on
+    if (!batch) continue;  // one partition failed and is paused; the others continue
     const auto offsets = wanted.find((*batch)->partition);
     if (offsets == wanted.end() || (*batch)->records.empty()) continue;
     for (const record::Record& record : (*batch)->records) {

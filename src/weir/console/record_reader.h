@@ -1,4 +1,4 @@
-// Reads single records back: those that caused a firing.
+// Reads individual records by offset, such as those that caused a firing.
 #pragma once
 
 #include <map>
@@ -13,7 +13,7 @@ namespace weir::console {
 
 using RecordPosition = std::pair<PartitionIndex, Offset>;
 
-// The values of those that are still there, as far as they come within `within`. `cluster` outlives the call.
+// Returns the values of the records that still exist and arrive within the time limit. `cluster` must outlive the call.
 runtime::Task<std::map<RecordPosition, std::optional<std::string>>> read_records(client::Cluster& cluster, std::string topic,
                                                                                  std::vector<RecordPosition> places,
                                                                                  Duration within);

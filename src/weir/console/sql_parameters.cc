@@ -12,7 +12,7 @@ namespace {
 
 constexpr size_t kFilePathBytesMax = 4096;
 
-// A value that is not understood is an error: taking it for false would execute the text.
+// An invalid value is an error, because treating it as false would execute the statements.
 Result<bool> boolean_parameter(const http::Request& request, std::string_view name) {
   const std::string* const value = request.parameter(name);
   if (value == nullptr || *value == "false") return false;

@@ -1,4 +1,4 @@
-// The query parameters of POST /sql and POST /api/query (docs/http.md), and the members that they add to the response.
+// The query parameters of POST /sql and POST /api/query (docs/http.md), and the fields that they add to the response.
 #pragma once
 
 #include <string>

@@ -41,7 +41,7 @@ class ResultsBody final : public http::BodySource {
     if (!is_over_ && fill(kResultPieceBytes)) text_ += '\n';
     co_return take();
   }
-  // Formats until the text has `bytes`. True when it is complete.
+  // Formats until the text has at least `bytes`. Returns true when the response is complete.
   bool fill(size_t bytes) {
     while (text_.size() < bytes && result_ < results_.size()) add_piece(results_[result_]);
     is_over_ = result_ == results_.size();
@@ -71,7 +71,7 @@ class ResultsBody final : public http::BodySource {
 
   std::vector<engine::StatementResult> results_;
   bool is_dry_run_;
-  std::string text_ = "{\"results\":[";  // that has not been sent yet
+  std::string text_ = "{\"results\":[";  // formatted but not yet sent
   size_t result_ = 0;
   size_t row_ = 0;
   bool is_in_result_ = false;

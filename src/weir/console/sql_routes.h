@@ -1,7 +1,7 @@
 // The HTTP routes that take SQL or return unbounded results. They run in the engine's process (local_sql_routes.h); a broker
 // relays them.
 //
-// Owner    node; one for each caller. close() after the HTTP server has stopped.
+// Owner: UserContext, so there is one per caller. Call close() after the HTTP server has stopped.
 #pragma once
 
 #include "weir/http/router.h"

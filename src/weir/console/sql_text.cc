@@ -9,7 +9,7 @@
 namespace weir::console {
 namespace {
 
-// A form is what curl says of any body; one that is really a form is no SQL.
+// curl -d labels every body as a form. A real form is not valid SQL.
 constexpr std::string_view kSqlTypes[] = {"application/sql", "application/x-www-form-urlencoded", ""};
 constexpr size_t kSqlBytesMax = 1 << 20;
 

@@ -1,4 +1,4 @@
-// SQL that comes as the body of a request.
+// Reads SQL from the body of a request.
 #pragma once
 
 #include <string>
@@ -8,12 +8,12 @@
 
 namespace weir::console {
 
-// Errors: kInvalidArgument for what is no text.
+// Errors: kInvalidArgument if the body is not text.
 Result<std::string> sql_of(http::Request& request);
-// For routes that take it.
+// The options for routes that take SQL.
 http::RouteOptions sql_body();
 
-// One query by itself, whose rows can be fetched piece by piece.
+// Whether `sql` is a single query, whose rows can be fetched through a cursor.
 bool is_query(std::string_view sql);
 
 }  // namespace weir::console

@@ -18,13 +18,13 @@ constexpr std::string_view kPaths[] = {"/overview", "/topics",      "/topics/{na
                                        "/alerts",   "/alerts/{id}", "/inbox",         "/inbox/{id}"};
 constexpr std::string_view kHashed = "/assets/";
 
-// What assets.h promises to the page, and nothing more.
+// Allows exactly what assets.h documents.
 constexpr std::string_view kPolicy =
     "default-src 'none'; script-src 'self'; worker-src 'self'; style-src 'self'; font-src 'self'; img-src 'self' data:; "
     "connect-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-// Whether one of the names in an If-None-Match is `etag`; a weak one counts as the same.
+// Whether an If-None-Match list contains `etag`, using weak comparison.
 bool names_etag(std::string_view names, std::string_view etag) {
   while (!names.empty()) {
     const size_t comma = std::min(names.find(','), names.size());

@@ -1,6 +1,6 @@
-// The console's page, scripts and styles as answers (assets.h): compressed, kept by browsers, and shut to what is not ours.
+// Serves the console's page, scripts and styles (assets.h), with compression, caching headers and a content security policy.
 //
-// Owner    Console. `assets` outlive it.
+// Owner: AuthHandler. `assets` must outlive it.
 #pragma once
 
 #include <span>
@@ -12,7 +12,7 @@ namespace weir::console {
 
 class StaticPages {
  public:
-  // `plain` answers / for clients that are no browsers, and all of it when there are no assets.
+  // `plain` serves / to clients that are not browsers, and to all clients if there are no assets.
   StaticPages(std::span<const Asset> assets, http::Handler& plain) : assets_(assets), plain_(plain) {}
 
   void add_routes(http::Router& router);

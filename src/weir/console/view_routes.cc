@@ -41,7 +41,7 @@ class RowList final : public JsonList {
  private:
   bool add_item(std::string& out) override {
     if (next_ == found_.rows.size()) return false;
-    // Given back row by row: a million at once would hold up the shard.
+    // Freed row by row, because freeing a million rows at once would stall the shard.
     const std::vector<columnar::Value> row = std::move(found_.rows[next_++]);
     writer_.add(out, row);
     return true;

@@ -1,6 +1,6 @@
 // POST /sql, GET /views and GET /views/NAME: docs/http.md, "Views".
 //
-// Owner    Console. `engine` outlives it.
+// Owner: LocalSqlRoutes. `engine` must outlive it.
 #pragma once
 
 #include "weir/console/engine_access.h"
@@ -24,7 +24,7 @@ class ViewRoutes {
   EngineAccess& engine_;
 };
 
-// "limit=20". Errors: kInvalidArgument, with what it may be.
+// Parses the value of a `limit` parameter. Errors: kInvalidArgument, with the allowed range.
 Result<size_t> parse_limit(std::string_view text, size_t most);
 
 }  // namespace weir::console

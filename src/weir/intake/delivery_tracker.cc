@@ -13,7 +13,7 @@ namespace weir::intake {
 runtime::Task<void> DeliveryTracker::await_oldest(runtime::Executor& executor) {
   client::Delivery delivery = std::move(in_flight_.front());
   in_flight_.pop_front();
-  // Ends by itself: after the producer's delivery_timeout.
+  // Bounded by the producer's delivery_timeout.
   Result<client::Stored> stored = co_await delivery.wait(executor, {Deadline::never(), {}});
   const uint64_t number = ++completed_;
   if (stored) {
@@ -44,7 +44,7 @@ void DeliveryTracker::reject_next(Error why, std::optional<size_t> line) {
 std::string DeliveryTracker::error_message() const {
   std::string text = fmt::format("record {}{}: ", failed_, failed_line_ ? fmt::format(" in line {}", *failed_line_) : "");
   const ErrorCode code = failure_->code();
-  // Who may write nowhere gets no producer id either.
+  // A user without any write permission is denied a producer id too.
   if (code == ErrorCode::kTopicAuthorizationFailed || code == ErrorCode::kClusterAuthorizationFailed)
     text += "the topic does not exist, or you are not authorized to write to it";
   else

@@ -1,6 +1,6 @@
-// What became of the records of one request, and how that is told.
+// Tracks the outcome of each record of one request, and builds the response. Records are numbered from 1.
 //
-// Owner    one request. Numbers of records begin at 1.
+// Owner: one request.
 #pragma once
 
 #include <deque>
@@ -20,9 +20,9 @@ class DeliveryTracker {
 
   void add_in_flight(client::Delivery delivery) { in_flight_.push_back(std::move(delivery)); }
   size_t in_flight_count() const { return in_flight_.size(); }
-  // Waits for the oldest that is under way.
+  // Waits for the oldest record in flight.
   runtime::Task<void> await_oldest(runtime::Executor& executor);
-  // Nothing behind the records so far is taken: why, and the line where it stands when the body says so.
+  // Rejects the next record, which ends the request. `line` is its line in the body, if known.
   void reject_next(Error why, std::optional<size_t> line = std::nullopt);
   bool has_failed() const { return failure_.has_value(); }
   ErrorCode failure() const { return failure_ ? failure_->code() : ErrorCode::kNone; }
@@ -42,8 +42,8 @@ class DeliveryTracker {
   uint64_t completed_ = 0;
   uint64_t stored_ = 0;
   std::map<PartitionIndex, Span> spans_;
-  std::vector<std::pair<uint64_t, uint64_t>> not_stored_;  // from, to; in order
-  // The first record that is not stored, and why.
+  std::vector<std::pair<uint64_t, uint64_t>> not_stored_;  // inclusive ranges of record numbers, ascending
+  // The error and the number of the first record that was not stored.
   std::optional<Error> failure_;
   uint64_t failed_ = 0;
   std::optional<size_t> failed_line_;

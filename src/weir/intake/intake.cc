@@ -18,7 +18,7 @@ using runtime::Task;
 namespace {
 
 constexpr std::string_view kLines[] = {"application/x-ndjson", "application/ndjson", "application/jsonl"};
-// Without a type, and as a form, which is what curl -d says: a real form is no JSON. Pages of others are kept out by the guard.
+// curl -d labels every body as a form, and a real form is not valid JSON. The CSRF guard rejects cross-site requests.
 constexpr std::string_view kTypes[] = {"application/json",
                                        "application/x-ndjson",
                                        "application/ndjson",
@@ -26,11 +26,11 @@ constexpr std::string_view kTypes[] = {"application/json",
                                        "application/x-www-form-urlencoded",
                                        ""};
 constexpr Duration kDeliveryTimeout = 30s;
-constexpr Duration kSendTimeout = 30s;  // to wait for the topic's leaders, or for room
+constexpr Duration kSendTimeout = 30s;  // for the topic's leaders, or for buffer space
 
 client::ProducerOptions producer_options() {
   client::ProducerOptions options;
-  options.linger = 1ms;  // somebody waits for the answer
+  options.linger = 1ms;  // a client is waiting for the response
   options.batch_bytes = 128 << 10;
   options.delivery_timeout = kDeliveryTimeout;
   options.buffer_bytes = 64 << 20;
@@ -60,7 +60,7 @@ Result<RecordRules> rules_of(const http::Request& request) {
   return rules;
 }
 
-// One request under way.
+// The state of one request.
 struct IngestRequest {
   client::Producer& producer;
   runtime::Executor& executor;
@@ -69,7 +69,7 @@ struct IngestRequest {
   RecordSplitter splitter;
   DeliveryTracker deliveries;
 
-  // Sends every whole record that has come. False when nothing more is to be taken.
+  // Sends every complete record received so far. Returns false after a failure.
   Task<bool> send_all() {
     for (;;) {
       const Result<std::optional<std::string_view>> text = splitter.next();
@@ -125,12 +125,12 @@ Task<void> Intake::close() {
 }
 
 void Intake::replace(const ProducerPtr& ended) {
-  if (producer_ != ended) return;  // another request did it
+  if (producer_ != ended) return;  // another request already replaced it
   producer_ = std::make_shared<client::Producer>(cluster_, producer_options());
   closing_.spawn([](ProducerPtr ended) -> Task<void> { co_await ended->close(); }, ended);
 }
 
-// Makes the topic if the brokers make topics that somebody names.
+// Creates the topic if it does not exist and the brokers allow automatic creation.
 Task<Result<void>> Intake::find_topic(std::string name) {
   const client::Patience patience{Deadline::at(cluster_.environment().executor.now() + kSendTimeout), {}};
   const auto known = co_await cluster_.topic(name, patience);
@@ -180,7 +180,8 @@ Task<http::Response> Intake::store(http::Request request) {
     co_return http::json_error(400, "the request body is empty; send a JSON value, an array of values, or one value per line");
   }
   while (ingest.deliveries.in_flight_count() > 0) co_await ingest.deliveries.await_oldest(executor);
-  // Who may write nowhere gets no producer id, which ends the producer; he may be allowed to write later.
+  // A user without any write permission is denied a producer id, which is fatal for the producer. The permission may be granted
+  // later.
   if (ingest.deliveries.failure() == ErrorCode::kClusterAuthorizationFailed) replace(producer);
   co_return ingest.deliveries.response();
 }

@@ -1,12 +1,14 @@
-// POST /topics/NAME: records for those that have no Kafka client. docs/http.md, "Records".
+// POST /topics/NAME: produces records over HTTP, for applications without a Kafka client (docs/http.md, "Records").
 //
-// Owner    node; close() before it goes, after the server that calls it has stopped.
-// Shard    that of the HTTP server and of `cluster`, which outlives it.
-// Holds    - a record is acknowledged when all in-sync replicas have it
-//          - records are sent while the body arrives; at most kUnderWayMax of a request are not acknowledged yet, and a sender
-//          that is
-//            faster than the brokers waits
-//          - the first record that cannot be read ends the request; what came before it is stored
+// Owner: UserContext, which calls close() after the HTTP server has stopped.
+//
+// Shard: that of the HTTP server and of `cluster`, which must outlive it.
+//
+// Invariants:
+// - A record is acknowledged when all in-sync replicas have it.
+// - Records are sent while the body arrives. A request has at most kInFlightMax unacknowledged records, so a client that is
+//   faster than the brokers is slowed down.
+// - The first invalid record ends the request. The records before it are stored.
 #pragma once
 
 #include <memory>
@@ -32,7 +34,7 @@ class Intake {
  private:
   using ProducerPtr = std::shared_ptr<client::Producer>;
   runtime::Task<Result<void>> find_topic(std::string name);
-  // Takes another one in the place of one that has ended.
+  // Replaces a producer that has failed permanently.
   void replace(const ProducerPtr& ended);
 
   client::Cluster& cluster_;

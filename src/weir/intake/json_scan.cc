@@ -12,7 +12,7 @@ namespace {
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_hex_digit(char c) { return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F'); }
 
-// Walks over one value. Every function returns false once something is wrong; `wanted` then says what should have been at `at`.
+// Scans one value. Each function returns false on an error; `expected_` then describes what should be at `at_`.
 class JsonScanner {
  public:
   JsonScanner(std::string_view text, std::vector<RawMember>* members) : text_(text), members_(members) {}
@@ -24,7 +24,7 @@ class JsonScanner {
     return fail(ErrorCode::kInvalidArgument, fmt::format("expected {} at byte {}, found {}", expected_, at_ + 1, found));
   }
 
-  // After a walk that failed: what is there is the beginning of a value.
+  // After a failed scan: whether the input ended inside the value.
   bool is_truncated() const { return at_ >= text_.size(); }
 
  private:
@@ -112,7 +112,7 @@ class JsonScanner {
     return expected("a complete surrogate pair");
   }
 
-  // -1 when they are not there.
+  // Returns -1 unless four hexadecimal digits follow.
   int four_digits() {
     int value = 0;
     for (int i = 0; i < 4; ++i, ++at_) {
@@ -159,7 +159,7 @@ class JsonScanner {
     expected_ = what;
     return false;
   }
-  // What stands there, for the person that sent it; never half a character.
+  // The text at the error, for the message. Never splits a character.
   std::string_view shown() const {
     constexpr size_t kShownMax = 12;
     size_t bytes = 0;

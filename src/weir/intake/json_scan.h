@@ -1,6 +1,6 @@
-// JSON text looked at where it lies: nothing is copied or written anew, so that a value is stored as it was sent.
+// Validates JSON in place, without building a tree, so that a value can be stored exactly as it was sent. Pure.
 //
-// Pure. Rules    RFC 8259 in UTF-8; depth at most kDepthMax.
+// Input: RFC 8259 in UTF-8, nested at most kDepthMax levels deep.
 #pragma once
 
 #include <string>
@@ -13,20 +13,20 @@ namespace weir::intake {
 
 inline constexpr int kDepthMax = 200;
 
-// A member of an object as it was written, its name with the quotes.
+// A member of an object as written. The name includes its quotes.
 struct RawMember {
   std::string_view name;
   std::string_view value;
 };
 
-// Whether `text` is one JSON value with nothing around it. Of an object, `members` get what lies in it, in order. Errors:
-// kInvalidArgument, what was expected and at which byte.
+// Checks that `text` is exactly one JSON value, without surrounding whitespace. For an object, appends its top-level members to
+// `members`, in order. Errors: kInvalidArgument, with the expected token and the byte offset.
 Result<void> check_json(std::string_view text, std::vector<RawMember>* members = nullptr);
 
-// Whether it may become one with more behind it.
+// Whether `text` is a JSON value or the prefix of one.
 bool is_json_prefix(std::string_view text);
 
-// What a JSON string says, which passed check_json and has its quotes.
+// Decodes a quoted JSON string that has passed check_json.
 std::string text_of_string(std::string_view raw);
 
 }  // namespace weir::intake

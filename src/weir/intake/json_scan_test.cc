@@ -16,8 +16,8 @@ std::string error_of(std::string_view text) {
   return checked ? "" : checked.error().message();
 }
 
-// Property: what is one JSON value passes, anything else is refused with the place and what was expected there. Fails when a
-// record is stored that its readers then call broken.
+// Property: exactly one JSON value is accepted, and anything else is rejected with the offset and the expected token. Fails if a
+// record is stored that consumers cannot parse.
 TEST(JsonScan, reports_the_expected_token) {
   for (const char* good : {"1", "-0.5e+3", "\"a\\u00e9\\n\"", "{}", "[]", "{\"a\":[1,{\"b\":null}],\"a\":true}", "[ 1 , 2 ]",
                            "\"\\ud83e\\udd8a\""}) {
@@ -53,7 +53,7 @@ TEST(JsonScan, reports_the_expected_token) {
   EXPECT_THAT(error_of(std::string(300, '[') + std::string(300, ']')), HasSubstr("200 levels"));
 }
 
-// Property: it agrees with the parser that this project uses elsewhere on whatever comes out when good text is damaged.
+// Property: the scanner agrees with codec::parse_json on randomly corrupted input.
 TEST(JsonScan, agrees_with_the_parser) {
   constexpr std::string_view kGood = "{\"event\":\"view\",\"n\":[1,-2.5e3,{\"x\":null,\"y\":true}],\"t\":\"a\\\"\\u0041\\\\b\"}";
   constexpr std::string_view kSpoilers = "{}[]\",:\\0123.eE+-truefalsn /u\x01";
@@ -71,7 +71,7 @@ TEST(JsonScan, agrees_with_the_parser) {
   EXPECT_LT(good, 3'800u);
 }
 
-// Property: members of the outermost object are found as they were written, those of others are not.
+// Property: the members of the top-level object are returned as written, and nested members are not.
 TEST(JsonScan, members) {
   std::vector<RawMember> members;
   ASSERT_TRUE(check_json("{ \"a\" : {\"b\":1} , \"c\\u0041\":\"x\" }", &members));

@@ -24,7 +24,7 @@ void RecordSplitter::skip_space() {
   scan_ = at_;
 }
 
-// A byte order mark is no value. Nothing is returned before it is known whether there is one.
+// Returns false until enough bytes have arrived to detect a byte order mark.
 Result<bool> RecordSplitter::skip_byte_order_mark() {
   constexpr size_t kMarkBytesMax = 4;
   if (is_mark_skipped_) return true;
@@ -39,7 +39,7 @@ Result<bool> RecordSplitter::skip_byte_order_mark() {
 Result<bool> RecordSplitter::reach_value() {
   WEIR_TRY(const bool is_passed, skip_byte_order_mark());
   if (!is_passed) return false;
-  if (scan_ > at_) return true;  // within one
+  if (scan_ > at_) return true;  // inside a value
   line_ += std::exchange(lines_in_value_, 0);
   for (;;) {
     skip_space();
@@ -84,7 +84,7 @@ bool RecordSplitter::reach_end_of_value() {
       ++depth_;
     } else if (c == '}' || c == ']') {
       if (depth_ > 0) --depth_;
-      // One too many ends a number before it; with nothing before it, it is itself what is wrong.
+      // An unmatched bracket ends the scalar before it. On its own it becomes an invalid record.
       else if (scan_ > at_)
         return true;
       if (depth_ == 0) return ++scan_, true;
@@ -103,7 +103,7 @@ Result<std::optional<std::string_view>> RecordSplitter::next() {
   const bool is_whole = reach_end_of_value();
   const std::string_view value = std::string_view(buffer_).substr(at_, scan_ - at_);
   if (!is_whole && value.size() <= record_bytes_max_ && !is_ended_) return std::nullopt;
-  // A bracket or quote that is missing takes in all that follows: say where it went wrong, not where it ended.
+  // A missing bracket or quote swallows the rest of the body. Report where the syntax first went wrong.
   if (!is_whole && (is_ended_ || !is_json_prefix(value))) WEIR_CHECK(check_json(value));
   if (value.size() > record_bytes_max_) {
     return fail(ErrorCode::kMessageTooLarge, fmt::format("the record is larger than {} bytes", record_bytes_max_));

@@ -1,10 +1,11 @@
-// Cuts a body into the texts of its records while it arrives.
+// Splits a request body into records as it arrives.
 //
-//   one JSON value                       one record, or, when it is an array that may be split, one for each of its items
-//   several, with or without line ends   a record each (NDJSON; a value may go over several lines)
+// Owner: one request.
 //
-// Owner    one request. Bounds   a record has at most kRecordBytesMax bytes.
-// Holds    - a text that next() returns is where a value must end; whether it is one, check_json says
+// Input: one JSON value or a sequence of them, such as NDJSON; a value may span lines. Each value is a record. With
+// `splits_arrays`, a body that is an array yields one record per element. A record has at most kRecordBytesMax bytes.
+//
+// Invariants: next() finds only the boundaries of a value. The caller validates it with check_json.
 #pragma once
 
 #include <cstddef>
@@ -25,28 +26,28 @@ class RecordSplitter {
 
   void add(std::string_view piece);
   void end() { is_ended_ = true; }
-  // The next record, which stays valid until add(). None: there is no whole one yet, or, after end(), that was all. Errors:
+  // The next record, valid until add(). Returns nullopt if no complete record is buffered, or after end() if none remain. Errors:
   // kInvalidArgument, kMessageTooLarge.
   Result<std::optional<std::string_view>> next();
-  // Nothing but space has come, where an array or a value was expected.
+  // Whether only whitespace has arrived, where an array or a value was expected.
   bool is_blank() const { return state_ == State::kStart; }
-  // Of the record that next() looked at last, or stopped in: 1 is the first.
+  // The 1-based line of the record that next() last returned or stopped in.
   size_t line() const { return line_; }
 
  private:
   enum class State : uint8_t { kStart, kValues, kFirstItem, kItem, kAfterItem, kAfterArray };
   Result<bool> skip_byte_order_mark();
   void skip_space();
-  // Takes what lies between values. False when no value can begin here yet.
+  // Consumes the separators before the next value. Returns false if no value starts yet.
   Result<bool> reach_value();
-  // Moves scan_ on to the end of the value at at_; false when it is not there.
+  // Advances scan_ to the end of the value at at_. Returns false if the value is incomplete.
   bool reach_end_of_value();
 
   const size_t record_bytes_max_;
   std::string buffer_;
-  size_t at_ = 0;    // of what has not been returned yet
-  size_t scan_ = 0;  // how far the value at at_ has been looked at
-  int depth_ = 0;    // of brackets, there
+  size_t at_ = 0;    // the start of the unreturned input
+  size_t scan_ = 0;  // how far the value at at_ has been scanned
+  int depth_ = 0;    // the bracket depth at scan_
   bool in_string_ = false;
   bool is_escaped_ = false;
   State state_;

@@ -12,7 +12,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-// The records of `body`, which comes in pieces of `step` bytes; an error last, with its line.
+// The records of `body`, fed in chunks of `step` bytes. An error is appended last, with its line.
 std::vector<std::string> split(std::string_view body, size_t step, bool splits_arrays = true) {
   RecordSplitter splitter(splits_arrays);
   std::vector<std::string> records;
@@ -37,8 +37,8 @@ std::vector<std::string> split(std::string_view body, size_t step, bool splits_a
 // Property: records may end with CR alone.
 TEST(RecordSplitter, cr_line_ends) { EXPECT_THAT(split("{\"a\":1}\r2\r{}\r", 3), ElementsAre("{\"a\":1}", "2", "{}")); }
 
-// Property: however a body is cut into packets, the same records come out as they were written. Fails when a bracket or a quote
-// within a text counts.
+// Property: the records do not depend on how the body is divided into chunks. Fails if a bracket or a quote inside a string is
+// counted.
 TEST(RecordSplitter, is_independent_of_chunk_boundaries) {
   for (size_t step = 1; step < 40; ++step) {
     EXPECT_THAT(split(" {\"a\": \"}\\\"{\"} ", step), ElementsAre("{\"a\": \"}\\\"{\"}"));
@@ -53,7 +53,7 @@ TEST(RecordSplitter, is_independent_of_chunk_boundaries) {
   }
 }
 
-// Property: what is wrong is said with the line where its record begins, and what came before it is there.
+// Property: an error names the line on which its record starts, and the records before it are returned.
 TEST(RecordSplitter, reports_errors_with_their_line) {
   for (const size_t step : {1u, 7u, 1000u}) {
     EXPECT_THAT(split("[1,2\n 3]", step), ElementsAre("1", "2", "line 2: expected \",\" or \"]\" after an array element"));
@@ -64,8 +64,8 @@ TEST(RecordSplitter, reports_errors_with_their_line) {
   }
 }
 
-// Property: a record that has no end is refused once it is too large, with the place where a bracket is missing when one is.
-// Fails when one line takes in all that follows, and the whole body stays in memory.
+// Property: an unterminated record is rejected once it is too large, with the position of the missing bracket if there is one.
+// Fails if one bad line causes the whole body to be buffered.
 TEST(RecordSplitter, bounded) {
   const std::string line = "{\"text\":\"" + std::string(1 << 12, 'x') + "\"}\n";
   RecordSplitter splitter(true, 1 << 16);

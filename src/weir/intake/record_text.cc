@@ -11,7 +11,7 @@
 namespace weir::intake {
 namespace {
 
-// A text is its characters, null is none, anything else is its JSON.
+// A string is decoded, null becomes nullopt, and anything else is kept as JSON.
 std::optional<std::string> plain_text(std::string_view raw) {
   if (raw == "null") return std::nullopt;
   return raw.starts_with('"') ? text_of_string(raw) : std::string(raw);

@@ -1,6 +1,4 @@
-// How one text of a body becomes a record: docs/http.md, "Records".
-//
-// Pure. Views are of the text and live as long as it does.
+// Converts one JSON value of a request body into a record (docs/http.md, "Records"). String views point into the input. Pure.
 #pragma once
 
 #include <optional>
@@ -15,17 +13,17 @@
 namespace weir::intake {
 
 struct RecordRules {
-  std::optional<std::string> key_field;  // its value is the key
+  std::optional<std::string> key_field;  // the field whose value is the key
   bool in_envelopes = false;             // {"key":...,"value":...,"headers":{...},"partition":...,"timestamp":...}
 };
 
 struct ReadRecord {
   std::optional<std::string> key;
-  std::optional<std::string> own_value;   // of an envelope with a text
-  std::optional<std::string_view> value;  // none, with no own_value: null
+  std::optional<std::string> own_value;   // the decoded value of an envelope whose value is a string
+  std::optional<std::string_view> value;  // the record's value is null if both are unset
   std::vector<std::pair<std::string, std::optional<std::string>>> headers;
   std::optional<PartitionIndex> partition;
-  TimestampMs timestamp = kNoTimestamp;  // none: when it is stored
+  TimestampMs timestamp = kNoTimestamp;  // if unset, the time of sending
 };
 
 // Errors: kInvalidArgument.

@@ -21,8 +21,8 @@ std::string read(std::string_view text, const RecordRules& rules) {
   return shown;
 }
 
-// Property: a value is stored byte for byte as it was sent, with the field as its key that was named. Fails when numbers are
-// written anew: 1.10 becomes 1.1, and a long id another one.
+// Property: a value is stored byte for byte, and the named field becomes its key. Fails if numbers are reformatted, so that 1.10
+// becomes 1.1 or a long id is rounded.
 TEST(RecordText, plain) {
   EXPECT_EQ(read("{ \"price\": 1.10, \"id\": 12345678901234567890 }", {}), "-|{ \"price\": 1.10, \"id\": 12345678901234567890 }");
   EXPECT_EQ(read("{\"user\":412}", {.key_field = "user"}), "412|{\"user\":412}");
@@ -33,7 +33,7 @@ TEST(RecordText, plain) {
   EXPECT_THAT(read("{\"a\":", {}), HasSubstr("expected a value"));
 }
 
-// Property: an envelope says all that a record has; what is misspelt in it is refused instead of being left out.
+// Property: an envelope can set every part of a record, and a misspelled field is rejected instead of ignored.
 TEST(RecordText, envelopes) {
   const RecordRules rules{.in_envelopes = true};
   EXPECT_EQ(

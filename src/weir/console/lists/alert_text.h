@@ -1,4 +1,4 @@
-// What an alert sends, in a few words, from the text of its statement.
+// Summarizes the notifications of an alert from its SQL statement.
 #pragma once
 
 #include <string>
@@ -6,8 +6,8 @@
 
 namespace weir::console {
 
-// "email to shopper-{{user_id}}@shop.example, webhook to hooks.example": of a URL its host only, since the rest may be a
-// password. Empty when the alert is only listed.
+// "email to shopper-{{user_id}}@shop.example, webhook to hooks.example". Only the host of a URL is shown, because the rest may
+// contain a secret. Empty if the alert has no notifications.
 std::string notification_summary(std::string_view statement);
 
 }  // namespace weir::console

@@ -5,7 +5,7 @@
 namespace weir::console {
 namespace {
 
-// Property: it is told to whom an alert writes, and no password. Fails when a word in a text or a comment counts.
+// Property: the summary names the recipients and no secret. Fails if a word in a string or a comment is treated as a keyword.
 TEST(AlertText, summarizes_notifications) {
   EXPECT_EQ(notification_summary("CREATE ALERT a AS SELECT email FROM t KEY (email) -- notify webhook(\n"
                                  "NOTIFY email(subject => 'it''s to => ''x''', to => 'shopper-{{user_id}}@shop.example')"),

@@ -21,7 +21,7 @@ namespace {
 
 constexpr Duration kClusterTimeout = 10s;
 constexpr Duration kRetentionAge = 30s;
-constexpr size_t kEndsMax = 300;  // 10 minutes of looking
+constexpr size_t kEndsMax = 300;  // 10 minutes of samples
 
 int64_t config_number(const protocol::DescribeConfigsResponse::DescribeConfigsResult& topic, std::string_view name,
                       int64_t otherwise) {
@@ -43,7 +43,7 @@ client::Patience ClusterLists::patience() const {
   return {Deadline::at(cluster_.environment().executor.now() + kClusterTimeout), {}};
 }
 
-// One question to each leader about all that it leads.
+// Sends one ListOffsets request to each leader.
 Task<Result<ClusterLists::Offsets>> ClusterLists::offsets(const std::vector<TopicPtr>* topics, int64_t mark) {
   std::map<BrokerId, protocol::ListOffsetsRequest> requests;
   for (const TopicPtr& topic : *topics) {
@@ -71,7 +71,7 @@ Task<Result<ClusterLists::Offsets>> ClusterLists::offsets(const std::vector<Topi
   co_return found;
 }
 
-// Bytes by topic, of one replica of each partition: the largest. None for who may not know.
+// The size of each topic, counting the largest replica of each partition. Empty if the caller lacks permission.
 Task<Result<std::map<std::string, int64_t>>> ClusterLists::sizes() {
   std::map<PartitionKey, int64_t> largest;
   const std::vector<client::Broker> brokers = cluster_.brokers();
@@ -109,7 +109,7 @@ Task<void> ClusterLists::refresh_retention(const std::vector<TopicPtr>* topics) 
   }
   if (request.resources.empty()) co_return;
   const auto response = co_await cluster_.call_any(std::move(request), patience());
-  if (!response) co_return;  // as it was
+  if (!response) co_return;  // keep the cached values
   for (const auto& topic : response->results) {
     TopicState& known = topic_states_[topic.resource_name];
     if (topic.error_code != ErrorCode::kNone)
@@ -120,7 +120,7 @@ Task<void> ClusterLists::refresh_retention(const std::vector<TopicPtr>* topics) 
   }
 }
 
-// Records a second since the last look; below 0 at the first one.
+// Records per second since the previous sample; negative for the first sample.
 double ClusterLists::rate_of(TopicState& known, int64_t written) const {
   const MonoTime now = cluster_.environment().executor.now();
   const double seconds = std::chrono::duration<double>(now - std::exchange(known.sampled_at, now)).count();
@@ -180,7 +180,7 @@ void ClusterLists::record_end_offsets(const Offsets& ends) {
   }
 }
 
-// How long ago the first record that is not read yet was written, as far as it was watched; -1: longer.
+// The age of the first unconsumed record, estimated from the samples; -1 if it is older than all of them.
 int64_t ClusterLists::lag_ms(const PartitionKey& partition, Offset committed) const {
   const auto seen = ends_.find(partition);
   if (seen == ends_.end() || seen->second.back().second <= committed) return 0;

@@ -1,8 +1,9 @@
-// ~topics and ~groups: what the cluster tells of its topics and of those that read them.
+// The ~topics and ~groups lists, read from the cluster.
 //
-// Owner    Lists. `cluster` outlives it.
-// Bounds   each list asks every broker a handful of questions, however many topics there are, and each group two; at most
-//          kGroupsMax groups
+// Owner: Lists. `cluster` must outlive it.
+//
+// Invariants: a list takes a few requests per broker, regardless of the number of topics, and two per group. At most kGroupsMax
+// groups are listed.
 #pragma once
 
 #include <deque>
@@ -33,14 +34,14 @@ class ClusterLists {
 
  private:
   using Offsets = std::map<client::PartitionKey, Offset>;
-  // What is asked for seldom, or told by comparing.
+  // Cached configuration, and the previous sample for computing the rate.
   struct TopicState {
-    std::optional<int64_t> retention_ms = -1;  // none: who asks may not know
-    int64_t written = -1;                      // offsets of all partitions, when it was looked at last
+    std::optional<int64_t> retention_ms = -1;  // nullopt if the caller may not describe the configuration
+    int64_t written = -1;                      // the sum of the end offsets at the last sample
     MonoTime sampled_at;
     MonoTime config_read_at;
   };
-  // When a partition ended where.
+  // Samples of a partition's end offset, with their times.
   using Ends = std::deque<std::pair<TimestampMs, Offset>>;
 
   client::Patience patience() const;

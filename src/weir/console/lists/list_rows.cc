@@ -17,7 +17,7 @@ double number_of(const Value& value) {
   return real == nullptr ? 0 : *real;
 }
 
-// Texts among texts, numbers among numbers; a column has one of them. NULL comes last either way.
+// A column holds either strings or numbers. NULL sorts last in both directions.
 bool comes_before(const Value& a, const Value& b, bool descending) {
   if (a.is_null() || b.is_null()) return !a.is_null() && b.is_null();
   const auto* const text_a = std::get_if<std::string>(&a.datum);
@@ -81,7 +81,7 @@ Result<engine::ViewRows> select_rows(const engine::ViewRows& all, const engine::
       if (comes_before((*a)[column], (*b)[column], descending)) return true;
       if (comes_before((*b)[column], (*a)[column], descending)) return false;
     }
-    return a < b;  // as it was
+    return a < b;  // keeps the original order
   });
   if (chosen.size() > query.limit) chosen.resize(query.limit);
   for (const std::vector<Value>* const row : chosen) found.rows.push_back(*row);

@@ -1,6 +1,5 @@
-// Rows of a list that the node keeps, in the form of a view's, so that pages treat both alike.
-//
-// Pure. The first column is the key.
+// Builds the rows of a built-in list in the form of a view's rows, so that pages can treat both alike. The first column is the
+// key. Pure.
 #pragma once
 
 #include <string>
@@ -14,14 +13,14 @@ namespace weir::console {
 class ListRows {
  public:
   explicit ListRows(std::vector<std::string_view> columns);
-  // A cell for each column, in order: these add one.
+  // Each of these appends the cell of the next column.
   ListRows& text(std::string value);
   ListRows& text_or_null(std::string value);
   ListRows& integer(int64_t value);
-  ListRows& integer_or_null(int64_t value);  // null below 0
+  ListRows& integer_or_null(int64_t value);  // null if negative
   ListRows& real(double value);
   ListRows& json(std::string value);
-  ListRows& time(columnar::TimestampUs value);  // in milliseconds, null before any
+  ListRows& time(columnar::TimestampUs value);  // written in milliseconds; null if unset
 
   engine::ViewRows take() && { return std::move(found_); }
 
@@ -30,7 +29,7 @@ class ListRows {
   engine::ViewRows found_;
 };
 
-// What of `all` somebody wants to see. Errors: kInvalidArgument (no such column).
+// Applies the filter, order and limit of `query`. Errors: kInvalidArgument for an unknown column.
 Result<engine::ViewRows> select_rows(const engine::ViewRows& all, const engine::Engine::ReadQuery& query);
 
 }  // namespace weir::console

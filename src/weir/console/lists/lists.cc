@@ -16,7 +16,7 @@ constexpr ListKind kListKinds[] = {
     {"~about", 0s, false, false},  {"~flow", 0s, false, false},  {"~topics", 2s, false, false},   {"~groups", 2s, false, false},
     {"~objects", 1s, true, false}, {"~alerts", 1s, true, false}, {"~firings", 250ms, true, true},
 };
-// Firings that are looked at to count those of today.
+// The most firings that are scanned for counts and filters.
 constexpr size_t kCountedMax = 10'000;
 constexpr int64_t kDayUs = 86'400'000'000;
 
@@ -87,7 +87,7 @@ Task<Result<engine::ViewRows>> Lists::alerts() {
 }
 
 Task<Result<engine::ViewRows>> Lists::firings(engine::Engine::ReadQuery query) {
-  // The engine gives the newest of one alert or of all; asked for anything else, more must be looked at.
+  // The engine returns the newest firings, of one alert or of all. Any other filter or order needs a longer scan.
   std::string alert;
   const bool is_newest_first =
       query.order.empty() || (query.order.front().descending && query.order.front().column == "appeared");

@@ -1,6 +1,6 @@
-// The lists that the node keeps for its pages: ~about ~flow ~topics ~groups ~objects ~alerts ~firings. docs/http.md, "Live".
+// The built-in lists of the live stream: ~about, ~flow, ~topics, ~groups, ~objects, ~alerts and ~firings (docs/http.md, "Live").
 //
-// Owner    Console. What is referred to outlives it.
+// Owner: Console. The references must outlive it.
 #pragma once
 
 #include <span>
@@ -14,10 +14,10 @@ namespace weir::console {
 
 struct ListKind {
   std::string_view name;
-  // How often it is read while somebody looks; 0: when it is said to have changed.
+  // The polling interval while the list has subscribers. If 0, it is read only after Live::list_changed.
   Duration period;
-  bool follows_engine;  // as long as the engine has changed nothing, neither has this
-  bool is_long;         // only what somebody wants of it is read
+  bool follows_engine;  // changes only when the engine does
+  bool is_long;         // is read per panel instead of in full
 };
 
 class Lists {
@@ -27,8 +27,8 @@ class Lists {
 
   static std::span<const ListKind> kinds();
 
-  // What of one of them somebody wants to see. Errors: kNotFound (no such list), kInvalidArgument (no such column), and those of
-  // the engine and the cluster.
+  // Reads the list that `query` names. Errors: kNotFound for an unknown list, kInvalidArgument for an unknown column, and those
+  // of the engine and the cluster.
   Task<Result<engine::ViewRows>> read(engine::Engine::ReadQuery query);
 
  private:

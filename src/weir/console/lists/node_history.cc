@@ -10,7 +10,7 @@ namespace weir::console {
 
 void NodeHistory::tick(const NodeFacts& facts, const runtime::DiskSpace& disk, TimestampMs now) {
   const TimestampMs second = now / 1000 * 1000;
-  // The first one, and a clock that jumped back, tell nothing of what came in between.
+  // The first sample, or one after the clock moved backward, has no usable predecessor.
   const bool is_start = ticked_ == 0 || now < ticked_;
   if (is_start) {
     seconds_.clear();

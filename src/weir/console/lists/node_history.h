@@ -1,6 +1,6 @@
-// What the node did second by second: how much arrived, and how busy it was.
+// The node's ingest rate for each of the last kSeconds seconds, and its current resource usage.
 //
-// Owner    Console, which calls tick() once a second. Bounds   the last kSeconds.
+// Owner: NodeSampler, which calls tick() once per second.
 #pragma once
 
 #include <deque>
@@ -15,11 +15,11 @@ class NodeHistory {
  public:
   static constexpr size_t kSeconds = 20 * 60;
 
-  // `now` is the wall clock. The newest second is the one under way.
+  // `now` is wall-clock time. The newest second is still in progress.
   void tick(const NodeFacts& facts, const runtime::DiskSpace& disk, TimestampMs now);
 
   engine::ViewRows flow() const;
-  // `with_state`: also how busy and how full it is, and where it sends mail.
+  // `with_state` adds the mail server, the start time, and CPU, memory and disk usage.
   engine::ViewRows about(bool with_state) const;
   std::string about_json(bool with_state) const;
 

@@ -44,7 +44,7 @@ Task<void> NodeSampler::sample_disk() {
   if (fullest) disk_ = *fullest;
 }
 
-// As each second of the wall clock begins, so that what came in one is counted in it.
+// Samples at the start of each wall-clock second, so that records count toward the second in which they arrived.
 Task<void> NodeSampler::sample_every_second(NodeSampler* self) {
   const runtime::StopToken stop = self->stop_.token();
   while (!stop.stop_requested()) {

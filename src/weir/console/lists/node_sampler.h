@@ -1,6 +1,6 @@
-// Looks at the node once a second, for all consoles together.
+// Samples the node's statistics once per second. All consoles share it.
 //
-// Owner    node. close() before it goes. What is referred to outlives it.
+// Owner: the node, which calls close() before destruction. The references must outlive it.
 #pragma once
 
 #include "weir/console/lists/node_history.h"
@@ -16,9 +16,9 @@ class NodeSampler {
   NodeSampler(runtime::Environment& env, const NodeFactsSource& node);
 
   const NodeHistory& history() const { return history_; }
-  // Now, and not only when the second is over.
+  // Takes a sample immediately.
   runtime::Task<void> sample();
-  // Resolves when it has looked again. Errors: kCancelled.
+  // Waits for the next sample. Errors: kCancelled.
   runtime::Task<Result<void>> next(runtime::StopToken stop);
   runtime::Task<void> close();
 
@@ -30,7 +30,7 @@ class NodeSampler {
   runtime::Environment& env_;
   const NodeFactsSource& node_;
   NodeHistory history_;
-  runtime::DiskSpace disk_;  // the fullest of the node's
+  runtime::DiskSpace disk_;  // the fullest of the node's disks
   runtime::WaitQueue sampled_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;

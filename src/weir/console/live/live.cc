@@ -1,4 +1,4 @@
-// Browsers: who looks at what, and what each is told. How it is read is in live_read.cc.
+// Subscriptions and the events sent to each browser. Reading is in live_read.cc.
 #include "weir/console/live/live.h"
 
 #include <algorithm>
@@ -14,7 +14,7 @@
 namespace weir::console {
 namespace {
 
-// The head alone is told so often.
+// The minimum interval between events in which only the status has changed.
 constexpr Duration kStatusInterval = 1s;
 
 std::optional<int64_t> milliseconds_or_null(streams::TimestampUs time) {
@@ -137,7 +137,7 @@ uint64_t Live::last_seen_revision(const http::Request& request) const {
   return seen <= revision_ ? seen : 0;
 }
 
-// How the first view does that the browser looks at; without one, the first that is there.
+// The status of the first view that the browser displays, or else of the first active object.
 std::string Live::status_json(const ClientPanels& shown) const {
   const auto is_live = [](const Health& health) { return health.frontier.epoch > 0 || !health.stopped.empty(); };
   auto health = health_.end();

@@ -1,10 +1,13 @@
-// GET /api/live: one stream a browser, with what its pages show as it changes. docs/http.md, "Live".
+// GET /api/live: one event stream per browser, with the changes of the panels that it displays (docs/http.md, "Live").
 //
-// Owner    Console. close() before it goes, after the HTTP server has stopped. What is referred to outlives it.
-// Holds    - nothing is read while nobody looks
-//          - equal panels of several browsers are one, read once a change
-//          - a browser has no queue: when it has taken an event, it gets what changed since that one, at most once in kPaceMin
-//          - reading for all of them takes a fifth of the engine's time at most
+// Owner: Console, which calls close() after the HTTP server has stopped. The references must outlive it.
+//
+// Invariants:
+// - Nothing is read while there are no subscribers.
+// - Browsers with identical panels share one subscription, which is read once per change.
+// - A browser has no queue. After it has received an event, it gets the changes since that event, at most once per
+//   kEventIntervalMin.
+// - Reading for all browsers takes at most a fifth of the engine's time.
 #pragma once
 
 #include <map>
@@ -26,34 +29,35 @@ namespace weir::console {
 
 class Live {
  public:
-  static constexpr size_t kPanelsMax = 64;  // of one browser
+  static constexpr size_t kPanelsMax = 64;  // per browser
   static constexpr Duration kEventIntervalMin = 50ms;
-  static constexpr Duration kPanelRetention = 60s;  // without a browser: it may come back
+  static constexpr Duration kPanelRetention = 60s;  // after its last browser left, in case it reconnects
   static constexpr Duration kPermissionRecheckInterval = 3s;
 
-  // What a visitor with rights is shown is read again after kRightsKept, though nothing in the engine has changed: they may go.
+  // If the user's permissions can be revoked, panels are reread every kPermissionRecheckInterval even when the engine has not
+  // changed.
   Live(runtime::Environment& env, EngineReader& engine, Lists& lists, const ConsoleUser& user);
   ~Live();
 
   void add_routes(http::Router& router);
-  // There is something new in a list that has no period.
+  // Signals a change in a list that is not polled.
   void list_changed(std::string_view name);
   Task<void> close();
 
  private:
-  // A panel that somebody looks at, or did a moment ago.
+  // A panel that has subscribers, or had them recently.
   struct Subscription {
     PanelSpec spec;
     Panel panel;
     size_t browsers = 0;
-    MonoTime left;        // by the last of them
-    uint64_t change = 0;  // of the engine, that it shows
+    MonoTime left;        // when the last browser unsubscribed
+    uint64_t change = 0;  // the engine change that the panel reflects
     MonoTime read = {};
   };
   using SubscriptionPtr = std::shared_ptr<Subscription>;
-  using ClientPanels = std::vector<std::pair<std::string, SubscriptionPtr>>;  // by the browser's names
+  using ClientPanels = std::vector<std::pair<std::string, SubscriptionPtr>>;  // with the browser's panel ids
   class Browser;
-  // How a view or an alert does.
+  // The status of a view or an alert.
   struct Health {
     std::string name;
     int64_t behind = 0;
@@ -64,7 +68,7 @@ class Live {
   Task<http::Response> open(http::Request request);
   SubscriptionPtr subscribe(const PanelSpec& spec);
   void unsubscribe(Subscription& subscription);
-  // What the browser saw last, when that was of this run.
+  // The revision in Last-Event-ID, or 0 if it is missing or from another run.
   uint64_t last_seen_revision(const http::Request& request) const;
   std::string status_json(const ClientPanels& shown) const;
 
@@ -84,16 +88,16 @@ class Live {
   EngineReader& engine_;
   Lists& lists_;
   const ConsoleUser& user_;
-  const uint64_t run_id_;  // tells this run's revisions from another's
+  const uint64_t run_id_;  // distinguishes this run's revisions from those of other runs
   uint64_t revision_ = 1;
   uint64_t engine_change_ = 1;
   std::map<std::string, SubscriptionPtr> subscriptions_;  // by PanelSpec::text
-  size_t browsers_ = 0;                                   // of all places
+  size_t browsers_ = 0;                                   // summed over all subscriptions
   std::vector<Health> health_;
   MonoTime health_read_;
-  uint64_t health_change_ = 0;  // of the engine, that it shows
+  uint64_t health_change_ = 0;  // the engine change that health_ reflects
   runtime::WaitQueue updated_;  // browsers wait here
-  runtime::Event subscribed_;   // somebody began to look
+  runtime::Event subscribed_;   // set when a browser subscribes
   runtime::Event views_due_;
   std::map<std::string_view, runtime::Event> lists_due_;
   runtime::StopSource stop_;

@@ -1,4 +1,4 @@
-// What is read for all browsers together, and when.
+// Schedules and performs the reads that all browsers share.
 #include <algorithm>
 
 #include "weir/console/json.h"
@@ -8,13 +8,13 @@
 namespace weir::console {
 namespace {
 
-constexpr Duration kChangeWait = 500ms;  // a node that stops waits for it
+constexpr Duration kChangeWait = 500ms;  // bounds the delay at shutdown
 constexpr Duration kChangePace = 10ms;
 constexpr Duration kHealthPace = 250ms;
-constexpr Duration kEngineRetryDelay = 500ms;  // until it is asked again
-constexpr int kReadTimeDivisor = 5;            // reading takes at most one part in so many
+constexpr Duration kEngineRetryDelay = 500ms;  // while the engine is unavailable
+constexpr int kReadTimeDivisor = 5;            // reading takes at most 1/5 of the time
 
-// When to read again after what began then.
+// The earliest start of the next read, given when the last one began.
 MonoTime next_read(MonoTime began, MonoTime now) {
   return began + std::max<Duration>(Live::kEventIntervalMin, (now - began) * kReadTimeDivisor);
 }
@@ -31,7 +31,7 @@ Task<void> Live::watch_engine(Live* self) {
       continue;
     }
     const MonoTime began = executor.now();
-    // What changed since the health was read is looked at soon, even when nothing more happens.
+    // If the status is stale, refresh it soon, even if nothing else changes.
     const bool is_health_stale = self->health_change_ < self->engine_change_;
     const Duration within =
         is_health_stale ? std::max<Duration>(self->health_read_ + kHealthPace - began, kChangePace) : kChangeWait;
@@ -114,7 +114,7 @@ void Live::update_panel(Subscription& subscription, const Result<engine::ViewRow
   subscription.read = env_.executor.now();
   const ErrorCode code = found ? ErrorCode::kNone : found.error().code();
   if (found) subscription.panel.update(*found, revision_);
-  // One that is not there yet is left out; one that went is empty.
+  // A view that does not exist yet is omitted; one that was dropped is emptied.
   else if (code != ErrorCode::kUnavailable && (code != ErrorCode::kNotFound || subscription.panel.is_known())) {
     subscription.panel.fail_with(found.error().message(), revision_);
   }

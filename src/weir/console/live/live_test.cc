@@ -1,4 +1,4 @@
-// /api/live as browsers see it.
+// /api/live from a browser's point of view.
 #include "weir/console/console_fixture_test.h"
 
 namespace weir::console {
@@ -7,14 +7,14 @@ namespace {
 using testing::HasSubstr;
 using testing::StartsWith;
 
-// A browser with one stream, which puts events together as the pages' script does.
+// A browser with one stream. It applies events as the console's script does.
 struct TestBrowser {
   std::unique_ptr<runtime::Stream> stream;
   std::string head;
-  std::string left;  // of an event that has not come whole
+  std::string left;  // an incomplete event
   std::string last_id;
   std::vector<MonoTime> events;
-  std::map<std::string, std::map<std::string, std::string>> panels;  // by id: the rows by key
+  std::map<std::string, std::map<std::string, std::string>> panels;  // rows by panel id and key
   std::vector<std::string> resets;
   std::string stopped;
   bool is_over = false;
@@ -86,7 +86,7 @@ struct LiveTest : ConsoleTest {
 
 constexpr const char* kUsers = "/api/live?panel=u%3Dusers%3Border%3D-views%3Blimit%3D8";
 
-// Property: a browser has the rows at once, then what changes, and what goes is gone, soon after the engine has it. Fails when a
+// Property: a browser gets the rows immediately, then insertions and deletions soon after the engine applies them. Fails if a
 // change waits for the next second.
 TEST_F(LiveTest, streams_row_changes) {
   set(412, 148);
@@ -106,7 +106,7 @@ TEST_F(LiveTest, streams_row_changes) {
   close(browser);
 }
 
-// Property: however quick the engine is, a browser gets at most 20 events a second, and the newest state in the end.
+// Property: however fast the engine changes, a browser gets at most 20 events per second and ends with the latest state.
 TEST_F(LiveTest, many_changes_are_merged) {
   set(1, 1);
   TestBrowser browser;
@@ -124,8 +124,8 @@ TEST_F(LiveTest, many_changes_are_merged) {
   close(browser);
 }
 
-// Property: what a visitor may lose the right to see is looked at again, though the engine says nothing. Fails when rows stay in
-// an open page after the right has gone.
+// Property: if permissions can be revoked, panels are reread even when the engine reports no change. Fails if rows stay in an
+// open page after a permission was revoked.
 TEST_F(LiveTest, rechecks_permissions) {
   set(412, 148);
   TestBrowser browser;
@@ -135,13 +135,14 @@ TEST_F(LiveTest, rechecks_permissions) {
   set(7, 1);
   world.run_for(200ms);
   EXPECT_EQ(browser.panels["u"].size(), 2u);
-  engine.set("users", 412, 0);  // and no word of it
+  engine.set("users", 412, 0);  // without publishing the change
   world.run_for(2 * Live::kPermissionRecheckInterval);
   EXPECT_EQ(browser.panels["u"].size(), 1u);
   close(browser);
 }
 
-// Property: nothing is read while nobody looks, and equal panels are read once for all. Fails when closed windows go on costing.
+// Property: nothing is read without subscribers, and identical panels are read once for all. Fails if closed windows still cause
+// reads.
 TEST_F(LiveTest, reads_only_subscribed_panels) {
   for (int i = 1; i < 20; ++i) {
     set(1, i);
@@ -168,8 +169,8 @@ TEST_F(LiveTest, reads_only_subscribed_panels) {
   EXPECT_EQ(engine.reads + engine.object_requests, after);
 }
 
-// Property: a browser that comes back gets what changed while it was away, or begins anew when that is not known any more. Fails
-// when a row that went meanwhile stays on its page.
+// Property: a reconnecting browser gets the changes that it missed, or a reset if they are no longer known. Fails if a deleted
+// row stays on its page.
 TEST_F(LiveTest, resumes_after_a_reconnect) {
   set(1, 1);
   set(2, 2);
@@ -192,13 +193,13 @@ TEST_F(LiveTest, resumes_after_a_reconnect) {
   EXPECT_EQ(browser.resets.size(), 1u);
   EXPECT_EQ(browser.panels["u"].size(), 2u);
   close(browser);
-  open(browser, kUsers, "abc.5");  // of another run
+  open(browser, kUsers, "abc.5");  // an id from another run
   world.run_for(300ms);
   EXPECT_EQ(browser.resets.size(), 2u);
   close(browser);
 }
 
-// Property: a browser that reads nothing costs nothing but its connection, holds up nobody, and is let go.
+// Property: a browser that stops reading costs only its connection, delays no other browser, and is disconnected.
 TEST_F(LiveTest, disconnects_a_stalled_browser) {
   for (int64_t user = 0; user < 900; ++user) engine.set("users", user, 1);
   engine.publish();
@@ -217,7 +218,7 @@ TEST_F(LiveTest, disconnects_a_stalled_browser) {
   EXPECT_EQ(quick.panels["u"]["899"], "{\"user_id\":899,\"views\":20}");
   EXPECT_GE(quick.events.size(), 20u);
   world.run_for(http::Server::kIdleTimeout);
-  // Let go: its connection is closed behind what it has not read.
+  // The connection is closed after the unread data.
   bool is_closed = false;
   client_node.spawn(
       [](runtime::Stream* stream, bool* is_closed) -> Task<void> {
@@ -232,7 +233,8 @@ TEST_F(LiveTest, disconnects_a_stalled_browser) {
   close(quick);
 }
 
-// Property: why numbers stand still reaches pages that show them; lists come beside views; a wrong panel says what is right.
+// Property: the reason why a view stopped reaches its pages, lists and views can share a stream, and an invalid panel gets a
+// helpful error.
 TEST_F(LiveTest, streams_lists_and_reports_errors) {
   set(1, 1);
   TestBrowser browser;

@@ -8,7 +8,7 @@
 namespace weir::console {
 namespace {
 
-// "412"; of several columns, and of NULL, the JSON of all: ["a",7].
+// "412". A multi-column or NULL key is a JSON array: ["a",7].
 std::string key_text(const std::vector<size_t>& key, const std::vector<columnar::Value>& row) {
   if (key.size() == 1 && !row[key.front()].is_null()) return columnar::text_of(row[key.front()]);
   codec::JsonWriter json;
@@ -33,7 +33,7 @@ bool Panel::update(const engine::ViewRows& found, uint64_t revision) {
   for (const std::vector<columnar::Value>& values : found.rows) {
     std::string json;
     writer.add(json, values);
-    // Without a key, equal rows are told apart by counting.
+    // Without a key, duplicate rows are distinguished by a suffix.
     std::string key = found.key.empty() && found.rows.size() > 1 ? json : key_text(found.key, values);
     while (found.key.empty() && rows_.contains(key) && rows_[key].seen == revision) key += '+';
     Row& row = rows_[std::move(key)];
@@ -87,7 +87,7 @@ std::string Panel::changes_since(uint64_t seen) const {
   for (const auto* const row : changed_rows) json.begin_array().value(row->first).raw(row->second.json).end_array();
   json.end_array().key("gone").begin_array();
   for (auto gone = gone_.rbegin(); !is_reset && gone != gone_.rend() && gone->first > seen; ++gone) {
-    if (rows_.contains(gone->second)) continue;  // it came back
+    if (rows_.contains(gone->second)) continue;  // reinserted since
     json.value(gone->second);
   }
   json.end_array();

@@ -1,8 +1,10 @@
-// The rows of one panel as they are, and since when: what changed since any browser last heard of it.
+// The current rows of one panel, with the revision at which each changed, from which the changes for any browser are computed.
 //
-// Owner    Live; browsers with the same panel share one.
-// Holds    - a revision is a moment of Live: what changed at it is told to browsers that have seen an earlier one
-//          - rows that went are remembered, the last kGoneMax of them; a browser that saw something older begins anew
+// Owner: Live. Browsers with identical panels share one.
+//
+// Invariants:
+// - Revisions are Live's logical clock. A change is sent to every browser that last saw an earlier revision.
+// - The last kGoneMax deletions are remembered. A browser whose revision is older than those gets a reset.
 #pragma once
 
 #include <cstdint>
@@ -19,14 +21,14 @@ class Panel {
  public:
   static constexpr size_t kGoneMax = 10'000;
 
-  // Takes what is there at `revision`. False when nothing is different.
+  // Replaces the rows as of `revision`. Returns false if nothing changed.
   bool update(const engine::ViewRows& found, uint64_t revision);
-  // There is nothing to show, and why.
+  // Replaces the rows with an error message.
   bool fail_with(std::string why, uint64_t revision);
-  // {"reset":true,"rows":[["412",{...}]],"gone":[]} for a browser that has seen `seen`; "" when it knows all.
+  // The changes after revision `seen`, such as {"reset":true,"rows":[["412",{...}]],"gone":[]}. Empty if there are none.
   std::string changes_since(uint64_t seen) const;
 
-  // Of what was read last.
+  // The frontier of the last read.
   const streams::Frontier& frontier() const { return frontier_; }
   bool is_known() const { return history_start_ > 0; }
 
@@ -35,14 +37,14 @@ class Panel {
     std::string json;
     uint64_t changed = 0;
     uint64_t seen = 0;
-    size_t index = 0;  // in what was read
+    size_t index = 0;  // position in the last result
   };
   void forget_oldest_gone();
 
   std::map<std::string, Row> rows_;                    // by key
   std::deque<std::pair<uint64_t, std::string>> gone_;  // revision and key, oldest first
-  uint64_t history_start_ = 0;                         // changes up to it are not known one by one; 0: nothing has been read yet
-  uint64_t changed_ = 0;                               // last
+  uint64_t history_start_ = 0;                         // changes up to this revision are unknown; 0 before the first read
+  uint64_t changed_ = 0;                               // the revision of the last change
   std::string error_;
   streams::Frontier frontier_;
 };

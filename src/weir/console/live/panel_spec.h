@@ -1,6 +1,6 @@
-// What one part of a page wants to see: "users=views_per_user;order=-views;limit=8;where=country:PL".
+// The query behind one panel of a page: "users=views_per_user;order=-views;limit=8;where=country:PL". Pure.
 //
-// Pure. Format   docs/http.md, "Live".
+// Format: docs/http.md, "Live".
 #pragma once
 
 #include <string>
@@ -14,11 +14,11 @@ inline constexpr size_t kPanelRowsDefault = 1000;
 inline constexpr size_t kPanelRowsMax = 10'000;
 
 struct PanelSpec {
-  std::string id;    // what the browser calls it
-  std::string text;  // without the id: equal panels of several browsers have the same
+  std::string id;    // chosen by the browser
+  std::string text;  // without the id, so identical panels have the same text
   engine::Engine::ReadQuery query;
 
-  // One that the node keeps, no view.
+  // Whether the source is a built-in list instead of a view.
   bool is_list() const { return query.view.starts_with('~'); }
 };
 

@@ -15,22 +15,22 @@ namespace weir::console {
 namespace {
 
 constexpr std::string_view kLoginPath = "/api/login";
-constexpr std::string_view kKeyField = "Weir-Login";  // sent by the console alone
+constexpr std::string_view kKeyField = "Weir-Login";  // sent only by the console
 constexpr std::string_view kJson[] = {"application/json"};
 constexpr std::string_view kNoBody[] = {""};
 constexpr size_t kLoginBytesMax = 64 << 10;  // a token is longer than a password
 constexpr std::string_view kAuditService = "HTTP";
-constexpr ptrdiff_t kJwtDots = 2;  // a JSON Web Token has three parts, a ticket with its key four
+constexpr ptrdiff_t kJwtDots = 2;  // a JWT has three parts; a ticket with its key has four
 
 bool is_from_console(const http::Request& request) { return request.field(kKeyField) != nullptr; }
 
 bool is_loopback(std::string_view address) {
   return address == "::1" || address.starts_with("127.") || address.starts_with("::ffff:127.");
 }
-// Nobody else's machine is on the way.
+// Whether the request cannot have been read by another machine.
 bool is_secure(const http::Request& request) { return request.is_encrypted || is_loopback(request.peer.host); }
 
-// Browsers take a name with this prefix by https only, and from no other host.
+// Browsers accept a cookie with the __Host- prefix only over HTTPS, and from no other host.
 std::string_view cookie_name(const http::Request& request) { return request.is_encrypted ? "__Host-weir" : "weir"; }
 
 http::Field cookie(const http::Request& request, std::string_view ticket, int64_t seconds) {
@@ -51,7 +51,7 @@ std::string_view cookie_of(const http::Request& request) {
   return {};
 }
 
-// What comes behind "Basic " or "Bearer "; nothing when it is another scheme.
+// The credentials after "Basic " or "Bearer ", or nullopt for another scheme.
 std::optional<std::string_view> credentials_of(const http::Request& request, std::string_view scheme) {
   const std::string* const sent = request.field("Authorization");
   if (sent == nullptr) return std::nullopt;
@@ -61,7 +61,7 @@ std::optional<std::string_view> credentials_of(const http::Request& request, std
   return http::trimmed(text.substr(space));
 }
 
-// Why somebody is not let in. A browser asks for a password itself when it hears of Basic: in the console its page does.
+// The console gets no Basic challenge, because the browser would show its own password prompt.
 http::Response authentication_error(const http::Request& request, const Error& why) {
   if (why.code() != ErrorCode::kSaslAuthenticationFailed) return http::json_error(why);
   http::Response response = http::json_error(401, why.message());
@@ -135,7 +135,7 @@ Task<http::Response> AuthHandler::handle(http::Request request) {
 http::BodyRule AuthHandler::body_rule(const http::Request& head) const {
   if (open_.has_route_for(head)) return open_.body_rule(head);
   http::BodyRule rule = inner_.body_rule(head);
-  // Nobody reads what a stranger sends.
+  // The body is not read until the caller has authenticated.
   if (access_control_.requires_authentication()) rule.in_pieces = true;
   return rule;
 }
@@ -151,7 +151,8 @@ Task<Result<void>> AuthHandler::read_body(http::Request* request) const {
   co_return Result<void>();
 }
 
-// A page of somebody else whose name leads to this machine would be read by its own script: its browser takes it for that site's.
+// Guards against DNS rebinding, in which a foreign site's name resolves to this machine so that its scripts can read our
+// responses.
 Result<void> AuthHandler::check_host(const http::Request& request) const {
   const std::string_view path = request.path();
   const bool is_monitoring_path = path == "/metrics" || path == "/healthz" || path == "/readyz";
@@ -201,7 +202,7 @@ Task<Result<AuthHandler::Identity>> AuthHandler::identify(const http::Request* r
   co_return Identity{.caller = std::move(caller), .fingerprint = std::move(fingerprint), .login = {}};
 }
 
-// For as long as the token is there.
+// The identity is valid while the delegation token exists.
 AuthHandler::Identity AuthHandler::identity_from_token(auth::Caller caller, std::string id) const {
   const std::optional<auth::TokenLogin> token = access_control_.credentials().token(id);
   return {.caller = std::move(caller),
@@ -275,7 +276,7 @@ void AuthHandler::revoke_locally(const Identity& identity) {
   revoked_locally_[identity.login] = identity.until;
 }
 
-// What the console says of its reader, and leaves out for him.
+// The user, and the permissions that decide which parts of the console are shown.
 void AuthHandler::add_user_fields(codec::JsonWriter& json, const auth::Caller& caller) const {
   json.field("user", http::sanitize_utf8(caller.who.name));
   json.field("sees_node", access_control_.may_on_cluster(caller, auth::Permission::kDescribe));
@@ -323,7 +324,7 @@ Task<http::Response> AuthHandler::log_in(http::Request request) {
   co_return response;
 }
 
-// One that has ended already is no mistake.
+// Logging out of an expired session succeeds.
 Task<http::Response> AuthHandler::log_out(http::Request request) {
   const Result<Identity> identity = co_await identify(&request);
   Result<void> stored;

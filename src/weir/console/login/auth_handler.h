@@ -1,16 +1,22 @@
-// Who comes over HTTP. Where the node asks that, a caller logs in and is led to what answers him; where it does not, everybody is
-// the node's owner.
+// Authenticates HTTP requests and passes them to an AuthenticatedHandler. With authentication off, every caller is the node's
+// owner.
 //
-//   open to all     the console's page with its scripts, /healthz, /readyz, and
-//     POST   /api/login   {"user":"alice","password":"..."}: a ticket (ticket.h), as a cookie for the console, else as a token
-//     GET    /api/login   whose login the console has
-//     DELETE /api/login   ends it
-//   all the rest    Authorization: Basic, or Bearer with a token of ours or of the identity provider; from the console its cookie
-//                   and, as Weir-Login, the key to it
+// These routes are public:
+// - The console's page and scripts, /healthz and /readyz.
+// - POST /api/login, with {"user":"alice","password":"..."}, issues a ticket (ticket.h): as a cookie for the console, otherwise
+//   as a token.
+// - GET /api/login returns the current user, and DELETE /api/login logs out.
 //
-// Owner    node. All that it is given outlives it. Shard    the HTTP server's.
-// Holds    - a password, a token or a cookie that others could read on the way is not taken
-//          - an answer that goes on ends soon after its caller's login
+// All other routes need Basic credentials, or a Bearer token from this cluster or from the identity provider. The console sends
+// its cookie instead, with the cookie's key in the Weir-Login header.
+//
+// Owner: the node. All constructor arguments must outlive it.
+//
+// Shard: the HTTP server's.
+//
+// Invariants:
+// - Passwords, tokens and cookies are accepted only over TLS or loopback.
+// - A streamed response ends soon after its caller's session does.
 #pragma once
 
 #include <map>
@@ -34,21 +40,21 @@ namespace weir::console {
 
 using runtime::Task;
 
-// What lies behind the entrance.
+// Handles requests after authentication.
 class AuthenticatedHandler {
  public:
   virtual ~AuthenticatedHandler() = default;
   virtual Task<http::Response> handle_as(auth::Caller caller, http::Request request) = 0;
-  // The same for all callers.
+  // Must be the same for all callers.
   virtual http::BodyRule body_rule(const http::Request& head) const = 0;
 };
 
 class AuthHandler final : public http::Handler {
  public:
-  static constexpr size_t kRevokedMax = 10'000;  // logins that were ended here, until they would have ended by themselves
+  static constexpr size_t kRevokedMax = 10'000;  // sessions revoked on this node, kept until they expire
 
-  // `plain` answers /healthz and /readyz. `provider`: whose tokens are taken, too. `ended`: what other nodes ended, and are told
-  // of. Both may be null.
+  // `plain` serves /healthz and /readyz. `provider` validates the identity provider's tokens. `revoked` shares logouts with the
+  // other nodes. The last two may be null.
   AuthHandler(runtime::Environment& env, const auth::AccessControl& access_control, http::CsrfGuard guard,
               AuthenticatedHandler& inner, http::Handler& plain, auth::BearerTokenValidator* provider = nullptr,
               RevokedLogins* revoked = nullptr, std::span<const Asset> assets = built_assets());
@@ -58,16 +64,16 @@ class AuthHandler final : public http::Handler {
   void request_stop() { passwords_.request_stop(); }
 
  private:
-  // Somebody who was let in, and for how long.
+  // An authenticated caller, and the conditions under which it stays valid.
   struct Identity {
     auth::Caller caller;
     TimestampMs until = INT64_MAX;
-    Bytes fingerprint;          // mark_of_password
-    std::string login;          // Tickets::name_of; none: the request had the password
-    auth::CredentialRef token;  // a delegation token, which outlives the password
+    Bytes fingerprint;          // password_fingerprint at the time of authentication
+    std::string login;          // Tickets::id_of; empty if the request had no ticket
+    auth::CredentialRef token;  // a delegation token, which outlives a password change
   };
   class RevocableBody;
-  // What is open to all goes this way when it is not: programs ask for / too.
+  // Authenticates requests that a public route declines, such as / from a client that is not a browser.
   struct Fallback final : http::Handler {
     explicit Fallback(AuthHandler& handler) : handler(handler) {}
     Task<http::Response> handle(http::Request request) override { return handler.dispatch(std::move(request)); }
@@ -80,11 +86,10 @@ class AuthHandler final : public http::Handler {
   Task<http::Response> health(http::Request request);
   Task<http::Response> dispatch(http::Request request);
   Result<void> check_host(const http::Request& request) const;
-  // Once it is known who sent it.
+  // Call only after authentication.
   Task<Result<void>> read_body(http::Request* request) const;
 
-  // Errors: kSaslAuthenticationFailed, kPermissionDenied, kUnavailable.
-  // Errors: kSaslAuthenticationFailed.
+  // Errors: kSaslAuthenticationFailed; kUnavailable after too many failures.
   Task<Result<auth::Caller>> check(std::string user, std::string password, std::string host);
   Task<Result<Identity>> identify(const http::Request* request);
   Result<Identity> identity_from_ticket(const http::Request& request, std::string_view ticket, std::string_view key) const;
@@ -104,7 +109,7 @@ class AuthHandler final : public http::Handler {
   const http::CsrfGuard guard_;
   Tickets tickets_;
   PasswordVerifier passwords_;
-  std::map<std::string, TimestampMs, std::less<>> revoked_locally_;  // logins, until when
+  std::map<std::string, TimestampMs, std::less<>> revoked_locally_;  // the expiry time of each revoked session
   RevokedLogins* revoked_;
   Fallback fallback_{*this};
   StaticPages pages_;

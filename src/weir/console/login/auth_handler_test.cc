@@ -1,4 +1,4 @@
-// Who is let in over HTTP, and as whom.
+// HTTP authentication.
 #include "weir/base/text.h"
 #include "weir/console/console_fixture_test.h"
 
@@ -21,7 +21,7 @@ struct AuthHandlerTest : ConsoleTest {
     fields.push_back({"Content-Type", "application/json"});
     return fetch({.method = "POST", .target = "/api/login", .fields = std::move(fields), .body = std::move(body)});
   }
-  // What a browser sends once it has logged in.
+  // Logs in and returns the headers that a browser then sends.
   std::vector<http::Field> log_in_browser() {
     const http::Response in = log_in(kAlice, {{"Weir-Login", ""}});
     EXPECT_EQ(in.status, 200) << in.body;
@@ -36,7 +36,7 @@ struct AuthHandlerTest : ConsoleTest {
   static constexpr const char* kAlice = R"({"user":"alice","password":"p:w"})";
 };
 
-// Property: a stranger gets the page that asks him to log in, health, and nothing else. Fails when a route answers him.
+// Property: without credentials, only the login page and the health checks are served. Fails if any other route responds.
 TEST_F(AuthHandlerTest, rejects_unauthenticated_requests) {
   EXPECT_EQ(get("/healthz").body, "plain /healthz");
   EXPECT_EQ(get("/", {{"Accept", "text/html"}}).body, "<!doctype html>");
@@ -53,8 +53,8 @@ TEST_F(AuthHandlerTest, rejects_unauthenticated_requests) {
   EXPECT_EQ(get("/views", {{"Weir-Login", ""}}).status, 401);
 }
 
-// Property: user and password let in, as that user. Fails when a wrong password does, or the answer tells which of the two is
-// wrong.
+// Property: Basic credentials authenticate their user. Fails if a wrong password is accepted, or if the response reveals whether
+// the user exists.
 TEST_F(AuthHandlerTest, basic) {
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 200);
   EXPECT_EQ(user_handler.last.who.text(), "User:alice");
@@ -68,7 +68,7 @@ TEST_F(AuthHandlerTest, basic) {
   EXPECT_EQ(get("/views", {{"Authorization", "Digest x"}}).status, 401);
 }
 
-// Property: each failure is answered later than the one before, up to a bound, and the right password at once.
+// Property: the delay grows with each failure, up to a limit, and the correct password is never delayed.
 TEST_F(AuthHandlerTest, delays_failed_logins) {
   const auto time_of = [&](std::string_view login) {
     const MonoTime began = world.now();
@@ -86,7 +86,7 @@ TEST_F(AuthHandlerTest, delays_failed_logins) {
   EXPECT_LT(time_of("alice:p:w"), PasswordVerifier::kDelayMin);
 }
 
-// Property: failures of one address keep out nobody else. Fails when a few guessers shut the door.
+// Property: failures from one address do not affect other addresses. Fails if a few attackers can lock everyone out.
 TEST_F(AuthHandlerTest, limits_failures_per_address) {
   runtime::SimNode& guesser = world.add_node("guesser");
   for (size_t i = 0; i < 100; ++i) {
@@ -101,7 +101,7 @@ TEST_F(AuthHandlerTest, limits_failures_per_address) {
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 200);
 }
 
-// Property: a body is read once it is known who sent it, and whole.
+// Property: a body is read only after authentication, and then in full.
 TEST_F(AuthHandlerTest, reads_the_body_only_after_authentication) {
   const std::string sql = "SHOW " + std::string(200'000, 'x');
   const auto post = [&](http::Field login) {
@@ -112,7 +112,7 @@ TEST_F(AuthHandlerTest, reads_the_body_only_after_authentication) {
   EXPECT_THAT(post(basic("alice:p:w")).body, HasSubstr(sql));
 }
 
-// Property: a name of somebody else's that leads to this machine opens nothing, where nobody is asked who he is.
+// Property: with authentication off, a foreign host name that resolves to this machine is rejected.
 TEST_F(AuthHandlerTest, rejects_foreign_host_names) {
   access_control.is_enabled = false;
   const auto status = [&](std::string path, std::string host) {
@@ -126,7 +126,7 @@ TEST_F(AuthHandlerTest, rejects_foreign_host_names) {
     EXPECT_EQ(status("/views", own), 200) << own;
 }
 
-// Property: a password that was changed is refused at once, though the old one was right a moment ago.
+// Property: an old password is rejected immediately after a change, although it was cached.
 TEST_F(AuthHandlerTest, a_password_change_takes_effect_immediately) {
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 200);
   access_control.passwords["alice"] = "new";
@@ -134,7 +134,7 @@ TEST_F(AuthHandlerTest, a_password_change_takes_effect_immediately) {
   EXPECT_EQ(get("/views", {basic("alice:new")}).status, 200);
 }
 
-// Property: no password, token or cookie is taken that somebody on the way could read.
+// Property: passwords, tokens and cookies from remote clients are rejected without TLS.
 TEST_F(AuthHandlerTest, requires_https_for_credentials) {
   const std::vector<http::Field> browser = log_in_browser();
   tls.is_on = false;
@@ -143,8 +143,8 @@ TEST_F(AuthHandlerTest, requires_https_for_credentials) {
   EXPECT_NE(get("/views", browser).status, 200);
 }
 
-// Property: the console's login needs both halves, tells who it is, and ends by hand. Fails when the cookie alone lets in:
-// browsers send it to whoever listens on another port of the host.
+// Property: a console session needs both the cookie and the key, identifies its user, and ends at logout. Fails if the cookie
+// alone is accepted: browsers send it to every port of the host.
 TEST_F(AuthHandlerTest, browser) {
   EXPECT_EQ(log_in(R"({"user":"alice","password":"no"})", {{"Weir-Login", ""}}).status, 401);
   EXPECT_EQ(log_in(R"({"user":"alice"})", {{"Weir-Login", ""}}).status, 400);
@@ -160,11 +160,11 @@ TEST_F(AuthHandlerTest, browser) {
   EXPECT_EQ(out.status, 200) << out.body;
   EXPECT_THAT(*http::find_field(out.fields, "Set-Cookie"), HasSubstr("Max-Age=0"));
   EXPECT_EQ(get("/views", both).status, 401);
-  // A browser asks for a password itself when it hears of Basic.
+  // A Basic challenge would make the browser show its own password prompt.
   for (const http::Field& field : get("/views", both).fields) EXPECT_FALSE(field.value.starts_with("Basic")) << field.value;
 }
 
-// Property: a program's token is a login of its own.
+// Property: a bearer token authenticates without a cookie, until it expires.
 TEST_F(AuthHandlerTest, bearer) {
   const http::Response in = log_in(kAlice);
   EXPECT_EQ(http::find_field(in.fields, "Set-Cookie"), nullptr);
@@ -176,8 +176,8 @@ TEST_F(AuthHandlerTest, bearer) {
   EXPECT_EQ(get("/views", {token}).status, 401);
 }
 
-// Property: a login that is ended by hand ends on every node, and no other one of the same user does. Fails when another node
-// takes it on, or a browser that logs out ends what programs do.
+// Property: a logout revokes that session on every node, and no other session of the user. Fails if another node still accepts
+// it, or if a browser's logout revokes a program's token.
 TEST_F(AuthHandlerTest, logout_applies_to_all_nodes) {
   const auto token_of = [&] {
     const auto parsed = codec::parse_json(log_in(kAlice).body);
@@ -201,7 +201,7 @@ TEST_F(AuthHandlerTest, logout_applies_to_all_nodes) {
   EXPECT_EQ(at_other_node(active), 200);
 }
 
-// Property: a login that other nodes could not be told of has ended here, and whoever ends it hears the truth.
+// Property: a logout that cannot be replicated takes effect on this node and returns an error.
 TEST_F(AuthHandlerTest, reports_a_logout_that_was_not_replicated) {
   const std::vector<http::Field> both = log_in_browser();
   revoked.is_available = false;
@@ -209,8 +209,8 @@ TEST_F(AuthHandlerTest, reports_a_logout_that_was_not_replicated) {
   EXPECT_EQ(get("/views", both).status, 401);
 }
 
-// Property: a delegation token's id and HMAC let in its owner, until it ends; it cannot be changed into a login that lasts
-// longer.
+// Property: a delegation token's id and HMAC authenticate its owner until it expires, and cannot be exchanged for a longer
+// session.
 TEST_F(AuthHandlerTest, delegation_tokens) {
   access_control.tokens.emplace("id", auth::TokenLogin{.owner = {.name = "alice", .by_token = true},
                                                        .password = auth::Secret("hmac"),
@@ -223,7 +223,7 @@ TEST_F(AuthHandlerTest, delegation_tokens) {
   EXPECT_EQ(get("/views", {basic("id:hmac")}).status, 401);
 }
 
-// Property: a token of the identity provider lets in whom it names, until it ends; no other does.
+// Property: a valid token from the identity provider authenticates its subject until it expires. Other tokens are rejected.
 TEST_F(AuthHandlerTest, accepts_identity_provider_tokens) {
   provider.tokens = {{"a.b.c", {.user = "carol", .until = environment.clock.wall_ms() + 60'000}}};
   const auto with = [](const char* token) { return std::vector<http::Field>{{"Authorization", std::string("Bearer ") + token}}; };
@@ -235,9 +235,8 @@ TEST_F(AuthHandlerTest, accepts_identity_provider_tokens) {
   EXPECT_EQ(get("/views", with("a.b.c")).status, 401);
 }
 
-// Property: who has a token of the identity provider and a browser, or a client that knows names and passwords only, comes as
-// "token" and is whom the token names; without a provider that is a name like others. Fails when he stays "token", or anybody
-// comes in so.
+// Property: the user name "token", with a provider's token as the password, authenticates the token's subject. Without a provider
+// it is an ordinary name. Fails if the user stays "token", or if an invalid token is accepted.
 TEST_F(AuthHandlerTest, accepts_a_token_as_the_password) {
   provider.tokens = {{"a.b.c", {.user = "carol", .until = environment.clock.wall_ms() + 60'000}}};
   const std::string with_token = R"({"user":"token","password":"a.b.c"})";
@@ -255,7 +254,7 @@ TEST_F(AuthHandlerTest, accepts_a_token_as_the_password) {
   EXPECT_EQ(get("/views", {{"Authorization", "Bearer " + ticket}}).status, 200) << "the session outlives the token";
 }
 
-// Property: what goes on ends with the login that it was opened with. Fails when live events reach somebody who was shut out.
+// Property: a streamed response ends with its session. Fails if live events reach a deleted user.
 TEST_F(AuthHandlerTest, live_stream_ends_with_the_session) {
   std::vector<http::Field> fields = log_in_browser();
   bool is_over = false;
@@ -274,7 +273,7 @@ TEST_F(AuthHandlerTest, live_stream_ends_with_the_session) {
   EXPECT_TRUE(is_over);
 }
 
-// Property: where nobody is asked, everybody is the owner, and nothing is different.
+// Property: with authentication off, every caller is the owner.
 TEST_F(AuthHandlerTest, treats_every_caller_as_the_owner_without_authentication) {
   access_control.is_enabled = false;
   tls.is_on = false;

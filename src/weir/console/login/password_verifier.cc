@@ -42,11 +42,11 @@ bool PasswordVerifier::is_cached(const Bytes& fingerprint) {
 void PasswordVerifier::cache(Bytes fingerprint) {
   const MonoTime now = env_.executor.now();
   if (cache_.size() >= kCacheEntriesMax) std::erase_if(cache_, [&](const auto& one) { return one.second <= now; });
-  if (cache_.size() >= kCacheEntriesMax) cache_.erase(cache_.begin());  // any of them: it is worked on again
+  if (cache_.size() >= kCacheEntriesMax) cache_.erase(cache_.begin());  // any entry will do; it is verified again
   cache_[std::move(fingerprint)] = now + kCacheTtl;
 }
 
-// How long the answer must wait.
+// Returns the delay for the response.
 Duration PasswordVerifier::record_failure(const std::string& key) {
   const MonoTime now = env_.executor.now();
   if (failures_.size() >= kFailuresMax) {

@@ -1,10 +1,13 @@
-// Checks users and passwords that come with HTTP requests.
+// Verifies the user names and passwords of HTTP requests, and throttles failed attempts.
 //
-// Owner    Entrance. Shard    the HTTP server's; the work itself is done elsewhere, since it takes milliseconds.
-// Holds    - a user that does not exist is answered as one with another password, and as late
-//          - each failure of an address, or of a user, is answered later than the one before; who has the right password never
-//          waits
-//          - a password that was right a moment ago is not worked on again, unless the user has another one
+// Owner: AuthHandler.
+//
+// Shard: the HTTP server's. Password hashing takes milliseconds and is offloaded.
+//
+// Invariants:
+// - An unknown user gets the same response as a wrong password, after the same delay.
+// - The delay grows with each failure of an address or a user. A correct password is never delayed.
+// - A recently verified password is not hashed again, unless the user's password has changed.
 #pragma once
 
 #include <map>
@@ -26,15 +29,15 @@ class PasswordVerifier {
   static constexpr Duration kDelayMin = 100ms;
   static constexpr Duration kDelayMax = 5s;
   static constexpr Duration kFailureExpiry = 10min;
-  static constexpr size_t kFailuresMax = 10'000;  // addresses and users that are remembered
-  static constexpr size_t kWaitingMax = 16;       // of one address: others must come through
+  static constexpr size_t kFailuresMax = 10'000;  // tracked addresses and users
+  static constexpr size_t kWaitingMax = 16;       // per address, so that other clients are not blocked
 
   PasswordVerifier(runtime::Environment& env, const auth::Credentials& credentials);
 
-  // The id and the HMAC of a delegation token are taken as user and password: its owner is in, by token. Errors:
-  // kSaslAuthenticationFailed, after a while; kUnavailable, at once, when too many from there failed just now.
+  // Also accepts a delegation token's id and HMAC as the user and password, which authenticates the token's owner.
+  // Errors: kSaslAuthenticationFailed, after a delay; kUnavailable, immediately, if `host` has too many pending failures.
   runtime::Task<Result<auth::Principal>> check(std::string user, auth::Secret password, std::string host);
-  // Nobody is kept waiting any more: the server stops.
+  // Ends all delays, for shutdown.
   void request_stop() { stop_.request_stop(); }
 
  private:
@@ -50,11 +53,11 @@ class PasswordVerifier {
 
   runtime::Environment& env_;
   const auth::Credentials& credentials_;
-  Bytes secret_;                     // of this run
-  std::map<Bytes, MonoTime> cache_;  // until when
+  Bytes secret_;                     // random for each run
+  std::map<Bytes, MonoTime> cache_;  // the expiry time of each verified fingerprint
   std::map<std::string, Failures, std::less<>> failures_;
   runtime::Semaphore working_{kConcurrentMax};
-  std::map<std::string, size_t, std::less<>> waiting_;  // for the answer to a failure, by address
+  std::map<std::string, size_t, std::less<>> waiting_;  // delayed failures, by address
   runtime::StopSource stop_;
 };
 

@@ -1,6 +1,6 @@
-// Logins that somebody ended by hand, before they would have ended: those of all nodes, kept until then.
+// The sessions that were logged out before their expiry, shared by all nodes and kept until they expire. The node implements it.
 //
-// Implemented by node. Shard    the HTTP server's.
+// Shard: the HTTP server's.
 #pragma once
 
 #include <string>
@@ -15,9 +15,10 @@ namespace weir::console {
 class RevokedLogins {
  public:
   virtual ~RevokedLogins() = default;
-  // `login` as Tickets::name_of has it.
+  // `login` is a Tickets::id_of.
   virtual bool has(std::string_view login) const = 0;
-  // Resolves when it is stored, for all nodes. Errors: kUnavailable: it is not yet, or never will be; the message says which.
+  // Completes when the revocation is stored for all nodes. Errors: kUnavailable; the message says whether it may still be stored
+  // later.
   virtual runtime::Task<Result<void>> add(std::string login, TimestampMs until) = 0;
 };
 

@@ -16,7 +16,7 @@ constexpr size_t kKeyBytes = 18;
 constexpr size_t kNameBytes = 12;
 constexpr size_t kUserBytes = 6;
 
-// No part of it can be taken for another one.
+// Base64 has no dots, so the parts of a ticket are unambiguous.
 std::string in_base64(std::string_view text) { return base64_encode(as_bytes(text)); }
 
 }  // namespace
@@ -24,7 +24,7 @@ std::string in_base64(std::string_view text) { return base64_encode(as_bytes(tex
 Bytes password_fingerprint(const auth::Credentials& credentials, std::string_view user) {
   std::string known = "password." + in_base64(user);
   if (const std::optional<auth::Secret> plain = credentials.plain_password(user)) {
-    // No other opens for him here; and keys that follow from it have another salt on each node.
+    // This is the user's only valid password here, and SCRAM keys derived from it have a different salt on each node.
     known += ".." + base64_encode(auth::digest(Hash::kSha256, as_bytes(plain->reveal())));
     return auth::hmac(Hash::kSha256, credentials.server_secret(), as_bytes(known));
   }

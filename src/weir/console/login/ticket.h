@@ -1,13 +1,12 @@
-// What is left of a login once the password was right: two halves, each of no use without the other.
+// Stateless session credentials, issued after a successful login. Pure.
 //
-//   ticket   for browsers a cookie that no script reads; but they send it to every port of the host, whoever listens there
-//   key      what pages of this very origin keep, and send as a header
+// A session has two parts, and neither is valid alone:
+// - The ticket. A browser keeps it in an HttpOnly cookie, but sends that to every port of the host.
+// - The key. Only pages of this origin have it, and they send it as a header.
 //
-// Nothing of it is stored, unless somebody ends it by hand (ended_logins.h). The ticket names the user and its end, and proves
-// both, the key and the user's password as the cluster knows it: so it ends when the password changes, outlasts a restart, and is
-// good on every node that has the same secret.
-//
-// Pure.
+// Nothing is stored unless the session is revoked (revoked_logins.h). The ticket contains the user and the expiry time, and an
+// HMAC of both, of the key and of the user's password fingerprint. It therefore becomes invalid when the password changes,
+// survives a restart, and is valid on every node that has the same secret.
 #pragma once
 
 #include <optional>
@@ -21,7 +20,7 @@
 namespace weir::console {
 
 struct Ticket {
-  std::string text;  // USER.UNTIL.PROOF, all of which may stand in a cookie
+  std::string text;  // USER.UNTIL.PROOF, safe to use in a cookie
   std::string key;
   TimestampMs until = 0;
 };
@@ -29,7 +28,7 @@ struct Ticket {
 class Tickets {
  public:
   static constexpr int64_t kLifeMs = int64_t{12} * 3600 * 1000;
-  static constexpr int64_t kSkewMs = int64_t{5} * 60 * 1000;  // by which clocks of nodes may differ
+  static constexpr int64_t kSkewMs = int64_t{5} * 60 * 1000;  // the allowed clock skew between nodes
 
   explicit Tickets(const auth::Credentials& credentials) : credentials_(credentials) {}
 
@@ -39,10 +38,9 @@ class Tickets {
     std::string user;
     TimestampMs until = 0;
   };
-  // By which it is known that a ticket was ended by hand; tells nothing of it.
-  // Begins with a part that is the user's, up to a dot.
+  // Identifies a ticket in the revocation list without revealing it. The part before the dot identifies the user.
   static std::string id_of(std::string_view user, std::string_view ticket);
-  // Whose it is; nothing when it is none, or has ended.
+  // Returns nullopt if the ticket is invalid or has expired.
   std::optional<Holder> holder_of(std::string_view ticket, std::string_view key, TimestampMs now) const;
 
  private:
@@ -51,7 +49,7 @@ class Tickets {
   const auth::Credentials& credentials_;
 };
 
-// Another one as soon as the user has another password, or none. Tells nothing of it.
+// Changes when the user's password is changed or removed. Reveals nothing about the password.
 Bytes password_fingerprint(const auth::Credentials& credentials, std::string_view user);
 
 }  // namespace weir::console

@@ -8,8 +8,8 @@
 namespace weir::console {
 namespace {
 
-// Property: a ticket is its user's for as long as it says, with its key, while the password stays. Fails when one of them, or a
-// byte, does not count.
+// Property: a ticket is valid only with its key, until it expires, and while the password is unchanged. Fails if any of these, or
+// any byte of the ticket, is not checked.
 TEST(Ticket, is_bound_to_its_user_key_and_password) {
   runtime::SimWorld world{1};
   runtime::Random& random = world.add_node("n").environment().random;

@@ -1,7 +1,8 @@
-// What comes of SQL as lines of JSON, made while they are sent: docs/http.md, "Queries".
+// Formats SQL results as lines of JSON, incrementally (docs/http.md, "Queries"). Pure.
 //
-// Owner    one answer. Pure.
-// Holds    every cell is a text or null: numbers keep all their digits, whatever reads them
+// Owner: one response.
+//
+// Invariants: every cell is a string or null, so no JSON parser can round a number.
 #pragma once
 
 #include <deque>
@@ -16,13 +17,13 @@ namespace weir::console {
 
 class QueryLines {
  public:
-  // What was found since the last time; `found.is_over` ends the rows.
+  // Adds the next rows of a query. `found.is_over` ends the result.
   void add(engine::FoundRows found);
-  // All of one statement.
+  // Adds the complete result of a statement.
   void add(engine::StatementResult result);
   void add(const Error& error);
 
-  // The next lines, about kPieceBytes of them; empty: there is nothing more to say yet.
+  // Returns about kPieceBytes of lines, or an empty string if none are pending.
   std::string take();
 
  private:
@@ -30,11 +31,11 @@ class QueryLines {
 
   void add_columns(const columnar::Schema& schema);
   void add_end(std::string_view tag, std::string_view text, std::string_view warning);
-  // Some rows of the batch that comes next.
+  // Formats rows of `batch`, from row_ on, until `out` is full.
   void take_rows(std::string& out, const columnar::Batch& batch);
 
   std::deque<std::variant<std::string, columnar::Batch>> parts_;
-  uint32_t row_ = 0;  // the next one of the first part
+  uint32_t row_ = 0;  // the next row of the first part
   uint64_t rows_ = 0;
   bool has_columns_ = false;
 };

@@ -11,7 +11,7 @@
 namespace weir::console {
 namespace {
 
-// Without rows for so long, its client is told how far the query is; and a client that has gone is noticed.
+// After this long without rows, a progress line is sent, which also detects a disconnect.
 constexpr Duration kProgressInterval = 250ms;
 
 }  // namespace
@@ -47,7 +47,7 @@ class QueryRoutes::Feed final : public http::BodySource {
   QueryRoutes& pages_;
   std::unique_ptr<ListedStatement> listed_;
   QueryLines lines_;
-  uint64_t cursor_ = 0;  // 0: the query is over
+  uint64_t cursor_ = 0;  // 0 once the query has finished
 };
 
 namespace {
@@ -67,7 +67,7 @@ class ExecutedLines final : public http::BodySource {
 
  private:
   QueryLines lines_;
-  std::shared_ptr<const void> memory_;  // all results of a text share it
+  std::shared_ptr<const void> memory_;  // shared by all results of one request
 };
 
 }  // namespace
@@ -83,7 +83,7 @@ Task<http::Response> QueryRoutes::query(http::Request request) {
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
   if (const Result<void> allowed = check_read_only(request, *sql); !allowed) co_return sql_error(allowed.error());
-  // X-Accel-Buffering: nginx would gather rows before it passes them on.
+  // X-Accel-Buffering stops nginx from buffering the rows.
   http::Response response{
       .content_type = "application/x-ndjson", .fields = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}, .body = {}};
   std::unique_ptr<ListedStatement> listed = engine_.list_statement(*sql, request.peer, request.gone);

@@ -1,7 +1,8 @@
-// POST /api/query, whose rows come as they are found, and POST /api/describe: docs/http.md, "Queries".
+// POST /api/query, which streams rows as they are produced, and POST /api/describe (docs/http.md, "Queries").
 //
-// Owner    Console. `engine` outlives it. close() before it goes, after the HTTP server has stopped.
-// Holds    a query ends soon after its client has gone, read to the end or not
+// Owner: LocalSqlRoutes, which calls close() after the HTTP server has stopped. `engine` must outlive it.
+//
+// Invariants: a query is closed soon after its client disconnects.
 #pragma once
 
 #include "weir/console/engine_access.h"
@@ -24,7 +25,7 @@ class QueryRoutes {
   Task<http::Response> describe(http::Request request);
 
   EngineAccess& engine_;
-  runtime::TaskGroup closing_;  // cursors whose clients went
+  runtime::TaskGroup closing_;  // closes the cursors of disconnected clients
 };
 
 }  // namespace weir::console

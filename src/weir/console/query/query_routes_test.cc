@@ -36,7 +36,7 @@ struct QueryRoutesTest : ConsoleTest {
     return fetch(
         {.method = "POST", .target = std::move(path), .fields = {{"Content-Type", "application/sql"}}, .body = std::move(sql)});
   }
-  // Begins to read the answer of a query into `read`, until the test closes the stream.
+  // Sends a query and collects its response in `read` until the test closes the stream.
   void open(std::string sql) {
     auto connected = world.run(client_node, client_environment.network.connect({"server", 8080}, Deadline::never()));
     ASSERT_TRUE(connected);
@@ -60,8 +60,8 @@ struct QueryRoutesTest : ConsoleTest {
   std::string read;
 };
 
-// Property: a query answers with its columns, rows whose cells are texts, and its end. Fails when a 64-bit number would be
-// rounded by a browser, or NULL is a text.
+// Property: a query returns its columns, rows of string cells, and an end line. Fails if a browser would round a 64-bit number,
+// or if NULL is a string.
 TEST_F(QueryRoutesTest, rows_as_lines) {
   engine.found.push_back(piece({cells(9'007'199'254'740'993, 1)}, true, {.records = 7, .behind = 0}));
   const http::Response response = post("/api/query", "SELECT id FROM x;");
@@ -74,7 +74,8 @@ TEST_F(QueryRoutesTest, rows_as_lines) {
             "{\"end\":{\"tag\":\"SELECT 1\",\"text\":null,\"warning\":null}}\n");
 }
 
-// Property: rows come when they are found, and between them how far the query is. Fails when the answer waits for its end.
+// Property: rows are sent as they are produced, with progress lines between them. Fails if the response waits for the end of the
+// query.
 TEST_F(QueryRoutesTest, streams_rows_incrementally) {
   engine.found.push_back(piece({cells(1, 1)}, false, {.records = 10, .behind = 90}));
   open("SELECT id FROM x");
@@ -91,7 +92,7 @@ TEST_F(QueryRoutesTest, streams_rows_incrementally) {
   EXPECT_THAT(read, HasSubstr("SELECT 2"));
 }
 
-// Property: a client that goes away ends its query soon. Fails when cursors stay open behind it.
+// Property: a disconnect ends the query soon. Fails if its cursor stays open.
 TEST_F(QueryRoutesTest, a_disconnect_closes_the_cursor) {
   engine.found.push_back(piece({cells(1, 1)}, false));
   open("SELECT id FROM x");
@@ -105,7 +106,7 @@ TEST_F(QueryRoutesTest, a_disconnect_closes_the_cursor) {
   EXPECT_EQ(engine.fetches, fetches);
 }
 
-// Property: many rows come in small pieces, all of them and in order. Fails when a batch holds up the server, or loses its rest.
+// Property: a large result arrives complete and in order, in small chunks. Fails if a batch blocks the server or loses rows.
 TEST_F(QueryRoutesTest, many_rows) {
   std::vector<columnar::Batch> batches;
   for (int64_t first = 0; first < 10'000; first += 2000) batches.push_back(cells(first, 2000, std::string(100, 'x')));
@@ -127,7 +128,7 @@ TEST_F(QueryRoutesTest, many_rows) {
   EXPECT_LT(longest, 70'000u);
 }
 
-// Property: what is wrong is told: before the first row as the answer's status, later as its last line.
+// Property: an error before the first row is the response status; a later one is the last line.
 TEST_F(QueryRoutesTest, errors) {
   const http::Response bad = post("/api/query", "SELECT bad");
   EXPECT_EQ(bad.status, 400);
@@ -141,7 +142,7 @@ TEST_F(QueryRoutesTest, errors) {
   EXPECT_EQ(engine.open_cursor, 0u);
 }
 
-// Property: what is no query is executed, and answered in the same form. Fails when two queries in one text are refused.
+// Property: other statements are executed and return the same format. Fails if two queries in one request are rejected.
 TEST_F(QueryRoutesTest, other_statements) {
   EXPECT_EQ(post("/api/query", "DROP VIEW x").body, "{\"end\":{\"tag\":\"RAN \",\"text\":\"DROP VIEW x\",\"warning\":null}}\n");
   EXPECT_THAT(post("/api/query", "SELECT 1; SELECT 2").body, HasSubstr("\"RAN \""));
@@ -152,14 +153,14 @@ TEST_F(QueryRoutesTest, other_statements) {
   EXPECT_EQ(foreign.status, 403);
 }
 
-// Property: the page knows a query's columns before it runs, and that other statements have none.
+// Property: describe returns a query's columns without running it, and null for other statements.
 TEST_F(QueryRoutesTest, describe) {
   EXPECT_EQ(post("/api/describe", "SELECT * FROM x").body, "{\"columns\":[{\"name\":\"user_id\",\"type\":\"bigint\"}]}\n");
   EXPECT_EQ(post("/api/describe", "DROP VIEW x").body, "{\"columns\":null}\n");
 }
 
-// Property: with read_only, a text that would change something does not reach the engine; neither does any text when the
-// parameter is not understood.
+// Property: with read_only, a statement that writes does not reach the engine. With an invalid value of read_only, no statement
+// does.
 TEST_F(QueryRoutesTest, read_only) {
   for (const std::string route : {"/api/query", "/sql"}) {
     const http::Response rejected = post(route + "?read_only=true", "SHOW VIEWS; DROP VIEW v");

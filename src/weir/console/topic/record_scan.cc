@@ -13,12 +13,12 @@ namespace {
 
 constexpr size_t kPreviewBytes = 1000;
 constexpr Duration kWalkTimeMax = 10s;
-constexpr Duration kPollTimeout = 100ms;  // without a record, how often it is seen whether that was all
-constexpr int64_t kStepMin = 8;           // offsets of a partition that are read together
+constexpr Duration kPollTimeout = 100ms;  // how often the end of a range is checked while no records arrive
+constexpr int64_t kStepMin = 8;           // the fewest offsets read from a partition at once
 
-// The part of a partition that is at hand, and what lies behind it.
+// The buffered records of a partition, and the range that remains to be read.
 struct PartitionBuffer {
-  std::deque<RecordPreview> records;  // the next one first
+  std::deque<RecordPreview> records;  // in scan order
   OffsetRange left;
   int64_t step = 0;
 
@@ -42,7 +42,7 @@ class RecordScan {
     options.wait_max = 100ms;
     options.partition_bytes_max = 256 << 10;
     options.prefetch_bytes = 1;
-    options.reset = client::Start::Kind::kBeginning;  // retention has passed it: that part is over
+    options.reset = client::Start::Kind::kBeginning;  // if retention deleted a range, it is skipped
     consumer_.emplace(cluster, options);
   }
 
@@ -68,7 +68,7 @@ class RecordScan {
   Task<Result<void>> fill_up(size_t limit) {
     const MonoTime until = cluster_.environment().executor.now() + kWalkTimeMax;
     while (found_.records.size() < limit) {
-      if (cluster_.environment().executor.now() >= until) break;  // what there is by now, and where to go on
+      if (cluster_.environment().executor.now() >= until) break;  // return a partial page
       WEIR_CO_CHECK(co_await read_missing());
       if (!std::ranges::all_of(buffers_, [](const auto& one) { return one.second.is_known(); })) continue;
       PartitionBuffer* const next = next_buffer();
@@ -91,7 +91,7 @@ class RecordScan {
     return best;
   }
 
-  // The next part of each partition of which nothing is at hand.
+  // Reads the next range of each partition whose buffer is empty.
   Task<Result<void>> read_missing() {
     std::map<PartitionIndex, OffsetRange> wanted;
     for (auto& [partition, buffer] : buffers_) {
@@ -102,7 +102,7 @@ class RecordScan {
         left.end = part.begin = Offset(std::max(left.begin.value(), left.end.value() - buffer.step));
       else
         left.begin = part.end = Offset(std::min(left.end.value(), left.begin.value() + buffer.step));
-      buffer.step *= 2;  // a part may be compacted away
+      buffer.step *= 2;  // compaction may have emptied a range
       wanted.emplace(partition, part);
       consumer_->assign(topic_, partition, {.kind = client::Start::Kind::kOffset, .value = part.begin.value()});
     }
@@ -117,7 +117,7 @@ class RecordScan {
       if (batch) take(*batch, wanted);
       std::erase_if(wanted, [&](const auto& one) {
         const std::optional<Offset> position = consumer_->position(topic_, one.first);
-        // Marks of transactions and what was compacted away are no records.
+        // Transaction markers and compacted offsets yield no records.
         const bool is_read = (position && *position >= one.second.end) || consumer_->end_heard(topic_, one.first);
         if (is_read) consumer_->unassign(topic_, one.first);
         return is_read;

@@ -1,7 +1,6 @@
-// Reads a topic's records for people: some of them, in the order of their time, and where to go on.
+// Reads a page of a topic's records, merged across partitions by timestamp, for the record browser.
 //
-// Owner    one call.
-// Errors   those of the cluster; a partition that cannot be read is an error of all. kDeadlineExceeded.
+// Errors: those of the cluster; kDeadlineExceeded. An unreadable partition fails the whole scan.
 #pragma once
 
 #include <map>
@@ -20,12 +19,12 @@ struct RecordPreview {
   PartitionIndex partition;
   Offset offset;
   TimestampMs time = kNoTimestamp;
-  std::optional<std::string> key;  // the beginning of it, as of the value
+  std::optional<std::string> key;  // like the value, truncated to a preview
   std::optional<std::string> value;
-  size_t bytes = 0;  // of the whole value
+  size_t bytes = 0;  // the size of the full value
 };
 
-// What is wanted of each partition: offsets from `begin` to before `end`.
+// The offsets from `begin` up to, but excluding, `end`.
 struct OffsetRange {
   Offset begin;
   Offset end;
@@ -36,13 +35,13 @@ using PartitionOffsets = std::map<PartitionIndex, Offset>;
 
 struct ScannedRecords {
   std::vector<RecordPreview> records;
-  PartitionOffsets next;  // where to go on: before it when walking back, else from it on
+  PartitionOffsets next;  // where to resume: exclusive when scanning backward, inclusive otherwise
   bool is_over = true;
 };
 
 // The newest `limit` records of `spans`, newest first.
 Task<Result<ScannedRecords>> scan_backward(client::Cluster* cluster, std::string topic, OffsetRanges spans, size_t limit);
-// The oldest ones, oldest first.
+// The oldest `limit` records, oldest first.
 Task<Result<ScannedRecords>> scan_forward(client::Cluster* cluster, std::string topic, OffsetRanges spans, size_t limit);
 
 }  // namespace weir::console

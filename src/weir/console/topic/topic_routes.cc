@@ -106,7 +106,7 @@ Task<Result<PartitionOffsets>> TopicRoutes::offsets_at(std::string topic, Timest
   co_return offsets;
 }
 
-// How many records came when, in parts of equal length.
+// A histogram of record counts over equal time intervals.
 Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, const OffsetRanges* spans,
                                                          const http::Request* request) {
   const std::string* const requested = request->parameter("parts");
@@ -161,7 +161,7 @@ Task<http::Response> TopicRoutes::topic(http::Request request) {
   co_return http::json_response(json.end_array().key("over_time").raw(*over_time).end_object().take());
 }
 
-// Newest first, unless the request says where to begin.
+// Newest first, unless the request gives a starting point.
 Task<http::Response> TopicRoutes::records(http::Request request) {
   const std::string& name = request.path_value("name");
   size_t limit = kRecordsDefault;
@@ -231,7 +231,7 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
   co_return http::json_response(json.end_object().take());
 }
 
-// All of one record.
+// One record, untruncated and with its headers.
 Task<http::Response> TopicRoutes::record(http::Request request) {
   const std::string& name = request.path_value("name");
   const Result<int64_t> partition = parse_number("partition", request.path_value("partition"));

@@ -1,6 +1,6 @@
-// GET /api/topics/NAME and the records of a topic as they lie in it: docs/http.md, "Records of a topic".
+// GET /api/topics/NAME and the routes for its raw records (docs/http.md, "Records of a topic").
 //
-// Owner    Console. `cluster` outlives it.
+// Owner: Console. `cluster` must outlive it.
 #pragma once
 
 #include "weir/client/cluster.h"
@@ -24,9 +24,9 @@ class TopicRoutes {
   Task<http::Response> record(http::Request request);
 
   client::Patience patience() const;
-  // What the topic holds now.
+  // The current offset range of each partition.
   Task<Result<OffsetRanges>> spans(std::string topic);
-  // Where each partition reaches `time`; its end, when it does not.
+  // The first offset at or after `time` in each partition, or else its end offset.
   Task<Result<PartitionOffsets>> offsets_at(std::string topic, TimestampMs time, const OffsetRanges* spans);
   Task<Result<std::string>> records_over_time(std::string topic, const OffsetRanges* spans, const http::Request* request);
 

@@ -10,7 +10,7 @@ using testing::HasSubstr;
 struct TopicRoutesTest : ConsoleTest {
   TopicRoutesTest() { broker.create("shop.events", 2); }
 
-  // One record, later than the one before.
+  // Appends a record with a later timestamp than the previous one.
   void write(size_t partition, const std::string& value) {
     broker.append("shop.events", partition, {value});
     world.run_for(2ms);
@@ -31,8 +31,8 @@ struct TopicRoutesTest : ConsoleTest {
   streams::SourceServer broker{world.add_node("nowhere")};
 };
 
-// Property: the newest records of all partitions come first, by their time; going back gives each of them once. Fails when a busy
-// partition hides a quiet one, or the seam between two answers loses a record.
+// Property: records of all partitions are merged newest first, and paging backward returns each once. Fails if a busy partition
+// hides a quiet one, or a record is lost between pages.
 TEST_F(TopicRoutesTest, newest_first) {
   for (int i = 0; i < 100; ++i) write(i % 10 == 0 ? 1 : 0, std::to_string(i));
   codec::JsonValue response = read("/records?limit=12");
@@ -49,8 +49,7 @@ TEST_F(TopicRoutesTest, newest_first) {
   EXPECT_THAT(values(read("/records?limit=2&partition=1")), ElementsAre("90", "80"));
 }
 
-// Property: whoever watches a topic gets what came since, once. Fails when a record is told twice, or the place moves without
-// one.
+// Property: following a topic returns each new record once. Fails if a record is repeated, or the offsets advance without one.
 TEST_F(TopicRoutesTest, resumes_from_offsets) {
   write(0, "a");
   write(1, "b");
@@ -66,8 +65,7 @@ TEST_F(TopicRoutesTest, resumes_from_offsets) {
   EXPECT_THAT(values(read("/records?offset=1&limit=1")), ElementsAre("c"));
 }
 
-// Property: a list shows the beginning of a large record, and the record by itself is whole. Fails when a character is cut in
-// two.
+// Property: a list truncates a large record, and the single-record route returns all of it. Fails if a character is split.
 TEST_F(TopicRoutesTest, one_record) {
   std::string large = "x";
   for (int i = 0; i < 1000; ++i) large += "é";
@@ -84,7 +82,7 @@ TEST_F(TopicRoutesTest, one_record) {
   EXPECT_EQ(get("/api/topics/shop.events/records/5/0").status, 404);
 }
 
-// Property: a topic says what it holds; wrong questions are answered with what would be right.
+// Property: a topic reports its offset ranges, and invalid requests get a helpful error.
 TEST_F(TopicRoutesTest, reports_offset_ranges_and_invalid_parameters) {
   write(0, "a");
   EXPECT_EQ(get("/api/topics/shop.events").body,
