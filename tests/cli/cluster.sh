@@ -1,4 +1,4 @@
-# weir cluster and its commands, on a node that is alone. A part of tests/cli/run, which has says. tests/cluster has three.
+# weir cluster and weir quota on a single node (tests/cluster covers several). Sourced by tests/cli/run.
 # shellcheck shell=bash disable=SC2154
 
 clustered() {  # --bootstrap-server ADDRESS
@@ -7,11 +7,11 @@ clustered() {  # --bootstrap-server ADDRESS
   says "cluster as JSON" 0 '"not_in_sync":[]' '"topics_with_fewer":[]' '"leader":true' -- "$weir" cluster --json "${at[@]}"
   says "cluster wait" 0 "all replicas are in sync" -- "$weir" cluster wait --timeout 20s "${at[@]}"
   says "cluster balance" 0 "nothing to do" -- "$weir" cluster balance "${at[@]}"
-  says "cluster balance beyond the nodes" 2 "--replicas 3 exceeds the number of available brokers (1)" -- "$weir" cluster balance --replicas 3 "${at[@]}"
+  says "cluster balance with too few brokers" 2 "--replicas 3 exceeds the number of available brokers (1)" -- "$weir" cluster balance --replicas 3 "${at[@]}"
   says "--copies is an alias of --replicas" 2 "--replicas 3 exceeds" -- "$weir" cluster balance --copies 3 "${at[@]}"
-  says "cluster remove of the last" 1 "cannot remove node 1: it is the only voter" "--join" -- "$weir" cluster remove 1 --yes "${at[@]}"
-  says "cluster remove of nobody" 2 "node 7 does not exist; the cluster's brokers are 1" -- "$weir" cluster remove 7 --yes "${at[@]}"
-  says "cluster tells of features and disks" 0 "features group.version" "LOG DIRECTORY" -- "$weir" cluster "${at[@]}"
+  says "cluster remove of the last voter" 1 "cannot remove node 1: it is the only voter" "--join" -- "$weir" cluster remove 1 --yes "${at[@]}"
+  says "cluster remove of an unknown node" 2 "node 7 does not exist; the cluster's brokers are 1" -- "$weir" cluster remove 7 --yes "${at[@]}"
+  says "cluster shows features and disks" 0 "features group.version" "LOG DIRECTORY" -- "$weir" cluster "${at[@]}"
   says "quota set --mutations" 0 "set 1 quota for client new" -- "$weir" quota set --client new --mutations 5 "${at[@]}"
   says "quota set --changes" 0 "set 1 quota for client old" -- "$weir" quota set --client old --changes 7 "${at[@]}"
   says "--changes is an alias of --mutations" 0 '{"client-id":"new","controller_mutation_rate":5}' \

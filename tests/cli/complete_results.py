@@ -1,4 +1,4 @@
-"""Results are complete, or every way of reading them says that they are not: complete_results.py WEIR."""
+"""Every way of reading an incomplete result gives a warning: complete_results.py WEIR."""
 
 import json
 import signal

@@ -1,6 +1,6 @@
-"""`weir login` as a person meets it: a question about the authority, a user, and a password that the screen does not show.
+"""`weir login` on a terminal: the CA confirmation, the user name prompt and the hidden password prompt.
 
-login_terminal.py WEIR HOST:PORT FINGERPRINT USER PASSWORD: the login is kept below XDG_CONFIG_HOME.
+login_terminal.py WEIR HOST:PORT FINGERPRINT USER PASSWORD: the login is saved under XDG_CONFIG_HOME.
 """
 
 import sys

@@ -1,4 +1,4 @@
-"""No command lets the text of a record control a terminal, and a pipe still gets the bytes: record_text.py WEIR."""
+"""Control characters in records are escaped on a terminal and unchanged in a pipe: record_text.py WEIR."""
 
 import json
 import re

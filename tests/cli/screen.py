@@ -1,15 +1,15 @@
-"""A program on a terminal of its own: what it shows, and the keys that it gets."""
+"""Runs a program on a pseudo-terminal, reads its output and sends it keys."""
 
 import errno
 import os
 import pty
 import select
 
-LIMIT = 30  # seconds in which what is awaited must come
+LIMIT = 30  # timeout in seconds
 
 
 class Screen:
-    """`line` is the program and its words; without `environment` it has ours."""
+    """`line` is the argument vector. By default the program inherits this process's environment."""
 
     def __init__(self, line, environment=None):
         self.child, self.screen = pty.fork()
@@ -18,7 +18,7 @@ class Screen:
         self.seen = ""
 
     def shown(self, piece):
-        """`piece`, as a person reads it."""
+        """Decodes a chunk of output."""
         return piece.decode("utf-8", "replace")
 
     def read(self):
@@ -28,17 +28,17 @@ class Screen:
         try:
             piece = os.read(self.screen, 65536)
         except OSError as error:
-            if error.errno != errno.EIO:  # that is how a terminal ends
+            if error.errno != errno.EIO:  # a closed terminal gives EIO
                 raise
             piece = b""
         self.seen += self.shown(piece)
         return piece != b""
 
     def awaits(self, text):
-        """Reads until `text` has come; what came before it is done with, and returned."""
+        """Reads until `text` appears, consumes it, and returns the output before it."""
         while text not in self.seen:
             if not self.read():
-                raise SystemExit(f"terminal: {text!r} did not come; there is: {self.seen!r}")
+                raise SystemExit(f"terminal: expected {text!r}, got {self.seen!r}")
         before, self.seen = self.seen.split(text, 1)
         return before
 
@@ -48,7 +48,7 @@ class Screen:
             self.awaits(text)
 
     def ends(self):
-        """Its exit code; what it showed last is in `seen`."""
+        """Waits for the program and returns its exit code. Its remaining output is in `seen`."""
         while self.read():
             pass
         return os.waitstatus_to_exitcode(os.waitpid(self.child, 0)[1])

@@ -1,5 +1,5 @@
-# Secrets are where they were put, and nowhere else. Each has "canary" in it; all that a node says, answers and keeps is searched for that
-# word. A part of tests/cli/run, whose functions it calls.
+# Checks that secrets do not leak. Each contains "canary", and the node's logs, responses and files are searched for that word.
+# Sourced by tests/cli/secure_node.sh.
 printf 'canary-of-alice\n' >alice.password
 printf 'canary-of-mail\n' >mail.password
 cat >secrets.properties <<'P'
@@ -14,7 +14,7 @@ weir.smtp.user=shop
 weir.smtp.from=shop@localhost
 weir.smtp.password.file=mail.password
 P
-# What has the word: a search that finds nothing must be able to find something.
+# Succeeds if a file contains the word. A check below confirms that the search works.
 has_canary() { grep -rlI canary "$@" >out 2>/dev/null; }
 get_as() {  # USER:PASSWORD PATH
   exec 3<>"/dev/tcp/127.0.0.1/$((port + 2))"
@@ -24,7 +24,7 @@ get_as() {  # USER:PASSWORD PATH
 }
 if find_port && start secrets.log secrets.properties --data-dir secrets; then
   owner=(--data-dir secrets)
-  holds "a user with a password of one's own" "$weir" user add alice --read '*' --password-file alice.password "${owner[@]}"
+  holds "a user with a chosen password" "$weir" user add alice --read '*' --password-file alice.password "${owner[@]}"
   sed 's/canary-of-alice/canary-typed-wrong/' out >wrong.properties
   says "a wrong password" 1 -- "$weir" topic list --command-config wrong.properties
   sed 's/username="alice"/username="canary-typed-as-a-user"/' wrong.properties >name.properties
@@ -38,17 +38,17 @@ if find_port && start secrets.log secrets.properties --data-dir secrets; then
   "$weir" doctor --json "${owner[@]}" >said/doctor 2>&1
   "$weir" user list "${owner[@]}" >said/users 2>&1
   get_as tool:canary-of-tool /metrics >said/metrics
-  get_as alice:canary-of-alice /views >said/views  # somebody else made the alert
+  get_as alice:canary-of-alice /views >said/views  # another user owns the alert
   "$weir" backup --to said/backup "${owner[@]}" >said/backup.log 2>&1
   stop TERM
   cp secrets.log said/
-  holds "the search finds what is there" has_canary alice.password secrets.properties
-  holds "the alert is there, without its key" grep -q dear said/views
-  holds "what was asked has answers" bash -c 'for f in said/{cmdline,options,users,metrics,views,secrets.log}; do [[ -s $f ]] || exit 1; done'
+  holds "the search finds a known secret" has_canary alice.password secrets.properties
+  holds "the alert is listed" grep -q dear said/views
+  holds "every output is non-empty" bash -c 'for f in said/{cmdline,options,users,metrics,views,secrets.log}; do [[ -s $f ]] || exit 1; done'
   ((++checks))
-  has_canary said && failed "a secret is told"
+  has_canary said && failed "a secret appears in the output"
   ((++checks))
-  has_canary secrets/log && failed "a secret is stored as it was typed"
-  # Definitions of alerts have to keep the keys: for the node's own user alone.
-  holds "state is not for every user" bash -c '[[ $(stat -c %a secrets/state) == 7?0 ]]'
+  has_canary secrets/log && failed "a secret is stored in plaintext"
+  # Alert definitions must store their keys, so the state directory is closed to other users.
+  holds "the state directory is private" bash -c '[[ $(stat -c %a secrets/state) == 7?0 ]]'
 fi

@@ -1,4 +1,4 @@
-# A node for other machines: its owner, its users and what they may. A part of tests/cli/run, whose functions it calls.
+# A node started with --host: its owner, users and permissions. Sourced by tests/cli/run.
 mkdir keys
 echo "another's" | tee keys/ca.pem keys/server.pem >keys/owner.sock
 name=$(hostname)
@@ -6,32 +6,32 @@ if find_port && start host.log --host "$name" --data-dir secure --override "weir
   owner=(--data-dir keys)
   "$weir" user add alice --read 'orders*' --write orders "${owner[@]}" >alice.properties 2>out || failed "a user"
   alice=(--command-config alice.properties)
-  says "its owner makes a topic" 0 -- "$weir" topic create orders "${owner[@]}"
+  says "the owner creates a topic" 0 -- "$weir" topic create orders "${owner[@]}"
   says "another topic" 0 -- "$weir" topic create salaries "${owner[@]}"
   printf 'one\ntwo\n' | "$weir" produce orders "${alice[@]}" >out 2>&1 || failed "a user writes"
   says "a user reads" 0 one two -- "$weir" consume orders --max 2 "${alice[@]}"
-  says "a user sees what is his" 0 orders -- "$weir" topic list "${alice[@]}"
+  says "a user sees permitted topics" 0 orders -- "$weir" topic list "${alice[@]}"
   cp out seen
-  holds "and no more" bash -c "! grep -q salaries seen"
+  holds "a user sees no other topics" bash -c "! grep -q salaries seen"
   says "a topic that a user may not read" 1 salaries -- "$weir" consume salaries --max 1 "${alice[@]}"
-  says "which right is missing, and what gives it" 1 'lacks the "write" permission' "weir acl allow alice write topic salaries" \
+  says "the missing permission and its fix" 1 'lacks the "write" permission' "weir acl allow alice write topic salaries" \
     -- "$weir" produce salaries "${alice[@]}"
-  says "a client that says nothing" 1 "--command-config" -- "$weir" topic list --bootstrap-server "$name:$port"
-  says "why a user may" 0 orders -- "$weir" acl why alice write topic orders "${owner[@]}"
-  says "rules" 0 alice "orders*" -- "$weir" acl list "${owner[@]}"
+  says "a client without credentials" 1 "--command-config" -- "$weir" topic list --bootstrap-server "$name:$port"
+  says "acl why" 0 orders -- "$weir" acl why alice write topic orders "${owner[@]}"
+  says "acl list" 0 alice "orders*" -- "$weir" acl list "${owner[@]}"
   says "user add --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --expire-tokens "${owner[@]}"
   says "--end-tokens is an alias of --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --end-tokens "${owner[@]}"
   kill -9 "$broker"
   wait "$broker" 2>/dev/null
   if start host.log --host "$name" --data-dir secure --override "weir.state.dir=keys"; then
-    says "after a crash the owner comes in" 0 alice -- "$weir" user list "${owner[@]}"
-    says "and the user, with the same file" 0 one -- "$weir" consume orders --max 2 "${alice[@]}"
+    says "the owner can connect after a crash" 0 alice -- "$weir" user list "${owner[@]}"
+    says "the user can connect with the same file" 0 one -- "$weir" consume orders --max 2 "${alice[@]}"
     # shellcheck source=tests/cli/certificates.sh
     . "$here/certificates.sh"
     stop TERM
   fi
 fi
-# Any free ports: whoever is told one can go there.
+# With --port 0, clients are given the port that was actually bound.
 "$weir" serve --host "$name" --port 0 --data-dir any >any.log 2>&1 &
 broker=$!
 for ((i = 0; i < 3000; ++i)); do
@@ -41,6 +41,6 @@ done
 "$weir" user add bob --data-dir any >bob.properties 2>out || failed "a user of a node with any port"
 says "the file of a user names the real port" 0 TOPIC -- "$weir" topic list --command-config bob.properties
 stop TERM
-holds "files of others stay as they were" bash -c 'for f in keys/{ca.pem,server.pem,owner.sock}; do [[ $(<"$f") == "another'"'"'s" ]] || exit 1; done'
+holds "unrelated files are unchanged" bash -c 'for f in keys/{ca.pem,server.pem,owner.sock}; do [[ $(<"$f") == "another'"'"'s" ]] || exit 1; done'
 # shellcheck source=tests/cli/secrets.sh
 . "$here/secrets.sh"

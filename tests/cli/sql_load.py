@@ -1,4 +1,4 @@
-"""`weir sql load` loses nothing without saying so: sql_load.py WEIR."""
+"""`weir sql load` warns before it drops objects or loses data: sql_load.py WEIR."""
 
 import json
 
@@ -71,7 +71,7 @@ class SqlLoad(NodeTest):
             screen.types(answer + "\n")
             self.assertEqual(screen.ends(), status, screen.seen)
             self.wait_for(lambda: self.node.rows("total"), rows)
-        # Nothing is asked when nothing is lost, or about a query.
+        # There is no prompt for a query, or if no records are lost.
         for words in ([changed], ["-e", "SELECT 1"]):
             self.assertEqual(self.on_terminal("sql", "load", *words, "--url", self.node.url).ends(), 0)
 
@@ -81,7 +81,7 @@ class SqlLoad(NodeTest):
         self.assertRegex(screen.seen, "warning: .*total")
         self.wait_for(lambda: self.node.rows("total"), ["[4]"])
 
-    def test_a_script_is_told_and_not_asked(self):
+    def test_a_script_gets_a_warning_and_no_prompt(self):
         done = self.node.run("sql", "load", self.load_and_lose_records())
         self.assertRegex(done.stderr, '^warning: rebuilding materialized view "total"')
         self.assertEqual(done.stdout, "CREATE SOURCE\nCREATE MATERIALIZED VIEW\n")

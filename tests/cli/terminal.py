@@ -1,6 +1,6 @@
-"""`weir sql` as a person at a terminal meets it: keys go in, what the screen shows is looked at.
+"""Tests the interactive `weir sql` shell by sending keys and checking the screen.
 
-terminal.py WEIR HOST:PORT FOLDER: the server has a source `typed_events` with a column `price`; FOLDER is the person's home.
+terminal.py WEIR HOST:PORT FOLDER: the server has a source `typed_events` with a column `price`; FOLDER is the home directory.
 """
 
 import codecs
@@ -28,14 +28,14 @@ class Terminal(Screen):
 
     def __init__(self, weir, server, home):
         environment = {"HOME": home, "TERM": "xterm", "PATH": os.environ["PATH"], "LANG": "C.UTF-8"}
-        self.decoder = codecs.getincrementaldecoder("utf-8")("replace")  # a piece may end within a character
+        self.decoder = codecs.getincrementaldecoder("utf-8")("replace")  # a chunk may end inside a character
         super().__init__([weir, "sql", "--server", server], environment)
         fcntl.ioctl(self.screen, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 80, 0, 0))
         self.awaits("weir=> ")
 
     def read(self):
         is_open = super().read()
-        self.seen = CONTROLS.sub("", self.seen)  # one may come in two pieces
+        self.seen = CONTROLS.sub("", self.seen)  # a sequence may span two chunks
         return is_open
 
     def shown(self, piece):
@@ -43,7 +43,7 @@ class Terminal(Screen):
 
 
 class SlowServer:
-    """A server of PostgreSQL's protocol that answers a question only when it is cancelled."""
+    """A PostgreSQL protocol server that responds to a query only when it is canceled."""
 
     GREETING = b"R\0\0\0\x08\0\0\0\0K\0\0\0\x0c\0\0\0\x07\0\0\0\x09Z\0\0\0\x05I"
     CANCEL = struct.pack(">iiii", 16, 80877102, 7, 9)
@@ -68,10 +68,10 @@ class SlowServer:
                 client.sendall(b"E" + struct.pack(">i", len(self.STOPPED) + 4) + self.STOPPED + b"Z\0\0\0\x05I")
 
 
-def stops_a_question(weir, home):
+def cancels_a_query(weir, home):
     slow = SlowServer()
     one = Terminal(weir, slow.address, home)
-    for _ in range(2):  # the connection lives on
+    for _ in range(2):  # the connection stays usable
         slow.asked.clear()
         one.types("SELECT slow;\r")
         assert slow.asked.wait(LIMIT)
@@ -88,7 +88,7 @@ def stops_a_question(weir, home):
 
 def main():
     weir, server, home = sys.argv[1:]
-    stops_a_question(weir, home)
+    cancels_a_query(weir, home)
     one = Terminal(weir, server, home)
     one.types("sel\t", "select ")
     one.types("1 AS one;\r", " one\n", "(1 row)", "weir=> ")

@@ -1,4 +1,4 @@
-"""The base of tests that run commands against a node of their own. The program is the first argument of the script."""
+"""The base class of tests that run commands against a temporary node. The script's first argument is the program."""
 
 import os
 import signal

@@ -113,7 +113,7 @@ class SqlRightsSim : public testing::Test {
     return world_.run(machine_,
                       ask_all(&life_->engine, {.who = {.name = user}, .host = "10.0.0.1"}, std::move(sql), std::move(view)));
   }
-  // Repeats the query until its result contains `line`.
+  // Repeats the query until its result equals `line`.
   bool comes_to(const std::string& sql, const std::string& line) {
     for (int i = 0; i < 100; ++i) {
       if (text_of_answer("", sql) == line) return true;
