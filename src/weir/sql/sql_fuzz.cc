@@ -37,7 +37,7 @@ std::string plan_of(std::string_view text) {
 }
 
 void check_printed(const sql::Select& query) {
-  const std::string text = "CREATE VIEW printed AS " + sql::print(query);
+  const std::string text = "EXPLAIN VERBOSE " + sql::print(query);  // unlike a view, it needs no FROM
   const sql::SourceText source(text);
   const auto again = sql::parse_first_statement(source);
   // Explicit parentheses can nest deeper than the original text.
