@@ -38,6 +38,7 @@ constexpr std::pair<std::string_view, std::string_view> kStatementCodes[] = {
     {"SELECT lenght(b) FROM t", "42883"},
     {"SELECT a + b FROM t", "42883"},
     {"SELECT sum(b) FROM t", "42883"},
+    {"SELECT jsonb_extract_path('{}'::jsonb, 'a', ARRAY['b'])", "42883"},
     {"SELECT '1' + '2'", "42725"},
     {"SELECT a, count(*) FROM v", "42803"},
     {"SELECT a FROM t WHERE count(*) > 1", "42803"},

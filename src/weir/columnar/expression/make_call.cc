@@ -80,6 +80,8 @@ Result<void> make_array_literal(std::vector<ExpressionPtr>& sides) {
 Result<ExpressionPtr> make_extract_path(std::string_view name, std::vector<ExpressionPtr> arguments) {
   ExpressionPtr json = std::move(arguments.front());
   arguments.erase(arguments.begin());
+  if (std::ranges::any_of(arguments, [](const ExpressionPtr& step) { return step->type().kind == TypeKind::kArray; }))
+    return fail(SqlState::kUndefinedFunction, fmt::format("function {} does not accept an array; use the operator #>", name));
   WEIR_TRY(ExpressionPtr path, make_call("array", std::move(arguments)));
   return make_call(name.ends_with("text") ? "#>>" : "#>", {std::move(json), std::move(path)});
 }
