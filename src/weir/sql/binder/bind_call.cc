@@ -242,7 +242,7 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
     if (!known) return text_.error_at(name.at, known.error());
     if (*known != nullptr) return known;
   }
-  if (function == "initcap" && is_planner_v1())
+  if (function == "initcap" && is_planner_before(3))
     return locate_error(expr, name.at, columnar::make_initcap_v1(std::move(arguments)));
   return call(expr, name.at, function, std::move(arguments));
 }

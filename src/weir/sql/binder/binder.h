@@ -47,7 +47,7 @@ class BindContext {
   // Resolves a name in the enclosing queries. Returns null if they have no such column.
   virtual Result<ExpressionPtr> outer_column(const Expr& name) = 0;
   // Whether to plan as planner version 1 did, including its bugs. The state of a stored object depends on that plan.
-  virtual bool is_planner_v1() const = 0;
+  virtual int planner_version() const = 0;
   // Functions and casts that read the catalog, such as pg_get_viewdef() and ::regclass. They return null for any other name.
   virtual Result<ExpressionPtr> catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) = 0;
   virtual Result<ExpressionPtr> catalog_cast(const ExpressionPtr& value, std::string_view type) = 0;
@@ -122,7 +122,8 @@ class Binder {
   Result<ExpressionPtr> regression_aggregate(const Expr& expr);
   Result<ExpressionPtr> json_object_aggregate(const Expr& expr);
 
-  bool is_planner_v1() const { return context_ != nullptr && context_->is_planner_v1(); }
+  bool is_planner_before(int version) const { return context_ != nullptr && context_->planner_version() < version; }
+  bool is_planner_v1() const { return is_planner_before(2); }
   ExpressionPtr as_key(ExpressionPtr result, size_t ungrouped_before);
   Result<void> check_grouped(const Expr& expr) const;
 

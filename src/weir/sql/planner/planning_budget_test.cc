@@ -89,13 +89,14 @@ TEST(PlanningBudget, correlated_subqueries) {
   EXPECT_GT(plan_lines(1, query(4)), 27 * plan_lines(1, query(1)));
 }
 
-// Property: planner version 1 keeps its definition of initcap(). Fails if the plan text of a stored view changes.
-TEST(PlanningBudget, planner_version_1_keeps_its_initcap) {
+// Property: planner versions 1 and 2 keep their definition of initcap(). Fails if the plan text of a stored view changes.
+TEST(PlanningBudget, earlier_planner_versions_keep_their_initcap) {
   const auto explain = [](int version) {
     return std::get<TextResult>(prepared_by(version, "EXPLAIN SELECT initcap(x::text) AS t FROM s").value().back().what).text;
   };
   EXPECT_TRUE(explain(1).contains("initcap(")) << explain(1);
-  EXPECT_TRUE(explain(2).contains("initcap_v2(")) << explain(2);
+  EXPECT_EQ(explain(2), explain(1));
+  EXPECT_TRUE(explain(3).contains("initcap_v2(")) << explain(3);
 }
 
 // Property: an object that an earlier release stored is planned regardless of its size.
