@@ -214,9 +214,20 @@ Result<std::string> binary_text(Oid type, ByteView bytes) {
     case 20: text = fmt::format("{}", reader.i64()); break;
     case kFloat4: text = fmt::format("{}", std::bit_cast<float>(reader.u32())); break;
     case 701: text = fmt::format("{}", reader.f64()); break;
-    case 1082: text = value_of(TypeKind::kDate, reader.i32() + kEpochDays); break;
-    case 1114: text = value_of(TypeKind::kTimestamp, reader.i64() + kEpochUs); break;
-    case 1184: text = value_of(TypeKind::kTimestamptz, reader.i64() + kEpochUs); break;
+    case 1082: {
+      const int64_t days = reader.i32();
+      if (days == INT32_MIN || days > INT32_MAX - kEpochDays) return fail(SqlState::kDatetimeFieldOverflow, "date out of range");
+      text = value_of(TypeKind::kDate, days + kEpochDays);
+      break;
+    }
+    case 1114:
+    case 1184: {
+      const int64_t us = reader.i64();
+      if (us == INT64_MIN || us > INT64_MAX - kEpochUs)  // includes -infinity and infinity
+        return fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");
+      text = value_of(type == 1114 ? TypeKind::kTimestamp : TypeKind::kTimestamptz, us + kEpochUs);
+      break;
+    }
     case 1700: {
       WEIR_TRY(text, numeric_text(reader));
       break;

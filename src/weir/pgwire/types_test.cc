@@ -62,6 +62,16 @@ TEST(PgTypes, arrays_in_binary) {
   EXPECT_FALSE(literal_of(1007, Format::kBinary, as_bytes("abcd")).has_value());
 }
 
+// Property: infinity in a binary date or timestamp is rejected. Fails if it overflows into an ordinary value.
+TEST(PgTypes, infinite_times_are_rejected) {
+  const std::string infinity = "\x7f" + std::string(7, '\xff');
+  const std::string minus_infinity = "\x80" + std::string(7, '\0');
+  for (const std::string_view bytes : {std::string_view(infinity), std::string_view(minus_infinity)}) {
+    EXPECT_FALSE(literal_of(1184, Format::kBinary, as_bytes(bytes)).has_value());
+    EXPECT_FALSE(literal_of(1082, Format::kBinary, as_bytes(bytes.substr(0, 4))).has_value());
+  }
+}
+
 // Property: a parameter stays a single value, whatever it contains. Fails if it can inject SQL.
 TEST(PgTypes, parameters_are_quoted) {
   EXPECT_EQ(literal_of(kTextOid, Format::kText, as_bytes("a'; DROP VIEW x --")), " 'a''; DROP VIEW x --'");
