@@ -20,7 +20,7 @@ asked() {  # LOG: the log of a running broker
   ((++checks))
   [[ "$("${sql[@]}" <<<'SELECT 2; SELECT 3')" == $'2\n3' ]] || failed "standard input is a script"
   says "a query without -c" 2 "pass statements with -c" -- "$weir" sql "SELECT 1"
-  says "a misspelled subcommand" 2 'unknown command "weir sql laod"; nearest: load' -- "$weir" sql laod
+  says "a misspelled subcommand" 2 'unknown command "weir sql laod"; did you mean load' -- "$weir" sql laod
   says "an invalid format" 2 'invalid value "xml" for --format: expected one of table' -- "${sql[@]}" --format xml -c "SELECT 1"
   says "a missing SQL file" 1 "cannot read nowhere.sql" -- "${sql[@]}" -f nowhere.sql
   says "Kafka's port" 1 "localhost:$port did not respond" "--server HOST:PORT" -- "$weir" sql --server "localhost:$port" -c "SELECT 1"

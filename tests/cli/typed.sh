@@ -29,7 +29,7 @@ typed() {  # OPTIONS...: the broker's address
   says "a record that is too large, among partitions" 1 "line 11 of large.txt: three-" "stored: 1,999 records; not stored: lines 11 of large.txt" \
     -- "$weir" produce three large.txt "${at[@]}"
   says "a pattern for topics" 1 'topic "t*" does not exist' "matched literally" "nothing was deleted" -- "$weir" topic delete 't*' "${at[@]}"
-  says "one of the topics does not exist" 1 'topic "onne" does not exist' 'nearest: "one"' "nothing was deleted" -- "$weir" topic delete typed onne "${at[@]}"
+  says "one of the topics does not exist" 1 'topic "onne" does not exist' 'did you mean "one"' "nothing was deleted" -- "$weir" topic delete typed onne "${at[@]}"
   says "the other topics are not deleted" 0 "topic typed" -- "$weir" topic describe typed "${at[@]}"
   says "an existing topic among new ones" 1 "already exists" -- "$weir" topic create another typed "${at[@]}"
   says "no topic is created" 1 'topic "another" does not exist' -- "$weir" topic describe another "${at[@]}"

@@ -128,7 +128,7 @@ def sql_topics(t):
     assert psql(t, "-Atc", f'SELECT count(*) FROM "{shop}"').out.strip() == "5"
     psql(t, "-Atc", f'DROP SOURCE "{shop}"')
     missing = psql(t, "-Atc", f'SELECT * FROM topics."{shop}s"', check=False)
-    assert f'does not exist; nearest: "{shop}"' in missing.err, missing.err
+    assert f'does not exist; did you mean "{shop}"' in missing.err, missing.err
 
 
 @case(limit=60)

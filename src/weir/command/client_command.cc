@@ -32,7 +32,7 @@ Task<Error> explain_topic_error(ClientContext& context, std::string name, Error 
   if (!nearest.empty()) {
     const auto found = std::ranges::find(*topics, nearest, [](const client::TopicPtr& topic) { return topic->name; });
     const size_t count = (*found)->partitions.size();
-    sentence += fmt::format("; nearest: \"{}\" ({} partition{})", nearest, count, count == 1 ? "" : "s");
+    sentence += fmt::format("; did you mean \"{}\" ({} partition{})?", nearest, count, count == 1 ? "" : "s");
   } else {
     sentence += fmt::format("\nsee weir topic list, or create it with weir topic create {}", name);
   }

@@ -21,7 +21,7 @@ Task<Result<client::GroupDescription>> find_group(ClientContext& context, std::s
   const std::string nearest = nearest_word(name, names);
   if (!nearest.empty()) {
     const auto near = std::ranges::find(*groups, nearest, &client::ListedGroup::name);
-    sentence += fmt::format("; nearest: \"{}\"{}", nearest, near->state.empty() ? "" : fmt::format(" ({})", near->state));
+    sentence += fmt::format("; did you mean \"{}\"{}?", nearest, near->state.empty() ? "" : fmt::format(" ({})", near->state));
   } else {
     sentence += "\nsee weir group list";
   }

@@ -46,10 +46,10 @@ std::string unknown_option(const CLI::App& at, const std::string& word) {
   const auto kafka = std::ranges::find(kKafkaOptions, name, &KafkaOption::name);
   if (kafka != std::end(kKafkaOptions)) {
     const std::string ours(kafka->ours.substr(0, kafka->ours.find(' ')));
-    if (std::ranges::find(names, ours) != names.end()) return fmt::format("{}; nearest: {}", message, kafka->ours);
+    if (std::ranges::find(names, ours) != names.end()) return fmt::format("{}; did you mean {}?", message, kafka->ours);
   }
   const std::vector<std::string> nearest = nearest_options(name, names);
-  return nearest.empty() ? message : fmt::format("{}; nearest: {}", message, fmt::join(nearest, ", "));
+  return nearest.empty() ? message : fmt::format("{}; did you mean {}?", message, fmt::join(nearest, ", "));
 }
 
 // Detects a single-valued option or argument that was given more than once.
@@ -97,7 +97,7 @@ std::string message_of(const CLI::App& at, const CLI::ParseError& error) {
     if (words.empty()) return fmt::format("{} requires a subcommand", command_path(&at));
     const std::string nearest = nearest_word(words.front(), command_names(at));
     return fmt::format("unknown command \"{} {}\"{}", command_path(&at), words.front(),
-                       nearest.empty() ? "" : fmt::format("; nearest: {}", nearest));
+                       nearest.empty() ? "" : fmt::format("; did you mean {}?", nearest));
   }
   std::string what = error.what();
   while (!what.empty() && (what.back() == '\n' || what.back() == '.')) what.pop_back();

@@ -14,7 +14,7 @@ std::string nearest_word(std::string_view word, const std::vector<std::string>& 
 
 std::string nearest_hint(std::string_view word, const std::vector<std::string>& words) {
   const std::string nearest = nearest_word(word, words);
-  return nearest.empty() ? std::string() : fmt::format("; nearest: \"{}\"", nearest);
+  return nearest.empty() ? std::string() : fmt::format("; did you mean \"{}\"?", nearest);
 }
 
 std::vector<std::string> nearest_options(std::string_view typed, const std::vector<std::string>& names) {

@@ -12,7 +12,7 @@ namespace weir::command {
 
 // The word nearest to `word`; empty when none is near.
 std::string nearest_word(std::string_view word, const std::vector<std::string>& words);
-// `; nearest: "clicks"`, the end of a sentence that says that there is no `word`; empty when none is near.
+// `; did you mean "clicks"?`, the end of a sentence that says that there is no `word`; empty when none is near.
 std::string nearest_hint(std::string_view word, const std::vector<std::string>& words);
 
 // The options that `typed`, which is none, may stand for: the nearest one; else those that begin with it ("--to": "--to-earliest",

@@ -177,7 +177,7 @@ Result<ViewRows> Engine::read_here(const ReadQuery& query, const sql::Catalog& k
   if (object == nullptr) {
     const std::string nearest = known.nearest(query.view);
     return fail(ErrorCode::kNotFound, fmt::format("view \"{}\" does not exist{}", query.view,
-                                                  nearest.empty() ? "" : fmt::format("; nearest: \"{}\"", nearest)));
+                                                  nearest.empty() ? "" : fmt::format("; did you mean \"{}\"?", nearest)));
   }
   const RunningJob* const job = state_->jobs.serving(query.view);
   const streams::View* const view = job == nullptr ? nullptr : job->view(query.view);

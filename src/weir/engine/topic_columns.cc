@@ -74,8 +74,9 @@ Task<Result<streams::SourceDefinition>> TopicColumns::find(std::string topic) {
 
 Error TopicColumns::missing(std::string_view topic, const std::vector<std::string_view>& topics) {
   const std::string_view nearest = sql::nearest(topic, topics);
-  return {ErrorCode::kUnknownTopicOrPartition,
-          fmt::format("topic \"{}\" does not exist{}", topic, nearest.empty() ? "" : fmt::format("; nearest: \"{}\"", nearest))};
+  return {
+      ErrorCode::kUnknownTopicOrPartition,
+      fmt::format("topic \"{}\" does not exist{}", topic, nearest.empty() ? "" : fmt::format("; did you mean \"{}\"?", nearest))};
 }
 
 Task<Result<streams::SourceDefinition>> TopicColumns::infer(std::string topic) {

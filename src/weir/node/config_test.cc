@@ -431,7 +431,7 @@ TEST(Config, bad_values_are_sentences) {
 TEST(Config, unknown_names_warn) {
   EXPECT_THAT(
       good(input_of("log.retentoin.hours=1")).warnings,
-      ElementsAre("server.properties:1: unknown property \"log.retentoin.hours\" is ignored; nearest: log.retention.hours"));
+      ElementsAre("server.properties:1: unknown property \"log.retentoin.hours\" is ignored; did you mean log.retention.hours?"));
   EXPECT_THAT(good(input_of("retention.ms=1")).warnings,
               ElementsAre(HasSubstr("set the default for all topics with log.retention.ms")));
 }

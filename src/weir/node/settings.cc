@@ -53,7 +53,7 @@ std::string unknown_sentence(std::string_view name) {
   if (name.starts_with("listener.name.")) return fmt::format("{} is ignored: only ssl.*, sasl.oauthbearer.*, sasl.enabled.mechanisms, sasl.jaas.config and connections.max.reauth.ms can be set per listener", name);
   const std::string_view nearest = metadata::nearest_option(ConfigScope::kBroker, name);
   return nearest.empty() ? fmt::format("unknown property \"{}\" is ignored", name)
-                         : fmt::format("unknown property \"{}\" is ignored; nearest: {}", name, nearest);
+                         : fmt::format("unknown property \"{}\" is ignored; did you mean {}?", name, nearest);
 }
 
 class Gatherer {

@@ -71,7 +71,7 @@ struct SqlArgs {
 int reject_argument(const std::string& word) {
   const std::string nearest = command::nearest_word(word, {"run", "load"});
   if (!nearest.empty())
-    report(fmt::format("unknown command \"weir sql {}\"; nearest: {}\nsee weir sql --help", word, nearest));
+    report(fmt::format("unknown command \"weir sql {}\"; did you mean {}?\nsee weir sql --help", word, nearest));
   else
     report("pass statements with -c: weir sql -c 'SELECT ...'\nsee weir sql --help");
   return kUsage;
