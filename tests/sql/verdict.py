@@ -126,4 +126,6 @@ DIFFERENCES = [
 
 def documented(statement: str, theirs: Outcome, ours: Outcome) -> Difference | None:
     """The documented difference that explains two outcomes."""
-    return next((one for one in DIFFERENCES if re.search(one.statement, statement) and one.applies(theirs, ours)), None)
+    return next(
+        (one for one in DIFFERENCES if re.search(one.statement, statement, re.DOTALL) and one.applies(theirs, ours)), None
+    )
