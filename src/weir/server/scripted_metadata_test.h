@@ -222,7 +222,7 @@ class ScriptedMetadata final : public metadata::MetadataService {
     void seek_vote() override {}
     bool leads() const override { return false; }
     std::optional<runtime::Endpoint> leader_endpoint() const override { return std::nullopt; }
-    Task<Result<void>> result(rpc::Call, runtime::StopToken) override { return not_controller<void>(); }
+    Task<Result<void>> answer(rpc::Call, runtime::StopToken) override { return not_controller<void>(); }
     Offset next_offset() const override { return Offset(0); }
     LeaderEpoch epoch() const override { return LeaderEpoch(0); }
     Task<Result<Offset>> append_all(std::vector<std::vector<Bytes>>) override { return not_controller<Offset>(); }
