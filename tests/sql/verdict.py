@@ -86,12 +86,12 @@ UNTYPED = r"'(?:[^']|'')*'(?!::)|NULL(?!::)"
 ARRAY = r"\[\]|a_(" + "|".join(ARRAY_OF.values()) + r")\b"
 DIFFERENCES = [
     Difference("38 digits, no NaN, no infinity", "", has_wide_number),
-    Difference("right to 17 digits", r"\b(exp|ln|log|log10|power|pow)\(|\^", close(14)),
+    Difference("Accurate to 17 digits", r"\b(exp|ln|log|log10|power|pow)\(|\^", close(14)),
     Difference("`stddev` of large numbers", r"stddev", close(9)),
     Difference("`width_bucket` just below its upper bound", r"width_bucket.*e-?300", lambda *both: all(one.rows for one in both)),
     Difference("`variance` and `stddev` of `double precision`", r"(var_pop|stddev).*double precision", close(9)),
     Difference(
-        "a percentile of no values", r"percentile", lambda theirs, ours: theirs.state == "22003" and ours.rows == [(None,)]
+        "a percentile of an empty set", r"percentile", lambda theirs, ours: theirs.state == "22003" and ours.rows == [(None,)]
     ),
     Difference("an array of fractions", r"percentile_cont\([^)]*\[\]", rejected("42883")),
     Difference(
@@ -112,14 +112,19 @@ DIFFERENCES = [
     ),
     Difference("`\\b` in a regular expression", r"SIMILAR TO .*\\b", lambda *both: all(one.rows for one in both)),
     Difference("a pattern that ends in its escape character", "LIKE", rejected("22025")),
-    Difference("`'infinity'` as a time", "Infinity", lambda theirs, _: "infinity'" in str(theirs.rows)),
-    Difference("there is one type for JSON", r"json_strip_nulls", lambda theirs, ours: bool(theirs.rows and ours.rows)),
+    Difference("`'infinity'` as a timestamp", "Infinity", lambda theirs, _: "infinity'" in str(theirs.rows)),
+    Difference("`jsonb` is the only JSON type", r"json_strip_nulls", lambda theirs, ours: bool(theirs.rows and ours.rows)),
     Difference("an untyped literal or NULL where PostgreSQL cannot choose a type", UNTYPED, accepted("42725", "42804")),
     Difference("a NULL of another type as an argument", r"NULL::", accepted("42883", "42846")),
     Difference("an array where text or jsonb is expected", ARRAY, accepted("42883", "42846")),
     Difference("a string or an array of any type as a JSON path", r"jsonb_set|_path|#>|#-|\?[|&]", accepted("42883")),
     Difference("the flag `g` in `regexp_match`", r"regexp_(match|like|split_to_\w+)\(.*'gi?'\)", accepted("22023")),
     Difference("NULL in a JSON path", r"(jsonb_set|#-|#>|_path).*(NULL|a_texts)", lambda theirs, _: theirs.state == "22004"),
+    Difference(
+        "an invalid constant argument next to a NULL argument",
+        r"jsonb_set",
+        lambda theirs, ours: not theirs.state and all(row == (None,) for row in theirs.rows) and ours.state == "22023",
+    ),
     Difference("PostgreSQL 15 lets the fields wrap around", r"make_interval", rejected("22008")),
 ]
 
