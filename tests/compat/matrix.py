@@ -63,7 +63,7 @@ def fixed(text):
 
 
 PARTS = [
-    Part("librdkafka-tests", "librdkafka's own tests", suite_version, r"suite_"),
+    Part("librdkafka-tests", "librdkafka test suite", suite_version, r"suite_"),
     *(Part(f"java-clients-{version}", "Java kafka-clients", fixed(version), f"java{version.replace('.', '')}_")
       for version in cases_clients.JAVA_VERSIONS),
     Part("sarama", "sarama (Go)", go_version("sarama", "github.com/IBM/sarama"), r"sarama_"),
@@ -77,11 +77,11 @@ PARTS = [
     Part("kcat", "kcat", kcat_version, r"kcat_"),
     Part("java-tools", "Kafka's Java tools", fixed("4.3.1"), r"java_"),
     Part("ecosystem", "Kafka Streams, Connect, MirrorMaker 2", fixed("4.3.1"), r"streams_|connect_|mirror_"),
-    Part("transactions", "programs that write in transactions", fixed("as above"), r"transactions_"),
-    Part("protocol", "the protocol itself (`tests/compat/wire.py`)", fixed("4.3.1"), r"behaviour_|lesson_|groups_|config_|delete_records_"),
+    Part("transactions", "transactional applications", fixed("as above"), r"transactions_"),
+    Part("protocol", "wire protocol (`tests/compat/wire.py`)", fixed("4.3.1"), r"behaviour_|lesson_|groups_|config_|delete_records_"),
     Part("directories", "data directories, restarts, files", fixed("4.3.1"), r"directories_|restart_|dump_"),
-    Part("weir", "Weir's own client and command line", fixed("this tree"), r"weir_"),
-    Part("others", "everything else", fixed("4.3.1"), r""),
+    Part("weir", "Weir's client and command line", fixed("current"), r"weir_"),
+    Part("others", "other cases", fixed("4.3.1"), r""),
 ]
 
 
@@ -118,7 +118,7 @@ def run(here, cases, folder):
             print(f"\n== part {part.name}: {len(left)} of {len(mine)} cases", flush=True)
             run_part(here, part, left, {"part": part.name, "program": session.fingerprint(here.program), "cases": past}, path)
         else:
-            print(f"== part {part.name}: complete since {kept['date']} (--again runs it anew)", flush=True)
+            print(f"== part {part.name}: complete since {kept['date']} (--again reruns it)", flush=True)
         names = {case.name for case in mine}
         for name, one in session.read_json(path)["cases"].items():
             if name in names:
@@ -162,7 +162,7 @@ def row_of(part, kept, names):
     ours = sum(one["state"] == "passed" for one in ran.values())
     theirs = sum(one["sides"]["kafka"]["state"] == "passed" for one in ran.values())
     meant = sum(one["state"] == "passed" and bool(one["remark"]) for one in ran.values())
-    said = [f"meant, in {meant}"] if meant else []
+    said = [f"{meant} intentional"] if meant else []
     said += [f"**{name}**: {cell(one['remark'])[:160]}" for name, one in sorted(ran.items()) if one["state"] == "failed"]
     if skipped:
         said.append(f"{skipped} skipped")
@@ -188,4 +188,4 @@ def write_table(folder):
     if text != page:
         with open(PAGE, "w", encoding="utf-8") as file:
             file.write(text)
-        print("docs/compatibility.md: the table of clients is written anew", flush=True)
+        print("docs/compatibility.md: updated the client table", flush=True)
