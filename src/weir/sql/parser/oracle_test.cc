@@ -172,6 +172,7 @@ TEST(SqlOracle, clauses_are_parsed_as_in_postgresql) {
            "SELECT window_start FROM TUMBLE(events, at, INTERVAL '1 hour') GROUP BY window_start",
            "SELECT a value, b type, c name FROM t data",
            "SELECT ALL a FROM t",
+           "SELECT user, current_user FROM t",
            "SELECT a FROM t -- end",
            "SELECT a FROM b JOIN c ON b.x = c.x LEFT OUTER JOIN d USING (y, z) NATURAL JOIN e CROSS JOIN f",
            "SELECT a FROM b, c JOIN d ON true, (e FULL JOIN f ON e.x = f.x)",

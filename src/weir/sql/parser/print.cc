@@ -116,6 +116,8 @@ std::string print_call(const Expr& expr) {
     const std::string last = expr.operands.size() > 2 ? ":" + print(*expr.operands[2]) : "";
     return fmt::format("({})[{}{}]", print(*expr.operands[0]), print(*expr.operands[1]), last);
   }
+  if (keyword_category(name) == KeywordCategory::kReserved && expr.operands.empty() && !expr.has_first)
+    return name;  // current_user
   std::string out = (keyword_category(name) == KeywordCategory::kUnreserved ? print_name(name) : name) + "(";
   if (expr.has_first) out += "*";
   if (expr.is_distinct) out += "DISTINCT ";
