@@ -12,7 +12,7 @@ using command::run_client;
 namespace {
 
 constexpr std::string_view kBackupPage =
-    R"(weir backup: make a consistent backup of topics, their configuration and committed offsets
+    R"(weir backup: back up topics, their configuration and committed offsets
 
 usage: weir backup --to DIR [options]
        weir backup --verify DIR
@@ -27,10 +27,12 @@ usage: weir backup --to DIR [options]
   --data-dir DIR              connect as the owner of the local node that uses this data directory
   --json                      print one JSON object
 
-The backup contains everything that was committed when it started, never part of a transaction, and no committed
-offset beyond its records. Producers and consumers can keep running. The command uses only the Kafka protocol, so it
-works with any Kafka cluster. Users, ACLs, quotas and broker configuration are not included. Ctrl-C removes the
-partial backup.
+The backup contains no records of open or aborted transactions, and no committed offset beyond its records. It is not
+atomic across partitions: each is copied up to its own last stable offset, so a committed transaction can be included
+in one partition and missing from another. To avoid this, stop transactional producers and let their transactions end.
+
+Producers and consumers can otherwise keep running. The command uses only the Kafka protocol, so it works with any
+Kafka cluster. Users, ACLs, quotas and broker configuration are not included. Ctrl-C removes the partial backup.
 
 examples
   weir backup --to /backup/2026-11-28

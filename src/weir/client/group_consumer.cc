@@ -266,7 +266,7 @@ Task<void> GroupConsumer::commit_beside(GroupConsumer* self, CommittedOffsets of
 }
 
 Task<Result<void>> GroupConsumer::close(Patience patience) {
-  WEIR_ASSERT(!in_poll_, "close while a poll waits");
+  WEIR_ASSERT(!in_poll_, "close() was called during poll()");
   busy_since_.reset();
   member_.close();
   join_stop_.request_stop();

@@ -140,7 +140,7 @@ bool apply_crashes(const std::map<std::string, std::string>& crashed, ObjectsFil
     if (crash == crashed.end()) continue;
     // An object that was not running can only have crashed the process while being loaded.
     const Pause::Cause cause = entry.pause || entry.job == 0 ? Pause::Cause::kCrashWhileLoad : Pause::Cause::kCrash;
-    const std::string remedy = entry.job == 0 ? "drop or replace it" : resume_statement(entry) + " tries again";
+    const std::string remedy = entry.job == 0 ? "drop or replace it" : "run " + resume_statement(entry) + " to retry";
     entry.pause = Pause{cause, fmt::format("paused: {}; {}", crash->second, remedy)};
     is_changed = true;
   }

@@ -59,7 +59,7 @@ std::optional<Objects> JobSupervisor::next_objects() {
     } else if (waits_for_budget(entry) && resumptions_.try_emplace(entry.name).second) {
       // It stopped before this start, possibly at another limit.
       changed().entry(entry.name)->pause->reason =
-          fmt::format("it needs at least {}, and weir.sql.memory.budget has no room for that. Raise it, or drop other objects",
+          fmt::format("it needs at least {}, more than is available in weir.sql.memory.budget. Raise it, or drop other objects",
                       streams::memory_text(entry.pause->bytes));
     }
   }

@@ -30,10 +30,10 @@ std::string memory_text(uint64_t bytes) {
 std::string MemoryOverrun::describe() const {
   if (!is_of_budget) {
     if (memory_text(bytes) == memory_text(limit))
-      return fmt::format("it holds more than the {} that {} allows", memory_text(limit), option());
-    return fmt::format("it holds {}, more than the {} that {} allows", memory_text(bytes), memory_text(limit), option());
+      return fmt::format("it uses more than the {} that {} allows", memory_text(limit), option());
+    return fmt::format("it uses {}, more than the {} that {} allows", memory_text(bytes), memory_text(limit), option());
   }
-  return fmt::format("it holds {}, and SQL as a whole is running out of the {} that {} allows", memory_text(bytes),
+  return fmt::format("it uses {}, and total SQL memory is at or near the {} that {} allows", memory_text(bytes),
                      memory_text(limit), option());
 }
 

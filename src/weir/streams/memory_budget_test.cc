@@ -23,7 +23,7 @@ TEST(MemoryBudget, stops_the_largest_consumer) {
   EXPECT_TRUE(small.update(11 * kMiB));
   ASSERT_TRUE(large.overrun());
   EXPECT_EQ(large.overrun()->describe(),
-            "it holds 90 MB, and SQL as a whole is running out of the 100 MB that weir.sql.memory.budget allows");
+            "it uses 90 MB, and total SQL memory is at or near the 100 MB that weir.sql.memory.budget allows");
   EXPECT_FALSE(large.update(91 * kMiB));
   EXPECT_TRUE(small.update(50 * kMiB));
   EXPECT_EQ(calls, 1);

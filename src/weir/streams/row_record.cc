@@ -47,7 +47,7 @@ bool is_token(std::string_view text) {
 
 std::unexpected<Error> no_key(std::string_view key, std::string_view wanted) {
   std::string shown(key.substr(0, kShownBytesMax));
-  if (!is_utf8(shown)) shown = "bytes that are no text";
+  if (!is_utf8(shown)) shown = "binary data";
   return fail(ErrorCode::kInvalidArgument, fmt::format("the key is {}, not {}", shown.empty() ? "empty" : shown, wanted));
 }
 

@@ -64,7 +64,7 @@ constexpr UnsupportedSyntax kExpressions[] = {
     {"localtime", "a view cannot use the current time", kClockHint},
     {"now (", "a view cannot use the current time", kClockHint},
     {"proctime (", "PROCTIME is a Flink function and is not supported", kClockHint, SqlState::kUndefinedFunction},
-    {"random (", "a view cannot use random numbers", "its rows must be the same after a restart"},
+    {"random (", "random() is not supported", "sample by a column, as in WHERE user_id % 100 = 0"},
     {"grouping sets", "GROUPING SETS is not supported", "create one view for each grouping"},
     {"rollup (", "ROLLUP is not supported", "create one view for each grouping"},
     {"cube (", "CUBE is not supported", "create one view for each grouping"},

@@ -48,7 +48,7 @@ bool DataflowMemory::is_near_limit() const {
 OverLimit DataflowMemory::stalled() const {
   return {
       .dataflow = dataflow_.name(),
-      .reason = fmt::format("it cannot send its records and holds {}, half of its memory limit. It will continue separately from "
+      .reason = fmt::format("it cannot send its records and uses {}, half of its memory limit. It will continue separately from "
                             "the other objects of its file",
                             memory_text(account_.bytes())),
       .bytes = account_.bytes(),

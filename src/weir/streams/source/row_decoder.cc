@@ -29,7 +29,7 @@ class JsonRowDecoder final : public RowDecoder {
 
  private:
   Result<void> read_keyed(const record::Record& record, columnar::BatchBuilder& rows, FieldErrors& errors) {
-    if (!record.key) return fail(ErrorCode::kInvalidArgument, "it has no key");
+    if (!record.key) return fail(ErrorCode::kInvalidArgument, "the record has no key");
     const std::optional<std::string_view> value = record.value ? std::optional(as_text(*record.value)) : std::nullopt;
     WEIR_TRY(const std::string fields, record_fields(*schema_, key_, as_text(*record.key), value));
     return reader_.read(fields, rows, &errors);
@@ -46,7 +46,7 @@ class PlainRowDecoder final : public RowDecoder {
   size_t decode(std::span<const record::Record> records, SourceBatchBuilder& into) override {
     return into.add_each(records, [](const record::Record& record, columnar::BatchBuilder& rows, FieldErrors&) -> Result<void> {
       const std::string_view value = as_text(*record.value);
-      if (!is_utf8(value)) return fail(ErrorCode::kInvalidArgument, "the value is no text");
+      if (!is_utf8(value)) return fail(ErrorCode::kInvalidArgument, "the value is not valid UTF-8");
       rows.column(0).add_text(value);
       return {};
     });

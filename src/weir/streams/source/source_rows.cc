@@ -82,7 +82,7 @@ void SourceRows::advance_watermark(SourceBatch& batch, uint32_t begin, uint32_t 
     } else {
       batch.bad_fields.push_back(
           {row, time_column,
-           fmt::format("field {}: {} is over an hour after the record's own time, {}",
+           fmt::format("field {}: {} is more than an hour after the record timestamp {}",
                        definition_.schema->fields[time_column].name, columnar::iso_text(time), columnar::iso_text(stamp))});
     }
   }
