@@ -182,6 +182,9 @@ Result<ExprPtr> parse_fetch_first(TokenStream& in, ParseState& state) {
     WEIR_TRY(count, parse_expression(in, state, kOperatorLevel));
   }
   if (!in.take_words("rows")) WEIR_CHECK(in.expect_words("row"));
+  if (in.is_at("with") && in.peek(1).is_word("ties"))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "FETCH ... WITH TIES is not supported",
+                       "use ONLY, or filter on rank() OVER (ORDER BY ...) in a subquery");
   WEIR_CHECK(in.expect_words("only"));
   return count;
 }

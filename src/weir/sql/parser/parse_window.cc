@@ -50,12 +50,26 @@ Result<void> parse_frame(TokenStream& in, WindowSpec& window) {
   return {};
 }
 
+bool begins_window_part(const Token& token) {
+  return token.is_word("partition") || token.is_word("order") || token.is_word("rows") || token.is_word("range") ||
+         token.is_word("groups");
+}
+
+// Whether a window definition starts with the name of another window, as in (w ORDER BY ...). A misspelled keyword does not.
+bool is_at_base_window(const TokenStream& in) {
+  return in.peek().kind == TokenKind::kName && !begins_window_part(in.peek()) &&
+         (in.peek(1).is_symbol(")") || begins_window_part(in.peek(1)));
+}
+
 }  // namespace
 
 Result<std::shared_ptr<WindowSpec>> parse_window_spec(TokenStream& in, ParseState& state) {
   const Span begin = in.peek().at;
   if (!in.is_at_symbol("(")) return in.unexpected("(PARTITION BY ... ORDER BY ...) or a window name");
   in.take();
+  if (is_at_base_window(in))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "a window definition cannot refer to a named window",
+                       "use OVER name without parentheses, or repeat the definition");
   auto window = std::make_shared<WindowSpec>();
   if (in.take_words("partition")) {
     WEIR_CHECK(in.expect_words("by"));
