@@ -87,7 +87,7 @@ def secure_secrets(cluster, is_short):
     cluster.hand_over(good[:-3] + ("AAA" if good[-3:] != "AAA" else "BBB"))
     refused(cluster, newcomer, "invalid join secret; run weir cluster invite")
     cluster.hand_over("")
-    refused(cluster, newcomer, "its first line is empty")
+    refused(cluster, newcomer, "the first line is empty")
     cluster.hand_over(good)
     cluster.start(newcomer)
 
