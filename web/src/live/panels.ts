@@ -1,5 +1,5 @@
-// Panels, the live row sets that pages subscribe to, and how changes are applied to them; see docs/http.md, "Live". Except in the
-// URL, a panel is identified by its specification, such as "views_per_user;order=-views;limit=8".
+// Panels, the live row sets that pages subscribe to, and how changes are applied to them; see docs/http.md, "Live updates".
+// Except in the URL, a panel is identified by its specification, such as "views_per_user;order=-views;limit=8".
 
 export type Value = string | number | boolean | null | Value[] | { [name: string]: Value };
 export type Row = Record<string, Value>;

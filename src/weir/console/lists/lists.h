@@ -1,4 +1,5 @@
-// The built-in lists of the live stream: ~about, ~flow, ~topics, ~groups, ~objects, ~alerts and ~firings (docs/http.md, "Live").
+// The built-in lists of the live stream: ~about, ~flow, ~topics, ~groups, ~objects, ~alerts and ~firings (docs/http.md, "Live
+// updates").
 //
 // Owner: Console. The references must outlive it.
 #pragma once

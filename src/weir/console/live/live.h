@@ -1,4 +1,4 @@
-// GET /api/live: one event stream per browser, with the changes of the panels that it displays (docs/http.md, "Live").
+// GET /api/live: one event stream per browser, with the changes of the panels that it displays (docs/http.md, "Live updates").
 //
 // Owner: Console, which calls close() after the HTTP server has stopped. The references must outlive it.
 //

@@ -1,6 +1,6 @@
 // The query behind one panel of a page: "users=views_per_user;order=-views;limit=8;where=country:PL". Pure.
 //
-// Format: docs/http.md, "Live".
+// Format: docs/http.md, "Live updates".
 #pragma once
 
 #include <string>
