@@ -1,5 +1,7 @@
 #include "weir/node/pages.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "weir/base/metric_text.h"
@@ -19,7 +21,9 @@
 namespace weir::node {
 runtime::Task<http::Response> Pages::handle(http::Request request) {
   http::Response response;
-  if (request.method != "GET" && request.method != "HEAD") {
+  constexpr std::string_view kPaths[] = {"/metrics", "/healthz", "/readyz", "/rebalances", "/"};
+  const bool is_known = std::ranges::find(kPaths, request.path()) != std::end(kPaths);
+  if (is_known && request.method != "GET" && request.method != "HEAD") {
     response.status = 405;
     response.fields.push_back({"Allow", "GET, HEAD"});
     response.body = "method not allowed; use GET or HEAD\n";
