@@ -51,7 +51,7 @@ class SqlLoad(NodeTest):
         self.load_and_lose_records()
         before = {name: entry["sql"] for name, entry in self.node.objects().items()}
         output = self.load("shop.sql", views("shop", "total", "more", total="count(*)") + "CREATE TABLE t (n int);", "--dry-run")
-        self.assertIn("materialized view total would be rebuilt from a topic that has lost records\n", output)
+        self.assertIn("materialized view total would be rebuilt from a topic whose older records were deleted\n", output)
         self.assertIn("materialized view more would be created", output)
         self.assertIn("materialized view total would be dropped\n", self.load("shop.sql", views("shop"), "--dry-run"))
         self.assertEqual({name: entry["sql"] for name, entry in self.node.objects().items()}, before)

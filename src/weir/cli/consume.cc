@@ -44,7 +44,7 @@ usage: weir consume TOPIC [options]
 
 record selection
   --from WHERE                start at: beginning, end, an offset, -N (the last N records of each partition),
-                              -15m (a time ago; units s, m, h, d), 2026-11-28T10:00:00 (UTC, or with a zone like
+                              -15m (relative to now; units s, m, h, d), 2026-11-28T10:00:00 (UTC, or with a zone like
                               +01:00) or @MILLISECONDS since 1970 (default: beginning; with --follow, end)
   --until WHERE               stop before: end, an offset or a time (default: the end when the command starts)
   --follow, -f                keep printing new records until Ctrl-C

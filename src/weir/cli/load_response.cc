@@ -20,7 +20,7 @@ bool flag_member(const codec::JsonValue& object, std::string_view name) {
 
 std::string line_of_change(const LoadResponse::Change& change) {
   return fmt::format("{} {} would be {}{}\n", change.kind, command::printable(change.name), change.action,
-                     change.loses_records ? " from a topic that has lost records" : "");
+                     change.loses_records ? " from a topic whose older records were deleted" : "");
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ Result<LoadResponse> parse_load_response(std::string_view json);
 // Returns one line per statement or, for a dry run, per object.
 std::string output_of(const LoadResponse& response);
 
-// Returns the objects that are rebuilt from a topic that has lost records.
+// Returns the objects that are rebuilt from a topic whose older records were deleted.
 std::vector<std::string> rebuilt_with_loss(const LoadResponse& response);
 
 }  // namespace weir::cli

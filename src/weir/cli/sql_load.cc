@@ -43,7 +43,7 @@ usage: weir sql load FILE | -e SQL [options]
   --unit NAME                 the unit to replace (default: the file name; an unrelated file with the same name
                               gets its own unit)
   --dry-run                   list what would be created, replaced, rebuilt and dropped, and change nothing
-  --yes, -y                   do not ask before rebuilding a view from a topic that has lost records
+  --yes, -y                   do not ask before rebuilding a view from a topic whose older records were deleted
   --url URL                   the node's HTTP address (default http://localhost:8080)
   --command-config FILE       client.properties file with credentials and TLS settings
   --data-dir DIR              connect as the owner of the local node that uses this data directory
@@ -126,8 +126,8 @@ int confirm_rebuild(const NodeArgs& args, const LoadRequest& request) {
   std::vector<std::string> views;
   const int code = run_node_command(args, [&](NodeClient& node) { return find_views_at_risk(node, request, views); });
   if (code != command::kDone || views.empty()) return code;
-  command::report_warning(
-      fmt::format("the topics have lost records, which will be missing after rebuilding {}", fmt::join(views, ", ")));
+  command::report_warning(fmt::format("older records have been deleted from the topics and will be missing after rebuilding {}",
+                                      fmt::join(views, ", ")));
   if (command::confirm("Rebuild from the remaining records?", false).value_or(false)) return command::kDone;
   report("nothing was changed");
   return kFailed;

@@ -278,7 +278,7 @@ Task<Result<void>> GroupConsumer::close(Patience patience) {
       continue;
     }
     const Result<void> woken = co_await news_.wait(env_.executor, patience.deadline, patience.stop);
-    if (!woken) told = fail(woken.error().code(), fmt::format("group \"{}\": the member closed before it could leave the group", options_.group));
+    if (!woken) told = fail(woken.error().code(), fmt::format("group \"{}\": the consumer was closed before LeaveGroup completed", options_.group));
   }
   stop_.request_stop();
   join_stop_.request_stop();

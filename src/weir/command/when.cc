@@ -97,7 +97,7 @@ Result<When> parse_when(std::string_view option, std::string_view text, Timestam
   }
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("invalid value \"{1}\" for {0}\n"
-                          "expected beginning, end, an offset, -N (the last N records), -15m (a time ago; units s, m, h, d),\n"
+                          "expected beginning, end, an offset, -N (the last N records), -15m (relative to now; units s, m, h, d),\n"
                           "2026-11-28T10:00:00 (UTC, or with a zone like +01:00) or @MILLISECONDS since 1970",
                           option, text));
 }

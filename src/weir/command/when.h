@@ -17,7 +17,7 @@ struct When {
   int64_t value = 0;  // the offset; how many; milliseconds since 1970
 };
 
-// beginning, end, 1234 (an offset), -10 (the last ten), -15m (a time ago, units.h), now, @1764000000000 (milliseconds since
+// beginning, end, 1234 (an offset), -10 (the last ten), -15m (relative to now, units.h), now, @1764000000000 (milliseconds since
 // 1970), 2026-11-28, 2026-11-28T10:00[:30[.250]][Z|+01:00] (UTC when no zone is named). Errors: kInvalidArgument, with what
 // would be right; `option` begins the sentence.
 Result<When> parse_when(std::string_view option, std::string_view text, TimestampMs now);

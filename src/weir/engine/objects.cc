@@ -62,7 +62,7 @@ Result<DataflowDefinition> plan_recipe(std::string_view name, const PlanRecipe& 
   Definitions definitions;
   for (const StoredStatement& statement : recipe.statements)
     WEIR_CHECK(plan_statement(statement.sql, statement.planner, catalog, definitions));
-  if (!definitions.has_dataflow(name)) return fail(ErrorCode::kMalformedFile, "the stored statements do not define the object");
+  if (!definitions.has_dataflow(name)) return fail(ErrorCode::kMalformedFile, "the stored definition of the object is missing");
   return definitions.for_job(name, recipe.not_inlined);
 }
 

@@ -17,8 +17,7 @@ std::string issue_summary(const RowIssue& issue) {
   switch (issue.kind) {
     case RowIssue::Kind::kSkipped: return fmt::format("skipped {} that could not be read", counted_noun(issue.count, "record"));
     case RowIssue::Kind::kLate: return fmt::format("skipped {} for closed windows", counted_noun(issue.count, "late row"));
-    case RowIssue::Kind::kFailed:
-      return fmt::format("lacks the results of {} that could not be computed", counted_noun(issue.count, "row"));
+    case RowIssue::Kind::kFailed: return fmt::format("omitted {} because of evaluation errors", counted_noun(issue.count, "row"));
   }
   return {};
 }

@@ -38,18 +38,17 @@ TEST(ViewWarnings, describe_each_cause_of_an_incomplete_result) {
                   "materialized view \"revenue\" skipped 37 records that could not be read; last reason: \"two\" is not an "
                   "integer (topic \"sales\", partition 0, offset 73)",
                   "materialized view \"revenue\" skipped 1 late row for closed windows",
-                  "materialized view \"revenue\" reads view \"prices\", which lacks the results of 2 rows that could not "
-                  "be computed; last reason: division by zero"));
+                  "materialized view \"revenue\" reads view \"prices\", which omitted 2 rows because of "
+                  "evaluation errors; last reason: division by zero"));
 }
 
 // Property: a reader without access to the sources gets counts only. Fails when record text, a topic or another view is named.
 TEST(ViewWarnings, hide_details) {
-  EXPECT_THAT(
-      view_warnings(view_with_issues(), false),
-      ElementsAre("materialized view \"revenue\" is stopped: the reason is visible to its owner",
-                  "materialized view \"revenue\" skipped 37 records that could not be read",
-                  "materialized view \"revenue\" skipped 1 late row for closed windows",
-                  "materialized view \"revenue\" reads a view that lacks the results of 2 rows that could not be computed"));
+  EXPECT_THAT(view_warnings(view_with_issues(), false),
+              ElementsAre("materialized view \"revenue\" is stopped: the reason is visible to its owner",
+                          "materialized view \"revenue\" skipped 37 records that could not be read",
+                          "materialized view \"revenue\" skipped 1 late row for closed windows",
+                          "materialized view \"revenue\" reads a view that omitted 2 rows because of evaluation errors"));
 }
 
 // Property: record text cannot add lines, terminal escapes or invalid UTF-8 to a warning. Fails when it is copied as it is.

@@ -34,7 +34,7 @@ Result<void> CsrfGuard::check_host(const Request& request) const {
   if (!named || !is_own(named->host, request.local)) {
     return fail(
         ErrorCode::kPermissionDenied,
-        fmt::format("host \"{}\" is not a name of this node; use localhost, {}{}", *host,
+        fmt::format("Host header \"{}\" is not allowed; use localhost, {}{}", *host,
                     names_.empty() || names_.front() == "localhost" ? "" : names_.front() + " or ", request.local.text()));
   }
   return {};

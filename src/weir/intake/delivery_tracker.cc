@@ -42,7 +42,7 @@ void DeliveryTracker::reject_next(Error why, std::optional<size_t> line) {
 }
 
 std::string DeliveryTracker::error_message() const {
-  std::string text = fmt::format("record {}{}: ", failed_, failed_line_ ? fmt::format(" in line {}", *failed_line_) : "");
+  std::string text = fmt::format("record {}{}: ", failed_, failed_line_ ? fmt::format(" on line {}", *failed_line_) : "");
   const ErrorCode code = failure_->code();
   // A user without any write permission is denied a producer id too.
   if (code == ErrorCode::kTopicAuthorizationFailed || code == ErrorCode::kClusterAuthorizationFailed)

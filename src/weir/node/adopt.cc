@@ -180,7 +180,7 @@ Task<Result<void>> undo_adoption(runtime::Environment& environment, const AdoptR
   const bool was_adopted = co_await exists(environment.disk, path);
   if (!was_adopted) {
     co_return fail(ErrorCode::kNotFound, fmt::format("{} was not adopted: nothing to undo\n"
-                                                     "Kafka can use any directory after a clean shutdown of Weir", dir));
+                                                     "after a clean shutdown, Kafka can use Weir's log directories without conversion", dir));
   }
   for (const AdoptDirectory& directory : report.directories) {
     if (directory.was_clean) continue;

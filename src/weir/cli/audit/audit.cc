@@ -30,7 +30,7 @@ usage: weir audit [options]
        weir audit verify      verify the integrity of the audit log
 
 The audit log records each change to topics, configuration, groups, users and ACLs, with the user who made it.
-Logins and denied requests are counted per minute. Nodes with authentication enabled write it to the topic
+Logins and denied requests are aggregated per minute. Nodes with authentication enabled write it to the topic
 __weir_audit.
 
   --since WHEN                start at this time: -2h, 2026-11-28, 2026-11-28T10:00Z or beginning (default -1d)

@@ -34,7 +34,7 @@ usage: weir login HOST[:PORT][,...] [options]
 
 Prompts for a user name and password, verifies them, and saves them in ~/.config/weir/client.properties (or under
 $XDG_CONFIG_HOME), readable only by you. Later commands use the saved login unless you specify another cluster or
-one of your nodes is running on this machine. weir logout deletes it.
+you are running a node on this machine. weir logout deletes it.
 
   --user NAME                 user name (default: prompt)
   --password-file FILE        read the password from the first line of FILE; - means standard input, which is

@@ -138,7 +138,7 @@ TEST_F(IntakeSim, single_array_and_line_bodies) {
 // Property: a 4xx response identifies the record, the reason and what was stored, and the topic agrees.
 TEST_F(IntakeSim, errors_identify_the_record) {
   const std::string answer = post("/topics/t", "{\"a\":1}\n{\"a\":2}\n{\"a\":3\n");
-  EXPECT_THAT(answer, StartsWith("400 {\"error\":\"record 3 in line 3: expected \\\",\\\" or \\\"}\\\" at byte"));
+  EXPECT_THAT(answer, StartsWith("400 {\"error\":\"record 3 on line 3: expected \\\",\\\" or \\\"}\\\" at byte"));
   EXPECT_THAT(answer, HasSubstr("only records 1 to 2 were stored\",\"topic\":\"t\",\"stored\":2"));
   EXPECT_EQ(stored("t").size(), 2u);
   EXPECT_THAT(post("/topics/t", " "), HasSubstr("400 {\"error\":\"the request body is empty"));

@@ -73,7 +73,7 @@ constexpr std::string_view kTotals =
     "CREATE MATERIALIZED VIEW totals AS SELECT shop, sum(amount) AS total FROM sales GROUP BY shop;";
 
 // Property: a view or sink over an existing view starts from that view's rows, and follows its changes. Fails when it is
-// recomputed from a topic that has lost records.
+// recomputed from a topic whose older records were deleted.
 TEST_F(SqlJobsSim, a_reader_starts_from_the_rows_of_its_view) {
   execute(fmt::format("{}{}", kSales, kTotals));
   execute("INSERT INTO sales VALUES ('north', 60), ('south', 40)");
@@ -121,7 +121,7 @@ TEST_F(SqlJobsSim, an_edited_alert_fires_each_row_once) {
 }
 
 // Property: adding a column that a view does not read preserves the view's rows, even for a keyed table, whose whole rows are
-// stored. A change that must rebuild from a topic that has lost records gives a warning, also in a dry run.
+// stored. A change that must rebuild from a topic whose older records were deleted gives a warning, also in a dry run.
 TEST_F(SqlJobsSim, an_unused_column_keeps_the_state) {
   const auto file = [](std::string_view column, std::string_view aggregate) {
     return fmt::format(

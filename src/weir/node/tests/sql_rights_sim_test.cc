@@ -247,7 +247,7 @@ TEST_F(SqlRightsSim, warnings_quote_records_only_for_their_readers) {
   ASSERT_THAT(ask("", "INSERT INTO orders VALUES ('secret'), ('7')"), ElementsAre("INSERT 0 2"));
   ASSERT_TRUE(comes_to("SELECT n FROM total", "7"));
   rules_.rules = {"alice read total", "alice read orders", "bob read total", "bob describe orders"};
-  const std::string count = "materialized view \"total\" lacks the results of 1 row that could not be computed";
+  const std::string count = "materialized view \"total\" omitted 1 row because of evaluation errors";
   for (const std::string sql : {"SELECT * FROM total", "SHOW CREATE total", "SHOW VIEWS"}) {
     EXPECT_EQ(warnings_for("bob", sql, "total"), fmt::format("{0}|{0}|{0}", count)) << sql;
     EXPECT_THAT(warnings_for("alice", sql, "total"), testing::ContainsRegex("secret.*orders.*secret.*orders.*secret.*orders"))

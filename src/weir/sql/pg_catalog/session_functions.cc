@@ -50,7 +50,7 @@ Result<Value> record_signal(const EffectRow& row) {
   }
   if (pid != session.pid && !session.may_control(**target, row.user)) {
     return fail(SqlState::kInsufficientPrivilege,
-                fmt::format("permission denied to {} another user's session: it requires the ALTER permission on the cluster",
+                fmt::format("permission denied to {} another user's session; ALTER permission on the cluster is required",
                             kSignal == SessionSignal::kCancel ? "cancel the query of" : "terminate"));
   }
   session.effects.signals[{pid, kSignal}] += row.weight;

@@ -273,7 +273,8 @@ void Job::State::log_bad_records() {
     if (!source.counts().last_bad_record.empty()) last = &source.counts().last_bad_record;
   }
   if (bad == bad_records_logged || (bad_records_logged > 0 && now() < bad_records_logged_at + kBadRecordLogInterval)) return;
-  env.log.warning("skipped {} records that do not match the source's schema; last record: {}", bad - bad_records_logged, *last);
+  env.log.warning("records skipped because they do not match the source's schema: {}; last record: {}", bad - bad_records_logged,
+                  *last);
   bad_records_logged = bad;
   bad_records_logged_at = now();
 }
