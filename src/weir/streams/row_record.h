@@ -1,7 +1,7 @@
 // Converts between rows and the records of a topic. Pure.
 //
 // Format: the value is a JSON object with every column. A key of one column is the bare value (17, Ann, 2026-03-29), as other
-// producers write keys. A key of several columns, or of one column that is NULL, is a JSON object in key order:
+// producers write keys. A composite key, or of one column that is NULL, is a JSON object in key order:
 // {"user_id":17,"product":"shoes"}. A key without columns is {}.
 //
 // Invariants: rows with equal keys have identical key bytes, or compaction would keep both. Types whose equal values can print
