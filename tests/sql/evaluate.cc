@@ -55,7 +55,7 @@ std::vector<Value> cells(std::string_view line) {
 
 Result<Type> type_from(std::string_view text) {
   const size_t open = text.find('(');
-  const auto kind = type_named(text.substr(0, open));
+  const auto kind = find_type_kind(text.substr(0, open));
   if (!kind) return fail(ErrorCode::kInvalidArgument, fmt::format("type \"{}\" does not exist", text));
   Type type{*kind};
   if (open != std::string_view::npos) {

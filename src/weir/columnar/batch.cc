@@ -24,11 +24,11 @@ bool BatchBuilder::has_reached_byte_limit() const {
 
 void BatchBuilder::end_row(int64_t weight) {
   WEIR_ASSERT(weight != 0 && rows_ < kBatchRowsMax, weight, rows_);
-  if (weight != 1 && !weighted_) {
+  if (weight != 1 && !has_weights_) {
     weights_.assign(rows_, 1);
-    weighted_ = true;
+    has_weights_ = true;
   }
-  if (weighted_) weights_.push_back(weight);
+  if (has_weights_) weights_.push_back(weight);
   ++rows_;
 }
 
@@ -44,7 +44,7 @@ void BatchBuilder::drop_unfinished_row() {
 
 Batch BatchBuilder::finish() {
   Batch batch{.schema = schema_, .weights = std::exchange(weights_, {}), .rows = std::exchange(rows_, 0)};
-  weighted_ = false;
+  has_weights_ = false;
   batch.columns.reserve(columns_.size());
   for (ColumnBuilder& column : columns_) {
     WEIR_ASSERT(column.rows() == batch.rows, column.rows(), batch.rows);

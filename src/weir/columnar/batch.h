@@ -66,7 +66,7 @@ class BatchBuilder {
   SchemaPtr schema_;
   std::vector<ColumnBuilder> columns_;
   std::vector<int64_t> weights_;
-  bool weighted_ = false;  // a weight other than 1 was given
+  bool has_weights_ = false;  // a weight other than 1 was given
   uint32_t rows_ = 0;
 };
 

@@ -11,19 +11,19 @@
 namespace weir::columnar {
 
 // Calls `act` with a zero of the C++ type that represents `kind` in Column::fixed. `kind` must have a fixed width.
-template <typename Act>
-decltype(auto) with_fixed_type(TypeKind kind, Act&& act) {
+template <typename Visitor>
+decltype(auto) with_fixed_type(TypeKind kind, Visitor&& visitor) {
   switch (kind) {
-    case TypeKind::kBoolean: return std::forward<Act>(act)(false);
-    case TypeKind::kSmallint: return std::forward<Act>(act)(int16_t{0});
+    case TypeKind::kBoolean: return std::forward<Visitor>(visitor)(false);
+    case TypeKind::kSmallint: return std::forward<Visitor>(visitor)(int16_t{0});
     case TypeKind::kInteger:
-    case TypeKind::kDate: return std::forward<Act>(act)(int32_t{0});
+    case TypeKind::kDate: return std::forward<Visitor>(visitor)(int32_t{0});
     case TypeKind::kBigint:
     case TypeKind::kTimestamp:
-    case TypeKind::kTimestamptz: return std::forward<Act>(act)(int64_t{0});
-    case TypeKind::kNumeric: return std::forward<Act>(act)(Numeric{});
-    case TypeKind::kFloat8: return std::forward<Act>(act)(0.0);
-    case TypeKind::kInterval: return std::forward<Act>(act)(Interval{});
+    case TypeKind::kTimestamptz: return std::forward<Visitor>(visitor)(int64_t{0});
+    case TypeKind::kNumeric: return std::forward<Visitor>(visitor)(Numeric{});
+    case TypeKind::kFloat8: return std::forward<Visitor>(visitor)(0.0);
+    case TypeKind::kInterval: return std::forward<Visitor>(visitor)(Interval{});
     default: WEIR_UNREACHABLE(static_cast<int>(kind));
   }
 }

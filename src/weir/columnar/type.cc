@@ -80,7 +80,7 @@ std::string name_of(const Type& type) {
   WEIR_UNREACHABLE(static_cast<int>(type.kind));
 }
 
-std::optional<TypeKind> type_named(std::string_view name) {
+std::optional<TypeKind> find_type_kind(std::string_view name) {
   for (const TypeName& row : kTypeNames) {
     if (row.name == name && row.kind != TypeKind::kUnknown) return row.kind;
   }

@@ -75,6 +75,6 @@ inline bool is_number(TypeKind kind) { return kind >= TypeKind::kSmallint && kin
 // The name as PostgreSQL prints it: "numeric(10,2)", "timestamp with time zone", "text[]".
 std::string name_of(const Type& type);
 // Looks up any of PostgreSQL's lowercase type names, without modifiers: "int8", "bigint", "double precision".
-std::optional<TypeKind> type_named(std::string_view name);
+std::optional<TypeKind> find_type_kind(std::string_view name);
 
 }  // namespace weir::columnar

@@ -69,7 +69,7 @@ class ArrayCall final : public Compound {
       if (function_.is_strict && std::ranges::any_of(operands, is_null)) return result.add_null();
       const ArrayRow call{operands, row, type(), result, errors, limit};
       // A variadic function concatenates its arguments, and each of them may be the same long column.
-      if (operands.size() > kParametersMax && !call.has_room(evaluated.text_bytes(row))) return;
+      if (operands.size() > kParametersMax && !call.check_result_size(evaluated.text_bytes(row))) return;
       const size_t before = result.heap_bytes();
       function_.run(call);
       WEIR_ASSERT(result.rows() == row + 1, function_.name);

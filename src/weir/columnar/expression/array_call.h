@@ -41,7 +41,7 @@ struct ArrayRow {
   }
   // Whether a result of `bytes` is within the limit; if not, fails the row. A function whose result can be much larger than its
   // arguments must call this before it allocates.
-  bool has_room(size_t bytes) const {
+  bool check_result_size(size_t bytes) const {
     std::optional<RowError> error = limit.check(row, out.heap_bytes(), bytes);
     if (error) fail(error->state, std::move(error->reason));
     return !error;

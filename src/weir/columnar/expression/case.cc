@@ -22,11 +22,11 @@ class Case final : public Compound {
     for (size_t i = 0; i + 1 < arguments().size() && (remaining == nullptr || !remaining->empty()); i += 2) {
       const ColumnPtr condition = arguments()[i]->evaluate(batch, remaining, errors);
       const std::vector<uint32_t> taken = rows_where_true(*condition, remaining);
-      merger.take(*arguments()[i + 1], batch, &taken, errors);
+      merger.assign(*arguments()[i + 1], batch, &taken, errors);
       open = rows_where_not_true(*condition, remaining);
       remaining = &open;
     }
-    merger.take(*arguments().back(), batch, remaining, errors);
+    merger.assign(*arguments().back(), batch, remaining, errors);
     return std::make_shared<Column>(merger.finish(errors));
   }
   std::string text() const override {
@@ -55,7 +55,7 @@ class Coalesce final : public Compound {
     std::vector<uint32_t> open;
     Selection remaining = selected;
     for (const ExpressionPtr& argument : arguments()) {
-      merger.take(*argument, batch, remaining, errors);
+      merger.assign(*argument, batch, remaining, errors);
       // A literal can only be the last argument, and is not NULL.
       if (argument->literal() == nullptr) open = merger.null_rows(remaining);
       remaining = &open;

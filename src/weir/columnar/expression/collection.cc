@@ -76,7 +76,7 @@ Result<Aggregate> make_collection(ExpressionPtr value, std::vector<SortKey> orde
   return Aggregate{AggregateKind::kCollect, std::move(collected), is_distinct, std::move(filter), type};
 }
 
-Collected collected_from(std::string_view argument) {
+CollectedItem unpack_collected(std::string_view argument) {
   uint32_t size = 0;
   WEIR_ASSERT(argument.size() >= sizeof size, argument.size());
   std::memcpy(&size, argument.data(), sizeof size);

@@ -19,10 +19,10 @@ struct SortKey {
 Result<Aggregate> make_collection(ExpressionPtr value, std::vector<SortKey> order, bool is_distinct, ExpressionPtr filter);
 
 // An unpacked argument: bytes that sort in the requested order, and the value encoded as a cell (row.h).
-struct Collected {
+struct CollectedItem {
   std::string_view sort_key;
   std::string_view cell;
 };
-Collected collected_from(std::string_view argument);
+CollectedItem unpack_collected(std::string_view argument);
 
 }  // namespace weir::columnar

@@ -39,23 +39,23 @@ std::vector<uint32_t> rows_where_not_true(const Column& condition, Selection sel
   return rows_that(condition, selected, [=](uint32_t row) { return values[row] == std::byte{0}; });
 }
 
-void ColumnMerger::take(const Operand& source, Selection rows) {
+void ColumnMerger::assign(const Operand& source, Selection rows) {
   const TypeKind kind = source.column().type.kind;
   WEIR_ASSERT(kind == type_.kind, static_cast<int>(kind), static_cast<int>(type_.kind));
   sources_.push_back(source);
   const auto number = static_cast<uint32_t>(sources_.size());
   if (rows == nullptr) {
-    from_.assign(from_.size(), number);
+    source_indexes_.assign(source_indexes_.size(), number);
   } else {
-    for (const uint32_t row : *rows) from_[row] = number;
+    for (const uint32_t row : *rows) source_indexes_[row] = number;
   }
 }
 
-void ColumnMerger::take(const Expression& expression, const Batch& batch, Selection rows, RowErrors& errors) {
+void ColumnMerger::assign(const Expression& expression, const Batch& batch, Selection rows, RowErrors& errors) {
   if (rows != nullptr && rows->empty()) return;
   const Value* const value = expression.literal();
   evaluated_.push_back(value != nullptr ? literal_row(expression) : held_.hold(expression.evaluate(batch, rows, errors)));
-  take(Operand(evaluated_.back().get(), value != nullptr), rows);
+  assign(Operand(evaluated_.back().get(), value != nullptr), rows);
 }
 
 std::vector<uint32_t> ColumnMerger::null_rows(Selection rows) const {
@@ -66,20 +66,20 @@ std::vector<uint32_t> ColumnMerger::null_rows(Selection rows) const {
 
 template <typename T>
 void ColumnMerger::copy(Column& result) const {
-  result.fixed.resize(from_.size() * sizeof(T));
+  result.fixed.resize(source_indexes_.size() * sizeof(T));
   T* const out = reinterpret_cast<T*>(result.fixed.data());
-  for (uint32_t row = 0; row < from_.size(); ++row) {
-    if (from_[row] != 0) out[row] = sources_[from_[row] - 1].get<T>(row);
+  for (uint32_t row = 0; row < source_indexes_.size(); ++row) {
+    if (source_indexes_[row] != 0) out[row] = sources_[source_indexes_[row] - 1].get<T>(row);
   }
 }
 
 Column ColumnMerger::finish(RowErrors& errors) const {
   Column result;
   result.type = type_;
-  result.rows = static_cast<uint32_t>(from_.size());
+  result.rows = static_cast<uint32_t>(source_indexes_.size());
   Frame frame{{}, result, nullptr, errors};
-  for (uint32_t row = 0; row < from_.size(); ++row) {
-    if (from_[row] == 0 || sources_[from_[row] - 1].is_null(row)) frame.set_null(row);
+  for (uint32_t row = 0; row < source_indexes_.size(); ++row) {
+    if (source_indexes_[row] == 0 || sources_[source_indexes_[row] - 1].is_null(row)) frame.set_null(row);
   }
   switch (fixed_width(type_.kind)) {
     case 1: copy<Bytes<1>>(result); break;
@@ -90,10 +90,10 @@ Column ColumnMerger::finish(RowErrors& errors) const {
     case sizeof(Numeric): copy<Bytes<sizeof(Numeric)>>(result); break;
     default: {
       const ValueLimit limit = value_limit();
-      for (uint32_t row = 0; row < from_.size(); ++row) {
+      for (uint32_t row = 0; row < source_indexes_.size(); ++row) {
         if (!result.is_null(row)) {
           // Only the total is checked: each value already exists, but a literal is copied for each row.
-          const auto text = sources_[from_[row] - 1].get<std::string_view>(row);
+          const auto text = sources_[source_indexes_[row] - 1].get<std::string_view>(row);
           if (std::optional<RowError> error = limit.check(row, result.heap.size() + text.size(), 0))
             frame.fail(row, error->state, std::move(error->reason));
           else

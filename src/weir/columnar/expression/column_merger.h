@@ -14,13 +14,13 @@ std::vector<uint32_t> rows_where_not_true(const Column& condition, Selection sel
 
 class ColumnMerger {
  public:
-  ColumnMerger(Type type, uint32_t rows) : type_(type), from_(rows) {}
+  ColumnMerger(Type type, uint32_t rows) : type_(type), source_indexes_(rows) {}
 
   // Assigns `rows` to `source`, whose column must stay alive until finish(). A later assignment of a row overrides an earlier
   // one.
-  void take(const Operand& source, Selection rows);
+  void assign(const Operand& source, Selection rows);
   // Evaluates `expression` for `rows` and assigns them to the result.
-  void take(const Expression& expression, const Batch& batch, Selection rows, RowErrors& errors);
+  void assign(const Expression& expression, const Batch& batch, Selection rows, RowErrors& errors);
   // The subset of `rows` that is NULL in the last source.
   std::vector<uint32_t> null_rows(Selection rows) const;
   // Unassigned rows are NULL. Errors: those of value_limit.h.
@@ -31,7 +31,7 @@ class ColumnMerger {
   void copy(Column& result) const;
 
   Type type_;
-  std::vector<uint32_t> from_;  // for each row, the 1-based index of its source, or 0 for NULL
+  std::vector<uint32_t> source_indexes_;  // for each row, the 1-based index of its source, or 0 for NULL
   std::vector<Operand> sources_;
   HeldValues held_;
   std::vector<ColumnPtr> evaluated_;

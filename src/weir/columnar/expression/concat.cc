@@ -37,7 +37,7 @@ class Concat final : public Compound {
       for (size_t i = 1; i < texts.size(); ++i) {
         if (!texts[i].is_null(row)) bytes += separator.size() + texts[i].get<std::string_view>(row).size();
       }
-      if (bytes == 0 || !Row(frame, row).has_room(bytes - separator.size())) return;
+      if (bytes == 0 || !Row(frame, row).check_result_size(bytes - separator.size())) return;
       bool is_first = true;
       for (size_t i = 1; i < texts.size(); ++i) {
         if (texts[i].is_null(row)) continue;

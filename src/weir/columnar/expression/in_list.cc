@@ -181,7 +181,7 @@ Result<ExpressionPtr> make_nullif(std::string_view, std::vector<ExpressionPtr> a
   return make_case({{std::move(equal), make_literal({arguments[0]->type(), {}})}}, arguments[0]);
 }
 
-Result<ExpressionPtr> make_extreme(std::string_view name, std::vector<ExpressionPtr> arguments) {
+Result<ExpressionPtr> make_min_max(std::string_view name, std::vector<ExpressionPtr> arguments) {
   WEIR_TRY(const Type type, common_type(name == "greatest" ? "GREATEST" : "LEAST", arguments));
   ExpressionPtr best;
   for (ExpressionPtr& argument : arguments) {

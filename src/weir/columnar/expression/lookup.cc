@@ -27,7 +27,7 @@ class LookupCall final : public Compound {
       const uint32_t row = selected == nullptr ? i : (*selected)[i];
       add_nulls_before(row);
       const auto is_null = [row](const ColumnPtr& column) { return column->is_null(row); };
-      if (!lookup_->takes_nulls() && std::ranges::any_of(columns, is_null)) continue;
+      if (!lookup_->accepts_nulls() && std::ranges::any_of(columns, is_null)) continue;
       std::ranges::transform(columns, values.begin(), [row](const ColumnPtr& column) { return column->value(row); });
       const Result<Value> found = lookup_->find(values);
       std::optional<RowError> error =
@@ -58,7 +58,7 @@ Result<ExpressionPtr> make_lookup(std::string name, std::vector<ExpressionPtr> a
   for (const ExpressionPtr& argument : arguments) {
     const Value* const value = argument->literal();
     if (value == nullptr || argument->parameter() != nullptr) continue;
-    if (value->is_null() && !lookup->takes_nulls()) return make_literal({type, {}});
+    if (value->is_null() && !lookup->accepts_nulls()) return make_literal({type, {}});
     values.push_back(*value);
   }
   if (values.size() < arguments.size()) {

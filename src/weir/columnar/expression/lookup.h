@@ -16,7 +16,7 @@ class Lookup {
  public:
   virtual ~Lookup() = default;
   // If false, the result is NULL when any argument is NULL.
-  virtual bool takes_nulls() const { return false; }
+  virtual bool accepts_nulls() const { return false; }
   // Computes one row. The result is NULL or has the expression's type. An error becomes a row error.
   virtual Result<Value> find(std::span<const Value> arguments) const = 0;
 };

@@ -24,7 +24,7 @@ Result<ExpressionPtr> make_junction(std::string_view name, std::vector<Expressio
 Result<ExpressionPtr> make_in(std::string_view name, std::vector<ExpressionPtr> arguments);
 Result<ExpressionPtr> make_coalesce(std::string_view name, std::vector<ExpressionPtr> arguments);
 Result<ExpressionPtr> make_nullif(std::string_view name, std::vector<ExpressionPtr> arguments);
-Result<ExpressionPtr> make_extreme(std::string_view name, std::vector<ExpressionPtr> arguments);  // greatest, least
+Result<ExpressionPtr> make_min_max(std::string_view name, std::vector<ExpressionPtr> arguments);  // greatest, least
 Result<ExpressionPtr> make_concat(std::string_view name, std::vector<ExpressionPtr> arguments);   // concat, concat_ws
 
 // CAST from, to and between arrays.

@@ -198,7 +198,7 @@ void joined_text(const ArrayRow& row) {
   bool is_first = true;
   for (uint32_t i = 0; i < elements->rows; ++i) {
     if (elements->is_null(i) && !shows_nulls) continue;
-    if (!row.has_room(text.size())) return;
+    if (!row.check_result_size(text.size())) return;
     if (!is_first) text += row.get<std::string_view>(1);
     text += elements->is_null(i) ? std::string(row.get<std::string_view>(2)) : text_of(elements->value(i));
     is_first = false;
@@ -255,7 +255,7 @@ void with_replaced(const ArrayRow& row) {
   std::string array;
   for (uint32_t i = 0; i < elements->rows; ++i) {
     key_at(*elements, i) == gone ? append_cell(array, *row.value(2), 0) : append_cell(array, *elements, i);
-    if (!row.has_room(array.size())) return;
+    if (!row.check_result_size(array.size())) return;
   }
   row.out.add_text(array);
 }

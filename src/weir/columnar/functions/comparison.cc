@@ -161,7 +161,7 @@ int compare_at(TypeKind kind, const Operand& a, uint32_t row_a, const Operand& b
     case kFloat8: return order<double>(a, row_a, b, row_b);
     case kInterval: return order<Interval>(a, row_a, b, row_b);
     case kJsonb:
-      if (same_json(a.get<std::string_view>(row_a), b.get<std::string_view>(row_b))) return 0;
+      if (json_equal(a.get<std::string_view>(row_a), b.get<std::string_view>(row_b))) return 0;
       [[fallthrough]];
     case kArray: {
       std::string left, right;

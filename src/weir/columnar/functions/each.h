@@ -29,7 +29,7 @@ class Row {
   bool failed() const { return failed_; }
   // Whether this row's result may grow by `bytes`; if not, fails the row. A function whose result can be much larger than its
   // arguments must call this before it writes.
-  bool has_room(size_t bytes) {
+  bool check_result_size(size_t bytes) {
     std::optional<RowError> error = value_limit().check(number_, begin_, frame_.result.heap.size() - begin_ + bytes);
     if (error) fail(error->state, std::move(error->reason));
     return !error;

@@ -94,7 +94,7 @@ struct HasName {
 bool is_contained(std::string_view part, std::string_view whole) { return json_contains(whole, part); }
 template <bool wanted>
 bool equal_json(std::string_view a, std::string_view b) {
-  return same_json(a, b) == wanted;
+  return json_equal(a, b) == wanted;
 }
 
 // Uses the same order as ORDER BY.

@@ -227,7 +227,7 @@ void write_pretty(std::string_view json, size_t depth, std::string& out, Row& ro
   out += json.front();
   bool is_first = true;
   for (JsonItems items(json); items.next(); is_first = false) {
-    if (!row.has_room((depth + 1) * kIndent)) return;
+    if (!row.check_result_size((depth + 1) * kIndent)) return;
     if (!is_first) out += ',';
     out += '\n';
     out.append((depth + 1) * kIndent, ' ');

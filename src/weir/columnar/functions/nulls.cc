@@ -42,8 +42,8 @@ void extreme(Frame& frame) {
     if (a.is_null(row) || compare_at(frame.result.type.kind, b, row, a, row) * sign > 0) from_b.push_back(row);
   });
   ColumnMerger merger(frame.result.type, frame.result.rows);
-  merger.take(a, nullptr);
-  merger.take(b, &from_b);
+  merger.assign(a, nullptr);
+  merger.assign(b, &from_b);
   frame.result = merger.finish(frame.errors);
 }
 

@@ -67,7 +67,7 @@ struct NumericToChar {
       out += fmt::format("{: .{}e}", to_double(value), pattern->after_point);
       return;
     }
-    auto shown = pattern->shifted > 0 ? multiply(value, power_of_shift(pattern->shifted)) : NumericResult(value);
+    auto shown = pattern->decimal_shift > 0 ? multiply(value, power_of_shift(pattern->decimal_shift)) : NumericResult(value);
     if (shown) shown = round_to(*shown, pattern->after_point);
     if (!shown) return row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
     const std::string digits = text_of(*shown);
@@ -93,7 +93,7 @@ struct FloatToChar {
       out += fmt::format("{: .{}e}", value, pattern.after_point);
       return;
     }
-    if (pattern.shifted > 0) value *= std::pow(10, pattern.shifted);
+    if (pattern.decimal_shift > 0) value *= std::pow(10, pattern.decimal_shift);
     constexpr int kDigits = 15;
     const int whole = static_cast<int>(fmt::format("{:.0f}", std::fabs(value)).size());
     pattern.after_point = std::clamp(kDigits - whole, 0, pattern.after_point);

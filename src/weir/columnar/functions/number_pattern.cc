@@ -10,7 +10,7 @@ namespace weir::columnar {
 namespace {
 
 using Kind = NumberPattern::Kind;
-using SignPlace = NumberPattern::SignPlace;
+using SignPosition = NumberPattern::SignPosition;
 
 // The keywords of a pattern. In the table, a keyword precedes any keyword that is its prefix.
 enum class Word : uint8_t { kPiece, kNothing, kFill, kSignWord, kBracket, kRoman, kShift, kExponent };
@@ -48,8 +48,8 @@ bool begins_with_word(std::string_view text, std::string_view word) {
 
 void add_digit_place(NumberPattern& pattern, bool is_zero) {
   if (pattern.is_bracketed) pattern.error = is_zero ? "\"0\" must be ahead of \"PR\"" : "\"9\" must be ahead of \"PR\"";
-  if (pattern.shifted > 0 && !is_zero) {
-    ++pattern.shifted;
+  if (pattern.decimal_shift > 0 && !is_zero) {
+    ++pattern.decimal_shift;
     return;
   }
   if (is_zero && pattern.first_zero == 0 && !pattern.has_point) pattern.first_zero = pattern.before_point + 1;
@@ -58,10 +58,10 @@ void add_digit_place(NumberPattern& pattern, bool is_zero) {
 }
 
 void add_sign(NumberPattern& pattern) {
-  if (pattern.sign != SignPlace::kNone) pattern.error = "cannot use \"S\" twice";
+  if (pattern.sign != SignPosition::kNone) pattern.error = "cannot use \"S\" twice";
   if (pattern.has_minus || pattern.has_plus || pattern.is_bracketed)
     pattern.error = "cannot use \"S\" and \"PL\"/\"MI\"/\"SG\"/\"PR\" together";
-  pattern.sign = pattern.has_point ? SignPlace::kAfter : SignPlace::kBefore;
+  pattern.sign = pattern.has_point ? SignPosition::kAfter : SignPosition::kBefore;
   pattern.digits_before_sign = pattern.before_point;
 }
 
@@ -69,14 +69,14 @@ void add_piece(NumberPattern& pattern, Kind kind, bool is_uppercase) {
   if (kind == Kind::kDigit || kind == Kind::kZero) add_digit_place(pattern, kind == Kind::kZero);
   if (kind == Kind::kPoint) {
     if (pattern.has_point) pattern.error = "multiple decimal points";
-    if (pattern.shifted > 0) pattern.error = "cannot use \"V\" and decimal point together";
+    if (pattern.decimal_shift > 0) pattern.error = "cannot use \"V\" and decimal point together";
     pattern.has_point = true;
   }
   const bool is_sign = kind == Kind::kMinus || kind == Kind::kPlus || kind == Kind::kSign;
-  if (is_sign && pattern.sign != SignPlace::kNone) pattern.error = "cannot use \"S\" and \"PL\"/\"MI\"/\"SG\"/\"PR\" together";
+  if (is_sign && pattern.sign != SignPosition::kNone) pattern.error = "cannot use \"S\" and \"PL\"/\"MI\"/\"SG\"/\"PR\" together";
   pattern.has_minus = pattern.has_minus || kind == Kind::kMinus || kind == Kind::kSign;
   pattern.has_plus = pattern.has_plus || kind == Kind::kPlus || kind == Kind::kSign;
-  pattern.pieces.push_back({kind == Kind::kOrdinal && is_uppercase ? Kind::kOrdinalUp : kind, {}});
+  pattern.pieces.push_back({kind == Kind::kOrdinal && is_uppercase ? Kind::kOrdinalUpper : kind, {}});
 }
 
 void add_word(NumberPattern& pattern, const PatternWord& word, bool is_uppercase) {
@@ -87,7 +87,7 @@ void add_word(NumberPattern& pattern, const PatternWord& word, bool is_uppercase
     case Word::kFill: pattern.is_padded = false; return;
     case Word::kSignWord: return add_sign(pattern);
     case Word::kBracket:
-      if (pattern.sign != SignPlace::kNone || pattern.has_plus || pattern.has_minus)
+      if (pattern.sign != SignPosition::kNone || pattern.has_plus || pattern.has_minus)
         pattern.error = "cannot use \"PR\" and \"S\"/\"PL\"/\"MI\"/\"SG\" together";
       pattern.is_bracketed = true;
       return;
@@ -97,7 +97,7 @@ void add_word(NumberPattern& pattern, const PatternWord& word, bool is_uppercase
       return;
     case Word::kShift:
       if (pattern.has_point) pattern.error = "cannot use \"V\" and decimal point together";
-      pattern.shifted = 1;  // one more than the digits after V
+      pattern.decimal_shift = 1;  // one more than the digits after V
       return;
     case Word::kExponent: pattern.has_exponent = true; return;
   }
@@ -134,8 +134,8 @@ class NumberWriter {
     if (pattern.has_plus || pattern.has_minus) {
       is_sign_written_ = !(pattern.has_plus && !pattern.has_minus);
     } else {
-      is_sign_written_ = !is_negative && !pattern.is_padded && sign_ == SignPlace::kNone;
-      if (sign_ == SignPlace::kBefore && pattern.before_point == pattern.digits_before_sign) sign_ = SignPlace::kAfter;
+      is_sign_written_ = !is_negative && !pattern.is_padded && sign_ == SignPosition::kNone;
+      if (sign_ == SignPosition::kBefore && pattern.before_point == pattern.digits_before_sign) sign_ = SignPosition::kAfter;
     }
     places_ = pattern.after_point + pattern.before_point - 1;
     if (!pattern.is_padded && pattern.has_point) last_relevant_ = find_last_relevant();
@@ -178,7 +178,7 @@ class NumberWriter {
       case Kind::kPlus: return is_negative_ ? fill(' ') : out_.push_back('+');
       case Kind::kSign: out_ += is_negative_ ? '-' : '+'; return;
       case Kind::kOrdinal:
-      case Kind::kOrdinalUp: return write_ordinal(piece.kind == Kind::kOrdinalUp);
+      case Kind::kOrdinalUpper: return write_ordinal(piece.kind == Kind::kOrdinalUpper);
       case Kind::kText: out_ += piece.text; return;
     }
   }
@@ -194,8 +194,8 @@ class NumberWriter {
   void write_sign() {
     const bool has_begun = place_ >= missing_ || (has_zero() && zero_from() == place_);
     if (is_sign_written_ || !has_begun || (is_at_leading_zero() && !ends_at_point())) return;
-    if (sign_ == SignPlace::kAfter) return;
-    if (sign_ == SignPlace::kBefore)
+    if (sign_ == SignPosition::kAfter) return;
+    if (sign_ == SignPosition::kBefore)
       out_ += is_negative_ ? '-' : '+';
     else if (is_bracketed_)
       out_ += is_negative_ ? '<' : ' ';
@@ -241,7 +241,7 @@ class NumberWriter {
     if (place_ + 1 == end) {
       if (is_sign_written_ && is_bracketed_)
         out_ += is_negative_ ? '>' : ' ';
-      else if (sign_ == SignPlace::kAfter)
+      else if (sign_ == SignPosition::kAfter)
         out_ += is_negative_ ? '-' : '+';
     }
     ++place_;
@@ -251,7 +251,7 @@ class NumberWriter {
   bool is_negative_;
   std::string digits_;
   std::string& out_;
-  SignPlace sign_;
+  SignPosition sign_;
   bool is_bracketed_ = false;
   bool is_sign_written_ = false;
   bool is_in_number_ = false;
@@ -276,8 +276,8 @@ NumberPattern read_number_pattern(std::string_view rest) {
     add_word(pattern, *word, rest[0] < 'a');
     rest.remove_prefix(word->name.size());
   }
-  if (pattern.shifted > 0) --pattern.shifted;
-  pattern.before_point += pattern.shifted;
+  if (pattern.decimal_shift > 0) --pattern.decimal_shift;
+  pattern.before_point += pattern.decimal_shift;
   return pattern;
 }
 

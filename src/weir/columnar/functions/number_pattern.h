@@ -11,19 +11,19 @@ namespace weir::columnar {
 
 struct NumberPattern {
   enum class Kind : uint8_t {
-    kDigit,      // 9
-    kZero,       // 0
-    kPoint,      // . and D
-    kGroup,      // , and G
-    kCurrency,   // L
-    kMinus,      // MI
-    kPlus,       // PL
-    kSign,       // SG
-    kOrdinal,    // th
-    kOrdinalUp,  // TH
+    kDigit,         // 9
+    kZero,          // 0
+    kPoint,         // . and D
+    kGroup,         // , and G
+    kCurrency,      // L
+    kMinus,         // MI
+    kPlus,          // PL
+    kSign,          // SG
+    kOrdinal,       // th
+    kOrdinalUpper,  // TH
     kText,
   };
-  enum class SignPlace : uint8_t { kNone, kBefore, kAfter };  // the position of S
+  enum class SignPosition : uint8_t { kNone, kBefore, kAfter };  // the position of S
 
   struct Piece {
     Kind kind = Kind::kText;
@@ -34,7 +34,7 @@ struct NumberPattern {
   int after_point = 0;
   int first_zero = 0;  // the first zero-padded position before the point, from 1; 0 if none
   int last_zero = 0;
-  int shifted = 0;  // V: the value is multiplied by 10^shifted
+  int decimal_shift = 0;  // V: the value is multiplied by 10^shifted
   int digits_before_sign = 0;
   bool has_point = false;
   bool is_padded = true;  // false with FM
@@ -44,7 +44,7 @@ struct NumberPattern {
   bool is_roman = false;
   bool is_lowercase_roman = false;
   bool has_exponent = false;  // EEEE
-  SignPlace sign = SignPlace::kNone;
+  SignPosition sign = SignPosition::kNone;
   std::string error;  // empty if the pattern is valid
 };
 

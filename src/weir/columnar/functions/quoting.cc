@@ -144,7 +144,7 @@ void formatted(const ArrayRow& row) {
     const size_t argument = place.position > 0 ? place.position : next;
     if (argument >= row.arguments.size()) return row.fail(SqlState::kInvalidParameterValue, "too few arguments for format()");
     next = argument + 1;
-    if (!row.has_room(out.size() + std::min(place.width, kValueBytesMax + 1))) return;
+    if (!row.check_result_size(out.size() + std::min(place.width, kValueBytesMax + 1))) return;
     std::string text;
     if (row.is_null(argument)) {
       if (place.type == 'I')

@@ -41,7 +41,7 @@ std::unique_ptr<re2::RE2> compiled(std::string_view pattern, std::string_view fl
   options.set_log_errors(false);
   options.set_max_mem(kPatternMemoryMax);
   options.set_case_sensitive(!is_flag_set(flags, "i", 'c'));
-  options.set_longest_match(!is_reluctant(pattern));
+  options.set_longest_match(!is_non_greedy(pattern));
   const bool has_lines = is_flag_set(flags, "nm", 's');
   return std::make_unique<re2::RE2>((has_lines ? "(?m)" : "(?s)") + pattern_for_re2(pattern), options);
 }
@@ -152,7 +152,7 @@ struct RegexpReplace {
     for (size_t at = 0; at <= text.size();) {
       if (!compiled->Match(piece(text), at, text.size(), re2::RE2::UNANCHORED, parts_.data(), count)) break;
       const auto begin = static_cast<size_t>(parts_[0].data() - text.data());
-      if (!row.has_room(begin - copied + rewritten_bytes(rewrite, parts_))) return;
+      if (!row.check_result_size(begin - copied + rewritten_bytes(rewrite, parts_))) return;
       out += text.substr(copied, begin - copied);
       compiled->Rewrite(&out, rewrite, parts_.data(), count);
       copied = begin + parts_[0].size();
@@ -346,7 +346,7 @@ void first_match(const ArrayRow& row) {
   const int groups = pattern->NumberOfCapturingGroups();
   std::vector<re2::StringPiece> parts(static_cast<size_t>(groups) + 1);
   if (!pattern->Match(piece(text), 0, text.size(), re2::RE2::UNANCHORED, parts.data(), groups + 1)) return row.out.add_null();
-  if (!row.has_room(captured_bytes(parts))) return;
+  if (!row.check_result_size(captured_bytes(parts))) return;
   ColumnBuilder found({kText});
   for (size_t i = groups > 0 ? 1 : 0; i < parts.size(); ++i) {
     parts[i].data() == nullptr ? found.add_null() : found.add_text(view(parts[i]));
@@ -365,7 +365,7 @@ void all_matches(const ArrayRow& row) {
   ColumnBuilder matches({kText});
   for (size_t at = 0; at <= text.size() && (matches.rows() == 0 || !is_one);) {
     if (!pattern->Match(piece(text), at, text.size(), re2::RE2::UNANCHORED, parts.data(), groups + 1)) break;
-    if (!row.has_room(matches.heap_bytes() + captured_bytes(parts))) return;
+    if (!row.check_result_size(matches.heap_bytes() + captured_bytes(parts))) return;
     ColumnBuilder found({kText});
     for (size_t i = groups > 0 ? 1 : 0; i < parts.size(); ++i) {
       parts[i].data() == nullptr ? found.add_null() : found.add_text(view(parts[i]));

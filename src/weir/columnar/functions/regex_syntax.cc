@@ -59,7 +59,7 @@ std::string pattern_for_re2(std::string_view pattern) {
   return text;
 }
 
-bool is_reluctant(std::string_view pattern) {
+bool is_non_greedy(std::string_view pattern) {
   bool is_in_class = false;
   for (size_t i = 0; i < pattern.size(); ++i) {
     const char c = pattern[i];

@@ -93,7 +93,7 @@ void series(const ArrayRow& row) {
     if (count == kElementsMax)
       return row.fail(SqlState::kProgramLimitExceeded,
                       fmt::format("generate_series cannot return more than {} values", kElementsMax));
-    if (!row.has_room(array.size())) return;
+    if (!row.check_result_size(array.size())) return;
     append_cell(array, *next, 0);
     RowErrors errors;
     next = (*sum)->evaluate({.schema = nullptr, .columns = {next, step}, .weights = {}, .rows = 1}, nullptr, errors);
@@ -115,7 +115,7 @@ void integer_series(const ArrayRow& row) {
   if (count > kElementsMax)
     return row.fail(SqlState::kProgramLimitExceeded,
                     fmt::format("generate_series cannot return more than {} values", kElementsMax));
-  if (!row.has_room(static_cast<size_t>(count) * fixed_width(row.result.element))) return;
+  if (!row.check_result_size(static_cast<size_t>(count) * fixed_width(row.result.element))) return;
   ColumnBuilder numbers({row.result.element});
   numbers.reserve(static_cast<uint32_t>(count));
   for (__int128 i = 0; i < count; ++i) {

@@ -48,7 +48,7 @@ void right_of(std::string_view text, int32_t count, std::string& out) {
 void replace_in(std::string_view text, std::string_view from, std::string_view to, std::string& out, Row& row) {
   size_t at = 0;
   for (size_t found; !from.empty() && (found = text.find(from, at)) != std::string_view::npos; at = found + from.size()) {
-    if (to.size() > from.size() && !row.has_room(found - at + to.size())) return;
+    if (to.size() > from.size() && !row.check_result_size(found - at + to.size())) return;
     out += text.substr(at, found - at);
     out += to;
   }
@@ -66,7 +66,8 @@ void append_copies(std::string_view text, size_t times, std::string& out) {
 }
 
 void repeat_text(std::string_view text, int32_t times, std::string& out, Row& row) {
-  if (times > 0 && row.has_room(text.size() * static_cast<size_t>(times))) append_copies(text, static_cast<size_t>(times), out);
+  if (times > 0 && row.check_result_size(text.size() * static_cast<size_t>(times)))
+    append_copies(text, static_cast<size_t>(times), out);
 }
 
 // Field `number` counts from 1, or from -1 at the end.
@@ -136,7 +137,7 @@ void pad_text(std::string_view text, int32_t length, std::string_view fill, std:
     const size_t fill_characters = count_characters(fill);
     const size_t times = static_cast<size_t>(missing) / fill_characters;
     const std::string_view rest = fill.substr(0, character_begin(fill, static_cast<size_t>(missing) % fill_characters));
-    if (!row.has_room(fill.size() * times + rest.size())) return;
+    if (!row.check_result_size(fill.size() * times + rest.size())) return;
     append_copies(fill, times, out);
     out += rest;
   }

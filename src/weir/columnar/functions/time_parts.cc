@@ -129,7 +129,7 @@ std::optional<Numeric> field_of(TimeUnit unit, const Interval& value) {
 // The start of the unit that contains `moment`.
 template <TypeKind kind>
 std::optional<int64_t> truncated(TimeUnit unit, int64_t moment) {
-  if (!is_length(unit)) return std::nullopt;
+  if (!is_duration_unit(unit)) return std::nullopt;
   const int64_t days = detail::floor_days(moment);
   if (unit < TimeUnit::kDay) return moment - (moment - days * kDayUs) % microseconds_of(unit);
   if (unit == TimeUnit::kDay) return days * kDayUs;
@@ -145,7 +145,7 @@ std::optional<int64_t> truncated(TimeUnit unit, int64_t moment) {
 
 template <TypeKind kind>
 std::optional<Interval> truncated(TimeUnit unit, Interval value) {
-  if (!is_length(unit) || unit == TimeUnit::kWeek) return std::nullopt;
+  if (!is_duration_unit(unit) || unit == TimeUnit::kWeek) return std::nullopt;
   if (unit < TimeUnit::kDay) {
     value.microseconds -= value.microseconds % microseconds_of(unit);
     return value;
@@ -168,7 +168,7 @@ class CachedUnit {
     using Value = typename std::invoke_result_t<Act, TimeUnit>::value_type;
     if (!is_known_ || name != name_) {
       name_ = name;
-      unit_ = time_unit_named(name);
+      unit_ = find_time_unit(name);
       is_known_ = true;
     }
     if (!unit_) {

@@ -46,7 +46,7 @@ bool contains_element(std::string_view array, std::string_view part) {
   for (JsonItems items(array); items.next();) {
     const std::string_view item = items.value();
     const bool is_found =
-        is_json_scalar(part) ? same_json(item, part) : item.front() == part.front() && json_contains(item, part);
+        is_json_scalar(part) ? json_equal(item, part) : item.front() == part.front() && json_contains(item, part);
     if (is_found) return true;
   }
   return false;
@@ -113,7 +113,7 @@ void append_json_characters(std::string& out, std::string_view json) {
     append_unescaped(out, json.substr(1, json.size() - 2));
 }
 
-bool same_json(std::string_view a, std::string_view b) {
+bool json_equal(std::string_view a, std::string_view b) {
   if (a == b) return true;
   const bool has_fraction = a.find('.') != std::string_view::npos || b.find('.') != std::string_view::npos;
   return has_fraction && json_key(a) == json_key(b);
@@ -142,7 +142,7 @@ std::string json_key(std::string_view json) {
 
 // The recursion depth is bounded by the nesting of `part`.
 bool json_contains(std::string_view whole, std::string_view part) {
-  if (is_json_scalar(part)) return whole.front() == '[' ? contains_element(whole, part) : same_json(whole, part);
+  if (is_json_scalar(part)) return whole.front() == '[' ? contains_element(whole, part) : json_equal(whole, part);
   if (whole.front() != part.front()) return false;
   for (JsonItems wanted(part); wanted.next();) {
     if (part.front() == '[') {

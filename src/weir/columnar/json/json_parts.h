@@ -37,7 +37,7 @@ std::optional<std::string_view> json_element(std::string_view json, int64_t inde
 void append_json_characters(std::string& out, std::string_view json);
 
 // Compares by value: 1.50 equals 1.5.
-bool same_json(std::string_view a, std::string_view b);
+bool json_equal(std::string_view a, std::string_view b);
 // A text that is the same for equal values: trailing fractional zeros are removed.
 std::string json_key(std::string_view json);
 // PostgreSQL's containment operator @>.

@@ -126,16 +126,16 @@ struct JsonReader::State {
   SchemaPtr schema;
   size_t columns;
   EpochUnit unit;
-  std::vector<size_t> wanted;    // ascending
-  std::vector<size_t> unwanted;  // always NULL
+  std::vector<size_t> projection;  // ascending
+  std::vector<size_t> unwanted;    // always NULL
   std::map<std::string, size_t, std::less<>> by_name;
   std::map<std::string, size_t, std::less<>> by_lowercase_name;
   std::vector<FieldSlot> slots = std::vector<FieldSlot>(kSlotsMax + 1);  // the last one is shared by all later fields
   StructureFinder finder;
-  std::string record;                              // a copy with simdjson's padding
-  std::string unescaped;                           // the last string that had escapes
-  std::vector<const ColumnBuilder*> null_columns;  // the jsonb columns that are null in the current record
-  std::vector<FieldError>* unreadable = nullptr;   // set for the current call
+  std::string record;                               // a copy with simdjson's padding
+  std::string unescaped;                            // the last string that had escapes
+  std::vector<const ColumnBuilder*> null_columns;   // the jsonb columns that are null in the current record
+  std::vector<FieldError>* field_errors = nullptr;  // set for the current call
 
   Result<void> read_fields(std::string_view text, BatchBuilder& into);
   Result<void> read_field(const FieldSlot& slot, std::string_view value, BatchBuilder& into, size_t& missing);
@@ -164,8 +164,8 @@ const FieldSlot& JsonReader::State::slot_of(size_t index, const char* name) {
   } else if (const auto close = by_lowercase_name.find(ascii_lower(plain)); close != by_lowercase_name.end()) {
     slot.column = close->second;
   }
-  // Fields are matched against all columns: which column a field belongs to must not depend on which ones are wanted.
-  if (slot.column && !std::ranges::binary_search(wanted, *slot.column)) slot.column.reset();
+  // Fields are matched against all columns: which column a field belongs to must not depend on which ones are projected.
+  if (slot.column && !std::ranges::binary_search(projection, *slot.column)) slot.column.reset();
   return slot;
 }
 
@@ -206,8 +206,8 @@ Result<void> JsonReader::State::read_field(const FieldSlot& slot, std::string_vi
     column.truncate(into.rows());
   }
   if (add_value(value, column)) return {};
-  if (unreadable == nullptr) return type_error(value, *slot.column);
-  unreadable->push_back({*slot.column, type_error(value, *slot.column).error().message()});
+  if (field_errors == nullptr) return type_error(value, *slot.column);
+  field_errors->push_back({*slot.column, type_error(value, *slot.column).error().message()});
   column.truncate(into.rows());
   column.add_null();
   return {};
@@ -221,7 +221,7 @@ Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder&
   WEIR_TRY(const std::span<const uint32_t> found, finder.find(std::string_view(bytes, text.size())));
   const uint32_t* at = found.data();
   if (bytes[*at++] != '{') return fail(SqlState::kInvalidTextRepresentation, "record is not a JSON object");
-  size_t missing = wanted.size();
+  size_t missing = projection.size();
   std::string_view json_nulls;
   null_columns.clear();
   for (size_t index = 0; bytes[*at] != '}'; ++index) {
@@ -244,7 +244,7 @@ Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder&
   }
   if (at + 2 != found.data() + found.size()) return invalid_json("unexpected content after the object");
   if (missing != 0) {
-    for (const size_t column : wanted) {
+    for (const size_t column : projection) {
       if (into.column(column).rows() == into.rows()) into.column(column).add_null();
     }
   }
@@ -269,14 +269,14 @@ void JsonReader::State::set_json_nulls(std::string_view names, BatchBuilder& int
   }
 }
 
-JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::optional<std::vector<size_t>> wanted)
+JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::optional<std::vector<size_t>> projection)
     : state_(std::make_unique<State>()) {
   WEIR_ASSERT(columns <= schema->fields.size(), columns, schema->fields.size());
   state_->columns = columns;
   state_->unit = unit;
   for (size_t i = 0; i < columns; ++i) {
-    const bool is_wanted = !wanted || std::ranges::find(*wanted, i) != wanted->end();
-    (is_wanted ? state_->wanted : state_->unwanted).push_back(i);
+    const bool is_wanted = !projection || std::ranges::find(*projection, i) != projection->end();
+    (is_wanted ? state_->projection : state_->unwanted).push_back(i);
     const std::string& name = schema->fields[i].name;
     state_->by_name.emplace(name, i);
     state_->by_lowercase_name.emplace(ascii_lower(name), i);
@@ -286,11 +286,11 @@ JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::op
 
 JsonReader::~JsonReader() = default;
 
-Result<void> JsonReader::read(std::string_view record, BatchBuilder& into, std::vector<FieldError>* unreadable) {
+Result<void> JsonReader::read(std::string_view record, BatchBuilder& into, std::vector<FieldError>* field_errors) {
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   if (record.starts_with(kByteOrderMark)) record.remove_prefix(kByteOrderMark.size());
   const uint32_t row = into.rows();
-  state_->unreadable = unreadable;
+  state_->field_errors = field_errors;
   auto read = state_->read_fields(record, into);
   if (!read) {
     for (size_t i = 0; i < state_->columns; ++i) into.column(i).truncate(row);

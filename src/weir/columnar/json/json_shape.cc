@@ -48,20 +48,20 @@ bool JsonShape::add(std::string_view record) {
   if (!read || read->kind != codec::JsonValue::Kind::kObject) return false;
   for (const codec::JsonField& field : read->fields) {
     const TypeKind type = type_of(field.value);
-    const auto known = std::ranges::find(seen_, field.name, &Seen::name);
-    if (known != seen_.end())
+    const auto known = std::ranges::find(fields_, field.name, &InferredField::name);
+    if (known != fields_.end())
       known->type = wider(known->type, type);
-    else if (seen_.size() < kFieldsMax)
-      seen_.push_back({field.name, type});
+    else if (fields_.size() < kFieldsMax)
+      fields_.push_back({field.name, type});
   }
   return true;
 }
 
 std::vector<Field> JsonShape::fields() const {
   std::set<std::string, std::less<>> taken;
-  for (const Seen& field : seen_) taken.insert(field.name);
+  for (const InferredField& field : fields_) taken.insert(field.name);
   std::vector<Field> fields;
-  for (const Seen& field : seen_) {
+  for (const InferredField& field : fields_) {
     const std::string small = ascii_lower(field.name);
     const TypeKind type = field.type == TypeKind::kUnknown ? TypeKind::kText : field.type;
     fields.push_back({taken.insert(small).second ? small : field.name, {.kind = type}});

@@ -25,11 +25,11 @@ class JsonShape {
   std::vector<Field> fields() const;
 
  private:
-  struct Seen {
+  struct InferredField {
     std::string name;
     TypeKind type = TypeKind::kUnknown;  // kUnknown while only null has been seen
   };
-  std::vector<Seen> seen_;
+  std::vector<InferredField> fields_;
 };
 
 }  // namespace weir::columnar

@@ -90,8 +90,8 @@ class IntervalReader {
     if (!quantity) return false;
     skip_spaces();
     if (!rest_.empty() && is_letter(rest_.front())) {
-      const auto unit = time_unit_named(word());
-      if (!unit || !is_length(*unit)) return false;
+      const auto unit = find_time_unit(word());
+      if (!unit || !is_duration_unit(*unit)) return false;
       add(*quantity, *unit);
       return true;
     }

@@ -39,7 +39,7 @@ constexpr UnitNames kUnitNames[] = {
 
 }  // namespace
 
-std::optional<TimeUnit> time_unit_named(std::string_view name) {
+std::optional<TimeUnit> find_time_unit(std::string_view name) {
   if (name.empty() || name.find(' ') != std::string_view::npos) return std::nullopt;
   const std::string word = " " + ascii_lower(name) + " ";
   for (const UnitNames& row : kUnitNames) {

@@ -32,9 +32,9 @@ enum class TimeUnit : uint8_t {
   kTimezoneHour,
   kTimezoneMinute,
 };
-inline constexpr bool is_length(TimeUnit unit) { return unit <= TimeUnit::kMillennium; }
+inline constexpr bool is_duration_unit(TimeUnit unit) { return unit <= TimeUnit::kMillennium; }
 
 // Accepts any of PostgreSQL's names, case-insensitively: "min", "minutes", "dow".
-std::optional<TimeUnit> time_unit_named(std::string_view name);
+std::optional<TimeUnit> find_time_unit(std::string_view name);
 
 }  // namespace weir::columnar

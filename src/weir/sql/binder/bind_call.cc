@@ -101,7 +101,7 @@ bool returns_set(std::string_view function) {
 }
 
 Result<Type> bind_type(const SourceText& text, const TypeName& name) {
-  const std::optional<TypeKind> kind = columnar::type_named(name.name);
+  const std::optional<TypeKind> kind = columnar::find_type_kind(name.name);
   if (name.is_array && kind) return columnar::array_of(*kind);
   if (!kind) {
     constexpr std::string_view kNames[] = {"boolean", "smallint", "integer",   "bigint",      "numeric",  "float8",
@@ -136,7 +136,7 @@ Result<Type> bind_type(const SourceText& text, const TypeName& name) {
 
 Result<ExpressionPtr> Binder::cast(const Expr& expr) {
   const Expr& operand = *expr.operands[0];
-  if (context_ != nullptr && !columnar::type_named(expr.type.name) && expr.type.parameters.empty()) {
+  if (context_ != nullptr && !columnar::find_type_kind(expr.type.name) && expr.type.parameters.empty()) {
     WEIR_TRY(ExpressionPtr value, bind(operand));
     Result<ExpressionPtr> cast = context_->catalog_cast(value, expr.type.name + (expr.type.is_array ? "[]" : ""));
     if (!cast) return text_.error_at(expr.at, cast.error());

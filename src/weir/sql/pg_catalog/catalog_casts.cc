@@ -138,7 +138,7 @@ Result<ExpressionPtr> cast_by_catalog(const Catalog& catalog, const ExpressionPt
     return columnar::make_call("left", {std::move(text), columnar::make_literal({{TypeKind::kInteger}, int64_t{1}})});
   }
   const bool has_name = value->type().oid_alias != OidAlias::kNone;
-  if (has_name && !is_array && columnar::type_named(type) == TypeKind::kText) return oid_as_name(catalog, value);
+  if (has_name && !is_array && columnar::find_type_kind(type) == TypeKind::kText) return oid_as_name(catalog, value);
   const auto plain = std::ranges::find(kPlainTypes, type, &std::pair<std::string_view, TypeKind>::first);
   if (plain == std::end(kPlainTypes)) return nullptr;
   if (is_array) return columnar::make_cast(value, columnar::array_of(plain->second));

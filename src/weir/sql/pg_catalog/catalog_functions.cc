@@ -207,7 +207,7 @@ struct CatalogFunction {
   std::string_view parameters;
   Type result;
   CatalogEvaluator evaluate;
-  bool takes_nulls = false;
+  bool accepts_nulls = false;
 };
 constexpr CatalogFunction kCatalogFunctions[] = {
     {"pg_get_viewdef", "r|a", kTextResult, view_definition},
@@ -307,7 +307,7 @@ constexpr CatalogFunction kCatalogFunctions[] = {
 class CatalogLookup final : public columnar::Lookup {
  public:
   CatalogLookup(const Catalog& catalog, const CatalogFunction& function) : oids_(catalog), function_(function) {}
-  bool takes_nulls() const override { return function_.takes_nulls; }
+  bool accepts_nulls() const override { return function_.accepts_nulls; }
   Result<Value> find(std::span<const Value> arguments) const override {
     WEIR_TRY(Found found, function_.evaluate({oids_, arguments}));
     return Value{function_.result, std::move(found)};

@@ -18,7 +18,7 @@ class CollectedValues final : public Accumulator {
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
     std::string key;
     for (size_t i = 0; i < rows.rows.size(); ++i) {
-      const columnar::Collected one = columnar::collected_from(values->text(rows.rows[i]));
+      const columnar::CollectedItem one = columnar::unpack_collected(values->text(rows.rows[i]));
       key = groups.keys[rows.groups[i]];
       key += one.sort_key;
       count(key, one.cell, rows.weights[i]);
