@@ -35,12 +35,12 @@ Task<Result<bool>> Connection::receive() {
 Task<bool> Connection::read_ahead() {
   Result<bool> received = true;
   while (received.value_or(false) && !closing_.stop_requested()) {
-    if (unread().size() >= std::max(wanted_, kReadAheadMax)) {
+    if (unread().size() >= std::max(bytes_needed_, kReadAheadMax)) {
       (void)co_await consumed_.wait(executor_, Deadline::never(), closing_.token());
       continue;
     }
     received = co_await receive();
-    if (unread().size() >= wanted_) received_.notify_all();
+    if (unread().size() >= bytes_needed_) received_.notify_all();
   }
   has_ended_ = true;
   received_.notify_all();
@@ -48,7 +48,7 @@ Task<bool> Connection::read_ahead() {
 }
 
 Task<Result<void>> Connection::fill(size_t bytes, Deadline deadline, runtime::StopToken stop) {
-  wanted_ = bytes;
+  bytes_needed_ = bytes;
   consumed_.notify_all();
   while (unread().size() < bytes) {
     if (has_ended_) co_return fail(ErrorCode::kConnectionClosed);
@@ -59,7 +59,7 @@ Task<Result<void>> Connection::fill(size_t bytes, Deadline deadline, runtime::St
     WEIR_CO_TRY(const bool is_open, co_await receive());
     if (!is_open) co_return fail(ErrorCode::kConnectionClosed);
   }
-  wanted_ = 0;
+  bytes_needed_ = 0;
   co_return Result<void>();
 }
 
@@ -88,7 +88,7 @@ Task<Result<void>> Connection::send(bool is_last) {
   const Bytes bytes = out_.take();
   const ByteView part(bytes);
   const Result<void> sent = co_await stream_->write_all({&part, 1});
-  is_lost_ = !sent;
+  has_send_failed_ = !sent;
   if (!is_last) co_await runtime::yield(executor_);  // lets the other sessions of this shard run
   co_return sent;
 }

@@ -46,7 +46,7 @@ class Connection {
   // Sends out(). Unless `is_last`, it does so only once enough bytes are buffered.
   Task<Result<void>> send(bool is_last = true);
   // Whether the last send failed.
-  bool is_lost() const { return is_lost_; }
+  bool has_send_failed() const { return has_send_failed_; }
 
   void close();
   // Stops when close() is called.
@@ -64,14 +64,14 @@ class Connection {
   runtime::StopSource closing_;
   Bytes chunk_;  // the target of a pending read
   Bytes in_;
-  size_t read_ = 0;    // bytes of in_ already consumed
-  size_t wanted_ = 0;  // bytes that fill() is waiting for
+  size_t read_ = 0;          // bytes of in_ already consumed
+  size_t bytes_needed_ = 0;  // bytes that fill() is waiting for
   bool is_watched_ = false;
   bool has_ended_ = false;       // watch() reached the end of the input
   runtime::WaitQueue received_;  // fill() waits here
   runtime::WaitQueue consumed_;  // watch() waits here
   MessageWriter out_;
-  bool is_lost_ = false;
+  bool has_send_failed_ = false;
 };
 
 }  // namespace weir::pgwire

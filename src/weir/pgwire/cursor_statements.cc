@@ -66,7 +66,7 @@ Result<DeclareStatement> parse_declare(std::string_view text) {
       return tokens.unexpected("CURSOR FOR");
   }
   if (tokens.take_keywords("with")) {
-    declared.is_held = true;
+    declared.is_holdable = true;
     if (!tokens.take_keywords("hold")) return tokens.unexpected("HOLD");
   } else if (tokens.take_keywords("without")) {
     if (!tokens.take_keywords("hold")) return tokens.unexpected("HOLD");
@@ -146,7 +146,7 @@ Result<CopyStatement> parse_copy(std::string_view text) {
   return copy;
 }
 
-Error in_copy_statement(const Error& error, const CopyStatement& copy, std::string_view text) {
+Error map_copy_error_position(const Error& error, const CopyStatement& copy, std::string_view text) {
   const std::optional<size_t> offset = error_offset(error, copy.query);
   return offset ? positioned(error, text, copy.source_offset + std::max(*offset, copy.added_bytes) - copy.added_bytes) : error;
 }

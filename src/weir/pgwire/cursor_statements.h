@@ -14,8 +14,8 @@ namespace weir::pgwire {
 // DECLARE name [NO SCROLL] CURSOR [WITH HOLD] FOR query
 struct DeclareStatement {
   std::string name;
-  bool is_held = false;    // WITH HOLD: the cursor outlives the transaction
-  std::string_view query;  // points into the statement text
+  bool is_holdable = false;  // WITH HOLD: the cursor outlives the transaction
+  std::string_view query;    // points into the statement text
 };
 Result<DeclareStatement> parse_declare(std::string_view text);
 
@@ -39,7 +39,7 @@ struct CopyStatement {
 };
 Result<CopyStatement> parse_copy(std::string_view text);
 // Maps the position of an error in `copy.query` to the statement `text`.
-Error in_copy_statement(const Error& error, const CopyStatement& copy, std::string_view text);
+Error map_copy_error_position(const Error& error, const CopyStatement& copy, std::string_view text);
 // Builds one line of COPY output. A cell of nullopt is NULL.
 class CopyLine {
  public:

@@ -3,14 +3,14 @@
 namespace weir::pgwire {
 
 void EngineCalls::begin(Duration limit) {
-  if (cancels_all_) return;
+  if (is_all_cancelled_) return;
   cancelled_ = runtime::StopSource();
   has_timed_out_ = false;
   deadline_ = limit == Duration::max() ? Deadline::never() : Deadline::at(executor_.now() + limit);
 }
 
 void EngineCalls::cancel_all() {
-  cancels_all_ = true;
+  is_all_cancelled_ = true;
   cancel();
 }
 

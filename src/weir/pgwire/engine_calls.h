@@ -89,7 +89,7 @@ class EngineCalls {
   runtime::StopSource cancelled_;
   Deadline deadline_ = Deadline::never();
   bool has_timed_out_ = false;
-  bool cancels_all_ = false;
+  bool is_all_cancelled_ = false;
   runtime::TaskGroup tasks_;
 };
 

@@ -42,9 +42,9 @@ Result<void> check_formats(const std::vector<Format>& formats, size_t count, std
 
 Task<Result<void>> Session::extended(const Message* message) {
   const auto request = static_cast<Request>(message->type);
-  if (request == Request::kSync) co_return co_await ready();
+  if (request == Request::kSync) co_return co_await send_ready_for_query();
   if (request == Request::kFlush) co_return co_await connection_.send();
-  if (skips_until_sync_) co_return Result<void>();
+  if (ignore_until_sync_) co_return Result<void>();
   Reader fields(message->fields);
   Result<void> outcome;
   switch (request) {
@@ -67,10 +67,10 @@ Task<Result<void>> Session::extended(const Message* message) {
       outcome = fail(SqlState::kProtocolViolation,
                      fmt::format("invalid frontend message type {}", static_cast<uint8_t>(message->type)));
   }
-  if (connection_.is_lost()) co_return outcome;
+  if (connection_.has_send_failed()) co_return outcome;
   if (outcome) co_return Result<void>();
   send_error(outcome.error());
-  skips_until_sync_ = true;
+  ignore_until_sync_ = true;
   co_return co_await connection_.send();
 }
 
@@ -143,7 +143,7 @@ Task<Result<void>> Session::describe(Reader* fields) {
     Prepared& prepared = found->second;
     WEIR_CO_TRY(columns, co_await describe_text(prepared.text, &prepared.parameters));
     prepared.description = columns;
-    out_.parameters(prepared.parameters);
+    out_.parameter_description(prepared.parameters);
   } else {
     const auto found = portals_.find(name);
     if (found == portals_.end()) co_return missing_portal(name);
@@ -151,7 +151,7 @@ Task<Result<void>> Session::describe(Reader* fields) {
     if (!portal.outcomes || !portal.description) {
       std::vector<Oid> none;
       Result<DescribedColumns> described = co_await describe_text(portal.statement.text(), &none);
-      if (!described) co_return fail(portal.statement.in_original(described.error()));
+      if (!described) co_return fail(portal.statement.map_error_position(described.error()));
       portal.description = std::move(*described);
     }
     columns = portal.description;
@@ -162,7 +162,7 @@ Task<Result<void>> Session::describe(Reader* fields) {
     co_return Result<void>();
   }
   WEIR_CO_CHECK(check_formats(formats, columns->fields.size(), "columns"));
-  out_.columns(*columns, formats);
+  out_.row_description(*columns, formats);
   co_return Result<void>();
 }
 
@@ -185,7 +185,7 @@ Task<Result<void>> Session::execute(Reader* fields) {
       co_return Result<void>();
     }
     Result<Outcomes> outcomes = co_await run(*statement);
-    if (!outcomes) co_return fail(bound.in_original(positioned_in(outcomes.error(), statement->text, bound.text())));
+    if (!outcomes) co_return fail(bound.map_error_position(positioned_in(outcomes.error(), statement->text, bound.text())));
     if (const RowReader* const rows = outcomes->empty() ? nullptr : outcomes->back().rows.get()) {
       WEIR_CO_CHECK(check_result_types(description, rows));
     }

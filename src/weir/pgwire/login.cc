@@ -20,11 +20,11 @@ std::vector<std::string_view> Login::mechanisms() const {
   return {kBound, kPlain};
 }
 
-Result<Login::Step> Login::take(ByteView message) {
+Result<Login::Step> Login::handle_message(ByteView message) {
   if (!scram_) return begin(message);
   const Result<std::string> signature = scram_->finish(as_text(message));
   if (!signature) return fail(ErrorCode::kSaslAuthenticationFailed, signature.error().message());
-  if (!proof_.is_still_valid(credentials_))
+  if (!credential_.is_still_valid(credentials_))
     return fail(ErrorCode::kSaslAuthenticationFailed, "the password changed during authentication");
   return Step{*signature, true};
 }
@@ -44,10 +44,10 @@ Result<Login::Step> Login::begin(ByteView message) {
   const Result<auth::ScramServer::ClientFirst> first = scram.begin(as_text(message.last(static_cast<size_t>(length))));
   if (!first) return fail(ErrorCode::kInvalidRequest, first.error().message());
   const std::optional<auth::ScramKeys> keys = credentials_.scram_keys(kHash, user_);
-  proof_ = {.kind = auth::CredentialRef::Kind::kPassword,
-            .hash = kHash,
-            .name = user_,
-            .stored_key = keys ? keys->stored_key : Bytes()};
+  credential_ = {.kind = auth::CredentialRef::Kind::kPassword,
+                 .hash = kHash,
+                 .name = user_,
+                 .stored_key = keys ? keys->stored_key : Bytes()};
   Step step{scram.challenge(auth::keys_or_mock(credentials_, kHash, user_)), false};
   scram_ = std::move(scram);
   return step;

@@ -35,9 +35,9 @@ class Login {
     bool is_complete = false;  // the client is authenticated
   };
   // Errors: kSaslAuthenticationFailed for a wrong user or password; kInvalidRequest for a malformed message.
-  Result<Step> take(ByteView message);
+  Result<Step> handle_message(ByteView message);
   // The credential that the client authenticated with. Valid once the exchange is complete.
-  const auth::CredentialRef& proof() const { return proof_; }
+  const auth::CredentialRef& credential() const { return credential_; }
 
  private:
   Result<Step> begin(ByteView message);
@@ -47,7 +47,7 @@ class Login {
   const Bytes channel_;
   std::string nonce_;
   std::optional<auth::ScramServer> scram_;
-  auth::CredentialRef proof_;
+  auth::CredentialRef credential_;
 };
 
 }  // namespace weir::pgwire

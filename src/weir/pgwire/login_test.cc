@@ -43,11 +43,11 @@ Outcome log_in(std::string user, const char* password) {
   const OneUser credentials;
   Login login(credentials, std::move(user), {}, "server");
   auth::ScramClient client(auth::Hash::kSha256, "", auth::Secret(password), "client");
-  const auto challenge = login.take(initial("SCRAM-SHA-256", client.begin()));
+  const auto challenge = login.handle_message(initial("SCRAM-SHA-256", client.begin()));
   if (!challenge) return {challenge.error().code()};
   const auto proof = client.respond(challenge->reply);
   EXPECT_TRUE(proof) << proof.error().message();
-  const auto end = login.take(as_bytes(*proof));
+  const auto end = login.handle_message(as_bytes(*proof));
   if (end) EXPECT_TRUE(end->is_complete && client.check(end->reply));
   return {end ? ErrorCode::kNone : end.error().code(), challenge->reply.size()};
 }
@@ -71,11 +71,11 @@ TEST(Login, password_change_invalidates_the_login) {
     credentials.password = "pencil";
     Login login(credentials, "alice", {}, "server");
     auth::ScramClient client(auth::Hash::kSha256, "", auth::Secret("pencil"), "client");
-    const auto proof = client.respond(login.take(initial("SCRAM-SHA-256", client.begin()))->reply);
+    const auto proof = client.respond(login.handle_message(initial("SCRAM-SHA-256", client.begin()))->reply);
     if (is_changed_before_the_end) credentials.password = "pen";
-    EXPECT_EQ(login.take(as_bytes(*proof)).has_value(), !is_changed_before_the_end);
+    EXPECT_EQ(login.handle_message(as_bytes(*proof)).has_value(), !is_changed_before_the_end);
     credentials.password = "pen";
-    EXPECT_FALSE(login.proof().is_still_valid(credentials));
+    EXPECT_FALSE(login.credential().is_still_valid(credentials));
   }
 }
 
@@ -86,10 +86,12 @@ TEST(Login, enforces_channel_binding) {
   const Bytes channel = to_bytes("hash of the certificate");
   EXPECT_THAT(Login(credentials, "alice", {}, "n").mechanisms(), ElementsAre("SCRAM-SHA-256"));
   EXPECT_THAT(Login(credentials, "alice", channel, "n").mechanisms(), ElementsAre("SCRAM-SHA-256-PLUS", "SCRAM-SHA-256"));
-  EXPECT_FALSE(Login(credentials, "alice", channel, "n").take(initial("SCRAM-SHA-256", "y,,n=,r=abc")));
-  EXPECT_TRUE(Login(credentials, "alice", channel, "n").take(initial("SCRAM-SHA-256", "n,,n=,r=abc")));
-  EXPECT_TRUE(Login(credentials, "alice", channel, "n").take(initial("SCRAM-SHA-256-PLUS", "p=tls-server-end-point,,n=,r=abc")));
-  EXPECT_FALSE(Login(credentials, "alice", {}, "n").take(initial("SCRAM-SHA-256-PLUS", "p=tls-server-end-point,,n=,r=abc")));
+  EXPECT_FALSE(Login(credentials, "alice", channel, "n").handle_message(initial("SCRAM-SHA-256", "y,,n=,r=abc")));
+  EXPECT_TRUE(Login(credentials, "alice", channel, "n").handle_message(initial("SCRAM-SHA-256", "n,,n=,r=abc")));
+  EXPECT_TRUE(Login(credentials, "alice", channel, "n")
+                  .handle_message(initial("SCRAM-SHA-256-PLUS", "p=tls-server-end-point,,n=,r=abc")));
+  EXPECT_FALSE(
+      Login(credentials, "alice", {}, "n").handle_message(initial("SCRAM-SHA-256-PLUS", "p=tls-server-end-point,,n=,r=abc")));
 }
 
 // Property: malformed messages are rejected, whatever lengths they declare. Fails if a read goes past the end of the message.
@@ -99,7 +101,7 @@ TEST(Login, rejects_malformed_messages) {
   cut.pop_back();
   Bytes bare = to_bytes("SCRAM-SHA-256");
   for (const Bytes& message : {Bytes(), cut, bare, initial("PLAIN", "a"), initial("SCRAM-SHA-256", "")}) {
-    const auto step = Login(credentials, "alice", {}, "n").take(message);
+    const auto step = Login(credentials, "alice", {}, "n").handle_message(message);
     ASSERT_FALSE(step);
     EXPECT_EQ(step.error().code(), ErrorCode::kInvalidRequest);
   }

@@ -28,7 +28,7 @@ void MessageWriter::text(std::string_view value) {
 }
 void MessageWriter::end() { out_.patch(length_offset_, static_cast<int32_t>(out_.size() - length_offset_)); }
 
-void MessageWriter::authenticated() {
+void MessageWriter::authentication_ok() {
   begin('R');
   out_.i32(0);
   end();
@@ -54,24 +54,24 @@ void MessageWriter::sasl_message(std::string_view message, bool is_last) {
   end();
 }
 
-void MessageWriter::parameter(std::string_view name, std::string_view value) {
+void MessageWriter::parameter_status(std::string_view name, std::string_view value) {
   begin('S');
   text(name);
   text(value);
   end();
 }
-void MessageWriter::key(int32_t process, int32_t secret) {
+void MessageWriter::backend_key_data(int32_t process, int32_t secret) {
   begin('K');
   out_.i32(process);
   out_.i32(secret);
   end();
 }
-void MessageWriter::ready(TransactionStatus transaction) {
+void MessageWriter::ready_for_query(TransactionStatus transaction) {
   begin('Z');
   out_.i8(static_cast<char>(transaction));
   end();
 }
-void MessageWriter::negotiate(int32_t version, std::span<const std::string_view> unknown) {
+void MessageWriter::negotiate_protocol_version(int32_t version, std::span<const std::string_view> unknown) {
   begin('v');
   out_.i32(version);
   out_.i32(static_cast<int32_t>(unknown.size()));
@@ -84,7 +84,7 @@ Format format_at(std::span<const Format> formats, size_t column) {
   return formats.size() == 1 ? formats[0] : formats[column];
 }
 
-void MessageWriter::columns(const columnar::Schema& schema, std::span<const Format> formats) {
+void MessageWriter::row_description(const columnar::Schema& schema, std::span<const Format> formats) {
   begin('T');
   out_.i16(static_cast<int16_t>(schema.fields.size()));
   for (size_t i = 0; i < schema.fields.size(); ++i) {
@@ -100,7 +100,7 @@ void MessageWriter::columns(const columnar::Schema& schema, std::span<const Form
   end();
 }
 
-void MessageWriter::row(const columnar::Batch& batch, uint32_t row, std::span<const Format> formats) {
+void MessageWriter::data_row(const columnar::Batch& batch, uint32_t row, std::span<const Format> formats) {
   begin('D');
   out_.i16(static_cast<int16_t>(batch.columns.size()));
   for (size_t i = 0; i < batch.columns.size(); ++i) add_value(out_, batch.columns[i]->value(row), format_at(formats, i));
@@ -115,20 +115,20 @@ void MessageWriter::begin_copy(size_t columns) {
   end();
 }
 
-void MessageWriter::copy_line(std::string_view line) {
+void MessageWriter::copy_data(std::string_view line) {
   begin('d');
   out_.bytes(as_bytes(line));
   end();
 }
 
-void MessageWriter::parameters(std::span<const Oid> types) {
+void MessageWriter::parameter_description(std::span<const Oid> types) {
   begin('t');
   out_.i16(static_cast<int16_t>(types.size()));
   for (const Oid type : types) out_.i32(type == kUnknownOid ? kTextOid : type);
   end();
 }
 
-void MessageWriter::complete(std::string_view tag) {
+void MessageWriter::command_complete(std::string_view tag) {
   begin('C');
   text(tag);
   end();

@@ -40,24 +40,24 @@ Format format_at(std::span<const Format> formats, size_t column);
 
 class MessageWriter {
  public:
-  void authenticated();
+  void authentication_ok();
   // AuthenticationSASL, then AuthenticationSASLContinue or AuthenticationSASLFinal.
   void request_sasl(std::span<const std::string_view> mechanisms);
   void sasl_message(std::string_view message, bool is_last);
   void request_cleartext_password();
-  void parameter(std::string_view name, std::string_view value);
-  void key(int32_t process, int32_t secret);
-  void ready(TransactionStatus transaction);
+  void parameter_status(std::string_view name, std::string_view value);
+  void backend_key_data(int32_t process, int32_t secret);
+  void ready_for_query(TransactionStatus transaction);
   // `version` includes both the major and the minor version.
-  void negotiate(int32_t version, std::span<const std::string_view> unknown);
-  void columns(const columnar::Schema& schema, std::span<const Format> formats);
-  void row(const columnar::Batch& batch, uint32_t row, std::span<const Format> formats);
+  void negotiate_protocol_version(int32_t version, std::span<const std::string_view> unknown);
+  void row_description(const columnar::Schema& schema, std::span<const Format> formats);
+  void data_row(const columnar::Batch& batch, uint32_t row, std::span<const Format> formats);
   // CopyOutResponse, CopyData and CopyDone.
   void begin_copy(size_t columns);
-  void copy_line(std::string_view line);
+  void copy_data(std::string_view line);
   void end_copy() { empty_message('c'); }
-  void parameters(std::span<const Oid> types);
-  void complete(std::string_view tag);
+  void parameter_description(std::span<const Oid> types);
+  void command_complete(std::string_view tag);
   // `severity`: ERROR or FATAL.
   void report(std::string_view severity, const Error& error);
   void warning(std::string_view message, SqlState state);

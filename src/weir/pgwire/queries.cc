@@ -61,12 +61,12 @@ Task<Result<void>> Session::query(std::string_view text) {
     const std::vector<Format> as_text;
     for (size_t i = 0; sent && i < outcomes->size(); ++i)
       sent = co_await send_result(&(*outcomes)[i], &as_text, true, UINT64_MAX);
-    if (connection_.is_lost()) co_return sent;
+    if (connection_.has_send_failed()) co_return sent;
     if (!sent) send_error(sent.error());
     statement = sent ? next : std::nullopt;
   }
   is_in_script_ = false;
-  co_return co_await ready();
+  co_return co_await send_ready_for_query();
 }
 
 Task<Result<Session::Outcomes>> Session::run(ScriptStatement statement) {
@@ -79,7 +79,7 @@ Task<Result<Session::Outcomes>> Session::run(ScriptStatement statement) {
     co_return fail(SqlState::kInFailedSqlTransaction,
                    "current transaction is aborted, commands ignored until end of transaction block");
   }
-  if (!command) transaction_.note_query();
+  if (!command) transaction_.record_query();
   if (statement.kind == StatementKind::kWrite || statement.kind == StatementKind::kOther)
     co_return co_await execute_text(statement.text);
   if (statement.kind == StatementKind::kExecute) co_return co_await execute_prepared(statement.text);
@@ -99,7 +99,7 @@ Task<Result<Session::Outcome>> Session::run_one(ScriptStatement statement) {
   if (statement.kind == StatementKind::kCopy) {
     WEIR_CO_TRY(CopyStatement copy, parse_copy(statement.text));
     Result<std::shared_ptr<RowReader>> rows = co_await open_rows(copy.query);
-    if (!rows) co_return fail(in_copy_statement(rows.error(), copy, statement.text));
+    if (!rows) co_return fail(map_copy_error_position(rows.error(), copy, statement.text));
     co_return Outcome{.tag = "COPY {}", .rows = std::move(*rows), .copy = std::move(copy)};
   }
   WEIR_CO_TRY(std::shared_ptr<RowReader> rows, co_await open_rows(statement.text));
@@ -161,7 +161,7 @@ Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
     } else if (!result.text.empty()) {
       outcome.rows = rows_of_text(result);
     } else if (result.tag != "SHOW" && !result.tag.ends_with(" 0")) {
-      transaction_.note_change();
+      transaction_.record_change();
     }
   }
   co_return outcomes;
@@ -169,7 +169,7 @@ Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
 
 Task<Result<Session::Outcome>> Session::declare(std::string_view text) {
   WEIR_CO_TRY(const DeclareStatement declared, parse_declare(text));
-  if (transaction_.status() == TransactionStatus::kNone && !is_in_script_ && !declared.is_held) {
+  if (transaction_.status() == TransactionStatus::kNone && !is_in_script_ && !declared.is_holdable) {
     co_return fail_with_hint(SqlState::kNoActiveSqlTransaction, "DECLARE CURSOR can only be used in transaction blocks",
                              "Run BEGIN first, or declare the cursor WITH HOLD.");
   }
@@ -180,7 +180,7 @@ Task<Result<Session::Outcome>> Session::declare(std::string_view text) {
   Result<std::shared_ptr<RowReader>> rows = co_await open_rows(declared.query);
   if (!rows) co_return fail(positioned_in(rows.error(), declared.query, text));
   (*rows)->suspend();
-  Portal portal{.description = (*rows)->columns(), .outcomes = Outcomes(), .is_held = declared.is_held};
+  Portal portal{.description = (*rows)->columns(), .outcomes = Outcomes(), .is_holdable = declared.is_holdable};
   portal.outcomes->push_back({.tag = "SELECT {}", .rows = std::move(*rows)});
   portals_.insert_or_assign(declared.name, std::move(portal));
   co_return Outcome{.tag = "DECLARE CURSOR"};
@@ -194,7 +194,7 @@ Result<Session::Outcome> Session::fetch(std::string_view text) {
   if (!is_open) return fail(SqlState::kInvalidCursorName, fmt::format("cursor \"{}\" does not exist", statement.name));
   if (statement.is_move)
     return fail_with_hint(SqlState::kFeatureNotSupported, "MOVE is not supported", "Use FETCH, and discard the rows.");
-  return Outcome{.tag = "FETCH {}", .rows = portal->second.outcomes->front().rows, .left = statement.count};
+  return Outcome{.tag = "FETCH {}", .rows = portal->second.outcomes->front().rows, .remaining_rows = statement.count};
 }
 
 }  // namespace weir::pgwire

@@ -11,24 +11,24 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
   if (outcome->copy) co_return co_await copy(outcome);
   if (rows != nullptr) {
     WEIR_CO_CHECK(co_await rows->resume());
-    if (with_columns) out_.columns(rows->columns(), *formats);
-    for (; !outcome->left || *outcome->left > 0; ++sent) {
+    if (with_columns) out_.row_description(rows->columns(), *formats);
+    for (; !outcome->remaining_rows || *outcome->remaining_rows > 0; ++sent) {
       if (sent == limit) {
         out_.empty_message('s');
         co_return Result<void>();
       }
       WEIR_CO_TRY(const bool has_row, co_await rows->has_next());
       if (!has_row) break;
-      out_.row(rows->batch(), rows->row(), *formats);
+      out_.data_row(rows->batch(), rows->row(), *formats);
       rows->advance();
-      if (outcome->left) --*outcome->left;
+      if (outcome->remaining_rows) --*outcome->remaining_rows;
       WEIR_CO_CHECK(co_await connection_.send(false));
     }
     warn(rows->warning());
   }
   warn(outcome->warning);
   const size_t place = outcome->tag.find("{}");
-  out_.complete(place == std::string::npos ? outcome->tag : fmt::format("{}{}", outcome->tag.substr(0, place), sent));
+  out_.command_complete(place == std::string::npos ? outcome->tag : fmt::format("{}{}", outcome->tag.substr(0, place), sent));
   co_return co_await connection_.send(false);
 }
 
@@ -38,7 +38,7 @@ Task<Result<void>> Session::copy(Outcome* outcome) {
   out_.begin_copy(rows.columns().fields.size());
   if (outcome->copy->has_header) {
     for (const columnar::Field& field : rows.columns().fields) line.add(field.name);
-    out_.copy_line(line.take());
+    out_.copy_data(line.take());
   }
   for (;;) {
     WEIR_CO_TRY(const bool has_row, co_await rows.has_next());
@@ -48,13 +48,13 @@ Task<Result<void>> Session::copy(Outcome* outcome) {
       const std::string text = value.is_null() ? "" : text_of(value);
       line.add(value.is_null() ? std::nullopt : std::optional<std::string_view>(text));
     }
-    out_.copy_line(line.take());
+    out_.copy_data(line.take());
     rows.advance();
     WEIR_CO_CHECK(co_await connection_.send(false));
   }
   out_.end_copy();
   warn(rows.warning());
-  out_.complete(fmt::format("COPY {}", rows.count()));
+  out_.command_complete(fmt::format("COPY {}", rows.count()));
   co_return Result<void>();
 }
 

@@ -35,7 +35,8 @@ std::unexpected<Error> RowReader::end_with(Error error) {
 
 Task<Result<void>> RowReader::resume() {
   if (has_failed_) co_return fail(SqlState::kObjectNotInPrerequisiteState, "the cursor cannot be used after an error");
-  if (std::exchange(is_new_, false) || request_ == nullptr || request_->required.empty()) co_return Result<void>();
+  if (std::exchange(are_permissions_checked_, false) || request_ == nullptr || request_->required.empty())
+    co_return Result<void>();
   const Result<void> allowed = co_await calls_->wait_for(calls_->backend().authorize(request_));
   if (!allowed) co_return end_with(allowed.error());
   co_return Result<void>();

@@ -23,7 +23,7 @@ class RowReader {
 
   const columnar::Schema& columns() const { return *fetched_.columns; }
   // Call when a later statement will read the rows, so that resume() checks permissions again.
-  void suspend() { is_new_ = false; }
+  void suspend() { are_permissions_checked_ = false; }
   // Call before each FETCH or Execute, so that prefetched rows are not sent after a permission was revoked.
   // Errors: kTopicAuthorizationFailed, kCancelled; 55000 after an earlier error.
   Task<Result<void>> resume();
@@ -47,7 +47,7 @@ class RowReader {
   size_t batch_ = 0;
   uint32_t row_ = 0;
   uint64_t count_ = 0;
-  bool is_new_ = true;  // its permissions have just been checked
+  bool are_permissions_checked_ = true;  // its permissions have just been checked
   bool has_failed_ = false;
 };
 

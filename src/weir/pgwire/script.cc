@@ -121,7 +121,7 @@ Result<BoundText> BoundText::of(std::string original, const std::vector<std::str
   return bound;
 }
 
-Error BoundText::in_original(const Error& error) const {
+Error BoundText::map_error_position(const Error& error) const {
   const std::optional<size_t> offset = error_offset(error, text());
   if (!offset) return error;
   const auto next = std::ranges::upper_bound(replacements_, *offset, {}, &Replacement::begin);

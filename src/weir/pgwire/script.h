@@ -56,7 +56,7 @@ class BoundText {
   const std::string& original() const { return original_; }
   const std::string& text() const { return replacements_.empty() ? original_ : text_; }
   // Maps the position of an error in text() to original(). An error inside a literal points at its parameter.
-  Error in_original(const Error& error) const;
+  Error map_error_position(const Error& error) const;
 
  private:
   struct Replacement {

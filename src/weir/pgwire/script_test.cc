@@ -67,7 +67,7 @@ TEST(PgScript, positions_with_parameters) {
   const BoundText bound = BoundText::of(original, {"'żółć żółć'", "7"}).value();
   const auto original_at = [&](std::string_view word) {
     const Error error = positioned(Error(SqlState::kSyntaxError, "wrong"), bound.text(), bound.text().find(word));
-    return original.substr(error_offset(bound.in_original(error), original).value_or(0), 2);
+    return original.substr(error_offset(bound.map_error_position(error), original).value_or(0), 2);
   };
   EXPECT_EQ(original_at("before, "), "be");
   EXPECT_EQ(original_at("ć"), "$1");

@@ -55,17 +55,17 @@ Task<void> Session::serve() {
 }
 
 Result<void> Session::complete_startup() {
-  out_.authenticated();
+  out_.authentication_ok();
   Settings initial;
   WEIR_TRY(const std::vector<std::string> warnings, initial.start(start_));
   transaction_ = TransactionState(std::move(initial));
   for (const std::string& warning : warnings) warn(warning);
-  out_.key(entry_.activity().pid, entry_.secret());
+  out_.backend_key_data(entry_.activity().pid, entry_.secret());
   return {};
 }
 
 Task<void> Session::handle_messages() {
-  for (Result<void> handled = co_await ready(); handled && !fatal_;) {
+  for (Result<void> handled = co_await send_ready_for_query(); handled && !fatal_;) {
     const bool is_in_block = transaction_.status() != TransactionStatus::kNone;
     const Duration idle_max =
         entry_.activity().state == "active"
@@ -119,23 +119,23 @@ void Session::warn(std::string_view message, SqlState state) {
 
 void Session::send_error(const Error& error) {
   if (!fatal_) out_.report("ERROR", error);
-  transaction_.note_error();
+  transaction_.record_error();
 }
 
-Task<Result<void>> Session::ready() {
+Task<Result<void>> Session::send_ready_for_query() {
   if (fatal_) co_return fail(*fatal_);
-  skips_until_sync_ = false;
+  ignore_until_sync_ = false;
   const TransactionStatus status = transaction_.status();
   sql::SessionActivity activity = entry_.activity();
   if (status == TransactionStatus::kNone) {
     (void)transaction_.end(true);
-    std::erase_if(portals_, [](const auto& portal) { return !portal.second.is_held; });
+    std::erase_if(portals_, [](const auto& portal) { return !portal.second.is_holdable; });
     activity.transaction_start_us = 0;
   }
   if (reported_ != transaction_.settings()) {
     for (const std::string_view name : Settings::reported()) {
       const std::optional<std::string> value = settings().find(name);
-      if (reported_ == nullptr || reported_->find(name) != value) out_.parameter(name, value.value_or(""));
+      if (reported_ == nullptr || reported_->find(name) != value) out_.parameter_status(name, value.value_or(""));
     }
     reported_ = transaction_.settings();
     constexpr size_t kNameBytesMax = 63;  // as in PostgreSQL
@@ -146,7 +146,7 @@ Task<Result<void>> Session::ready() {
                                                         : "idle in transaction (aborted)";
   activity.state_change_us = now_us();
   entry_.update(std::move(activity));
-  out_.ready(status);
+  out_.ready_for_query(status);
   co_return co_await connection_.send();
 }
 

@@ -38,9 +38,9 @@ class Session final : private engine::SignalTarget {
  private:
   // The result of a statement.
   struct Outcome {
-    std::string tag;                       // "{}" stands for the row count
-    std::shared_ptr<RowReader> rows = {};  // null if the statement returns no rows
-    std::optional<uint64_t> left = {};     // rows still to return; nullopt means all
+    std::string tag;                              // "{}" stands for the row count
+    std::shared_ptr<RowReader> rows = {};         // null if the statement returns no rows
+    std::optional<uint64_t> remaining_rows = {};  // rows still to return; nullopt means all
     std::optional<CopyStatement> copy = {};
     std::string warning = {};  // in addition to the warning of `rows`
   };
@@ -60,7 +60,7 @@ class Session final : private engine::SignalTarget {
     std::vector<Format> formats = {};
     DescribedColumns description = {};
     std::optional<Outcomes> outcomes = {};  // set once executed
-    bool is_held = false;                   // WITH HOLD: the portal outlives the transaction
+    bool is_holdable = false;               // WITH HOLD: the portal outlives the transaction
   };
 
   // session.cc: life cycle
@@ -73,7 +73,7 @@ class Session final : private engine::SignalTarget {
   void warn(std::string_view message, SqlState state = SqlState::kWarning);
   void send_error(const Error& error);
   // Ends an implicit transaction, and sends ReadyForQuery.
-  Task<Result<void>> ready();
+  Task<Result<void>> send_ready_for_query();
   int64_t now_us() const { return environment_.clock.wall_ms() * 1000; }
   const Settings& settings() const { return *transaction_.settings(); }
   // queries.cc: statements
@@ -92,7 +92,7 @@ class Session final : private engine::SignalTarget {
   // session_commands.cc
   Result<Outcome> run_command(const SessionCommand& command);
   Result<void> assign(const std::vector<SettingAssignment>& assignments, bool is_local);
-  Result<void> end_block(const EndCommand& end);
+  Result<void> end_block(const EndTransactionCommand& end);
   Result<void> use_savepoint(const SavepointCommand& savepoint, std::string_view tag);
   // prepared_statements.cc
   Result<void> add_prepared(const std::string& name, Prepared prepared);
@@ -115,7 +115,7 @@ class Session final : private engine::SignalTarget {
   engine::SessionRegistry::Entry entry_;
   TransactionState transaction_;
   std::shared_ptr<const Settings> reported_;  // the settings last reported to the client
-  bool skips_until_sync_ = false;
+  bool ignore_until_sync_ = false;
   bool is_in_script_ = false;   // the Query message has several statements
   std::optional<Error> fatal_;  // the reason why the server is terminating the session
   runtime::StopSource ending_;

@@ -130,7 +130,7 @@ Result<SessionCommand> parse_end(TokenReader& tokens, bool commits) {
   if (!tokens.take_keywords("work")) tokens.take_keywords("transaction");
   if (!commits && tokens.take_keywords("to")) return parse_savepoint(tokens, "ROLLBACK", SavepointCommand::Action::kRollBack);
   const bool chains = !tokens.take_keywords("and no chain") && tokens.take_keywords("and chain");
-  return SessionCommand{commits ? "COMMIT" : "ROLLBACK", EndCommand{.commits = commits, .chains = chains}};
+  return SessionCommand{commits ? "COMMIT" : "ROLLBACK", EndTransactionCommand{.commits = commits, .chains = chains}};
 }
 
 Result<SessionCommand> parse_discard(TokenReader& tokens) {
@@ -178,7 +178,7 @@ Result<SessionCommand> parse_by_first_word(TokenReader& tokens) {
 
 bool SessionCommand::is_allowed_after_error() const {
   const auto* const savepoint = std::get_if<SavepointCommand>(&what);
-  return std::holds_alternative<EndCommand>(what) ||
+  return std::holds_alternative<EndTransactionCommand>(what) ||
          (savepoint != nullptr && savepoint->action == SavepointCommand::Action::kRollBack);
 }
 

@@ -28,7 +28,7 @@ struct ShowCommand {
 struct BeginCommand {
   std::vector<SettingAssignment> modes;
 };
-struct EndCommand {
+struct EndTransactionCommand {
   bool commits = false;
   bool chains = false;
 };
@@ -49,7 +49,7 @@ struct NoOpCommand {};
 
 struct SessionCommand {
   std::string tag;
-  std::variant<NoOpCommand, SetCommand, ResetAllCommand, ShowCommand, BeginCommand, EndCommand, SavepointCommand,
+  std::variant<NoOpCommand, SetCommand, ResetAllCommand, ShowCommand, BeginCommand, EndTransactionCommand, SavepointCommand,
                DeallocateCommand, CloseCommand, DiscardAllCommand>
       what;
 

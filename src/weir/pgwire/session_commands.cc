@@ -43,7 +43,7 @@ Result<void> Session::assign(const std::vector<SettingAssignment>& assignments, 
   return {};
 }
 
-Result<void> Session::end_block(const EndCommand& end) {
+Result<void> Session::end_block(const EndTransactionCommand& end) {
   if (transaction_.status() == TransactionStatus::kNone) {
     if (end.chains) return fail(SqlState::kNoActiveSqlTransaction, "AND CHAIN can only be used in transaction blocks");
     warn("there is no transaction in progress", SqlState::kNoActiveSqlTransaction);
@@ -51,7 +51,7 @@ Result<void> Session::end_block(const EndCommand& end) {
   std::vector<SettingAssignment> modes;
   for (const std::string_view mode : Settings::transaction_modes()) modes.push_back({std::string(mode), settings().find(mode)});
   warn(transaction_.end(end.commits));
-  std::erase_if(portals_, [](const auto& portal) { return !portal.second.is_held; });
+  std::erase_if(portals_, [](const auto& portal) { return !portal.second.is_holdable; });
   if (!end.chains) return {};
   transaction_.begin();
   return assign(modes, true);
@@ -88,7 +88,7 @@ Result<Session::Outcome> Session::run_command(const SessionCommand& command) {
     if (status != TransactionStatus::kNone) warn("there is already a transaction in progress", SqlState::kActiveSqlTransaction);
     transaction_.begin();
     WEIR_CHECK(assign(begin->modes, true));
-  } else if (const auto* const end = std::get_if<EndCommand>(&command.what)) {
+  } else if (const auto* const end = std::get_if<EndTransactionCommand>(&command.what)) {
     if (status == TransactionStatus::kFailed) outcome.tag = "ROLLBACK";
     WEIR_CHECK(end_block(*end));
   } else if (const auto* const savepoint = std::get_if<SavepointCommand>(&command.what)) {

@@ -113,7 +113,7 @@ Task<Result<void>> Startup::handle_startup_message(const Message* startup) {
     else
       start_.parameters.emplace_back(name, value);
   }
-  if (version > kVersion3 || !unknown.empty()) out_.negotiate(kVersion3, unknown);
+  if (version > kVersion3 || !unknown.empty()) out_.negotiate_protocol_version(kVersion3, unknown);
   co_return co_await identify_client(&user);
 }
 
@@ -184,7 +184,7 @@ Task<Result<bool>> Startup::authenticate_scram(const auth::AccessControl* access
     WEIR_CO_TRY(const Message message, co_await connection_.read(true, kStartupBytesMax));
     const bool is_login = message.type == static_cast<char>(Request::kPassword);
     const Result<Login::Step> step =
-        is_login ? login.take(message.fields) : fail(ErrorCode::kInvalidRequest, "expected SASL response");
+        is_login ? login.handle_message(message.fields) : fail(ErrorCode::kInvalidRequest, "expected SASL response");
     if (!step && step.error().code() != ErrorCode::kSaslAuthenticationFailed) {
       const Result<void> rejected =
           co_await send_fatal(SqlState::kProtocolViolation, step.error().code(), step.error().message());
@@ -193,7 +193,7 @@ Task<Result<bool>> Startup::authenticate_scram(const auth::AccessControl* access
     if (!step) co_return false;
     out_.sasl_message(step->reply, step->is_complete);
     if (!step->is_complete) continue;
-    proof_ = login.proof();
+    credential_ = login.credential();
     co_return true;
   }
 }

@@ -29,7 +29,7 @@ class Startup {
   void close() { connection_.close(); }
   // False if the user was deleted or the password has changed since the login.
   bool has_valid_credentials(const auth::Credentials& credentials) const {
-    return !proof_ || proof_->is_still_valid(credentials);
+    return !credential_ || credential_->is_still_valid(credentials);
   }
   // An unauthenticated connection may be closed to make room for others.
   bool is_unauthenticated() const { return is_unauthenticated_ && !connection_.closing().stop_requested(); }
@@ -53,7 +53,7 @@ class Startup {
   MessageWriter& out_;
   const bool is_owner_socket_;
   bool is_unauthenticated_ = true;
-  std::optional<auth::CredentialRef> proof_;  // nullopt if no password was checked
+  std::optional<auth::CredentialRef> credential_;  // nullopt if no password was checked
   SessionStart start_;
 };
 

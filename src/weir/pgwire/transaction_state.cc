@@ -25,7 +25,7 @@ void TransactionState::reset_all() {
   current_.settings = std::move(next);
 }
 
-void TransactionState::note_error() {
+void TransactionState::record_error() {
   if (status_ == TransactionStatus::kNone)
     (void)end(false);
   else

@@ -29,9 +29,9 @@ class TransactionState {
   Result<std::string> set(std::string_view name, std::optional<std::string_view> value, Settings::Scope scope);
   void reset_all();
 
-  void note_query() { has_queried_ = true; }
-  void note_change() { ++current_.changes; }
-  void note_error();
+  void record_query() { has_queried_ = true; }
+  void record_change() { ++current_.changes; }
+  void record_error();
 
   void begin();
   // Ends the block, or the implicit transaction. A block that has failed is rolled back.

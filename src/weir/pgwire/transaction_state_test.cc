@@ -22,7 +22,7 @@ TEST_F(PgTransaction, scopes_settings) {
   set("kept");
   ASSERT_TRUE(state.create_savepoint("a"));
   set("undone");
-  state.note_error();
+  state.record_error();
   EXPECT_EQ(state.roll_back_to("b").error().sql_state(), SqlState::kInvalidSavepointSpecification);
   EXPECT_EQ(state.status(), TransactionStatus::kFailed);
   ASSERT_TRUE(state.roll_back_to("a"));
@@ -33,10 +33,10 @@ TEST_F(PgTransaction, scopes_settings) {
 
   state.begin();
   set("in a failed block");
-  state.note_error();
+  state.record_error();
   state.end(true);
   set("in a failed implicit transaction");
-  state.note_error();
+  state.record_error();
   EXPECT_EQ(value(), "kept");
 }
 
@@ -44,7 +44,7 @@ TEST_F(PgTransaction, scopes_settings) {
 TEST_F(PgTransaction, stays_read_only) {
   ASSERT_TRUE(state.set("default_transaction_read_only", "on", Settings::Scope::kSession));
   state.begin();
-  state.note_query();
+  state.record_query();
   ASSERT_TRUE(state.set("default_transaction_read_only", "off", Settings::Scope::kSession));
   EXPECT_FALSE(state.set("transaction_read_only", "off", Settings::Scope::kLocal));
   EXPECT_FALSE(state.set("transaction_read_only", std::nullopt, Settings::Scope::kSession));
@@ -57,7 +57,7 @@ TEST_F(PgTransaction, stays_read_only) {
 // Property: a rollback warns exactly when it leaves changes in place.
 TEST_F(PgTransaction, rollback_warns_of_changes) {
   state.begin();
-  state.note_change();
+  state.record_change();
   ASSERT_TRUE(state.create_savepoint("a"));
   EXPECT_EQ(state.roll_back_to("a"), "");
   EXPECT_NE(state.end(false), "");
