@@ -9,7 +9,7 @@ struct ConsoleUser {
   const auth::AccessControl& access_control;
   auth::Caller caller;
 
-  bool may_lose_permissions() const { return access_control.requires_authentication() && !caller.is_owner; }
+  bool has_revocable_permissions() const { return access_control.requires_authentication() && !caller.is_owner; }
   // Required to see the node's resource usage and ingest rate.
   bool can_describe_cluster() const { return access_control.may_on_cluster(caller, auth::Permission::kDescribe); }
 };

@@ -16,9 +16,9 @@
 namespace weir::console {
 
 // Lists the statement of an HTTP request in pg_stat_activity for the lifetime of this object.
-class ListedStatement {
+class RegisteredStatement {
  public:
-  virtual ~ListedStatement() = default;
+  virtual ~RegisteredStatement() = default;
   // The request to pass to the engine. Null if the statement is not listed.
   virtual std::shared_ptr<engine::Request> request() const { return nullptr; }
   // Call on success, to apply the statement's pg_cancel_backend and pg_terminate_backend calls.
@@ -28,13 +28,13 @@ class ListedStatement {
 class EngineAccess : public EngineReader {
  public:
   // The statement is cancelled when `gone` is stopped, or by another session.
-  virtual std::unique_ptr<ListedStatement> list_statement(std::string_view sql, const runtime::Endpoint& client,
-                                                          const runtime::StopToken& gone) = 0;
+  virtual std::unique_ptr<RegisteredStatement> register_statement(std::string_view sql, const runtime::Endpoint& client,
+                                                                  const runtime::StopToken& gone) = 0;
   virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) = 0;
   // These forward to engine::Engine.
-  virtual Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience,
-                                                std::shared_ptr<engine::Request> request) = 0;
-  virtual Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration patience) = 0;
+  virtual Task<Result<engine::FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait,
+                                                        std::shared_ptr<engine::Request> request) = 0;
+  virtual Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration max_wait) = 0;
   virtual Task<void> close_cursor(uint64_t cursor) = 0;
   // Like engine::Engine::describe.
   virtual Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,

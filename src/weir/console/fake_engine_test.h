@@ -33,9 +33,9 @@ class FakeEngine final : public EngineAccess {
   }
 
   bool is_ready() const override { return true; }
-  std::unique_ptr<ListedStatement> list_statement(std::string_view, const runtime::Endpoint&,
-                                                  const runtime::StopToken&) override {
-    return std::make_unique<ListedStatement>();
+  std::unique_ptr<RegisteredStatement> register_statement(std::string_view, const runtime::Endpoint&,
+                                                          const runtime::StopToken&) override {
+    return std::make_unique<RegisteredStatement>();
   }
   Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) override {
     if (sql.starts_with("BAD")) {
@@ -44,17 +44,17 @@ class FakeEngine final : public EngineAccess {
     }
     co_return std::vector<engine::StatementResult>{{.tag = "RAN " + options.unit, .text = sql}};
   }
-  Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience,
-                                        std::shared_ptr<engine::Request>) override {
+  Task<Result<engine::FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait,
+                                                std::shared_ptr<engine::Request>) override {
     if (sql.starts_with("SELECT bad"))
       co_return fail(SqlState::kUndefinedColumn, "line 1: SELECT bad\n               ^ did you mean bat?");
-    last_cursor = open_cursor = last_cursor + 1;
-    co_return co_await fetch(last_cursor, patience);
+    last_cursor = open_cursor_id = last_cursor + 1;
+    co_return co_await fetch(last_cursor, max_wait);
   }
-  Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration patience) override {
-    EXPECT_EQ(cursor, open_cursor);
+  Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration max_wait) override {
+    EXPECT_EQ(cursor, open_cursor_id);
     ++fetches;
-    const Deadline deadline = Deadline::at(executor_.now() + patience);
+    const Deadline deadline = Deadline::at(executor_.now() + max_wait);
     while (found.empty() && query_failure.empty()) {
       if (!co_await waiting_.wait(executor_, deadline)) break;
     }
@@ -63,15 +63,15 @@ class FakeEngine final : public EngineAccess {
       static_cast<engine::FoundRows&>(rows) = std::move(found.front());
       found.pop_front();
     } else if (!query_failure.empty()) {
-      open_cursor = 0;
+      open_cursor_id = 0;
       co_return fail(SqlState::kDivisionByZero, query_failure);
     }
-    if (rows.is_over) open_cursor = 0;
-    rows.cursor = open_cursor;
+    if (rows.is_over) open_cursor_id = 0;
+    rows.cursor = open_cursor_id;
     co_return rows;
   }
   Task<void> close_cursor(uint64_t cursor) override {
-    if (cursor == open_cursor) open_cursor = 0;
+    if (cursor == open_cursor_id) open_cursor_id = 0;
     co_return;
   }
   Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
@@ -137,7 +137,7 @@ class FakeEngine final : public EngineAccess {
   std::deque<engine::FoundRows> found;
   std::string query_failure;
   uint64_t last_cursor = 0;
-  uint64_t open_cursor = 0;  // 0 if none is open
+  uint64_t open_cursor_id = 0;  // 0 if none is open
   int fetches = 0;
 
  private:

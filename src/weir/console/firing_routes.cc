@@ -62,7 +62,7 @@ std::string messages_of(const alert::Firing& firing) {
 
 void FiringRoutes::add_routes(http::Router& router) {
   router.add("GET", "/api/firings", *this, &FiringRoutes::list);
-  router.add("GET", "/api/firings/{id}", *this, &FiringRoutes::one);
+  router.add("GET", "/api/firings/{id}", *this, &FiringRoutes::get);
 }
 
 Task<http::Response> FiringRoutes::list(http::Request request) {
@@ -76,7 +76,7 @@ Task<http::Response> FiringRoutes::list(http::Request request) {
   co_return list_response(std::make_unique<FiringList>(std::move(*firings)), count);
 }
 
-Task<http::Response> FiringRoutes::one(http::Request request) {
+Task<http::Response> FiringRoutes::get(http::Request request) {
   const std::string& text = request.path_value("id");
   uint64_t id = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);

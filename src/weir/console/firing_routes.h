@@ -19,7 +19,7 @@ class FiringRoutes {
 
  private:
   Task<http::Response> list(http::Request request);
-  Task<http::Response> one(http::Request request);
+  Task<http::Response> get(http::Request request);
   Task<std::string> records_of(alert::Firing firing);
 
   EngineReader& engine_;

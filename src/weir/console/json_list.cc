@@ -11,16 +11,16 @@ constexpr size_t kWholeItemsMax = 1000;
 }  // namespace
 
 void JsonList::fill(size_t bytes) {
-  while (!is_over_ && text_.size() < bytes) {
+  while (!is_finished_ && text_.size() < bytes) {
     const size_t before = text_.size();
-    text_ += between_;
+    text_ += separator_;
     if (add_item(text_)) {
-      between_ = ",\n";
+      separator_ = ",\n";
       continue;
     }
     text_.resize(before);
     text_ += end_ + "\n";
-    is_over_ = true;
+    is_finished_ = true;
   }
 }
 
@@ -29,7 +29,7 @@ runtime::Task<std::string> JsonList::next(runtime::StopToken gone) {
   co_return std::exchange(text_, {});
 }
 
-std::string JsonList::whole() {
+std::string JsonList::read_all() {
   fill(SIZE_MAX);
   return std::exchange(text_, {});
 }
@@ -37,7 +37,7 @@ std::string JsonList::whole() {
 http::Response list_response(std::unique_ptr<JsonList> list, size_t items) {
   http::Response response{.content_type = "application/json", .fields = {}, .body = {}};
   if (items <= kWholeItemsMax)
-    response.body = list->whole();
+    response.body = list->read_all();
   else
     response.source = std::move(list);
   return response;

@@ -15,7 +15,7 @@ class JsonList : public http::BodySource {
 
   runtime::Task<std::string> next(runtime::StopToken gone) final;
   // Generates the entire response at once.
-  std::string whole();
+  std::string read_all();
 
  protected:
   // Appends the next item to `out`. Returns false at the end of the list.
@@ -26,8 +26,8 @@ class JsonList : public http::BodySource {
 
   std::string text_;  // generated but not yet sent
   std::string end_;
-  std::string_view between_ = "\n";
-  bool is_over_ = false;
+  std::string_view separator_ = "\n";
+  bool is_finished_ = false;
 };
 
 // Sends a short list in one piece, which keeps the connection reusable, and streams a long one.

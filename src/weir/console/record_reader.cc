@@ -24,13 +24,13 @@ client::Start at_offset(Offset offset) { return {.kind = client::Start::Kind::kO
 }  // namespace
 
 runtime::Task<std::map<RecordPosition, std::optional<std::string>>> read_records(client::Cluster& cluster, std::string topic,
-                                                                                 std::vector<RecordPosition> places,
-                                                                                 Duration within) {
+                                                                                 std::vector<RecordPosition> positions,
+                                                                                 Duration timeout) {
   std::map<RecordPosition, std::optional<std::string>> found;
   std::map<PartitionIndex, std::set<Offset>> wanted;
-  for (const auto& [partition, offset] : places) wanted[partition].insert(offset);
+  for (const auto& [partition, offset] : positions) wanted[partition].insert(offset);
 
-  const client::Patience patience{Deadline::at(cluster.environment().executor.now() + within), {}};
+  const client::Patience patience{Deadline::at(cluster.environment().executor.now() + timeout), {}};
   client::Consumer consumer(cluster, record_reader_options());
   for (const auto& [partition, offsets] : wanted) consumer.assign(topic, partition, at_offset(*offsets.begin()));
   while (!wanted.empty()) {

@@ -15,7 +15,7 @@ using RecordPosition = std::pair<PartitionIndex, Offset>;
 
 // Returns the values of the records that still exist and arrive within the time limit. `cluster` must outlive the call.
 runtime::Task<std::map<RecordPosition, std::optional<std::string>>> read_records(client::Cluster& cluster, std::string topic,
-                                                                                 std::vector<RecordPosition> places,
-                                                                                 Duration within);
+                                                                                 std::vector<RecordPosition> positions,
+                                                                                 Duration timeout);
 
 }  // namespace weir::console

@@ -44,7 +44,7 @@ std::string_view header_of(const http::Request& request, std::string_view field)
 }  // namespace
 
 void StaticPages::add_routes(http::Router& router) {
-  router.add("GET", "/", *this, &StaticPages::front);
+  router.add("GET", "/", *this, &StaticPages::root);
   if (assets_.empty()) return;
   for (const std::string_view path : kPaths) router.add("GET", path, *this, &StaticPages::page);
   for (const Asset& asset : assets_) {
@@ -52,7 +52,7 @@ void StaticPages::add_routes(http::Router& router) {
   }
 }
 
-Task<http::Response> StaticPages::front(http::Request request) {
+Task<http::Response> StaticPages::root(http::Request request) {
   const std::string_view accept = header_of(request, "Accept");
   const bool is_browser = http::accept_quality(accept, "text/html") > http::accept_quality(accept, "text/plain");
   if (is_browser && !assets_.empty()) co_return serve_asset(request, kPage);

@@ -18,7 +18,7 @@ class StaticPages {
   void add_routes(http::Router& router);
 
  private:
-  runtime::Task<http::Response> front(http::Request request);
+  runtime::Task<http::Response> root(http::Request request);
   runtime::Task<http::Response> page(http::Request request);
   runtime::Task<http::Response> file(http::Request request);
   http::Response serve_asset(const http::Request& request, std::string_view path) const;

@@ -59,11 +59,11 @@ std::string json_of_watermark(streams::TimestampUs watermark) {
 
 }  // namespace
 
-Result<size_t> parse_limit(std::string_view text, size_t most) {
+Result<size_t> parse_limit(std::string_view text, size_t maximum) {
   size_t limit = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), limit);
-  if (error == std::errc() && end == text.data() + text.size() && limit <= most) return limit;
-  return fail(ErrorCode::kInvalidArgument, fmt::format("limit must be an integer from 0 to {}, not \"{}\"", most, text));
+  if (error == std::errc() && end == text.data() + text.size() && limit <= maximum) return limit;
+  return fail(ErrorCode::kInvalidArgument, fmt::format("limit must be an integer from 0 to {}, not \"{}\"", maximum, text));
 }
 
 void ViewRoutes::add_routes(http::Router& router) {
@@ -78,7 +78,7 @@ Task<http::Response> ViewRoutes::run_sql(http::Request request) {
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
   if (const Result<void> allowed = check_read_only(request, *sql); !allowed) co_return sql_error(allowed.error());
-  const std::unique_ptr<ListedStatement> listed = engine_.list_statement(*sql, request.peer, request.gone);
+  const std::unique_ptr<RegisteredStatement> listed = engine_.register_statement(*sql, request.peer, request.gone);
   options->request = listed->request();
   auto results = co_await engine_.execute(std::move(*sql), *options);
   if (!results) co_return sql_error(results.error());

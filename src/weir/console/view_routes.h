@@ -25,6 +25,6 @@ class ViewRoutes {
 };
 
 // Parses the value of a `limit` parameter. Errors: kInvalidArgument, with the allowed range.
-Result<size_t> parse_limit(std::string_view text, size_t most);
+Result<size_t> parse_limit(std::string_view text, size_t maximum);
 
 }  // namespace weir::console

@@ -38,13 +38,13 @@ Result<size_t> column_of(const engine::ViewRows& all, std::string_view list, std
 }  // namespace
 
 ListRows::ListRows(std::vector<std::string_view> columns) {
-  for (const std::string_view column : columns) found_.schema.fields.push_back({.name = std::string(column), .type = {}});
-  found_.key = {0};
+  for (const std::string_view column : columns) result_.schema.fields.push_back({.name = std::string(column), .type = {}});
+  result_.key = {0};
 }
 
 ListRows& ListRows::add(TypeKind kind, decltype(Value::datum) value) {
-  if (found_.rows.empty() || found_.rows.back().size() == found_.schema.fields.size()) found_.rows.emplace_back();
-  found_.rows.back().push_back({.type = {.kind = kind}, .datum = std::move(value)});
+  if (result_.rows.empty() || result_.rows.back().size() == result_.schema.fields.size()) result_.rows.emplace_back();
+  result_.rows.back().push_back({.type = {.kind = kind}, .datum = std::move(value)});
   return *this;
 }
 

@@ -22,11 +22,11 @@ class ListRows {
   ListRows& json(std::string value);
   ListRows& time(columnar::TimestampUs value);  // written in milliseconds; null if unset
 
-  engine::ViewRows take() && { return std::move(found_); }
+  engine::ViewRows take() && { return std::move(result_); }
 
  private:
   ListRows& add(columnar::TypeKind kind, decltype(columnar::Value::datum) value);
-  engine::ViewRows found_;
+  engine::ViewRows result_;
 };
 
 // Applies the filter, order and limit of `query`. Errors: kInvalidArgument for an unknown column.

@@ -17,8 +17,8 @@ struct ListKind {
   std::string_view name;
   // The polling interval while the list has subscribers. If 0, it is read only after Live::list_changed.
   Duration period;
-  bool follows_engine;  // changes only when the engine does
-  bool is_long;         // is read per panel instead of in full
+  bool depends_on_engine;  // changes only when the engine does
+  bool is_read_per_panel;  // is read per panel instead of in full
 };
 
 class Lists {

@@ -11,14 +11,15 @@ namespace weir::console {
 void NodeHistory::tick(const NodeFacts& facts, const runtime::DiskSpace& disk, TimestampMs now) {
   const TimestampMs second = now / 1000 * 1000;
   // The first sample, or one after the clock moved backward, has no usable predecessor.
-  const bool is_start = ticked_ == 0 || now < ticked_;
+  const bool is_start = last_tick_ms_ == 0 || now < last_tick_ms_;
   if (is_start) {
     seconds_.clear();
   } else {
     seconds_.back().records += facts.records_in - facts_.records_in;
     seconds_.back().bytes += facts.bytes_in - facts_.bytes_in;
-    if (now > ticked_) {
-      const double used = (facts.cpu_seconds - facts_.cpu_seconds) * 1000 / static_cast<double>(now - ticked_) / facts.cores;
+    if (now > last_tick_ms_) {
+      const double used =
+          (facts.cpu_seconds - facts_.cpu_seconds) * 1000 / static_cast<double>(now - last_tick_ms_) / facts.cores;
       cpu_ = std::round(std::clamp(used, 0.0, 1.0) * 1000) / 1000;
     }
   }
@@ -26,7 +27,7 @@ void NodeHistory::tick(const NodeFacts& facts, const runtime::DiskSpace& disk, T
   if (seconds_.size() > kSeconds) seconds_.pop_front();
   facts_ = facts;
   disk_ = disk;
-  ticked_ = now;
+  last_tick_ms_ = now;
 }
 
 engine::ViewRows NodeHistory::flow() const {

@@ -32,7 +32,7 @@ class NodeHistory {
   std::deque<Second> seconds_;
   NodeFacts facts_;
   runtime::DiskSpace disk_;
-  TimestampMs ticked_ = 0;
+  TimestampMs last_tick_ms_ = 0;
   double cpu_ = 0;  // 0 to 1
 };
 

@@ -109,12 +109,12 @@ Task<http::Response> Live::open(http::Request request) {
 Live::SubscriptionPtr Live::subscribe(const PanelSpec& spec) {
   const MonoTime now = env_.executor.now();
   std::erase_if(subscriptions_, [&](const auto& subscription) {
-    return subscription.second->browsers == 0 && now - subscription.second->left > kPanelRetention;
+    return subscription.second->browsers == 0 && now - subscription.second->unsubscribed_at > kPanelRetention;
   });
   SubscriptionPtr& subscription = subscriptions_[spec.text];
   if (subscription == nullptr)
-    subscription =
-        std::make_shared<Subscription>(Subscription{.spec = spec, .panel = {}, .browsers = 0, .left = {}, .change = 0});
+    subscription = std::make_shared<Subscription>(
+        Subscription{.spec = spec, .panel = {}, .browsers = 0, .unsubscribed_at = {}, .change = 0});
   ++subscription->browsers;
   ++browsers_;
   subscribed_.set();
@@ -125,7 +125,7 @@ Live::SubscriptionPtr Live::subscribe(const PanelSpec& spec) {
 void Live::unsubscribe(Subscription& subscription) {
   --subscription.browsers;
   --browsers_;
-  subscription.left = env_.executor.now();
+  subscription.unsubscribed_at = env_.executor.now();
 }
 
 uint64_t Live::last_seen_revision(const http::Request& request) const {
@@ -153,7 +153,7 @@ std::string Live::status_json(const ClientPanels& shown) const {
   const bool has_health = health != health_.end();
   codec::JsonWriter json;
   json.begin_object().field("epoch", frontier.epoch).field("watermark", milliseconds_or_null(frontier.watermark));
-  json.field("published", milliseconds_or_null(frontier.now)).field("behind", has_health ? health->behind : 0);
+  json.field("published", milliseconds_or_null(frontier.now)).field("behind", has_health ? health->lag : 0);
   return json.field("stopped", has_health ? null_if_empty(health->stopped) : std::nullopt).end_object().take();
 }
 

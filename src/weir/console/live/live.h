@@ -50,8 +50,8 @@ class Live {
     PanelSpec spec;
     Panel panel;
     size_t browsers = 0;
-    MonoTime left;        // when the last browser unsubscribed
-    uint64_t change = 0;  // the engine change that the panel reflects
+    MonoTime unsubscribed_at;  // when the last browser unsubscribed
+    uint64_t change = 0;       // the engine change that the panel reflects
     MonoTime read = {};
   };
   using SubscriptionPtr = std::shared_ptr<Subscription>;
@@ -60,7 +60,7 @@ class Live {
   // The status of a view or an alert.
   struct Health {
     std::string name;
-    int64_t behind = 0;
+    int64_t lag = 0;
     std::string stopped;
     streams::Frontier frontier;
   };

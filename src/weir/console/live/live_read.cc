@@ -62,7 +62,7 @@ Task<void> Live::read_health() {
 
 bool Live::is_stale(const Subscription& subscription) const {
   return subscription.change < engine_change_ ||
-         (user_.may_lose_permissions() && env_.executor.now() - subscription.read >= kPermissionRecheckInterval);
+         (user_.has_revocable_permissions() && env_.executor.now() - subscription.read >= kPermissionRecheckInterval);
 }
 
 std::vector<Live::SubscriptionPtr> Live::views_to_read() const {
@@ -88,7 +88,7 @@ Task<void> Live::read_views(Live* self) {
     self->views_due_.reset();
     std::vector<SubscriptionPtr> subscriptions = self->views_to_read();
     if (subscriptions.empty()) {
-      const bool rechecks = self->user_.may_lose_permissions() && self->browsers_ > 0;
+      const bool rechecks = self->user_.has_revocable_permissions() && self->browsers_ > 0;
       const Deadline next = rechecks ? Deadline::at(executor.now() + kPermissionRecheckInterval / 2) : Deadline::never();
       (void)co_await self->views_due_.wait(executor, next, stop);
       continue;
@@ -115,8 +115,8 @@ void Live::update_panel(Subscription& subscription, const Result<engine::ViewRow
   const ErrorCode code = found ? ErrorCode::kNone : found.error().code();
   if (found) subscription.panel.update(*found, revision_);
   // A view that does not exist yet is omitted; one that was dropped is emptied.
-  else if (code != ErrorCode::kUnavailable && (code != ErrorCode::kNotFound || subscription.panel.is_known())) {
-    subscription.panel.fail_with(found.error().message(), revision_);
+  else if (code != ErrorCode::kUnavailable && (code != ErrorCode::kNotFound || subscription.panel.is_loaded())) {
+    subscription.panel.set_error(found.error().message(), revision_);
   }
 }
 
@@ -134,7 +134,7 @@ Task<void> Live::read_list(Live* self, ListKind kind) {
     const MonoTime began = executor.now();
     const bool is_stale =
         std::ranges::any_of(subscriptions, [&](const SubscriptionPtr& subscription) { return self->is_stale(*subscription); });
-    if (is_stale || !kind.follows_engine) co_await self->read_list_once(kind, std::move(subscriptions));
+    if (is_stale || !kind.depends_on_engine) co_await self->read_list_once(kind, std::move(subscriptions));
     (void)co_await runtime::sleep_until(executor, next_read(began, executor.now()), stop);
     const Deadline next = kind.period == Duration(0) ? Deadline::never() : Deadline::at(began + kind.period);
     (void)co_await due.wait(executor, next, stop);
@@ -144,10 +144,11 @@ Task<void> Live::read_list(Live* self, ListKind kind) {
 Task<void> Live::read_list_once(ListKind kind, std::vector<SubscriptionPtr> subscriptions) {
   const uint64_t change = engine_change_;
   Result<engine::ViewRows> all = fail(ErrorCode::kNotFound);
-  if (!kind.is_long) all = co_await lists_.read({.view = std::string(kind.name), .equals = {}, .order = {}, .limit = SIZE_MAX});
+  if (!kind.is_read_per_panel)
+    all = co_await lists_.read({.view = std::string(kind.name), .equals = {}, .order = {}, .limit = SIZE_MAX});
   for (const SubscriptionPtr& subscription : subscriptions) {
     Result<engine::ViewRows> found = fail(ErrorCode::kUnavailable);
-    if (kind.is_long)
+    if (kind.is_read_per_panel)
       found = co_await lists_.read(subscription->spec.query);
     else if (all)
       found = select_rows(*all, subscription->spec.query);

@@ -23,7 +23,7 @@ bool Panel::update(const engine::ViewRows& found, uint64_t revision) {
   const bool is_first = history_start_ == 0 || !error_.empty();
   if (is_first) {
     rows_.clear();
-    gone_.clear();
+    deletions_.clear();
     error_.clear();
     history_start_ = changed_ = revision;
   }
@@ -48,26 +48,26 @@ bool Panel::update(const engine::ViewRows& found, uint64_t revision) {
       ++row;
       continue;
     }
-    gone_.emplace_back(revision, row->first);
+    deletions_.emplace_back(revision, row->first);
     changed_ = revision;
     row = rows_.erase(row);
   }
-  forget_oldest_gone();
+  trim_deletions();
   return changed_ == revision;
 }
 
-void Panel::forget_oldest_gone() {
-  while (gone_.size() > kGoneMax) {
-    history_start_ = gone_.front().first;
-    gone_.pop_front();
+void Panel::trim_deletions() {
+  while (deletions_.size() > kDeletionsMax) {
+    history_start_ = deletions_.front().first;
+    deletions_.pop_front();
   }
 }
 
-bool Panel::fail_with(std::string why, uint64_t revision) {
-  if (error_ == why) return false;
+bool Panel::set_error(std::string message, uint64_t revision) {
+  if (error_ == message) return false;
   rows_.clear();
-  gone_.clear();
-  error_ = std::move(why);
+  deletions_.clear();
+  error_ = std::move(message);
   history_start_ = changed_ = revision;
   return true;
 }
@@ -86,7 +86,7 @@ std::string Panel::changes_since(uint64_t seen) const {
   json.key("rows").begin_array();
   for (const auto* const row : changed_rows) json.begin_array().value(row->first).raw(row->second.json).end_array();
   json.end_array().key("gone").begin_array();
-  for (auto gone = gone_.rbegin(); !is_reset && gone != gone_.rend() && gone->first > seen; ++gone) {
+  for (auto gone = deletions_.rbegin(); !is_reset && gone != deletions_.rend() && gone->first > seen; ++gone) {
     if (rows_.contains(gone->second)) continue;  // reinserted since
     json.value(gone->second);
   }

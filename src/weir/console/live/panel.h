@@ -19,18 +19,18 @@ namespace weir::console {
 
 class Panel {
  public:
-  static constexpr size_t kGoneMax = 10'000;
+  static constexpr size_t kDeletionsMax = 10'000;
 
   // Replaces the rows as of `revision`. Returns false if nothing changed.
   bool update(const engine::ViewRows& found, uint64_t revision);
   // Replaces the rows with an error message.
-  bool fail_with(std::string why, uint64_t revision);
+  bool set_error(std::string message, uint64_t revision);
   // The changes after revision `seen`, such as {"reset":true,"rows":[["412",{...}]],"gone":[]}. Empty if there are none.
   std::string changes_since(uint64_t seen) const;
 
   // The frontier of the last read.
   const streams::Frontier& frontier() const { return frontier_; }
-  bool is_known() const { return history_start_ > 0; }
+  bool is_loaded() const { return history_start_ > 0; }
 
  private:
   struct Row {
@@ -39,12 +39,12 @@ class Panel {
     uint64_t seen = 0;
     size_t index = 0;  // position in the last result
   };
-  void forget_oldest_gone();
+  void trim_deletions();
 
-  std::map<std::string, Row> rows_;                    // by key
-  std::deque<std::pair<uint64_t, std::string>> gone_;  // revision and key, oldest first
-  uint64_t history_start_ = 0;                         // changes up to this revision are unknown; 0 before the first read
-  uint64_t changed_ = 0;                               // the revision of the last change
+  std::map<std::string, Row> rows_;                         // by key
+  std::deque<std::pair<uint64_t, std::string>> deletions_;  // revision and key, oldest first
+  uint64_t history_start_ = 0;                              // changes up to this revision are unknown; 0 before the first read
+  uint64_t changed_ = 0;                                    // the revision of the last change
   std::string error_;
   streams::Frontier frontier_;
 };

@@ -116,24 +116,24 @@ AuthHandler::AuthHandler(runtime::Environment& env, const auth::AccessControl& a
       passwords_(env, access_control.credentials()),
       revoked_(revoked),
       pages_(assets, fallback_),
-      open_(std::move(guard), &fallback_) {
-  pages_.add_routes(open_);
-  open_.add("GET", "/healthz", *this, &AuthHandler::health);
-  open_.add("GET", "/readyz", *this, &AuthHandler::health);
-  open_.add("GET", kLoginPath, *this, &AuthHandler::current_user);
-  open_.add("POST", kLoginPath, *this, &AuthHandler::log_in, {.content_types = kJson, .body_bytes_max = kLoginBytesMax});
-  open_.add("DELETE", kLoginPath, *this, &AuthHandler::log_out, {.content_types = kNoBody});
+      public_routes_(std::move(guard), &fallback_) {
+  pages_.add_routes(public_routes_);
+  public_routes_.add("GET", "/healthz", *this, &AuthHandler::health);
+  public_routes_.add("GET", "/readyz", *this, &AuthHandler::health);
+  public_routes_.add("GET", kLoginPath, *this, &AuthHandler::current_user);
+  public_routes_.add("POST", kLoginPath, *this, &AuthHandler::log_in, {.content_types = kJson, .body_bytes_max = kLoginBytesMax});
+  public_routes_.add("DELETE", kLoginPath, *this, &AuthHandler::log_out, {.content_types = kNoBody});
 }
 
 Task<http::Response> AuthHandler::handle(http::Request request) {
-  if (!open_.has_route_for(request)) co_return co_await dispatch(std::move(request));
-  http::Response response = co_await open_.handle(std::move(request));
+  if (!public_routes_.has_route_for(request)) co_return co_await dispatch(std::move(request));
+  http::Response response = co_await public_routes_.handle(std::move(request));
   if (response.source == nullptr) response.is_for_anybody = true;
   co_return response;
 }
 
 http::BodyRule AuthHandler::body_rule(const http::Request& head) const {
-  if (open_.has_route_for(head)) return open_.body_rule(head);
+  if (public_routes_.has_route_for(head)) return public_routes_.body_rule(head);
   http::BodyRule rule = inner_.body_rule(head);
   // The body is not read until the caller has authenticated.
   if (access_control_.requires_authentication()) rule.in_pieces = true;
@@ -229,12 +229,12 @@ Task<Result<auth::Caller>> AuthHandler::check(std::string user, std::string pass
 Result<AuthHandler::Identity> AuthHandler::identity_from_ticket(const http::Request& request, std::string_view ticket,
                                                                 std::string_view key) const {
   if (!is_secure(request)) return https_required();
-  const std::optional<Tickets::Holder> holder = tickets_.holder_of(ticket, key, env_.clock.wall_ms());
-  std::string login = holder ? Tickets::id_of(holder->user, ticket) : "";
-  if (!holder || is_revoked(login)) return session_expired();
-  return Identity{.caller = {.who = {.name = holder->user}, .host = request.peer.host},
-                  .until = holder->until,
-                  .fingerprint = password_fingerprint(access_control_.credentials(), holder->user),
+  const std::optional<Tickets::Claims> claims = tickets_.verify(ticket, key, env_.clock.wall_ms());
+  std::string login = claims ? Tickets::id_of(claims->user, ticket) : "";
+  if (!claims || is_revoked(login)) return session_expired();
+  return Identity{.caller = {.who = {.name = claims->user}, .host = request.peer.host},
+                  .until = claims->until,
+                  .fingerprint = password_fingerprint(access_control_.credentials(), claims->user),
                   .login = std::move(login)};
 }
 
@@ -320,7 +320,7 @@ Task<http::Response> AuthHandler::log_in(http::Request request) {
   json.field(for_console ? "key" : "token", secret).field("until", ticket.until).end_object();
   http::Response response = http::json_response(json.take());
   response.fields.push_back({"Cache-Control", "no-store"});
-  if (for_console) response.fields.push_back(cookie(request, ticket.text, Tickets::kLifeMs / 1000));
+  if (for_console) response.fields.push_back(cookie(request, ticket.text, Tickets::kLifetimeMs / 1000));
   co_return response;
 }
 

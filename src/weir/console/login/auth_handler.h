@@ -113,7 +113,7 @@ class AuthHandler final : public http::Handler {
   RevokedLogins* revoked_;
   Fallback fallback_{*this};
   StaticPages pages_;
-  http::Router open_;
+  http::Router public_routes_;
 };
 
 }  // namespace weir::console

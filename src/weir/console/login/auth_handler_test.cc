@@ -172,7 +172,7 @@ TEST_F(AuthHandlerTest, bearer) {
   ASSERT_TRUE(parsed && parsed->field("token") != nullptr) << in.body;
   const http::Field token{"Authorization", "Bearer " + parsed->field("token")->text};
   EXPECT_EQ(get("/views", {token}).status, 200);
-  world.run_for(std::chrono::milliseconds(Tickets::kLifeMs));
+  world.run_for(std::chrono::milliseconds(Tickets::kLifetimeMs));
   EXPECT_EQ(get("/views", {token}).status, 401);
 }
 

@@ -75,8 +75,8 @@ Task<Result<auth::Principal>> PasswordVerifier::verify(const std::string* user, 
   const auth::Secret message(fmt::format("{0}{1}{0}{2}", '\0', *user, password->reveal()));
   Result<auth::ExchangeStep> step = exchange->step(as_bytes(message.reveal()));
   if (step && step->awaits == auth::ExchangeStep::Awaits::kWork) {
-    WEIR_CO_CHECK(co_await working_.acquire(env_.executor));
-    const runtime::HeldPermit held(working_);
+    WEIR_CO_CHECK(co_await hash_permits_.acquire(env_.executor));
+    const runtime::HeldPermit held(hash_permits_);
     (void)co_await env_.offload.run(env_.executor, [&exchange] {
       exchange->work();
       return true;

@@ -56,7 +56,7 @@ class PasswordVerifier {
   Bytes secret_;                     // random for each run
   std::map<Bytes, MonoTime> cache_;  // the expiry time of each verified fingerprint
   std::map<std::string, Failures, std::less<>> failures_;
-  runtime::Semaphore working_{kConcurrentMax};
+  runtime::Semaphore hash_permits_{kConcurrentMax};
   std::map<std::string, size_t, std::less<>> waiting_;  // delayed failures, by address
   runtime::StopSource stop_;
 };

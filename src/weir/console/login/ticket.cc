@@ -44,7 +44,7 @@ std::string Tickets::proof(std::string_view user, TimestampMs until, std::string
 Ticket Tickets::issue(const std::string& user, TimestampMs now, runtime::Random& random) const {
   Bytes bytes(kKeyBytes);
   random.fill(bytes);
-  Ticket ticket{.text = {}, .key = base64_encode(bytes), .until = now + kLifeMs};
+  Ticket ticket{.text = {}, .key = base64_encode(bytes), .until = now + kLifetimeMs};
   ticket.text = fmt::format("{}.{}.{}", in_base64(user), ticket.until, proof(user, ticket.until, ticket.key));
   return ticket;
 }
@@ -57,7 +57,7 @@ std::string Tickets::id_of(std::string_view user, std::string_view ticket) {
   return part(user, kUserBytes) + "." + part(ticket, kNameBytes);
 }
 
-std::optional<Tickets::Holder> Tickets::holder_of(std::string_view ticket, std::string_view key, TimestampMs now) const {
+std::optional<Tickets::Claims> Tickets::verify(std::string_view ticket, std::string_view key, TimestampMs now) const {
   const size_t first = ticket.find('.');
   const size_t second = first == std::string_view::npos ? first : ticket.find('.', first + 1);
   if (second == std::string_view::npos) return std::nullopt;
@@ -66,11 +66,11 @@ std::optional<Tickets::Holder> Tickets::holder_of(std::string_view ticket, std::
   TimestampMs until = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), until);
   if (!name || error != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
-  if (until <= now || until > now + kLifeMs + kSkewMs) return std::nullopt;
-  Holder holder{std::string(as_text(*name)), until};
-  const std::string proven = proof(holder.user, until, key);
+  if (until <= now || until > now + kLifetimeMs + kClockSkewMs) return std::nullopt;
+  Claims claims{std::string(as_text(*name)), until};
+  const std::string proven = proof(claims.user, until, key);
   if (!auth::constant_time_equal(as_bytes(proven), as_bytes(ticket.substr(second + 1)))) return std::nullopt;
-  return holder;
+  return claims;
 }
 
 }  // namespace weir::console

@@ -27,21 +27,21 @@ struct Ticket {
 
 class Tickets {
  public:
-  static constexpr int64_t kLifeMs = int64_t{12} * 3600 * 1000;
-  static constexpr int64_t kSkewMs = int64_t{5} * 60 * 1000;  // the allowed clock skew between nodes
+  static constexpr int64_t kLifetimeMs = int64_t{12} * 3600 * 1000;
+  static constexpr int64_t kClockSkewMs = int64_t{5} * 60 * 1000;  // the allowed clock skew between nodes
 
   explicit Tickets(const auth::Credentials& credentials) : credentials_(credentials) {}
 
   Ticket issue(const std::string& user, TimestampMs now, runtime::Random& random) const;
 
-  struct Holder {
+  struct Claims {
     std::string user;
     TimestampMs until = 0;
   };
   // Identifies a ticket in the revocation list without revealing it. The part before the dot identifies the user.
   static std::string id_of(std::string_view user, std::string_view ticket);
   // Returns nullopt if the ticket is invalid or has expired.
-  std::optional<Holder> holder_of(std::string_view ticket, std::string_view key, TimestampMs now) const;
+  std::optional<Claims> verify(std::string_view ticket, std::string_view key, TimestampMs now) const;
 
  private:
   std::string proof(std::string_view user, TimestampMs until, std::string_view key) const;

@@ -18,7 +18,7 @@ constexpr Duration kProgressInterval = 250ms;
 
 class QueryRoutes::Feed final : public http::BodySource {
  public:
-  Feed(QueryRoutes& pages, std::unique_ptr<ListedStatement> listed, engine::FetchedRows found)
+  Feed(QueryRoutes& pages, std::unique_ptr<RegisteredStatement> listed, engine::FetchedRows found)
       : pages_(pages), listed_(std::move(listed)) {
     add(std::move(found));
   }
@@ -45,7 +45,7 @@ class QueryRoutes::Feed final : public http::BodySource {
   }
 
   QueryRoutes& pages_;
-  std::unique_ptr<ListedStatement> listed_;
+  std::unique_ptr<RegisteredStatement> listed_;
   QueryLines lines_;
   uint64_t cursor_ = 0;  // 0 once the query has finished
 };
@@ -86,9 +86,10 @@ Task<http::Response> QueryRoutes::query(http::Request request) {
   // X-Accel-Buffering stops nginx from buffering the rows.
   http::Response response{
       .content_type = "application/x-ndjson", .fields = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}, .body = {}};
-  std::unique_ptr<ListedStatement> listed = engine_.list_statement(*sql, request.peer, request.gone);
+  std::unique_ptr<RegisteredStatement> listed = engine_.register_statement(*sql, request.peer, request.gone);
   if (is_query(*sql)) {
-    Result<engine::FetchedRows> found = co_await engine_.ask(std::move(*sql), false, kProgressInterval, listed->request());
+    Result<engine::FetchedRows> found =
+        co_await engine_.open_cursor(std::move(*sql), false, kProgressInterval, listed->request());
     if (!found) co_return sql_error(found.error());
     response.source = std::make_unique<Feed>(*this, std::move(listed), std::move(*found));
     co_return response;

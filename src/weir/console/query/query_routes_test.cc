@@ -97,10 +97,10 @@ TEST_F(QueryRoutesTest, a_disconnect_closes_the_cursor) {
   engine.found.push_back(piece({cells(1, 1)}, false));
   open("SELECT id FROM x");
   world.run_for(1s);
-  EXPECT_NE(engine.open_cursor, 0u);
+  EXPECT_NE(engine.open_cursor_id, 0u);
   stream->close();
   world.run_for(1s);
-  EXPECT_EQ(engine.open_cursor, 0u);
+  EXPECT_EQ(engine.open_cursor_id, 0u);
   const int fetches = engine.fetches;
   world.run_for(10s);
   EXPECT_EQ(engine.fetches, fetches);
@@ -139,7 +139,7 @@ TEST_F(QueryRoutesTest, errors) {
   engine.query_failure = "division by zero";
   EXPECT_THAT(post("/api/query", "SELECT 1 / id FROM x").body,
               testing::EndsWith("{\"error\":\"division by zero\",\"sqlstate\":\"22012\",\"position\":null,\"hint\":null}\n"));
-  EXPECT_EQ(engine.open_cursor, 0u);
+  EXPECT_EQ(engine.open_cursor_id, 0u);
 }
 
 // Property: other statements are executed and return the same format. Fails if two queries in one request are rejected.

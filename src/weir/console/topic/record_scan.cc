@@ -59,7 +59,7 @@ class RecordScan {
         found_.next[partition] = has_more ? Offset(first + 1) : buffer.left.end;
       else
         found_.next[partition] = has_more ? Offset(first) : buffer.left.begin;
-      if (has_more || buffer.left.begin < buffer.left.end) found_.is_over = false;
+      if (has_more || buffer.left.begin < buffer.left.end) found_.is_exhausted = false;
     }
     co_return std::move(found_);
   }

@@ -36,7 +36,7 @@ using PartitionOffsets = std::map<PartitionIndex, Offset>;
 struct ScannedRecords {
   std::vector<RecordPreview> records;
   PartitionOffsets next;  // where to resume: exclusive when scanning backward, inclusive otherwise
-  bool is_over = true;
+  bool is_exhausted = true;
 };
 
 // The newest `limit` records of `spans`, newest first.

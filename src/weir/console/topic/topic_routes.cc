@@ -111,7 +111,7 @@ Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, cons
                                                          const http::Request* request) {
   const std::string* const requested = request->parameter("parts");
   if (requested == nullptr) co_return "null";
-  WEIR_CO_TRY(const size_t parts, parse_limit(*requested, kPartsMax));
+  WEIR_CO_TRY(const size_t parts, parse_limit(*requested, kBucketsMax));
   client::Admin admin(cluster_);
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> oldest, co_await admin.list_offsets(topic, {}, 0, patience()));
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> newest,
@@ -224,9 +224,9 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
   json.end_array();
   const std::string next = format_offsets(scanned->next);
   if (is_backward) {
-    json.field("before", scanned->is_over ? std::nullopt : std::optional(next)).field("from", format_offsets(ends));
+    json.field("before", scanned->is_exhausted ? std::nullopt : std::optional(next)).field("from", format_offsets(ends));
   } else {
-    json.field("from", next).field("is_over", scanned->is_over);
+    json.field("from", next).field("is_over", scanned->is_exhausted);
   }
   co_return http::json_response(json.end_object().take());
 }

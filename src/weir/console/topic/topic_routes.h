@@ -13,7 +13,7 @@ class TopicRoutes {
  public:
   static constexpr size_t kRecordsDefault = 100;
   static constexpr size_t kRecordsMax = 1000;
-  static constexpr size_t kPartsMax = 200;
+  static constexpr size_t kBucketsMax = 200;
 
   explicit TopicRoutes(client::Cluster& cluster) : cluster_(cluster) {}
   void add_routes(http::Router& router);

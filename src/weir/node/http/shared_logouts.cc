@@ -51,7 +51,7 @@ Task<Result<void>> SharedLogouts::add(std::string login, TimestampMs until) {
 
 // True once every node rejects the login, allowing for clock skew.
 bool SharedLogouts::is_expired(const std::string& value) const {
-  return expiry_of(value) < environment_.clock.wall_ms() - console::Tickets::kSkewMs;
+  return expiry_of(value) < environment_.clock.wall_ms() - console::Tickets::kClockSkewMs;
 }
 
 bool SharedLogouts::has_room_for(const std::string& login) const {

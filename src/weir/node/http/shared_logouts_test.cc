@@ -85,7 +85,8 @@ TEST_F(SharedLogoutsTest, expired_entries_are_deleted) {
   EXPECT_EQ(ask("DELETE", "/api/login", {log_in()}).status, 200);
   const std::vector<std::string> first = kept();
   ASSERT_EQ(first.size(), 1u);
-  broker_.world.run_for(std::chrono::milliseconds(console::Tickets::kLifeMs + console::Tickets::kSkewMs) + 1min);  // clock skew
+  broker_.world.run_for(std::chrono::milliseconds(console::Tickets::kLifetimeMs + console::Tickets::kClockSkewMs) +
+                        1min);  // clock skew
   EXPECT_EQ(ask("DELETE", "/api/login", {log_in()}).status, 200);
   EXPECT_EQ(kept().size(), 1u);
   EXPECT_NE(kept(), first);
@@ -104,7 +105,7 @@ TEST_F(SharedLogoutsTest, are_limited_per_user) {
   const http::Field one_more = log_in();
   EXPECT_EQ(ask("DELETE", "/api/login", {one_more}).status, 503);
   EXPECT_EQ(status_of(one_more), 401);
-  broker_.world.run_for(std::chrono::milliseconds(console::Tickets::kLifeMs + console::Tickets::kSkewMs) + 1min);
+  broker_.world.run_for(std::chrono::milliseconds(console::Tickets::kLifetimeMs + console::Tickets::kClockSkewMs) + 1min);
   EXPECT_EQ(ask("DELETE", "/api/login", {log_in()}).status, 200);
   EXPECT_LE(kept().size(), 2u);
 }

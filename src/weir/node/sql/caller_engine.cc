@@ -8,7 +8,7 @@
 namespace weir::node {
 namespace {
 
-class HttpStatement final : public console::ListedStatement, private engine::SignalTarget {
+class HttpStatement final : public console::RegisteredStatement, private engine::SignalTarget {
  public:
   HttpStatement(EngineHost& host, sql::SessionActivity activity, std::string_view sql, const runtime::StopToken& gone)
       : registry_(host.sessions()), entry_(registry_, std::move(activity), std::nullopt, *this) {
@@ -30,8 +30,9 @@ class HttpStatement final : public console::ListedStatement, private engine::Sig
 
 }  // namespace
 
-std::unique_ptr<console::ListedStatement> CallerEngine::list_statement(std::string_view sql, const runtime::Endpoint& client,
-                                                                       const runtime::StopToken& gone) {
+std::unique_ptr<console::RegisteredStatement> CallerEngine::register_statement(std::string_view sql,
+                                                                               const runtime::Endpoint& client,
+                                                                               const runtime::StopToken& gone) {
   sql::SessionActivity activity{.user = caller_.who.is_anonymous() ? "weir" : caller_.who.name,
                                 .is_node_owner = caller_.is_owner,
                                 .application_name = "HTTP",
@@ -60,17 +61,17 @@ Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::st
   co_return done;
 }
 
-Task<Result<engine::FetchedRows>> CallerEngine::ask(std::string sql, bool is_tidy, Duration patience,
-                                                    engine::RequestPtr request) {
+Task<Result<engine::FetchedRows>> CallerEngine::open_cursor(std::string sql, bool prefers_log_order, Duration max_wait,
+                                                            engine::RequestPtr request) {
   WEIR_CO_CHECK(admit(sql));
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
   co_return co_await host_.call(
-      [&] { return engine->open_cursor(std::move(sql), is_tidy, patience, caller_, std::move(request)); });
+      [&] { return engine->open_cursor(std::move(sql), prefers_log_order, max_wait, caller_, std::move(request)); });
 }
 
-Task<Result<engine::FetchedRows>> CallerEngine::fetch(uint64_t cursor, Duration patience) {
+Task<Result<engine::FetchedRows>> CallerEngine::fetch(uint64_t cursor, Duration max_wait) {
   WEIR_CO_TRY(engine::Engine* const engine, host_.now());
-  co_return co_await host_.call([&] { return engine->fetch(cursor, patience); });
+  co_return co_await host_.call([&] { return engine->fetch(cursor, max_wait); });
 }
 
 Task<void> CallerEngine::close_cursor(uint64_t cursor) {

@@ -30,12 +30,12 @@ class CallerEngine final : public console::EngineAccess {
   explicit CallerEngine(EngineHost& host) : host_(host), caller_(engine::internal_caller()) {}
 
   bool is_ready() const override { return host_.is_ready(); }
-  std::unique_ptr<console::ListedStatement> list_statement(std::string_view sql, const runtime::Endpoint& client,
-                                                           const runtime::StopToken& gone) override;
+  std::unique_ptr<console::RegisteredStatement> register_statement(std::string_view sql, const runtime::Endpoint& client,
+                                                                   const runtime::StopToken& gone) override;
   Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) override;
-  Task<Result<engine::FetchedRows>> ask(std::string sql, bool is_tidy, Duration patience,
-                                        std::shared_ptr<engine::Request> request) override;
-  Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration patience) override;
+  Task<Result<engine::FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait,
+                                                std::shared_ptr<engine::Request> request) override;
+  Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration max_wait) override;
   Task<void> close_cursor(uint64_t cursor) override;
   Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
                                            std::shared_ptr<engine::Request> request) override;

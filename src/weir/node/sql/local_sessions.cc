@@ -20,7 +20,7 @@ class EngineBackend final : public pgwire::Backend {
   Task<Result<engine::FetchedRows>> query(std::string sql, Duration max_wait, pgwire::Submission submission) override {
     WEIR_CO_CHECK(co_await host_.started(submission.stop));
     CancelLink link(host_.engine_shard(), submission.request, submission.stop);
-    co_return co_await engine_.ask(std::move(sql), true, max_wait, submission.request);
+    co_return co_await engine_.open_cursor(std::move(sql), true, max_wait, submission.request);
   }
   Task<Result<void>> authorize(engine::RequestPtr request) override {
     WEIR_CO_TRY(engine::Engine* const engine, host_.now());
