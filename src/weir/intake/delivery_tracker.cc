@@ -28,21 +28,21 @@ runtime::Task<void> DeliveryTracker::await_oldest(runtime::Executor& executor) {
     not_stored_.back().second = number;
   else
     not_stored_.emplace_back(number, number);
-  if (failure_ && failed_ < number) co_return;
+  if (failure_ && failed_record_ < number) co_return;
   failure_ = std::move(stored).error();
-  failed_ = number;
+  failed_record_ = number;
   failed_line_.reset();
 }
 
-void DeliveryTracker::reject_next(Error why, std::optional<size_t> line) {
+void DeliveryTracker::reject_next(Error error, std::optional<size_t> line) {
   if (failure_) return;
-  failure_ = std::move(why);
-  failed_ = completed_ + in_flight_.size() + 1;
+  failure_ = std::move(error);
+  failed_record_ = completed_ + in_flight_.size() + 1;
   failed_line_ = line;
 }
 
 std::string DeliveryTracker::error_message() const {
-  std::string text = fmt::format("record {}{}: ", failed_, failed_line_ ? fmt::format(" on line {}", *failed_line_) : "");
+  std::string text = fmt::format("record {}{}: ", failed_record_, failed_line_ ? fmt::format(" on line {}", *failed_line_) : "");
   const ErrorCode code = failure_->code();
   // A user without any write permission is denied a producer id too.
   if (code == ErrorCode::kTopicAuthorizationFailed || code == ErrorCode::kClusterAuthorizationFailed)

@@ -23,7 +23,7 @@ class DeliveryTracker {
   // Waits for the oldest record in flight.
   runtime::Task<void> await_oldest(runtime::Executor& executor);
   // Rejects the next record, which ends the request. `line` is its line in the body, if known.
-  void reject_next(Error why, std::optional<size_t> line = std::nullopt);
+  void reject_next(Error error, std::optional<size_t> line = std::nullopt);
   bool has_failed() const { return failure_.has_value(); }
   ErrorCode failure() const { return failure_ ? failure_->code() : ErrorCode::kNone; }
 
@@ -45,7 +45,7 @@ class DeliveryTracker {
   std::vector<std::pair<uint64_t, uint64_t>> not_stored_;  // inclusive ranges of record numbers, ascending
   // The error and the number of the first record that was not stored.
   std::optional<Error> failure_;
-  uint64_t failed_ = 0;
+  uint64_t failed_record_ = 0;
   std::optional<size_t> failed_line_;
 };
 

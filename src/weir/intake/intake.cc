@@ -49,13 +49,13 @@ Result<RecordRules> rules_of(const http::Request& request) {
     if (name == "key") {
       rules.key_field = value;
     } else if (name == "envelope" && (value.empty() || value == "true" || value == "false")) {
-      rules.in_envelopes = value != "false";
+      rules.uses_envelopes = value != "false";
     } else {
       return fail(ErrorCode::kInvalidArgument,
                   fmt::format("invalid parameter \"{}={}\"; supported parameters: key=FIELD, envelope=true", name, value));
     }
   }
-  if (rules.key_field && rules.in_envelopes)
+  if (rules.key_field && rules.uses_envelopes)
     return fail(ErrorCode::kInvalidArgument, "key=FIELD cannot be used with envelope=true; an envelope has its own key");
   return rules;
 }
@@ -76,7 +76,7 @@ struct IngestRequest {
       if (!text) deliveries.reject_next(text.error(), splitter.line());
       if (deliveries.has_failed()) co_return false;
       if (!*text) co_return true;
-      const Result<ReadRecord> record = read_record(**text, rules);
+      const Result<ParsedRecord> record = read_record(**text, rules);
       if (!record) {
         deliveries.reject_next(record.error(), splitter.line());
         co_return false;
@@ -86,7 +86,7 @@ struct IngestRequest {
     }
   }
 
-  Task<void> send(const ReadRecord& record) {
+  Task<void> send(const ParsedRecord& record) {
     const auto bytes_of = [](const std::optional<std::string>& text) {
       return text ? std::optional(as_bytes(*text)) : std::nullopt;
     };
@@ -95,7 +95,7 @@ struct IngestRequest {
     client::OutRecord out{.topic = topic,
                           .partition = record.partition,
                           .key = bytes_of(record.key),
-                          .value = bytes_of(record.own_value),
+                          .value = bytes_of(record.decoded_value),
                           .timestamp = record.timestamp,
                           .headers = headers};
     if (record.value) out.value = as_bytes(*record.value);

@@ -27,16 +27,16 @@ void RecordSplitter::skip_space() {
 // Returns false until enough bytes have arrived to detect a byte order mark.
 Result<bool> RecordSplitter::skip_byte_order_mark() {
   constexpr size_t kMarkBytesMax = 4;
-  if (is_mark_skipped_) return true;
+  if (is_bom_skipped_) return true;
   if (buffer_.size() < kMarkBytesMax && !is_ended_) return false;
-  is_mark_skipped_ = true;
+  is_bom_skipped_ = true;
   const Result<std::string_view> text = text_of_first_piece(buffer_);
   if (!text) return fail(ErrorCode::kInvalidArgument, text.error().message());
   at_ = scan_ = buffer_.size() - text->size();
   return true;
 }
 
-Result<bool> RecordSplitter::reach_value() {
+Result<bool> RecordSplitter::skip_to_value() {
   WEIR_TRY(const bool is_passed, skip_byte_order_mark());
   if (!is_passed) return false;
   if (scan_ > at_) return true;  // inside a value
@@ -67,7 +67,7 @@ Result<bool> RecordSplitter::reach_value() {
   }
 }
 
-bool RecordSplitter::reach_end_of_value() {
+bool RecordSplitter::scan_to_value_end() {
   for (; scan_ < buffer_.size(); ++scan_) {
     const char c = buffer_[scan_];
     if (in_string_) {
@@ -98,9 +98,9 @@ bool RecordSplitter::reach_end_of_value() {
 }
 
 Result<std::optional<std::string_view>> RecordSplitter::next() {
-  WEIR_TRY(const bool is_at_value, reach_value());
+  WEIR_TRY(const bool is_at_value, skip_to_value());
   if (!is_at_value) return std::nullopt;
-  const bool is_whole = reach_end_of_value();
+  const bool is_whole = scan_to_value_end();
   const std::string_view value = std::string_view(buffer_).substr(at_, scan_ - at_);
   if (!is_whole && value.size() <= record_bytes_max_ && !is_ended_) return std::nullopt;
   // A missing bracket or quote swallows the rest of the body. Report where the syntax first went wrong.

@@ -39,9 +39,9 @@ class RecordSplitter {
   Result<bool> skip_byte_order_mark();
   void skip_space();
   // Consumes the separators before the next value. Returns false if no value starts yet.
-  Result<bool> reach_value();
+  Result<bool> skip_to_value();
   // Advances scan_ to the end of the value at at_. Returns false if the value is incomplete.
-  bool reach_end_of_value();
+  bool scan_to_value_end();
 
   const size_t record_bytes_max_;
   std::string buffer_;
@@ -51,7 +51,7 @@ class RecordSplitter {
   bool in_string_ = false;
   bool is_escaped_ = false;
   State state_;
-  bool is_mark_skipped_ = false;
+  bool is_bom_skipped_ = false;
   bool is_ended_ = false;
   size_t line_ = 1;
   size_t lines_in_value_ = 0;

@@ -26,7 +26,7 @@ Result<int64_t> parse_integer(std::string_view name, std::string_view raw, int64
   return value;
 }
 
-Result<void> read_headers(std::string_view raw, ReadRecord& record) {
+Result<void> read_headers(std::string_view raw, ParsedRecord& record) {
   if (raw == "null") return {};
   if (!raw.starts_with('{')) return fail(ErrorCode::kInvalidArgument, "\"headers\" must be an object that maps names to strings");
   std::vector<RawMember> members;
@@ -35,16 +35,16 @@ Result<void> read_headers(std::string_view raw, ReadRecord& record) {
   return {};
 }
 
-Result<ReadRecord> read_envelope(std::string_view text, const std::vector<RawMember>& members) {
+Result<ParsedRecord> read_envelope(std::string_view text, const std::vector<RawMember>& members) {
   if (!text.starts_with('{')) return fail(ErrorCode::kInvalidArgument, "an envelope must be an object with a \"value\"");
-  ReadRecord record;
+  ParsedRecord record;
   bool has_value = false;
   for (const RawMember& member : members) {
     const std::string name = text_of_string(member.name);
     if (name == "value") {
       has_value = true;
       if (member.value.starts_with('"'))
-        record.own_value = text_of_string(member.value);
+        record.decoded_value = text_of_string(member.value);
       else if (member.value != "null")
         record.value = member.value;
     } else if (name == "key") {
@@ -71,11 +71,11 @@ Result<ReadRecord> read_envelope(std::string_view text, const std::vector<RawMem
 
 }  // namespace
 
-Result<ReadRecord> read_record(std::string_view text, const RecordRules& rules) {
+Result<ParsedRecord> read_record(std::string_view text, const RecordRules& rules) {
   std::vector<RawMember> members;
-  WEIR_CHECK(check_json(text, rules.in_envelopes || rules.key_field ? &members : nullptr));
-  if (rules.in_envelopes) return read_envelope(text, members);
-  ReadRecord record;
+  WEIR_CHECK(check_json(text, rules.uses_envelopes || rules.key_field ? &members : nullptr));
+  if (rules.uses_envelopes) return read_envelope(text, members);
+  ParsedRecord record;
   record.value = text;
   if (!rules.key_field) return record;
   const std::string quoted = fmt::format("\"{}\"", *rules.key_field);

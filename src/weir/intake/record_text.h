@@ -14,19 +14,19 @@ namespace weir::intake {
 
 struct RecordRules {
   std::optional<std::string> key_field;  // the field whose value is the key
-  bool in_envelopes = false;             // {"key":...,"value":...,"headers":{...},"partition":...,"timestamp":...}
+  bool uses_envelopes = false;           // {"key":...,"value":...,"headers":{...},"partition":...,"timestamp":...}
 };
 
-struct ReadRecord {
+struct ParsedRecord {
   std::optional<std::string> key;
-  std::optional<std::string> own_value;   // the decoded value of an envelope whose value is a string
-  std::optional<std::string_view> value;  // the record's value is null if both are unset
+  std::optional<std::string> decoded_value;  // the decoded value of an envelope whose value is a string
+  std::optional<std::string_view> value;     // the record's value is null if both are unset
   std::vector<std::pair<std::string, std::optional<std::string>>> headers;
   std::optional<PartitionIndex> partition;
   TimestampMs timestamp = kNoTimestamp;  // if unset, the time of sending
 };
 
 // Errors: kInvalidArgument.
-Result<ReadRecord> read_record(std::string_view text, const RecordRules& rules);
+Result<ParsedRecord> read_record(std::string_view text, const RecordRules& rules);
 
 }  // namespace weir::intake

@@ -12,9 +12,9 @@ using testing::HasSubstr;
 
 // "key|value|header=..|partition|timestamp", or the error.
 std::string read(std::string_view text, const RecordRules& rules) {
-  const Result<ReadRecord> record = read_record(text, rules);
+  const Result<ParsedRecord> record = read_record(text, rules);
   if (!record) return record.error().message();
-  std::string shown = record->key.value_or("-") + "|" + record->own_value.value_or(std::string(record->value.value_or("-")));
+  std::string shown = record->key.value_or("-") + "|" + record->decoded_value.value_or(std::string(record->value.value_or("-")));
   for (const auto& [name, value] : record->headers) shown += "|" + name + "=" + value.value_or("-");
   if (record->partition) shown += fmt::format("|p{}", *record->partition);
   if (record->timestamp != kNoTimestamp) shown += fmt::format("|t{}", record->timestamp);
@@ -35,7 +35,7 @@ TEST(RecordText, plain) {
 
 // Property: an envelope can set every part of a record, and a misspelled field is rejected instead of ignored.
 TEST(RecordText, envelopes) {
-  const RecordRules rules{.in_envelopes = true};
+  const RecordRules rules{.uses_envelopes = true};
   EXPECT_EQ(
       read("{\"key\":\"k\",\"value\":{\"a\":1.0},\"headers\":{\"h\":\"x\",\"n\":null,\"m\":3},\"partition\":2,\"timestamp\":99}",
            rules),
