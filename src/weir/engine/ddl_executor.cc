@@ -217,13 +217,13 @@ Task<void> DdlExecutor::restart_resumed(const std::vector<sql::Prepared>* prepar
 }
 
 Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const auth::Caller* caller) {
-  const RunningJob* const job = result->about.empty() ? nullptr : jobs_.serving(result->about);
+  const RunningJob* const job = result->object_name.empty() ? nullptr : jobs_.serving(result->object_name);
   if (job == nullptr || (!job->is_paused() && job->is_open())) co_return result->text;
-  const Error failure = jobs_.status(result->about).failure.value_or(Error(ErrorCode::kUnavailable));
+  const Error failure = jobs_.status(result->object_name).failure.value_or(Error(ErrorCode::kUnavailable));
   const bool is_unauthorized = failure.code() == ErrorCode::kTopicAuthorizationFailed;
   std::string why = failure.message().substr(0, failure.message().find_first_of("\r\n"));
   const VisibleObjects visible = co_await privileges_.visible_objects(caller);
-  const sql::ObjectPtr object = store_.objects().catalog.find(result->about);
+  const sql::ObjectPtr object = store_.objects().catalog.find(result->object_name);
   const bool may_know = object != nullptr && visible.can_see_dependencies(*object, store_.objects().catalog);
   if (!may_know) why = is_unauthorized ? kRedactedPause : "paused: the reason is visible to its owner";
   co_return fmt::format("-- {}\n{}", why, result->text);

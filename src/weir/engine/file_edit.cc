@@ -56,7 +56,7 @@ bool is_in_dependency_order(const sql::Catalog& catalog, const ObjectsFile& file
 // Invalid objects, whose dependencies are unknown, go last.
 void sort_entries(const sql::Catalog& catalog, ObjectsFile& file) {
   std::map<std::string, size_t, std::less<>> places;
-  for (const std::string& name : catalog.in_order()) {
+  for (const std::string& name : catalog.dependency_order()) {
     const sql::ObjectPtr object = catalog.find(name);
     const bool is_invalid = object->plan == nullptr && object->reads.empty();  // or an alert or a sink that reads nothing
     if (!is_invalid) places.emplace(name, places.size());

@@ -45,7 +45,7 @@ Task<std::string> ObjectWarnings::text(std::vector<WarningSubject> subjects, con
 
 Task<std::string> ObjectWarnings::text_for(const sql::TextResult* shown, const auth::Caller* caller) const {
   std::vector<WarningSubject> subjects;
-  if (!shown->about.empty()) subjects.push_back(subject(shown->about));
+  if (!shown->object_name.empty()) subjects.push_back(subject(shown->object_name));
   for (const std::string& name : shown->listed) subjects.push_back(subject(name));
   co_return co_await text(std::move(subjects), caller);
 }

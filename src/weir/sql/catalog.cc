@@ -52,7 +52,7 @@ std::vector<std::string> Catalog::dependents(std::string_view name) const {
   return found;
 }
 
-std::vector<std::string> Catalog::in_order() const {
+std::vector<std::string> Catalog::dependency_order() const {
   std::vector<std::string> order;
   std::set<std::string_view> done;
   // A depth-first stack. A name is visited again after the objects that it reads are done.

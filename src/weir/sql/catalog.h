@@ -66,7 +66,7 @@ class Catalog {
   // The objects that read `name`, directly or indirectly, in breadth-first order.
   std::vector<std::string> dependents(std::string_view name) const;
   // All names in dependency order: each comes after the objects that it reads.
-  std::vector<std::string> in_order() const;
+  std::vector<std::string> dependency_order() const;
   // The name with the most similar spelling, or an empty string.
   std::string nearest(std::string_view name) const;
   const std::map<std::string, ObjectPtr, std::less<>>& all() const { return objects_; }

@@ -89,7 +89,7 @@ struct InsertRows {
 };
 struct TextResult {  // EXPLAIN, SHOW
   std::string text;
-  std::string about = {};                // SHOW CREATE: the object
+  std::string object_name = {};          // SHOW CREATE: the object
   std::vector<std::string> listed = {};  // SHOW VIEWS and similar: the objects
 };
 

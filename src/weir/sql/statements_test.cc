@@ -168,7 +168,7 @@ TEST(SqlStatements, dependents_follow_a_replaced_view) {
               HasSubstr("would depend on itself through big"));
   EXPECT_EQ(error("CREATE OR REPLACE VIEW big AS SELECT user_id, product, quantity AS items FROM events", catalog), "");
   EXPECT_EQ(streams::text_of(*catalog.find("big")->plan), "select user_id, product, quantity AS items\n  source events\n");
-  EXPECT_THAT(catalog.in_order(), ElementsAre("events", "big", "carts", "full_cart"));
+  EXPECT_THAT(catalog.dependency_order(), ElementsAre("events", "big", "carts", "full_cart"));
   EXPECT_THAT(error("CREATE OR REPLACE VIEW carts AS SELECT 1 AS a FROM events", catalog),
               HasSubstr("relation \"carts\" already exists"));
 }

@@ -60,7 +60,7 @@ Result<ExpressionPtr> Binder::add_aggregate(const Expr& expr, Result<Aggregate> 
   }
   // Identical aggregates are computed once.
   const size_t key_count = grouping_->keys.size();
-  const auto [place, is_new] = grouping_->places.try_emplace(one->text(), key_count + grouping_->aggregates.size());
+  const auto [place, is_new] = grouping_->positions.try_emplace(one->text(), key_count + grouping_->aggregates.size());
   if (is_new) grouping_->aggregates.push_back(std::move(*one));
   const columnar::Type type = grouping_->aggregates[place->second - key_count].type;
   return columnar::make_column(scope_.schema->fields.size() + place->second, type, place->first);

@@ -46,7 +46,7 @@ Result<ObjectPtr> object_named(const StatementContext& context, const Identifier
 
 // Orders `names` so that each object comes before those that it reads.
 std::vector<std::string> dependents_first(const Catalog& catalog, const std::set<std::string>& names) {
-  std::vector<std::string> order = catalog.in_order();
+  std::vector<std::string> order = catalog.dependency_order();
   std::erase_if(order, [&](const std::string& name) { return !names.contains(name); });
   std::ranges::reverse(order);
   return order;
@@ -127,7 +127,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const ShowState
   if (statement.kind.empty()) {
     const ObjectPtr object = context.catalog.find(statement.name.text);
     if (object == nullptr) return undefined_object(context, statement.name, "");
-    if (statement.is_description) return Prepared{"DESCRIBE", TextResult{description_of(*object)}};
+    if (statement.is_describe) return Prepared{"DESCRIBE", TextResult{description_of(*object)}};
     return Prepared{"SHOW", TextResult{object->text, object->name}};
   }
   TextResult listing;

@@ -212,7 +212,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
                          "a table without a PRIMARY KEY is append-only; declare one");
   }
   std::vector<size_t> set;
-  if (!statement.is_deletion) {
+  if (!statement.is_delete) {
     WEIR_TRY(set, targets_of(context, {statement.table, statement.columns, {}, {}}, schema, declared));
   }
   for (size_t i = 0; i < set.size(); ++i) {
@@ -223,7 +223,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
   }
   WEIR_TRY(Prepared inner, bind_statement(context, statement.query));
   InsertRows rows{
-      .kind = statement.is_deletion ? InsertRows::Kind::kDelete : InsertRows::Kind::kUpdate, .table = table, .rows = {}};
+      .kind = statement.is_delete ? InsertRows::Kind::kDelete : InsertRows::Kind::kUpdate, .table = table, .rows = {}};
   rows.query = std::move(std::get<SelectRows>(inner.what));
   const columnar::Schema& found = *rows.query->plan->schema;
   WEIR_ASSERT(rows.query->names.size() == set.size() + declared, rows.query->names.size(), declared);
@@ -232,7 +232,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
     const Span at = statement.query.query.items[i].value->at;
     WEIR_TRY(rows.columns[set[i]], cast_for_assignment(text, at, output_value(*rows.query->plan, i), schema.fields[set[i]]));
   }
-  return Prepared{statement.is_deletion ? "DELETE" : "UPDATE", std::move(rows), false, std::move(inner.reads)};
+  return Prepared{statement.is_delete ? "DELETE" : "UPDATE", std::move(rows), false, std::move(inner.reads)};
 }
 
 }  // namespace weir::sql

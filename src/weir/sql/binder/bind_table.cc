@@ -60,7 +60,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
   auto constraints = std::make_shared<TableConstraints>();
   for (size_t i = 0; i < source.declared; ++i) {
     const ColumnDeclaration& column = statement.columns[i];
-    constraints->required.push_back(column.is_required || std::ranges::find(source.key, i) != source.key.end());
+    constraints->required.push_back(column.is_not_null || std::ranges::find(source.key, i) != source.key.end());
     constraints->defaults.push_back(column.default_text);
     if (column.default_text.empty()) continue;
     const Result<columnar::Value> value = default_value(column.default_text, source.schema->fields[i], text);

@@ -33,7 +33,7 @@ Result<size_t> Binder::column(const Expr& name) const {
 }
 
 bool Grouping::add_key(ExpressionPtr key) {
-  if (!places.try_emplace(key->text(), keys.size()).second) return false;
+  if (!positions.try_emplace(key->text(), keys.size()).second) return false;
   keys.push_back(std::move(key));
   return true;
 }
@@ -41,8 +41,8 @@ bool Grouping::add_key(ExpressionPtr key) {
 // Replaces a subexpression that equals a grouping key with that key. The columns that it reads then count as grouped.
 ExpressionPtr Binder::as_key(ExpressionPtr result, size_t ungrouped_before) {
   if (grouping_->keys.empty() || result->literal() != nullptr) return result;
-  const auto found = grouping_->places.find(result->text());
-  if (found == grouping_->places.end() || found->second >= grouping_->keys.size()) return result;
+  const auto found = grouping_->positions.find(result->text());
+  if (found == grouping_->positions.end() || found->second >= grouping_->keys.size()) return result;
   ungrouped_.resize(ungrouped_before);
   return columnar::make_column(scope_.schema->fields.size() + found->second, result->type(), found->first);
 }

@@ -25,7 +25,7 @@ using columnar::ExpressionPtr;
 struct Grouping {
   std::vector<ExpressionPtr> keys;
   std::vector<columnar::Aggregate> aggregates;
-  std::map<std::string, size_t, std::less<>> places;  // the position of each key and aggregate, by expression text
+  std::map<std::string, size_t, std::less<>> positions;  // the position of each key and aggregate, by expression text
 
   // Returns false if the key is already present.
   bool add_key(ExpressionPtr key);

@@ -28,7 +28,7 @@ Result<void> replace(const StatementContext& context, const ObjectPtr& object, C
         fmt::format("\"{}\" would depend on itself{}", object->name, read == object->name ? "" : " through " + read),
         "drop it first, or choose another name");
   }
-  std::vector<std::string> order = catalog.in_order();
+  std::vector<std::string> order = catalog.dependency_order();
   std::erase_if(order, [&](const std::string& name) { return std::ranges::find(readers, name) == readers.end(); });
   std::vector<std::string> texts;
   for (const std::string& reader : order) {

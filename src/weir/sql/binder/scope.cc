@@ -9,9 +9,9 @@
 
 namespace weir::sql {
 
-std::string suggest_names(std::string_view wanted, std::vector<std::string_view> names) {
+std::string suggest_names(std::string_view target, std::vector<std::string_view> names) {
   constexpr size_t kShownMax = 12;
-  const std::string_view near = nearest(wanted, names);
+  const std::string_view near = nearest(target, names);
   if (!near.empty()) return did_you_mean(near);
   if (names.empty()) return "";
   const bool is_long = names.size() > kShownMax;
@@ -40,17 +40,17 @@ std::vector<std::string_view> Scope::relations() const {
 
 // In schema.relation.column, as some clients write it, the schema is ignored.
 Result<std::optional<size_t>> Scope::find(const SourceText& text, const Expr& name) const {
-  const std::string& wanted = name.words.back().text;
+  const std::string& target = name.words.back().text;
   const std::string* const relation = name.words.size() > 1 ? &name.words[name.words.size() - 2].text : nullptr;
   std::optional<size_t> own;
   std::optional<size_t> outer;
   for (const ScopeColumn& column : columns) {
-    if (column.name != wanted || (relation != nullptr ? column.relation != *relation : column.needs_relation)) continue;
+    if (column.name != target || (relation != nullptr ? column.relation != *relation : column.requires_qualifier)) continue;
     std::optional<size_t>& found = column.is_outer ? outer : own;
     if (found && !column.is_outer) {
       return text.error_at(
-          name.at, SqlState::kAmbiguousColumn, fmt::format("column reference \"{}\" is ambiguous", wanted),
-          fmt::format("qualify it, as in {}.{}", relations().empty() ? "relation" : relations().front(), wanted));
+          name.at, SqlState::kAmbiguousColumn, fmt::format("column reference \"{}\" is ambiguous", target),
+          fmt::format("qualify it, as in {}.{}", relations().empty() ? "relation" : relations().front(), target));
     }
     if (!found) found = column.column;
   }

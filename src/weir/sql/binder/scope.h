@@ -15,10 +15,10 @@ namespace weir::sql {
 struct ScopeColumn {
   std::string relation;  // the qualifier; empty if it has none
   std::string name;
-  size_t column = 0;            // the index in the schema
-  bool is_visible = true;       // included in *
-  bool needs_relation = false;  // the unqualified name refers to the merged column of USING
-  bool is_outer = false;        // belongs to an enclosing query; the query's own columns take precedence
+  size_t column = 0;                // the index in the schema
+  bool is_visible = true;           // included in *
+  bool requires_qualifier = false;  // the unqualified name refers to the merged column of USING
+  bool is_outer = false;            // belongs to an enclosing query; the query's own columns take precedence
 };
 
 struct Scope {
@@ -40,6 +40,6 @@ struct Scope {
 };
 
 // A hint for an unknown name: the most similar of `names`, or else a list of them.
-std::string suggest_names(std::string_view wanted, std::vector<std::string_view> names);
+std::string suggest_names(std::string_view target, std::vector<std::string_view> names);
 
 }  // namespace weir::sql

@@ -149,8 +149,7 @@ class Lexer {
     if (c == '\'' || c == '"' || c == '$' || (std::string_view("eEbBxXnN").contains(c) && peek(1) == '\'')) {
       if (auto quoted = read_quoted(text_, at_)) {
         at_ = quoted->end;
-        if (!quoted->problem.empty())
-          return add_error(quoted->problem_at, std::move(quoted->problem), quoted->hint, quoted->state);
+        if (!quoted->error.empty()) return add_error(quoted->error_offset, std::move(quoted->error), quoted->hint, quoted->state);
         return add(c == '"' ? TokenKind::kQuotedName : TokenKind::kString, begin, std::move(quoted->text));
       }
     }

@@ -4,14 +4,14 @@
 
 namespace weir::sql {
 
-std::string_view nearest(std::string_view wanted, std::span<const std::string_view> words) {
+std::string_view nearest(std::string_view target, std::span<const std::string_view> words) {
   constexpr size_t kLengthMax = 64;
   std::string_view found;
-  if (wanted.size() > kLengthMax) return found;
-  size_t best = wanted.size() / 3 + 2;  // allows one edit, plus one for every three characters
+  if (target.size() > kLengthMax) return found;
+  size_t best = target.size() / 3 + 2;  // allows one edit, plus one for every three characters
   for (const std::string_view word : words) {
     if (word.size() > kLengthMax) continue;
-    const size_t distance = edit_distance(wanted, word);
+    const size_t distance = edit_distance(target, word);
     if (distance < best && distance < word.size()) {
       best = distance;
       found = word;

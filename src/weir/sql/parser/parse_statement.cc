@@ -134,7 +134,7 @@ Result<Statement> parse_show(TokenStream& in, ParseState& state) {
 Result<Statement> parse_describe(TokenStream& in, ParseState& state) {
   in.take();
   ShowStatement show;
-  show.is_description = true;
+  show.is_describe = true;
   WEIR_TRY(show.name, parse_relation_name(in, state, "a name"));
   Statement statement;
   statement.what = std::move(show);

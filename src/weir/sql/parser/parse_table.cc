@@ -36,7 +36,7 @@ Result<ColumnDeclaration> parse_table_column(TokenStream& in, ParseState& state,
   WEIR_TRY(column.type, parse_type_name(in));
   while (!in.is_at_symbol(",") && !in.is_at_symbol(")")) {
     if (in.take_words("not null")) {
-      column.is_required = true;
+      column.is_not_null = true;
     } else if (in.is_at("default")) {
       in.take();
       const Span begin = in.peek().at;
@@ -162,8 +162,8 @@ Result<Statement> parse_update(TokenStream& in, ParseState& state) {
   UpdateStatement update;
   const Span begin = in.peek().at;
   Select& query = update.query.query;
-  update.is_deletion = in.take_words("delete");
-  if (update.is_deletion) {
+  update.is_delete = in.take_words("delete");
+  if (update.is_delete) {
     WEIR_CHECK(in.expect_words("from"));
   } else {
     in.take();
@@ -175,7 +175,7 @@ Result<Statement> parse_update(TokenStream& in, ParseState& state) {
     WEIR_TRY(query.from.alias, parse_alias(in));
   }
   state.is_stored_query = false;  // now() is the time of the statement
-  if (!update.is_deletion) {
+  if (!update.is_delete) {
     WEIR_CHECK(in.expect_words("set"));
     do {
       if (in.is_at_symbol("("))
@@ -189,7 +189,7 @@ Result<Statement> parse_update(TokenStream& in, ParseState& state) {
       update.columns.push_back(std::move(column));
     } while (in.take_symbol(","));
   }
-  state.expected_next = update.is_deletion ? "WHERE or end of statement" : "\",\", WHERE or end of statement";
+  state.expected_next = update.is_delete ? "WHERE or end of statement" : "\",\", WHERE or end of statement";
   if (in.is_at("from") || in.is_at("using"))
     return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "UPDATE ... FROM and DELETE ... USING are not supported",
                        "remove the other relation");

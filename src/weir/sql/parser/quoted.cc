@@ -9,11 +9,11 @@ namespace weir::sql {
 
 namespace {
 
-Quoted malformed(size_t at, std::string problem, std::string_view hint, SqlState state = SqlState::kSyntaxError) {
+Quoted malformed(size_t at, std::string error, std::string_view hint, SqlState state = SqlState::kSyntaxError) {
   Quoted out;
   out.end = at;
-  out.problem = std::move(problem);
-  out.problem_at = at;
+  out.error = std::move(error);
+  out.error_offset = at;
   out.state = state;
   out.hint = hint;
   return out;
@@ -144,7 +144,7 @@ std::optional<Quoted> read_quoted(std::string_view sql, size_t begin) {
   const char c = sql[begin];
   if (c == '$') {
     auto quoted = dollars(sql, begin);
-    if (quoted && quoted->problem.empty() && !is_utf8(quoted->text))
+    if (quoted && quoted->error.empty() && !is_utf8(quoted->text))
       return malformed(begin, "invalid byte sequence for encoding \"UTF8\"", "save the file as UTF-8",
                        SqlState::kCharacterNotInRepertoire);
     return quoted;
@@ -153,7 +153,7 @@ std::optional<Quoted> read_quoted(std::string_view sql, size_t begin) {
     return malformed(begin, "bit string constants are not supported", "use a string or a number", SqlState::kFeatureNotSupported);
   const bool has_prefix = c != '\'' && c != '"';
   Quoted quoted = between(sql, begin, begin + (has_prefix ? 2 : 1), c == '"' ? '"' : '\'', c == 'e' || c == 'E');
-  if (!quoted.problem.empty()) return quoted;
+  if (!quoted.error.empty()) return quoted;
   if (!is_utf8(quoted.text))
     return malformed(begin, "invalid byte sequence for encoding \"UTF8\"", "save the file as UTF-8",
                      SqlState::kCharacterNotInRepertoire);

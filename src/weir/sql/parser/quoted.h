@@ -11,9 +11,9 @@ namespace weir::sql {
 
 struct Quoted {
   std::string text;
-  size_t end = 0;       // the offset after the closing quote
-  std::string problem;  // the error message; empty on success
-  size_t problem_at = 0;
+  size_t end = 0;     // the offset after the closing quote
+  std::string error;  // the error message; empty on success
+  size_t error_offset = 0;
   std::string_view hint = {};
   SqlState state = SqlState::kSyntaxError;
 };

@@ -180,7 +180,7 @@ struct ColumnDeclaration {
   Identifier name;
   TypeName type;
   // For tables only.
-  bool is_required = false;       // NOT NULL
+  bool is_not_null = false;       // NOT NULL
   std::string default_text = {};  // the DEFAULT expression as written
 };
 struct Option {
@@ -223,7 +223,7 @@ struct UpdateStatement {
   Identifier table;
   std::vector<Identifier> columns;  // the assigned columns; empty for DELETE
   SelectStatement query;            // selects the assigned values, then all columns, of the rows that match WHERE
-  bool is_deletion = false;
+  bool is_delete = false;
 };
 struct CreateViewStatement {
   Identifier name;
@@ -275,7 +275,7 @@ struct PauseStatement {
 struct ShowStatement {
   std::string kind;  // as in DropStatement; empty to show the object `name`
   Identifier name;
-  bool is_description = false;  // DESCRIBE, not SHOW CREATE
+  bool is_describe = false;  // DESCRIBE, not SHOW CREATE
 };
 struct ExplainOptions {
   bool is_verbose = false;

@@ -27,7 +27,7 @@ std::unexpected<Error> undefined_object(SqlState state, std::string_view what, s
 }
 
 Result<int64_t> relation_oid(std::string_view text, const OidMap& oids) {
-  WEIR_TRY(const QualifiedName name, name_from(text));
+  WEIR_TRY(const QualifiedName name, parse_qualified_name(text));
   const RelationEntry* const found =
       name.schema.empty() ? oids.find_in_search_path(name.name) : oids.relation(name.schema, name.name);
   if (found != nullptr) return found->oid;
@@ -75,7 +75,7 @@ std::span<const SystemFunction> functions_named(const QualifiedName& name) {
 }
 
 Result<int64_t> function_oid(std::string_view text) {
-  WEIR_TRY(const QualifiedName name, name_from(text));
+  WEIR_TRY(const QualifiedName name, parse_qualified_name(text));
   const std::span<const SystemFunction> found = functions_named(name);
   if (found.empty()) return undefined_object(SqlState::kUndefinedFunction, "function", text);
   if (found.size() == 1) return found[0].oid;
@@ -89,7 +89,7 @@ Result<int64_t> signature_oid(std::string_view text) {
     return fail(SqlState::kInvalidTextRepresentation,
                 open == std::string_view::npos ? "expected a left parenthesis" : "expected a right parenthesis");
   }
-  WEIR_TRY(const QualifiedName name, name_from(text.substr(0, open)));
+  WEIR_TRY(const QualifiedName name, parse_qualified_name(text.substr(0, open)));
   std::vector<const SystemType*> arguments;
   const std::string_view list = text.substr(open + 1, text.size() - open - 2);
   for (size_t at = 0; at < list.size();) {
@@ -106,14 +106,14 @@ Result<int64_t> signature_oid(std::string_view text) {
 }
 
 Result<int64_t> schema_oid(std::string_view text) {
-  WEIR_TRY(const QualifiedName name, name_from(text));
+  WEIR_TRY(const QualifiedName name, parse_qualified_name(text));
   const SystemSchema* const schema = name.schema.empty() ? system_schema(name.name) : nullptr;
   if (schema == nullptr) return undefined_object(SqlState::kInvalidSchemaName, "schema", text);
   return schema->oid;
 }
 
 Result<int64_t> role_oid(std::string_view text) {
-  WEIR_TRY(const QualifiedName name, name_from(text));
+  WEIR_TRY(const QualifiedName name, parse_qualified_name(text));
   const auto role = std::ranges::find(system_roles(), name.name, &SystemRole::name);
   if (!name.schema.empty() || role == system_roles().end()) return undefined_object(SqlState::kUndefinedObject, "role", text);
   return role->oid;
@@ -145,7 +145,7 @@ std::string schema_name(int64_t number) {
 
 }  // namespace
 
-Result<QualifiedName> name_from(std::string_view text) {
+Result<QualifiedName> parse_qualified_name(std::string_view text) {
   const std::unexpected<Error> wrong = fail(SqlState::kInvalidName, "invalid name syntax");
   std::vector<std::string> parts;
   bool is_part = true;

@@ -12,12 +12,13 @@
 
 namespace weir::sql {
 
-// A name such as "Orders" or public.orders, parsed by SQL's rules. `name_from` fails for invalid syntax or too many parts.
+// A name such as "Orders" or public.orders, parsed by SQL's rules. `parse_qualified_name` fails for invalid syntax or too many
+// parts.
 struct QualifiedName {
   std::string schema;  // empty if unqualified
   std::string name;
 };
-Result<QualifiedName> name_from(std::string_view text);
+Result<QualifiedName> parse_qualified_name(std::string_view text);
 
 // `text` is an OID in digits, "-" for 0, or a name. Fails with kNotFound for an unknown name and kInvalidArgument for a malformed
 // one.

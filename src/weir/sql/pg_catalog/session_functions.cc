@@ -172,7 +172,7 @@ bool has_effect(const columnar::Expression& expression) {
 
 bool is_deferred_effect(const Error& error) { return error.sql_state() == SqlState::kObjectNotInPrerequisiteState; }
 
-void note_row_limit(const Catalog& catalog, std::optional<uint64_t> limit, uint64_t offset) {
+void record_row_limit(const Catalog& catalog, std::optional<uint64_t> limit, uint64_t offset) {
   SessionContext* const session = catalog.session().get();
   if (session == nullptr || !session->has_effect_call()) return;
   if (limit) session->rows_max = std::min(session->rows_max.value_or(UINT64_MAX), *limit + offset);

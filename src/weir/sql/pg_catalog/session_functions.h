@@ -20,7 +20,7 @@ bool has_effect(const columnar::Expression& expression);
 // Whether columnar::constant() failed because it reached such a call.
 bool is_deferred_effect(const Error& error);
 // The planner calls it for each query, after it has bound the query's expressions.
-void note_row_limit(const Catalog& catalog, std::optional<uint64_t> limit, uint64_t offset);
+void record_row_limit(const Catalog& catalog, std::optional<uint64_t> limit, uint64_t offset);
 // Called after the statement has run. Fails with 0A000 if LIMIT or OFFSET dropped a row that signaled a session.
 Result<void> check_effects(const SessionContext& session);
 

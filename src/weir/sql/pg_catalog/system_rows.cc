@@ -20,7 +20,7 @@ columnar::SchemaPtr schema_of(const SystemRelation& relation) {
 
 SystemRows::SystemRows(const SystemRelation& relation) : relation_(relation), builder_(schema_of(relation)) {
   for (size_t i = 0; i < relation.columns.size(); ++i) {
-    Cell& cell = blank_.emplace_back();
+    Cell& cell = default_row_.emplace_back();
     if (relation.columns[i].is_nullable) continue;
     switch (builder_.schema()->fields[i].type.kind) {
       case TypeKind::kBoolean: cell = false; break;
@@ -41,12 +41,12 @@ void SystemRows::end_row() {
   }
   row_.clear();
   builder_.end_row();
-  if (builder_.is_full()) full_.push_back(builder_.finish());
+  if (builder_.is_full()) batches_.push_back(builder_.finish());
 }
 
 SystemRows& SystemRows::add() {
   end_row();
-  row_ = blank_;
+  row_ = default_row_;
   return *this;
 }
 
@@ -68,8 +68,8 @@ SystemRows& SystemRows::set_list(std::string_view column, std::span<const int64_
 
 std::vector<columnar::Batch> SystemRows::finish() {
   end_row();
-  if (builder_.rows() > 0 || full_.empty()) full_.push_back(builder_.finish());
-  return std::move(full_);
+  if (builder_.rows() > 0 || batches_.empty()) batches_.push_back(builder_.finish());
+  return std::move(batches_);
 }
 
 }  // namespace weir::sql

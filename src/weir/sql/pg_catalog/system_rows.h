@@ -37,9 +37,9 @@ class SystemRows {
 
   const SystemRelation& relation_;
   columnar::BatchBuilder builder_;
-  std::vector<Cell> blank_;
+  std::vector<Cell> default_row_;
   std::vector<Cell> row_;
-  std::vector<columnar::Batch> full_;
+  std::vector<columnar::Batch> batches_;
 };
 
 // The hidden columns at the end of each table, which * omits: the table's OID and the inserting transaction, which is always 0.

@@ -51,7 +51,7 @@ PlanSize size_of_plan(const PlanNode& plan, std::unordered_map<const PlanNode*, 
 }
 
 Result<void> spend_work(const SourceText& text, Span at, uint64_t work) {
-  if (text.budget()->spend(work)) return {};
+  if (text.budget()->try_consume(work)) return {};
   return text.error_at(at, SqlState::kStatementTooComplex, "statement is too complex to plan",
                        "nest fewer subqueries, or send fewer statements at a time");
 }
@@ -82,7 +82,7 @@ void PlanningBudget::begin_statement(size_t statement_bytes) {
   statement_left_ = kStatementWork + kWorkPerByte * static_cast<int64_t>(statement_bytes);
 }
 
-bool PlanningBudget::spend(uint64_t work) {
+bool PlanningBudget::try_consume(uint64_t work) {
   text_left_ -= static_cast<int64_t>(work);
   statement_left_ -= static_cast<int64_t>(work);
   return text_left_ >= 0 && statement_left_ >= 0;

@@ -31,7 +31,7 @@ class PlanningBudget {
   explicit PlanningBudget(size_t text_bytes);
   void begin_statement(size_t statement_bytes);
   // Returns false once the budget of the statement or of the whole text is exhausted.
-  bool spend(uint64_t work);
+  bool try_consume(uint64_t work);
 
  private:
   int64_t text_left_;

@@ -44,7 +44,7 @@ Result<void> QueryPlanner::add_keys(const Select& query, const Scope& scope, Ite
     }
     const std::string text = key->text();
     grouping.add_key(std::move(key));
-    if (item != nullptr) item->key = grouping.places.at(text);
+    if (item != nullptr) item->key = grouping.positions.at(text);
   }
   if (grouping.keys.size() > kKeysMax)
     return text_.error_at(query.at, SqlState::kTooManyColumns, fmt::format("GROUP BY can have at most {} columns", kKeysMax));

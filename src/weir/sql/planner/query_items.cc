@@ -53,7 +53,7 @@ Result<void> QueryPlanner::add_star(const Expr& star, const Scope& scope, std::v
   const std::string* const relation = star.words.empty() ? nullptr : &star.words.back().text;
   size_t found = 0;
   for (const ScopeColumn& column : scope.columns) {
-    const bool is_meant = relation == nullptr ? !column.needs_relation : column.relation == *relation;
+    const bool is_meant = relation == nullptr ? !column.requires_qualifier : column.relation == *relation;
     if (!column.is_visible || !is_meant) continue;
     items.push_back({column.name, nullptr, column.column, star.at});
     ++found;

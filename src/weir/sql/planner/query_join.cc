@@ -269,7 +269,7 @@ Result<void> QueryPlanner::merge_columns(const Join& join, const Input& left, co
     if (!equal) return text_.error_at(name.at, equal.error());
     conditions.push_back(std::move(*equal));
     for (ScopeColumn& column : both.scope.columns) {
-      if (column.column == a || column.column == other) column.needs_relation = true;
+      if (column.column == a || column.column == other) column.requires_qualifier = true;
     }
     merged.push_back({.relation = "", .name = name.text, .column = join.kind == JoinKind::kRight ? other : a});
   }

@@ -120,9 +120,9 @@ Result<void> QueryPlanner::plan_with(const Select& query) {
 Result<Query> QueryPlanner::plan_select(const Select& query, QueryRole role) {
   const size_t before = with_.size();
   Result<Query> planned = fail(ErrorCode::kInvalidArgument);
-  const std::vector<columnar::Type>* const wanted = is_planner_v1() ? nullptr : std::exchange(wanted_, nullptr);
+  const std::vector<columnar::Type>* const target_types = is_planner_v1() ? nullptr : std::exchange(target_types_, nullptr);
   const Result<void> with = plan_with(query);
-  if (wanted != nullptr) wanted_ = wanted;  // the types apply to this query's columns, not to its WITH queries
+  if (target_types != nullptr) target_types_ = target_types;  // the types apply to this query's columns, not to its WITH queries
   if (!with) {
     planned = fail(with.error());
   } else if (!query.parts.empty() || !query.rows.empty()) {
@@ -153,7 +153,7 @@ void QueryPlanner::add_domain(Input& input) const {
 }
 
 Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
-  const std::vector<columnar::Type>* const wanted = std::exchange(wanted_, nullptr);
+  const std::vector<columnar::Type>* const target_types = std::exchange(target_types_, nullptr);
   WEIR_TRY(Input from, input(query.from));
   WEIR_CHECK(check_plan(text_, query.at, *from.query.plan));
   if (plan_depth(*from.query.plan) > kPlanDepthMax - 5) {
@@ -186,11 +186,12 @@ Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
   const bool is_grouped =
       !query.group_by.empty() || query.having != nullptr ||
       std::ranges::any_of(selected.all, [](const Item& item) { return item.expr != nullptr && has_aggregate(*item.expr); });
-  WEIR_TRY(Query planned, is_grouped ? grouped_query(query, from, selected) : ungrouped_query(from, selected, wanted));
+  WEIR_TRY(Query planned, is_grouped ? grouped_query(query, from, selected) : ungrouped_query(from, selected, target_types));
   return apply_distinct_and_limit(query, role, std::move(planned), selected);
 }
 
-Result<Query> QueryPlanner::ungrouped_query(const Input& input, const Items& items, const std::vector<columnar::Type>* wanted) {
+Result<Query> QueryPlanner::ungrouped_query(const Input& input, const Items& items,
+                                            const std::vector<columnar::Type>* target_types) {
   ClausePlanner clause_planner(*this, outer_, true, "SELECT");
   Binder binder(text_, input.scope, "SELECT", nullptr, &clause_planner);
   std::vector<ExpressionPtr> columns;
@@ -209,9 +210,9 @@ Result<Query> QueryPlanner::ungrouped_query(const Input& input, const Items& ite
     const bool is_untyped = column->type().kind == columnar::TypeKind::kUnknown;
     if (result.names.size() == names.size()) result.is_untyped[names.size() - 1] = is_untyped;
     if (is_untyped) {
-      const bool is_wanted = wanted != nullptr && names.size() <= wanted->size();
-      Result<ExpressionPtr> typed =
-          columnar::make_cast(column, is_wanted ? (*wanted)[names.size() - 1] : columnar::Type{columnar::TypeKind::kText});
+      const bool has_target_type = target_types != nullptr && names.size() <= target_types->size();
+      Result<ExpressionPtr> typed = columnar::make_cast(
+          column, has_target_type ? (*target_types)[names.size() - 1] : columnar::Type{columnar::TypeKind::kText});
       if (!typed) return text_.error_at(item.at, typed.error());
       column = std::move(*typed);
     }

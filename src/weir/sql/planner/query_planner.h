@@ -100,7 +100,7 @@ class QueryPlanner {
   Result<Query> plan_select(const Select& query, QueryRole role);
   Result<void> plan_with(const Select& query);
   Result<Query> plan_body(const Select& query, QueryRole role);
-  Result<Query> ungrouped_query(const Input& input, const Items& items, const std::vector<columnar::Type>* wanted);
+  Result<Query> ungrouped_query(const Input& input, const Items& items, const std::vector<columnar::Type>* target_types);
   void add_domain(Input& input) const;
   Result<Query> apply_distinct_and_limit(const Select& query, QueryRole role, Query result, const Items& items);
   Result<void> check_order(const Select& query, QueryRole role) const;
@@ -136,10 +136,10 @@ class QueryPlanner {
   const Catalog& catalog_;
   AdHocQuery ad_hoc_;
   std::vector<std::string> reads_;
-  std::vector<std::pair<std::string_view, Input>> with_;  // the WITH queries in scope, innermost last
-  const std::vector<columnar::Type>* wanted_ = nullptr;   // the types for the untyped columns of the next query to plan
-  OuterReferences* outer_ = nullptr;                      // of the current subquery; null if outer references are not allowed
-  bool is_view_ = false;                                  // a stored query is being planned
+  std::vector<std::pair<std::string_view, Input>> with_;       // the WITH queries in scope, innermost last
+  const std::vector<columnar::Type>* target_types_ = nullptr;  // the types for the untyped columns of the next query to plan
+  OuterReferences* outer_ = nullptr;  // of the current subquery; null if outer references are not allowed
+  bool is_view_ = false;              // a stored query is being planned
   size_t names_ = 0;
   size_t nesting_ = 0;  // the depth of subqueries in expressions
 };

@@ -101,7 +101,7 @@ Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
   }
   for (size_t i = 0; i < parts.size(); ++i) {  // untyped literals take the types of the other branches
     if (std::ranges::find(parts[i].is_untyped, true) == parts[i].is_untyped.end()) continue;
-    wanted_ = &types;
+    target_types_ = &types;
     WEIR_TRY(parts[i], plan_select(*query.parts[i].query, QueryRole::kNested));
   }
   const std::vector<std::string> names = field_names(*parts[0].plan->schema);
@@ -253,7 +253,7 @@ Result<QueryPlanner::Limits> QueryPlanner::limits(const Select& query) const {
   WEIR_TRY(wanted.limit, count_of(query.limit, "LIMIT"));
   WEIR_TRY(const std::optional<uint64_t> offset, count_of(query.offset, "OFFSET"));
   wanted.offset = offset.value_or(0);
-  note_row_limit(catalog_, wanted.limit, wanted.offset);
+  record_row_limit(catalog_, wanted.limit, wanted.offset);
   return wanted;
 }
 
