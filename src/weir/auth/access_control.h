@@ -19,7 +19,7 @@ namespace weir::auth {
 enum class Permission : uint8_t { kDescribe, kRead, kWrite, kCreate, kDelete, kAlter, kDescribeConfigs, kAlterConfigs };
 
 struct Caller {
-  Principal who;
+  Principal principal;
   std::string host;       // the client address, as matched by ACLs
   bool is_owner = false;  // the node itself or a client of the owner's socket; has all permissions
 };
@@ -40,8 +40,8 @@ class AccessControl {
   // Like Credentials::user_id, but returns kExternalUserId for an unknown user if tokens are accepted.
   virtual std::optional<Uuid> user_id(std::string_view user) const { return credentials().user_id(user); }
   // `topic` may also name a view, table or alert. These are authorized like a topic of the same name.
-  virtual bool may(const Caller& caller, Permission right, std::string_view topic) const = 0;
-  virtual bool may_on_cluster(const Caller& caller, Permission right) const = 0;
+  virtual bool is_allowed(const Caller& caller, Permission permission, std::string_view topic) const = 0;
+  virtual bool is_allowed_on_cluster(const Caller& caller, Permission permission) const = 0;
   // Record a login attempt over `protocol` ("SQL", "HTTP"), or a change, in the audit log. `error` is empty on success.
   virtual void audit_login(const Caller& caller, std::string_view protocol, bool succeeded) const = 0;
   virtual void audit_change(const Caller& caller, std::string action, std::string target, std::string error) const = 0;

@@ -16,7 +16,7 @@ inline constexpr std::string_view kOauthBearer = "OAUTHBEARER";
 
 struct Bearer {
   std::string user;
-  TimestampMs until;  // expiry of the token
+  TimestampMs expires_at;  // expiry of the token
 };
 
 // Token validation settings. The comments give Kafka's option names after "sasl.oauthbearer.".

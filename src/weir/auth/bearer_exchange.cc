@@ -52,7 +52,7 @@ Result<ExchangeStep> BearerExchange::step(ByteView from_client) {
   if (!error_.empty()) return bearer_rejected(message == kAcknowledged ? error_ : "Invalid OAUTHBEARER message after an error");
   WEIR_CHECK(read(message));
   const Result<Bearer> checked = tokens_.check(token_.reveal());
-  if (!checked && checked.error().code() == ErrorCode::kNotFound) return ExchangeStep{.awaits = ExchangeStep::Awaits::kKeys};
+  if (!checked && checked.error().code() == ErrorCode::kNotFound) return ExchangeStep{.wait = ExchangeStep::Wait::kKeys};
   return respond(checked);
 }
 
@@ -67,7 +67,7 @@ Result<ExchangeStep> BearerExchange::respond(const Result<Bearer>& checked) {
     return bearer_rejected(
         "Authentication failed: Client requested an authorization id that is different from the token's principal name");
   }
-  return ExchangeStep{.who = Principal{.name = checked->user}, .until = checked->until};
+  return ExchangeStep{.principal = Principal{.name = checked->user}, .expires_at = checked->expires_at};
 }
 
 }  // namespace weir::auth

@@ -7,7 +7,7 @@ namespace weir::auth {
 std::shared_ptr<const Identity> bind_identity(const runtime::Environment& environment, std::shared_ptr<const Identity> identity) {
   if (identity == nullptr || identity->tokens == nullptr) return identity;
   auto bound = std::make_shared<Identity>(*identity);
-  bound->tokens = identity->tokens->on(environment);
+  bound->tokens = identity->tokens->bind(environment);
   return bound;
 }
 

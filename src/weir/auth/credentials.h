@@ -16,7 +16,7 @@ namespace weir::auth {
 struct TokenLogin {
   Principal owner;
   Secret password;
-  TimestampMs until;
+  TimestampMs expires_at;
 };
 
 class Credentials {

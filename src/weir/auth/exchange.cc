@@ -29,7 +29,8 @@ class ScramExchange final : public Exchange {
     if (proof_.kind == CredentialRef::Kind::kPermanent) return begin(as_text(from_client));
     const Result<std::string> signature = server_.finish(as_text(from_client));
     if (!signature) return wrong_password();
-    return ExchangeStep{.reply = to_bytes(*signature), .who = who_, .until = until_, .proof = std::move(proof_)};
+    return ExchangeStep{
+        .reply = to_bytes(*signature), .principal = principal_, .expires_at = expires_at_, .credential = std::move(proof_)};
   }
 
   // Derives the keys of a delegation token, which are not stored.
@@ -48,18 +49,18 @@ class ScramExchange final : public Exchange {
                            : keys_or_mock(credentials_, proof_.hash, first.user);
     WEIR_CHECK(check_authorization_id(first.authorization_id, first.user));
     if (first.by_token) return begin_by_token(first.user);
-    who_.name = std::move(first.user);
+    principal_.name = std::move(first.user);
     return challenge();
   }
 
   ExchangeStep begin_by_token(std::string_view id) {
     std::optional<TokenLogin> token = credentials_.token(id);
     if (!token) return challenge();
-    who_ = std::move(token->owner);
-    who_.by_token = true;
-    until_ = token->until;
+    principal_ = std::move(token->owner);
+    principal_.by_token = true;
+    expires_at_ = token->expires_at;
     password_ = std::move(token->password);
-    return ExchangeStep{.awaits = ExchangeStep::Awaits::kWork};
+    return ExchangeStep{.wait = ExchangeStep::Wait::kWork};
   }
 
   ExchangeStep challenge() {
@@ -70,8 +71,8 @@ class ScramExchange final : public Exchange {
   const Credentials& credentials_;
   ScramServer server_;
   CredentialRef proof_;  // kPermanent until the first message
-  Principal who_;
-  std::optional<TimestampMs> until_;
+  Principal principal_;
+  std::optional<TimestampMs> expires_at_;
   ScramKeys keys_;
   Secret password_;  // of a delegation token
 };
@@ -93,20 +94,20 @@ class PlainExchange final : public Exchange {
     WEIR_CHECK(check_authorization_id(message.substr(0, first), user_));
     configured_ = credentials_.plain_password(user_);
     find_keys();
-    return ExchangeStep{.awaits = ExchangeStep::Awaits::kWork};
+    return ExchangeStep{.wait = ExchangeStep::Wait::kWork};
   }
 
   // Does the same work whether the user is stored, configured or nonexistent, so that timing reveals nothing.
   void work() override {
-    is_password_valid_ = is_password_of(hash_, keys_, password_);
+    is_password_valid_ = verify_password(hash_, keys_, password_);
     if (configured_) is_password_valid_ = constant_time_equal(as_bytes(configured_->reveal()), as_bytes(password_.reveal()));
   }
 
   Result<ExchangeStep> resume() override {
     if (!is_password_valid_) return wrong_password();
-    if (configured_) return ExchangeStep{.who = Principal{.name = user_}};
-    return ExchangeStep{.who = Principal{.name = user_},
-                        .proof = {CredentialRef::Kind::kPassword, hash_, user_, std::move(keys_.stored_key)}};
+    if (configured_) return ExchangeStep{.principal = Principal{.name = user_}};
+    return ExchangeStep{.principal = Principal{.name = user_},
+                        .credential = {CredentialRef::Kind::kPassword, hash_, user_, std::move(keys_.stored_key)}};
   }
   std::string_view claimed_user() const override { return user_; }
 

@@ -29,13 +29,13 @@ class BearerTokenValidator;
 std::span<const std::string_view> mechanisms();
 
 struct ExchangeStep {
-  enum class Awaits : uint8_t { kNothing, kWork, kKeys };
+  enum class Wait : uint8_t { kNothing, kWork, kKeys };
 
   Bytes reply = {};
-  std::optional<Principal> who = {};      // set when authentication is complete
-  std::optional<TimestampMs> until = {};  // expiry of the credential
-  CredentialRef proof = {};
-  Awaits awaits = Awaits::kNothing;
+  std::optional<Principal> principal = {};     // set when authentication is complete
+  std::optional<TimestampMs> expires_at = {};  // expiry of the credential
+  CredentialRef credential = {};
+  Wait wait = Wait::kNothing;
 };
 
 class Exchange {

@@ -25,7 +25,7 @@ struct FakeCredentials final : Credentials {
   Bytes server_secret() const override { return to_bytes("secret"); }
   std::optional<TokenLogin> token(std::string_view id) const override {
     if (id != "token-1") return std::nullopt;
-    return TokenLogin{.owner = {.name = "alice"}, .password = Secret("its hmac"), .until = 5'000};
+    return TokenLogin{.owner = {.name = "alice"}, .password = Secret("its hmac"), .expires_at = 5'000};
   }
   void add(Hash hash, const char* user, const char* password) {
     keys[{hash, user}] = make_scram_keys(hash, Secret(password), to_bytes("salt"), 10);
@@ -35,7 +35,7 @@ struct FakeCredentials final : Credentials {
 
 Result<ExchangeStep> whole_step(Exchange& server, ByteView message) {
   Result<ExchangeStep> step = server.step(message);
-  if (!step || step->awaits == ExchangeStep::Awaits::kNothing) return step;
+  if (!step || step->wait == ExchangeStep::Wait::kNothing) return step;
   server.work();
   return server.resume();
 }
@@ -52,7 +52,7 @@ std::pair<std::optional<std::string>, int> log_in(const FakeCredentials& credent
     if (!*message) return {who, sent};
     const auto step = whole_step(*server, **message);
     if (!step) return {std::nullopt, sent + 1};
-    if (step->who) who = step->who->text();
+    if (step->principal) who = step->principal->text();
     from_server = step->reply;
   }
 }
@@ -86,8 +86,8 @@ TEST(Exchange, plain_rejects_incomplete_messages_and_impersonation) {
        {""sv, "config"sv, "\0config"sv, "\0config\0"sv, "\0\0in clear"sv, "admin\0config\0in clear"sv}) {
     EXPECT_FALSE(begin_exchange("PLAIN", credentials, nullptr, "")->step(as_bytes(message)).has_value()) << message;
   }
-  EXPECT_TRUE(
-      whole_step(*begin_exchange("PLAIN", credentials, nullptr, ""), as_bytes("config\0config\0in clear"sv))->who.has_value());
+  EXPECT_TRUE(whole_step(*begin_exchange("PLAIN", credentials, nullptr, ""), as_bytes("config\0config\0in clear"sv))
+                  ->principal.has_value());
 }
 
 // Property: a delegation token authenticates its owner until it expires, and token and user credentials are not interchangeable.
@@ -115,7 +115,7 @@ TEST(CredentialRef, is_invalidated_by_a_password_change) {
     const auto exchange = begin_exchange("PLAIN", credentials, nullptr, "");
     std::string message(1, '\0');
     message.append(user).append(1, '\0').append(password);
-    return whole_step(*exchange, as_bytes(message))->proof;
+    return whole_step(*exchange, as_bytes(message))->credential;
   };
   const CredentialRef alice = prove("alice", "a secret");
   const CredentialRef configured = prove("config", "in clear");
@@ -132,7 +132,7 @@ TEST(CredentialRef, is_invalidated_by_a_password_change) {
 // Accepts "good" until the end of second 9, and "signed" after its keys have been refreshed.
 struct ThreeTokens final : BearerTokenValidator {
   Result<Bearer> check(std::string_view token) const override {
-    if (token == "good" || (token == "signed" && has_looked)) return Bearer{.user = "bob", .until = 9'000};
+    if (token == "good" || (token == "signed" && has_looked)) return Bearer{.user = "bob", .expires_at = 9'000};
     if (token == "signed") return fail(ErrorCode::kNotFound, "an unknown key");
     return fail(ErrorCode::kSaslAuthenticationFailed, "no use");
   }
@@ -153,9 +153,9 @@ TEST(Exchange, bearer_tokens) {
   const auto good =
       begin()->step(as_bytes("n,,\x01"
                              "auth=Bearer good\x01\x01"sv));
-  ASSERT_TRUE(good.has_value() && good->who.has_value());
-  EXPECT_EQ(good->who->text(), "User:bob");
-  EXPECT_EQ(good->until, 9'000);
+  ASSERT_TRUE(good.has_value() && good->principal.has_value());
+  EXPECT_EQ(good->principal->text(), "User:bob");
+  EXPECT_EQ(good->expires_at, 9'000);
   EXPECT_TRUE(begin()
                   ->step(as_bytes("n,a=bob,\x01"
                                   "auth=bearer good\x01"
@@ -177,10 +177,10 @@ TEST(Exchange, bearer_tokens) {
   EXPECT_EQ(unknown
                 ->step(as_bytes("n,,\x01"
                                 "auth=Bearer signed\x01\x01"sv))
-                ->awaits,
-            ExchangeStep::Awaits::kKeys);
+                ->wait,
+            ExchangeStep::Wait::kKeys);
   tokens.has_looked = true;
-  EXPECT_TRUE(unknown->resume()->who.has_value());
+  EXPECT_TRUE(unknown->resume()->principal.has_value());
   for (const std::string_view message : {""sv, "n,,"sv, "n,,\x01\x01"sv,
                                          "n,,\x01"
                                          "auth=Basic good\x01\x01"sv,
@@ -203,7 +203,7 @@ TEST(Exchange, client_logs_in_with_bearer_tokens) {
     const auto server = begin_exchange(identity.mechanism, credentials, &tokens, "");
     WEIR_TRY(const auto first, client.respond({}));
     WEIR_TRY(const ExchangeStep step, server->step(*first));
-    if (step.who) return step.who->text();
+    if (step.principal) return step.principal->text();
     WEIR_TRY(const auto acknowledged, client.respond(step.reply));
     WEIR_CHECK(server->step(acknowledged.value_or(Bytes())));
     return std::string("neither in nor out");

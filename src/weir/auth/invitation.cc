@@ -15,9 +15,9 @@ constexpr int64_t kSecondMs = 1000;
 
 std::unexpected<Error> invitation_rejected(std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); }
 
-Bytes signed_part(TimestampMs until, std::string_view ca_fingerprint) {
+Bytes signed_part(TimestampMs expires_at, std::string_view ca_fingerprint) {
   Bytes bytes(kUntilBytes);
-  store_be(bytes.data(), static_cast<uint32_t>(until / kSecondMs));
+  store_be(bytes.data(), static_cast<uint32_t>(expires_at / kSecondMs));
   const Bytes name = to_bytes(ca_fingerprint);
   bytes.insert(bytes.end(), name.begin(), name.end());
   return bytes;
@@ -40,7 +40,7 @@ class JoinExchange final : public Exchange {
 }  // namespace
 
 Secret Invitation::text() const {
-  Bytes bytes = signed_part(until, ca_fingerprint);
+  Bytes bytes = signed_part(expires_at, ca_fingerprint);
   bytes.insert(bytes.end(), proof.begin(), proof.end());
   return Secret(base64url_encode(bytes));
 }
@@ -54,14 +54,15 @@ Result<Invitation> Invitation::parse(std::string_view text) {
   }
   const ByteView all = *bytes;
   const ByteView proof = all.subspan(kUntilBytes + kHashBytes);
-  return Invitation{.until = TimestampMs{load_be<uint32_t>(all.data())} * kSecondMs,
+  return Invitation{.expires_at = TimestampMs{load_be<uint32_t>(all.data())} * kSecondMs,
                     .ca_fingerprint = std::string(as_text(all.subspan(kUntilBytes, kHashBytes))),
                     .proof = Bytes(proof.begin(), proof.end())};
 }
 
-Invitation invite(ByteView key, ByteView fingerprint, TimestampMs until) {
-  Invitation made{.until = until / kSecondMs * kSecondMs, .ca_fingerprint = std::string(as_text(fingerprint.first(kHashBytes)))};
-  made.proof = hmac(Hash::kSha256, key, signed_part(made.until, made.ca_fingerprint));
+Invitation invite(ByteView key, ByteView fingerprint, TimestampMs expires_at) {
+  Invitation made{.expires_at = expires_at / kSecondMs * kSecondMs,
+                  .ca_fingerprint = std::string(as_text(fingerprint.first(kHashBytes)))};
+  made.proof = hmac(Hash::kSha256, key, signed_part(made.expires_at, made.ca_fingerprint));
   made.proof.resize(kHashBytes);
   return made;
 }
@@ -69,10 +70,10 @@ Invitation invite(ByteView key, ByteView fingerprint, TimestampMs until) {
 Result<Bytes> Invitations::accept(std::string_view text) const {
   const Result<Invitation> shown = Invitation::parse(text);
   if (!shown) return invitation_rejected("invalid join secret: " + std::string(shown.error().message()));
-  if (!constant_time_equal(as_bytes(invite(key_, fingerprint_, shown->until).text().reveal()), as_bytes(text))) {
+  if (!constant_time_equal(as_bytes(invite(key_, fingerprint_, shown->expires_at).text().reveal()), as_bytes(text))) {
     return invitation_rejected("invalid join secret; run weir cluster invite on a node of this cluster");
   }
-  if (clock_.wall_ms() >= shown->until) {
+  if (clock_.wall_ms() >= shown->expires_at) {
     return invitation_rejected(
         "the join secret has expired according to the contacted node's clock; run weir cluster invite on that node for a new "
         "one");

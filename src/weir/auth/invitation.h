@@ -21,7 +21,7 @@ namespace weir::auth {
 inline constexpr std::string_view kJoinMechanism = "WEIR-JOIN";
 
 struct Invitation {
-  TimestampMs until = 0;       // expiry, rounded down to seconds
+  TimestampMs expires_at = 0;  // expiry, rounded down to seconds
   std::string ca_fingerprint;  // a prefix of the SHA-256 fingerprint
   Bytes proof;
 
@@ -31,7 +31,7 @@ struct Invitation {
 };
 
 // `key` is known only to the nodes. `fingerprint` is the CA's.
-Invitation invite(ByteView key, ByteView fingerprint, TimestampMs until);
+Invitation invite(ByteView key, ByteView fingerprint, TimestampMs expires_at);
 
 // Verifies the invitations of joining nodes. Shard: any, one at a time.
 class Invitations {

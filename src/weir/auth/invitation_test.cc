@@ -29,7 +29,7 @@ TEST(Invitation, is_valid_for_its_cluster_until_it_expires) {
   const Result<ExchangeStep> replied = ours.begin()->step(as_bytes(secret.reveal()));
   ASSERT_TRUE(replied);
   EXPECT_EQ(as_text(replied->reply), "shared");
-  EXPECT_FALSE(replied->who) << "an invitation must not authenticate a principal";
+  EXPECT_FALSE(replied->principal) << "an invitation must not authenticate a principal";
 
   clock.now = kNow + kHourMs;
   EXPECT_THAT(ours.accept(secret.reveal()).error().message(), testing::HasSubstr("has expired"));
@@ -51,8 +51,8 @@ TEST(Invitation, modifications_are_rejected) {
     EXPECT_FALSE(ours.accept(good.substr(0, i))) << i;
   }
   Invitation longer = Invitation::parse(good).value();
-  EXPECT_EQ(longer.until, kNow + kHourMs - 500);
-  longer.until += kHourMs;
+  EXPECT_EQ(longer.expires_at, kNow + kHourMs - 500);
+  longer.expires_at += kHourMs;
   EXPECT_FALSE(ours.accept(longer.text().reveal()));
 }
 

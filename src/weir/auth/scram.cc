@@ -91,7 +91,7 @@ std::optional<Hash> scram_hash(std::string_view mechanism) {
   return std::nullopt;
 }
 
-ScramKeys keys_of_salted(Hash hash, ByteView salted, Bytes salt, int32_t iterations) {
+ScramKeys keys_from_salted_password(Hash hash, ByteView salted, Bytes salt, int32_t iterations) {
   ScramKeys keys;
   keys.stored_key = digest(hash, client_key_of(hash, salted));
   keys.server_key = server_key_of(hash, salted);
@@ -102,10 +102,10 @@ ScramKeys keys_of_salted(Hash hash, ByteView salted, Bytes salt, int32_t iterati
 
 ScramKeys make_scram_keys(Hash hash, const Secret& password, Bytes salt, int32_t iterations) {
   const Bytes salted = salted_password(hash, password.reveal(), salt, iterations);
-  return keys_of_salted(hash, salted, std::move(salt), iterations);
+  return keys_from_salted_password(hash, salted, std::move(salt), iterations);
 }
 
-bool is_password_of(Hash hash, const ScramKeys& keys, const Secret& password) {
+bool verify_password(Hash hash, const ScramKeys& keys, const Secret& password) {
   const Bytes salted = salted_password(hash, password.reveal(), keys.salt, keys.iterations);
   return constant_time_equal(digest(hash, client_key_of(hash, salted)), keys.stored_key);
 }
@@ -166,18 +166,18 @@ Result<ScramServer::ClientFirst> ScramServer::begin(std::string_view client_firs
   ClientFirst first{.user = *user, .authorization_id = *authorization_id};
   while (!parts.rest().empty()) first.by_token |= parts.next() == "tokenauth=true";
   nonce_ = std::string(*nonce) + nonce_;
-  exchanged_ = bare;
+  auth_message_prefix_ = bare;
   return first;
 }
 
 std::string ScramServer::challenge(const ScramKeys& keys) {
   keys_ = keys;
   std::string message = fmt::format("r={},s={},i={}", nonce_, base64_encode(keys.salt), keys.iterations);
-  exchanged_ = joined(exchanged_, ',', message);
+  auth_message_prefix_ = joined(auth_message_prefix_, ',', message);
   return message;
 }
 
-bool ScramServer::is_bound(std::string_view channel) const {
+bool ScramServer::is_channel_binding_valid(std::string_view channel) const {
   const std::optional<Bytes> sent = base64_decode(channel);
   if (!sent) return false;
   if (!binding_.is_required) return as_text(*sent) == header_ || as_text(*sent) == kNoBinding;
@@ -194,10 +194,10 @@ Result<std::string> ScramServer::finish(std::string_view client_final) const {
   Parts parts(without_proof);
   const std::optional<std::string_view> channel = parts.value('c');
   const std::optional<std::string_view> nonce = parts.value('r');
-  if (!channel || !is_bound(*channel)) return scram_failed("SCRAM channel binding check failed");
+  if (!channel || !is_channel_binding_valid(*channel)) return scram_failed("SCRAM channel binding check failed");
   if (!nonce || *nonce != nonce_) return scram_failed("SCRAM nonce does not match");
   if (!proof || proof->size() != digest_bytes(hash_)) return scram_failed("malformed SCRAM proof");
-  const std::string message = joined(exchanged_, ',', without_proof);
+  const std::string message = joined(auth_message_prefix_, ',', without_proof);
   const Bytes client_key = exclusive_or(*proof, hmac(hash_, keys_.stored_key, as_bytes(message)));
   if (!constant_time_equal(digest(hash_, client_key), keys_.stored_key)) return scram_failed("invalid username or password");
   return "v=" + base64_encode(hmac(hash_, keys_.server_key, as_bytes(message)));

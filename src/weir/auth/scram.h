@@ -39,8 +39,8 @@ struct ScramKeys {
 // Takes milliseconds: call it through Offload.
 ScramKeys make_scram_keys(Hash hash, const Secret& password, Bytes salt, int32_t iterations);
 // Derives the keys from the salted password, which is all that AlterUserScramCredentials carries.
-ScramKeys keys_of_salted(Hash hash, ByteView salted, Bytes salt, int32_t iterations);
-bool is_password_of(Hash hash, const ScramKeys& keys, const Secret& password);
+ScramKeys keys_from_salted_password(Hash hash, ByteView salted, Bytes salt, int32_t iterations);
+bool verify_password(Hash hash, const ScramKeys& keys, const Secret& password);
 // The properties of a credential that a client can observe before it authenticates.
 struct ScramParameters {
   size_t salt_bytes = kSaltBytes;
@@ -76,13 +76,13 @@ class ScramServer {
 
  private:
   Result<void> check_flag(std::string_view flag) const;
-  bool is_bound(std::string_view channel) const;
+  bool is_channel_binding_valid(std::string_view channel) const;
 
   Hash hash_;
   ChannelBinding binding_;
   std::string nonce_;  // after begin(), the client's nonce followed by the server's
   std::string header_;
-  std::string exchanged_;  // client-first-bare "," server-first
+  std::string auth_message_prefix_;  // client-first-bare "," server-first
   ScramKeys keys_;
 };
 

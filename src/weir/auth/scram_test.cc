@@ -64,7 +64,7 @@ TEST(Scram, only_the_correct_password_authenticates) {
     ASSERT_TRUE(asking.has_value());
     EXPECT_EQ(asking->user, user);
     const ScramKeys keys = make_scram_keys(hash, Secret(password), to_bytes("salt"), 10);
-    EXPECT_EQ(is_password_of(hash, keys, Secret(typed)), is_right);
+    EXPECT_EQ(verify_password(hash, keys, Secret(typed)), is_right);
     const auto final = client.respond(server.challenge(keys));
     ASSERT_TRUE(final.has_value());
     EXPECT_EQ(server.finish(*final).has_value(), is_right);
@@ -141,7 +141,7 @@ TEST(Scram, unknown_users_get_stable_mock_keys) {
   EXPECT_TRUE(equal(one.salt, make_mock_keys(Hash::kSha256, secret, "one").salt));
   EXPECT_FALSE(equal(one.salt, make_mock_keys(Hash::kSha256, secret, "two").salt));
   EXPECT_EQ(one.salt.size(), kSaltBytes);
-  EXPECT_FALSE(is_password_of(Hash::kSha256, one, Secret("")));
+  EXPECT_FALSE(verify_password(Hash::kSha256, one, Secret("")));
 
   ScramKeys of_kafka;
   of_kafka.salt = to_bytes("1k2xr0pj5h9c3m8vq7d6w4zabc");

@@ -88,7 +88,7 @@ Result<PublicKey> PublicKey::p256(ByteView x, ByteView y) {
   return PublicKey("ES256", std::move(key));
 }
 
-bool PublicKey::verifies(ByteView message, ByteView signature) const {
+bool PublicKey::verify(ByteView message, ByteView signature) const {
   const Bytes asn1 = algorithm_ == "ES256" ? as_asn1(signature) : Bytes(signature.begin(), signature.end());
   const DigestContext context(EVP_MD_CTX_new());
   return !asn1.empty() &&

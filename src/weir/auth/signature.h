@@ -22,7 +22,7 @@ class PublicKey {
 
   // "RS256" or "ES256".
   std::string_view algorithm() const { return algorithm_; }
-  bool verifies(ByteView message, ByteView signature) const;
+  bool verify(ByteView message, ByteView signature) const;
 
  private:
   PublicKey(std::string_view algorithm, std::shared_ptr<void> key) : algorithm_(algorithm), key_(std::move(key)) {}

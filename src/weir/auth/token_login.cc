@@ -15,7 +15,8 @@ runtime::Task<Result<Bearer>> check_token(BearerTokenValidator& provider, std::s
     co_await provider.refresh_keys();
     found = provider.check(token);
   }
-  if (!found || found->until <= now) co_return fail(ErrorCode::kSaslAuthenticationFailed, "the token is invalid or has expired");
+  if (!found || found->expires_at <= now)
+    co_return fail(ErrorCode::kSaslAuthenticationFailed, "the token is invalid or has expired");
   co_return found;
 }
 

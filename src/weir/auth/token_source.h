@@ -19,7 +19,7 @@ class TokenSource {
  public:
   virtual ~TokenSource() = default;
   // Returns a copy that is bound to `environment`. A source created from the configuration is not bound yet.
-  virtual std::shared_ptr<TokenSource> on(const runtime::Environment& environment) const = 0;
+  virtual std::shared_ptr<TokenSource> bind(const runtime::Environment& environment) const = 0;
   // Returns an unexpired token. Errors: kSaslAuthenticationFailed if the client cannot get one; kUnavailable if a retry may
   // succeed; kCancelled.
   virtual runtime::Task<Result<Secret>> next(Deadline deadline, runtime::StopToken stop) = 0;

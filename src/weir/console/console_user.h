@@ -11,7 +11,7 @@ struct ConsoleUser {
 
   bool has_revocable_permissions() const { return access_control.requires_authentication() && !caller.is_owner; }
   // Required to see the node's resource usage and ingest rate.
-  bool can_describe_cluster() const { return access_control.may_on_cluster(caller, auth::Permission::kDescribe); }
+  bool can_describe_cluster() const { return access_control.is_allowed_on_cluster(caller, auth::Permission::kDescribe); }
 };
 
 }  // namespace weir::console

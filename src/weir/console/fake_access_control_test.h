@@ -17,11 +17,11 @@ class FakeAccessControl final : public auth::AccessControl, auth::Credentials {
   bool requires_authentication() const override { return is_enabled; }
   const auth::Credentials& credentials() const override { return *this; }
   auth::BearerTokenValidator* provider() const override { return identities; }
-  bool may(const auth::Caller& caller, auth::Permission permission, std::string_view topic) const override {
-    return !is_enabled || caller.is_owner || permissions.contains({caller.who.name, permission, std::string(topic)});
+  bool is_allowed(const auth::Caller& caller, auth::Permission permission, std::string_view topic) const override {
+    return !is_enabled || caller.is_owner || permissions.contains({caller.principal.name, permission, std::string(topic)});
   }
-  bool may_on_cluster(const auth::Caller& caller, auth::Permission permission) const override {
-    return may(caller, permission, "");
+  bool is_allowed_on_cluster(const auth::Caller& caller, auth::Permission permission) const override {
+    return is_allowed(caller, permission, "");
   }
   void audit_login(const auth::Caller& /*caller*/, std::string_view service, bool succeeded) const override {
     logins.emplace_back(service, succeeded);

@@ -28,7 +28,7 @@ Task<http::Response> UserContext::NodePages::handle(http::Request request) {
   co_return http::json_error(
       403,
       fmt::format("permission denied: {} requires DESCRIBE on the cluster; grant it with: weir acl allow {} describe cluster",
-                  request.path(), user.caller.who.name));
+                  request.path(), user.caller.principal.name));
 }
 
 }  // namespace weir::console

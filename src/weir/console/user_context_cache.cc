@@ -36,7 +36,7 @@ class UserContextCache::LeasedBody final : public http::BodySource {
 
 UserContextCache::UserContextCache(SharedServices services)
     : services_(std::move(services)),
-      owner_context_(services_, {.who = {}, .host = {}, .is_owner = true}),
+      owner_context_(services_, {.principal = {}, .host = {}, .is_owner = true}),
       tasks_(services_.environment.executor) {
   if (services_.access_control.requires_authentication()) tasks_.spawn(&UserContextCache::watch_idle, this);
 }
@@ -53,7 +53,7 @@ Task<http::Response> UserContextCache::handle_as(auth::Caller caller, http::Requ
 
 // The key includes the client address, because ACLs can depend on it.
 std::shared_ptr<UserContextCache::Entry> UserContextCache::entry_for(const auth::Caller& caller) {
-  const std::string key = caller.who.text() + '\n' + caller.host;
+  const std::string key = caller.principal.text() + '\n' + caller.host;
   const auto found = contexts_.find(key);
   if (found != contexts_.end()) return found->second;
   if (contexts_.size() >= kContextsMax) {

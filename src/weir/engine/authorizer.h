@@ -34,6 +34,6 @@ class Authorizer {
 };
 
 // The caller for this process and its owner, to which everything is allowed.
-inline auth::Caller internal_caller() { return {.who = {}, .host = {}, .is_owner = true}; }
+inline auth::Caller internal_caller() { return {.principal = {}, .host = {}, .is_owner = true}; }
 
 }  // namespace weir::engine

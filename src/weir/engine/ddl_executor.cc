@@ -147,7 +147,7 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::string sql, ExecuteOptions options,
                                                                        const auth::Caller* caller) {
-  const std::string owner = caller->is_owner ? "" : caller->who.text();
+  const std::string owner = caller->is_owner ? "" : caller->principal.text();
   const UnitChoice unit = choose_unit(store_.objects().file.objects, {owner, options.unit, options.origin, sql});
   options.unit = unit.name;
   const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;

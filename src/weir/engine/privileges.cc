@@ -14,7 +14,7 @@ constexpr Duration kTopicLookupTimeout = 30s;
 
 auth::Caller owner_of(const ObjectEntry& entry) {
   const size_t colon = std::min(entry.owner.find(':'), entry.owner.size() - 1);
-  return {.who = {.type = entry.owner.substr(0, colon), .name = entry.owner.substr(colon + 1)}, .host = entry.host};
+  return {.principal = {.type = entry.owner.substr(0, colon), .name = entry.owner.substr(colon + 1)}, .host = entry.host};
 }
 
 // The privileges that one owner must have for objects to run: `required[i]` is for `objects[i]`.
@@ -69,11 +69,11 @@ Task<Result<void>> Privileges::require(const auth::Caller* caller, std::vector<R
 Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {
   VisibleObjects visible;
   std::vector<std::string> alerts;
-  const std::string name = caller->who.text();
+  const std::string name = caller->principal.text();
   std::optional<Uuid> id;
   if (is_restricted(*caller) &&
       std::ranges::find(store_.objects().file.objects, name, &ObjectEntry::owner) != store_.objects().file.objects.end())
-    id = co_await context_.options.authorizer->user_id(caller->who);
+    id = co_await context_.options.authorizer->user_id(caller->principal);
   for (const ObjectEntry& entry : store_.objects().file.objects) {
     if (entry.owner == name && is_same_user(entry.user, id)) visible.own.insert(entry.name);
     if (entry.kind == "alert") alerts.push_back(entry.name);
@@ -89,16 +89,16 @@ Task<sql::Catalog> Privileges::catalog_for(const auth::Caller* caller) {
     const VisibleObjects visible = co_await visible_objects(caller);
     catalog = visible.filter(catalog);
   }
-  if (!caller->who.is_anonymous()) catalog.set_user(caller->who.name);
+  if (!caller->principal.is_anonymous()) catalog.set_user(caller->principal.name);
   co_return catalog;
 }
 
 Task<Result<Owners>> Privileges::owners_after(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller) {
   Owners owners;
   owners.author.host = caller->host;
-  if (!caller->is_owner) owners.author.name = caller->who.text();
+  if (!caller->is_owner) owners.author.name = caller->principal.text();
   if (is_restricted(*caller)) {
-    const std::optional<Uuid> id = co_await context_.options.authorizer->user_id(caller->who);
+    const std::optional<Uuid> id = co_await context_.options.authorizer->user_id(caller->principal);
     owners.author.user = id.value_or(kZeroUuid);  // the user was just deleted; no user has this ID
   }
   for (const sql::Prepared& one : *prepared) {
@@ -116,7 +116,7 @@ Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, 
     co_return fail(SqlState::kObjectNotInPrerequisiteState,
                    "objects have no owners, because authentication is disabled on this node");
   }
-  const bool is_to_caller = change->to.empty() || (!caller->is_owner && change->to == caller->who.name);
+  const bool is_to_caller = change->to.empty() || (!caller->is_owner && change->to == caller->principal.name);
   const bool is_about_others = !is_to_caller || !change->from.empty();
   if (is_about_others && is_restricted(*caller)) {
     const bool may = co_await context_.options.authorizer->may_alter_cluster(*caller);
@@ -124,7 +124,7 @@ Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, 
       co_return fail(ErrorCode::kTopicAuthorizationFailed,
                      fmt::format("permission denied: {} is not authorized to alter the cluster, which is required to assign "
                                  "objects to or from other users",
-                                 caller->who.text()));
+                                 caller->principal.text()));
     }
   }
   NewOwner found{.owner = *author, .old_owners = {}};
@@ -171,7 +171,7 @@ Task<std::map<std::string, Error, std::less<>>> Privileges::unauthorized_objects
   };
   for (const auto& [owner, owned] : requirements) {
     const auth::Caller caller = owner_of(*owned.first);
-    const std::optional<Uuid> current_id = co_await context_.options.authorizer->user_id(caller.who);
+    const std::optional<Uuid> current_id = co_await context_.options.authorizer->user_id(caller.principal);
     const bool user_exists = is_same_user(owned.first->user, current_id);
     const std::vector<bool> may = co_await context_.options.authorizer->are_allowed(caller, owned.required);
     for (size_t i = 0; i < may.size(); ++i) {
@@ -179,8 +179,8 @@ Task<std::map<std::string, Error, std::less<>>> Privileges::unauthorized_objects
         pause(owned.objects[i],
               fmt::format("{}, the owner of this object or of a view that it reads, was removed{}; run REASSIGN OWNED BY {} TO "
                           "... to assign a new owner",
-                          caller.who.text(), current_id ? " (the current user of that name is a different user)" : "",
-                          as_identifier(caller.who.name)));
+                          caller.principal.text(), current_id ? " (the current user of that name is a different user)" : "",
+                          as_identifier(caller.principal.name)));
       } else if (!may[i] && !owned.required[i].name.empty()) {
         pause(owned.objects[i], permission_denied(caller, {owned.required[i].right, owned.required[i].name}).message());
       }

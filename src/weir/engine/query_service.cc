@@ -160,7 +160,7 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, con
     return std::holds_alternative<sql::SelectRows>(one.what) || std::holds_alternative<sql::InsertRows>(one.what) ||
            std::holds_alternative<sql::TextResult>(one.what);
   };
-  if (privileges_.is_restricted(*caller) || !caller->who.is_anonymous())
+  if (privileges_.is_restricted(*caller) || !caller->principal.is_anonymous())
     queries.known = std::make_shared<const sql::Catalog>(std::move(catalog));
   if (std::ranges::all_of(queries.statements, is_query)) co_return queries;
   co_return fail(SqlState::kFeatureNotSupported, "cannot mix DDL with statements that read or write rows; send them separately");

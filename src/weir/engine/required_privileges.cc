@@ -134,7 +134,7 @@ std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql:
 }
 
 Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& privilege) {
-  const std::string principal = caller.who.text();
+  const std::string principal = caller.principal.text();
   if (!privilege.through.empty()) {
     return {ErrorCode::kTopicAuthorizationFailed,
             fmt::format("permission denied for \"{}\": {} is not authorized to {} an underlying topic or object",
@@ -142,7 +142,7 @@ Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& pri
   }
   return {ErrorCode::kTopicAuthorizationFailed,
           fmt::format("permission denied for \"{}\": {} is not authorized to {} it{}", privilege.name, principal,
-                      verb_of(privilege.right), remedy(caller.who, privilege))};
+                      verb_of(privilege.right), remedy(caller.principal, privilege))};
 }
 
 }  // namespace weir::engine

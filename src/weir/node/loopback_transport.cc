@@ -114,7 +114,7 @@ std::unique_ptr<server::Session> LoopbackTransport::begin_session() const {
   session->listener = &listener_;
   session->peer = &peer_;
   session->is_this_node = caller_.is_owner;
-  if (!session->is_this_node) server::log_in(*session, caller_.who);
+  if (!session->is_this_node) server::log_in(*session, caller_.principal);
   return session;
 }
 

@@ -20,7 +20,7 @@ class LoopbackTransport final : public rpc::Transport {
  public:
   // `advertised` is this broker's address; other addresses are reached over the network. Requests run as `caller`.
   LoopbackTransport(runtime::Executor& executor, server::Services& services, runtime::Endpoint advertised, std::string client_id,
-                    auth::Caller caller = {.who = {}, .host = {}, .is_owner = true});
+                    auth::Caller caller = {.principal = {}, .host = {}, .is_owner = true});
 
   // Options for a client that uses this transport.
   client::ClientOptions client();

@@ -45,7 +45,7 @@ struct LoginTokens::RefreshGuard {
   LoginTokens& tokens;
 };
 
-std::shared_ptr<auth::TokenSource> LoginTokens::on(const runtime::Environment& environment) const {
+std::shared_ptr<auth::TokenSource> LoginTokens::bind(const runtime::Environment& environment) const {
   auto bound = std::make_shared<LoginTokens>(settings_);
   bound->environment_.emplace(environment);
   return bound;
@@ -54,7 +54,7 @@ std::shared_ptr<auth::TokenSource> LoginTokens::on(const runtime::Environment& e
 bool LoginTokens::is_fresh() const { return !token_.text.empty() && environment_->clock.wall_ms() < renew_at_; }
 
 bool LoginTokens::is_unexpired() const {
-  return !token_.text.empty() && token_.until && environment_->clock.wall_ms() < *token_.until;
+  return !token_.text.empty() && token_.expires_at && environment_->clock.wall_ms() < *token_.expires_at;
 }
 
 Error LoginTokens::no_token(const Error& why) const {
@@ -81,9 +81,10 @@ Task<Result<auth::Secret>> LoginTokens::next(Deadline deadline, runtime::StopTok
   Result<Token> response = co_await request_with_retries(Deadline::at(executor.now() + patience), stop);
   if (response) {
     const TimestampMs now = environment_->clock.wall_ms();
-    const bool is_kept = response->until && !provider_is_file();  // a token file is replaced externally, so it is read each time
+    const bool is_kept =
+        response->expires_at && !provider_is_file();  // a token file is replaced externally, so it is read each time
     token_ = std::move(*response);
-    renew_at_ = is_kept ? now + (*token_.until - now) / 5 * 4 : 0;
+    renew_at_ = is_kept ? now + (*token_.expires_at - now) / 5 * 4 : 0;
     co_return token_.text;
   }
   if (is_unexpired()) co_return token_.text;
@@ -111,7 +112,7 @@ Task<Result<Token>> LoginTokens::request_once(Deadline deadline) {
   if (settings_->url.empty()) {
     const TimestampMs now = environment_->clock.wall_ms();
     auth::Secret made = unsigned_token(settings_->claims, now, settings_->claims_lifetime);
-    co_return Token{.text = std::move(made), .until = now + settings_->claims_lifetime / 1ms};
+    co_return Token{.text = std::move(made), .expires_at = now + settings_->claims_lifetime / 1ms};
   }
   if (provider_ == nullptr) {
     auto provider = std::make_unique<Provider>(*environment_);
@@ -125,8 +126,8 @@ Task<Result<Token>> LoginTokens::request_once(Deadline deadline) {
 Task<Result<Token>> LoginTokens::read_token(Deadline deadline) {
   if (provider_->is_file()) {
     WEIR_CO_TRY(auth::Secret token, co_await secret_in_file(environment_->disk, provider_->path()));
-    const std::optional<TimestampMs> until = expiry_of(token.reveal());
-    co_return Token{.text = std::move(token), .until = until};
+    const std::optional<TimestampMs> expires_at = expiry_of(token.reveal());
+    co_return Token{.text = std::move(token), .expires_at = expires_at};
   }
   std::optional<auth::Secret> assertion;
   if (!settings_->assertion_file.empty()) {

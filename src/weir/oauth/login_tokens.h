@@ -35,7 +35,7 @@ class LoginTokens final : public auth::TokenSource {
 
   explicit LoginTokens(std::shared_ptr<const TokenSettings> settings) : settings_(std::move(settings)) {}
 
-  std::shared_ptr<auth::TokenSource> on(const runtime::Environment& environment) const override;
+  std::shared_ptr<auth::TokenSource> bind(const runtime::Environment& environment) const override;
   runtime::Task<Result<auth::Secret>> next(Deadline deadline, runtime::StopToken stop) override;
 
  private:

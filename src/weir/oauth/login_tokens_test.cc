@@ -61,7 +61,7 @@ struct TokenWorld {
   TokenWorld() : world(1, hushed()), peer(world.add_node("id")), us(world.add_node("us")) {
     const auto settings = std::make_shared<TokenSettings>();
     settings->url = "http://id/token";
-    tokens = LoginTokens(settings).on(us.environment());
+    tokens = LoginTokens(settings).bind(us.environment());
     peer.spawn(&run_token_endpoint, peer.environment(), &script);
   }
   Result<auth::Secret> next(Duration patience = 60s) {
@@ -147,7 +147,7 @@ TEST(LoginTokens, token_files_are_reloaded) {
   TokenWorld w;
   const auto settings = std::make_shared<TokenSettings>();
   settings->url = "file:/token";
-  w.tokens = LoginTokens(settings).on(w.us.environment());
+  w.tokens = LoginTokens(settings).bind(w.us.environment());
   const auto put = [&](std::string_view text) {
     EXPECT_TRUE(w.world.run(w.us, runtime::write_file_atomically(w.us.disk(), "/token", to_bytes(text))).has_value());
   };

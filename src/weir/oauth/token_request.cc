@@ -100,10 +100,10 @@ Result<Token> parse_token_response(const http::Response& response, TimestampMs n
   std::string_view text = member_text(*value, "access_token");
   if (text.empty()) text = member_text(*value, "id_token");
   if (text.empty()) return fail(ErrorCode::kSaslAuthenticationFailed, "the token endpoint's response has no access_token");
-  Token token{.text = auth::Secret(std::string(text)), .until = expiry_of(text)};
+  Token token{.text = auth::Secret(std::string(text)), .expires_at = expiry_of(text)};
   constexpr double kSecondsMax = 1e10;
   const std::optional<double> lasts = member_number(*value, "expires_in");
-  if (!token.until && lasts) token.until = now + static_cast<int64_t>(std::clamp(*lasts, 0.0, kSecondsMax) * 1000);
+  if (!token.expires_at && lasts) token.expires_at = now + static_cast<int64_t>(std::clamp(*lasts, 0.0, kSecondsMax) * 1000);
   return token;
 }
 

@@ -25,7 +25,7 @@ http::Request token_request(const ClientCredentials& client, const std::optional
 
 struct Token {
   auth::Secret text;
-  std::optional<TimestampMs> until;  // expiry; nullopt if unknown
+  std::optional<TimestampMs> expires_at;  // expiry; nullopt if unknown
 };
 
 // Errors, with the provider's message: kSaslAuthenticationFailed if the request is rejected; kUnavailable if a retry may succeed.

@@ -56,10 +56,10 @@ TEST(TokenRequest, parses_responses) {
 TEST(TokenRequest, determines_the_expiry) {
   const std::string web(unsigned_token(R"("sub":"a\"b")", 5'000, 60s).reveal());
   EXPECT_EQ(expiry_of(web), 65'000);
-  EXPECT_EQ(parse_token_response(output(200, fmt::format(R"({{"access_token":"{}","expires_in":9}})", web)), 1'000)->until,
+  EXPECT_EQ(parse_token_response(output(200, fmt::format(R"({{"access_token":"{}","expires_in":9}})", web)), 1'000)->expires_at,
             65'000);
-  EXPECT_EQ(parse_token_response(output(200, R"({"access_token":"opaque","expires_in":9})"), 1'000)->until, 10'000);
-  EXPECT_EQ(parse_token_response(output(200, R"({"id_token":"opaque"})"), 1'000)->until, std::nullopt);
+  EXPECT_EQ(parse_token_response(output(200, R"({"access_token":"opaque","expires_in":9})"), 1'000)->expires_at, 10'000);
+  EXPECT_EQ(parse_token_response(output(200, R"({"id_token":"opaque"})"), 1'000)->expires_at, std::nullopt);
   for (const char* no_token : {"", "a.b", "a.!.c", "..", "a.W10.c"}) EXPECT_EQ(expiry_of(no_token), std::nullopt) << no_token;
 }
 

@@ -30,8 +30,8 @@ class DenyingContext final : public ServerContext, public SessionRunner, public 
 
   bool requires_authentication() const override { return true; }
   const auth::Credentials& credentials() const override { return *this; }
-  bool may(const auth::Caller&, auth::Permission, std::string_view) const override { return false; }
-  bool may_on_cluster(const auth::Caller&, auth::Permission) const override { return false; }
+  bool is_allowed(const auth::Caller&, auth::Permission, std::string_view) const override { return false; }
+  bool is_allowed_on_cluster(const auth::Caller&, auth::Permission) const override { return false; }
   void audit_login(const auth::Caller&, std::string_view, bool) const override {}
   void audit_change(const auth::Caller&, std::string, std::string, std::string) const override {}
 

@@ -119,7 +119,7 @@ Task<Result<void>> Startup::handle_startup_message(const Message* startup) {
 
 Task<Result<void>> Startup::identify_client(std::string* user) {
   const auth::AccessControl* const access_control = server_.context_.access_control();
-  auth::Caller caller{.who = {}, .host = connection_.stream().peer().host, .is_owner = is_owner_socket_};
+  auth::Caller caller{.principal = {}, .host = connection_.stream().peer().host, .is_owner = is_owner_socket_};
   if (access_control != nullptr) {
     if (user->empty()) {
       const Result<void> rejected = co_await send_fatal(SqlState::kInvalidAuthorizationSpecification, ErrorCode::kInvalidRequest,
@@ -127,9 +127,9 @@ Task<Result<void>> Startup::identify_client(std::string* user) {
       co_return rejected;
     }
     if (!is_owner_socket_) WEIR_CO_CHECK(co_await authenticate(access_control, user));
-    caller.who.name = *user;
+    caller.principal.name = *user;
     start_.is_authenticated = true;
-    start_.is_superuser = is_owner_socket_ || access_control->may_on_cluster(caller, auth::Permission::kAlter);
+    start_.is_superuser = is_owner_socket_ || access_control->is_allowed_on_cluster(caller, auth::Permission::kAlter);
   }
   start_.caller = std::move(caller);
   start_.user = *user;
@@ -159,7 +159,7 @@ Task<Result<void>> Startup::authenticate(const auth::AccessControl* access_contr
     is_accepted = co_await authenticate_scram(access_control, user);
   }
   if (!is_accepted) co_return fail(is_accepted.error());
-  access_control->audit_login({.who = {.name = *is_accepted ? *user : ""}, .host = address}, "SQL", *is_accepted);
+  access_control->audit_login({.principal = {.name = *is_accepted ? *user : ""}, .host = address}, "SQL", *is_accepted);
   if (*is_accepted) {
     server_.login_throttle_.record_success(address, startup_user);
     co_return Result<void>();

@@ -77,7 +77,7 @@ Result<void> check_signature(const TokenParts& parts, const std::vector<SigningK
   for (const SigningKey& one : keys) {
     if ((!id.empty() && one.id != id) || one.key.algorithm() != algorithm) continue;
     is_known = true;
-    if (one.key.verifies(as_bytes(parts.signed_text), parts.signature)) return {};
+    if (one.key.verify(as_bytes(parts.signed_text), parts.signature)) return {};
   }
   if (is_known) return invalid_token("has an invalid signature");
   return fail(ErrorCode::kNotFound, "the token is signed with a key that is not in the identity provider's key set");
@@ -152,7 +152,7 @@ Result<auth::Bearer> check_jwt(std::string_view token, const std::vector<Signing
     return invalid_token("has a scope that is not a string or an array of strings");
   const std::string_view user = text_in(parts.claims, rules.user_claim);
   if (user.empty() || user == "*") return invalid_token(fmt::format("has no valid user name ({})", rules.user_claim));
-  return auth::Bearer{.user = std::string(user), .until = end};
+  return auth::Bearer{.user = std::string(user), .expires_at = end};
 }
 
 }  // namespace weir::security

@@ -53,7 +53,7 @@ TEST(Jwt, signed_tokens_identify_their_user) {
     const Result<auth::Bearer> bearer = check_jwt(token, keys(), rules(), kWithin);
     ASSERT_TRUE(bearer.has_value()) << bearer.error().describe();
     EXPECT_EQ(bearer->user, "alice");
-    EXPECT_EQ(bearer->until, 2'000'000);
+    EXPECT_EQ(bearer->expires_at, 2'000'000);
   }
 }
 

@@ -40,7 +40,7 @@ std::optional<auth::TokenLogin> ImageCredentials::token(std::string_view id) con
   if (found == nullptr) return std::nullopt;
   return auth::TokenLogin{.owner = auth::Principal::parse(found->owner),
                           .password = auth::Secret(base64_encode(metadata::token_hmac(token_key_, id))),
-                          .until = std::min(found->expiry_ms, found->max_ms)};
+                          .expires_at = std::min(found->expiry_ms, found->max_ms)};
 }
 
 std::optional<auth::ScramKeys> StoredCredentials::scram_keys(auth::Hash hash, std::string_view user) const {

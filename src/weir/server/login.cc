@@ -58,13 +58,13 @@ Result<void> Login::select_mechanism(std::string_view mechanism, bool is_bare, r
 }
 
 Task<Result<auth::ExchangeStep>> Login::step(const Bytes& message, runtime::Environment environment, runtime::StopToken stop) {
-  using Awaits = auth::ExchangeStep::Awaits;
+  using Wait = auth::ExchangeStep::Wait;
   WEIR_CO_TRY(auth::ExchangeStep next, exchange_->step(message));
   // A client that disconnected to avoid its delay waits here.
   const MonoTime allowed = limits_.failures.next_attempt(address_, exchange_->claimed_user());
   if (allowed > environment.executor.now()) (void)co_await runtime::sleep_until(environment.executor, allowed, stop);
-  if (next.awaits == Awaits::kNothing) co_return next;
-  if (next.awaits == Awaits::kKeys) {
+  if (next.wait == Wait::kNothing) co_return next;
+  if (next.wait == Wait::kKeys) {
     co_await listener_.bearer->refresh_keys();
     co_return exchange_->resume();
   }
@@ -82,23 +82,23 @@ Task<Result<auth::ExchangeStep>> Login::step(const Bytes& message, runtime::Envi
 Result<Login::Reply> Login::complete(auth::ExchangeStep step, const runtime::Environment& environment) {
   const auto reject = [](std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); };
   const TimestampMs wall = environment.clock.wall_ms();
-  if (step.until && *step.until <= wall) return reject("Authentication failed: the token has expired");
-  if (!limits_.is_still_valid(step.proof)) return reject("Authentication failed: Invalid username or password");
-  if (principal_ && *principal_ != *step.who) {
-    return reject(
-        fmt::format("Cannot change principals during re-authentication from {} to {}", principal_->text(), step.who->text()));
+  if (step.expires_at && *step.expires_at <= wall) return reject("Authentication failed: the token has expired");
+  if (!limits_.is_still_valid(step.credential)) return reject("Authentication failed: Invalid username or password");
+  if (principal_ && *principal_ != *step.principal) {
+    return reject(fmt::format("Cannot change principals during re-authentication from {} to {}", principal_->text(),
+                              step.principal->text()));
   }
-  Reply reply{.message = std::move(step.reply), .who = std::move(step.who)};
+  Reply reply{.message = std::move(step.reply), .who = std::move(step.principal)};
   if (const auto most = listener_.session_max.find(mechanism_); most != listener_.session_max.end())
     reply.lifetime = most->second;
-  if (step.until) {
-    const Duration left = std::chrono::milliseconds(*step.until - wall);
+  if (step.expires_at) {
+    const Duration left = std::chrono::milliseconds(*step.expires_at - wall);
     reply.lifetime = reply.lifetime == 0ms ? left : std::min(reply.lifetime, left);
   }
   expires_.reset();
   if (reply.lifetime > 0ms) expires_ = environment.executor.now() + reply.lifetime;
   principal_ = reply.who;
-  proof_ = std::move(step.proof);
+  proof_ = std::move(step.credential);
   phase_ = Phase::kAuthenticated;
   exchange_.reset();
   return reply;
@@ -109,7 +109,7 @@ Task<Result<Login::Reply>> Login::authenticate(Bytes message, runtime::Environme
   if (phase_ != Phase::kExchange)
     co_return fail(ErrorCode::kIllegalSaslState, "SaslAuthenticate request received after successful authentication");
   Result<auth::ExchangeStep> next = co_await step(message, environment, stop);
-  if (next && !next->who) co_return Reply{.message = std::move(next->reply)};
+  if (next && !next->principal) co_return Reply{.message = std::move(next->reply)};
   Result<Reply> reply = next ? complete(std::move(*next), environment) : Result<Reply>(fail(next.error()));
   if (reply) co_return reply;
   phase_ = Phase::kFailed;

@@ -65,7 +65,7 @@ Task<Result<auth::Secret>> make_invitation(runtime::Environment env, std::string
               co_await tls::CertificateAuthority::open(env, std::move(state_dir), ""));
   const auth::Invitation made =
       auth::invite(authority->secret_for(auth::kJoinMechanism), authority->digest(), env.clock.wall_ms() + lasts_ms);
-  *until = made.until;
+  *until = made.expires_at;
   co_return made.text();
 }
 

@@ -165,7 +165,7 @@ Task<http::Response> AuthHandler::dispatch(http::Request request) {
   if (!access_control_.requires_authentication()) {
     const Result<void> named = check_host(request);
     if (!named) co_return http::json_error(named.error());
-    auth::Caller owner{.who = {}, .host = request.peer.host, .is_owner = true};
+    auth::Caller owner{.principal = {}, .host = request.peer.host, .is_owner = true};
     co_return co_await inner_.handle_as(std::move(owner), std::move(request));
   }
   Result<Identity> identity = co_await identify(&request);
@@ -198,7 +198,7 @@ Task<Result<AuthHandler::Identity>> AuthHandler::identify(const http::Request* r
   if (auth::is_token_login(access_control_, user)) co_return co_await identity_from_provider(request, both.substr(colon + 1));
   Bytes fingerprint = password_fingerprint(access_control_.credentials(), user);
   WEIR_CO_TRY(auth::Caller caller, co_await check(user, std::string(both.substr(colon + 1)), request->peer.host));
-  if (caller.who.by_token) co_return identity_from_token(std::move(caller), std::move(user));
+  if (caller.principal.by_token) co_return identity_from_token(std::move(caller), std::move(user));
   co_return Identity{.caller = std::move(caller), .fingerprint = std::move(fingerprint), .login = {}};
 }
 
@@ -206,7 +206,7 @@ Task<Result<AuthHandler::Identity>> AuthHandler::identify(const http::Request* r
 AuthHandler::Identity AuthHandler::identity_from_token(auth::Caller caller, std::string id) const {
   const std::optional<auth::TokenLogin> token = access_control_.credentials().token(id);
   return {.caller = std::move(caller),
-          .until = token ? token->until : 0,
+          .until = token ? token->expires_at : 0,
           .fingerprint = {},
           .login = {},
           .token = {.kind = auth::CredentialRef::Kind::kToken, .name = std::move(id)}};
@@ -220,7 +220,7 @@ Task<Result<auth::Caller>> AuthHandler::check(std::string user, std::string pass
   } else {
     known = co_await passwords_.check(std::move(user), auth::Secret(std::move(password)), host);
   }
-  auth::Caller caller{.who = known ? std::move(*known) : auth::Principal(), .host = std::move(host)};
+  auth::Caller caller{.principal = known ? std::move(*known) : auth::Principal(), .host = std::move(host)};
   access_control_.audit_login(caller, kAuditService, known.has_value());
   if (!known) co_return fail(known.error());
   co_return caller;
@@ -232,7 +232,7 @@ Result<AuthHandler::Identity> AuthHandler::identity_from_ticket(const http::Requ
   const std::optional<Tickets::Claims> claims = tickets_.verify(ticket, key, env_.clock.wall_ms());
   std::string login = claims ? Tickets::id_of(claims->user, ticket) : "";
   if (!claims || is_revoked(login)) return session_expired();
-  return Identity{.caller = {.who = {.name = claims->user}, .host = request.peer.host},
+  return Identity{.caller = {.principal = {.name = claims->user}, .host = request.peer.host},
                   .until = claims->until,
                   .fingerprint = password_fingerprint(access_control_.credentials(), claims->user),
                   .login = std::move(login)};
@@ -241,13 +241,13 @@ Result<AuthHandler::Identity> AuthHandler::identity_from_ticket(const http::Requ
 Task<Result<AuthHandler::Identity>> AuthHandler::identity_from_provider(const http::Request* request, std::string_view token) {
   if (!is_secure(*request)) co_return https_required();
   const Result<auth::Bearer> found = co_await auth::check_token(*provider_, token, env_.clock.wall_ms());
-  auth::Caller caller{.who = {.name = found ? found->user : ""}, .host = request->peer.host};
+  auth::Caller caller{.principal = {.name = found ? found->user : ""}, .host = request->peer.host};
   if (!found) {
     access_control_.audit_login(caller, kAuditService, false);
     co_return fail(found.error());
   }
   Bytes fingerprint = password_fingerprint(access_control_.credentials(), found->user);
-  co_return Identity{.caller = std::move(caller), .until = found->until, .fingerprint = std::move(fingerprint), .login = {}};
+  co_return Identity{.caller = std::move(caller), .until = found->expires_at, .fingerprint = std::move(fingerprint), .login = {}};
 }
 
 Result<AuthHandler::Identity> AuthHandler::identity_from_cookie(const http::Request& request) const {
@@ -261,7 +261,7 @@ bool AuthHandler::is_valid(const Identity& identity) const {
   if (env_.clock.wall_ms() >= identity.until || is_revoked(identity.login)) return false;
   if (identity.token.kind == auth::CredentialRef::Kind::kToken)
     return identity.token.is_still_valid(access_control_.credentials());
-  return password_fingerprint(access_control_.credentials(), identity.caller.who.name) == identity.fingerprint;
+  return password_fingerprint(access_control_.credentials(), identity.caller.principal.name) == identity.fingerprint;
 }
 
 bool AuthHandler::is_revoked(const std::string& login) const {
@@ -278,9 +278,9 @@ void AuthHandler::revoke_locally(const Identity& identity) {
 
 // The user, and the permissions that decide which parts of the console are shown.
 void AuthHandler::add_user_fields(codec::JsonWriter& json, const auth::Caller& caller) const {
-  json.field("user", http::sanitize_utf8(caller.who.name));
-  json.field("sees_node", access_control_.may_on_cluster(caller, auth::Permission::kDescribe));
-  json.field("creates", access_control_.may_on_cluster(caller, auth::Permission::kCreate));
+  json.field("user", http::sanitize_utf8(caller.principal.name));
+  json.field("sees_node", access_control_.is_allowed_on_cluster(caller, auth::Permission::kDescribe));
+  json.field("creates", access_control_.is_allowed_on_cluster(caller, auth::Permission::kCreate));
 }
 
 Task<http::Response> AuthHandler::current_user(http::Request request) {
@@ -306,13 +306,13 @@ Task<http::Response> AuthHandler::log_in(http::Request request) {
     co_return http::json_error(400, "invalid login request: expected {\"user\":\"NAME\",\"password\":\"...\"}");
   const Result<auth::Caller> caller = co_await check(user->text, password->text, request.peer.host);
   if (!caller) co_return authentication_error(request, caller.error());
-  if (caller->who.by_token) {
+  if (caller->principal.by_token) {
     co_return http::json_error(
         400, "a delegation token cannot start a session; send its id and HMAC as the user name and password with each request");
   }
 
   const TimestampMs now = env_.clock.wall_ms();
-  const Ticket ticket = tickets_.issue(caller->who.name, now, env_.random);
+  const Ticket ticket = tickets_.issue(caller->principal.name, now, env_.random);
   const bool for_console = is_from_console(request);
   const std::string secret = for_console ? ticket.key : ticket.text + "." + ticket.key;
   codec::JsonWriter json;

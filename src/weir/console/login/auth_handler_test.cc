@@ -57,7 +57,7 @@ TEST_F(AuthHandlerTest, rejects_unauthenticated_requests) {
 // the user exists.
 TEST_F(AuthHandlerTest, basic) {
   EXPECT_EQ(get("/views", {basic("alice:p:w")}).status, 200);
-  EXPECT_EQ(user_handler.last.who.text(), "User:alice");
+  EXPECT_EQ(user_handler.last.principal.text(), "User:alice");
   EXPECT_FALSE(user_handler.last.is_owner);
   const http::Response wrong = get("/views", {basic("alice:no")});
   const http::Response unknown = get("/views", {basic("bob:no")});
@@ -151,7 +151,7 @@ TEST_F(AuthHandlerTest, browser) {
   const std::vector<http::Field> both = log_in_browser();
   ASSERT_EQ(both.size(), 2u);
   EXPECT_EQ(get("/views", both).status, 200);
-  EXPECT_EQ(user_handler.last.who.text(), "User:alice");
+  EXPECT_EQ(user_handler.last.principal.text(), "User:alice");
   EXPECT_EQ(get("/api/login", both).body, "{\"user\":\"alice\",\"sees_node\":false,\"creates\":false}\n");
   EXPECT_EQ(get("/views", {both[0]}).status, 401);
   EXPECT_EQ(get("/views", {both[1]}).status, 401);
@@ -214,9 +214,9 @@ TEST_F(AuthHandlerTest, reports_a_logout_that_was_not_replicated) {
 TEST_F(AuthHandlerTest, delegation_tokens) {
   access_control.tokens.emplace("id", auth::TokenLogin{.owner = {.name = "alice", .by_token = true},
                                                        .password = auth::Secret("hmac"),
-                                                       .until = environment.clock.wall_ms() + 60'000});
+                                                       .expires_at = environment.clock.wall_ms() + 60'000});
   EXPECT_EQ(get("/views", {basic("id:hmac")}).status, 200);
-  EXPECT_EQ(user_handler.last.who.text(), "User:alice");
+  EXPECT_EQ(user_handler.last.principal.text(), "User:alice");
   EXPECT_EQ(get("/views", {basic("id:other")}).status, 401);
   EXPECT_EQ(log_in(R"({"user":"id","password":"hmac"})").status, 400);
   world.run_for(61s);
@@ -225,10 +225,10 @@ TEST_F(AuthHandlerTest, delegation_tokens) {
 
 // Property: a valid token from the identity provider authenticates its subject until it expires. Other tokens are rejected.
 TEST_F(AuthHandlerTest, accepts_identity_provider_tokens) {
-  provider.tokens = {{"a.b.c", {.user = "carol", .until = environment.clock.wall_ms() + 60'000}}};
+  provider.tokens = {{"a.b.c", {.user = "carol", .expires_at = environment.clock.wall_ms() + 60'000}}};
   const auto with = [](const char* token) { return std::vector<http::Field>{{"Authorization", std::string("Bearer ") + token}}; };
   EXPECT_EQ(get("/views", with("a.b.c")).status, 200);
-  EXPECT_EQ(user_handler.last.who.text(), "User:carol");
+  EXPECT_EQ(user_handler.last.principal.text(), "User:carol");
   EXPECT_EQ(get("/views", with("a.b.d")).status, 401);
   EXPECT_EQ(get("/views", with("")).status, 401);
   world.run_for(61s);
@@ -238,12 +238,12 @@ TEST_F(AuthHandlerTest, accepts_identity_provider_tokens) {
 // Property: the user name "token", with a provider's token as the password, authenticates the token's subject. Without a provider
 // it is an ordinary name. Fails if the user stays "token", or if an invalid token is accepted.
 TEST_F(AuthHandlerTest, accepts_a_token_as_the_password) {
-  provider.tokens = {{"a.b.c", {.user = "carol", .until = environment.clock.wall_ms() + 60'000}}};
+  provider.tokens = {{"a.b.c", {.user = "carol", .expires_at = environment.clock.wall_ms() + 60'000}}};
   const std::string with_token = R"({"user":"token","password":"a.b.c"})";
   EXPECT_EQ(log_in(with_token).status, 401);
   access_control.identities = &provider;
   EXPECT_EQ(get("/views", {basic("token:a.b.c")}).status, 200);
-  EXPECT_EQ(user_handler.last.who.text(), "User:carol");
+  EXPECT_EQ(user_handler.last.principal.text(), "User:carol");
   EXPECT_EQ(get("/views", {basic("token:a.b.d")}).status, 401);
   EXPECT_EQ(log_in(R"({"user":"token","password":"a.b.d"})").status, 401);
   const http::Response in = log_in(with_token);

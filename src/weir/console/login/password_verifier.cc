@@ -66,7 +66,7 @@ Task<Result<auth::Principal>> PasswordVerifier::verify(const std::string* user, 
   if (user->find('\0') != std::string::npos) co_return invalid_credentials();
   if (const std::optional<auth::TokenLogin> token = credentials_.token(*user)) {
     const bool is_correct = auth::constant_time_equal(as_bytes(token->password.reveal()), as_bytes(password->reveal()));
-    if (!is_correct || token->until <= env_.clock.wall_ms()) co_return invalid_credentials();
+    if (!is_correct || token->expires_at <= env_.clock.wall_ms()) co_return invalid_credentials();
     auth::Principal owner = token->owner;
     owner.by_token = true;
     co_return owner;
@@ -74,7 +74,7 @@ Task<Result<auth::Principal>> PasswordVerifier::verify(const std::string* user, 
   const std::unique_ptr<auth::Exchange> exchange = auth::begin_exchange("PLAIN", credentials_, nullptr, "");
   const auth::Secret message(fmt::format("{0}{1}{0}{2}", '\0', *user, password->reveal()));
   Result<auth::ExchangeStep> step = exchange->step(as_bytes(message.reveal()));
-  if (step && step->awaits == auth::ExchangeStep::Awaits::kWork) {
+  if (step && step->wait == auth::ExchangeStep::Wait::kWork) {
     WEIR_CO_CHECK(co_await hash_permits_.acquire(env_.executor));
     const runtime::HeldPermit held(hash_permits_);
     (void)co_await env_.offload.run(env_.executor, [&exchange] {
@@ -83,8 +83,8 @@ Task<Result<auth::Principal>> PasswordVerifier::verify(const std::string* user, 
     });
     step = exchange->resume();
   }
-  if (!step || !step->who) co_return invalid_credentials();
-  co_return *step->who;
+  if (!step || !step->principal) co_return invalid_credentials();
+  co_return *step->principal;
 }
 
 Task<Result<auth::Principal>> PasswordVerifier::check(std::string user, auth::Secret password, std::string host) {

@@ -61,7 +61,7 @@ Result<MetadataRecord> credential_record(const ControllerContext& context, const
   if (upsertion.iterations < kScramIterationsMin) return fail(ErrorCode::kUnacceptableCredential, "Too few iterations");
   if (upsertion.iterations > kScramIterationsMax) return fail(ErrorCode::kUnacceptableCredential, "Too many iterations");
   const auth::ScramKeys keys =
-      auth::keys_of_salted(hash, upsertion.salted_password.view(), as_owned(upsertion.salt), upsertion.iterations);
+      auth::keys_from_salted_password(hash, upsertion.salted_password.view(), as_owned(upsertion.salt), upsertion.iterations);
   protocol::UserScramCredentialRecord record;
   record.name = upsertion.name;
   record.mechanism = upsertion.mechanism;

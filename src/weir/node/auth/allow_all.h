@@ -9,8 +9,8 @@ class AllowAll final : public auth::AccessControl, auth::Credentials {
  public:
   bool requires_authentication() const override { return false; }
   const auth::Credentials& credentials() const override { return *this; }
-  bool may(const auth::Caller&, auth::Permission, std::string_view) const override { return true; }
-  bool may_on_cluster(const auth::Caller&, auth::Permission) const override { return true; }
+  bool is_allowed(const auth::Caller&, auth::Permission, std::string_view) const override { return true; }
+  bool is_allowed_on_cluster(const auth::Caller&, auth::Permission) const override { return true; }
   void audit_login(const auth::Caller&, std::string_view, bool) const override {}
   void audit_change(const auth::Caller&, std::string, std::string, std::string) const override {}
 

@@ -8,8 +8,8 @@
 namespace weir::node {
 namespace {
 
-security::Operation operation_of(auth::Permission right) {
-  switch (right) {
+security::Operation operation_of(auth::Permission permission) {
+  switch (permission) {
     case auth::Permission::kDescribe: return security::Operation::kDescribe;
     case auth::Permission::kRead: return security::Operation::kRead;
     case auth::Permission::kWrite: return security::Operation::kWrite;
@@ -19,7 +19,7 @@ security::Operation operation_of(auth::Permission right) {
     case auth::Permission::kDescribeConfigs: return security::Operation::kDescribeConfigs;
     case auth::Permission::kAlterConfigs: return security::Operation::kAlterConfigs;
   }
-  WEIR_ASSERT(false, static_cast<int>(right));
+  WEIR_ASSERT(false, static_cast<int>(permission));
   return security::Operation::kAll;
 }
 
@@ -68,25 +68,25 @@ std::optional<Uuid> BrokerAccessControl::user_id(std::string_view user) const {
   return auth::kExternalUserId;
 }
 
-bool BrokerAccessControl::may(const auth::Caller& caller, auth::Permission right, std::string_view topic) const {
+bool BrokerAccessControl::is_allowed(const auth::Caller& caller, auth::Permission permission, std::string_view topic) const {
   // SQL writes to topics as the node, which may write to internal topics. Users must not inherit that permission.
-  const bool reads =
-      right == auth::Permission::kRead || right == auth::Permission::kDescribe || right == auth::Permission::kDescribeConfigs;
+  const bool reads = permission == auth::Permission::kRead || permission == auth::Permission::kDescribe ||
+                     permission == auth::Permission::kDescribeConfigs;
   if (requires_authentication() && !reads && !caller.is_owner && (is_internal_topic(topic) || is_written_by_nodes(topic)))
     return false;
   // CREATE on the cluster allows creating any topic.
-  return may_on(caller, right, security::topic(topic)) ||
-         (right == auth::Permission::kCreate && may_on(caller, right, security::kCluster));
+  return is_allowed_on(caller, permission, security::topic(topic)) ||
+         (permission == auth::Permission::kCreate && is_allowed_on(caller, permission, security::kCluster));
 }
 
-bool BrokerAccessControl::may_on_cluster(const auth::Caller& caller, auth::Permission right) const {
-  return may_on(caller, right, security::kCluster);
+bool BrokerAccessControl::is_allowed_on_cluster(const auth::Caller& caller, auth::Permission permission) const {
+  return is_allowed_on(caller, permission, security::kCluster);
 }
 
 // The name of a failed login is not recorded, because users sometimes type a password in its place.
 void BrokerAccessControl::audit_login(const auth::Caller& caller, std::string_view protocol, bool succeeded) const {
   broker_.services().audit.count({.at = context_.environment.clock.wall_ms(),
-                                  .who = succeeded ? caller.who.text() : "",
+                                  .who = succeeded ? caller.principal.text() : "",
                                   .from = caller.host,
                                   .did = "login",
                                   .to = std::string(protocol),
@@ -96,7 +96,7 @@ void BrokerAccessControl::audit_login(const auth::Caller& caller, std::string_vi
 security::AuditEntry BrokerAccessControl::entry_of(const auth::Caller& caller, std::string action, std::string target,
                                                    std::string outcome) const {
   return {.at = context_.environment.clock.wall_ms(),
-          .who = caller.is_owner ? "owner" : caller.who.text(),
+          .who = caller.is_owner ? "owner" : caller.principal.text(),
           .from = caller.is_owner ? "" : caller.host,
           .did = std::move(action),
           .to = std::move(target),
@@ -131,10 +131,11 @@ runtime::Task<void> BrokerAccessControl::end_change(auth::Caller caller, std::st
   if (trail.is_required()) (void)co_await trail.stored(context_.environment.executor, context_.give_up.token());
 }
 
-bool BrokerAccessControl::may_on(const auth::Caller& caller, auth::Permission right, const security::Resource& resource) const {
+bool BrokerAccessControl::is_allowed_on(const auth::Caller& caller, auth::Permission permission,
+                                        const security::Resource& resource) const {
   if (!requires_authentication() || caller.is_owner) return true;
   const security::Authorizer& authorizer = broker_.services().authorizer;
-  return !authorizer.is_on() || authorizer.may(caller.who.text(), caller.host, operation_of(right), resource);
+  return !authorizer.is_on() || authorizer.may(caller.principal.text(), caller.host, operation_of(permission), resource);
 }
 
 }  // namespace weir::node

@@ -30,8 +30,8 @@ class BrokerAccessControl final : public Component, public auth::AccessControl {
   const auth::Credentials& credentials() const override;
   auth::BearerTokenValidator* provider() const override;
   std::optional<Uuid> user_id(std::string_view user) const override;
-  bool may(const auth::Caller& caller, auth::Permission right, std::string_view topic) const override;
-  bool may_on_cluster(const auth::Caller& caller, auth::Permission right) const override;
+  bool is_allowed(const auth::Caller& caller, auth::Permission permission, std::string_view topic) const override;
+  bool is_allowed_on_cluster(const auth::Caller& caller, auth::Permission permission) const override;
   void audit_login(const auth::Caller& caller, std::string_view protocol, bool succeeded) const override;
   void audit_change(const auth::Caller& caller, std::string action, std::string target, std::string error) const override;
   runtime::Task<Result<void>> begin_change(auth::Caller caller, std::string action, std::string target) const override;
@@ -39,7 +39,7 @@ class BrokerAccessControl final : public Component, public auth::AccessControl {
 
  private:
   security::AuditEntry entry_of(const auth::Caller& caller, std::string action, std::string target, std::string outcome) const;
-  bool may_on(const auth::Caller& caller, auth::Permission right, const security::Resource& resource) const;
+  bool is_allowed_on(const auth::Caller& caller, auth::Permission permission, const security::Resource& resource) const;
 
   const NodeContext& context_;
   const Broker& broker_;

@@ -184,7 +184,7 @@ TEST(ServiceCredentials, include_configured_users) {
   credentials.set_keys(keys_of_configured(configured, credentials.mock_keys_of_configured()));
   const auto opens = [&](const char* user, const char* password) {
     const auto keys = credentials.scram_keys(auth::Hash::kSha256, user);
-    return keys && auth::is_password_of(auth::Hash::kSha256, *keys, auth::Secret(password));
+    return keys && auth::verify_password(auth::Hash::kSha256, *keys, auth::Secret(password));
   };
   EXPECT_TRUE(opens("app", "in the file"));
   EXPECT_FALSE(opens("app", "in the log"));

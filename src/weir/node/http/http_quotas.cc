@@ -36,7 +36,7 @@ class HttpQuotas::RequestMeter {
  public:
   RequestMeter(server::Services& services, const auth::Caller& caller, const http::Request& request)
       : services_(services), is_live_(is_live_request(request)) {
-    if (!caller.is_owner) server::log_in(session_, caller.who);
+    if (!caller.is_owner) server::log_in(session_, caller.principal);
     info_.client_id = client_of(request);
     info_.session = &session_;
   }

@@ -60,7 +60,7 @@ Task<void> HttpService::stop() {
 }
 
 Task<http::Response> HttpService::OwnerHandler::handle(http::Request request) {
-  auth::Caller owner{.who = {}, .host = request.peer.host, .is_owner = true};
+  auth::Caller owner{.principal = {}, .host = request.peer.host, .is_owner = true};
   return users.handle_as(std::move(owner), std::move(request));
 }
 

@@ -61,13 +61,13 @@ Task<Result<Authorize::Response>> BrokerService::handle(Authorize call) {
   allowed.reserve(call.needs.size());
   for (const engine::RequiredPrivilege& need : call.needs) {
     const bool is_valid = need.right <= auth::Permission::kAlterConfigs;
-    allowed.push_back(is_valid && access_control_.may(call.caller, need.right, need.name));
+    allowed.push_back(is_valid && access_control_.is_allowed(call.caller, need.right, need.name));
   }
   co_return allowed;
 }
 
 Task<Result<AuthorizeAlterCluster::Response>> BrokerService::handle(AuthorizeAlterCluster call) {
-  co_return access_control_.may_on_cluster(call.caller, auth::Permission::kAlter);
+  co_return access_control_.is_allowed_on_cluster(call.caller, auth::Permission::kAlter);
 }
 
 Task<Result<GetUserId::Response>> BrokerService::handle(GetUserId call) { co_return access_control_.user_id(call.user); }
@@ -81,7 +81,8 @@ Task<Result<void>> BrokerService::handle(BeginChange call) {
 // A denied query has no matching BeginChange.
 Task<Result<void>> BrokerService::handle(EndChange call) {
   const auto begun = std::ranges::find_if(unfinished_, [&](const BeginChange& one) {
-    return one.caller.who == call.caller.who && one.caller.host == call.caller.host && one.statement == call.statement;
+    return one.caller.principal == call.caller.principal && one.caller.host == call.caller.host &&
+           one.statement == call.statement;
   });
   if (begun != unfinished_.end()) unfinished_.erase(begun);
   co_await access_control_.end_change(std::move(call.caller), kAuditedSqlAction, std::move(call.statement),

@@ -33,7 +33,7 @@ class HttpStatement final : public console::RegisteredStatement, private engine:
 std::unique_ptr<console::RegisteredStatement> CallerEngine::register_statement(std::string_view sql,
                                                                                const runtime::Endpoint& client,
                                                                                const runtime::StopToken& gone) {
-  sql::SessionActivity activity{.user = caller_.who.is_anonymous() ? "weir" : caller_.who.name,
+  sql::SessionActivity activity{.user = caller_.principal.is_anonymous() ? "weir" : caller_.principal.name,
                                 .is_node_owner = caller_.is_owner,
                                 .application_name = "HTTP",
                                 .client_address = client.port == 0 ? "" : client.host,

@@ -24,7 +24,7 @@ class WrittenRules final : public engine::Authorizer {
       for (const std::string& sql : std::exchange(meanwhile, {})) EXPECT_TRUE(co_await engine->execute(sql, "")) << sql;
     }
     std::vector<bool> answers;
-    for (const engine::RequiredPrivilege& need : needs) answers.push_back(has(caller.who.name, need));
+    for (const engine::RequiredPrivilege& need : needs) answers.push_back(has(caller.principal.name, need));
     co_return answers;
   }
   runtime::Task<std::optional<Uuid>> user_id(auth::Principal user) override {
@@ -32,7 +32,7 @@ class WrittenRules final : public engine::Authorizer {
     co_return found == users.end() ? std::nullopt : std::optional(Uuid{7, found->second});
   }
   runtime::Task<bool> may_alter_cluster(auth::Caller caller) override {
-    co_return rules.contains(caller.who.name + " alter cluster");
+    co_return rules.contains(caller.principal.name + " alter cluster");
   }
 
   std::set<std::string> rules;
@@ -77,7 +77,7 @@ class SqlRightsSim : public testing::Test {
   std::vector<std::string> ask(const std::string& user, std::string sql) {
     const auto question = std::make_shared<Question>(Question{std::move(sql), {}});
     auth::Caller caller = engine::internal_caller();
-    if (!user.empty()) caller = {.who = {.name = user}, .host = "10.0.0.1"};
+    if (!user.empty()) caller = {.principal = {.name = user}, .host = "10.0.0.1"};
     machine_.spawn(
         [](EngineLife* life, std::shared_ptr<Question> question, auth::Caller caller) -> runtime::Task<void> {
           question->answer = co_await life->engine.execute(question->sql, "", std::move(caller));
@@ -110,8 +110,8 @@ class SqlRightsSim : public testing::Test {
       }
       co_return all;
     };
-    return world_.run(machine_,
-                      ask_all(&life_->engine, {.who = {.name = user}, .host = "10.0.0.1"}, std::move(sql), std::move(view)));
+    return world_.run(
+        machine_, ask_all(&life_->engine, {.principal = {.name = user}, .host = "10.0.0.1"}, std::move(sql), std::move(view)));
   }
   // Repeats the query until its result equals `line`.
   bool comes_to(const std::string& sql, const std::string& line) {
@@ -357,7 +357,7 @@ TEST_F(SqlRightsSim, a_reader_of_an_alert_gets_no_secrets) {
           }
           *seen = text;
         },
-        &life_->engine, auth::Caller{.who = {.name = user}, .host = "10.0.0.1"}, &seen);
+        &life_->engine, auth::Caller{.principal = {.name = user}, .host = "10.0.0.1"}, &seen);
     EXPECT_TRUE(world_.run_until_true([&] { return seen.has_value(); }, 10s));
     return seen.value_or("");
   };

@@ -16,8 +16,8 @@ class AuthenticatingAccessControl final : public auth::AccessControl {
  public:
   bool requires_authentication() const override { return true; }
   const auth::Credentials& credentials() const override { return open_.credentials(); }
-  bool may(const auth::Caller&, auth::Permission, std::string_view) const override { return true; }
-  bool may_on_cluster(const auth::Caller&, auth::Permission) const override { return true; }
+  bool is_allowed(const auth::Caller&, auth::Permission, std::string_view) const override { return true; }
+  bool is_allowed_on_cluster(const auth::Caller&, auth::Permission) const override { return true; }
   void audit_login(const auth::Caller&, std::string_view, bool) const override {}
   void audit_change(const auth::Caller&, std::string, std::string, std::string) const override {}
 
@@ -30,7 +30,7 @@ class StubServices final : public console::UserBackendFactory, public console::N
  public:
   explicit StubServices(const runtime::Environment& environment) : no_sql_(environment, nullptr) {}
   console::UserBackends backends_for(const auth::Caller& caller) override {
-    asked.push_back(caller.who.name);
+    asked.push_back(caller.principal.name);
     return {.client = {.bootstrap = {{"nowhere", 9092}}},
             .engine = std::make_unique<RemoteEngine>(no_sql_, caller),
             .sql = std::make_unique<HttpRelay>(no_sql_, waiting_, caller)};
@@ -59,7 +59,7 @@ class UserContextCacheTest : public testing::Test {
     EXPECT_EQ(machine_.tasks(), 0u) << "something did not end";
   }
   http::Response get(const std::string& user, std::string target) {
-    auth::Caller caller{.who = {.name = user}, .host = "10.0.0.1"};
+    auth::Caller caller{.principal = {.name = user}, .host = "10.0.0.1"};
     return world_.run(machine_, contexts_.handle_as(std::move(caller),
                                                     {.method = "GET", .target = std::move(target), .fields = {}, .body = ""}));
   }
