@@ -53,17 +53,17 @@ Task<group::SyncReply> ClassicGroups::sync(GroupEntry& entry, group::Sync event,
   co_return std::move(std::get<group::SyncReply>(request.slot().reply));
 }
 
-ErrorCode ClassicGroups::heartbeat(GroupEntry& entry, const group::Identity& who, int32_t generation) {
-  const ErrorCode code = group::heartbeat(entry.state, who, generation, services_.now());
+ErrorCode ClassicGroups::heartbeat(GroupEntry& entry, const group::Identity& identity, int32_t generation) {
+  const ErrorCode code = group::heartbeat(entry.state, identity, generation, services_.now());
   entry.partition.arm(entry);
   return code;
 }
 
 std::vector<ErrorCode> ClassicGroups::leave(GroupEntry& entry, const std::vector<group::Identity>& members) {
   std::vector<ErrorCode> codes;
-  for (const group::Identity& who : members) {
+  for (const group::Identity& identity : members) {
     group::Actions actions;
-    codes.push_back(group::leave(entry.state, services_.options.rules, who, services_.now(), actions));
+    codes.push_back(group::leave(entry.state, services_.options.rules, identity, services_.now(), actions));
     execute(entry, std::move(actions));
   }
   return codes;
@@ -80,14 +80,16 @@ void ClassicGroups::on_group_write(GroupEntry& entry, uint64_t id, ErrorCode err
   if (!was_stable && entry.state.phase == group::Phase::kStable) services_.metrics.completed_rebalances.add();
 }
 
-void ClassicGroups::end(GroupEntry& entry, ErrorCode error) { execute(entry, group::end(entry.state, error, services_.now())); }
+void ClassicGroups::mark_dead(GroupEntry& entry, ErrorCode error) {
+  execute(entry, group::end(entry.state, error, services_.now()));
+}
 
 Result<void> ClassicGroups::convert_to_modern(GroupEntry& entry, std::unique_ptr<modern::ModernGroup> replacement,
                                               const modern::Rows& rows) {
   WEIR_ASSERT(entry.modern == nullptr && replacement != nullptr, entry.state.id);
   std::string id = entry.state.id;
   WEIR_CHECK(entry.partition.write(entry, rows, entry.state.protocol_type.has_value()));
-  end(entry, ErrorCode::kRebalanceInProgress);
+  mark_dead(entry, ErrorCode::kRebalanceInProgress);
   entry.state = {.id = std::move(id), .phase_since_ms = services_.environment.clock.wall_ms()};
   entry.modern = std::move(replacement);
   entry.partition.record_epoch(entry, 0);

@@ -32,7 +32,7 @@ class ClassicGroups {
   // These two do not use `entry` after they first suspend. If `stop` is requested they return kRequestTimedOut.
   Task<group::JoinReply> join(GroupEntry& entry, group::Join event, runtime::StopToken stop);
   Task<group::SyncReply> sync(GroupEntry& entry, group::Sync event, runtime::StopToken stop);
-  ErrorCode heartbeat(GroupEntry& entry, const group::Identity& who, int32_t generation);
+  ErrorCode heartbeat(GroupEntry& entry, const group::Identity& identity, int32_t generation);
   // Returns one error code per member.
   std::vector<ErrorCode> leave(GroupEntry& entry, const std::vector<group::Identity>& members);
 
@@ -41,7 +41,7 @@ class ClassicGroups {
   // The write `id` was committed (`error` is kNone) or has failed.
   void on_group_write(GroupEntry& entry, uint64_t id, ErrorCode error);
   // Marks the group as dead and completes its parked requests with `error`.
-  void end(GroupEntry& entry, ErrorCode error);
+  void mark_dead(GroupEntry& entry, ErrorCode error);
 
   // Replaces a classic or new group with `replacement`, to which `rows` are already applied. The classic group's tombstone and
   // `rows` are written as one batch.

@@ -30,10 +30,10 @@ Result<std::unique_ptr<ConsumerGroup>> ConsumerGroups::create_or_upgrade(const G
   if (entry == nullptr || !entry->has_members()) return fresh;
   if (entry->state.write)
     return fail(ErrorCode::kCoordinatorLoadInProgress, "Cannot upgrade the group while its last assignment is being written.");
-  WEIR_TRY(const consumer::State upgraded, consumer::upgraded(entry->state, fresh->heartbeat_context(services_.now())));
+  WEIR_TRY(const consumer::State upgraded, consumer::to_consumer_group(entry->state, fresh->heartbeat_context(services_.now())));
   WEIR_TRY(rows, modern::write(consumer::records_of(upgraded)));
   for (const modern::Row& row : rows) WEIR_CHECK(fresh->apply(row));
-  fresh->opened(services_.now());
+  fresh->on_loaded(services_.now());
   return fresh;
 }
 
@@ -98,7 +98,7 @@ void ConsumerGroups::maybe_downgrade(GroupEntry& entry) {
   if (current == nullptr) return;
   const consumer::HeartbeatContext context = current->heartbeat_context(services_.now());
   if (!consumer::should_downgrade(current->group(), context.config)) return;
-  group::GroupState next = consumer::downgraded(current->group(), context);
+  group::GroupState next = consumer::to_classic_group(current->group(), context);
   next.cause = current->cause();
   const Result<void> converted = classic_.convert_from_modern(entry, std::move(next));
   if (converted) return;
@@ -136,10 +136,10 @@ Task<group::SyncReply> ConsumerGroups::classic_sync(GroupEntry& entry, group::Sy
   co_return reply;
 }
 
-ErrorCode ConsumerGroups::classic_heartbeat(GroupEntry& entry, const group::Identity& who, int32_t generation) {
+ErrorCode ConsumerGroups::classic_heartbeat(GroupEntry& entry, const group::Identity& identity, int32_t generation) {
   ConsumerGroup& current = consumer_group_of(entry);
-  const ErrorCode code =
-      consumer::heartbeat(current.group(), current.volatile_state(), current.heartbeat_context(services_.now()), who, generation);
+  const ErrorCode code = consumer::heartbeat(current.group(), current.volatile_state(),
+                                             current.heartbeat_context(services_.now()), identity, generation);
   entry.partition.arm(entry);
   return code;
 }
@@ -148,8 +148,8 @@ Result<std::vector<ErrorCode>> ConsumerGroups::classic_leave(GroupEntry& entry, 
   ConsumerGroup& current = consumer_group_of(entry);
   std::vector<ErrorCode> codes;
   std::set<std::string> leaving;
-  for (const group::Identity& who : members) {
-    const Result<std::string> id = consumer::leaving_member(current.group(), who);
+  for (const group::Identity& identity : members) {
+    const Result<std::string> id = consumer::resolve_leaving_member(current.group(), identity);
     codes.push_back(id ? ErrorCode::kNone : id.error().code());
     if (!id) continue;
     const consumer::Member& member = *current.group().member(*id);

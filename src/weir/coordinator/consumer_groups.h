@@ -35,7 +35,7 @@ class ConsumerGroups {
   // Requests of the classic protocol. `entry` must hold a consumer group, and is not used after a task first suspends.
   Task<group::JoinReply> classic_join(GroupEntry& entry, group::Join event);
   Task<group::SyncReply> classic_sync(GroupEntry& entry, group::Sync event);
-  ErrorCode classic_heartbeat(GroupEntry& entry, const group::Identity& who, int32_t generation);
+  ErrorCode classic_heartbeat(GroupEntry& entry, const group::Identity& identity, int32_t generation);
   Result<std::vector<ErrorCode>> classic_leave(GroupEntry& entry, const std::vector<group::Identity>& members);
 
   // Converts a consumer group to a classic group if only classic members are left. Ignores other types of group.

@@ -32,7 +32,7 @@ TEST(ConsumerGroups, survive_a_coordinator_restart) {
     EXPECT_EQ(joined.error, ErrorCode::kNone) << joined.error_message;
     EXPECT_EQ(joined.epoch, 2);
     Commit commit = CoordinatorKit::position("g", "t", topic, 7);
-    commit.who.member_id = "a";
+    commit.identity.member_id = "a";
     commit.generation = 2;
     commit.has_member_epoch = true;
     EXPECT_TRUE((co_await kit.groups->offsets().commit(commit)).has_value());
@@ -75,7 +75,7 @@ TEST(ConsumerGroups, accept_commits_with_the_previous_epoch) {
     }
     EXPECT_EQ(told.epoch, 3) << told.error_message;
     Commit commit = CoordinatorKit::position("g", "t", kZeroUuid, 7);
-    commit.who.member_id = "a";
+    commit.identity.member_id = "a";
     commit.generation = 2;
     commit.has_member_epoch = true;
     EXPECT_TRUE((co_await kit.groups->offsets().commit(commit)).has_value());
@@ -112,7 +112,7 @@ TEST(ConsumerGroups, upgrade_and_downgrade_online) {
         co_await kit.groups->sync("g", {.member_id = old.member_id, .generation = old.generation}, {});
     EXPECT_EQ(synced.error, ErrorCode::kNone);
     Commit commit = CoordinatorKit::position("g", "t", topic, 7);
-    commit.who.member_id = old.member_id;
+    commit.identity.member_id = old.member_id;
     commit.generation = old.generation;
     EXPECT_TRUE((co_await kit.groups->offsets().commit(commit)).has_value());
 

@@ -100,7 +100,7 @@ Result<const GroupEntry*> GroupCoordinator::find(std::string_view group) const {
 }
 
 // Validates a JoinGroup request and returns a classic or consumer group. An empty consumer or streams group becomes classic.
-Result<GroupEntry*> GroupCoordinator::entry_to_join(const std::string& group, const group::Join& event) {
+Result<GroupEntry*> GroupCoordinator::find_or_create_for_join(const std::string& group, const group::Join& event) {
   if (group.empty()) return fail(ErrorCode::kInvalidGroupId);
   if (event.session_timeout_ms < options_.session_min_ms || event.session_timeout_ms > options_.session_max_ms) {
     return fail(ErrorCode::kInvalidSessionTimeout);
@@ -121,7 +121,7 @@ Result<GroupEntry*> GroupCoordinator::entry_to_join(const std::string& group, co
 }
 
 Task<group::JoinReply> GroupCoordinator::join(std::string group, group::Join event, runtime::StopToken stop) {
-  const Result<GroupEntry*> entry = entry_to_join(group, event);
+  const Result<GroupEntry*> entry = find_or_create_for_join(group, event);
   if (!entry) co_return group::JoinReply{.error = entry.error().code(), .member_id = event.member_id};
   event.fresh_id = classic_.new_member_id(event);
   if (is_consumer_group(*entry)) co_return co_await consumer_.classic_join(**entry, std::move(event));
@@ -141,7 +141,7 @@ Task<group::SyncReply> GroupCoordinator::sync(std::string group, group::Sync eve
   co_return co_await classic_.sync(**entry, std::move(event), stop);
 }
 
-ErrorCode GroupCoordinator::heartbeat(std::string_view group, const group::Identity& who, int32_t generation) {
+ErrorCode GroupCoordinator::heartbeat(std::string_view group, const group::Identity& identity, int32_t generation) {
   if (group.empty()) return ErrorCode::kInvalidGroupId;
   const Result<GroupEntry*> entry = store_.find(group);
   if (!entry) {
@@ -150,8 +150,8 @@ ErrorCode GroupCoordinator::heartbeat(std::string_view group, const group::Ident
     return code == ErrorCode::kCoordinatorLoadInProgress ? ErrorCode::kNone : code;
   }
   if (*entry == nullptr) return ErrorCode::kUnknownMemberId;
-  if (is_consumer_group(*entry)) return consumer_.classic_heartbeat(**entry, who, generation);
-  return classic_.heartbeat(**entry, who, generation);
+  if (is_consumer_group(*entry)) return consumer_.classic_heartbeat(**entry, identity, generation);
+  return classic_.heartbeat(**entry, identity, generation);
 }
 
 Result<std::vector<ErrorCode>> GroupCoordinator::leave(std::string_view group, const std::vector<group::Identity>& members) {
@@ -170,12 +170,12 @@ Task<Result<void>> GroupCoordinator::delete_group(std::string group) {
   GroupPartition& partition = found->partition;
   GroupWrite write{.group = group, .deletes_group = true, .outcome = std::make_shared<WriteOutcome>()};
   OffsetsBatch batch = partition.new_batch();
-  for (const OffsetPlace& place : partition.places_of(*found)) write.changes.push_back({place, std::nullopt});
+  for (const OffsetPlace& place : partition.partitions_with_offsets(*found)) write.changes.push_back({place, std::nullopt});
   for (const OffsetChange& change : write.changes) WEIR_CO_CHECK(batch.add(group, change));
   WEIR_CO_CHECK(add_tombstones(*found, batch));
   const auto outcome = write.outcome;
   WEIR_CO_CHECK(partition.append(std::move(batch), std::move(write)));
-  classic_.end(*found, ErrorCode::kCoordinatorNotAvailable);
+  classic_.mark_dead(*found, ErrorCode::kCoordinatorNotAvailable);
   co_return co_await store_.wait(outcome);
 }
 

@@ -55,7 +55,7 @@ class GroupCoordinator final : public metadata::MetadataSubscriber, GroupListene
 
   // These three forward to CoordinatorRuntime for __consumer_offsets.
   Task<void> ensure_topic() { return store_.coordinator_runtime().ensure_topic(); }
-  void create_topic_through(Peers& peers) { store_.coordinator_runtime().create_topic_through(peers); }
+  void delegate_topic_creation(Peers& peers) { store_.coordinator_runtime().delegate_topic_creation(peers); }
   Task<Result<BrokerId>> coordinator_of(std::string group) {
     return store_.coordinator_runtime().coordinator_of(std::move(group));
   }
@@ -63,7 +63,7 @@ class GroupCoordinator final : public metadata::MetadataSubscriber, GroupListene
   // Requests of the classic protocol, for classic groups and for classic members of consumer groups.
   Task<group::JoinReply> join(std::string group, group::Join event, runtime::StopToken stop);
   Task<group::SyncReply> sync(std::string group, group::Sync event, runtime::StopToken stop);
-  ErrorCode heartbeat(std::string_view group, const group::Identity& who, int32_t generation);
+  ErrorCode heartbeat(std::string_view group, const group::Identity& identity, int32_t generation);
   // Returns one error code per member, or an error for the whole request.
   Result<std::vector<ErrorCode>> leave(std::string_view group, const std::vector<group::Identity>& members);
 
@@ -94,9 +94,9 @@ class GroupCoordinator final : public metadata::MetadataSubscriber, GroupListene
   void on_topic_deleted(GroupPartition& partition, const DeletedTopic& topic) override {
     offsets_.on_topic_deleted(partition, topic);
   }
-  void on_unload(GroupEntry& entry) override { classic_.end(entry, ErrorCode::kNotCoordinator); }
+  void on_unload(GroupEntry& entry) override { classic_.mark_dead(entry, ErrorCode::kNotCoordinator); }
 
-  Result<GroupEntry*> entry_to_join(const std::string& group, const group::Join& event);
+  Result<GroupEntry*> find_or_create_for_join(const std::string& group, const group::Join& event);
   void add_gauges(MetricRegistry& registry);
 
   Metrics metrics_;

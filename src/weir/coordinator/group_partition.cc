@@ -70,7 +70,7 @@ void GroupPartition::on_record(const record::BatchView& batch, const record::Rec
     else
       replay_offset(*offset);
   } else if (auto* group = std::get_if<GroupRecord>(&*read)) {
-    loading(group->group).state =
+    entry_for_replay(group->group).state =
         group->value ? group::from_record(group->group, *group->value, services_.now()) : group::GroupState{.id = group->group};
   } else if (auto* modern = std::get_if<ModernRecord>(&*read)) {
     replay_modern(*modern);
@@ -80,14 +80,14 @@ void GroupPartition::on_record(const record::BatchView& batch, const record::Rec
 }
 
 void GroupPartition::replay_offset(const OffsetRecord& read) {
-  Offsets& offsets = loading(read.group).offsets;
+  Offsets& offsets = entry_for_replay(read.group).offsets;
   const PlantedBugs& planted = services_.options.planted;
   if (planted.reload_keeps_first && offsets.find(read.change.place.topic, read.change.place.partition)) return;
   offsets.apply(read.change);
 }
 
 void GroupPartition::replay_modern(const ModernRecord& read) {
-  GroupEntry& entry = loading(read.group);
+  GroupEntry& entry = entry_for_replay(read.group);
   if (entry.modern == nullptr || entry.modern->kind() != read.kind) {
     if (!read.row.value) return;
     entry.modern = listener_.create_group(read.kind, read.group);
@@ -104,7 +104,7 @@ void GroupPartition::replay_marker(ProducerId producer, const record::Record& ma
   end_transaction(producer, *type == record::ControlType::kCommit);
 }
 
-GroupEntry& GroupPartition::loading(const std::string& group) {
+GroupEntry& GroupPartition::entry_for_replay(const std::string& group) {
   if (load_->last == nullptr || load_->last->state.id != group) load_->last = &find_or_create(group);
   return *load_->last;
 }
@@ -114,7 +114,7 @@ void GroupPartition::defer_topic_deletion(DeletedTopic topic) {
   load_->deleted_topics.push_back(std::move(topic));
 }
 
-void GroupPartition::opened() {
+void GroupPartition::on_loaded() {
   WEIR_ASSERT(!is_loaded() && !is_closed_, index_);
   const std::unique_ptr<Load> load = std::move(load_);
   const Logger& log = services_.environment.log;
@@ -123,7 +123,7 @@ void GroupPartition::opened() {
     return !row.second->state.protocol_type && row.second->modern == nullptr && row.second->offsets.empty();
   });
   for (const auto& [id, entry] : groups_) {
-    if (entry->modern != nullptr) entry->modern->opened(services_.now());
+    if (entry->modern != nullptr) entry->modern->on_loaded(services_.now());
     arm(*entry);
   }
   for (const DeletedTopic& topic : load->deleted_topics) listener_.on_topic_deleted(*this, topic);
@@ -132,7 +132,7 @@ void GroupPartition::opened() {
   if (!groups_.empty()) log.info("loaded {} groups of {}-{} in {} ms", groups_.size(), kOffsetsTopic, index_, took_ms);
 }
 
-void GroupPartition::closed() {
+void GroupPartition::on_unloaded() {
   WEIR_ASSERT(!is_closed_, index_);
   is_closed_ = true;
   for (const auto& [id, entry] : groups_) {
@@ -155,7 +155,7 @@ Result<std::shared_ptr<WriteOutcome>> GroupPartition::append_marker(const record
   WEIR_TRY(const Bytes bytes, record::build_marker_batch(marker, services_.codecs));
   auto outcome = std::make_shared<WriteOutcome>();
   GroupWrite write{
-      .producer_id = marker.producer_id, .ends_committed = marker.type == record::ControlType::kCommit, .outcome = outcome};
+      .producer_id = marker.producer_id, .marker_is_commit = marker.type == record::ControlType::kCommit, .outcome = outcome};
   const storage::AppendInfo info{.transaction_version = transaction_version};
   WEIR_CHECK(writer_->append(SharedBytes::copy_of(bytes), std::move(write), info));
   return outcome;
@@ -168,19 +168,19 @@ Result<void> GroupPartition::append_tombstones(const GroupEntry& entry) {
   return append(std::move(batch), {.group = entry.state.id});
 }
 
-Result<void> GroupPartition::write(GroupEntry& entry, const modern::Rows& rows, bool ends_classic) {
+Result<void> GroupPartition::write(GroupEntry& entry, const modern::Rows& rows, bool replaces_classic) {
   const std::string& id = entry.state.id;
   if (rows.empty()) return {};
   WEIR_ASSERT(is_loaded() && &entry.partition == this, id);
   OffsetsBatch batch = new_batch();
-  if (ends_classic) WEIR_CHECK(batch.add(id, kClassicTombstone));
+  if (replaces_classic) WEIR_CHECK(batch.add(id, kClassicTombstone));
   for (const modern::Row& row : rows) batch.add(row);
   WEIR_TRY(SharedBytes bytes, std::move(batch).build(services_.codecs));
   const auto outcome = std::make_shared<WriteOutcome>();
   const Result<Offset> last = writer_->append(std::move(bytes), {.group = id, .outcome = outcome});
   if (!last) {
     // The rows may have removed a member whose deadlines are already cleared. Restart all sessions so that it expires again.
-    if (entry.modern != nullptr) entry.modern->opened(services_.now());
+    if (entry.modern != nullptr) entry.modern->on_loaded(services_.now());
     arm(entry);
     return fail(last.error());
   }
@@ -211,8 +211,8 @@ void GroupPartition::on_committed(GroupWrite& write, Offset last) {
   for (OffsetChange& change : write.changes) {
     if (change.value) change.value->record_at = last;
   }
-  if (write.ends_committed) {
-    end_transaction(write.producer_id, *write.ends_committed);
+  if (write.marker_is_commit) {
+    end_transaction(write.producer_id, *write.marker_is_commit);
   } else if (write.producer_id != kNoProducerId) {
     for (const OffsetChange& change : write.changes) add_pending_offset(write.producer_id, write.group, change);
   } else if (write.deletes_group) {
@@ -256,7 +256,7 @@ std::set<std::string, std::less<>> GroupPartition::busy_groups() const {
   return busy;
 }
 
-std::set<OffsetPlace> GroupPartition::places_of(const GroupEntry& group, const DeletedTopic* only) const {
+std::set<OffsetPlace> GroupPartition::partitions_with_offsets(const GroupEntry& group, const DeletedTopic* only) const {
   std::set<OffsetPlace> places;
   const auto visit = [&](OffsetPlace place, const CommittedOffset& offset) {
     const bool matches = only == nullptr || (place.topic == only->name && offset.fits(only->id));

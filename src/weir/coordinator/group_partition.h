@@ -38,7 +38,7 @@ struct GroupWrite {
   uint64_t group_write = 0;  // ID of a classic group's write (group::Append); 0 if the group does not wait for it
   bool deletes_group = false;
   ProducerId producer_id = kNoProducerId;  // set if the changes are transactional
-  std::optional<bool> ends_committed;      // set for a transaction marker: true to commit, false to abort
+  std::optional<bool> marker_is_commit;    // set for a transaction marker: true to commit, false to abort
   Counter* counter = nullptr;              // incremented by the number of changes
   std::shared_ptr<WriteOutcome> outcome;
 };
@@ -67,8 +67,8 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
   GroupPartition(WriterPlace place, GroupServices services, GroupListener& listener, UnloadPartition unload);
 
   void on_record(const record::BatchView& batch, const record::Record& one) override;
-  void opened() override;
-  void closed() override;
+  void on_loaded() override;
+  void on_unloaded() override;
 
   bool is_loaded() const { return load_ == nullptr; }
   bool is_closed() const { return is_closed_; }
@@ -93,9 +93,9 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
   Result<std::shared_ptr<WriteOutcome>> append_marker(const record::MarkerBatch& marker, int8_t transaction_version);
   // Queues the tombstones of an empty group that is about to change its type. Its offsets are not affected.
   Result<void> append_tombstones(const GroupEntry& entry);
-  // Queues `rows` as one batch and, if the group is a modern one, applies them immediately. With `ends_classic` the batch starts
-  // with the tombstone of the classic group.
-  Result<void> write(GroupEntry& entry, const modern::Rows& rows, bool ends_classic = false);
+  // Queues `rows` as one batch and, if the group is a modern one, applies them immediately. With `replaces_classic` the batch
+  // starts with the tombstone of the classic group.
+  Result<void> write(GroupEntry& entry, const modern::Rows& rows, bool replaces_classic = false);
   // Updates the rebalance history after records were applied to a modern group whose epoch was `before`.
   void record_epoch(GroupEntry& entry, int32_t before) const;
   // Whether a record that this leader appended is committed.
@@ -105,7 +105,7 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
   std::set<std::string, std::less<>> busy_groups() const;
   // The partitions for which `group` has an offset, including uncommitted and transactional offsets: a deletion must write a
   // tombstone for each. With `only`, just the offsets of that topic.
-  std::set<OffsetPlace> places_of(const GroupEntry& group, const DeletedTopic* only = nullptr) const;
+  std::set<OffsetPlace> partitions_with_offsets(const GroupEntry& group, const DeletedTopic* only = nullptr) const;
 
  private:
   struct Load {
@@ -123,7 +123,7 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
   void replay_offset(const OffsetRecord& read);
   void replay_modern(const ModernRecord& read);
   void replay_marker(ProducerId producer, const record::Record& marker);
-  GroupEntry& loading(const std::string& group);
+  GroupEntry& entry_for_replay(const std::string& group);
 
   void add_pending_offset(ProducerId producer, const std::string& group, const OffsetChange& change);
   void end_transaction(ProducerId producer, bool commit);

@@ -27,23 +27,23 @@ ErrorCode reject_partitions(Commit& commit, Check check) {
 
 ErrorCode check_consumer_commit(const consumer::State& group, Commit& commit, const metadata::MetadataImage& image) {
   const consumer::CommitCheck check =
-      consumer::check_commit(group, commit.who.member_id, commit.generation, commit.has_member_epoch);
-  if (check.error != ErrorCode::kNone || check.by_partition == nullptr) return check.error;
+      consumer::check_commit(group, commit.identity.member_id, commit.generation, commit.has_member_epoch);
+  if (check.error != ErrorCode::kNone || check.member_to_check == nullptr) return check.error;
   return reject_partitions(commit, [&](const OffsetChange& change) {
     // Transactional commits identify topics by name only.
     const metadata::Topic* const topic = image.topic(std::string_view(change.place.topic));
     const bool has_id = change.value && !change.value->topic_id.is_zero();
     const Uuid id = has_id ? change.value->topic_id : topic == nullptr ? kZeroUuid : topic->id;
-    return consumer::may_commit(*check.by_partition, commit.generation, {id, change.place.partition});
+    return consumer::may_commit(*check.member_to_check, commit.generation, {id, change.place.partition});
   });
 }
 
 ErrorCode check_streams_commit(const streams::State& group, Commit& commit) {
   const streams::CommitCheck check =
-      streams::check_commit(group, commit.who.member_id, commit.generation, commit.has_member_epoch);
-  if (check.error != ErrorCode::kNone || check.by_partition == nullptr) return check.error;
+      streams::check_commit(group, commit.identity.member_id, commit.generation, commit.has_member_epoch);
+  if (check.error != ErrorCode::kNone || check.member_to_check == nullptr) return check.error;
   return reject_partitions(commit, [&](const OffsetChange& change) {
-    return streams::may_commit(group, *check.by_partition, commit.generation, change.place.topic, change.place.partition);
+    return streams::may_commit(group, *check.member_to_check, commit.generation, change.place.topic, change.place.partition);
   });
 }
 
@@ -65,7 +65,7 @@ ErrorCode OffsetManager::check_fetch(const GroupEntry* group, const std::optiona
 
 ErrorCode OffsetManager::check_commit(GroupEntry& entry, Commit& commit) const {
   // A transactional commit may omit the member. Every version that identifies the member also supports member epochs.
-  const bool is_anonymous = commit.generation < 0 && commit.who.member_id.empty() && !commit.who.instance_id;
+  const bool is_anonymous = commit.generation < 0 && commit.identity.member_id.empty() && !commit.identity.instance_id;
   if (commit.transaction && entry.modern != nullptr) {
     if (is_anonymous) return ErrorCode::kNone;
     commit.has_member_epoch = true;
@@ -73,7 +73,7 @@ ErrorCode OffsetManager::check_commit(GroupEntry& entry, Commit& commit) const {
   if (const auto* const current = group_as<consumer::ConsumerGroup>(&entry))
     return check_consumer_commit(current->group(), commit, services_.context.image());
   if (const auto* const current = group_as<streams::StreamsGroup>(&entry)) return check_streams_commit(current->group(), commit);
-  return group::check_commit(entry.state, commit.who, commit.generation, services_.now(), commit.transaction.has_value());
+  return group::check_commit(entry.state, commit.identity, commit.generation, services_.now(), commit.transaction.has_value());
 }
 
 Task<Result<void>> OffsetManager::commit(Commit commit) {
@@ -114,11 +114,11 @@ Task<Result<std::vector<ErrorCode>>> OffsetManager::delete_offsets(std::string g
   GroupPartition& partition = found->partition;
   GroupWrite write{.group = group, .counter = &services_.metrics.offset_deletions, .outcome = std::make_shared<WriteOutcome>()};
   OffsetsBatch batch = partition.new_batch();
-  const std::set<OffsetPlace> known = partition.places_of(*found);
+  const std::set<OffsetPlace> known = partition.partitions_with_offsets(*found);
   std::vector<ErrorCode> codes;
   for (const OffsetPlace& place : places) {
-    const bool is_subscribed =
-        found->modern != nullptr ? found->modern->reads(place.topic) : !subscribed || subscribed->contains(place.topic);
+    const bool is_subscribed = found->modern != nullptr ? found->modern->is_subscribed_to(place.topic)
+                                                        : !subscribed || subscribed->contains(place.topic);
     codes.push_back(is_subscribed ? ErrorCode::kGroupSubscribedToTopic : ErrorCode::kNone);
     if (is_subscribed || !known.contains(place)) continue;
     write.changes.push_back({place, std::nullopt});
@@ -149,7 +149,7 @@ void OffsetManager::on_topic_deleted(GroupPartition& partition, const DeletedTop
     GroupWrite write{.group = id};
     OffsetsBatch batch = partition.new_batch();
     Result<void> queued;
-    for (const OffsetPlace& place : partition.places_of(*entry, &topic)) {
+    for (const OffsetPlace& place : partition.partitions_with_offsets(*entry, &topic)) {
       write.changes.push_back({place, std::nullopt});
       if (queued) queued = batch.add(id, write.changes.back());
     }
@@ -186,7 +186,8 @@ void OffsetManager::expire_group(GroupEntry& entry, std::vector<std::string>& un
   const std::string& id = entry.state.id;
   std::vector<OffsetPlace> due =
       expired(entry.state, entry.offsets, services_.options.retention_ms, services_.environment.clock.wall_ms());
-  if (entry.modern != nullptr) std::erase_if(due, [&](const OffsetPlace& place) { return entry.modern->reads(place.topic); });
+  if (entry.modern != nullptr)
+    std::erase_if(due, [&](const OffsetPlace& place) { return entry.modern->is_subscribed_to(place.topic); });
   WEIR_ASSERT(due.size() <= entry.offsets.count(), id, due.size(), entry.offsets.count());
   const bool deletes_group = due.size() == entry.offsets.count() && !entry.offsets.has_undecided() && !entry.has_members() &&
                              entry.state.pending_members.empty();

@@ -27,7 +27,7 @@ namespace weir::coordinator {
 // An OffsetCommit or TxnOffsetCommit request.
 struct Commit {
   std::string group;
-  group::Identity who;
+  group::Identity identity;
   int32_t generation = -1;  // or member epoch
   std::vector<OffsetChange> changes;
   std::optional<InTransaction> transaction;  // if set, the offsets take effect when the transaction commits

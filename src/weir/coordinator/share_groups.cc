@@ -89,7 +89,7 @@ Task<void> ShareGroups::initialize_state(std::string group, std::vector<std::str
       if (!ended) co_return;
       continue;
     }
-    modern::Partitions missing = share::uninitialized(current.group(), topics, services_.context.image());
+    modern::Partitions missing = share::uninitialized_partitions(current.group(), topics, services_.context.image());
     if (missing.empty()) co_return;
     const auto finished = std::make_shared<runtime::Event>();
     current.initializing = finished;
@@ -110,7 +110,7 @@ Task<void> ShareGroups::initialize_state(std::string group, std::vector<std::str
 Task<Result<void>> ShareGroups::record_initialized(std::string group, modern::Partitions partitions, std::vector<Uuid> deleted) {
   WEIR_CO_TRY(GroupEntry* const entry, entry_of(group, true));
   const share::GroupRecords records =
-      share::initialized(share_group_of(entry).group(), partitions, deleted, services_.context.image());
+      share::initialization_records(share_group_of(entry).group(), partitions, deleted, services_.context.image());
   WEIR_CO_TRY(const modern::Rows rows, modern::write(records));
   WEIR_CO_CHECK(entry->partition.write(*entry, rows));
   co_return co_await store_.wait_committed(std::move(group));
@@ -150,7 +150,7 @@ Task<share::HeartbeatResponse> ShareGroups::heartbeat(std::string group, share::
   if (!entry) co_return rejected(entry.error());
   if (event.epoch >= modern::kJoinEpoch) {
     std::vector<std::string> topics = event.topics.value_or(std::vector<std::string>());
-    if (!share::uninitialized(share_group_of(*entry).group(), topics, services_.context.image()).empty()) {
+    if (!share::uninitialized_partitions(share_group_of(*entry).group(), topics, services_.context.image()).empty()) {
       co_await initialize_state(group, std::move(topics));
       entry = entry_of(group, joins);
       if (!entry) co_return rejected(entry.error());

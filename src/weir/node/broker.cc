@@ -185,8 +185,8 @@ void Broker::open_shares() {
                                         *persister_, self},
       share_options);
   groups_->share_groups().set_persister(*persister_);
-  groups_->create_topic_through(*peers_);
-  share_states_->create_topic_through(*peers_);
+  groups_->delegate_topic_creation(*peers_);
+  share_states_->delegate_topic_creation(*peers_);
 }
 
 Task<Result<void>> Broker::serve() {

@@ -44,7 +44,7 @@ Task<Response> change_states(HandlerContext& context, const Request& request, Ch
     }
   }
   for (const Written& one : written) {
-    const Result<void> committed = co_await one.state_partition->committed(one.offset);
+    const Result<void> committed = co_await one.state_partition->wait_committed(one.offset);
     if (!committed) response.results[one.topic].partitions[one.partition].error_code = committed.error().code();
   }
   co_return response;

@@ -5,7 +5,8 @@
 // Shard: the broker shard.
 //
 // Invariants:
-// - on_record() is called for each record in log order, then opened(). closed() is called last, even if opened() never was.
+// - on_record() is called for each record in log order, then on_loaded(). on_unloaded() is called last, even if on_loaded() never
+// was.
 // - on_record() is not called for records that the partition appends itself.
 #pragma once
 
@@ -17,12 +18,13 @@ namespace weir::coordinator {
 class CoordinatorPartition {
  public:
   virtual ~CoordinatorPartition() = default;
-  // Called while loading. `one` is valid only during the call. Transactional records arrive in log order, before their markers.
-  virtual void on_record(const record::BatchView& batch, const record::Record& one) = 0;
+  // Called while loading. `record` is valid only during the call. Transactional records arrive in log order, before their
+  // markers.
+  virtual void on_record(const record::BatchView& batch, const record::Record& record) = 0;
   // All records are loaded and committed. Starts timers and resumes unfinished work.
-  virtual void opened() = 0;
+  virtual void on_loaded() = 0;
   // The leadership has ended. Fails waiting requests with kNotCoordinator and stops writing.
-  virtual void closed() = 0;
+  virtual void on_unloaded() = 0;
 };
 
 }  // namespace weir::coordinator

@@ -77,7 +77,7 @@ BrokerId CoordinatorRuntime::delegate() const {
 }
 
 // FindCoordinator triggers the creation. The topic may appear only after the response, which then reports no coordinator.
-Task<void> CoordinatorRuntime::create_through(BrokerId delegate) {
+Task<void> CoordinatorRuntime::create_topic_via(BrokerId delegate) {
   protocol::FindCoordinatorRequest request;
   request.key_type = key_type_of(topic_.name);
   request.coordinator_keys.emplace_back(kAnyKey);
@@ -88,7 +88,7 @@ Task<void> CoordinatorRuntime::create_through(BrokerId delegate) {
 }
 
 Task<void> CoordinatorRuntime::create_topic() {
-  if (const BrokerId other = delegate(); other != kNoBroker) co_return co_await create_through(other);
+  if (const BrokerId other = delegate(); other != kNoBroker) co_return co_await create_topic_via(other);
   const std::vector<metadata::PlacementBroker> brokers = metadata::placement_brokers(*services_.metadata.image());
   const auto alive = static_cast<int16_t>(std::ranges::count(brokers, false, &metadata::PlacementBroker::fenced));
   protocol::CreateTopicsRequest request;
@@ -187,7 +187,7 @@ Task<void> CoordinatorRuntime::load(CoordinatorRuntime* self, PartitionIndex ind
   if (replayed) {
     self->failures_.erase(index);
     entry->is_open = true;
-    entry->partition->opened();
+    entry->partition->on_loaded();
     co_return;
   }
   const auto known = self->failures_.find(index);
@@ -226,7 +226,7 @@ void CoordinatorRuntime::unload(PartitionIndex index) {
 void CoordinatorRuntime::close(Entry& entry) {
   if (std::exchange(entry.is_closed, true)) return;
   entry.is_open = false;
-  entry.partition->closed();
+  entry.partition->on_unloaded();
 }
 
 void CoordinatorRuntime::resign() {

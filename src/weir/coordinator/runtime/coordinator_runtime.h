@@ -58,7 +58,7 @@ class CoordinatorRuntime {
 
   // A broker that is excluded from automatic replica placement has another broker create the topic, because that broker's
   // configuration has the cluster's partition count. Call this before the first request.
-  void create_topic_through(Peers& peers) { peers_ = &peers; }
+  void delegate_topic_creation(Peers& peers) { peers_ = &peers; }
 
   // Creates the topic if it does not exist. No other code may create it: with the default configuration, retention would delete
   // its records.
@@ -124,7 +124,7 @@ class CoordinatorRuntime {
 
   rpc::Patience controller_deadline();
   BrokerId delegate() const;
-  Task<void> create_through(BrokerId delegate);
+  Task<void> create_topic_via(BrokerId delegate);
   Task<void> create_topic();
   static Task<void> repair_topic_config(CoordinatorRuntime* self);
   void begin_load(PartitionIndex index, LeaderEpoch epoch);

@@ -25,7 +25,7 @@ Result<Offset> RecordWriter::write(SharedBytes batch) {
   return last;
 }
 
-Task<Result<void>> RecordWriter::committed(Offset offset, runtime::StopToken stop) {
+Task<Result<void>> RecordWriter::wait_committed(Offset offset, runtime::StopToken stop) {
   const std::shared_ptr<State> state = state_;
   runtime::Executor& executor = executor_;
   const Deadline deadline = Deadline::at(executor.now() + commit_timeout_);

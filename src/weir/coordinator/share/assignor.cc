@@ -40,7 +40,7 @@ void spread(const modern::AssignmentSpec& spec, const std::vector<size_t>& membe
             std::vector<Partitions>& targets) {
   if (members.empty() || partitions.empty()) return;
   const auto has = [&](size_t member, size_t partition) {
-    return modern::holds(*spec.members[members[member]].current, partitions[partition]);
+    return modern::contains(*spec.members[members[member]].current, partitions[partition]);
   };
   if (members.size() >= partitions.size()) {
     const auto now = [&](size_t member) {

@@ -30,7 +30,7 @@ class Aborted {
 
 }  // namespace
 
-Result<FetchedBatches> batches_in(const replication::FetchedRecords& fetched) {
+Result<FetchedBatches> parse_batches(const replication::FetchedRecords& fetched) {
   FetchedBatches read;
   Aborted aborted(fetched.aborted);
   for (size_t slice = 0; slice < fetched.slices.size(); ++slice) {
@@ -38,8 +38,8 @@ Result<FetchedBatches> batches_in(const replication::FetchedRecords& fetched) {
     for (size_t from = 0; from < bytes.size();) {
       WEIR_TRY(const record::BatchHeader batch, record::BatchHeader::parse(bytes.subspan(from)));
       const bool is_aborted = aborted.holds(batch);
-      const bool is_delivered = !batch.is_control() && batch.record_count() > 0 && !is_aborted;
-      read.batches.push_back({batch.base_offset(), batch.last_offset(), is_delivered});
+      const bool is_deliverable = !batch.is_control() && batch.record_count() > 0 && !is_aborted;
+      read.batches.push_back({batch.base_offset(), batch.last_offset(), is_deliverable});
       read.places.push_back({slice, from, batch.size_bytes()});
       from += batch.size_bytes();
     }

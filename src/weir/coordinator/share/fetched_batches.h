@@ -20,7 +20,7 @@ struct FetchedBatches {
 };
 
 // Control batches and batches of the listed aborted transactions are not deliverable. Errors: kCorruptMessage.
-Result<FetchedBatches> batches_in(const replication::FetchedRecords& fetched);
+Result<FetchedBatches> parse_batches(const replication::FetchedRecords& fetched);
 // Returns the bytes of the batches that overlap `acquired`. Adjacent batches are returned as one slice.
 std::vector<SharedBytes> bytes_of(const FetchedBatches& read, std::span<const SharedBytes> slices,
                                   std::span<const Acquired> acquired);

@@ -36,7 +36,7 @@ struct RecordApplier {
   }
   void operator()(const TargetRecord& change) const {
     if (change.value)
-      group.targets.insert_or_assign(change.key.member_id, modern::flat(change.value->topic_partitions));
+      group.targets.insert_or_assign(change.key.member_id, modern::flatten(change.value->topic_partitions));
     else
       group.targets.erase(change.key.member_id);
   }
@@ -45,7 +45,7 @@ struct RecordApplier {
     GroupMember member = known_member(group, change.key.member_id);
     member.epoch = change.value ? change.value->member_epoch : 0;
     member.previous_epoch = change.value ? change.value->previous_member_epoch : -1;
-    member.assigned = change.value ? modern::flat(change.value->assigned_partitions) : modern::Partitions();
+    member.assigned = change.value ? modern::flatten(change.value->assigned_partitions) : modern::Partitions();
     group.put(std::move(member));
   }
   void operator()(const InitializedRecord& change) const {

@@ -29,7 +29,7 @@ class Draft {
 
   void bump_epoch() {
     std::vector<std::string_view> topics;
-    for (const auto& [topic, readers] : state_.readers) topics.push_back(topic);
+    for (const auto& [topic, readers] : state_.subscriber_counts) topics.push_back(topic);
     put(EpochRecord{{.group_id = state_.id},
                     protocol::ShareGroupMetadataValue{state_.epoch + 1, modern::metadata_hash(topics, context_.image)}});
   }
@@ -158,7 +158,7 @@ HeartbeatDecision heartbeat(const GroupState& group, VolatileState& volatile_sta
     draft.emplace(group, context);
     if (is_changed) draft->put(member_metadata_record(group.id, member));
     std::vector<std::string_view> topics;
-    for (const auto& [topic, readers] : draft->state().readers) topics.push_back(topic);
+    for (const auto& [topic, readers] : draft->state().subscriber_counts) topics.push_back(topic);
     const bool reads_else = known == nullptr || known->topics != member.topics;
     if (reads_else || (sees_topics && modern::metadata_hash(topics, context.image) != group.metadata_hash)) draft->bump_epoch();
     draft->update_target();
@@ -186,9 +186,10 @@ GroupRecords remove_members(const GroupState& group, VolatileState& volatile_sta
   return std::move(draft).take();
 }
 
-Partitions uninitialized(const GroupState& group, const std::vector<std::string>& topics, const metadata::MetadataImage& image) {
+Partitions uninitialized_partitions(const GroupState& group, const std::vector<std::string>& topics,
+                                    const metadata::MetadataImage& image) {
   std::set<std::string_view> names(topics.begin(), topics.end());
-  for (const auto& [topic, readers] : group.readers) names.insert(topic);
+  for (const auto& [topic, readers] : group.subscriber_counts) names.insert(topic);
   Partitions missing;
   for (const std::string_view name : names) {
     const metadata::Topic* const topic = image.topic(name);
@@ -200,8 +201,8 @@ Partitions uninitialized(const GroupState& group, const std::vector<std::string>
   return missing;
 }
 
-GroupRecords initialized(const GroupState& group, const Partitions& partitions, const std::vector<Uuid>& deleted,
-                         const metadata::MetadataImage& image) {
+GroupRecords initialization_records(const GroupState& group, const Partitions& partitions, const std::vector<Uuid>& deleted,
+                                    const metadata::MetadataImage& image) {
   using Value = protocol::ShareGroupStatePartitionMetadataValue;
   Partitions all = partitions;
   for (const auto& [topic, known] : group.initialized) {

@@ -55,11 +55,11 @@ GroupRecords remove_members(const GroupState& group, VolatileState& volatile_sta
                             const std::vector<std::string>& members);
 
 // The partitions of `topics` and of the group's subscriptions that have no share state yet.
-modern::Partitions uninitialized(const GroupState& group, const std::vector<std::string>& topics,
-                                 const metadata::MetadataImage& image);
+modern::Partitions uninitialized_partitions(const GroupState& group, const std::vector<std::string>& topics,
+                                            const metadata::MetadataImage& image);
 // Returns the records that mark `partitions` as initialized and the topics in `deleted` as uninitialized.
-GroupRecords initialized(const GroupState& group, const modern::Partitions& partitions, const std::vector<Uuid>& deleted,
-                         const metadata::MetadataImage& image);
+GroupRecords initialization_records(const GroupState& group, const modern::Partitions& partitions,
+                                    const std::vector<Uuid>& deleted, const metadata::MetadataImage& image);
 // Returns the tombstones of all records of an empty group.
 GroupRecords tombstones_of(const GroupState& group);
 

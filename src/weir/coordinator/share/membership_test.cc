@@ -34,7 +34,7 @@ TEST(SimpleShareAssignor, is_balanced_and_sticky) {
       EXPECT_LE(next[i].size(), members <= 4 ? static_cast<size_t>((4 + members - 1) / members) : 1U);
       for (const modern::TopicPartition& one : next[i]) {
         ++readers[one];
-        kept += modern::holds(now[i], one) ? 1 : 0;
+        kept += modern::contains(now[i], one) ? 1 : 0;
       }
     }
     EXPECT_EQ(readers.size(), 4U);
@@ -74,7 +74,7 @@ TEST(ShareMembership, validates_member_epochs) {
   EXPECT_EQ(fixture.beat("b", 0, {{"t"}}).error, ErrorCode::kGroupMaxSizeReached);
   EXPECT_EQ(fixture.beat("a", -1).epoch, -1);
   EXPECT_EQ(fixture.beat("a", joined.epoch).error, ErrorCode::kUnknownMemberId);
-  EXPECT_TRUE(fixture.group.members.empty() && fixture.group.targets.empty() && fixture.group.readers.empty());
+  EXPECT_TRUE(fixture.group.members.empty() && fixture.group.targets.empty() && fixture.group.subscriber_counts.empty());
   for (const GroupRecord& record : tombstones_of(fixture.group)) share::apply(fixture.group, record);
   EXPECT_FALSE(fixture.group.is_recorded);
 }

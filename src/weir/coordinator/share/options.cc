@@ -46,7 +46,7 @@ GroupSettings settings_of(const metadata::ConfigContext& context, std::string_vi
   return {.limits = {.deliveries = count(kDeliveries),
                      .records = count(kLocks),
                      .lock = std::chrono::milliseconds(values.number(kLockDuration))},
-          .reads_committed = values.text("share.isolation.level") == "read_committed",
+          .is_read_committed = values.text("share.isolation.level") == "read_committed",
           .may_renew = values.text("share.renew.acknowledge.enable") != "false",
           .reset = values.text("share.auto.offset.reset"),
           .session_ms = count(kSession),

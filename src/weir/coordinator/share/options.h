@@ -27,9 +27,9 @@ Options options_from(const metadata::StaticConfig& fixed);
 // The group's own share.* settings within the broker's limits, or else the broker's group.share.* settings. Read on each use.
 struct GroupSettings {
   Limits limits;
-  bool reads_committed = false;  // share.isolation.level
-  bool may_renew = true;         // share.renew.acknowledge.enable
-  std::string reset;             // share.auto.offset.reset
+  bool is_read_committed = false;  // share.isolation.level
+  bool may_renew = true;           // share.renew.acknowledge.enable
+  std::string reset;               // share.auto.offset.reset
   int32_t session_ms = 45'000;
   int32_t heartbeat_ms = 5'000;
   int32_t assignment_interval_ms = 1'000;

@@ -7,14 +7,14 @@ namespace weir::coordinator::share {
 void Session::add(const modern::TopicPartition& partition) {
   if (std::ranges::find(partitions, partition) == partitions.end()) partitions.push_back(partition);
 }
-void Session::forget(const modern::TopicPartition& partition) { std::erase(partitions, partition); }
+void Session::remove(const modern::TopicPartition& partition) { std::erase(partitions, partition); }
 void Session::rotate() {
   if (!partitions.empty()) std::ranges::rotate(partitions, partitions.begin() + 1);
 }
 
-void Session::on_stop() { owner_.lose(*this); }
+void Session::on_stop() { owner_.on_disconnect(*this); }
 
-void Sessions::lose(const Session& session) {
+void Sessions::on_disconnect(const Session& session) {
   const auto found = sessions_.find(session.key);
   if (found != sessions_.end() && &*found->second == &session) owner_.on_lost(found->second);
 }
@@ -33,11 +33,11 @@ Result<SessionRef> Sessions::open(const MemberKey& key, const runtime::StopToken
 }
 
 Result<SessionRef> Sessions::begin(const MemberKey& key, int32_t epoch, const runtime::StopToken& connection) {
-  if (epoch == kOpensSession) return open(key, connection);
+  if (epoch == kInitialSessionEpoch) return open(key, connection);
   const auto found = sessions_.find(key);
   if (found == sessions_.end()) return fail(ErrorCode::kShareSessionNotFound);
   Session& session = *found->second;
-  if (epoch == kClosesSession) return found->second;
+  if (epoch == kFinalSessionEpoch) return found->second;
   if (epoch != session.next_epoch_) return fail(ErrorCode::kInvalidShareSessionEpoch);
   session.next_epoch_ = epoch == INT32_MAX ? 1 : epoch + 1;
   return found->second;

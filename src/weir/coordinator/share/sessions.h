@@ -29,8 +29,8 @@ struct MemberKey {
   friend auto operator<=>(const MemberKey&, const MemberKey&) = default;
 };
 
-inline constexpr int32_t kOpensSession = 0;
-inline constexpr int32_t kClosesSession = -1;
+inline constexpr int32_t kInitialSessionEpoch = 0;
+inline constexpr int32_t kFinalSessionEpoch = -1;
 
 class Sessions;
 
@@ -43,7 +43,7 @@ class Session final : runtime::StopCallback {
   std::vector<modern::TopicPartition> partitions;  // in fetch order
 
   void add(const modern::TopicPartition& partition);
-  void forget(const modern::TopicPartition& partition);
+  void remove(const modern::TopicPartition& partition);
   // Starts the next fetch with another partition, so that none is starved.
   void rotate();
   // Whether the session was closed or replaced. Its requests must then acquire no more records.
@@ -72,7 +72,7 @@ class Sessions {
   Sessions(size_t sessions_max, Owner& owner) : sessions_max_(sessions_max), owner_(owner) {}
 
   // Returns the session of a request and advances its epoch. Errors: kShareSessionNotFound, kInvalidShareSessionEpoch,
-  // kShareSessionLimitReached; kCancelled if `epoch` is kOpensSession and `connection` is already closed.
+  // kShareSessionLimitReached; kCancelled if `epoch` is kInitialSessionEpoch and `connection` is already closed.
   Result<SessionRef> begin(const MemberKey& key, int32_t epoch, const runtime::StopToken& connection);
   // Returns false if the session was already closed or replaced.
   bool close(const Session& session);
@@ -84,7 +84,7 @@ class Sessions {
 
  private:
   friend class Session;
-  void lose(const Session& session);
+  void on_disconnect(const Session& session);
   Result<SessionRef> open(const MemberKey& key, const runtime::StopToken& connection);
 
   size_t sessions_max_;

@@ -17,16 +17,17 @@ TEST(ShareSessions, validate_session_epochs) {
   runtime::StopSource connection;
   const MemberKey a{"g", "a"};
   EXPECT_EQ(sessions.begin(a, 1, connection.token()).error().code(), ErrorCode::kShareSessionNotFound);
-  const Result<SessionRef> opened = sessions.begin(a, kOpensSession, connection.token());
+  const Result<SessionRef> opened = sessions.begin(a, kInitialSessionEpoch, connection.token());
   ASSERT_TRUE(opened);
   EXPECT_EQ(*sessions.begin(a, 1, connection.token()), *opened);
   EXPECT_EQ(sessions.begin(a, 1, connection.token()).error().code(), ErrorCode::kInvalidShareSessionEpoch);
   EXPECT_EQ(*sessions.begin(a, 2, connection.token()), *opened);
-  const Result<SessionRef> again = sessions.begin(a, kOpensSession, connection.token());
+  const Result<SessionRef> again = sessions.begin(a, kInitialSessionEpoch, connection.token());
   ASSERT_TRUE(again);
   EXPECT_EQ((*again)->holder, (*opened)->holder);
-  ASSERT_TRUE(sessions.begin({"g", "b"}, kOpensSession, connection.token()));
-  EXPECT_EQ(sessions.begin({"g", "c"}, kOpensSession, connection.token()).error().code(), ErrorCode::kShareSessionLimitReached);
+  ASSERT_TRUE(sessions.begin({"g", "b"}, kInitialSessionEpoch, connection.token()));
+  EXPECT_EQ(sessions.begin({"g", "c"}, kInitialSessionEpoch, connection.token()).error().code(),
+            ErrorCode::kShareSessionLimitReached);
   EXPECT_FALSE(sessions.close(**opened));  // closing a replaced session does not affect the new one
   EXPECT_EQ(sessions.size(), 2U);
   connection.request_stop();

@@ -74,10 +74,10 @@ Task<void> ShareCoordinator::prune(ShareCoordinator* self) {
 
 // After a failure the records are deleted in the next round.
 Task<void> ShareCoordinator::prune_one(std::shared_ptr<ShareStatePartition> state_partition) {
-  const Offset needed = state_partition->needed_from();
+  const Offset needed = state_partition->first_required_offset();
   // Rewritten snapshots must be committed before the old ones are deleted.
   if (state_partition->end() > Offset(0)) {
-    const Result<void> durable = co_await state_partition->committed(state_partition->end().prev());
+    const Result<void> durable = co_await state_partition->wait_committed(state_partition->end().prev());
     if (!durable) co_return;
   }
   const replication::PartitionRef partition =

@@ -19,7 +19,7 @@ class ShareCoordinator final : public metadata::MetadataSubscriber {
  public:
   ShareCoordinator(RuntimeServices services, storage::LogManager& logs, const Options& options);
 
-  void create_topic_through(Peers& peers) { runtime_.create_topic_through(peers); }
+  void delegate_topic_creation(Peers& peers) { runtime_.delegate_topic_creation(peers); }
   // Starts the periodic deletion of obsolete records from the topic.
   void start() { tasks_.spawn(&ShareCoordinator::prune, this); }
   void resign();

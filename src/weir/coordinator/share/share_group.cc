@@ -20,7 +20,7 @@ HeartbeatContext ShareGroup::heartbeat_context(group::Now now) const {
   return {image, group_context_.topics_changed(), settings_of({image, fixed_, kNoBroker}, state_.id), now};
 }
 
-void ShareGroup::opened(group::Now now) {
+void ShareGroup::on_loaded(group::Now now) {
   const int64_t session_ms = heartbeat_context(now).settings.session_ms;
   for (const auto& [id, member] : state_.members)
     volatile_state_.deadlines.set(id, modern::DeadlineKind::kHeartbeat, group::after(now.mono, session_ms));
@@ -28,7 +28,7 @@ void ShareGroup::opened(group::Now now) {
 
 modern::Rows ShareGroup::tick(group::Now now) {
   std::vector<std::string> late;
-  for (const auto& due : modern::late_members(volatile_state_.deadlines, state_, now.mono)) late.push_back(due.member);
+  for (const auto& due : modern::expired_members(volatile_state_.deadlines, state_, now.mono)) late.push_back(due.member);
   return modern::write(remove_members(state_, volatile_state_, heartbeat_context(now), late)).value_or(modern::Rows());
 }
 

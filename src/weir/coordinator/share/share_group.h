@@ -23,12 +23,12 @@ class ShareGroup final : public modern::ModernGroup {
   std::string_view state() const override { return state_.members.empty() ? "Empty" : "Stable"; }
   std::string_view protocol_type() const override { return "share"; }
   size_t member_count() const override { return state_.members.size(); }
-  bool reads(std::string_view topic) const override { return state_.readers.contains(topic); }
+  bool is_subscribed_to(std::string_view topic) const override { return state_.subscriber_counts.contains(topic); }
   bool is_deleted() const override;
   int32_t epoch() const override { return state_.epoch; }
   bool is_stable() const override { return state_.target_epoch == state_.epoch; }
   Result<void> apply(const modern::Row& row) override;
-  void opened(group::Now now) override;
+  void on_loaded(group::Now now) override;
   modern::Rows tick(group::Now now) override;
   MonoTime wake_at() const override { return volatile_state_.deadlines.next(); }
   modern::Rows tombstones() const override;

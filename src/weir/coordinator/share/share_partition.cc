@@ -25,12 +25,12 @@ int64_t throttled_count(int64_t records, int16_t deliveries, const Limits& limit
 struct SharePartition::Acquisition {
   const AcquireParams& acquire_params;
   const Limits& limits;
-  MonoTime lock_end;
+  MonoTime lock_deadline;
   int64_t taken = 0;
   bool is_done = false;
   std::vector<Acquired> ranges;
 
-  int64_t room() const { return acquire_params.is_exact ? acquire_params.records_max - taken : INT64_MAX; }
+  int64_t room() const { return acquire_params.is_strict_limit ? acquire_params.records_max - taken : INT64_MAX; }
   void add(Offset first, Offset last, int16_t deliveries) {
     taken += records_in(first, last);
     const bool is_contiguous = !ranges.empty() && ranges.back().last.next() == first && ranges.back().deliveries == deliveries;
@@ -96,7 +96,7 @@ void SharePartition::change(Run& run, RecordState state) {
   run.state = state;
   run.pending_state = RecordState::kAcquired;
   run.holder = kNoHolder;
-  run.lock_end = kFarFuture;
+  run.lock_deadline = kFarFuture;
 }
 
 std::optional<Offset> SharePartition::next_read(const Limits& limits) {
@@ -129,7 +129,7 @@ void SharePartition::acquire_range(Acquisition& acquisition, Offset first, Offse
                    .state = RecordState::kAcquired,
                    .deliveries = static_cast<int16_t>(run->second.deliveries + 1),
                    .holder = acquisition.acquire_params.holder,
-                   .lock_end = acquisition.lock_end};
+                   .lock_deadline = acquisition.lock_deadline};
     acquisition.add(run->first, to, run->second.deliveries);
   };
   for (auto it = split(first); it != runs_.end() && it->first <= last && !acquisition.is_done; ++it) {
@@ -160,7 +160,7 @@ void SharePartition::acquire_range(Acquisition& acquisition, Offset first, Offse
 std::vector<Acquired> SharePartition::acquire(const AcquireParams& acquire_params, Offset from, std::span<const LogBatch> batches,
                                               const Limits& limits, MonoTime now) {
   WEIR_ASSERT(acquire_params.holder != kNoHolder && from <= end_, from, end_);
-  Acquisition acquisition{.acquire_params = acquire_params, .limits = limits, .lock_end = now + limits.lock};
+  Acquisition acquisition{.acquire_params = acquire_params, .limits = limits, .lock_deadline = now + limits.lock};
   Offset next = std::max(from, start_);
   const Offset first = next;
   for (const LogBatch& batch : batches) {
@@ -169,7 +169,7 @@ std::vector<Acquired> SharePartition::acquire(const AcquireParams& acquire_param
     if (acquisition.is_done || acquisition.taken >= acquire_params.records_max || is_full) break;
     const Offset begin = std::max(batch.first, next);
     settle_available(next, begin.prev());
-    if (batch.is_delivered)
+    if (batch.is_deliverable)
       acquire_range(acquisition, begin, batch.last);
     else
       settle_available(begin, batch.last);
@@ -194,7 +194,7 @@ Result<void> SharePartition::check(Holder holder, const Acknowledgement& batch) 
   return {};
 }
 
-RecordState SharePartition::released(const Run& run, const Limits& limits) const {
+RecordState SharePartition::state_after_release(const Run& run, const Limits& limits) const {
   return run.deliveries >= limits.deliveries ? RecordState::kArchived : RecordState::kAvailable;
 }
 
@@ -205,11 +205,11 @@ void SharePartition::acknowledge_one(Holder holder, Offset first, Offset last, A
     Run& run = it->second;
     WEIR_ASSERT(run.holder == holder && is_undecided(run), it->first);
     if (ack_type == AckType::kRenew) {
-      run.lock_end = now + limits.lock;
+      run.lock_deadline = now + limits.lock;
       continue;
     }
     run.pending_state = ack_type == AckType::kAccept    ? RecordState::kAcknowledged
-                        : ack_type == AckType::kRelease ? released(run, limits)
+                        : ack_type == AckType::kRelease ? state_after_release(run, limits)
                                                         : RecordState::kArchived;
     run.save = next_save_;
     has_changed_ = true;
@@ -244,7 +244,7 @@ Result<uint64_t> SharePartition::acknowledge(Holder holder, std::span<const Ackn
 }
 
 void SharePartition::release_run(Offset first, Run& run, const Limits& limits) {
-  change(run, released(run, limits));
+  change(run, state_after_release(run, limits));
   run.save = next_save_;
   has_changed_ = true;
   available_from_ = std::min(available_from_, first);
@@ -256,7 +256,7 @@ void SharePartition::release(Holder holder, const Limits& limits, MonoTime now) 
     if (is_undecided(run)) {
       release_run(first, run, limits);
     } else {
-      run.lock_end = now;  // expires immediately if the save fails
+      run.lock_deadline = now;  // expires immediately if the save fails
       run.holder = kNoHolder;
     }
   }
@@ -265,7 +265,7 @@ void SharePartition::release(Holder holder, const Limits& limits, MonoTime now) 
 
 void SharePartition::expire(const Limits& limits, MonoTime now) {
   for (auto& [first, run] : runs_) {
-    if (is_undecided(run) && run.lock_end <= now) release_run(first, run, limits);
+    if (is_undecided(run) && run.lock_deadline <= now) release_run(first, run, limits);
   }
   coalesce(start_, end_);
 }
@@ -273,12 +273,12 @@ void SharePartition::expire(const Limits& limits, MonoTime now) {
 MonoTime SharePartition::next_expiry() const {
   MonoTime next = kFarFuture;
   for (const auto& [first, run] : runs_) {
-    if (is_undecided(run)) next = std::min(next, run.lock_end);
+    if (is_undecided(run)) next = std::min(next, run.lock_deadline);
   }
   return next;
 }
 
-void SharePartition::log_starts_at(Offset offset) {
+void SharePartition::update_log_start_offset(Offset offset) {
   if (offset <= start_) return;
   runs_.erase(runs_.begin(), split(offset));
   start_ = offset;

@@ -69,7 +69,7 @@ struct StateUpdate {
 struct LogBatch {
   Offset first;
   Offset last;
-  bool is_delivered = true;
+  bool is_deliverable = true;
 };
 
 struct Acquired {
@@ -94,11 +94,11 @@ struct PlantedBugs {
 
 class SharePartition {
  public:
-  // Acquires at most `records_max` records if `is_exact`; otherwise completes the batch that reaches the limit.
+  // Acquires at most `records_max` records if `is_strict_limit`; otherwise completes the batch that reaches the limit.
   struct AcquireParams {
     Holder holder = kNoHolder;
     int32_t records_max = 500;
-    bool is_exact = false;
+    bool is_strict_limit = false;
   };
 
   // Restores the saved state. Without batches, all records from `start` on are available.
@@ -127,7 +127,7 @@ class SharePartition {
   // When the next lock expires; kFarFuture if there is none.
   MonoTime next_expiry() const;
   // Advances start() to the new log start offset.
-  void log_starts_at(Offset offset);
+  void update_log_start_offset(Offset offset);
 
   bool must_save() const { return !is_saving_ && (has_changed_ || must_save_all_); }
   // Must not be called while a save is in progress. After a failed save, the next one contains the full state.
@@ -142,7 +142,7 @@ class SharePartition {
     int16_t deliveries = 0;
     RecordState pending_state = RecordState::kAcquired;  // the state once saved; kAcquired if no change is pending
     Holder holder = kNoHolder;
-    MonoTime lock_end = kFarFuture;
+    MonoTime lock_deadline = kFarFuture;
     uint64_t save = 0;  // number of the save that it waits for, or 0
     friend bool operator==(const Run&, const Run&) = default;
   };
@@ -159,7 +159,7 @@ class SharePartition {
   void coalesce(Offset first, Offset last);
   void change(Run& run, RecordState state);
   void settle_available(Offset first, Offset last);
-  RecordState released(const Run& run, const Limits& limits) const;
+  RecordState state_after_release(const Run& run, const Limits& limits) const;
   void release_run(Offset first, Run& run, const Limits& limits);
   void acknowledge_one(Holder holder, Offset first, Offset last, AckType ack_type, const Limits& limits, MonoTime now);
   Result<void> check(Holder holder, const Acknowledgement& batch) const;

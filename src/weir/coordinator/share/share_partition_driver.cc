@@ -26,15 +26,15 @@ SharePartitionDriver::SharePartitionDriver(ShareServices services, runtime::Task
 
 GroupSettings SharePartitionDriver::settings() const {
   const metadata::MetadataImage& image = *services_.metadata.image();
-  if (settings_at_ != image.offset) {
-    settings_at_ = image.offset;
+  if (settings_offset_ != image.offset) {
+    settings_offset_ = image.offset;
     settings_ = settings_of({image, services_.static_config, services_.self}, key_.group);
   }
   return settings_;
 }
 
 Result<replication::PartitionRef> SharePartitionDriver::leader_partition() {
-  if (is_closed()) return fail(closed_for_);
+  if (is_closed()) return fail(close_reason_);
   replication::PartitionRef partition = services_.partitions.find(key_.topic, key_.partition);
   if (!partition) return fail(services_.partitions.absence(key_.topic, key_.partition));
   WEIR_CHECK(partition->check_leader(kNoLeaderEpoch));
@@ -52,7 +52,7 @@ Task<Result<void>> SharePartitionDriver::ready(rpc::Patience patience) {
     tasks_.spawn(&SharePartitionDriver::load, shared_from_this());
   }
   const Result<void> loaded = co_await loaded_.wait(services_.environment.executor, patience.deadline, patience.stop);
-  if (is_closed()) co_return fail(closed_for_);
+  if (is_closed()) co_return fail(close_reason_);
   if (!loaded) co_return fail(ErrorCode::kNotLeaderOrFollower, "the share partition state is still loading");
   co_return Result<void>();
 }
@@ -77,7 +77,7 @@ Task<Result<void>> SharePartitionDriver::read_state() {
     }
     if (!written) co_return written;
   }
-  if (is_closed()) co_return fail(closed_for_);
+  if (is_closed()) co_return fail(close_reason_);
   state_epoch_ = saved.state_epoch;
   state_.emplace(saved.start, saved.batches, planted_);
   co_return Result<void>();
@@ -96,7 +96,7 @@ Task<Result<Offset>> SharePartitionDriver::initial_start() {
 
 Task<Result<SharePartitionDriver::FetchResult>> SharePartitionDriver::fetch(FetchParams params) {
   FetchResult result;
-  if (is_closed()) co_return fail(closed_for_);
+  if (is_closed()) co_return fail(close_reason_);
   if (is_reading_ || !state_) co_return result;
   is_reading_ = true;
   const Result<void> done = co_await read_and_acquire(params, result);
@@ -111,19 +111,19 @@ Task<Result<void>> SharePartitionDriver::read_and_acquire(const FetchParams& par
     WEIR_CO_TRY(const replication::PartitionRef partition, leader_partition());
     const GroupSettings current = settings();
     const auto isolation =
-        current.reads_committed ? replication::Isolation::kReadCommitted : replication::Isolation::kReadUncommitted;
-    state_->log_starts_at(partition->log_start_offset());
+        current.is_read_committed ? replication::Isolation::kReadCommitted : replication::Isolation::kReadUncommitted;
+    state_->update_log_start_offset(partition->log_start_offset());
     const std::optional<Offset> from = state_->next_read(current.limits);
     if (!from || *from >= partition->readable_end(isolation)) break;
     const auto fetched =
         co_await partition->fetch(*from, isolation, std::min(params.bytes_max, kReadBytes), params.at_least_one_batch);
-    if (is_closed()) co_return fail(closed_for_);
+    if (is_closed()) co_return fail(close_reason_);
     if (!fetched && fetched.error().code() == ErrorCode::kOffsetOutOfRange) continue;  // the log start offset has advanced
     if (!fetched) co_return fail(fetched.error());
     if (fetched->slices.empty()) break;
-    WEIR_CO_TRY(const FetchedBatches read, batches_in(*fetched));
+    WEIR_CO_TRY(const FetchedBatches read, parse_batches(*fetched));
     const SharePartition::AcquireParams acquire_params{
-        .holder = params.holder, .records_max = params.records_max, .is_exact = params.is_exact};
+        .holder = params.holder, .records_max = params.records_max, .is_strict_limit = params.is_strict_limit};
     result.acquired = state_->acquire(acquire_params, *from, read.batches, current.limits, now());
     save_if_needed();  // records over the delivery limit were archived
     result.records = bytes_of(read, fetched->slices, result.acquired);
@@ -203,7 +203,7 @@ bool SharePartitionDriver::has_available() {
   if (!partition) return true;  // the waiter must see the error
   const GroupSettings current = settings();
   const auto isolation =
-      current.reads_committed ? replication::Isolation::kReadCommitted : replication::Isolation::kReadUncommitted;
+      current.is_read_committed ? replication::Isolation::kReadCommitted : replication::Isolation::kReadUncommitted;
   const std::optional<Offset> from = state_ ? state_->next_read(current.limits) : std::nullopt;
   return from && *from < (*partition)->readable_end(isolation);
 }
@@ -219,7 +219,7 @@ void SharePartitionDriver::on_progress() { wake_next(); }
 
 void SharePartitionDriver::close(ErrorCode reason) {
   if (is_closed()) return;
-  closed_for_ = reason;
+  close_reason_ = reason;
   runtime::Timer::disarm();
   next_save_->error = reason;
   next_save_->done.set();

@@ -45,7 +45,7 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
 
   const ShareKey& key() const { return key_; }
   LeaderEpoch epoch() const { return epoch_; }
-  bool is_closed() const { return closed_for_ != ErrorCode::kNone; }
+  bool is_closed() const { return close_reason_ != ErrorCode::kNone; }
   GroupSettings settings() const;
 
   // Waits until the state is loaded. Errors: kGroupIdNotFound (the partition is not initialized for the group).
@@ -54,7 +54,7 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
   struct FetchParams {
     Holder holder = kNoHolder;
     int32_t records_max = 500;
-    bool is_exact = false;
+    bool is_strict_limit = false;
     size_t bytes_max = 0;
     bool at_least_one_batch = false;
   };
@@ -108,7 +108,7 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
   const ShareKey key_;
   const LeaderEpoch epoch_;
   const PlantedBugs planted_;
-  ErrorCode closed_for_ = ErrorCode::kNone;
+  ErrorCode close_reason_ = ErrorCode::kNone;
   runtime::Event loaded_;
   int32_t state_epoch_ = 0;
   std::optional<SharePartition> state_;              // set once loaded
@@ -118,7 +118,7 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
   std::shared_ptr<Save> next_save_ = std::make_shared<Save>();
   MonoTime armed_for_ = kFarFuture;
   IntrusiveList<WaitEntry> wait_entries_;
-  mutable Offset settings_at_ = kNoOffset;  // metadata offset of the cached settings
+  mutable Offset settings_offset_ = kNoOffset;  // metadata offset of the cached settings
   mutable GroupSettings settings_;
 };
 

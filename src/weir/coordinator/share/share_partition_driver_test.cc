@@ -174,9 +174,9 @@ TEST(ShareCoordinator, state_is_readable_after_a_restart) {
         EXPECT_EQ(state_partition->find(key)->settled, 0);
       }
       if (state_partition != nullptr) {
-        const Result<Offset> read = state_partition->begin_reading(key, LeaderEpoch(0));
+        const Result<Offset> read = state_partition->update_leader_epoch(key, LeaderEpoch(0));
         EXPECT_TRUE(read.has_value() && *read == Offset(2));
-        EXPECT_TRUE(co_await state_partition->committed(Offset(2)));
+        EXPECT_TRUE(co_await state_partition->wait_committed(Offset(2)));
       }
       kit.metadata->unsubscribe(states);
       states.resign();

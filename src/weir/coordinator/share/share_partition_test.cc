@@ -62,7 +62,7 @@ class Model {
   // Returns a violation, or an empty string.
   std::string violation() const {
     for (const LogBatch& batch : log_) {
-      for (Offset at = batch.first; batch.is_delivered && at <= batch.last; at = at.next()) {
+      for (Offset at = batch.first; batch.is_deliverable && at <= batch.last; at = at.next()) {
         const RecordHistory& history = histories_[static_cast<size_t>(at.value())];
         if (!history.is_settled && !history.is_exhausted) return fmt::format("{} is lost", at);
       }
@@ -110,8 +110,8 @@ class Model {
       if (batch.last >= *from && read.size() < 4) read.push_back(batch);
     }
     const SharePartition::AcquireParams acquire_params{
-        .holder = holder, .records_max = static_cast<int32_t>(1 + random_.below(20)), .is_exact = random_.below(2) == 0};
-    const int64_t room = acquire_params.is_exact ? acquire_params.records_max : acquire_params.records_max + 9;
+        .holder = holder, .records_max = static_cast<int32_t>(1 + random_.below(20)), .is_strict_limit = random_.below(2) == 0};
+    const int64_t room = acquire_params.is_strict_limit ? acquire_params.records_max : acquire_params.records_max + 9;
     int64_t taken = 0;
     std::erase_if(held_[holder], [&](const Held& held) { return held.until <= now_; });  // it may acquire them again
     for (const Acquired& range : partition_->acquire(acquire_params, *from, read, limits_, now_)) {

@@ -139,7 +139,7 @@ Result<Offset> ShareStatePartition::initialize(const ShareKey& key, int32_t stat
   return offset;
 }
 
-Result<Offset> ShareStatePartition::begin_reading(const ShareKey& key, LeaderEpoch leader_epoch) {
+Result<Offset> ShareStatePartition::update_leader_epoch(const ShareKey& key, LeaderEpoch leader_epoch) {
   const auto found = entries_.find(key);
   if (found == entries_.end()) return kNoOffset;
   Entry& entry = found->second;
@@ -179,7 +179,7 @@ void ShareStatePartition::delete_topic(Uuid topic) {
   }
 }
 
-Offset ShareStatePartition::needed_from() {
+Offset ShareStatePartition::first_required_offset() {
   const auto oldest = [&] {
     Offset first = end_;
     for (const auto& [key, entry] : entries_) first = std::min(first, entry.snapshot);
@@ -239,12 +239,12 @@ void ShareStatePartition::on_record(const record::BatchView& batch, const record
   if (!done) log_.error("{}-{}: record {}: {}", name_.topic, name_.partition, one.offset, done.error().describe());
 }
 
-void ShareStatePartition::closed() {
+void ShareStatePartition::on_unloaded() {
   is_open_ = false;
   writer_.close();
 }
 
-void ShareStatePartition::opened() {
+void ShareStatePartition::on_loaded() {
   is_open_ = true;
   for (const Uuid& topic : std::exchange(deleted_topics_, {})) delete_topic(topic);
 }

@@ -41,19 +41,19 @@ class ShareStatePartition final : public CoordinatorPartition {
   // - kFencedLeaderEpoch: a later leader has accessed the state
   // - kInvalidRequest: the state is not initialized
   Result<Offset> initialize(const ShareKey& key, int32_t state_epoch, Offset start);
-  Result<Offset> begin_reading(const ShareKey& key, LeaderEpoch leader_epoch);
+  Result<Offset> update_leader_epoch(const ShareKey& key, LeaderEpoch leader_epoch);
   Result<Offset> update(const ShareKey& key, int32_t state_epoch, LeaderEpoch leader_epoch, const StateUpdate& update);
   Result<Offset> remove(const ShareKey& key);
   // Returns null if the state does not exist.
   const SavedState* find(const ShareKey& key) const;
   size_t size() const { return entries_.size(); }
 
-  Task<Result<void>> committed(Offset offset) { return writer_.committed(offset); }
+  Task<Result<void>> wait_committed(Offset offset) { return writer_.wait_committed(offset); }
 
   // Deletes the states of a deleted topic: now if the partition is loaded, otherwise after the load.
   void delete_topic(Uuid topic);
   // Returns the offset of the first record that is still needed. First rewrites old snapshots that retain many obsolete records.
-  Offset needed_from();
+  Offset first_required_offset();
   Offset end() const { return end_; }
 
   bool is_open() const { return is_open_; }
@@ -61,8 +61,8 @@ class ShareStatePartition final : public CoordinatorPartition {
   LeaderEpoch epoch() const { return epoch_; }
 
   void on_record(const record::BatchView& batch, const record::Record& one) override;
-  void opened() override;
-  void closed() override;
+  void on_loaded() override;
+  void on_unloaded() override;
 
  private:
   struct Entry {

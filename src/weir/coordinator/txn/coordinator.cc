@@ -39,7 +39,7 @@ Coordinator::Coordinator(RuntimeServices services, Peers& peers, ProducerIds& pr
                                                       .planted_marker_before_prepare = options_.planted.marker_before_prepare};
         return std::make_shared<TxnPartition>(std::move(where), partition_services, UnloadPartition{runtime_, index});
       }) {
-  runtime_.create_topic_through(peers);
+  runtime_.delegate_topic_creation(peers);
 }
 
 void Coordinator::start() {
@@ -65,7 +65,7 @@ Task<void> Coordinator::on_metadata(const metadata::MetadataDelta& delta, metada
   co_return;
 }
 
-TxnVersion Coordinator::finalized() const {
+TxnVersion Coordinator::finalized_version() const {
   const int16_t level = services_.metadata.image()->feature_level(metadata::kTransactionFeature);
   return level >= static_cast<int16_t>(TxnVersion::kVersion2) ? TxnVersion::kVersion2 : TxnVersion::kVersion1;
 }
@@ -93,7 +93,7 @@ Task<Result<Producer>> Coordinator::execute(std::string id, Decide decide) {
     // The client retries on this error, so there is no need to wait for a commit.
     if (decision.error == ErrorCode::kConcurrentTransactions && !decision.next) co_return fail(decision.error);
     WEIR_CO_TRY(const Offset last, txn_partition->write(id, std::move(decision.next)));
-    WEIR_CO_CHECK(co_await txn_partition->committed(last));
+    WEIR_CO_CHECK(co_await txn_partition->wait_committed(last));
     if (decision.error != ErrorCode::kNone) co_return fail(decision.error);
     co_return decision.producer;
   }
@@ -103,7 +103,7 @@ Task<Result<Producer>> Coordinator::init(std::string id, Init request) {
   if (request.timeout_ms <= 0 || request.timeout_ms > options_.timeout_max_ms) {
     co_return fail(ErrorCode::kInvalidTransactionTimeout);
   }
-  request.fencing = finalized();
+  request.fencing = finalized_version();
   const bool keeps_epoch = options_.planted.zombie_epoch;
   co_return co_await execute(std::move(id), [request, keeps_epoch](const TxnState* state, const Now& now) {
     Decision decision = txn::init(state, request, now);
@@ -124,17 +124,18 @@ Task<Result<Producer>> Coordinator::end(std::string id, End request) {
   const bool takes_any = options_.planted.late_end_hits_next;
   co_return co_await execute(std::move(id), [request, takes_any](const TxnState* state, const Now& now) {
     End effective = request;
-    if (takes_any && state != nullptr) effective.who = state->producer;
+    if (takes_any && state != nullptr) effective.producer = state->producer;
     return txn::end(state, effective, now);
   });
 }
 
-Task<Result<std::vector<ErrorCode>>> Coordinator::verify(std::string id, Producer who, std::vector<TopicPartition> partitions) {
+Task<Result<std::vector<ErrorCode>>> Coordinator::verify(std::string id, Producer producer,
+                                                         std::vector<TopicPartition> partitions) {
   WEIR_CO_TRY(const std::shared_ptr<TxnPartition> txn_partition, partition_for(id));
   std::vector<ErrorCode> codes;
-  for (const TopicPartition& one : partitions) codes.push_back(txn::verify(txn_partition->find(id), who, one));
+  for (const TopicPartition& one : partitions) codes.push_back(txn::verify(txn_partition->find(id), producer, one));
   WEIR_CO_TRY(const Offset last, txn_partition->write(id, std::nullopt));
-  WEIR_CO_CHECK(co_await txn_partition->committed(last));
+  WEIR_CO_CHECK(co_await txn_partition->wait_committed(last));
   co_return codes;
 }
 
@@ -144,10 +145,10 @@ Result<const TxnState*> Coordinator::find(std::string_view id) const {
 }
 
 // Aborts a timed-out transaction and fences its producer, so that late writes are rejected.
-Task<void> Coordinator::abort_timed_out(Coordinator* self, std::string id, Producer who) {
-  const TxnVersion txn_version = self->finalized();
-  const Result<Producer> ended = co_await self->execute(id, [txn_version, who](const TxnState* state, const Now& now) {
-    const bool is_still_open = state != nullptr && has_timeout(*state) && state->producer == who;
+Task<void> Coordinator::abort_timed_out(Coordinator* self, std::string id, Producer producer) {
+  const TxnVersion txn_version = self->finalized_version();
+  const Result<Producer> ended = co_await self->execute(id, [txn_version, producer](const TxnState* state, const Now& now) {
+    const bool is_still_open = state != nullptr && has_timeout(*state) && state->producer == producer;
     return is_still_open ? fence(*state, txn_version, now) : Decision();
   });
   const Logger& log = self->services_.environment.log;

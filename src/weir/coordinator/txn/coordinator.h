@@ -44,8 +44,8 @@ class Coordinator final : public metadata::MetadataSubscriber {
   // Returns the new producer ID and epoch. Errors: also kInvalidTransactionTimeout.
   Task<Result<Producer>> init(std::string id, Init request);
   Task<Result<void>> add(std::string id, Add request);
-  // Returns one code per partition: kNone if it is in the open transaction of `who` and that record is committed.
-  Task<Result<std::vector<ErrorCode>>> verify(std::string id, Producer who, std::vector<TopicPartition> partitions);
+  // Returns one code per partition: kNone if it is in the open transaction of `producer` and that record is committed.
+  Task<Result<std::vector<ErrorCode>>> verify(std::string id, Producer producer, std::vector<TopicPartition> partitions);
   // In transaction version 2, returns the producer ID and epoch for the next transaction.
   Task<Result<Producer>> end(std::string id, End request);
 
@@ -62,12 +62,12 @@ class Coordinator final : public metadata::MetadataSubscriber {
 
  private:
   // The finalized transaction.version, used for aborts that the coordinator initiates.
-  TxnVersion finalized() const;
+  TxnVersion finalized_version() const;
   Result<std::shared_ptr<TxnPartition>> partition_for(std::string_view id) const;
   // `decide(const TxnState*, const Now&)` is called a second time if it needs a new producer ID.
   template <typename Decide>
   Task<Result<Producer>> execute(std::string id, Decide decide);
-  static Task<void> abort_timed_out(Coordinator* self, std::string id, Producer who);
+  static Task<void> abort_timed_out(Coordinator* self, std::string id, Producer producer);
   static Task<void> watch_timeouts(Coordinator* self);
   static Task<void> watch_retention(Coordinator* self);
 

@@ -83,17 +83,17 @@ bool has_ended(const TxnState& state, bool commit) {
 }
 
 Decision end_version_1(const TxnState& state, const End& request, const Now& now) {
-  if (request.who.id != state.producer.id) return reject(ErrorCode::kInvalidProducerIdMapping);
-  if (request.who.epoch != state.producer.epoch) return reject(ErrorCode::kProducerFenced);
+  if (request.producer.id != state.producer.id) return reject(ErrorCode::kInvalidProducerIdMapping);
+  if (request.producer.epoch != state.producer.epoch) return reject(ErrorCode::kProducerFenced);
   if (is_ending(state.status)) return reject(ErrorCode::kConcurrentTransactions);
   if (state.status == Status::kOngoing) return prepare(state, decided(request.commit), TxnVersion::kVersion1, now);
   return has_ended(state, request.commit) ? succeed({}) : reject(ErrorCode::kInvalidTxnState);
 }
 
 // Whether the producer has the previous epoch, which means that it is retrying after a lost response.
-bool is_retry(const TxnState& state, const Producer& who) {
-  if (who.id == state.producer.id) return who.epoch.value() + 1 == state.producer.epoch.value();
-  return who.id == state.previous_id && who.epoch == kLastEpoch && state.producer.epoch == ProducerEpoch(0);
+bool is_retry(const TxnState& state, const Producer& producer) {
+  if (producer.id == state.producer.id) return producer.epoch.value() + 1 == state.producer.epoch.value();
+  return producer.id == state.previous_id && producer.epoch == kLastEpoch && state.producer.epoch == ProducerEpoch(0);
 }
 
 // An abort without an open transaction succeeds, because the producer may not know whether one is open. A commit without one
@@ -102,11 +102,11 @@ Decision end_version_2(const TxnState& state, const End& request, const Now& now
   // Checked first: the producer already has its next epoch, possibly with an ID that the state does not have yet.
   if (is_ending(state.status)) return reject(ErrorCode::kConcurrentTransactions);
   const bool has_completed = state.status == Status::kCompleteCommit || state.status == Status::kCompleteAbort;
-  if (has_completed && is_retry(state, request.who)) {
+  if (has_completed && is_retry(state, request.producer)) {
     return has_ended(state, request.commit) ? succeed(state.producer) : reject(ErrorCode::kInvalidTxnState);
   }
-  if (request.who.id != state.producer.id) return reject(ErrorCode::kInvalidProducerIdMapping);
-  if (request.who.epoch != state.producer.epoch) return reject(ErrorCode::kProducerFenced);
+  if (request.producer.id != state.producer.id) return reject(ErrorCode::kInvalidProducerIdMapping);
+  if (request.producer.epoch != state.producer.epoch) return reject(ErrorCode::kProducerFenced);
   if (request.commit && state.status != Status::kOngoing) return reject(ErrorCode::kInvalidTxnState);
   return prepare(state, decided(request.commit), TxnVersion::kVersion2, now);
 }
@@ -135,8 +135,8 @@ Decision init(const TxnState* state, const Init& request, const Now& now) {
 Decision add(const TxnState* state, const Add& request, const Now& now) {
   if (state == nullptr) return reject(ErrorCode::kInvalidProducerIdMapping);
   if (is_ending(state->status)) return reject(ErrorCode::kConcurrentTransactions);
-  if (request.who.id != state->producer.id) return reject(ErrorCode::kInvalidProducerIdMapping);
-  if (request.who.epoch != state->producer.epoch) return reject(ErrorCode::kProducerFenced);
+  if (request.producer.id != state->producer.id) return reject(ErrorCode::kInvalidProducerIdMapping);
+  if (request.producer.epoch != state->producer.epoch) return reject(ErrorCode::kProducerFenced);
   const bool is_open = state->status == Status::kOngoing;
   if (is_open && std::ranges::includes(state->partitions, request.partitions)) return succeed(state->producer);
   TxnState next = changed(*state, now.time);
@@ -152,9 +152,9 @@ Decision end(const TxnState* state, const End& request, const Now& now) {
   return request.txn_version == TxnVersion::kVersion1 ? end_version_1(*state, request, now) : end_version_2(*state, request, now);
 }
 
-ErrorCode verify(const TxnState* state, const Producer& who, const TopicPartition& partition) {
-  if (state == nullptr || state->producer.id != who.id) return ErrorCode::kInvalidProducerIdMapping;
-  if (state->producer.epoch != who.epoch) return ErrorCode::kProducerFenced;
+ErrorCode verify(const TxnState* state, const Producer& producer, const TopicPartition& partition) {
+  if (state == nullptr || state->producer.id != producer.id) return ErrorCode::kInvalidProducerIdMapping;
+  if (state->producer.epoch != producer.epoch) return ErrorCode::kProducerFenced;
   if (is_ending(state->status)) return ErrorCode::kConcurrentTransactions;
   return state->partitions.contains(partition) ? ErrorCode::kNone : ErrorCode::kTransactionAbortable;
 }

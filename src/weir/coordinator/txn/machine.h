@@ -41,7 +41,7 @@ struct Init {
 Decision init(const TxnState* state, const Init& request, const Now& now);
 
 struct Add {
-  Producer who;
+  Producer producer;
   std::set<TopicPartition> partitions;
   TxnVersion txn_version = TxnVersion::kVersion1;
 };
@@ -49,16 +49,16 @@ struct Add {
 Decision add(const TxnState* state, const Add& request, const Now& now);
 
 struct End {
-  Producer who;
+  Producer producer;
   bool commit = false;
   TxnVersion txn_version = TxnVersion::kVersion1;
 };
 // Errors: kInvalidProducerIdMapping, kProducerFenced, kConcurrentTransactions, kInvalidTxnState.
 Decision end(const TxnState* state, const End& request, const Now& now);
 
-// Returns kNone if the partition is in the open transaction of `who`, and kTransactionAbortable if it is not. Other errors are as
-// for add().
-ErrorCode verify(const TxnState* state, const Producer& who, const TopicPartition& partition);
+// Returns kNone if the partition is in the open transaction of `producer`, and kTransactionAbortable if it is not. Other errors
+// are as for add().
+ErrorCode verify(const TxnState* state, const Producer& producer, const TopicPartition& partition);
 
 // Whether the transaction is open and subject to a timeout.
 bool has_timeout(const TxnState& state);

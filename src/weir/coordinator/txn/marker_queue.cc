@@ -34,7 +34,7 @@ Results results_of(const protocol::WriteTxnMarkersResponse& response) {
 }  // namespace
 
 Task<std::vector<ErrorCode>> MarkerQueue::write(BrokerId leader, Marker marker, runtime::StopToken stop) {
-  const auto pending = std::make_shared<Waiting>();
+  const auto pending = std::make_shared<PendingMarker>();
   const std::vector<ErrorCode> unavailable(marker.partitions.size(), ErrorCode::kUnavailable);
   if (stop_.stop_requested()) co_return unavailable;
   pending->marker = std::move(marker);

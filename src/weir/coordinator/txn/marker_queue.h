@@ -47,14 +47,14 @@ class MarkerQueue {
   Task<void> stop();
 
  private:
-  struct Waiting {
+  struct PendingMarker {
     Marker marker;
     std::vector<ErrorCode> results;
     runtime::Event done;
   };
-  using Batch = std::vector<std::shared_ptr<Waiting>>;
+  using Batch = std::vector<std::shared_ptr<PendingMarker>>;
   struct BrokerQueue {
-    std::deque<std::shared_ptr<Waiting>> waiting;
+    std::deque<std::shared_ptr<PendingMarker>> waiting;
     size_t requests = 0;
   };
 

@@ -6,9 +6,9 @@ namespace weir::coordinator::txn {
 
 bool TimeoutTracker::is_due(const std::string& id, const TxnState& state, TimestampMs wall, MonoTime now) {
   if (!has_timeout(state)) return false;
-  Seen seen{state.producer.epoch, state.started, now};
-  const auto known = before_.find(id);
-  if (known != before_.end() && known->second.epoch == seen.epoch && known->second.started == seen.started) {
+  OpenTransaction seen{state.producer.epoch, state.started, now};
+  const auto known = previous_.find(id);
+  if (known != previous_.end() && known->second.epoch == seen.epoch && known->second.started == seen.started) {
     seen.since = known->second.since;
   }
   open_[id] = seen;

@@ -16,17 +16,17 @@ namespace weir::coordinator::txn {
 class TimeoutTracker {
  public:
   // Call before each scan of all transactions. An ID that a scan does not pass to is_due() is dropped at the next one.
-  void begin_round() { before_ = std::exchange(open_, {}); }
+  void begin_round() { previous_ = std::exchange(open_, {}); }
   bool is_due(const std::string& id, const TxnState& state, TimestampMs wall, MonoTime now);
 
  private:
-  struct Seen {
+  struct OpenTransaction {
     ProducerEpoch epoch;
     TimestampMs started;
     MonoTime since;
   };
-  std::map<std::string, Seen> open_;
-  std::map<std::string, Seen> before_;
+  std::map<std::string, OpenTransaction> open_;
+  std::map<std::string, OpenTransaction> previous_;
 };
 
 }  // namespace weir::coordinator::txn

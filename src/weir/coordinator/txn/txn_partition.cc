@@ -30,13 +30,13 @@ void TxnPartition::on_record(const record::BatchView& batch, const record::Recor
   }
 }
 
-void TxnPartition::opened() {
+void TxnPartition::on_loaded() {
   for (const auto& [id, entry] : entries_) {
     if (is_ending(entry.state.status)) place_.tasks.spawn(&TxnPartition::finish, shared_from_this(), id);
   }
 }
 
-void TxnPartition::closed() {
+void TxnPartition::on_unloaded() {
   stop_.request_stop();
   writer_.close();
 }
@@ -76,7 +76,7 @@ size_t TxnPartition::expire_ids(int64_t retention_ms, size_t count) {
   return expired;
 }
 
-Task<bool> TxnPartition::pause(int failures) {
+Task<bool> TxnPartition::backoff(int failures) {
   runtime::Executor& executor = place_.environment.executor;
   const Duration time = rpc::jittered(kMarkerBackoff.after(failures), place_.environment.random);
   const Result<void> over = co_await runtime::sleep_until(executor, executor.now() + time, stop_.token());
@@ -88,14 +88,14 @@ Task<void> TxnPartition::finish(std::shared_ptr<TxnPartition> self, std::string 
   const Entry& entry = self->entries_.at(id);  // only this task changes the entry
   // A marker for an uncommitted prepare record could expose data that a new coordinator then aborts.
   while (!self->services_.planted_marker_before_prepare && !self->writer_.is_committed(entry.last)) {
-    const Result<void> committed = co_await self->writer_.committed(entry.last, self->stop_.token());
+    const Result<void> committed = co_await self->writer_.wait_committed(entry.last, self->stop_.token());
     if (self->stop_.stop_requested()) co_return;
   }
   co_await self->write_markers(entry.state);
   for (int failures = 1; !self->stop_.stop_requested(); ++failures) {
     WEIR_ASSERT(is_ending(entry.state.status), id);
     if (self->write(id, completed(entry.state, self->place_.environment.clock.wall_ms()))) co_return;
-    if (!co_await self->pause(failures)) co_return;
+    if (!co_await self->backoff(failures)) co_return;
   }
 }
 
@@ -116,7 +116,7 @@ Task<void> TxnPartition::write_markers(TxnState ended) {
     }
     (void)co_await leaders.join();
     if (missing.empty() || stop_.stop_requested()) co_return;
-    if (!co_await pause(failures)) co_return;
+    if (!co_await backoff(failures)) co_return;
   }
 }
 

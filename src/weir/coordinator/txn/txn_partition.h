@@ -34,8 +34,8 @@ class TxnPartition final : public CoordinatorPartition, public std::enable_share
   TxnPartition(WriterPlace place, TxnPartitionServices services, UnloadPartition on_lost);
 
   void on_record(const record::BatchView& batch, const record::Record& one) override;
-  void opened() override;
-  void closed() override;
+  void on_loaded() override;
+  void on_unloaded() override;
 
   // Returns null if the ID is unknown. The result is valid until the next change.
   const TxnState* find(std::string_view id) const;
@@ -47,7 +47,7 @@ class TxnPartition final : public CoordinatorPartition, public std::enable_share
   // Queues `next`, if given, and starts writing markers if it ends a transaction. Returns the offset that a response about `id`
   // must wait for. Errors: those of RecordWriter::write(); nothing changes on error.
   Result<Offset> write(const std::string& id, std::optional<TxnState> next);
-  Task<Result<void>> committed(Offset offset) { return writer_.committed(offset, stop_.token()); }
+  Task<Result<void>> wait_committed(Offset offset) { return writer_.wait_committed(offset, stop_.token()); }
 
   // Deletes up to `count` IDs that have been unused for `retention_ms`, and returns how many it deleted.
   size_t expire_ids(int64_t retention_ms, size_t count);
@@ -63,7 +63,7 @@ class TxnPartition final : public CoordinatorPartition, public std::enable_share
   Task<void> write_markers(TxnState ended);
   static Task<void> send_marker(TxnPartition* self, BrokerId leader, Marker marker, std::set<TopicPartition>* missing);
   // Waits for the retry backoff. Returns false if the leadership has ended.
-  Task<bool> pause(int failures);
+  Task<bool> backoff(int failures);
 
   WriterPlace place_;
   TxnPartitionServices services_;

@@ -71,7 +71,7 @@ std::vector<CommitSlot> gather(const HandlerContext& context, const OffsetCommit
 Task<OffsetCommitResponse> offset_commit(HandlerContext& context, const OffsetCommitRequest& request) {
   OffsetCommitResponse response;
   coordinator::Commit commit{.group = request.group_id,
-                             .who = {request.member_id, request.group_instance_id},
+                             .identity = {request.member_id, request.group_instance_id},
                              .generation = request.generation_id_or_member_epoch,
                              .has_member_epoch = context.version() >= kFirstCommitWithMemberEpoch};
   std::map<coordinator::OffsetPlace, ErrorCode> single;  // what the group has against one partition

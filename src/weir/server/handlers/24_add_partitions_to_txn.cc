@@ -72,7 +72,7 @@ Task<Results> verify_partitions(HandlerContext& context,
 
 Task<Results> add_partitions(HandlerContext& context, const AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction& requested) {
   txn::Add request{
-      .who = {requested.producer_id, requested.producer_epoch},
+      .producer = {requested.producer_id, requested.producer_epoch},
       .partitions = partitions_of(requested.topics),
       .txn_version = context.version() < kFirstAddByBrokers ? txn::TxnVersion::kVersion1 : txn::TxnVersion::kVersion2};
   const Result<void> added = co_await context.services().transactions.add(requested.transactional_id, std::move(request));

@@ -22,7 +22,7 @@ Task<Result<void>> add_offsets(HandlerContext& context, const protocol::AddOffse
   const metadata::Topic* const offsets = context.image().topic(kOffsetsTopic);
   if (offsets == nullptr) co_return fail(ErrorCode::kCoordinatorNotAvailable);
   const PartitionIndex index = coordinator::partition_of(request.group_id, offsets->partition_count());
-  txn::Add add{.who = {request.producer_id, request.producer_epoch}, .partitions = {{std::string(kOffsetsTopic), index}}};
+  txn::Add add{.producer = {request.producer_id, request.producer_epoch}, .partitions = {{std::string(kOffsetsTopic), index}}};
   co_return co_await context.services().transactions.add(request.transactional_id, std::move(add));
 }
 

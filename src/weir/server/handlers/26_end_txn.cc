@@ -30,7 +30,7 @@ Task<protocol::EndTxnResponse> end_txn(HandlerContext& context, const protocol::
   const txn::TxnVersion txn_version =
       context.version() < kFirstEndWithNewEpoch ? txn::TxnVersion::kVersion1 : txn::TxnVersion::kVersion2;
   const txn::End end{
-      .who = {request.producer_id, request.producer_epoch}, .commit = request.committed, .txn_version = txn_version};
+      .producer = {request.producer_id, request.producer_epoch}, .commit = request.committed, .txn_version = txn_version};
   const Result<txn::Producer> ended = co_await context.services().transactions.end(request.transactional_id, end);
   if (!ended) {
     response.error_code = fenced_for(context.version(), kFirstEndWithFenced, ended.error().code());

@@ -51,7 +51,7 @@ coordinator::consumer::Heartbeat event_of(const HandlerContext& context, const C
                                          .assignor = request.server_assignor,
                                          .client_id = context.request().client_id.value_or(""),
                                          .client_host = "/" + context.request().session->peer->host};
-  if (request.topic_partitions) event.owned = coordinator::modern::flat(*request.topic_partitions);
+  if (request.topic_partitions) event.owned = coordinator::modern::flatten(*request.topic_partitions);
   if (event.member_id.empty()) event.member_id = context.services().groups.consumer_groups().new_member_id();
   return event;
 }

@@ -104,7 +104,7 @@ class ShareFetchPass {
     WEIR_CO_CHECK(co_await row.shared->ready(patience));
     const share::SharePartitionDriver::FetchParams limits{.holder = session_.holder,
                                                           .records_max = request_.max_records - records_,
-                                                          .is_exact = request_.share_acquire_mode == kExactRecords,
+                                                          .is_strict_limit = request_.share_acquire_mode == kExactRecords,
                                                           .bytes_max = room,
                                                           .at_least_one_batch = bytes_ == 0};
     WEIR_CO_TRY(row.taken, co_await row.shared->fetch(limits));
@@ -161,7 +161,7 @@ std::set<SharedTopicPartition> change_session(const ShareFetchRequest& request, 
   }
   for (const auto& topic : request.forgotten_topics_data) {
     for (const PartitionIndex partition : topic.partitions) {
-      session.forget({topic.topic_id, partition});
+      session.remove({topic.topic_id, partition});
       added.erase({topic.topic_id, partition});
     }
   }
@@ -173,7 +173,7 @@ Result<share::MemberKey> check_share_fetch(const ShareFetchRequest& request) {
   const bool fetches = request.max_bytes != 0 || request.min_bytes != 0 || request.max_records != 0 || request.max_wait_ms != 0;
   if (request.is_renew_ack && fetches)
     return fail(ErrorCode::kInvalidRequest, "MaxBytes, MinBytes, MaxRecords and MaxWaitMs must be 0 when IsRenewAck is set");
-  if (request.share_session_epoch == share::kOpensSession && !acks_in(request.topics).empty()) {
+  if (request.share_session_epoch == share::kInitialSessionEpoch && !acks_in(request.topics).empty()) {
     return fail(ErrorCode::kInvalidRequest, "a request that opens a share session must not contain acknowledgements");
   }
   return member;
@@ -190,7 +190,7 @@ Task<ShareFetchResponse> share_fetch(HandlerContext& context, const ShareFetchRe
   const Result<share::SessionRef> session = shares.begin(*member, request.share_session_epoch, context.request().stop);
   if (!session) co_return share_fetch_error(session.error());
 
-  const bool is_last = request.share_session_epoch == share::kClosesSession;
+  const bool is_last = request.share_session_epoch == share::kFinalSessionEpoch;
   const std::set<SharedTopicPartition> added = is_last ? std::set<SharedTopicPartition>() : change_session(request, **session);
   const std::vector<PartitionAcks> acks = acks_in(request.topics);
   const std::vector<Error> ends = co_await acknowledge_all(context, **session, acks, request.is_renew_ack);

@@ -29,7 +29,7 @@ Task<ShareAcknowledgeResponse> share_acknowledge(HandlerContext& context, const 
     co_return share_acknowledge_error(Error(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled)));
   const Result<share::MemberKey> member = member_of(request.group_id, request.member_id);
   if (!member) co_return share_acknowledge_error(member.error());
-  if (request.share_session_epoch == share::kOpensSession)
+  if (request.share_session_epoch == share::kInitialSessionEpoch)
     co_return share_acknowledge_error(Error(ErrorCode::kInvalidShareSessionEpoch));
   share::SharePartitionManager& shares = context.services().shares;
   const Result<share::SessionRef> session = shares.begin(*member, request.share_session_epoch, context.request().stop);
@@ -37,7 +37,7 @@ Task<ShareAcknowledgeResponse> share_acknowledge(HandlerContext& context, const 
 
   const std::vector<PartitionAcks> acks = acks_in(request.topics);
   const std::vector<Error> ends = co_await acknowledge_all(context, **session, acks, request.is_renew_ack);
-  if (request.share_session_epoch == share::kClosesSession) shares.close(*session);
+  if (request.share_session_epoch == share::kFinalSessionEpoch) shares.close(*session);
 
   ShareAcknowledgeResponse response;
   response.acquisition_lock_timeout_ms = lock_ms_of(context, member->group);

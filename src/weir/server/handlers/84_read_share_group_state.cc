@@ -10,7 +10,7 @@ Task<protocol::ReadShareGroupStateResponse> read_share_group_state(HandlerContex
                                                                    const protocol::ReadShareGroupStateRequest& request) {
   return change_states<protocol::ReadShareGroupStateResponse>(
       context, request, [](ShareStatePartition& state_partition, const ShareKey& key, const auto& requested, auto& response) {
-        const Result<Offset> written = state_partition.begin_reading(key, requested.leader_epoch);
+        const Result<Offset> written = state_partition.update_leader_epoch(key, requested.leader_epoch);
         const coordinator::share::SavedState* const state = state_partition.find(key);
         response.start_offset = kNoOffset;
         if (!written || state == nullptr) return written;

@@ -102,7 +102,7 @@ struct Applier {
     if (!change.value) {
       group.targets.erase(change.key.member_id);
     } else {
-      group.targets.insert_or_assign(change.key.member_id, modern::flat(change.value->topic_partitions));
+      group.targets.insert_or_assign(change.key.member_id, modern::flatten(change.value->topic_partitions));
     }
   }
   void operator()(const modern::Change<protocol::ConsumerGroupCurrentMemberAssignmentKey,
@@ -174,10 +174,10 @@ Record target_record(const std::string& group, const std::string& member, const 
       {.group_id = group, .member_id = member}, std::move(value)};
 }
 
-Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs made) {
+Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs timestamp) {
   return modern::Change<protocol::ConsumerGroupTargetAssignmentMetadataKey, protocol::ConsumerGroupTargetAssignmentMetadataValue>{
       {.group_id = group},
-      protocol::ConsumerGroupTargetAssignmentMetadataValue{.assignment_epoch = epoch, .assignment_timestamp = made}};
+      protocol::ConsumerGroupTargetAssignmentMetadataValue{.assignment_epoch = epoch, .assignment_timestamp = timestamp}};
 }
 
 Record assignment_record(const std::string& group, const std::string& member, const MemberAssignment& assignment) {

@@ -113,10 +113,10 @@ Result<JoinDecision> try_join(const State& group, VolatileState& volatile_state,
 }
 
 // Returns the classic member that sent the request. Errors: kUnknownMemberId, kFencedInstanceId, kIllegalGeneration.
-Result<const Member*> requester_of(const State& group, const group::Identity& who, int32_t generation) {
-  const Member* member = who.instance_id ? group.static_member(*who.instance_id) : group.member(who.member_id);
+Result<const Member*> requester_of(const State& group, const group::Identity& identity, int32_t generation) {
+  const Member* member = identity.instance_id ? group.static_member(*identity.instance_id) : group.member(identity.member_id);
   if (member == nullptr) return fail(ErrorCode::kUnknownMemberId);
-  if (member->id != who.member_id) return fail(ErrorCode::kFencedInstanceId);
+  if (member->id != identity.member_id) return fail(ErrorCode::kFencedInstanceId);
   if (!member->classic) return fail(ErrorCode::kUnknownMemberId);
   if (member->assignment.epoch != generation) return fail(ErrorCode::kIllegalGeneration);
   return member;
@@ -140,7 +140,7 @@ SharedBytes assignment_for(const Partitions& partitions, const group::Protocol& 
 // Whether all the partitions that the member is waiting for have been released.
 bool can_proceed(const State& group, const Member& member) {
   return std::ranges::none_of(group.target(member.id), [&](const TopicPartition& one) {
-    return member.assignment.find(one) == nullptr && group.is_taken(one, member.id);
+    return member.assignment.find(one) == nullptr && group.is_owned_by_other(one, member.id);
   });
 }
 
@@ -178,7 +178,7 @@ group::SyncReply sync(const State& group, VolatileState& volatile_state, const H
   if ((event.protocol_type && event.protocol_type != "consumer") || (event.protocol && event.protocol != protocol.name)) {
     return {.error = ErrorCode::kInconsistentGroupProtocol};
   }
-  if (group.target_epoch > member.assignment.epoch && member.assignment.state != MemberState::kUnrevoked) {
+  if (group.target_epoch > member.assignment.epoch && member.assignment.state != MemberState::kUnrevokedPartitions) {
     volatile_state.deadlines.set_if_none(member.id, DeadlineKind::kJoin,
                                          group::after(context.now.mono, member.rebalance_timeout_ms));
     return {.error = ErrorCode::kRebalanceInProgress};
@@ -194,28 +194,29 @@ group::SyncReply sync(const State& group, VolatileState& volatile_state, const H
 }
 
 ErrorCode heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
-                    const group::Identity& who, int32_t generation) {
-  const Result<const Member*> requester = requester_of(group, who, generation);
+                    const group::Identity& identity, int32_t generation) {
+  const Result<const Member*> requester = requester_of(group, identity, generation);
   if (!requester) return requester.error().code();
   const Member& member = **requester;
   volatile_state.deadlines.set(member.id, DeadlineKind::kHeartbeat,
                                group::after(context.now.mono, member.classic->session_timeout_ms));
   const MemberAssignment& assignment = member.assignment;
-  const bool waits = assignment.state == MemberState::kUnreleased && !can_proceed(group, member);
+  const bool waits = assignment.state == MemberState::kUnreleasedPartitions && !can_proceed(group, member);
   if (assignment.epoch >= group.target_epoch && (assignment.state == MemberState::kStable || waits)) return ErrorCode::kNone;
   volatile_state.deadlines.set_if_none(member.id, DeadlineKind::kJoin,
                                        group::after(context.now.mono, member.rebalance_timeout_ms));
   return ErrorCode::kRebalanceInProgress;
 }
 
-Result<std::string> leaving_member(const State& group, const group::Identity& who) {
-  const Member* member = who.instance_id ? group.static_member(*who.instance_id) : group.member(who.member_id);
+Result<std::string> resolve_leaving_member(const State& group, const group::Identity& identity) {
+  const Member* member = identity.instance_id ? group.static_member(*identity.instance_id) : group.member(identity.member_id);
   if (member == nullptr) return fail(ErrorCode::kUnknownMemberId);
-  if (who.instance_id && !who.member_id.empty() && who.member_id != member->id) return fail(ErrorCode::kFencedInstanceId);
+  if (identity.instance_id && !identity.member_id.empty() && identity.member_id != member->id)
+    return fail(ErrorCode::kFencedInstanceId);
   return member->id;
 }
 
-Result<State> upgraded(const group::GroupState& group, const HeartbeatContext& context) {
+Result<State> to_consumer_group(const group::GroupState& group, const HeartbeatContext& context) {
   const auto reject = [&](std::string_view reason) {
     return fail(ErrorCode::kGroupIdNotFound,
                 fmt::format("Cannot upgrade classic group {} to consumer group because {}.", group.id, reason));
@@ -270,7 +271,7 @@ bool should_downgrade(const State& group, const GroupConfig& config) {
          group.classic_count() == count;
 }
 
-group::GroupState downgraded(const State& group, const HeartbeatContext& context) {
+group::GroupState to_classic_group(const State& group, const HeartbeatContext& context) {
   group::GroupState next;
   next.id = group.id;
   next.phase = group::Phase::kStable;

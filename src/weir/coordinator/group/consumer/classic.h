@@ -22,13 +22,13 @@ JoinDecision join(const State& group, VolatileState& volatile_state, const Heart
 group::SyncReply sync(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
                       const group::Sync& event);
 ErrorCode heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
-                    const group::Identity& who, int32_t generation);
+                    const group::Identity& identity, int32_t generation);
 // Resolves a member of a LeaveGroup request to its ID. An administrator identifies a static member by instance ID only.
-Result<std::string> leaving_member(const State& group, const group::Identity& who);
+Result<std::string> resolve_leaving_member(const State& group, const group::Identity& identity);
 
 // Converts a classic group: the generation becomes the epoch, and every member keeps its assignment. Errors: kGroupIdNotFound
 // (the upgrade is disabled, the protocol type is not "consumer", the group is too large, or member metadata cannot be parsed).
-Result<State> upgraded(const group::GroupState& group, const HeartbeatContext& context);
+Result<State> to_consumer_group(const group::GroupState& group, const HeartbeatContext& context);
 // Returns all records of an upgraded group, in the order in which Kafka writes them.
 Records records_of(const State& group);
 
@@ -36,6 +36,6 @@ Records records_of(const State& group);
 bool should_downgrade(const State& group, const GroupConfig& config);
 // Converts to a classic group: the epoch becomes the generation, and every member gets its target assignment. The caller must
 // start a rebalance.
-group::GroupState downgraded(const State& group, const HeartbeatContext& context);
+group::GroupState to_classic_group(const State& group, const HeartbeatContext& context);
 
 }  // namespace weir::coordinator::consumer

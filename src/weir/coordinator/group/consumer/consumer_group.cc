@@ -26,8 +26,8 @@ bool ConsumerGroup::is_deleted() const {
          state_.target_epoch == modern::kFirstEpoch;
 }
 
-bool ConsumerGroup::reads(std::string_view topic) const {
-  if (state_.readers.contains(topic)) return true;
+bool ConsumerGroup::is_subscribed_to(std::string_view topic) const {
+  if (state_.subscriber_counts.contains(topic)) return true;
   return std::ranges::any_of(state_.patterns,
                              [&](const auto& row) { return std::ranges::binary_search(row.second.topics, topic); });
 }
@@ -38,20 +38,20 @@ Result<void> ConsumerGroup::apply(const modern::Row& row) {
   return {};
 }
 
-void ConsumerGroup::opened(group::Now now) {
+void ConsumerGroup::on_loaded(group::Now now) {
   if (group_context_.planted().epoch_forgotten) state_.owners.clear();
   const HeartbeatContext seen = heartbeat_context(now);
   for (const auto& [id, member] : state_.members) {
     const int64_t session_ms = member.classic ? member.classic->session_timeout_ms : seen.config.session_timeout_ms;
     volatile_state_.deadlines.set(id, DeadlineKind::kHeartbeat, group::after(now.mono, session_ms));
-    if (member.assignment.state != MemberState::kUnrevoked || member.classic) continue;
+    if (member.assignment.state != MemberState::kUnrevokedPartitions || member.classic) continue;
     volatile_state_.deadlines.set(id, DeadlineKind::kRevoke, group::after(now.mono, member.rebalance_timeout_ms));
   }
 }
 
 modern::Rows ConsumerGroup::tick(group::Now now) {
   std::vector<std::string> late;
-  for (const auto& due : modern::late_members(volatile_state_.deadlines, state_, now.mono)) {
+  for (const auto& due : modern::expired_members(volatile_state_.deadlines, state_, now.mono)) {
     const Member* const member = state_.member(due.member);
     late.push_back(due.member);
     volatile_state_.cause = {std::string(removal_reason(due.kind)),

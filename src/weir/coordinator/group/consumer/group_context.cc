@@ -39,7 +39,7 @@ constexpr GroupOption kAssignmentInterval{"consumer.assignment.interval.ms", "gr
 
 }  // namespace
 
-GroupContext::GroupContext(metadata::StaticConfig fixed, BrokerId self, Planted planted)
+GroupContext::GroupContext(metadata::StaticConfig fixed, BrokerId self, PlantedConsumerBugs planted)
     : fixed_(std::move(fixed)), self_(self), planted_(planted), image_(std::make_shared<const metadata::MetadataImage>()) {
   const metadata::ConfigContext context{*image_, fixed_, self_};
   const std::string names = metadata::effective_broker_value(context, "group.consumer.assignors").value_or("");

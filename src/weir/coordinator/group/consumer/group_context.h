@@ -14,14 +14,14 @@
 namespace weir::coordinator::consumer {
 
 // Injected bugs that the model tests must detect.
-struct Planted {
+struct PlantedConsumerBugs {
   bool given_before_released = false;
   bool epoch_forgotten = false;
 };
 
 class GroupContext {
  public:
-  GroupContext(metadata::StaticConfig fixed, BrokerId self, Planted planted = {});
+  GroupContext(metadata::StaticConfig fixed, BrokerId self, PlantedConsumerBugs planted = {});
 
   void on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image);
   // Installs an image in which topics or their partitions have changed.
@@ -35,7 +35,7 @@ class GroupContext {
   bool has_streams() const { return has_streams_ && image_->feature_level("streams.version") > 0; }
   // Whether group.version is finalized and the broker's configuration enables the consumer protocol.
   bool is_enabled() const { return is_configured_ && image_->feature_level("group.version") > 0; }
-  const Planted& planted() const { return planted_; }
+  const PlantedConsumerBugs& planted() const { return planted_; }
   bool has_assignor(std::string_view name) const;
   std::string_view default_assignor() const { return assignors_.front()->name(); }
 
@@ -44,7 +44,7 @@ class GroupContext {
 
   metadata::StaticConfig fixed_;
   BrokerId self_;
-  Planted planted_;
+  PlantedConsumerBugs planted_;
   bool is_configured_ = true;
   bool has_streams_ = true;
   UniformAssignor uniform_;

@@ -12,7 +12,7 @@ inline constexpr Uuid kOrders{0, 100};
 inline constexpr Uuid kPayments{0, 200};
 
 struct GroupFixture {
-  explicit GroupFixture(Planted planted = {})
+  explicit GroupFixture(PlantedConsumerBugs planted = {})
       : group_context({}, BrokerId(1), planted), consumer_group(std::make_unique<ConsumerGroup>("g", group_context)) {
     now.mono = MonoTime() + 1'000s;
     now.wall = 1'000'000;
@@ -64,7 +64,7 @@ struct GroupFixture {
   void reload() {
     consumer_group = std::make_unique<ConsumerGroup>("g", group_context);
     for (const modern::Row& row : written) ASSERT_TRUE(consumer_group->apply(row).has_value());
-    consumer_group->opened(now);
+    consumer_group->on_loaded(now);
   }
 
   static Heartbeat join(std::string member, std::vector<std::string> topics = {"orders"}) {

@@ -167,7 +167,7 @@ Result<Decision> report(const State& group, VolatileState& volatile_state, const
     response.assignment = std::move(owned);
 
   volatile_state.deadlines.set(member.id, DeadlineKind::kHeartbeat, group::after(context.now.mono, config.session_timeout_ms));
-  if (member.assignment.state != MemberState::kUnrevoked) {
+  if (member.assignment.state != MemberState::kUnrevokedPartitions) {
     volatile_state.deadlines.cancel(member.id, DeadlineKind::kRevoke);
   } else if (member.assignment != requester.member.assignment) {
     volatile_state.deadlines.set(member.id, DeadlineKind::kRevoke, group::after(context.now.mono, member.rebalance_timeout_ms));
@@ -195,7 +195,7 @@ Records remove(const State& group, VolatileState& volatile_state, const Heartbea
   Records records;
   if (members.empty()) return records;
   const std::set<std::string_view> leaving(members.begin(), members.end());
-  std::map<std::string_view, int32_t> topics(group.readers.begin(), group.readers.end());
+  std::map<std::string_view, int32_t> topics(group.subscriber_counts.begin(), group.subscriber_counts.end());
   for (const std::string& id : members) {
     add_member_tombstones(records, group.id, id);
     volatile_state.deadlines.remove(id);

@@ -55,7 +55,7 @@ Records remove(const State& group, VolatileState& volatile_state, const Heartbea
 // kUnknownMemberId, kStaleMemberEpoch, kIllegalGeneration (classic members), kUnsupportedVersion.
 struct CommitCheck {
   ErrorCode error = ErrorCode::kNone;
-  const Member* by_partition = nullptr;  // if set, check each partition with may_commit()
+  const Member* member_to_check = nullptr;  // if set, check each partition with may_commit()
 };
 // A transactional commit may omit the member.
 CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch,

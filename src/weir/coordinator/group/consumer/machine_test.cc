@@ -164,7 +164,7 @@ TEST(ConsumerGroup, patterns_match_new_topics) {
   const HeartbeatResponse next = fixture.send(fixture.report("a"));
   EXPECT_EQ(next.epoch, 3);
   EXPECT_EQ(next.assignment->size(), 2u);
-  EXPECT_TRUE(fixture.consumer_group->reads("payments"));
+  EXPECT_TRUE(fixture.consumer_group->is_subscribed_to("payments"));
 }
 
 struct HiddenTopic final : group::TopicVisibility {
@@ -184,7 +184,7 @@ TEST(ConsumerGroup, patterns_match_only_visible_topics) {
   event.pattern = ".*";
   event.visibility = &visibility;
   EXPECT_EQ(fixture.send(event).assignment->size(), 6u);
-  EXPECT_FALSE(fixture.consumer_group->reads("payments"));
+  EXPECT_FALSE(fixture.consumer_group->is_subscribed_to("payments"));
   visibility.name = "orders";
   const auto report = [&] {
     Heartbeat next = fixture.report("a");
@@ -195,8 +195,8 @@ TEST(ConsumerGroup, patterns_match_only_visible_topics) {
     fixture.pass(30s);
     report();
   }
-  EXPECT_TRUE(fixture.consumer_group->reads("payments"));
-  EXPECT_FALSE(fixture.consumer_group->reads("orders"));
+  EXPECT_TRUE(fixture.consumer_group->is_subscribed_to("payments"));
+  EXPECT_FALSE(fixture.consumer_group->is_subscribed_to("orders"));
   ASSERT_EQ(fixture.consumer_group->group().members.at("a").assignment.owned.size(), 2u);
 }
 
@@ -220,9 +220,9 @@ TEST(ConsumerGroup, validates_the_epoch_of_commits) {
   EXPECT_EQ(check_commit(group, "a", 2, true).error, ErrorCode::kNone);
   EXPECT_EQ(check_commit(group, "a", 3, true).error, ErrorCode::kStaleMemberEpoch);
   const CommitCheck older = check_commit(group, "a", 1, true);
-  ASSERT_NE(older.by_partition, nullptr);
-  EXPECT_EQ(may_commit(*older.by_partition, 1, {kOrders, PartitionIndex(0)}), ErrorCode::kStaleMemberEpoch);
-  EXPECT_EQ(may_commit(*older.by_partition, 2, {kOrders, PartitionIndex(0)}), ErrorCode::kNone);
+  ASSERT_NE(older.member_to_check, nullptr);
+  EXPECT_EQ(may_commit(*older.member_to_check, 1, {kOrders, PartitionIndex(0)}), ErrorCode::kStaleMemberEpoch);
+  EXPECT_EQ(may_commit(*older.member_to_check, 2, {kOrders, PartitionIndex(0)}), ErrorCode::kNone);
   EXPECT_EQ(check_fetch(group, "a", 1), ErrorCode::kStaleMemberEpoch);
 }
 
@@ -295,11 +295,11 @@ TEST(ConsumerGroup, accepts_classic_members) {
   EXPECT_FALSE(should_downgrade(fixture.consumer_group->group(), context.config));
   fixture.send({.member_id = "a", .epoch = -1});
   ASSERT_TRUE(should_downgrade(fixture.consumer_group->group(), context.config));
-  const group::GroupState classic = downgraded(fixture.consumer_group->group(), context);
+  const group::GroupState classic = to_classic_group(fixture.consumer_group->group(), context);
   EXPECT_EQ(classic.generation, fixture.consumer_group->group().epoch);
   EXPECT_EQ(classic.protocol, "range");
   // Upgrade again: every member keeps its assignment.
-  const Result<State> upgrade = upgraded(classic, context);
+  const Result<State> upgrade = to_consumer_group(classic, context);
   ASSERT_TRUE(upgrade.has_value());
   EXPECT_EQ(upgrade->members.at("old").assignment.owned.size(), 3u);
 }

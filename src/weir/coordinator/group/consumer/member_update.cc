@@ -42,7 +42,7 @@ MemberUpdate::MemberUpdate(const State& group, const HeartbeatContext& context, 
       target_epoch_(group.target_epoch),
       target_(group.target(current_id())) {}
 
-bool MemberUpdate::others_use(const std::string& pattern) const {
+bool MemberUpdate::is_pattern_used_by_others(const std::string& pattern) const {
   return std::ranges::any_of(group_.members,
                              [&](const auto& row) { return row.second.pattern == pattern && is_other(row.second); });
 }
@@ -84,7 +84,7 @@ void MemberUpdate::bump_epoch(int64_t metadata_hash) {
 
 // Deletes the member's previous pattern if no other member uses it.
 bool MemberUpdate::drop_pattern() {
-  if (before_.pattern.empty() || others_use(before_.pattern)) return false;
+  if (before_.pattern.empty() || is_pattern_used_by_others(before_.pattern)) return false;
   add_pattern_tombstone(records_, group_.id, before_.pattern);
   return patterns_.erase(before_.pattern) > 0;
 }
@@ -115,7 +115,7 @@ Result<bool> MemberUpdate::refresh_patterns() {
 }
 
 std::vector<std::string_view> MemberUpdate::topics_of_group() const {
-  std::map<std::string_view, int32_t> counts(group_.readers.begin(), group_.readers.end());
+  std::map<std::string_view, int32_t> counts(group_.subscriber_counts.begin(), group_.subscriber_counts.end());
   if (const Member* known = group_.member(current_id())) {
     for (const std::string& topic : known->topics) --counts[topic];
   }
@@ -196,7 +196,7 @@ void MemberUpdate::update_target() {
 void MemberUpdate::reconcile_member(const Partitions* owned) {
   const std::vector<Uuid> topics = topics_of(after_);
   const auto is_subscribed = [&](const TopicPartition& one) { return std::ranges::binary_search(topics, one.topic); };
-  const auto is_taken = [&](const TopicPartition& one) {
+  const auto is_owned_by_other = [&](const TopicPartition& one) {
     const auto owner = group_.owners.find(one);
     if (owner == group_.owners.end() || context_.config.planted_given_before_released) return false;
     return owner->second != after_.id && owner->second != replaces_;
@@ -206,7 +206,7 @@ void MemberUpdate::reconcile_member(const Partitions* owned) {
                                                                                 .reported = owned,
                                                                                 .subscription_changed = subscription_changed_,
                                                                                 .is_subscribed = is_subscribed,
-                                                                                .is_taken = is_taken});
+                                                                                .is_owned_by_other = is_owned_by_other});
   if (next == after_.assignment) return;
   after_.assignment = std::move(next);
   records_.push_back(assignment_record(group_.id, after_.id, after_.assignment));

@@ -41,7 +41,7 @@ class MemberUpdate {
 
  private:
   bool is_other(const Member& member) const { return member.id != after_.id && member.id != replaces_; }
-  bool others_use(const std::string& pattern) const;
+  bool is_pattern_used_by_others(const std::string& pattern) const;
   bool drop_pattern();
   Result<bool> resolve_pattern(const std::string& pattern);
   Result<bool> refresh_patterns();

@@ -20,7 +20,9 @@ struct Reader {
 
 class Model {
  public:
-  Model(uint64_t seed, Planted planted) : random_(seed), fixture_(planted) { fixture_.add_topic("payments", kPayments, 3); }
+  Model(uint64_t seed, PlantedConsumerBugs planted) : random_(seed), fixture_(planted) {
+    fixture_.add_topic("payments", kPayments, 3);
+  }
 
   // Returns the first violation, or an empty string.
   std::string run() {
@@ -170,7 +172,7 @@ TEST(ConsumerGroupModel, no_partition_has_two_owners) {
 
 // Property: the model detects both injected bugs. Fails if it misses one.
 TEST(ConsumerGroupModel, finds_planted_bugs) {
-  const auto finds = [](Planted planted) {
+  const auto finds = [](PlantedConsumerBugs planted) {
     for (uint64_t seed = 0; seed < 50; ++seed) {
       if (!Model(seed, planted).run().empty()) return true;
     }

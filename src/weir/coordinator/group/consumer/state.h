@@ -67,9 +67,9 @@ struct State : modern::Group<Member> {
   size_t classic_count() const {
     return static_cast<size_t>(std::ranges::count_if(members, [](const auto& row) { return row.second.classic.has_value(); }));
   }
-  bool is_taken(const TopicPartition& one, std::string_view by_other_than) const {
+  bool is_owned_by_other(const TopicPartition& one, std::string_view member_id) const {
     const auto found = owners.find(one);
-    return found != owners.end() && found->second != by_other_than;
+    return found != owners.end() && found->second != member_id;
   }
 };
 
@@ -90,7 +90,7 @@ void apply(State& group, const Record& record);
 Record epoch_record(const std::string& group, int32_t epoch, int64_t metadata_hash);
 Record member_metadata_record(const std::string& group, const MemberMetadata& member);
 Record target_record(const std::string& group, const std::string& member, const Partitions& target);
-Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs made);
+Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs timestamp);
 Record assignment_record(const std::string& group, const std::string& member, const MemberAssignment& assignment);
 Record pattern_record(const std::string& group, const std::string& pattern, const ResolvedPattern& matched);
 

@@ -82,7 +82,7 @@ class Deadlines {
 
 // Returns the members from due() that are still in the group, and removes the deadlines of the others.
 template <typename Group>
-std::vector<Deadlines::Due> late_members(Deadlines& deadlines, const Group& group, MonoTime now) {
+std::vector<Deadlines::Due> expired_members(Deadlines& deadlines, const Group& group, MonoTime now) {
   std::vector<Deadlines::Due> late = deadlines.due(now);
   std::erase_if(late, [&](const Deadlines::Due& due) {
     const bool is_gone = group.member(due.member) == nullptr;

@@ -45,17 +45,17 @@ struct Group {
   int32_t target_epoch = kFirstEpoch;  // the group epoch for which the target was computed
   TimestampMs target_time = 0;         // when it was computed; 0 if unknown
   std::map<std::string, Member, std::less<>> members;
-  std::map<std::string, Target, std::less<>> targets;       // by member ID
-  std::map<std::string, int32_t, std::less<>> readers;      // subscriber count by topic, excluding patterns
-  std::map<std::string, std::string, std::less<>> statics;  // member ID by instance ID
+  std::map<std::string, Target, std::less<>> targets;              // by member ID
+  std::map<std::string, int32_t, std::less<>> subscriber_counts;   // subscriber count by topic, excluding patterns
+  std::map<std::string, std::string, std::less<>> static_members;  // member ID by instance ID
 
   const Member* member(std::string_view member_id) const {
     const auto found = members.find(member_id);
     return found == members.end() ? nullptr : &found->second;
   }
   const Member* static_member(std::string_view instance_id) const {
-    const auto found = statics.find(instance_id);
-    return found == statics.end() ? nullptr : member(found->second);
+    const auto found = static_members.find(instance_id);
+    return found == static_members.end() ? nullptr : member(found->second);
   }
   const Target& target(std::string_view member_id) const {
     static const Target kNone;
@@ -64,7 +64,7 @@ struct Group {
   }
   // Whether all members subscribe to the same topics, which simplifies assignment.
   bool is_homogeneous() const {
-    for (const auto& [topic, count] : readers) {
+    for (const auto& [topic, count] : subscriber_counts) {
       if (count != static_cast<int32_t>(members.size())) return false;
     }
     return true;
@@ -81,7 +81,7 @@ struct Group {
   }
   void put(Member member) {
     count(member.id, -1);
-    if (member.instance_id) statics.insert_or_assign(*member.instance_id, member.id);
+    if (member.instance_id) static_members.insert_or_assign(*member.instance_id, member.id);
     std::string id = member.id;
     const auto placed = members.insert_or_assign(std::move(id), std::move(member)).first;
     count(placed->first, 1);
@@ -91,8 +91,8 @@ struct Group {
     if (found == members.end()) return;
     count(member_id, -1);
     if (found->second.instance_id) {
-      const auto owner = statics.find(*found->second.instance_id);
-      if (owner != statics.end() && owner->second == member_id) statics.erase(owner);
+      const auto owner = static_members.find(*found->second.instance_id);
+      if (owner != static_members.end() && owner->second == member_id) static_members.erase(owner);
     }
     members.erase(found);
   }
@@ -102,10 +102,10 @@ struct Group {
     const Member* known = member(member_id);
     if (known == nullptr) return;
     for (const std::string& topic : known->topics) {
-      const auto row = readers.try_emplace(topic, 0).first;
+      const auto row = subscriber_counts.try_emplace(topic, 0).first;
       row->second += by;
       WEIR_ASSERT(row->second >= 0, topic, row->second);
-      if (row->second == 0) readers.erase(row);
+      if (row->second == 0) subscriber_counts.erase(row);
     }
   }
 };

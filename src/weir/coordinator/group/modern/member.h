@@ -14,9 +14,9 @@ namespace weir::coordinator::modern {
 
 // The values are stored in records.
 enum class MemberState : int8_t {
-  kStable = 0,      // has its target assignment
-  kUnrevoked = 1,   // must revoke partitions before it moves to the next epoch
-  kUnreleased = 2,  // is in the target epoch and waits for other members to release partitions
+  kStable = 0,                // has its target assignment
+  kUnrevokedPartitions = 1,   // must revoke partitions before it moves to the next epoch
+  kUnreleasedPartitions = 2,  // is in the target epoch and waits for other members to release partitions
 };
 
 // Special member epochs in a heartbeat.

@@ -40,7 +40,7 @@ class ModernGroup {
   virtual std::string_view state() const = 0;          // Kafka's state name
   virtual std::string_view protocol_type() const = 0;  // for ListGroups: "consumer", "share" or "streams"
   virtual size_t member_count() const = 0;
-  virtual bool reads(std::string_view topic) const = 0;  // offsets of subscribed topics do not expire
+  virtual bool is_subscribed_to(std::string_view topic) const = 0;  // offsets of subscribed topics do not expire
   virtual bool is_deleted() const = 0;
   virtual int32_t epoch() const = 0;                       // each rebalance has a new epoch
   virtual group::Cause cause() const { return {"", ""}; }  // of the last rebalance
@@ -50,7 +50,7 @@ class ModernGroup {
   // Errors: those of read(). The group is unchanged on error.
   virtual Result<void> apply(const Row& row) = 0;
   // Starts the members' sessions. Called after loading.
-  virtual void opened(group::Now now) = 0;
+  virtual void on_loaded(group::Now now) = 0;
   // Returns the rows that remove expired members. Called at wake_at().
   virtual Rows tick(group::Now now) = 0;
   virtual MonoTime wake_at() const = 0;

@@ -21,13 +21,13 @@ struct Step {
 
 Hold next(const Hold& member, int32_t epoch, const Step& step) {
   const auto is_subscribed = [&](int unit) { return !std::ranges::binary_search(step.unsubscribed, unit); };
-  const auto is_taken = [&](int unit) { return std::ranges::binary_search(step.taken, unit); };
+  const auto is_owned_by_other = [&](int unit) { return std::ranges::binary_search(step.taken, unit); };
   return reconcile<int>(member, {.epoch = epoch,
                                  .target = step.target,
                                  .reported = step.reported ? &*step.reported : nullptr,
                                  .subscription_changed = step.subscription_changed,
                                  .is_subscribed = is_subscribed,
-                                 .is_taken = is_taken});
+                                 .is_owned_by_other = is_owned_by_other});
 }
 
 Hold stable(int32_t epoch, const Units& owned) {
@@ -47,7 +47,7 @@ Units units(const std::vector<OwnedUnit<int>>& held) {
 TEST(Reconcile, revokes_before_advancing_the_epoch) {
   const Hold before = stable(5, {1, 2, 3});
   const Hold asked = next(before, 6, {.target = {1, 4}});
-  EXPECT_EQ(asked.state, MemberState::kUnrevoked);
+  EXPECT_EQ(asked.state, MemberState::kUnrevokedPartitions);
   EXPECT_EQ(asked.epoch, 5);
   EXPECT_EQ(units(asked.owned), Units({1}));
   EXPECT_EQ(units(asked.revoking), Units({2, 3}));
@@ -64,7 +64,7 @@ TEST(Reconcile, revokes_before_advancing_the_epoch) {
 // Property: a partition owned by another member is assigned only after it is released. Fails if a partition has two owners.
 TEST(Reconcile, waits_for_unreleased_partitions) {
   const Hold waiting = next(stable(5, {}), 6, {.target = {1, 2}, .taken = {2}});
-  EXPECT_EQ(waiting.state, MemberState::kUnreleased);
+  EXPECT_EQ(waiting.state, MemberState::kUnreleasedPartitions);
   EXPECT_EQ(waiting.epoch, 6);
   EXPECT_EQ(units(waiting.owned), Units({1}));
   const Hold whole = next(waiting, 6, {.target = {1, 2}});
@@ -78,7 +78,7 @@ TEST(Reconcile, revokes_unsubscribed_partitions) {
   const Hold before = stable(5, {1, 2});
   EXPECT_EQ(next(before, 5, {.target = {1, 2}}), before);
   const Hold asked = next(before, 5, {.target = {1, 2}, .unsubscribed = {2}, .subscription_changed = true});
-  EXPECT_EQ(asked.state, MemberState::kUnrevoked);
+  EXPECT_EQ(asked.state, MemberState::kUnrevokedPartitions);
   EXPECT_EQ(units(asked.revoking), Units({2}));
   const Hold without =
       next(before, 5, {.target = {1, 2}, .reported = Units{1}, .unsubscribed = {2}, .subscription_changed = true});

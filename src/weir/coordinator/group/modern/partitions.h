@@ -19,11 +19,11 @@ struct TopicPartition {
 // Sorted and unique.
 using Partitions = std::vector<TopicPartition>;
 
-inline bool holds(const Partitions& all, const TopicPartition& one) { return std::ranges::binary_search(all, one); }
+inline bool contains(const Partitions& all, const TopicPartition& one) { return std::ranges::binary_search(all, one); }
 
 // Converts from the {topic_id, partitions} rows of a message or record.
 template <typename Rows>
-Partitions flat(const Rows& rows) {
+Partitions flatten(const Rows& rows) {
   Partitions all;
   for (const auto& row : rows) {
     for (const PartitionIndex partition : row.partitions) all.push_back({row.topic_id, partition});

@@ -8,7 +8,7 @@
 // Unit is a partition in consumer groups and a task in streams groups. Share groups have no exclusive assignments; their members
 // get the target directly.
 //
-// Invariants: no unit is in `owned` or `revoking` of two members, provided that `is_taken` covers both lists.
+// Invariants: no unit is in `owned` or `revoking` of two members, provided that `is_owned_by_other` covers both lists.
 #pragma once
 
 #include "weir/base/function_ref.h"
@@ -48,14 +48,14 @@ struct ReconcileInput {
   const std::vector<Unit>& target;              // sorted
   const std::vector<Unit>* reported = nullptr;  // units that the member reports as owned, sorted; null if omitted
   bool subscription_changed = false;
-  FunctionRef<bool(const Unit&)> is_subscribed;  // unsubscribed units are revoked immediately
-  FunctionRef<bool(const Unit&)> is_taken;       // whether another member owns the unit
+  FunctionRef<bool(const Unit&)> is_subscribed;      // unsubscribed units are revoked immediately
+  FunctionRef<bool(const Unit&)> is_owned_by_other;  // whether another member owns the unit
 };
 
 namespace detail {
 
 template <typename Unit>
-bool still_has(const ReconcileInput<Unit>& input, const std::vector<OwnedUnit<Unit>>& revoking) {
+bool owns_any(const ReconcileInput<Unit>& input, const std::vector<OwnedUnit<Unit>>& revoking) {
   if (revoking.empty()) return false;
   if (input.reported == nullptr) return true;
   return std::ranges::any_of(revoking,
@@ -63,7 +63,7 @@ bool still_has(const ReconcileInput<Unit>& input, const std::vector<OwnedUnit<Un
 }
 
 template <typename Unit>
-MemberAssignment<Unit> enter(const MemberAssignment<Unit>& member, int32_t epoch, MemberState state) {
+MemberAssignment<Unit> transition_to(const MemberAssignment<Unit>& member, int32_t epoch, MemberState state) {
   MemberAssignment<Unit> next;
   next.previous_epoch = member.epoch;
   next.epoch = epoch;
@@ -79,35 +79,36 @@ MemberAssignment<Unit> drop_unsubscribed(const MemberAssignment<Unit>& member, c
   for (const OwnedUnit<Unit>& held : member.owned) (input.is_subscribed(held.unit) ? kept : revoking).push_back(held);
   if (kept.size() == member.owned.size()) return member;
   std::ranges::sort(revoking, {}, &OwnedUnit<Unit>::unit);
-  const bool must_revoke = still_has(input, revoking);
-  MemberAssignment<Unit> next = enter(member, member.epoch, must_revoke ? MemberState::kUnrevoked : member.state);
+  const bool must_revoke = owns_any(input, revoking);
+  MemberAssignment<Unit> next =
+      transition_to(member, member.epoch, must_revoke ? MemberState::kUnrevokedPartitions : member.state);
   next.owned = std::move(kept);
   next.revoking = must_revoke ? std::move(revoking) : member.revoking;
   return next;
 }
 
 template <typename Unit>
-MemberAssignment<Unit> approach(const MemberAssignment<Unit>& member, const ReconcileInput<Unit>& input) {
+MemberAssignment<Unit> compute_next_assignment(const MemberAssignment<Unit>& member, const ReconcileInput<Unit>& input) {
   std::vector<OwnedUnit<Unit>> owned;
   std::vector<OwnedUnit<Unit>> revoking;
   for (const OwnedUnit<Unit>& held : member.owned) {
     const bool stays = std::ranges::binary_search(input.target, held.unit) && input.is_subscribed(held.unit);
     (stays ? owned : revoking).push_back(held);
   }
-  if (still_has(input, revoking)) {
-    MemberAssignment<Unit> next = enter(member, member.epoch, MemberState::kUnrevoked);
+  if (owns_any(input, revoking)) {
+    MemberAssignment<Unit> next = transition_to(member, member.epoch, MemberState::kUnrevokedPartitions);
     next.owned = std::move(owned);
     next.revoking = std::move(revoking);
     return next;
   }
-  MemberAssignment<Unit> next = enter(member, input.epoch, MemberState::kStable);
+  MemberAssignment<Unit> next = transition_to(member, input.epoch, MemberState::kStable);
   const size_t kept = owned.size();
   for (const Unit& unit : input.target) {
     const auto end = owned.begin() + static_cast<std::ptrdiff_t>(kept);
     const auto known = std::ranges::lower_bound(owned.begin(), end, unit, {}, &OwnedUnit<Unit>::unit);
     if ((known != end && known->unit == unit) || !input.is_subscribed(unit)) continue;
-    if (input.is_taken(unit)) {
-      next.state = MemberState::kUnreleased;
+    if (input.is_owned_by_other(unit)) {
+      next.state = MemberState::kUnreleasedPartitions;
     } else {
       owned.push_back({unit, input.epoch});
     }
@@ -124,10 +125,10 @@ template <typename Unit>
 MemberAssignment<Unit> reconcile(const MemberAssignment<Unit>& member, const ReconcileInput<Unit>& input) {
   if (member.is_at(input.epoch) && !input.subscription_changed) return member;
   if (member.is_at(input.epoch)) return detail::drop_unsubscribed(member, input);
-  if (member.state == MemberState::kUnrevoked && detail::still_has(input, member.revoking)) {
+  if (member.state == MemberState::kUnrevokedPartitions && detail::owns_any(input, member.revoking)) {
     return input.subscription_changed ? detail::drop_unsubscribed(member, input) : member;
   }
-  return detail::approach(member, input);
+  return detail::compute_next_assignment(member, input);
 }
 
 }  // namespace weir::coordinator::modern

@@ -73,7 +73,7 @@ struct Reader;
 template <typename... Changes>
 struct Reader<std::variant<Changes...>> {
   using Record = std::variant<Changes...>;
-  static bool knows(int16_t type) { return ((Changes::Key::kType == type) || ...); }
+  static bool has_type(int16_t type) { return ((Changes::Key::kType == type) || ...); }
   static Result<std::optional<Record>> read(int16_t type, const Row& row) {
     Result<std::optional<Record>> result = std::nullopt;
     (void)((Changes::Key::kType == type && (result = read_one<Record, Changes>(row), true)) || ...);
@@ -85,7 +85,7 @@ struct Reader<std::variant<Changes...>> {
 
 template <typename Record>
 bool is_type_of(int16_t type) {
-  return detail::Reader<Record>::knows(type);
+  return detail::Reader<Record>::has_type(type);
 }
 
 // Returns nullopt for a record of another group type. Errors: kMalformedFrame, kUnsupportedVersion.

@@ -133,7 +133,7 @@ Record tombstone_of(Key key) {
 
 }  // namespace
 
-bool State::is_taken(const AssignedTask& assigned, const MemberMetadata& member) const {
+bool State::is_owned_by_other(const AssignedTask& assigned, const MemberMetadata& member) const {
   const auto [first, last] = holders.equal_range(assigned.task);
   return std::any_of(first, last, [&](const auto& row) {
     const Holder& holder = row.second;
@@ -179,10 +179,10 @@ Record target_record(const std::string& group, const std::string& member, const 
                                                                         std::move(value)};
 }
 
-Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs made) {
+Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs timestamp) {
   return Change<protocol::StreamsGroupTargetAssignmentMetadataKey, protocol::StreamsGroupTargetAssignmentMetadataValue>{
       {.group_id = group},
-      protocol::StreamsGroupTargetAssignmentMetadataValue{.assignment_epoch = epoch, .assignment_timestamp = made}};
+      protocol::StreamsGroupTargetAssignmentMetadataValue{.assignment_epoch = epoch, .assignment_timestamp = timestamp}};
 }
 
 Record assignment_record(const std::string& group, const std::string& member, const MemberAssignment& assignment) {

@@ -63,14 +63,14 @@ class TaskAssignor {
 
   int32_t count_tasks(bool with_state_only) const {
     int32_t count = 0;
-    for (const auto& [id, part] : spec_.subtopologies) count += with_state_only && !part.has_state ? 0 : part.tasks;
+    for (const auto& [id, part] : spec_.subtopologies) count += with_state_only && !part.is_stateful ? 0 : part.tasks;
     return count;
   }
   // Sorted by partition number first, so that the subtopologies of one partition tend to be assigned together.
   std::vector<TaskId> tasks(bool with_state_only) const {
     std::vector<TaskId> all;
     for (const auto& [id, part] : spec_.subtopologies) {
-      for (int32_t i = 0; i < part.tasks && (part.has_state || !with_state_only); ++i) all.push_back({id, PartitionIndex(i)});
+      for (int32_t i = 0; i < part.tasks && (part.is_stateful || !with_state_only); ++i) all.push_back({id, PartitionIndex(i)});
     }
     std::ranges::sort(all, [](const TaskId& a, const TaskId& b) {
       return std::tie(a.partition, a.subtopology) < std::tie(b.partition, b.subtopology);

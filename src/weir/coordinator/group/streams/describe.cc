@@ -11,7 +11,7 @@ using DescribedMember = decltype(Described::members)::value_type;
 using DescribedTopics = decltype(DescribedSubtopology::state_changelog_topics);
 using DescribedTasks = decltype(DescribedMember::assignment);
 
-DescribedTopics topics_in(const std::vector<Topology::TopicInfo>& infos, const Plan* plan) {
+DescribedTopics topics_in(const std::vector<Topology::TopicInfo>& infos, const ConfiguredTopology* plan) {
   DescribedTopics topics;
   for (const Topology::TopicInfo& info : infos) {
     auto& topic = topics.emplace_back();
@@ -26,7 +26,7 @@ DescribedTopics topics_in(const std::vector<Topology::TopicInfo>& infos, const P
   return topics;
 }
 
-DescribedTopology topology_in(const Topology& topology, const Plan* plan) {
+DescribedTopology topology_in(const Topology& topology, const ConfiguredTopology* plan) {
   DescribedTopology described;
   described.epoch = topology.epoch;
   described.subtopologies.emplace();
@@ -80,7 +80,9 @@ Described describe(const State& group, const VolatileState& volatile_state) {
   described.group_state = state_of(group);
   described.group_epoch = group.epoch;
   described.assignment_epoch = group.target_epoch;
-  const Plan* const plan = volatile_state.plan && volatile_state.plan->is_ready() ? &*volatile_state.plan : nullptr;
+  const ConfiguredTopology* const plan = volatile_state.configured_topology && volatile_state.configured_topology->is_ready()
+                                             ? &*volatile_state.configured_topology
+                                             : nullptr;
   if (group.topology) described.topology = topology_in(*group.topology, plan);
   for (const auto& [id, member] : group.members) described.members.push_back(member_in(member, group.target(id)));
   return described;

@@ -129,7 +129,7 @@ class MemberUpdate {
     const bool member_changed = is_new || static_cast<const MemberMetadata&>(after_) != before_;
     if (member_changed) records_.push_back(member_metadata_record(group_.id, after_));
     WEIR_TRY(const Topology* const topology, resolve_topology());
-    plan(*topology);
+    update_configured_topology(*topology);
     if (owned) WEIR_CHECK(check_tasks(*owned));
     bump_epoch(member_changed, *topology);
     update_target();
@@ -159,11 +159,11 @@ class MemberUpdate {
     return &known;
   }
 
-  void plan(const Topology& topology) {
-    if (volatile_state_.plan && group_.topology && volatile_state_.topics_seen == context_.topics_changed) return;
+  void update_configured_topology(const Topology& topology) {
+    if (volatile_state_.configured_topology && group_.topology && volatile_state_.topics_seen == context_.topics_changed) return;
     const std::set<std::string> topics = topics_of(topology);
     volatile_state_.metadata_hash = modern::metadata_hash({topics.begin(), topics.end()}, context_.image);
-    volatile_state_.plan = plan_of(topology, [&](const std::string& name) -> std::optional<int32_t> {
+    volatile_state_.configured_topology = configure_topics(topology, [&](const std::string& name) -> std::optional<int32_t> {
       const metadata::Topic* const topic = context_.image.topic(name);
       return topic == nullptr ? std::nullopt : std::optional(topic->partition_count());
     });
@@ -171,10 +171,10 @@ class MemberUpdate {
   }
 
   Result<void> check_tasks(const AssignedTasks& owned) const {
-    if (!volatile_state_.plan->is_ready()) return {};
+    if (!volatile_state_.configured_topology->is_ready()) return {};
     for (const AssignedTask& assigned : owned) {
-      const auto part = volatile_state_.plan->subtopologies.find(assigned.task.subtopology);
-      if (part == volatile_state_.plan->subtopologies.end()) {
+      const auto part = volatile_state_.configured_topology->subtopologies.find(assigned.task.subtopology);
+      if (part == volatile_state_.configured_topology->subtopologies.end()) {
         return fail(ErrorCode::kInvalidRequest,
                     fmt::format("Subtopology {} does not exist in the topology.", assigned.task.subtopology));
       }
@@ -190,7 +190,7 @@ class MemberUpdate {
   void bump_epoch(bool member_changed, const Topology& topology) {
     EpochFields fields{.epoch = epoch_ + 1,
                        .metadata_hash = volatile_state_.metadata_hash,
-                       .validated_epoch = volatile_state_.plan->is_ready() ? topology.epoch : -1,
+                       .validated_epoch = volatile_state_.configured_topology->is_ready() ? topology.epoch : -1,
                        .assignor_options = {{std::string(kStandbysOption), fmt::format("{}", context_.config.standbys)}}};
     const bool is_known = fields.metadata_hash == group_.metadata_hash && fields.validated_epoch == group_.validated_epoch &&
                           fields.assignor_options == group_.assignor_options;
@@ -209,12 +209,12 @@ class MemberUpdate {
       volatile_state_.first_target_at = group::after(context_.now.mono, context_.config.initial_delay_ms);
     }
     if (context_.now.mono < volatile_state_.first_target_at) {
-      add_status(Status::kDelayed, "Assignment delayed due to the configured initial rebalance delay.");
+      add_status(Status::kAssignmentDelayed, "Assignment delayed due to the configured initial rebalance delay.");
       return target_.clear();
     }
     if (target_epoch_ >= epoch_) return;
     if (!modern::may_assign(group_.target_time, context_.config.assignment_interval_ms, context_.now.wall))
-      return add_status(Status::kDelayed, "Assignment delayed due to the configured assignment interval.");
+      return add_status(Status::kAssignmentDelayed, "Assignment delayed due to the configured assignment interval.");
     std::vector<const Member*> members = {&after_};
     for (const auto& [id, member] : group_.members) {
       if (id != after_.id) members.push_back(&member);
@@ -226,10 +226,11 @@ class MemberUpdate {
   }
 
   void assign_targets(const std::vector<const Member*>& members) {
-    AssignmentSpec spec{.subtopologies = volatile_state_.plan->subtopologies, .standbys = context_.config.standbys};
+    AssignmentSpec spec{.subtopologies = volatile_state_.configured_topology->subtopologies,
+                        .standbys = context_.config.standbys};
     for (const Member* member : members) spec.members.push_back({member->id, member->process_id, &group_.target(member->id)});
     std::vector<AssignedTasks> targets(members.size());
-    if (volatile_state_.plan->is_ready()) targets = assign(spec);
+    if (volatile_state_.configured_topology->is_ready()) targets = assign(spec);
     WEIR_ASSERT(targets.size() == members.size(), targets.size(), members.size());
     for (size_t at = 0; at < members.size(); ++at) {
       const std::string& id = members[at]->id;
@@ -240,18 +241,18 @@ class MemberUpdate {
   }
 
   void reconcile_member(const AssignedTasks* owned) {
-    const auto is_taken = [&](const AssignedTask& assigned) { return group_.is_taken(assigned, after_); };
+    const auto is_owned_by_other = [&](const AssignedTask& assigned) { return group_.is_owned_by_other(assigned, after_); };
     MemberAssignment next =
         modern::reconcile<AssignedTask>(after_.assignment, {.epoch = target_epoch_,
                                                             .target = target_,
                                                             .reported = owned,
                                                             .subscription_changed = false,
                                                             .is_subscribed = [](const AssignedTask&) { return true; },
-                                                            .is_taken = is_taken});
+                                                            .is_owned_by_other = is_owned_by_other});
     const GroupConfig& config = context_.config;
     volatile_state_.deadlines.set(after_.id, modern::DeadlineKind::kHeartbeat,
                                   group::after(context_.now.mono, config.session_timeout_ms));
-    if (next.state != MemberState::kUnrevoked) {
+    if (next.state != MemberState::kUnrevokedPartitions) {
       volatile_state_.deadlines.cancel(after_.id, modern::DeadlineKind::kRevoke);
     } else if (next != after_.assignment) {
       volatile_state_.deadlines.set(after_.id, modern::DeadlineKind::kRevoke,
@@ -282,16 +283,18 @@ class MemberUpdate {
     response.endpoint_information_epoch = volatile_state_.endpoint_epoch;
     if (volatile_state_.endpoint_epoch != event_.request.endpoint_information_epoch)
       response.partitions_by_user_endpoint = endpoints();
-    if (volatile_state_.plan->error) add_status(volatile_state_.plan->error->status, volatile_state_.plan->error->detail);
-    if (event_.request.shutdown_application && volatile_state_.shutdown_by.empty()) volatile_state_.shutdown_by = after_.id;
-    if (!volatile_state_.shutdown_by.empty()) {
+    if (volatile_state_.configured_topology->error)
+      add_status(volatile_state_.configured_topology->error->status, volatile_state_.configured_topology->error->detail);
+    if (event_.request.shutdown_application && volatile_state_.shutdown_requester.empty())
+      volatile_state_.shutdown_requester = after_.id;
+    if (!volatile_state_.shutdown_requester.empty()) {
       add_status(
-          Status::kShutdown,
+          Status::kShutdownApplication,
           fmt::format("Streams group member {} encountered a fatal error and requested a shutdown for the entire application.",
-                      volatile_state_.shutdown_by));
+                      volatile_state_.shutdown_requester));
     }
     response.status = std::move(status_);
-    decision.missing = volatile_state_.plan->missing;
+    decision.missing = volatile_state_.configured_topology->missing;
     decision.records = std::move(records_);
     return decision;
   }
@@ -315,8 +318,8 @@ class MemberUpdate {
   std::vector<Response::TopicPartition> read_by(const Member& member, Role role) const {
     std::map<std::string, std::vector<PartitionIndex>> read;
     for (const OwnedUnit<AssignedTask>& held : member.assignment.owned) {
-      const auto part = volatile_state_.plan->subtopologies.find(held.unit.task.subtopology);
-      if (held.unit.role != role || part == volatile_state_.plan->subtopologies.end()) continue;
+      const auto part = volatile_state_.configured_topology->subtopologies.find(held.unit.task.subtopology);
+      if (held.unit.role != role || part == volatile_state_.configured_topology->subtopologies.end()) continue;
       for (const std::string& name : part->second.topics) {
         const metadata::Topic* const topic = context_.image.topic(name);
         if (topic != nullptr && held.unit.task.partition.value() < topic->partition_count())
@@ -346,7 +349,8 @@ Result<Decision> leave(const State& group, VolatileState& volatile_state, const 
   const Member* const member = group.member(request.member_id);
   if (member == nullptr) return unknown_member(group, request.member_id);
   volatile_state.cause = {"left", group::describe_member(member->client_id, member->client_host, member->id)};
-  if (request.shutdown_application && volatile_state.shutdown_by.empty()) volatile_state.shutdown_by = request.member_id;
+  if (request.shutdown_application && volatile_state.shutdown_requester.empty())
+    volatile_state.shutdown_requester = request.member_id;
   Decision left;
   left.response.member_id = request.member_id;
   left.response.member_epoch = request.member_epoch;
@@ -375,7 +379,7 @@ Result<Decision> report(const State& group, VolatileState& volatile_state, const
 }  // namespace
 
 Decision heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const Heartbeat& event) {
-  if (group.members.empty()) volatile_state.shutdown_by.clear();
+  if (group.members.empty()) volatile_state.shutdown_requester.clear();
   const bool leaves = event.request.member_epoch == modern::kLeaveEpoch;
   Result<Decision> decision =
       leaves ? leave(group, volatile_state, event.request) : report(group, volatile_state, context, event);
@@ -412,7 +416,7 @@ CommitCheck check_commit(const State& group, std::string_view member_id, int32_t
 
 ErrorCode may_commit(const State& group, const Member& member, int32_t epoch, const std::string& topic,
                      PartitionIndex partition) {
-  const std::string* const reader = group.topology ? reader_of(*group.topology, topic) : nullptr;
+  const std::string* const reader = group.topology ? find_subtopology(*group.topology, topic) : nullptr;
   if (reader == nullptr) return ErrorCode::kStaleMemberEpoch;
   const OwnedUnit<AssignedTask>* const held = member.assignment.find({Role::kActive, {*reader, partition}});
   return held != nullptr && epoch >= held->since ? ErrorCode::kNone : ErrorCode::kStaleMemberEpoch;

@@ -36,12 +36,12 @@ struct HeartbeatContext {
 struct VolatileState {
   modern::Deadlines deadlines;
   Offset topics_seen = kNoOffset;  // the last `topics_changed` that the plan and hash reflect
-  std::optional<Plan> plan;
+  std::optional<ConfiguredTopology> configured_topology;
   int64_t metadata_hash = 0;
   MonoTime first_target_at{};
-  std::string shutdown_by;     // the member that requested an application shutdown, or empty
-  int32_t endpoint_epoch = 0;  // bumped when the tasks of a member with an endpoint change
-  group::Cause cause;          // of the last epoch bump
+  std::string shutdown_requester;  // the member that requested an application shutdown, or empty
+  int32_t endpoint_epoch = 0;      // bumped when the tasks of a member with an endpoint change
+  group::Cause cause;              // of the last epoch bump
 };
 
 struct Heartbeat {
@@ -69,7 +69,7 @@ Records remove(const State& group, VolatileState& volatile_state, const std::vec
 // Whether a member may commit offsets. Errors: kUnknownMemberId, kStaleMemberEpoch, kUnsupportedVersion.
 struct CommitCheck {
   ErrorCode error = ErrorCode::kNone;
-  const Member* by_partition = nullptr;  // if set, check each partition with may_commit()
+  const Member* member_to_check = nullptr;  // if set, check each partition with may_commit()
 };
 CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch);
 ErrorCode check_fetch(const State& group, std::string_view member_id, int32_t epoch);

@@ -200,7 +200,7 @@ TEST(StreamsGroup, runs_each_task_once) {
 // Property: loads differ by at most one task, and a new member takes only its share. Fails if tasks move needlessly, since each
 // move restores the task's whole state.
 TEST(StreamsAssignor, minimizes_task_movement) {
-  const std::map<std::string, Subtopology> parts = {{"0", {.tasks = 6, .has_state = true, .topics = {"lines"}}}};
+  const std::map<std::string, Subtopology> parts = {{"0", {.tasks = 6, .is_stateful = true, .topics = {"lines"}}}};
   const AssignedTasks none;
   const std::vector<AssignedTasks> first = assign({{{"a", "p1", &none}, {"b", "p2", &none}}, parts});
   ASSERT_EQ(first.size(), 2u);
@@ -214,7 +214,7 @@ TEST(StreamsAssignor, minimizes_task_movement) {
 
 // Property: a standby runs in another process and takes over when the active member leaves. Fails if both share a process.
 TEST(StreamsAssignor, places_standbys_in_other_processes) {
-  const std::map<std::string, Subtopology> parts = {{"0", {.tasks = 4, .has_state = true, .topics = {"lines"}}}};
+  const std::map<std::string, Subtopology> parts = {{"0", {.tasks = 4, .is_stateful = true, .topics = {"lines"}}}};
   const AssignedTasks none;
   const std::vector<AssignedTasks> both = assign({{{"a", "p1", &none}, {"b", "p2", &none}}, parts, 1});
   for (int32_t i = 0; i < 4; ++i) {

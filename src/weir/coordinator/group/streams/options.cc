@@ -23,8 +23,8 @@ GroupConfig config_of(const metadata::ConfigContext& context, std::string_view g
   config.session_timeout_ms = values.number(kSessionTimeout);
   config.assignment_interval_ms = values.number(kAssignmentInterval);
   config.initial_delay_ms =
-      values.own_or_broker("streams.initial.rebalance.delay.ms", "group.streams.initial.rebalance.delay.ms");
-  const int64_t standbys = values.own_or_broker("streams.num.standby.replicas", "group.streams.num.standby.replicas");
+      values.override_or_default("streams.initial.rebalance.delay.ms", "group.streams.initial.rebalance.delay.ms");
+  const int64_t standbys = values.override_or_default("streams.num.standby.replicas", "group.streams.num.standby.replicas");
   config.standbys = static_cast<int32_t>(std::min(standbys, values.broker("group.streams.max.standby.replicas")));
   config.members_max = static_cast<int32_t>(values.broker("group.streams.max.size"));
   return config;

@@ -62,7 +62,7 @@ struct State : modern::Group<Member, AssignedTasks> {
   bool is_recorded = false;  // the group's epoch record is in the log
 
   // Whether another member blocks the task: both would run it as active, or the other member has it in the same process.
-  bool is_taken(const AssignedTask& assigned, const MemberMetadata& member) const;
+  bool is_owned_by_other(const AssignedTask& assigned, const MemberMetadata& member) const;
 };
 
 using Record = std::variant<
@@ -86,7 +86,7 @@ struct EpochFields {
 Record epoch_record(const std::string& group, const EpochFields& fields);
 Record member_metadata_record(const std::string& group, const MemberMetadata& member);
 Record target_record(const std::string& group, const std::string& member, const AssignedTasks& target);
-Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs made);
+Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs timestamp);
 Record assignment_record(const std::string& group, const std::string& member, const MemberAssignment& assignment);
 Record topology_record(const std::string& group, Topology topology);
 

@@ -11,8 +11,8 @@ bool StreamsGroup::is_deleted() const {
          state_.target_epoch == modern::kFirstEpoch;
 }
 
-bool StreamsGroup::reads(std::string_view topic) const {
-  return !state_.members.empty() && state_.topology && reader_of(*state_.topology, std::string(topic)) != nullptr;
+bool StreamsGroup::is_subscribed_to(std::string_view topic) const {
+  return !state_.members.empty() && state_.topology && find_subtopology(*state_.topology, std::string(topic)) != nullptr;
 }
 
 Result<void> StreamsGroup::apply(const modern::Row& row) {
@@ -21,18 +21,18 @@ Result<void> StreamsGroup::apply(const modern::Row& row) {
   return {};
 }
 
-void StreamsGroup::opened(group::Now now) {
+void StreamsGroup::on_loaded(group::Now now) {
   const int64_t session_ms = config_of(group_context_.config_context(), state_.id).session_timeout_ms;
   for (const auto& [id, member] : state_.members) {
     volatile_state_.deadlines.set(id, modern::DeadlineKind::kHeartbeat, group::after(now.mono, session_ms));
-    if (member.assignment.state != MemberState::kUnrevoked) continue;
+    if (member.assignment.state != MemberState::kUnrevokedPartitions) continue;
     volatile_state_.deadlines.set(id, modern::DeadlineKind::kRevoke, group::after(now.mono, member.rebalance_timeout_ms));
   }
 }
 
 modern::Rows StreamsGroup::tick(group::Now now) {
   std::vector<std::string> late;
-  for (const auto& due : modern::late_members(volatile_state_.deadlines, state_, now.mono)) {
+  for (const auto& due : modern::expired_members(volatile_state_.deadlines, state_, now.mono)) {
     const Member* const member = state_.member(due.member);
     late.push_back(due.member);
     const bool session_expired = due.kind == modern::DeadlineKind::kHeartbeat;

@@ -20,12 +20,12 @@ class StreamsGroup final : public modern::ModernGroup {
   std::string_view state() const override { return state_of(state_); }
   std::string_view protocol_type() const override { return "streams"; }
   size_t member_count() const override { return state_.members.size(); }
-  bool reads(std::string_view topic) const override;
+  bool is_subscribed_to(std::string_view topic) const override;
   bool is_deleted() const override;
   int32_t epoch() const override { return state_.epoch; }
   group::Cause cause() const override { return volatile_state_.cause; }
   Result<void> apply(const modern::Row& row) override;
-  void opened(group::Now now) override;
+  void on_loaded(group::Now now) override;
   modern::Rows tick(group::Now now) override;
   MonoTime wake_at() const override { return volatile_state_.deadlines.next(); }
   modern::Rows tombstones() const override;

@@ -27,14 +27,14 @@ class Planner {
  public:
   Planner(const Topology& topology, PartitionsOf partitions_of) : topology_(topology), partitions_of_(partitions_of) {}
 
-  Plan run() {
-    Plan plan;
+  ConfiguredTopology run() {
+    ConfiguredTopology plan;
     plan.error = resolve();
     if (plan.error) return plan;
     for (const auto& part : topology_.subtopologies) {
       Subtopology& made = plan.subtopologies[part.subtopology_id];
       made.tasks = tasks_of(part);
-      made.has_state = !part.state_changelog_topics.empty();
+      made.is_stateful = !part.state_changelog_topics.empty();
       made.topics = part.source_topics;
       for (const auto& topic : part.repartition_source_topics) made.topics.push_back(topic.name);
       std::ranges::sort(made.topics);
@@ -48,7 +48,7 @@ class Planner {
       for (const InternalTopic& topic : plan.missing) names.insert(topic.name);
       plan.error = TopologyError{Status::kMissingInternalTopics, "Internal topics are missing: " + list_names(names)};
     }
-    if (plan.error && plan.error->status == Status::kWrongPartitions) return {.error = std::move(plan.error)};
+    if (plan.error && plan.error->status == Status::kIncorrectlyPartitionedTopics) return {.error = std::move(plan.error)};
     return plan;
   }
 
@@ -56,7 +56,7 @@ class Planner {
   using Part = decltype(Topology::subtopologies)::value_type;
   using TopicInfo = decltype(Part::repartition_source_topics)::value_type;
 
-  static TopologyError wrong_partitions(std::string detail) { return {Status::kWrongPartitions, std::move(detail)}; }
+  static TopologyError wrong_partitions(std::string detail) { return {Status::kIncorrectlyPartitionedTopics, std::move(detail)}; }
 
   static bool is_index(int16_t at, const auto& list) { return at >= 0 && static_cast<size_t>(at) < list.size(); }
   static TopologyError unknown_topic(const Part& part) {
@@ -150,7 +150,7 @@ class Planner {
     return std::nullopt;
   }
 
-  void check_internal_topic(Plan& plan, const TopicInfo& topic) const {
+  void check_internal_topic(ConfiguredTopology& plan, const TopicInfo& topic) const {
     const int32_t wanted = decided_.at(topic.name);
     const std::optional<int32_t> existing = partitions_of_(topic.name);
     if (existing && *existing != wanted) {
@@ -172,7 +172,9 @@ class Planner {
 
 }  // namespace
 
-Plan plan_of(const Topology& topology, PartitionsOf partitions_of) { return Planner(topology, partitions_of).run(); }
+ConfiguredTopology configure_topics(const Topology& topology, PartitionsOf partitions_of) {
+  return Planner(topology, partitions_of).run();
+}
 
 std::set<std::string> topics_of(const Topology& topology) {
   std::set<std::string> topics;
@@ -184,7 +186,7 @@ std::set<std::string> topics_of(const Topology& topology) {
   return topics;
 }
 
-const std::string* reader_of(const Topology& topology, const std::string& topic) {
+const std::string* find_subtopology(const Topology& topology, const std::string& topic) {
   for (const auto& part : topology.subtopologies) {
     const bool reads = std::ranges::find(part.source_topics, topic) != part.source_topics.end() ||
                        std::ranges::any_of(part.repartition_source_topics, [&](const auto& one) { return one.name == topic; });

@@ -21,10 +21,10 @@ using Topology = protocol::StreamsGroupTopologyValue;
 enum class Status : int8_t {
   kStaleTopology = 0,
   kMissingSourceTopics = 1,
-  kWrongPartitions = 2,
+  kIncorrectlyPartitionedTopics = 2,
   kMissingInternalTopics = 3,
-  kShutdown = 4,
-  kDelayed = 5,
+  kShutdownApplication = 4,
+  kAssignmentDelayed = 5,
 };
 
 struct TopologyError {
@@ -41,12 +41,12 @@ struct InternalTopic {
 
 struct Subtopology {
   int32_t tasks = 0;
-  bool has_state = false;           // only stateful tasks get standbys
+  bool is_stateful = false;         // only stateful tasks get standbys
   std::vector<std::string> topics;  // source topics; sorted
 };
 
 // The result of matching a topology against the existing topics.
-struct Plan {
+struct ConfiguredTopology {
   std::map<std::string, Subtopology> subtopologies;  // empty if source topics are missing or partition counts conflict
   std::map<std::string, int32_t> partitions;         // partition counts of the internal topics
   std::vector<InternalTopic> missing;                // internal topics to create
@@ -56,10 +56,10 @@ struct Plan {
 
 using PartitionsOf = FunctionRef<std::optional<int32_t>(const std::string& topic)>;
 
-Plan plan_of(const Topology& topology, PartitionsOf partitions_of);
+ConfiguredTopology configure_topics(const Topology& topology, PartitionsOf partitions_of);
 // All source, repartition and changelog topics of the topology.
 std::set<std::string> topics_of(const Topology& topology);
 // The ID of the subtopology that reads `topic`, or null.
-const std::string* reader_of(const Topology& topology, const std::string& topic);
+const std::string* find_subtopology(const Topology& topology, const std::string& topic);
 
 }  // namespace weir::coordinator::streams
