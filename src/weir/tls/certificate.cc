@@ -142,7 +142,7 @@ Result<std::string> subject_of(ByteView certificate) {
   return name_text(X509_get_subject_name(parsed.get()));
 }
 
-Result<TimestampMs> end_of(ByteView certificate) {
+Result<TimestampMs> certificate_expiry(ByteView certificate) {
   const CertificatePtr parsed = parse_der(certificate);
   if (parsed == nullptr) return fail(ErrorCode::kInvalidArgument, fmt::format("invalid certificate: {}", take_openssl_error()));
   return to_timestamp(X509_get0_notAfter(parsed.get()));

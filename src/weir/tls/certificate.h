@@ -14,7 +14,7 @@ namespace weir::tls {
 // "CN=carol,OU=Ops+OU=Data,O=Acme\, Inc.,C=DE". Errors: kInvalidArgument if the certificate is invalid.
 Result<std::string> subject_of(ByteView certificate);
 // The expiry time. Errors: as for subject_of().
-Result<TimestampMs> end_of(ByteView certificate);
+Result<TimestampMs> certificate_expiry(ByteView certificate);
 
 // True if the subject marks a cluster node. This is meaningful only if the cluster CA is the only trusted CA, because other CAs
 // can issue any subject.

@@ -21,8 +21,8 @@ constexpr int64_t kEarlyDays = 1;
 Issued make_ca(const std::string& host, TimestampMs now) {
   return issue({.common_name = "Weir authority of " + host,
                 .is_ca = true,
-                .from = now - kEarlyDays * kDayMs,
-                .until = now + CertificateAuthority::kDays * kDayMs},
+                .not_before = now - kEarlyDays * kDayMs,
+                .not_after = now + CertificateAuthority::kDays * kDayMs},
                nullptr);
 }
 
@@ -32,7 +32,7 @@ Result<Issued> read_ca(const std::string& file, const Bytes& content, TimestampM
   return Issued{std::move(identity.key), std::move(identity.chain.front())};
 }
 
-std::string pem_of(const Issued& own) { return key_pem(own.key.get()) + certificate_pem(own.certificate.get()); }
+std::string pem_of(const Issued& ca) { return key_pem(ca.key.get()) + certificate_pem(ca.certificate.get()); }
 
 bool is_for(X509* certificate, const std::string& name) {
   return X509_check_ip_asc(certificate, name.c_str(), 0) == 1 ||
@@ -47,8 +47,8 @@ runtime::Task<Result<void>> CertificateAuthority::install_copy(runtime::Environm
   co_return co_await runtime::write_private_file(env.disk, fmt::format("{}/{}", directory, kFile), to_bytes(copy));
 }
 
-CertificateAuthority::CertificateAuthority(const runtime::Environment& env, std::string directory, Issued own)
-    : env_(env), directory_(std::move(directory)), own_(std::make_unique<Issued>(std::move(own))) {
+CertificateAuthority::CertificateAuthority(const runtime::Environment& env, std::string directory, Issued ca)
+    : env_(env), directory_(std::move(directory)), ca_(std::make_unique<Issued>(std::move(ca))) {
   env_.log = env.log.named("tls");
 }
 
@@ -60,31 +60,31 @@ runtime::Task<Result<std::unique_ptr<CertificateAuthority>>> CertificateAuthorit
   const TimestampMs now = env.clock.wall_ms();
   const Result<Bytes> content = co_await runtime::read_file(env.disk, file, kStoreBytesMax);
   if (content) {
-    WEIR_CO_TRY(Issued own, read_ca(file, *content, now));
-    co_return std::unique_ptr<CertificateAuthority>(new CertificateAuthority(env, std::move(directory), std::move(own)));
+    WEIR_CO_TRY(Issued ca, read_ca(file, *content, now));
+    co_return std::unique_ptr<CertificateAuthority>(new CertificateAuthority(env, std::move(directory), std::move(ca)));
   }
   if (content.error().code() != ErrorCode::kNotFound) co_return fail(content.error());
-  Issued own = make_ca(host, now);
-  WEIR_CO_CHECK(co_await install_copy(env, directory, pem_of(own)));
-  co_return std::unique_ptr<CertificateAuthority>(new CertificateAuthority(env, std::move(directory), std::move(own)));
+  Issued ca = make_ca(host, now);
+  WEIR_CO_CHECK(co_await install_copy(env, directory, pem_of(ca)));
+  co_return std::unique_ptr<CertificateAuthority>(new CertificateAuthority(env, std::move(directory), std::move(ca)));
 }
 
-bool CertificateAuthority::is_good(const Bytes& server, const std::vector<std::string>& names) const {
+bool CertificateAuthority::is_reusable(const Bytes& server, const std::vector<std::string>& names) const {
   const TimestampMs now = env_.clock.wall_ms();
   const Result<Identity> identity = identity_of(this->server(), {.certificate = server}, now);
   if (!identity) return false;
   X509* const certificate = identity->chain.front().get();
-  const bool is_ours = X509_verify(certificate, own_->key.get()) == 1;
+  const bool is_ours = X509_verify(certificate, ca_->key.get()) == 1;
   ERR_clear_error();
   const TimestampMs ends = to_timestamp(X509_get0_notAfter(certificate));
-  return is_ours && is_node_certificate(to_der(certificate)) && ends - now > (kServerDays - kRenewedAfterDays) * kDayMs &&
+  return is_ours && is_node_certificate(to_der(certificate)) && ends - now > (kServerDays - kRenewAfterDays) * kDayMs &&
          std::all_of(names.begin(), names.end(), [&](const std::string& name) { return is_for(certificate, name); });
 }
 
 runtime::Task<Result<bool>> CertificateAuthority::renew(std::vector<std::string> names) {
   const Result<Bytes> present = co_await runtime::read_file(env_.disk, server_file(), kStoreBytesMax);
   if (!present && present.error().code() != ErrorCode::kNotFound) co_return fail(present.error());
-  if (present && is_good(*present, names)) co_return false;
+  if (present && is_reusable(*present, names)) co_return false;
   WEIR_ASSERT(!names.empty());
   WEIR_CO_CHECK(co_await runtime::write_private_file(env_.disk, server_file(),
                                                      to_bytes(make(kNodeUnit, names.front(), names, kServerDays))));
@@ -106,30 +106,33 @@ runtime::Task<void> CertificateAuthority::watch(std::vector<std::string> names, 
 std::string CertificateAuthority::make(std::string_view unit, const std::string& common_name,
                                        const std::vector<std::string>& names, int64_t days) const {
   const TimestampMs now = env_.clock.wall_ms();
-  const TimestampMs until = std::min(now + days * kDayMs, to_timestamp(X509_get0_notAfter(own_->certificate.get())));
-  const Issued issued = issue(
-      {.common_name = common_name, .unit = std::string(unit), .names = names, .from = now - kEarlyDays * kDayMs, .until = until},
-      own_.get());
+  const TimestampMs until = std::min(now + days * kDayMs, to_timestamp(X509_get0_notAfter(ca_->certificate.get())));
+  const Issued issued = issue({.common_name = common_name,
+                               .unit = std::string(unit),
+                               .names = names,
+                               .not_before = now - kEarlyDays * kDayMs,
+                               .not_after = until},
+                              ca_.get());
   return key_pem(issued.key.get()) + certificate_pem(issued.certificate.get()) + certificate();
 }
 
-std::string CertificateAuthority::certificate() const { return certificate_pem(own_->certificate.get()); }
+std::string CertificateAuthority::certificate() const { return certificate_pem(ca_->certificate.get()); }
 
-std::string CertificateAuthority::fingerprint() const { return tls::fingerprint(own_->certificate.get()); }
+std::string CertificateAuthority::fingerprint() const { return tls::fingerprint(ca_->certificate.get()); }
 
 Bytes CertificateAuthority::digest() const {
   Bytes hash(EVP_MAX_MD_SIZE);
   unsigned size = 0;
-  X509_digest(own_->certificate.get(), EVP_sha256(), reinterpret_cast<unsigned char*>(hash.data()), &size);
+  X509_digest(ca_->certificate.get(), EVP_sha256(), reinterpret_cast<unsigned char*>(hash.data()), &size);
   hash.resize(size);
   return hash;
 }
 
-std::string CertificateAuthority::copy() const { return pem_of(*own_); }
+std::string CertificateAuthority::copy() const { return pem_of(*ca_); }
 
 Bytes CertificateAuthority::secret_for(std::string_view purpose) const {
   unsigned char* der = nullptr;
-  const int der_size = i2d_PrivateKey(own_->key.get(), &der);
+  const int der_size = i2d_PrivateKey(ca_->key.get(), &der);
   WEIR_ASSERT(der_size > 0, take_openssl_error());
   Bytes secret(EVP_MAX_MD_SIZE);
   unsigned size = 0;

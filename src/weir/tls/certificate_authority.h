@@ -29,7 +29,7 @@ class CertificateAuthority {
   static constexpr std::string_view kFile = "authority.pem";
   static constexpr int64_t kDays = 3650;
   static constexpr int64_t kServerDays = 90;
-  static constexpr int64_t kRenewedAfterDays = 60;
+  static constexpr int64_t kRenewAfterDays = 60;
   static constexpr Duration kCheckInterval = 60min;
 
   // Loads the CA in `directory`, or creates one with `host` in its name. An unreadable file is never replaced, because clients
@@ -51,7 +51,7 @@ class CertificateAuthority {
   Settings server() const { return {.certificate = {.file = server_file()}}; }
   Settings client() const { return {.trusted = {.text = certificate()}}; }
   // Settings between nodes: for a server that recognizes node certificates (certificate.h), and for a connecting node.
-  Settings server_of_nodes() const {
+  Settings node_server() const {
     return {.certificate = {.file = server_file()},
             .trusted = {.text = certificate()},
             .client_certificate = ClientCertificate::kIfTrusted};
@@ -71,15 +71,15 @@ class CertificateAuthority {
   Bytes secret_for(std::string_view purpose) const;
 
  private:
-  CertificateAuthority(const runtime::Environment& env, std::string directory, Issued own);
+  CertificateAuthority(const runtime::Environment& env, std::string directory, Issued ca);
   std::string server_file() const { return directory_ + "/server.pem"; }
   std::string make(std::string_view unit, const std::string& common_name, const std::vector<std::string>& names,
                    int64_t days) const;
-  bool is_good(const Bytes& server, const std::vector<std::string>& names) const;
+  bool is_reusable(const Bytes& server, const std::vector<std::string>& names) const;
 
   runtime::Environment env_;
   std::string directory_;
-  std::unique_ptr<Issued> own_;
+  std::unique_ptr<Issued> ca_;
 };
 
 }  // namespace weir::tls

@@ -119,7 +119,7 @@ TEST(TlsNodes, authenticate_each_other) {
     const auto other = co_await CertificateAuthority::open(env, "/other", "n1");
     (void)co_await (*other)->renew(kHostNames);
 
-    const Settings server = (*first)->server_of_nodes();
+    const Settings server = (*first)->node_server();
     const std::string as_node = co_await greet(env, server, (*second)->node());
     EXPECT_EQ(as_node, "a node");
     const std::string without = co_await greet(env, server, (*first)->client());
@@ -147,9 +147,9 @@ TEST(TlsNodes, trust_a_ca_by_its_fingerprint) {
     const auto other = co_await CertificateAuthority::open(env, "/other", "n1");
     (void)co_await (*other)->renew(kHostNames);
     const Settings knows{.pinned = std::string(as_text((*ours)->digest()).substr(0, kPinBytes))};
-    const std::string right = co_await greet(env, (*ours)->server_of_nodes(), knows);
+    const std::string right = co_await greet(env, (*ours)->node_server(), knows);
     EXPECT_EQ(right, "somebody");
-    const std::string wrong = co_await greet(env, (*other)->server_of_nodes(), knows);
+    const std::string wrong = co_await greet(env, (*other)->node_server(), knows);
     EXPECT_THAT(wrong, testing::HasSubstr("error"));
   };
   world.run(node, body(node.environment()));

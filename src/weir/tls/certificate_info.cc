@@ -9,7 +9,7 @@
 namespace weir::tls {
 namespace {
 
-using AllNamesPtr = std::unique_ptr<GENERAL_NAMES, FreedBy<GENERAL_NAMES_free>>;
+using AllNamesPtr = std::unique_ptr<GENERAL_NAMES, Deleter<GENERAL_NAMES_free>>;
 
 Result<CertificatePtr> parsed_certificate(ByteView der) {
   const auto* at = reinterpret_cast<const unsigned char*>(der.data());
@@ -51,8 +51,8 @@ Result<CertificateInfo> certificate_info(ByteView certificate) {
   CertificateInfo facts{.subject = name_text(X509_get_subject_name(one)),
                         .issuer = name_text(X509_get_issuer_name(one)),
                         .names = names_in(one),
-                        .from = to_timestamp(X509_get0_notBefore(one)),
-                        .until = to_timestamp(X509_get0_notAfter(one)),
+                        .not_before = to_timestamp(X509_get0_notBefore(one)),
+                        .not_after = to_timestamp(X509_get0_notAfter(one)),
                         .fingerprint = fingerprint(one),
                         .is_ca = X509_check_ca(one) > 0,
                         .is_for_servers = serves(one, X509_PURPOSE_SSL_SERVER),

@@ -14,8 +14,8 @@ struct CertificateInfo {
   std::string subject;  // subject and issuer are formatted as in certificate.h
   std::string issuer;
   std::vector<std::string> names;  // subject alternative names: host names and IP addresses
-  TimestampMs from = 0;
-  TimestampMs until = 0;
+  TimestampMs not_before = 0;
+  TimestampMs not_after = 0;
   std::string fingerprint;  // SHA-256: "3F:A0:..."
   bool is_ca = false;
   bool is_for_servers = false;

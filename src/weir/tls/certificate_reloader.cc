@@ -6,7 +6,7 @@
 namespace weir::tls {
 
 CertificateReloader::CertificateReloader(const runtime::Environment& env, Side side, Settings settings)
-    : env_(env), side_(side), settings_(std::move(settings)), seen_(std::make_unique<Material>()) {
+    : env_(env), side_(side), settings_(std::move(settings)), last_material_(std::make_unique<Material>()) {
   env_.log = env.log.named("tls");
 }
 
@@ -15,7 +15,7 @@ CertificateReloader::~CertificateReloader() = default;
 runtime::Task<Result<std::unique_ptr<CertificateReloader>>> CertificateReloader::open(runtime::Environment env, Side side,
                                                                                       Settings settings) {
   std::unique_ptr<CertificateReloader> reloader(new CertificateReloader(env, side, std::move(settings)));
-  WEIR_CO_TRY(*reloader->seen_, co_await reloader->read());
+  WEIR_CO_TRY(*reloader->last_material_, co_await reloader->read());
   const Result<void> taken = co_await reloader->activate(true);
   if (!taken && reloader->context_ == nullptr) co_return fail(taken.error());
   if (!taken)
@@ -32,8 +32,8 @@ runtime::Task<Result<Material>> CertificateReloader::read() {
     found.override_certificate = std::move(*override_certificate);
   } else if (override_certificate.error().code() != ErrorCode::kNotFound) {
     found.override_certificate = active_override_;
-    if (std::exchange(unreadable_, override_certificate.error().message()) != override_certificate.error().message())
-      env_.log.warning("{}; the certificate presented to clients is unchanged", unreadable_);
+    if (std::exchange(override_error_, override_certificate.error().message()) != override_certificate.error().message())
+      env_.log.warning("{}; the certificate presented to clients is unchanged", override_error_);
   }
   co_return found;
 }
@@ -41,16 +41,16 @@ runtime::Task<Result<Material>> CertificateReloader::read() {
 // Builds a context from seen_. If the override certificate is invalid, falls back to the previous one, and then to the node's
 // own.
 runtime::Task<Result<void>> CertificateReloader::activate(bool is_new) {
-  Result<ContextRef> made = co_await make(seen_.get());
+  Result<ContextRef> made = co_await make(last_material_.get());
   was_rejected_ = !made;  // retried later: it may not be valid yet
   if (made) {
     context_ = std::move(*made);
-    active_override_ = seen_->override_certificate;
+    active_override_ = last_material_->override_certificate;
     co_return Result<void>();
   }
   Error why = made.error();
-  if (!is_new || seen_->override_certificate.empty()) co_return fail(std::move(why));
-  Material rest = *seen_;
+  if (!is_new || last_material_->override_certificate.empty()) co_return fail(std::move(why));
+  Material rest = *last_material_;
   rest.override_certificate = active_override_;
   made = co_await make(&rest);
   if (!made) {
@@ -81,17 +81,17 @@ runtime::Task<void> CertificateReloader::watch(runtime::StopToken stop) {
 runtime::Task<void> CertificateReloader::check() {
   Result<Material> found = co_await read();
   if (!found) {
-    if (warned_ != found.error().message()) {
+    if (logged_error_ != found.error().message()) {
       ++rejections_;
-      warned_ = found.error().message();
-      env_.log.warning("{}; the previous certificate remains in use", warned_);
+      logged_error_ = found.error().message();
+      env_.log.warning("{}; the previous certificate remains in use", logged_error_);
     }
     co_return;
   }
-  warned_.clear();
-  const bool is_new = *found != *seen_;
+  logged_error_.clear();
+  const bool is_new = *found != *last_material_;
   if (!is_new && !was_rejected_) co_return;
-  *seen_ = std::move(*found);
+  *last_material_ = std::move(*found);
   const Result<void> taken = co_await activate(is_new);
   if (!taken) {
     if (!is_new) co_return;
@@ -101,7 +101,8 @@ runtime::Task<void> CertificateReloader::check() {
   }
   ++reloads_;
   const std::string& own = settings_.certificate.empty() ? settings_.trusted.file : settings_.certificate.file;
-  env_.log.info("reloaded certificates from {}", seen_->override_certificate.empty() ? own : settings_.override_certificate);
+  env_.log.info("reloaded certificates from {}",
+                last_material_->override_certificate.empty() ? own : settings_.override_certificate);
 }
 
 std::optional<int64_t> CertificateReloader::days_left() const {

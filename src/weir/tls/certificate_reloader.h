@@ -49,12 +49,12 @@ class CertificateReloader {
   runtime::Environment env_;
   Side side_;
   Settings settings_;
-  std::unique_ptr<Material> seen_;  // the file contents at the last check
+  std::unique_ptr<Material> last_material_;  // the file contents at the last check
   ContextRef context_;
-  Bytes active_override_;      // the override certificate in use; empty if none
-  std::string unreadable_;     // the last error from reading the override certificate
-  std::string warned_;         // the logged read error, while it persists
-  bool was_rejected_ = false;  // seen_ was invalid
+  Bytes active_override_;       // the override certificate in use; empty if none
+  std::string override_error_;  // the last error from reading the override certificate
+  std::string logged_error_;    // the logged read error, while it persists
+  bool was_rejected_ = false;   // seen_ was invalid
   uint64_t reloads_ = 0;
   uint64_t rejections_ = 0;
 };

@@ -26,9 +26,9 @@ TEST(CertificateReloader, loads_only_valid_changes) {
     LinesSink sink;
     env.log = Logger(sink, "test");
     const TestCa ca;
-    const Issued old = ca.sign({.common_name = "old", .names = {"localhost"}, .from = 0, .until = TestCa::kFarMs});
-    const Issued renewed =
-        ca.sign({.common_name = "new", .names = {"localhost"}, .from = 0, .until = env.clock.wall_ms() + 90 * kTestDayMs});
+    const Issued old = ca.sign({.common_name = "old", .names = {"localhost"}, .not_before = 0, .not_after = TestCa::kFarMs});
+    const Issued renewed = ca.sign(
+        {.common_name = "new", .names = {"localhost"}, .not_before = 0, .not_after = env.clock.wall_ms() + 90 * kTestDayMs});
     co_await put_file(env, "/node.key", key_pem(old.key.get()));
     co_await put_file(env, "/node.crt", certificate_pem(old.certificate.get()));
     const auto reloader = co_await CertificateReloader::open(

@@ -69,7 +69,7 @@ TEST(TlsCertificate, subjects_match_javas_format) {
     EXPECT_EQ(name_text(name), vector.java);
     X509_NAME_free(name);
   }
-  const Issued carol = issue({.common_name = "carol, of Ops", .from = 0, .until = 1}, nullptr);
+  const Issued carol = issue({.common_name = "carol, of Ops", .not_before = 0, .not_after = 1}, nullptr);
   EXPECT_EQ(subject_of(to_der(carol.certificate.get())).value_or("none"), "CN=carol\\, of Ops");
   EXPECT_FALSE(subject_of(as_bytes("no certificate")));
 }

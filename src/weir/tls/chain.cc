@@ -11,10 +11,10 @@ namespace weir::tls {
 namespace {
 
 using runtime::Task;
-using ContextPtr = std::unique_ptr<SSL_CTX, FreedBy<SSL_CTX_free>>;
-using SslPtr = std::unique_ptr<SSL, FreedBy<SSL_free>>;
-using StorePtr = std::unique_ptr<X509_STORE, FreedBy<X509_STORE_free>>;
-using StoreContextPtr = std::unique_ptr<X509_STORE_CTX, FreedBy<X509_STORE_CTX_free>>;
+using ContextPtr = std::unique_ptr<SSL_CTX, Deleter<SSL_CTX_free>>;
+using SslPtr = std::unique_ptr<SSL, Deleter<SSL_free>>;
+using StorePtr = std::unique_ptr<X509_STORE, Deleter<X509_STORE_free>>;
+using StoreContextPtr = std::unique_ptr<X509_STORE_CTX, Deleter<X509_STORE_CTX_free>>;
 
 constexpr size_t kChainReadBytes = 16 << 10;
 constexpr size_t kChainMax = 16;  // certificates; any further ones are ignored
@@ -58,7 +58,7 @@ class ChainCollector {
   }
 
  private:
-  using AddressOctets = std::unique_ptr<ASN1_OCTET_STRING, FreedBy<ASN1_OCTET_STRING_free>>;
+  using AddressOctets = std::unique_ptr<ASN1_OCTET_STRING, Deleter<ASN1_OCTET_STRING_free>>;
   ContextPtr context_;
   SslPtr ssl_;
 };

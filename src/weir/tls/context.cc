@@ -118,8 +118,8 @@ Result<ContextRef> Context::make(Side side, const Settings& settings, const Mate
     WEIR_TRY(Identity identity, identity_of(settings, material, now));
     std::string from = settings.certificate.file.empty() ? "ssl.keystore.certificate.chain" : settings.certificate.file;
     if (!material.override_certificate.empty()) {
-      context->for_nodes_ = std::make_shared<const Identity>(std::move(identity));
-      SSL_CTX_set_client_hello_cb(handle, choose_for_nodes, const_cast<Identity*>(context->for_nodes_.get()));
+      context->node_identity_ = std::make_shared<const Identity>(std::move(identity));
+      SSL_CTX_set_client_hello_cb(handle, choose_for_nodes, const_cast<Identity*>(context->node_identity_.get()));
       WEIR_TRY(identity, override_identity(settings, material, now));
       from = settings.override_certificate;
     }

@@ -49,7 +49,7 @@ class Context {
   bool allows_untrusted_peer_ = false;
   std::string pinned_;
   TimestampMs expires_ms_ = kNoTimestamp;
-  std::shared_ptr<const Identity> for_nodes_;  // set if clients are presented a different certificate
+  std::shared_ptr<const Identity> node_identity_;  // set if clients are presented a different certificate
 };
 
 using ContextRef = std::shared_ptr<const Context>;

@@ -6,8 +6,8 @@ namespace weir::tls {
 
 runtime::Task<Result<void>> Dialer::secure(Settings settings) {
   WEIR_ASSERT(!secure_);
-  WEIR_CO_TRY(reloader_, co_await CertificateReloader::open(below_, Side::kClient, std::move(settings)));
-  secure_.emplace(below_, nullptr, reloader_.get());
+  WEIR_CO_TRY(reloader_, co_await CertificateReloader::open(underlying_, Side::kClient, std::move(settings)));
+  secure_.emplace(underlying_, nullptr, reloader_.get());
   co_return Result<void>();
 }
 
@@ -16,18 +16,19 @@ runtime::Task<void> Dialer::watch(runtime::StopToken stop) {
 }
 
 runtime::Environment Dialer::environment() {
-  return {below_.executor, below_.clock, below_.random, *this, below_.disk, below_.offload, below_.log};
+  return {underlying_.executor, underlying_.clock,   underlying_.random, *this,
+          underlying_.disk,     underlying_.offload, underlying_.log};
 }
 
 runtime::Task<Result<std::unique_ptr<runtime::Listener>>> Dialer::listen(runtime::Endpoint at) {
-  return below_.network.listen(std::move(at));
+  return underlying_.network.listen(std::move(at));
 }
 
-runtime::Task<Result<runtime::Endpoint>> Dialer::probe(runtime::Endpoint at) { return below_.network.probe(std::move(at)); }
+runtime::Task<Result<runtime::Endpoint>> Dialer::probe(runtime::Endpoint at) { return underlying_.network.probe(std::move(at)); }
 
 runtime::Task<Result<std::unique_ptr<runtime::Stream>>> Dialer::connect(runtime::Endpoint to, Deadline deadline) {
   const bool is_here = to.host.starts_with('/');
-  if (!secure_ || is_here) return below_.network.connect(std::move(to), deadline);
+  if (!secure_ || is_here) return underlying_.network.connect(std::move(to), deadline);
   return secure_->connect(std::move(to), deadline);
 }
 

@@ -19,7 +19,7 @@ namespace weir::tls {
 
 class Dialer final : public runtime::Network {
  public:
-  explicit Dialer(const runtime::Environment& below) : below_(below) {}
+  explicit Dialer(const runtime::Environment& underlying) : underlying_(underlying) {}
 
   // Call once. Errors: those of CertificateReloader::open.
   runtime::Task<Result<void>> secure(Settings settings);
@@ -34,7 +34,7 @@ class Dialer final : public runtime::Network {
   runtime::Task<Result<std::unique_ptr<runtime::Stream>>> connect(runtime::Endpoint to, Deadline deadline) override;
 
  private:
-  runtime::Environment below_;
+  runtime::Environment underlying_;
   std::unique_ptr<CertificateReloader> reloader_;
   std::optional<tls::Network> secure_;
 };

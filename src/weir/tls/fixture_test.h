@@ -21,7 +21,7 @@ inline constexpr int64_t kTestDayMs = 86'400'000;
 class TestCa {
  public:
   explicit TestCa(const std::string& name = "Test Authority")
-      : own_(issue({.common_name = name, .is_ca = true, .from = 0, .until = kFarMs}, nullptr)) {}
+      : own_(issue({.common_name = name, .is_ca = true, .not_before = 0, .not_after = kFarMs}, nullptr)) {}
 
   Issued sign(const Request& request) const { return issue(request, &own_); }
   std::string pem() const { return certificate_pem(own_.certificate.get()); }
@@ -31,7 +31,7 @@ class TestCa {
     return key_pem(issued.key.get()) + certificate_pem(issued.certificate.get()) + pem();
   }
   std::string identity_for(std::vector<std::string> names) const {
-    return identity({.common_name = "test", .names = std::move(names), .from = 0, .until = kFarMs});
+    return identity({.common_name = "test", .names = std::move(names), .not_before = 0, .not_after = kFarMs});
   }
   Settings server(std::vector<std::string> names = {"localhost", "127.0.0.1", "::1"}) const {
     return {.certificate = {.text = identity_for(std::move(names))}};

@@ -105,16 +105,16 @@ bool is_pinned(int error, X509* ca, const std::string& pinned) {
 
 }  // namespace
 
-int verify_callback(int is_good, X509_STORE_CTX* store) {
+int verify_callback(int preverify_ok, X509_STORE_CTX* store) {
   SSL* const ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
   X509* const certificate = X509_STORE_CTX_get_current_cert(store);
   const bool has_empty_subject = SSL_is_server(ssl) == 1 && X509_STORE_CTX_get_error_depth(store) == 0 &&
                                  X509_NAME_entry_count(X509_get_subject_name(certificate)) == 0;
-  if (is_good == 1 && has_empty_subject) {
+  if (preverify_ok == 1 && has_empty_subject) {
     X509_STORE_CTX_set_error(store, X509_V_ERR_APPLICATION_VERIFICATION);
-    is_good = 0;
+    preverify_ok = 0;
   }
-  if (is_good == 1) return 1;
+  if (preverify_ok == 1) return 1;
   auto& verification = *static_cast<Verification*>(SSL_get_app_data(ssl));
   const int error = X509_STORE_CTX_get_error(store);
   if (is_pinned(error, certificate, verification.pinned)) {

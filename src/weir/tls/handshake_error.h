@@ -18,7 +18,7 @@ struct Verification {
 
 // OpenSSL's verification callback. It records the outcome in the Verification that is the SSL's app data, and rejects a client
 // certificate with an empty subject, which identifies no user.
-int verify_callback(int is_good, X509_STORE_CTX* store);
+int verify_callback(int preverify_ok, X509_STORE_CTX* store);
 
 // Call on the thread of the failed step. Clears OpenSSL's error queue.
 std::string handshake_error(const Verification& verification);

@@ -34,7 +34,7 @@ TEST(TlsImported, is_validated_before_import) {
   SimNode& node = world.add_node("localhost");
   const auto body = [](runtime::Environment env) -> Task<void> {
     const TestCa ca;
-    const Issued good = ca.sign({.common_name = "a", .names = {"kafka1.corp"}, .from = 0, .until = TestCa::kFarMs});
+    const Issued good = ca.sign({.common_name = "a", .names = {"kafka1.corp"}, .not_before = 0, .not_after = TestCa::kFarMs});
     const std::string key = key_pem(good.key.get());
     const std::string certificate = certificate_pem(good.certificate.get());
     const std::string whole = co_await import_error(env, key + certificate + ca.pem());
@@ -46,7 +46,7 @@ TEST(TlsImported, is_validated_before_import) {
     const std::string elsewhere = co_await import_error(env, ca.identity_for({"kafka2.corp"}));
     EXPECT_THAT(elsewhere, HasSubstr("is valid for kafka2.corp, but clients connect to this node as kafka1.corp"));
     const std::string ended =
-        co_await import_error(env, ca.identity({.common_name = "a", .names = {"kafka1.corp"}, .until = 1000}));
+        co_await import_error(env, ca.identity({.common_name = "a", .names = {"kafka1.corp"}, .not_after = 1000}));
     EXPECT_THAT(ended, HasSubstr("expired on 1970-01-01"));
   };
   world.run(node, body(node.environment()));
@@ -85,7 +85,7 @@ TEST(TlsImported, is_for_clients_and_not_for_nodes) {
     const std::string own_name = "CN=Weir authority of kafka1";
     const TestCa corporate("Corporate");
     const std::string file = fmt::format("/state/{}", kImportedFile);
-    Settings settings = (*own)->server_of_nodes();
+    Settings settings = (*own)->node_server();
     settings.override_certificate = file;
     const Settings any{.trusted = {.text = (*own)->certificate() + corporate.pem()}};
     const Settings joining{.pinned = std::string(as_text((*own)->digest()))};
@@ -98,8 +98,8 @@ TEST(TlsImported, is_for_clients_and_not_for_nodes) {
 
     const std::string before = co_await signer_shown(env, reloader->get(), any);
     EXPECT_EQ(before, own_name);
-    const std::string imported =
-        corporate.identity({.common_name = "a", .names = {"localhost"}, .from = 0, .until = env.clock.wall_ms() + kTestDayMs});
+    const std::string imported = corporate.identity(
+        {.common_name = "a", .names = {"localhost"}, .not_before = 0, .not_after = env.clock.wall_ms() + kTestDayMs});
     co_await put_text(env, file, imported);
     co_await until_looked(env);
     const std::string client = co_await signer_shown(env, reloader->get(), any);

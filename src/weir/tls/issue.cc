@@ -11,9 +11,9 @@ namespace {
 
 constexpr int kSerialBytes = 16;
 
-using ExtensionPtr = std::unique_ptr<X509_EXTENSION, FreedBy<X509_EXTENSION_free>>;
-using AddressPtr = std::unique_ptr<ASN1_OCTET_STRING, FreedBy<ASN1_OCTET_STRING_free>>;
-using NamesPtr = std::unique_ptr<GENERAL_NAMES, FreedBy<GENERAL_NAMES_free>>;
+using ExtensionPtr = std::unique_ptr<X509_EXTENSION, Deleter<X509_EXTENSION_free>>;
+using AddressPtr = std::unique_ptr<ASN1_OCTET_STRING, Deleter<ASN1_OCTET_STRING_free>>;
+using NamesPtr = std::unique_ptr<GENERAL_NAMES, Deleter<GENERAL_NAMES_free>>;
 
 void set_serial(X509* certificate) {
   unsigned char bytes[kSerialBytes];
@@ -82,8 +82,8 @@ Issued issue(const Request& request, const Issued* issuer) {
   WEIR_ASSERT(issued.key != nullptr && certificate != nullptr);
   X509_set_version(certificate, X509_VERSION_3);
   set_serial(certificate);
-  ASN1_TIME_set(X509_getm_notBefore(certificate), request.from / 1000);
-  ASN1_TIME_set(X509_getm_notAfter(certificate), request.until / 1000);
+  ASN1_TIME_set(X509_getm_notBefore(certificate), request.not_before / 1000);
+  ASN1_TIME_set(X509_getm_notAfter(certificate), request.not_after / 1000);
   X509_set_pubkey(certificate, issued.key.get());
   add_to_subject(certificate, "OU", request.unit);
   add_to_subject(certificate, "CN", request.common_name);

@@ -20,8 +20,8 @@ struct Request {
   std::string unit = {};           // OU
   std::vector<std::string> names;  // host names and IP addresses
   bool is_ca = false;
-  TimestampMs from = 0;
-  TimestampMs until = 0;
+  TimestampMs not_before = 0;
+  TimestampMs not_after = 0;
 };
 
 // Generates a P-256 key and its certificate, signed by `issuer`, or self-signed if that is null.

@@ -6,9 +6,9 @@
 
 namespace weir::tls {
 
-enum class LetterCase : uint8_t { kKept, kLower, kUpper };
+enum class LetterCase : uint8_t { kUnchanged, kLower, kUpper };
 
 // Maps one character to one character: "ß" is unchanged, whereas Java produces "SS".
-std::string in_case(std::string_view text, LetterCase wanted);
+std::string convert_case(std::string_view text, LetterCase target);
 
 }  // namespace weir::tls

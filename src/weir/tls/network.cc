@@ -7,40 +7,41 @@ namespace {
 
 class Listener final : public runtime::Listener {
  public:
-  Listener(Network& network, std::unique_ptr<runtime::Listener> below) : network_(network), below_(std::move(below)) {}
+  Listener(Network& network, std::unique_ptr<runtime::Listener> underlying)
+      : network_(network), underlying_(std::move(underlying)) {}
 
   runtime::Task<Result<std::unique_ptr<runtime::Stream>>> accept() override {
-    WEIR_CO_TRY(std::unique_ptr<runtime::Stream> plain, co_await below_->accept());
+    WEIR_CO_TRY(std::unique_ptr<runtime::Stream> plain, co_await underlying_->accept());
     co_return network_.serve(std::move(plain));
   }
-  void close() override { below_->close(); }
-  const runtime::Endpoint& local() const override { return below_->local(); }
+  void close() override { underlying_->close(); }
+  const runtime::Endpoint& local() const override { return underlying_->local(); }
 
  private:
   Network& network_;
-  std::unique_ptr<runtime::Listener> below_;
+  std::unique_ptr<runtime::Listener> underlying_;
 };
 
 }  // namespace
 
-Network::Network(const runtime::Environment& below, const CertificateReloader* server, const CertificateReloader* client)
-    : common_{below, runtime::Semaphore(kHandshakesMax), HandshakeFailureLog(below.log.named("tls"))},
+Network::Network(const runtime::Environment& underlying, const CertificateReloader* server, const CertificateReloader* client)
+    : common_{underlying, runtime::Semaphore(kHandshakesMax), HandshakeFailureLog(underlying.log.named("tls"))},
       server_(server),
       client_(client) {}
 
 runtime::Task<Result<std::unique_ptr<runtime::Listener>>> Network::listen(runtime::Endpoint at) {
   WEIR_ASSERT(server_ != nullptr);
-  WEIR_CO_TRY(std::unique_ptr<runtime::Listener> listener, co_await common_.below.network.listen(std::move(at)));
+  WEIR_CO_TRY(std::unique_ptr<runtime::Listener> listener, co_await common_.underlying.network.listen(std::move(at)));
   co_return std::make_unique<Listener>(*this, std::move(listener));
 }
 
 runtime::Task<Result<runtime::Endpoint>> Network::probe(runtime::Endpoint at) {
-  return common_.below.network.probe(std::move(at));
+  return common_.underlying.network.probe(std::move(at));
 }
 
 runtime::Task<Result<std::unique_ptr<runtime::Stream>>> Network::connect(runtime::Endpoint to, Deadline deadline) {
   const std::string host = to.host;
-  WEIR_CO_TRY(std::unique_ptr<runtime::Stream> plain, co_await common_.below.network.connect(std::move(to), deadline));
+  WEIR_CO_TRY(std::unique_ptr<runtime::Stream> plain, co_await common_.underlying.network.connect(std::move(to), deadline));
   co_return dial(std::move(plain), host);
 }
 

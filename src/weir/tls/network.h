@@ -27,7 +27,7 @@ class Network final : public runtime::Network {
   static constexpr int64_t kHandshakesMax = 64;
 
   // `server` is needed only to listen, and `client` only to connect.
-  Network(const runtime::Environment& below, const CertificateReloader* server, const CertificateReloader* client);
+  Network(const runtime::Environment& underlying, const CertificateReloader* server, const CertificateReloader* client);
 
   // These behave like the underlying network's. The server's certificate must be valid for the host in `to`.
   runtime::Task<Result<std::unique_ptr<runtime::Listener>>> listen(runtime::Endpoint at) override;

@@ -251,8 +251,8 @@ TEST(TlsNetwork, an_expired_server_is_rejected) {
     const TestCa ca;
     const Request brief{.common_name = "brief",
                         .names = {"localhost"},
-                        .from = 0,
-                        .until = env.clock.wall_ms() + 10 * kTestDayMs + kTestDayMs / 2};
+                        .not_before = 0,
+                        .not_after = env.clock.wall_ms() + 10 * kTestDayMs + kTestDayMs / 2};
     TestTlsNode place = co_await make_place(env, {.certificate = {.text = ca.identity(brief)}}, ca.client());
     EXPECT_EQ(place.server->days_left(), 10);
     world->jump_wall_clock(*node, 11 * 24 * 60min);
@@ -276,7 +276,7 @@ TEST(TlsNetwork, client_certificates_are_verified) {
   server.trusted.text = ca.pem();
   server.client_certificate = ClientCertificate::kRequired;
   Settings client = ca.client();
-  client.certificate.text = ca.identity({.common_name = "carol", .from = 0, .until = TestCa::kFarMs});
+  client.certificate.text = ca.identity({.common_name = "carol", .not_before = 0, .not_after = TestCa::kFarMs});
   const GreetingResult known = exchange_greetings(server, client);
   EXPECT_EQ(known.at_server, "hello from the client");
   EXPECT_EQ(known.shown, to_der(identity_of(client, {.certificate = to_bytes(client.certificate.text)}, 1)->chain.front().get()));
@@ -286,9 +286,9 @@ TEST(TlsNetwork, client_certificates_are_verified) {
 
   server.client_certificate = ClientCertificate::kRequested;
   EXPECT_EQ(exchange_greetings(server, ca.client()).at_server, "hello from the client");
-  client.certificate.text = stranger.identity({.common_name = "carol", .from = 0, .until = TestCa::kFarMs});
+  client.certificate.text = stranger.identity({.common_name = "carol", .not_before = 0, .not_after = TestCa::kFarMs});
   EXPECT_THAT(exchange_greetings(server, client).at_server, HasSubstr("signed by untrusted CA \"CN = Somebody Else\""));
-  client.certificate.text = ca.identity({.common_name = "", .from = 0, .until = TestCa::kFarMs});
+  client.certificate.text = ca.identity({.common_name = "", .not_before = 0, .not_after = TestCa::kFarMs});
   EXPECT_THAT(exchange_greetings(server, client).at_server, HasSubstr("has an empty subject"));
 }
 

@@ -19,17 +19,17 @@
 namespace weir::tls {
 
 template <auto kFree>
-struct FreedBy {
+struct Deleter {
   template <typename T>
   void operator()(T* object) const {
     kFree(object);
   }
 };
-using BioPtr = std::unique_ptr<BIO, FreedBy<BIO_free_all>>;
-using KeyPtr = std::unique_ptr<EVP_PKEY, FreedBy<EVP_PKEY_free>>;
-using CertificatePtr = std::unique_ptr<X509, FreedBy<X509_free>>;
-using Pkcs12Ptr = std::unique_ptr<PKCS12, FreedBy<PKCS12_free>>;
-using TimePtr = std::unique_ptr<ASN1_TIME, FreedBy<ASN1_TIME_free>>;
+using BioPtr = std::unique_ptr<BIO, Deleter<BIO_free_all>>;
+using KeyPtr = std::unique_ptr<EVP_PKEY, Deleter<EVP_PKEY_free>>;
+using CertificatePtr = std::unique_ptr<X509, Deleter<X509_free>>;
+using Pkcs12Ptr = std::unique_ptr<PKCS12, Deleter<PKCS12_free>>;
+using TimePtr = std::unique_ptr<ASN1_TIME, Deleter<ASN1_TIME_free>>;
 
 // The reason for this thread's last OpenSSL failure. Clears the error queue.
 std::string take_openssl_error();

@@ -79,7 +79,7 @@ std::optional<std::vector<Piece>> pieces_of(std::string_view text, int groups) {
 struct PrincipalMapper::Rule {
   std::unique_ptr<const re2::RE2> pattern;  // null for DEFAULT
   std::vector<Piece> pieces;
-  LetterCase letters = LetterCase::kKept;
+  LetterCase letters = LetterCase::kUnchanged;
 
   std::optional<std::string> apply(const std::string& subject) const;
 };
@@ -107,7 +107,7 @@ std::optional<std::string> PrincipalMapper::Rule::apply(const std::string& subje
     if (groups[0].empty()) from += copied < subject.size() ? first_character(std::string_view(subject).substr(copied)).bytes : 1;
   }
   name.append(subject, copied);
-  return in_case(name, letters);
+  return convert_case(name, letters);
 }
 
 PrincipalMapper::PrincipalMapper() = default;
@@ -141,7 +141,7 @@ Result<std::unique_ptr<const PrincipalMapper::Rule>> PrincipalMapper::parse_rule
   rule->pieces = std::move(*pieces);
   if (text.starts_with('L')) rule->letters = LetterCase::kLower;
   if (text.starts_with('U')) rule->letters = LetterCase::kUpper;
-  if (rule->letters != LetterCase::kKept) text.remove_prefix(1);
+  if (rule->letters != LetterCase::kUnchanged) text.remove_prefix(1);
   return rule;
 }
 

@@ -88,7 +88,7 @@ Session::Step Session::classify(int result) {
     case SSL_ERROR_ZERO_RETURN: return Step::kEnded;
     default: break;
   }
-  if (why_.empty()) why_ = handshake_error(*verification_);
+  if (error_.empty()) error_ = handshake_error(*verification_);
   ERR_clear_error();
   return Step::kFailed;
 }

@@ -59,7 +59,7 @@ class Session {
   Bytes outgoing;
 
   bool is_server() const { return context_->side() == Side::kServer; }
-  const std::string& why() const { return why_; }
+  const std::string& error() const { return error_; }
   // After the handshake: why the peer's certificate was ignored, or empty if it was not.
   const std::string& untrusted_reason() const;
   // True if the server's CA does not match the client's pinned fingerprint.
@@ -79,7 +79,7 @@ class Session {
   size_t capacity_ = 0;
   size_t begin_ = 0;
   size_t end_ = 0;
-  std::string why_;
+  std::string error_;
 };
 
 }  // namespace weir::tls

@@ -66,7 +66,7 @@ std::string replaced(std::string text, std::string_view from, std::string_view t
 
 struct TestFiles {
   TestCa ca;
-  Issued node = ca.sign({.common_name = "node", .names = {"localhost"}, .from = 0, .until = TestCa::kFarMs});
+  Issued node = ca.sign({.common_name = "node", .names = {"localhost"}, .not_before = 0, .not_after = TestCa::kFarMs});
   std::string key = key_pem(node.key.get());
   std::string certificate = certificate_pem(node.certificate.get());
 };
@@ -159,9 +159,10 @@ TEST(TlsSettings, invalid_files_are_explained) {
             "-deststoretype PKCS12");
   EXPECT_THAT(start_with_file(std::string(kStoreBytesMax + 1, 'x')),
               HasSubstr("cannot read /node.pem (from ssl.keystore.location)"));
-  EXPECT_EQ(start_with_file(files.ca.identity({.common_name = "old", .from = 0, .until = kNow})),
+  EXPECT_EQ(start_with_file(files.ca.identity({.common_name = "old", .not_before = 0, .not_after = kNow})),
             "the certificate in /node.pem expired on 1972-09-27; renew it");
-  EXPECT_THAT(start_with_file(files.ca.identity({.common_name = "new", .from = 99 * 365 * kTestDayMs, .until = TestCa::kFarMs})),
+  EXPECT_THAT(start_with_file(
+                  files.ca.identity({.common_name = "new", .not_before = 99 * 365 * kTestDayMs, .not_after = TestCa::kFarMs})),
               HasSubstr("the certificate in /node.pem is not valid before 2068-"));
 }
 

@@ -55,13 +55,15 @@ Step seal_some(Session& session, Gather& gather) {
 
 }  // namespace
 
-Stream::Stream(StreamContext& common, std::shared_ptr<runtime::Stream> below, ContextRef context, const std::string& host)
-    : common_(common), below_(std::move(below)), session_(std::move(context), host, common.below.clock.wall_ms()) {}
+Stream::Stream(StreamContext& common, std::shared_ptr<runtime::Stream> underlying, ContextRef context, const std::string& host)
+    : common_(common),
+      underlying_(std::move(underlying)),
+      session_(std::move(context), host, common.underlying.clock.wall_ms()) {}
 
-std::unexpected<Error> Stream::failure(const std::string& why) const {
-  if (closed_ || why.empty()) return fail(ErrorCode::kConnectionClosed);
+std::unexpected<Error> Stream::failure(const std::string& reason) const {
+  if (closed_ || reason.empty()) return fail(ErrorCode::kConnectionClosed);
   const ErrorCode code = session_.has_ca_mismatch() ? ErrorCode::kPermissionDenied : ErrorCode::kConnectionClosed;
-  return fail(code, fmt::format("TLS connection with {} failed: {}", peer().text(), why));
+  return fail(code, fmt::format("TLS connection with {} failed: {}", peer().text(), reason));
 }
 
 // --- handshake ---
@@ -70,50 +72,50 @@ runtime::Task<Result<void>> Stream::open() {
   if (closed_) co_return failure("");
   if (phase_ == Phase::kNew) {
     phase_ = Phase::kHandshake;
-    runtime::CloseTimer timer(*below_);
-    common_.below.executor.arm(timer, common_.below.executor.now() + kHandshakeTimeout);
-    Result<void> shaken = co_await handshake();
-    if (timer.has_fired) shaken = fail(ErrorCode::kConnectionClosed, "the handshake timed out");
-    settle(shaken);
+    runtime::CloseTimer timer(*underlying_);
+    common_.underlying.executor.arm(timer, common_.underlying.executor.now() + kHandshakeTimeout);
+    Result<void> result = co_await handshake();
+    if (timer.has_fired) result = fail(ErrorCode::kConnectionClosed, "the handshake timed out");
+    finish_handshake(result);
   } else if (phase_ == Phase::kHandshake) {
-    const Result<void> waited = co_await settled_.wait(common_.below.executor);
+    const Result<void> waited = co_await handshake_done_.wait(common_.underlying.executor);
     WEIR_ASSERT(waited.has_value());
   }
-  if (closed_ || phase_ != Phase::kOpen) co_return failure(why_failed_);
+  if (closed_ || phase_ != Phase::kOpen) co_return failure(failure_reason_);
   co_return Result<void>();
 }
 
-void Stream::settle(const Result<void>& shaken) {
-  phase_ = shaken && !closed_ ? Phase::kOpen : Phase::kFailed;
+void Stream::finish_handshake(const Result<void>& result) {
+  phase_ = result && !closed_ ? Phase::kOpen : Phase::kFailed;
   if (phase_ == Phase::kOpen) {
     peer_certificate_ = session_.peer_certificate();
     channel_binding_ = session_.channel_binding();
     if (session_.is_server() && !session_.untrusted_reason().empty()) {
       common_.failure_log.add(
           fmt::format("ignoring the client certificate of {}: {}", peer().text(), session_.untrusted_reason()),
-          common_.below.executor.now());
+          common_.underlying.executor.now());
     }
     session_.outgoing = Bytes();
   } else {
-    if (!shaken) why_failed_ = shaken.error().message();
-    const bool is_news = !closed_ && !why_failed_.empty();
+    if (!result) failure_reason_ = result.error().message();
+    const bool is_news = !closed_ && !failure_reason_.empty();
     if (is_news && session_.is_server()) {
-      common_.failure_log.add(fmt::format("TLS connection with {} failed: {}", peer().text(), why_failed_),
-                              common_.below.executor.now());
+      common_.failure_log.add(fmt::format("TLS connection with {} failed: {}", peer().text(), failure_reason_),
+                              common_.underlying.executor.now());
     }
-    below_->close();
+    underlying_->close();
   }
-  settled_.set();
+  handshake_done_.set();
 }
 
 runtime::Task<Result<void>> Stream::handshake() {
   if (session_.is_server()) WEIR_CO_CHECK(co_await receive_first_bytes());
   for (bool is_first = !session_.is_server();; is_first = false) {
-    WEIR_CO_TRY(const Step step, co_await take_step());
+    WEIR_CO_TRY(const Step step, co_await handshake_step());
     // Send after a failure too: the output is the alert.
     const Result<void> sent = co_await send_outgoing(false);
     if (step == Step::kDone) co_return sent;
-    if (step != Step::kNeedsBytes) co_return fail(ErrorCode::kConnectionClosed, session_.why());
+    if (step != Step::kNeedsBytes) co_return fail(ErrorCode::kConnectionClosed, session_.error());
     WEIR_CO_CHECK(sent);
     if (is_first) {
       WEIR_CO_CHECK(co_await receive_first_bytes());
@@ -133,18 +135,18 @@ runtime::Task<Result<void>> Stream::receive_first_bytes() {
   if (begins_with_tls(session_.waiting(), session_.is_server())) co_return Result<void>();
   if (session_.is_server()) {
     const ByteView response = as_bytes(plaintext_response(session_.waiting()));
-    (void)co_await below_->write_all({&response, 1});
+    (void)co_await underlying_->write_all({&response, 1});
   }
   co_return fail(ErrorCode::kConnectionClosed, plaintext_peer_error(session_.waiting(), session_.is_server()));
 }
 
 // Key exchange and signatures take a millisecond. Offloading keeps thousands of reconnecting clients from stalling the others.
-runtime::Task<Result<Step>> Stream::take_step() {
-  runtime::Executor& executor = common_.below.executor;
+runtime::Task<Result<Step>> Stream::handshake_step() {
+  runtime::Executor& executor = common_.underlying.executor;
   WEIR_CO_CHECK(co_await common_.handshakes.acquire(executor));
   const runtime::HeldPermit held(common_.handshakes);
   if (closed_) co_return failure("");
-  const Step step = co_await common_.below.offload.run(executor, [this] { return session_.handshake(); });
+  const Step step = co_await common_.underlying.offload.run(executor, [this] { return session_.handshake(); });
   co_return step;
 }
 
@@ -152,22 +154,22 @@ runtime::Task<Result<Step>> Stream::take_step() {
 
 // Reads ciphertext. Returns 0 at the end of the connection.
 runtime::Task<Result<size_t>> Stream::receive(size_t bytes, size_t worth_waking) {
-  WEIR_CO_TRY(const size_t count, co_await below_->read_some(session_.input_buffer(bytes), worth_waking));
+  WEIR_CO_TRY(const size_t count, co_await underlying_->read_some(session_.input_buffer(bytes), worth_waking));
   session_.received(count);
   co_return count;
 }
 
 Result<void> Stream::check_reading(Step step) {
-  std::string why;
+  std::string reason;
   if (step == Step::kFailed)
-    why = session_.why();
+    reason = session_.error();
   else if (session_.outgoing.size() > kUnsentBytesMax)
-    why = "the peer requested too many key updates";
+    reason = "the peer requested too many key updates";
   else if (!session_.outgoing.empty() && !session_.may_write_during_read())
-    why = "the peer requested renegotiation, which is not supported";
-  if (why.empty()) return {};
+    reason = "the peer requested renegotiation, which is not supported";
+  if (reason.empty()) return {};
   flush_and_close();
-  return failure(why);
+  return failure(reason);
 }
 
 runtime::Task<Result<size_t>> Stream::read_some(MutableBytes into, size_t worth_waking) {
@@ -193,7 +195,7 @@ runtime::Task<Result<void>> Stream::readable() {
   // For any result but kNeedsBytes, the next read returns data or the error.
   if (session_.peek() != Step::kNeedsBytes) co_return Result<void>();
   session_.release_input_buffer();
-  co_return co_await below_->readable();
+  co_return co_await underlying_->readable();
 }
 
 // --- writing ---
@@ -203,7 +205,7 @@ runtime::Task<Result<void>> Stream::send_outgoing(bool more_follows) {
   if (session_.outgoing.empty()) co_return Result<void>();
   Bytes leaving = std::exchange(session_.outgoing, Bytes());
   const ByteView part(leaving);
-  Result<void> sent = co_await below_->write_all({&part, 1}, more_follows);
+  Result<void> sent = co_await underlying_->write_all({&part, 1}, more_follows);
   if (session_.outgoing.empty()) {
     leaving.clear();
     session_.outgoing = std::move(leaving);  // reuse its capacity
@@ -216,12 +218,12 @@ runtime::Task<Result<void>> Stream::write_all(std::span<const ByteView> parts, b
   Gather gather(parts);
   for (int writes = 1; !gather.is_done(); ++writes) {
     if (closed_) co_return failure("");
-    if (seal_some(session_, gather) != Step::kDone) co_return failure(session_.why());
+    if (seal_some(session_, gather) != Step::kDone) co_return failure(session_.error());
     writing_ = true;
     const Result<void> sent = co_await send_outgoing(more_follows || !gather.is_done());
     writing_ = false;
     WEIR_CO_CHECK(sent);
-    if (writes % kWritesInline == 0) co_await runtime::yield(common_.below.executor);
+    if (writes % kWritesInline == 0) co_await runtime::yield(common_.underlying.executor);
   }
   if (session_.outgoing.empty()) session_.outgoing = Bytes();  // idle connections hold no buffer
   if (closed_) co_return failure("");
@@ -230,15 +232,15 @@ runtime::Task<Result<void>> Stream::write_all(std::span<const ByteView> parts, b
 
 // Sends OpenSSL's remaining output, such as an alert, unless a write is in progress and would delay it.
 void Stream::flush_and_close() {
-  if (!writing_ && !session_.outgoing.empty()) send_final_bytes(below_, std::exchange(session_.outgoing, Bytes()));
-  below_->close();
+  if (!writing_ && !session_.outgoing.empty()) send_final_bytes(underlying_, std::exchange(session_.outgoing, Bytes()));
+  underlying_->close();
 }
 
 // close_notify lets the peer distinguish a clean close from truncation.
 void Stream::close() {
   if (closed_) return;
   closed_ = true;
-  if (phase_ != Phase::kOpen) return below_->close();
+  if (phase_ != Phase::kOpen) return underlying_->close();
   if (!writing_) session_.send_close_notify();
   flush_and_close();
 }

@@ -27,22 +27,22 @@ inline constexpr size_t kWriteBytes = 256 << 10;
 
 // State shared by the streams of one Network.
 struct StreamContext {
-  runtime::Environment below;
+  runtime::Environment underlying;
   runtime::Semaphore handshakes;  // limits concurrent handshake computations
   HandshakeFailureLog failure_log;
 };
 
 class Stream final : public runtime::Stream {
  public:
-  Stream(StreamContext& common, std::shared_ptr<runtime::Stream> below, ContextRef context, const std::string& host);
+  Stream(StreamContext& common, std::shared_ptr<runtime::Stream> underlying, ContextRef context, const std::string& host);
   ~Stream() override { Stream::close(); }
 
   runtime::Task<Result<size_t>> read_some(MutableBytes into, size_t worth_waking) override;
   runtime::Task<Result<void>> readable() override;
   runtime::Task<Result<void>> write_all(std::span<const ByteView> parts, bool more_follows) override;
   void close() override;
-  const runtime::Endpoint& peer() const override { return below_->peer(); }
-  const runtime::Endpoint& local() const override { return below_->local(); }
+  const runtime::Endpoint& peer() const override { return underlying_->peer(); }
+  const runtime::Endpoint& local() const override { return underlying_->local(); }
   bool is_encrypted() const override { return true; }
   ByteView peer_certificate() const override { return peer_certificate_; }
   ByteView channel_binding() const override { return channel_binding_; }
@@ -53,23 +53,23 @@ class Stream final : public runtime::Stream {
   // Not inlined, because its frame would enlarge that of every waiting read.
   [[gnu::noinline]] runtime::Task<Result<void>> open();
   runtime::Task<Result<void>> handshake();
-  runtime::Task<Result<Session::Step>> take_step();
+  runtime::Task<Result<Session::Step>> handshake_step();
   runtime::Task<Result<void>> receive_first_bytes();
   runtime::Task<Result<size_t>> receive(size_t bytes, size_t worth_waking);
   runtime::Task<Result<void>> send_outgoing(bool more_follows);
-  void settle(const Result<void>& shaken);
+  void finish_handshake(const Result<void>& result);
   Result<void> check_reading(Session::Step step);
   void flush_and_close();
-  std::unexpected<Error> failure(const std::string& why) const;
+  std::unexpected<Error> failure(const std::string& reason) const;
 
   StreamContext& common_;
-  std::shared_ptr<runtime::Stream> below_;  // shared with the final write after close()
+  std::shared_ptr<runtime::Stream> underlying_;  // shared with the final write after close()
   Session session_;
   Phase phase_ = Phase::kNew;
   bool closed_ = false;
   bool writing_ = false;
-  runtime::Event settled_;  // the handshake has succeeded or failed
-  std::string why_failed_;
+  runtime::Event handshake_done_;  // the handshake has succeeded or failed
+  std::string failure_reason_;
   Bytes peer_certificate_;
   Bytes channel_binding_;
 };

@@ -126,7 +126,7 @@ Task<Result<void>> import_certificate(runtime::Environment env, const CertImport
   WEIR_CO_TRY(const std::vector<Bytes> chain, tls::certificates_in(as_bytes(pem), "", imported, ""));
   WEIR_CO_TRY(const tls::CertificateInfo facts, tls::certificate_info(chain.front()));
   fmt::print("the node will serve the certificate within 10 seconds; it expires on {}\n",
-             command::iso_text(facts.until).substr(0, 10));
+             command::iso_text(facts.not_after).substr(0, 10));
   command::report_hint(
       fmt::format("clients that trust only this node's CA must also trust the new certificate's CA\n"
                   "{} contains both",

@@ -83,7 +83,7 @@ Task<Result<void>> issue_certificate(runtime::Environment env, const CertIssueAr
   WEIR_CO_TRY(const tls::CertificateInfo facts, tls::certificate_info(chain.front()));
   if (args->is_json) {
     codec::JsonWriter json;
-    json.begin_object().field("principal", "User:" + facts.subject).field("until_ms", facts.until);
+    json.begin_object().field("principal", "User:" + facts.subject).field("until_ms", facts.not_after);
     command::print_json_line(json.field("sha256", facts.fingerprint).field("pem", pem).end_object());
     co_return Result<void>();
   }

@@ -64,9 +64,9 @@ struct CertShowArgs {
 };
 
 std::string expiry_text(const tls::CertificateInfo& facts, TimestampMs now) {
-  const std::string day = command::iso_text(facts.until).substr(0, 10);
-  const int64_t days = (facts.until - now) / kDayMs;
-  if (now >= facts.until) return fmt::format("{} (expired)", day);
+  const std::string day = command::iso_text(facts.not_after).substr(0, 10);
+  const int64_t days = (facts.not_after - now) / kDayMs;
+  if (now >= facts.not_after) return fmt::format("{} (expired)", day);
   return fmt::format("{} ({} day{} left)", day, days, days == 1 ? "" : "s");
 }
 
@@ -83,8 +83,8 @@ void print_certificate(const tls::CertificateInfo& facts, TimestampMs now) {
   if (!facts.names.empty()) fmt::print("  hosts       {}\n", printable(fmt::format("{}", fmt::join(facts.names, ", "))));
   fmt::print("  use         {}\n  signed by   {}\n  from        {}\n  until       {}\n  SHA-256     {}\n",
              facts.is_ca ? "CA" : fmt::to_string(fmt::join(uses_of(facts), ", ")),
-             facts.issuer == facts.subject ? "itself" : printable(facts.issuer), command::iso_text(facts.from).substr(0, 10),
-             expiry_text(facts, now), facts.fingerprint);
+             facts.issuer == facts.subject ? "itself" : printable(facts.issuer),
+             command::iso_text(facts.not_before).substr(0, 10), expiry_text(facts, now), facts.fingerprint);
 }
 
 void print_json(const tls::CertificateInfo& facts) {
@@ -92,7 +92,7 @@ void print_json(const tls::CertificateInfo& facts) {
   json.begin_object().field("subject", printable(facts.subject)).field("issuer", printable(facts.issuer));
   json.key("names").begin_array();
   for (const std::string& name : facts.names) json.value(printable(name));
-  json.end_array().key("uses").array(uses_of(facts)).field("from_ms", facts.from).field("until_ms", facts.until);
+  json.end_array().key("uses").array(uses_of(facts)).field("from_ms", facts.not_before).field("until_ms", facts.not_after);
   command::print_json_line(json.field("sha256", facts.fingerprint).end_object());
 }
 
@@ -139,7 +139,7 @@ Task<int> show_certificates(runtime::Environment& env, const CertShowArgs* args)
   for (const Bytes& one : *chain) {
     const auto facts = tls::certificate_info(one);
     if (!facts) continue;
-    has_expired |= now >= facts->until;
+    has_expired |= now >= facts->not_after;
     if (args->is_json)
       print_json(*facts);
     else

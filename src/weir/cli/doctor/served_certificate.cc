@@ -47,7 +47,7 @@ runtime::Task<std::optional<TimestampMs>> served_certificate_expiry(runtime::Env
   if (!chain) co_return std::nullopt;
   std::optional<TimestampMs> first;
   for (const Bytes& one : *chain) {
-    const auto end = tls::end_of(one);
+    const auto end = tls::certificate_expiry(one);
     if (end) first = std::min(first.value_or(*end), *end);
   }
   co_return first;

@@ -99,7 +99,7 @@ Task<void> Encryption::write_node_properties(bool is_node_certificate_for_broker
 
 Task<Result<void>> Encryption::enable_node_authentication(server::ListenerOptions& listener, ListenerTls& wanted) {
   WEIR_CO_CHECK(co_await ensure_own_certificate(wanted));
-  const tls::Settings node_settings = ca_->server_of_nodes();
+  const tls::Settings node_settings = ca_->node_server();
   wanted.settings.certificate = node_settings.certificate;
   wanted.settings.trusted = node_settings.trusted;
   if (wanted.settings.client_certificate == tls::ClientCertificate::kNone)
