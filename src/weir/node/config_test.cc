@@ -155,7 +155,7 @@ TEST(Config, host_is_secure) {
   EXPECT_EQ(options.server.listeners[2].bind, (runtime::Endpoint{"", 9093}));
   EXPECT_TRUE(options.server.listeners[2].is_encrypted && options.tls.contains("CONTROLLER"));
   EXPECT_TRUE(options.to_controllers.tls && options.to_brokers.tls);
-  EXPECT_TRUE(security::authorizer_options_of(options.static_config).is_on);
+  EXPECT_TRUE(security::authorizer_options_of(options.static_config).is_enabled);
   EXPECT_EQ(options.http->bind.host, "");
   EXPECT_EQ(options.postgres->bind.host, "");
   EXPECT_EQ(options.http->told_host, "n1");

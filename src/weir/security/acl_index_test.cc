@@ -125,11 +125,11 @@ TEST(AclIndex, authorizes_by_resource_type) {
 TEST(Operations, names_round_trip) {
   for (int8_t number = 1; number <= kOperationMax; ++number) {
     const auto operation = static_cast<Operation>(number);
-    EXPECT_EQ(operation_named(name_of(operation)), operation);
+    EXPECT_EQ(parse_operation(name_of(operation)), operation);
   }
-  EXPECT_EQ(operation_named("DESCRIBE_CONFIGS"), Operation::kDescribeConfigs);
-  EXPECT_EQ(resource_type_named("transactional-id"), ResourceType::kTransactionalId);
-  EXPECT_EQ(operation_named("reed"), std::nullopt);
+  EXPECT_EQ(parse_operation("DESCRIBE_CONFIGS"), Operation::kDescribeConfigs);
+  EXPECT_EQ(parse_resource_type("transactional-id"), ResourceType::kTransactionalId);
+  EXPECT_EQ(parse_operation("reed"), std::nullopt);
 }
 
 }  // namespace

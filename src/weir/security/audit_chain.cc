@@ -48,13 +48,13 @@ std::string AuditChain::add(const AuditEntry& entry) {
   const auto add = [&](std::string_view name, std::string_view text) {
     if (!text.empty()) json.field(name, text);
   };
-  add("who", entry.who);
-  add("from", entry.from);
-  add("did", entry.did);
-  add("to", entry.to);
-  add("how", entry.how);
+  add("who", entry.principal);
+  add("from", entry.address);
+  add("did", entry.action);
+  add("to", entry.resource);
+  add("how", entry.details);
   add("outcome", entry.outcome.empty() ? kDone : std::string_view(entry.outcome));
-  if (entry.times > 1) json.field("times", entry.times);
+  if (entry.count > 1) json.field("times", entry.count);
   add("after", last_.hash);
   std::string value = json.end_object().take();
   last_.hash = audit_hash(value);
@@ -67,44 +67,44 @@ Result<AuditRecord> parse_audit_record(std::string_view value) {
   AuditRecord record{.at = audit_text(*parsed, "at"),
                      .node = audit_number(*parsed, "node", -1),
                      .number = static_cast<uint64_t>(std::max<int64_t>(audit_number(*parsed, "number", 0), 0)),
-                     .after = audit_text(*parsed, "after")};
+                     .previous_hash = audit_text(*parsed, "after")};
   if (record.node < 0 || record.number == 0)
     return fail(ErrorCode::kInvalidRecord, "the record lacks a valid \"node\" or \"number\"");
-  record.entry = {.who = audit_text(*parsed, "who"),
-                  .from = audit_text(*parsed, "from"),
-                  .did = audit_text(*parsed, "did"),
-                  .to = audit_text(*parsed, "to"),
-                  .how = audit_text(*parsed, "how"),
+  record.entry = {.principal = audit_text(*parsed, "who"),
+                  .address = audit_text(*parsed, "from"),
+                  .action = audit_text(*parsed, "did"),
+                  .resource = audit_text(*parsed, "to"),
+                  .details = audit_text(*parsed, "how"),
                   .outcome = audit_text(*parsed, "outcome"),
-                  .times = static_cast<uint64_t>(std::max<int64_t>(audit_number(*parsed, "times", 1), 1))};
+                  .count = static_cast<uint64_t>(std::max<int64_t>(audit_number(*parsed, "times", 1), 1))};
   if (record.entry.outcome == kDone) record.entry.outcome.clear();
   return record;
 }
 
-Result<void> AuditChainVerifier::take(std::string_view value) {
+Result<void> AuditChainVerifier::verify(std::string_view value) {
   WEIR_TRY(const AuditRecord record, parse_audit_record(value));
   std::string hash = audit_hash(value);
   std::deque<std::string>& recent = recent_[record.node];
-  const auto known = ends_.find(record.node);
+  const auto known = last_links_.find(record.node);
   Result<void> outcome;
-  const uint64_t first = firsts_.try_emplace(record.node, record.number).first->second;
+  const uint64_t first = first_numbers_.try_emplace(record.node, record.number).first->second;
   if (record.number < first) return {};
-  if (known != ends_.end()) {
+  if (known != last_links_.end()) {
     const AuditLink& end = known->second;
     if (std::ranges::find(recent, hash) != recent.end()) return {};
     if (record.number != end.number + 1) {
       outcome = fail(ErrorCode::kInvalidRecord,
                      fmt::format("record {} of node {} follows record {}: {}", record.number, record.node, end.number,
                                  record.number > end.number ? "records are missing" : "it was inserted later"));
-    } else if (record.after != end.hash) {
+    } else if (record.previous_hash != end.hash) {
       outcome = fail(ErrorCode::kInvalidRecord,
                      fmt::format("record {} of node {} or the next record was modified", end.number, record.node));
     }
   }
   ++checked_;
   recent.push_back(hash);
-  if (recent.size() > kRepeatedMax) recent.pop_front();
-  ends_[record.node] = {record.number, std::move(hash)};
+  if (recent.size() > kDuplicateDistanceMax) recent.pop_front();
+  last_links_[record.node] = {record.number, std::move(hash)};
   return outcome;
 }
 

@@ -44,7 +44,7 @@ struct AuditRecord {
   std::string at;  // as stored
   int64_t node = 0;
   uint64_t number = 0;
-  std::string after;
+  std::string previous_hash;
 };
 // Errors: kInvalidRecord.
 Result<AuditRecord> parse_audit_record(std::string_view value);
@@ -52,17 +52,17 @@ Result<AuditRecord> parse_audit_record(std::string_view value);
 // Verifies the records of the topic in order, starting at any record.
 class AuditChainVerifier {
  public:
-  static constexpr size_t kRepeatedMax = 50'000;  // the maximum distance between a record and its duplicate
+  static constexpr size_t kDuplicateDistanceMax = 50'000;  // the maximum distance between a record and its duplicate
 
   // Errors: kInvalidRecord, naming the broken link. Verification then continues from that record.
-  Result<void> take(std::string_view value);
+  Result<void> verify(std::string_view value);
   // The last link of each node's chain.
-  const std::map<int64_t, AuditLink>& ends() const { return ends_; }
+  const std::map<int64_t, AuditLink>& last_links() const { return last_links_; }
   uint64_t checked() const { return checked_; }
 
  private:
-  std::map<int64_t, AuditLink> ends_;
-  std::map<int64_t, uint64_t> firsts_;                 // first number seen per node; earlier ones are ignored
+  std::map<int64_t, AuditLink> last_links_;
+  std::map<int64_t, uint64_t> first_numbers_;          // first number seen per node; earlier ones are ignored
   std::map<int64_t, std::deque<std::string>> recent_;  // recent hashes per node, oldest first
   uint64_t checked_ = 0;
 };

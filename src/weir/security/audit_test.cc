@@ -15,8 +15,9 @@ using testing::SizeIs;
 
 constexpr TimestampMs kThen = 1'769'846'400'123;  // 2026-01-31T08:00:00.123Z
 
-AuditEntry entry(std::string did) {
-  return {.at = kThen, .who = "User:alice", .from = "10.0.0.7", .did = std::move(did), .to = "topic \"a\"\n"};
+AuditEntry entry(std::string action) {
+  return {
+      .at = kThen, .principal = "User:alice", .address = "10.0.0.7", .action = std::move(action), .resource = "topic \"a\"\n"};
 }
 
 std::vector<std::string> three_records() {
@@ -28,7 +29,7 @@ std::vector<std::string> errors_in(const std::vector<std::string>& records) {
   AuditChainVerifier check;
   std::vector<std::string> errors;
   for (const std::string& record : records) {
-    if (const Result<void> taken = check.take(record); !taken) errors.push_back(taken.error().message());
+    if (const Result<void> taken = check.verify(record); !taken) errors.push_back(taken.error().message());
   }
   return errors;
 }
@@ -39,8 +40,8 @@ TEST(AuditChain, a_record_round_trips) {
   const Result<AuditRecord> record = parse_audit_record(value);
   ASSERT_TRUE(record.has_value());
   EXPECT_EQ(record->at, "2026-01-31T08:00:00.123Z");
-  EXPECT_EQ(record->entry.who, "User:alice");
-  EXPECT_EQ(record->entry.to, "topic \"a\"\n");
+  EXPECT_EQ(record->entry.principal, "User:alice");
+  EXPECT_EQ(record->entry.resource, "topic \"a\"\n");
   EXPECT_EQ(record->entry.outcome, "");
   EXPECT_EQ(record->number, 1u);
   EXPECT_FALSE(parse_audit_record("{}").has_value());
@@ -76,14 +77,14 @@ TEST(AuditChain, accepts_duplicates_and_partial_chains) {
 // flood of denials fills the log, or a change is delayed.
 TEST(AuditTrail, aggregates_frequent_events) {
   AuditTrail trail(true);
-  for (int i = 0; i < 5; ++i) trail.count(entry("login"));
-  trail.note(entry("CreateTopics"));
+  for (int i = 0; i < 5; ++i) trail.aggregate(entry("login"));
+  trail.append(entry("CreateTopics"));
   std::vector<AuditEntry> taken = trail.take(kThen + 1);
   ASSERT_THAT(taken, SizeIs(1));
-  EXPECT_EQ(taken.front().did, "CreateTopics");
-  taken = trail.take(kThen + AuditTrail::kCountedForMs);
+  EXPECT_EQ(taken.front().action, "CreateTopics");
+  taken = trail.take(kThen + AuditTrail::kAggregationWindowMs);
   ASSERT_THAT(taken, SizeIs(1));
-  EXPECT_EQ(taken.front().times, 5u);
+  EXPECT_EQ(taken.front().count, 5u);
   EXPECT_TRUE(trail.is_empty());
 }
 
@@ -91,23 +92,23 @@ TEST(AuditTrail, aggregates_frequent_events) {
 // memory grows during a flood.
 TEST(AuditTrail, is_bounded) {
   AuditTrail trail(true);
-  for (size_t i = 0; i < AuditTrail::kWaitingMax + 3; ++i) trail.note(entry("CreateTopics"));
-  for (size_t i = 0; i < AuditTrail::kCountedMax + 4; ++i) trail.count(entry(std::to_string(i)));
+  for (size_t i = 0; i < AuditTrail::kQueuedMax + 3; ++i) trail.append(entry("CreateTopics"));
+  for (size_t i = 0; i < AuditTrail::kAggregatesMax + 4; ++i) trail.aggregate(entry(std::to_string(i)));
   AuditEntry refused = entry("new");
   refused.outcome = "refused";
-  trail.count(refused);
+  trail.aggregate(refused);
   EXPECT_EQ(trail.lost(), 8u);
-  EXPECT_THAT(trail.take(kThen, true), SizeIs(AuditTrail::kWaitingMax + AuditTrail::kCountedMax));
+  EXPECT_THAT(trail.take(kThen, true), SizeIs(AuditTrail::kQueuedMax + AuditTrail::kAggregatesMax));
   AuditEntry longest = entry("login");
-  longest.to = std::string(AuditTrail::kTextMax - 1, 'x') + "\xC3\xA9";
-  trail.note(longest);
-  EXPECT_EQ(trail.take(kThen).front().to, std::string(AuditTrail::kTextMax - 1, 'x') + "...");
+  longest.resource = std::string(AuditTrail::kTextMax - 1, 'x') + "\xC3\xA9";
+  trail.append(longest);
+  EXPECT_EQ(trail.take(kThen).front().resource, std::string(AuditTrail::kTextMax - 1, 'x') + "...");
   AuditTrail off(false);
-  off.note(entry("login"));
+  off.append(entry("login"));
   EXPECT_TRUE(off.is_empty());
 }
 
-// Property: stored() resolves only when all earlier entries are in the log. After a timeout it fails immediately until a write
+// Property: flush() resolves only when all earlier entries are in the log. After a timeout it fails immediately until a write
 // succeeds, and after close() it always fails. Fails if a change proceeds without its record, or every change waits for the full
 // timeout.
 TEST(AuditTrail, reports_when_entries_are_stored) {
@@ -115,23 +116,23 @@ TEST(AuditTrail, reports_when_entries_are_stored) {
   runtime::SimNode& node = world.add_node("n");
   runtime::Executor& executor = node.executor();
   const auto stored_within = [&](AuditTrail& trail, Duration patience) {
-    const auto outcome = world.try_run(node, trail.stored(executor, {}), patience);
+    const auto outcome = world.try_run(node, trail.flush(executor, {}), patience);
     return !outcome ? ErrorCode::kDeadlineExceeded : *outcome ? ErrorCode::kNone : outcome->error().code();
   };
   AuditTrail trail(true, true);
   EXPECT_EQ(stored_within(trail, 1s), ErrorCode::kNone);
-  trail.note(entry("CreateTopics"));
+  trail.append(entry("CreateTopics"));
   (void)trail.take(kThen);
-  trail.note(entry("DeleteTopics"));
-  trail.mark_stored();
-  EXPECT_EQ(trail.unstored(), 1u);
-  EXPECT_EQ(stored_within(trail, AuditTrail::kStoredWithin + 1s), ErrorCode::kPolicyViolation);
+  trail.append(entry("DeleteTopics"));
+  trail.mark_flushed();
+  EXPECT_EQ(trail.unflushed(), 1u);
+  EXPECT_EQ(stored_within(trail, AuditTrail::kFlushTimeout + 1s), ErrorCode::kPolicyViolation);
   EXPECT_EQ(stored_within(trail, 1ms), ErrorCode::kPolicyViolation);
   (void)trail.take(kThen);
-  trail.mark_stored();
+  trail.mark_flushed();
   EXPECT_EQ(stored_within(trail, 1ms), ErrorCode::kNone);
   trail.close();
-  trail.mark_stored();
+  trail.mark_flushed();
   EXPECT_EQ(stored_within(trail, 1ms), ErrorCode::kPolicyViolation);
 }
 

@@ -16,73 +16,75 @@ void shorten(std::string& text) {
 
 }  // namespace
 
-void AuditTrail::note(AuditEntry entry) {
-  if (!is_on_) return;
-  if (waiting_.size() >= kWaitingMax) {
+void AuditTrail::append(AuditEntry entry) {
+  if (!is_enabled_) return;
+  if (queue_.size() >= kQueuedMax) {
     ++lost_;
-    is_stuck_ = true;
+    is_unwritable_ = true;
     return;
   }
-  for (std::string* const text : {&entry.who, &entry.from, &entry.did, &entry.to, &entry.how}) shorten(*text);
-  waiting_.push_back(std::move(entry));
-  ++noted_;
+  for (std::string* const text : {&entry.principal, &entry.address, &entry.action, &entry.resource, &entry.details})
+    shorten(*text);
+  queue_.push_back(std::move(entry));
+  ++appended_;
   available_.notify_all();
 }
 
-void AuditTrail::count(AuditEntry entry) {
-  if (!is_on_) return;
-  for (std::string* const text : {&entry.who, &entry.from, &entry.did, &entry.to, &entry.how}) shorten(*text);
-  Kind kind{entry.who, entry.from, entry.did, entry.to, entry.outcome};
-  if (const auto found = counted_.find(kind); found != counted_.end()) {
-    found->second.times += entry.times;
+void AuditTrail::aggregate(AuditEntry entry) {
+  if (!is_enabled_) return;
+  for (std::string* const text : {&entry.principal, &entry.address, &entry.action, &entry.resource, &entry.details})
+    shorten(*text);
+  AggregateKey kind{entry.principal, entry.address, entry.action, entry.resource, entry.outcome};
+  if (const auto found = aggregates_.find(kind); found != aggregates_.end()) {
+    found->second.count += entry.count;
     return;
   }
   // Failures may use only half of the slots, so that a flood of them cannot displace successful logins.
-  if (counted_.size() >= (entry.outcome.empty() ? kCountedMax : kCountedMax / 2)) {
-    lost_ += entry.times;
+  if (aggregates_.size() >= (entry.outcome.empty() ? kAggregatesMax : kAggregatesMax / 2)) {
+    lost_ += entry.count;
     return;
   }
-  counted_.emplace(std::move(kind), std::move(entry));
+  aggregates_.emplace(std::move(kind), std::move(entry));
   available_.notify_all();
 }
 
 std::vector<AuditEntry> AuditTrail::take(TimestampMs now, bool is_last) {
-  std::vector<AuditEntry> taken = std::exchange(waiting_, {});
-  taken_ = noted_;
-  for (auto counted = counted_.begin(); counted != counted_.end();) {
+  std::vector<AuditEntry> taken = std::exchange(queue_, {});
+  taken_ = appended_;
+  for (auto counted = aggregates_.begin(); counted != aggregates_.end();) {
     AuditEntry& entry = counted->second;
-    if (!is_last && now >= entry.at && now - entry.at < kCountedForMs) {
+    if (!is_last && now >= entry.at && now - entry.at < kAggregationWindowMs) {
       ++counted;
       continue;
     }
     taken.push_back(std::move(entry));
-    counted = counted_.erase(counted);
+    counted = aggregates_.erase(counted);
   }
   return taken;
 }
 
-void AuditTrail::mark_stored() {
-  stored_ = taken_;
-  is_stuck_ = is_closed_;
-  storing_.notify_all();
+void AuditTrail::mark_flushed() {
+  flushed_ = taken_;
+  is_unwritable_ = is_closed_;
+  flush_waiters_.notify_all();
 }
 
 void AuditTrail::close() {
-  is_closed_ = is_stuck_ = true;
-  storing_.notify_all();
+  is_closed_ = is_unwritable_ = true;
+  flush_waiters_.notify_all();
 }
 
-runtime::Task<Result<void>> AuditTrail::stored(runtime::Executor& executor, runtime::StopToken stop) {
-  const uint64_t last = noted_;
-  const Deadline deadline = Deadline::at(executor.now() + kStoredWithin);
-  while (!is_stuck_ && stored_ < last) {
-    const Result<void> woken = co_await storing_.wait(executor, deadline, stop);
-    if (woken || stored_ >= last) continue;
+runtime::Task<Result<void>> AuditTrail::flush(runtime::Executor& executor, runtime::StopToken stop) {
+  const uint64_t last = appended_;
+  const Deadline deadline = Deadline::at(executor.now() + kFlushTimeout);
+  while (!is_unwritable_ && flushed_ < last) {
+    const Result<void> woken = co_await flush_waiters_.wait(executor, deadline, stop);
+    if (woken || flushed_ >= last) continue;
     if (woken.error().code() == ErrorCode::kCancelled) co_return woken;
-    is_stuck_ = true;
-    storing_.notify_all();
+    is_unwritable_ = true;
+    flush_waiters_.notify_all();
   }
-  if (!is_stuck_) co_return Result<void>();
+  if (!is_unwritable_) co_return Result<void>();
   co_return fail(ErrorCode::kPolicyViolation,
                  "nothing was changed: the audit log cannot be written and weir.audit.required is set");
 }

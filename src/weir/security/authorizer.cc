@@ -22,7 +22,7 @@ AuthorizerOptions authorizer_options_of(const metadata::StaticConfig& config) {
     return found == config.end() ? std::string_view() : std::string_view(found->second);
   };
   AuthorizerOptions options;
-  options.is_on = !value("authorizer.class.name").empty();
+  options.is_enabled = !value("authorizer.class.name").empty();
   options.allows_without_acl = value("allow.everyone.if.no.acl.found") == "true";
   for (std::string_view rest = value("super.users"); !rest.empty();) {
     const size_t end = std::min(rest.find(';'), rest.size());
@@ -34,14 +34,14 @@ AuthorizerOptions authorizer_options_of(const metadata::StaticConfig& config) {
 }
 
 bool Authorizer::may(std::string_view principal, std::string_view host, Operation operation, const Resource& resource) const {
-  if (!options_.is_on || options_.super_users.contains(principal)) return true;
+  if (!options_.is_enabled || options_.super_users.contains(principal)) return true;
   const Permissions permissions = index_.permissions(principal, host, resource);
   if (permissions.may(operation)) return true;
   return allows_without_acl() && !index_.has_acl_for(resource);
 }
 
 bool Authorizer::may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type) const {
-  if (!options_.is_on || allows_without_acl() || options_.super_users.contains(principal)) return true;
+  if (!options_.is_enabled || allows_without_acl() || options_.super_users.contains(principal)) return true;
   return index_.may_on_any(principal, host, operation, type);
 }
 
@@ -57,9 +57,9 @@ int32_t Authorizer::operations(std::string_view principal, std::string_view host
 
 // Both maps are sorted by ID, so one merge pass finds the added and removed ACLs.
 runtime::Task<void> Authorizer::on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) {
-  if (!options_.is_on || (known_ != nullptr && !delta.acls_changed())) co_return;
+  if (!options_.is_enabled || (image_ != nullptr && !delta.acls_changed())) co_return;
   static const Acls kNone;
-  const Acls& before = known_ == nullptr ? kNone : known_->acls;
+  const Acls& before = image_ == nullptr ? kNone : image_->acls;
   auto old = before.begin();
   auto fresh = image->acls.begin();
   while (old != before.end() || fresh != image->acls.end()) {
@@ -76,7 +76,7 @@ runtime::Task<void> Authorizer::on_metadata(const metadata::MetadataDelta& delta
       ++fresh;
     }
   }
-  known_ = std::move(image);
+  image_ = std::move(image);
 }
 
 }  // namespace weir::security

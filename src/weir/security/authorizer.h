@@ -17,7 +17,7 @@
 namespace weir::security {
 
 struct AuthorizerOptions {
-  bool is_on = false;                              // authorizer.class.name; if off, everything is allowed
+  bool is_enabled = false;                         // authorizer.class.name; if off, everything is allowed
   std::set<std::string, std::less<>> super_users;  // "User:admin"
   bool allows_without_acl = false;                 // allow.everyone.if.no.acl.found
 };
@@ -29,7 +29,7 @@ class Authorizer final : public metadata::MetadataSubscriber {
  public:
   explicit Authorizer(AuthorizerOptions options) : options_(std::move(options)) {}
 
-  bool is_on() const { return options_.is_on; }
+  bool is_enabled() const { return options_.is_enabled; }
   // `principal` has the form "User:alice"; `host` is the client's IP address.
   bool may(std::string_view principal, std::string_view host, Operation operation, const Resource& resource) const;
   // Whether `operation` is allowed on at least one resource of `type`.
@@ -41,11 +41,11 @@ class Authorizer final : public metadata::MetadataSubscriber {
 
  private:
   // Applies only once the ACLs are loaded; until then every resource would appear to have none.
-  bool allows_without_acl() const { return options_.allows_without_acl && known_ != nullptr; }
+  bool allows_without_acl() const { return options_.allows_without_acl && image_ != nullptr; }
 
   AuthorizerOptions options_;
   AclIndex index_;
-  metadata::ImageRef known_;  // the image that the index reflects
+  metadata::ImageRef image_;  // the image that the index reflects
 };
 
 }  // namespace weir::security

@@ -17,7 +17,7 @@ runtime::Task<void> publish(Authorizer* authorizer, metadata::ImageRef image) {
 TEST(Authorizer, denies_everything_until_acls_are_loaded) {
   runtime::SimWorld world(1);
   runtime::SimNode& node = world.add_node("node");
-  Authorizer authorizer({.is_on = true, .super_users = {"User:admin"}, .allows_without_acl = true});
+  Authorizer authorizer({.is_enabled = true, .super_users = {"User:admin"}, .allows_without_acl = true});
   const auto may = [&](const char* who) {
     return std::pair(authorizer.may(who, "10.0.0.1", Operation::kAlter, kCluster),
                      authorizer.may_on_any(who, "10.0.0.1", Operation::kWrite, ResourceType::kTopic));

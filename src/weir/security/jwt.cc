@@ -122,7 +122,7 @@ bool is_scope(const JsonValue* claim) {
 
 }  // namespace
 
-Result<std::vector<SigningKey>> signing_keys_in(std::string_view text) {
+Result<std::vector<SigningKey>> parse_signing_keys(std::string_view text) {
   constexpr size_t kKeysMax = 100;
   WEIR_TRY(const JsonValue set, codec::parse_json(text));
   const JsonValue* const listed = set.field("keys");

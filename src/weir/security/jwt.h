@@ -17,7 +17,7 @@ struct SigningKey {
 };
 
 // Parses a JWK set, skipping encryption keys and unsupported key types. Errors: kInvalidArgument if it has no usable key.
-Result<std::vector<SigningKey>> signing_keys_in(std::string_view text);
+Result<std::vector<SigningKey>> parse_signing_keys(std::string_view text);
 
 // Errors: kSaslAuthenticationFailed, with a log message that reveals no part of the token; kNotFound if the signing key is not in
 // `keys`.

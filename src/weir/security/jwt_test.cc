@@ -32,7 +32,7 @@ constexpr std::string_view kByCurve =
 
 constexpr TimestampMs kWithin = 1'500'000;
 
-std::vector<SigningKey> keys() { return *signing_keys_in(kKeySet); }
+std::vector<SigningKey> keys() { return *parse_signing_keys(kKeySet); }
 
 auth::BearerRules rules() {
   auth::BearerRules rules;

@@ -59,8 +59,8 @@ std::string_view name_of(ResourceType type) {
   return number < std::size(kTypeNames) ? kTypeNames[number] : "";
 }
 
-std::optional<Operation> operation_named(std::string_view name) { return find_name<Operation>(kOperationNames, name); }
-std::optional<ResourceType> resource_type_named(std::string_view name) { return find_name<ResourceType>(kTypeNames, name); }
+std::optional<Operation> parse_operation(std::string_view name) { return find_name<Operation>(kOperationNames, name); }
+std::optional<ResourceType> parse_resource_type(std::string_view name) { return find_name<ResourceType>(kTypeNames, name); }
 
 uint32_t operations_of(ResourceType type) {
   using enum Operation;

@@ -60,8 +60,8 @@ inline constexpr Resource kCluster{ResourceType::kCluster, kClusterName};
 std::string_view name_of(Operation operation);
 std::string_view name_of(ResourceType type);
 // Ignores case, "_" and "-".
-std::optional<Operation> operation_named(std::string_view name);
-std::optional<ResourceType> resource_type_named(std::string_view name);
+std::optional<Operation> parse_operation(std::string_view name);
+std::optional<ResourceType> parse_resource_type(std::string_view name);
 
 // The operations that are valid for a resource type, as bits 1 << operation.
 uint32_t operations_of(ResourceType type);

@@ -32,7 +32,7 @@ Task<void> IdentityProvider::fetch_keys() {
   is_fetching_ = true;
   last_fetch_ = environment_.executor.now();
   const Result<std::string> text = co_await provider_.read(Deadline::at(*last_fetch_ + kFetchTimeout));
-  Result<std::vector<security::SigningKey>> keys = text ? security::signing_keys_in(*text) : fail(text.error());
+  Result<std::vector<security::SigningKey>> keys = text ? security::parse_signing_keys(*text) : fail(text.error());
   std::string error_text;
   if (!keys) error_text = keys.error().message().empty() ? keys.error().describe() : keys.error().message();
   if (keys) {

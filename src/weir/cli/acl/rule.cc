@@ -43,7 +43,7 @@ Result<std::vector<Operation>> operations_named(std::string_view text, ResourceT
     const std::string_view word = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
     if (word.empty()) continue;
-    const auto operation = security::operation_named(word);
+    const auto operation = security::parse_operation(word);
     const uint32_t known = security::operations_of(type) | 1U << static_cast<unsigned>(Operation::kAll);
     if (operation && (known & 1U << static_cast<unsigned>(*operation)) != 0) {
       operations.push_back(*operation);
@@ -72,7 +72,7 @@ void RuleArgs::declare(command::OptionList& options) {
 }
 
 Result<std::vector<AclBinding>> RuleArgs::rules(Permission permission) const {
-  const auto kind = security::resource_type_named(type);
+  const auto kind = security::parse_resource_type(type);
   if (!kind) {
     return fail(
         ErrorCode::kInvalidArgument,

@@ -64,17 +64,17 @@ client::Start start_of(const When& when) {
 }
 
 bool is_about(const security::AuditRecord& record, const std::string& user) {
-  return user.empty() || record.entry.who == user || record.entry.who == "User:" + user;
+  return user.empty() || record.entry.principal == user || record.entry.principal == "User:" + user;
 }
 
 void print_record(const security::AuditRecord& record) {
   const security::AuditEntry& entry = record.entry;
-  std::string line = fmt::format("{}  {}", record.at, entry.who.empty() ? "unknown user" : entry.who);
-  if (!entry.from.empty()) line += " from " + entry.from;
-  line += fmt::format(": {}", entry.did);
-  if (!entry.to.empty()) line += " " + entry.to;
-  if (!entry.how.empty()) line += fmt::format(" ({})", entry.how);
-  if (entry.times > 1) line += fmt::format(", {} times", entry.times);
+  std::string line = fmt::format("{}  {}", record.at, entry.principal.empty() ? "unknown user" : entry.principal);
+  if (!entry.address.empty()) line += " from " + entry.address;
+  line += fmt::format(": {}", entry.action);
+  if (!entry.resource.empty()) line += " " + entry.resource;
+  if (!entry.details.empty()) line += fmt::format(" ({})", entry.details);
+  if (entry.count > 1) line += fmt::format(", {} times", entry.count);
   if (!entry.outcome.empty()) line += ": " + entry.outcome;
   fmt::print("{}\n", printable(line));
 }
@@ -129,7 +129,7 @@ Task<Result<void>> verify_audit(ClientContext& context, AuditVerifyArgs args) {
   security::AuditChainVerifier check;
   uint64_t faults = 0;
   const auto take = [&](Offset offset, std::string_view value) {
-    const Result<void> taken = check.take(value);
+    const Result<void> taken = check.verify(value);
     if (taken) return;
     ++faults;
     if (args.cluster.json)
@@ -139,7 +139,7 @@ Task<Result<void>> verify_audit(ClientContext& context, AuditVerifyArgs args) {
       fmt::print("offset {}: {}\n", offset, printable(taken.error().message()));
   };
   WEIR_CO_CHECK(co_await read_audit(&context, {.kind = client::Start::Kind::kBeginning}, false, take));
-  for (const auto& [node, end] : check.ends()) {
+  for (const auto& [node, end] : check.last_links()) {
     if (args.cluster.json)
       command::print_json_line(codec::JsonWriter()
                                    .begin_object()

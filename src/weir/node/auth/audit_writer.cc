@@ -52,11 +52,11 @@ Task<Result<void>> AuditWriter::serve() {
   context_.metrics.gauge("weir_audit_lost", "Audit entries dropped since startup because the queue was full.", {},
                          [&trail] { return static_cast<double>(trail.lost()); });
   context_.metrics.gauge("weir_audit_waiting", "Audit entries not yet written to the audit topic.", {},
-                         [&trail] { return static_cast<double>(trail.unstored()); });
+                         [&trail] { return static_cast<double>(trail.unflushed()); });
   context_.metrics.gauge("weir_audit_rejecting_changes",
                          "1 while changes are rejected because the audit log is not writable and weir.audit.required is true.",
-                         {}, [&trail] { return trail.is_required() && trail.is_stuck() ? 1.0 : 0.0; });
-  if (!trail.is_on()) co_return Result<void>();
+                         {}, [&trail] { return trail.is_required() && trail.is_unwritable() ? 1.0 : 0.0; });
+  if (!trail.is_enabled()) co_return Result<void>();
   transport_.emplace(environment_.executor, broker_.services(), inter_broker_address(context_.options), "weir-audit");
   client::ClientOptions client = transport_->client();
   client.identity = context_.options.to_brokers.identity;
@@ -114,7 +114,7 @@ Task<void> AuditWriter::write_loop() {
       values.push_back(chain_->add(entry));
     if (!values.empty()) {
       if (!co_await store(&values)) break;
-      trail.mark_stored();
+      trail.mark_flushed();
       co_await write_checkpoint();
     }
     if (is_last) break;

@@ -85,42 +85,42 @@ bool BrokerAccessControl::is_allowed_on_cluster(const auth::Caller& caller, auth
 
 // The name of a failed login is not recorded, because users sometimes type a password in its place.
 void BrokerAccessControl::audit_login(const auth::Caller& caller, std::string_view protocol, bool succeeded) const {
-  broker_.services().audit.count({.at = context_.environment.clock.wall_ms(),
-                                  .who = succeeded ? caller.principal.text() : "",
-                                  .from = caller.host,
-                                  .did = "login",
-                                  .to = std::string(protocol),
-                                  .outcome = succeeded ? "" : "refused"});
+  broker_.services().audit.aggregate({.at = context_.environment.clock.wall_ms(),
+                                      .principal = succeeded ? caller.principal.text() : "",
+                                      .address = caller.host,
+                                      .action = "login",
+                                      .resource = std::string(protocol),
+                                      .outcome = succeeded ? "" : "refused"});
 }
 
 security::AuditEntry BrokerAccessControl::entry_of(const auth::Caller& caller, std::string action, std::string target,
                                                    std::string outcome) const {
   return {.at = context_.environment.clock.wall_ms(),
-          .who = caller.is_owner ? "owner" : caller.principal.text(),
-          .from = caller.is_owner ? "" : caller.host,
-          .did = std::move(action),
-          .to = std::move(target),
+          .principal = caller.is_owner ? "owner" : caller.principal.text(),
+          .address = caller.is_owner ? "" : caller.host,
+          .action = std::move(action),
+          .resource = std::move(target),
           .outcome = std::move(outcome)};
 }
 
 void BrokerAccessControl::audit_change(const auth::Caller& caller, std::string action, std::string target,
                                        std::string error) const {
-  broker_.services().audit.note(entry_of(caller, std::move(action), std::move(target), std::move(error)));
+  broker_.services().audit.append(entry_of(caller, std::move(action), std::move(target), std::move(error)));
 }
 
 runtime::Task<Result<void>> BrokerAccessControl::begin_change(auth::Caller caller, std::string action, std::string target) const {
   security::AuditTrail& trail = broker_.services().audit;
   if (!trail.is_required()) co_return Result<void>();
   const std::string error(name_of(ErrorCode::kPolicyViolation));
-  const bool is_stuck = trail.is_stuck();  // rejections are then only counted
-  if (is_stuck) {
-    trail.count(entry_of(caller, action, "", error));
+  const bool is_unwritable = trail.is_unwritable();  // rejections are then only counted
+  if (is_unwritable) {
+    trail.aggregate(entry_of(caller, action, "", error));
   } else {
-    trail.note(entry_of(caller, action, target, security::AuditTrail::kIntentOutcome));
+    trail.append(entry_of(caller, action, target, security::AuditTrail::kIntentOutcome));
   }
-  const Result<void> stored = co_await trail.stored(context_.environment.executor, context_.give_up.token());
+  const Result<void> stored = co_await trail.flush(context_.environment.executor, context_.give_up.token());
   if (stored) co_return stored;
-  if (!is_stuck) trail.note(entry_of(caller, std::move(action), std::move(target), error));
+  if (!is_unwritable) trail.append(entry_of(caller, std::move(action), std::move(target), error));
   co_return fail(ErrorCode::kUnavailable, stored.error().message());
 }
 
@@ -128,14 +128,14 @@ runtime::Task<void> BrokerAccessControl::end_change(auth::Caller caller, std::st
                                                     std::string error) const {
   audit_change(caller, std::move(action), std::move(target), std::move(error));
   security::AuditTrail& trail = broker_.services().audit;
-  if (trail.is_required()) (void)co_await trail.stored(context_.environment.executor, context_.give_up.token());
+  if (trail.is_required()) (void)co_await trail.flush(context_.environment.executor, context_.give_up.token());
 }
 
 bool BrokerAccessControl::is_allowed_on(const auth::Caller& caller, auth::Permission permission,
                                         const security::Resource& resource) const {
   if (!requires_authentication() || caller.is_owner) return true;
   const security::Authorizer& authorizer = broker_.services().authorizer;
-  return !authorizer.is_on() || authorizer.may(caller.principal.text(), caller.host, operation_of(permission), resource);
+  return !authorizer.is_enabled() || authorizer.may(caller.principal.text(), caller.host, operation_of(permission), resource);
 }
 
 }  // namespace weir::node

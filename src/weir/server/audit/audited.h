@@ -33,19 +33,19 @@ template <typename Request>
 Task<bool> record_intent(HandlerContext& context, const Request& request, typename Request::Response* rejected) {
   security::AuditTrail& trail = context.services().audit;
   const bool is_owner = context.request().session->listener->is_of_owner;
-  const bool is_stuck = trail.is_stuck();  // rejections are then only counted
-  if (is_stuck && is_owner) co_return true;
-  if (is_stuck) {
+  const bool is_unwritable = trail.is_unwritable();  // rejections are then only counted
+  if (is_unwritable && is_owner) co_return true;
+  if (is_unwritable) {
     count_failure(context, name_of_api<Request>(), "", ErrorCode::kPolicyViolation);
   } else {
     typename Request::Response named;
     reject_all(request, named, Error(ErrorCode::kPolicyViolation));
     record_change(context, request, named, security::AuditTrail::kIntentOutcome);
   }
-  const Result<void> stored = co_await trail.stored(context.executor(), context.request().stop);
+  const Result<void> stored = co_await trail.flush(context.executor(), context.request().stop);
   if (stored || is_owner) co_return true;
   reject_all(request, *rejected, stored.error());
-  if (!is_stuck) record_change(context, request, *rejected);
+  if (!is_unwritable) record_change(context, request, *rejected);
   co_return false;
 }
 
@@ -54,13 +54,13 @@ template <typename Request>
 Task<typename Request::Response> audited(HandlerContext& context, const Request& request,
                                          Task<typename Request::Response> (*make)(HandlerContext&, const Request&)) {
   security::AuditTrail& trail = context.services().audit;
-  if (!trail.is_on() || context.on_controller()) co_return co_await make(context, request);
+  if (!trail.is_enabled() || context.on_controller()) co_return co_await make(context, request);
   const bool is_recorded_first = trail.is_required() && is_change(request);
   typename Request::Response response;
   if (is_recorded_first && !co_await record_intent(context, request, &response)) co_return response;
   response = co_await make(context, request);
   record_change(context, request, response);
-  if (is_recorded_first) (void)co_await trail.stored(context.executor(), context.request().stop);
+  if (is_recorded_first) (void)co_await trail.flush(context.executor(), context.request().stop);
   co_return response;
 }
 

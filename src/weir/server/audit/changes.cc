@@ -110,9 +110,9 @@ security::AuditEntry entry_of(const HandlerContext& context, std::string_view ac
   const Session& session = *context.request().session;
   const char* const own = session.listener->is_of_owner ? "owner" : "node";
   return {.at = context.wall_ms(),
-          .who = session.is_this_node ? own : session.principal,
-          .from = session.is_this_node ? "" : session.peer->host,
-          .did = std::string(action)};
+          .principal = session.is_this_node ? own : session.principal,
+          .address = session.is_this_node ? "" : session.peer->host,
+          .action = std::string(action)};
 }
 
 }  // namespace
@@ -127,11 +127,11 @@ void AuditEntries::add(std::string target, std::string details, ErrorCode outcom
 
 void AuditEntries::write(std::string target, std::string details, ErrorCode outcome) const {
   security::AuditEntry entry = entry_of(context_, action_);
-  entry.to = std::move(target);
-  entry.how = std::move(details);
+  entry.resource = std::move(target);
+  entry.details = std::move(details);
   entry.outcome = outcome_;
   if (outcome_.empty() && outcome != ErrorCode::kNone) entry.outcome = name_of(outcome);
-  context_.services().audit.note(std::move(entry));
+  context_.services().audit.append(std::move(entry));
 }
 
 bool is_change(const protocol::CreateTopicsRequest& request) {
@@ -141,9 +141,9 @@ bool is_change(const protocol::CreateTopicsRequest& request) {
 
 void count_failure(const HandlerContext& context, std::string_view action, std::string target, ErrorCode error) {
   security::AuditEntry entry = entry_of(context, action);
-  entry.to = std::move(target);
+  entry.resource = std::move(target);
   entry.outcome = name_of(error);
-  context.services().audit.count(std::move(entry));
+  context.services().audit.aggregate(std::move(entry));
 }
 
 void add_entries(AuditEntries& entries, const protocol::CreateTopicsRequest& request,
@@ -320,12 +320,12 @@ void count_denial(const HandlerContext& context) {
   const std::optional<Refusal>& refusal = context.refusal();
   if (!refusal) return;
   const Session& session = *context.request().session;
-  context.services().audit.count({.at = context.wall_ms(),
-                                  .who = session.principal,
-                                  .from = session.peer->host,
-                                  .did = std::string(security::name_of(refusal->operation)),
-                                  .to = fmt::format("{} {}", security::name_of(refusal->type), refusal->name),
-                                  .outcome = "refused"});
+  context.services().audit.aggregate({.at = context.wall_ms(),
+                                      .principal = session.principal,
+                                      .address = session.peer->host,
+                                      .action = std::string(security::name_of(refusal->operation)),
+                                      .resource = fmt::format("{} {}", security::name_of(refusal->type), refusal->name),
+                                      .outcome = "refused"});
 }
 
 }  // namespace weir::server::audit

@@ -75,7 +75,7 @@ Task<ErrorCode> create_automatically(HandlerContext& context, std::string name) 
     return made.topics.empty() ? ErrorCode::kNone : made.topics[0].error_code;
   };
   ErrorCode error = ErrorCode::kNone;
-  if (context.services().audit.is_on()) {
+  if (context.services().audit.is_enabled()) {
     // Clients ask again and again for what cannot be made: that is only counted.
     create.validate_only = true;
     const protocol::CreateTopicsResponse checked = co_await ask_to_create(context, create);

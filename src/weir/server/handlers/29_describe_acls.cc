@@ -17,7 +17,7 @@ Task<protocol::DescribeAclsResponse> describe_acls(HandlerContext& context, cons
     response.error_message = std::move(why);
   };
   const Result<metadata::AclFilter> filter = metadata::acl_filter_of(request);
-  if (!context.services().authorizer.is_on()) {
+  if (!context.services().authorizer.is_enabled()) {
     refuse(ErrorCode::kSecurityDisabled, kNoAuthorizer);
   } else if (!filter) {
     refuse(filter.error().code(), filter.error().message());

@@ -8,7 +8,7 @@ namespace weir::server {
 
 Task<protocol::CreateAclsResponse> create_acls(HandlerContext& context, const protocol::CreateAclsRequest& request) {
   Result<protocol::CreateAclsResponse> decided = fail(ErrorCode::kSecurityDisabled, kNoAuthorizer);
-  if (context.services().authorizer.is_on()) decided = co_await context.controller().send(request, context.for_controller());
+  if (context.services().authorizer.is_enabled()) decided = co_await context.controller().send(request, context.for_controller());
   if (decided) co_return std::move(*decided);
   protocol::CreateAclsResponse refused;
   for (size_t i = 0; i < request.creations.size(); ++i) {

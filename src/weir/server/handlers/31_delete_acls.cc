@@ -8,7 +8,7 @@ namespace weir::server {
 
 Task<protocol::DeleteAclsResponse> delete_acls(HandlerContext& context, const protocol::DeleteAclsRequest& request) {
   Result<protocol::DeleteAclsResponse> decided = fail(ErrorCode::kSecurityDisabled, kNoAuthorizer);
-  if (context.services().authorizer.is_on()) decided = co_await context.controller().send(request, context.for_controller());
+  if (context.services().authorizer.is_enabled()) decided = co_await context.controller().send(request, context.for_controller());
   if (decided) co_return std::move(*decided);
   protocol::DeleteAclsResponse refused;
   for (size_t i = 0; i < request.filters.size(); ++i) {

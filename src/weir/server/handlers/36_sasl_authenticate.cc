@@ -12,11 +12,11 @@ namespace {
 // The user name of a failed attempt is not recorded, because users sometimes type their password there.
 void record_login(const HandlerContext& context, bool succeeded) {
   const Session& session = *context.request().session;
-  context.services().audit.count({.at = context.wall_ms(),
-                                  .who = succeeded ? session.principal : "",
-                                  .from = session.peer->host,
-                                  .did = "login",
-                                  .outcome = succeeded ? "" : "refused"});
+  context.services().audit.aggregate({.at = context.wall_ms(),
+                                      .principal = succeeded ? session.principal : "",
+                                      .address = session.peer->host,
+                                      .action = "login",
+                                      .outcome = succeeded ? "" : "refused"});
 }
 
 }  // namespace
