@@ -57,7 +57,7 @@ bool LoginTokens::is_unexpired() const {
   return !token_.text.empty() && token_.expires_at && environment_->clock.wall_ms() < *token_.expires_at;
 }
 
-Error LoginTokens::no_token(const Error& why) const {
+Error LoginTokens::token_error(const Error& why) const {
   const bool is_final = why.code() == ErrorCode::kSaslAuthenticationFailed || why.code() == ErrorCode::kCancelled;
   const std::string message = why.message().empty() ? why.describe() : why.message();
   return {is_final ? why.code() : ErrorCode::kUnavailable,
@@ -70,7 +70,7 @@ Task<Result<auth::Secret>> LoginTokens::next(Deadline deadline, runtime::StopTok
   while (is_refreshing_) {
     if (is_unexpired()) co_return token_.text;
     const Result<void> woken = co_await refreshed_.wait(executor, deadline, stop);
-    if (!woken) co_return fail(no_token(woken.error()));
+    if (!woken) co_return fail(token_error(woken.error()));
     if (!is_refreshing_ && failure_) co_return fail(*failure_);
   }
   if (is_fresh()) co_return token_.text;
@@ -88,7 +88,7 @@ Task<Result<auth::Secret>> LoginTokens::next(Deadline deadline, runtime::StopTok
     co_return token_.text;
   }
   if (is_unexpired()) co_return token_.text;
-  Error why = no_token(response.error());
+  Error why = token_error(response.error());
   // A cancellation is not a failure of the provider, so it is not shared with other callers.
   if (why.code() != ErrorCode::kCancelled) failure_.emplace(why);
   co_return fail(std::move(why));
@@ -101,7 +101,7 @@ Task<Result<Token>> LoginTokens::request_with_retries(Deadline deadline, runtime
     Result<Token> token =
         co_await request_once(Deadline::at(std::min(deadline.when, executor.now() + settings_->request_timeout)));
     if (token || !is_transient(token.error().code())) co_return token;
-    if (token.error().code() == ErrorCode::kConnectionClosed && ++closed == kClosedMax) co_return token;
+    if (token.error().code() == ErrorCode::kConnectionClosed && ++closed == kDisconnectsMax) co_return token;
     if (executor.now() + pause >= deadline.when) co_return token;
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + pause, stop));
   }

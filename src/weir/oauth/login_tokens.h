@@ -31,7 +31,7 @@ struct TokenSettings {
 class LoginTokens final : public auth::TokenSource {
  public:
   static constexpr Duration kRenewalMax = 1s;  // how long a login waits for renewal while the old token is valid
-  static constexpr int kClosedMax = 3;         // connections closed without a response before giving up
+  static constexpr int kDisconnectsMax = 3;    // connections closed without a response before giving up
 
   explicit LoginTokens(std::shared_ptr<const TokenSettings> settings) : settings_(std::move(settings)) {}
 
@@ -44,7 +44,7 @@ class LoginTokens final : public auth::TokenSource {
   bool is_fresh() const;
   bool is_unexpired() const;
   bool provider_is_file() const { return provider_ != nullptr && provider_->is_file(); }
-  Error no_token(const Error& why) const;
+  Error token_error(const Error& why) const;
   runtime::Task<Result<Token>> request_with_retries(Deadline deadline, runtime::StopToken stop);
   runtime::Task<Result<Token>> request_once(Deadline deadline);
   runtime::Task<Result<Token>> read_token(Deadline deadline);

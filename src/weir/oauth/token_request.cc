@@ -102,8 +102,9 @@ Result<Token> parse_token_response(const http::Response& response, TimestampMs n
   if (text.empty()) return fail(ErrorCode::kSaslAuthenticationFailed, "the token endpoint's response has no access_token");
   Token token{.text = auth::Secret(std::string(text)), .expires_at = expiry_of(text)};
   constexpr double kSecondsMax = 1e10;
-  const std::optional<double> lasts = member_number(*value, "expires_in");
-  if (!token.expires_at && lasts) token.expires_at = now + static_cast<int64_t>(std::clamp(*lasts, 0.0, kSecondsMax) * 1000);
+  const std::optional<double> lifetime = member_number(*value, "expires_in");
+  if (!token.expires_at && lifetime)
+    token.expires_at = now + static_cast<int64_t>(std::clamp(*lifetime, 0.0, kSecondsMax) * 1000);
   return token;
 }
 
@@ -121,11 +122,11 @@ std::optional<TimestampMs> expiry_of(std::string_view token) {
   return static_cast<TimestampMs>(std::clamp(*end, 0.0, kLatest) * 1000);
 }
 
-auth::Secret unsigned_token(std::string_view claims, TimestampMs now, Duration lasts) {
+auth::Secret unsigned_token(std::string_view claims, TimestampMs now, Duration lifetime) {
   const auto part = [](std::string_view json) { return base64url_encode(as_bytes(json)); };
   const int64_t second = now / 1000;
   const std::string body =
-      fmt::format(R"({{"iat":{},"exp":{}{}{}}})", second, second + lasts / 1s, claims.empty() ? "" : ",", claims);
+      fmt::format(R"({{"iat":{},"exp":{}{}{}}})", second, second + lifetime / 1s, claims.empty() ? "" : ",", claims);
   return auth::Secret(fmt::format("{}.{}.", part(R"({"alg":"none"})"), part(body)));
 }
 

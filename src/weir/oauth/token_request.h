@@ -33,6 +33,6 @@ Result<Token> parse_token_response(const http::Response& response, TimestampMs n
 // The expiry (exp) of a JWT, or nullopt if `token` is not a JWT with an expiry.
 std::optional<TimestampMs> expiry_of(std::string_view token);
 // An unsigned JWT, for listeners that accept them. `claims` are the members of a JSON object, without braces.
-auth::Secret unsigned_token(std::string_view claims, TimestampMs now, Duration lasts);
+auth::Secret unsigned_token(std::string_view claims, TimestampMs now, Duration lifetime);
 
 }  // namespace weir::oauth
