@@ -38,11 +38,11 @@ server::ClientQuotas::Options quota_options(const NodeContext& context, const me
   const NodeOptions& options = context.options;
   const metadata::ConfigContext configured{image, options.static_config, options.server.node_id};
   const auto shape = [&](std::string_view samples, std::string_view seconds) {
-    return server::WindowShape{.samples = static_cast<int32_t>(metadata::effective_broker_number(configured, samples)),
-                               .length = std::chrono::seconds(metadata::effective_broker_number(configured, seconds))};
+    return server::WindowConfig{.samples = static_cast<int32_t>(metadata::effective_broker_number(configured, samples)),
+                                .length = std::chrono::seconds(metadata::effective_broker_number(configured, seconds))};
   };
   return {.clients = shape("quota.window.num", "quota.window.size.seconds"),
-          .changes = shape("controller.quota.window.num", "controller.quota.window.size.seconds"),
+          .mutations = shape("controller.quota.window.num", "controller.quota.window.size.seconds"),
           .busy_clock = options.server.busy_clock};
 }
 

@@ -155,7 +155,7 @@ Task<Result<void>> Connection::take_frames() {
 
 // Errors: of a frame that cannot be understood, those of read_request; of a login in bare frames, those of take_login_message.
 Task<Result<void>> Connection::take_frame(SharedBytes frame) {
-  if (session_.login != nullptr && session_.login->awaits_bare_message()) co_return co_await take_login_message(frame);
+  if (session_.login != nullptr && session_.login->expects_raw_token()) co_return co_await take_login_message(frame);
   const size_t frame_bytes = protocol::kFrameSizeBytes + frame.size();
   WEIR_CO_TRY(Request request, read_request(std::move(frame), session_, heard_));
   request.info.stop = stop_.token();
@@ -178,9 +178,9 @@ Task<void> Connection::hear_out() {
 Task<Result<void>> Connection::take_login_message(const SharedBytes& frame) {
   Outbox::Place& place = outbox_.take_place(protocol::kFrameSizeBytes + frame.size());
   Result<Login::Reply> reply = co_await session_.login->authenticate(Bytes(frame.view().begin(), frame.view().end()), services_.environment,
-                                                             login_pause(services_), stop_.token());
+                                                             failed_authentication_delay(services_), stop_.token());
   if (!reply) co_return fail(reply.error());
-  if (reply->who) log_in(session_, *reply->who);
+  if (reply->principal) log_in(session_, *reply->principal);
   if (!is_outside()) unauthenticated_.leave();
   SharedBytes framed = SharedBytes::allocate(protocol::kFrameSizeBytes + reply->message.size());
   store_be(framed.mutable_view().data(), static_cast<int32_t>(reply->message.size()));
@@ -266,7 +266,7 @@ Task<void> Connection::write_answers(Connection* self) {
 
 MonoTime Connection::patient_until() const {
   const MonoTime idle = std::min(must_go_, last_active_ + services_.options.connections_max_idle);
-  return is_outside() ? std::min(idle, connected_ + Login::kLoginMax) : idle;
+  return is_outside() ? std::min(idle, connected_ + Login::kTimeout) : idle;
 }
 
 // A request in process does not count as activity, as in Kafka: its client may be gone, and its wait may be as long as it asked.

@@ -6,7 +6,7 @@
 //
 // Owner    BrokerServer (in its TaskGroup).
 // Shard    one, the broker shard.
-//          Where clients are asked who they are, one that has not said it within Login::kLoginMax is closed; and one whose user or
+//          Where clients are asked who they are, one that has not said it within Login::kTimeout is closed; and one whose user or
 //          password is no more ends, kFarewellMax later at the latest.
 // Bounds   kProduceOverlapMax requests, kUnsentBytesMax bytes of answers; above either, no further frame is taken.
 //          Services::bytes bounds all connections together: while requests use it up, a connection that has some in process, or

@@ -61,7 +61,8 @@ Task<void> IdentityProvider::watch(runtime::StopToken stop) {
   if (rules_->accepts_unsecured) co_return;
   do {
     if (!is_fetching_) co_await fetch_keys();
-  } while (co_await runtime::sleep_until(executor, executor.now() + (keys_.empty() ? pause() : rules_->keys_refresh), stop));
+  } while (
+      co_await runtime::sleep_until(executor, executor.now() + (keys_.empty() ? retry_interval() : rules_->keys_refresh), stop));
 }
 
 Result<auth::Bearer> IdentityProvider::check(std::string_view token) const {

@@ -41,8 +41,8 @@ class IdentityProvider final : public auth::BearerTokenValidator {
   runtime::Task<void> refresh_keys() override;
 
  private:
-  Duration pause() const { return keys_.empty() ? kInitialRetryInterval : kRefetchIntervalMin; }
-  bool may_fetch(MonoTime now) const { return !last_fetch_ || now - *last_fetch_ >= pause(); }
+  Duration retry_interval() const { return keys_.empty() ? kInitialRetryInterval : kRefetchIntervalMin; }
+  bool may_fetch(MonoTime now) const { return !last_fetch_ || now - *last_fetch_ >= retry_interval(); }
   runtime::Task<void> fetch_keys();
 
   runtime::Environment environment_;

@@ -36,7 +36,7 @@ size_t Login::frame_bytes_max() const {
   return phase_ == Phase::kExchange && mechanism_ == auth::kOauthBearer ? kTokenBytesMax : kFrameBytesMax;
 }
 
-Result<void> Login::select_mechanism(std::string_view mechanism, bool is_bare, runtime::Environment environment) {
+Result<void> Login::select_mechanism(std::string_view mechanism, bool is_raw, runtime::Environment environment) {
   const MonoTime now = environment.executor.now();
   const bool is_reauth = phase_ == Phase::kAuthenticated;
   if (is_reauth && !may_reauthenticate(now)) return fail(ErrorCode::kIllegalSaslState);
@@ -53,7 +53,7 @@ Result<void> Login::select_mechanism(std::string_view mechanism, bool is_bare, r
   // As in Kafka, changing the mechanism succeeds here, but the next request closes the connection.
   phase_ = is_reauth && mechanism != mechanism_ ? Phase::kFailed : Phase::kExchange;
   mechanism_ = mechanism;
-  is_bare_ = is_bare;
+  is_raw_ = is_raw;
   return {};
 }
 
@@ -88,7 +88,7 @@ Result<Login::Reply> Login::complete(auth::ExchangeStep step, const runtime::Env
     return reject(fmt::format("Cannot change principals during re-authentication from {} to {}", principal_->text(),
                               step.principal->text()));
   }
-  Reply reply{.message = std::move(step.reply), .who = std::move(step.principal)};
+  Reply reply{.message = std::move(step.reply), .principal = std::move(step.principal)};
   if (const auto most = listener_.session_max.find(mechanism_); most != listener_.session_max.end())
     reply.lifetime = most->second;
   if (step.expires_at) {
@@ -97,14 +97,14 @@ Result<Login::Reply> Login::complete(auth::ExchangeStep step, const runtime::Env
   }
   expires_.reset();
   if (reply.lifetime > 0ms) expires_ = environment.executor.now() + reply.lifetime;
-  principal_ = reply.who;
-  proof_ = std::move(step.credential);
+  principal_ = reply.principal;
+  credential_ = std::move(step.credential);
   phase_ = Phase::kAuthenticated;
   exchange_.reset();
   return reply;
 }
 
-Task<Result<Login::Reply>> Login::authenticate(Bytes message, runtime::Environment environment, Duration pause,
+Task<Result<Login::Reply>> Login::authenticate(Bytes message, runtime::Environment environment, Duration failure_delay,
                                                runtime::StopToken stop) {
   if (phase_ != Phase::kExchange)
     co_return fail(ErrorCode::kIllegalSaslState, "SaslAuthenticate request received after successful authentication");
@@ -114,12 +114,12 @@ Task<Result<Login::Reply>> Login::authenticate(Bytes message, runtime::Environme
   if (reply) co_return reply;
   phase_ = Phase::kFailed;
   const MonoTime now = environment.executor.now();
-  const Duration wait = limits_.failures.count(address_, exchange_->claimed_user(), pause, now);
+  const Duration wait = limits_.failures.count(address_, exchange_->claimed_user(), failure_delay, now);
   (void)co_await runtime::sleep_until(environment.executor, now + wait, stop);
   co_return reply;
 }
 
-Duration login_pause(const Services& services) {
+Duration failed_authentication_delay(const Services& services) {
   const metadata::ConfigContext config{*services.metadata.image(), services.static_config, services.options.node_id};
   return std::chrono::milliseconds(metadata::effective_broker_number(config, "connection.failed.authentication.delay.ms"));
 }

@@ -35,17 +35,18 @@ struct Services;
 // The cluster's credentials, plus the listener's static users for PLAIN.
 class ListenerCredentials final : public auth::Credentials {
  public:
-  ListenerCredentials(const auth::Credentials& cluster, const auth::PlainUsers& own) : cluster_(cluster), own_(own) {}
+  ListenerCredentials(const auth::Credentials& cluster, const auth::PlainUsers& static_users)
+      : cluster_(cluster), static_users_(static_users) {}
 
   std::optional<auth::ScramKeys> scram_keys(auth::Hash hash, std::string_view user) const override {
     return cluster_.scram_keys(hash, user);
   }
   std::optional<auth::Secret> plain_password(std::string_view user) const override {
-    const auto found = own_.find(user);
-    return found == own_.end() ? cluster_.plain_password(user) : std::optional(found->second);
+    const auto found = static_users_.find(user);
+    return found == static_users_.end() ? cluster_.plain_password(user) : std::optional(found->second);
   }
   std::optional<Uuid> user_id(std::string_view user) const override {
-    return own_.contains(user) ? std::optional(kZeroUuid) : cluster_.user_id(user);
+    return static_users_.contains(user) ? std::optional(kZeroUuid) : cluster_.user_id(user);
   }
   Bytes server_secret() const override { return cluster_.server_secret(); }
   auth::ScramParameters parameters_near(auth::Hash hash, std::string_view near) const override {
@@ -55,12 +56,12 @@ class ListenerCredentials final : public auth::Credentials {
 
  private:
   const auth::Credentials& cluster_;
-  const auth::PlainUsers& own_;
+  const auth::PlainUsers& static_users_;
 };
 
 class Login {
  public:
-  static constexpr Duration kLoginMax = 30s;           // from connecting to the end of the exchange
+  static constexpr Duration kTimeout = 30s;            // from connecting to the end of the exchange
   static constexpr size_t kFrameBytesMax = 16 * 1024;  // before authentication
   static constexpr size_t kTokenBytesMax = 64 * 1024;  // for OAUTHBEARER, whose tokens are larger
   static constexpr Duration kReauthIntervalMin = 1s;   // between re-authentications
@@ -76,22 +77,22 @@ class Login {
   bool has_failed() const { return phase_ == Phase::kFailed; }
   bool is_in_progress() const { return phase_ == Phase::kExchange; }
   // Whether the next frame is a raw SASL message without a request header.
-  bool awaits_bare_message() const { return phase_ == Phase::kExchange && is_bare_; }
+  bool expects_raw_token() const { return phase_ == Phase::kExchange && is_raw_; }
   size_t frame_bytes_max() const;
   // False if the credential used to authenticate is no longer in `credentials`.
-  bool is_still_valid(const auth::Credentials& credentials) const { return proof_.is_still_valid(credentials); }
+  bool is_still_valid(const auth::Credentials& credentials) const { return credential_.is_still_valid(credentials); }
 
   // Errors: kUnsupportedSaslMechanism; kIllegalSaslState if the client is authenticated and may not re-authenticate yet.
-  Result<void> select_mechanism(std::string_view mechanism, bool is_bare, runtime::Environment environment);
+  Result<void> select_mechanism(std::string_view mechanism, bool is_raw, runtime::Environment environment);
 
   struct Reply {
     Bytes message;
-    std::optional<auth::Principal> who = {};  // set when the exchange is complete
-    Duration lifetime{0};                     // until re-authentication is required; 0: unlimited
+    std::optional<auth::Principal> principal = {};  // set when the exchange is complete
+    Duration lifetime{0};                           // until re-authentication is required; 0: unlimited
   };
   // Processes one SASL message. Errors: kSaslAuthenticationFailed, after a delay that slows down guessing; kIllegalSaslState.
   // `pause` is the delay for a first failure.
-  runtime::Task<Result<Reply>> authenticate(Bytes message, runtime::Environment environment, Duration pause,
+  runtime::Task<Result<Reply>> authenticate(Bytes message, runtime::Environment environment, Duration failure_delay,
                                             runtime::StopToken stop);
 
  private:
@@ -107,17 +108,17 @@ class Login {
   LoginLimits& limits_;
   const std::string_view address_;
   Phase phase_ = Phase::kStart;
-  bool is_bare_ = false;
+  bool is_raw_ = false;
   std::string mechanism_;
   std::unique_ptr<auth::Exchange> exchange_;
   // The authenticated session.
   std::optional<auth::Principal> principal_;
-  auth::CredentialRef proof_;
+  auth::CredentialRef credential_;
   std::optional<MonoTime> expires_;
   std::optional<MonoTime> last_reauth_;
 };
 
 // The delay after a first failed authentication.
-Duration login_pause(const Services& services);
+Duration failed_authentication_delay(const Services& services);
 
 }  // namespace weir::server

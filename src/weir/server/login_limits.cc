@@ -17,35 +17,35 @@ uint64_t key_of(char kind, std::string_view address, std::string_view user) {
 }  // namespace
 
 FailedLogins::Failure& FailedLogins::failure(uint64_t key) {
-  const auto known = before_.find(key);
-  return recent_.try_emplace(key, known == before_.end() ? Failure() : known->second).first->second;
+  const auto known = previous_.find(key);
+  return recent_.try_emplace(key, known == previous_.end() ? Failure() : known->second).first->second;
 }
 
-Duration FailedLogins::count(std::string_view address, std::string_view user, Duration first, MonoTime now) {
+Duration FailedLogins::count(std::string_view address, std::string_view user, Duration initial_delay, MonoTime now) {
   if (now - since_ >= kRetention || recent_.size() >= kNamesMax) {
-    before_ = now - since_ < 2 * kRetention ? std::move(recent_) : Failures();
+    previous_ = now - since_ < 2 * kRetention ? std::move(recent_) : Failures();
     recent_ = Failures();
     since_ = now;
   }
   int doublings = failure(key_of('a', address, "")).times++;
   if (!user.empty()) doublings = std::max(doublings, failure(key_of('u', "", user)).times++);
-  Duration wait = first;
+  Duration wait = initial_delay;
   for (; doublings > 0 && wait < kWaitMax; --doublings) wait *= 2;
-  wait = std::max(first, std::min(wait, kWaitMax));
+  wait = std::max(initial_delay, std::min(wait, kWaitMax));
   if (!user.empty()) failure(key_of('b', address, user)).waits_until = now + wait;
   return wait;
 }
 
 MonoTime FailedLogins::next_attempt(std::string_view address, std::string_view user) const {
   const uint64_t key = key_of('b', address, user);
-  for (const Failures* known : {&recent_, &before_}) {
+  for (const Failures* known : {&recent_, &previous_}) {
     if (const auto found = known->find(key); found != known->end()) return found->second.waits_until;
   }
   return {};
 }
 
-bool LoginLimits::is_still_valid(const auth::CredentialRef& proof) const {
-  return newest == nullptr || proof.is_still_valid(security::ImageCredentials(*newest, token_key));
+bool LoginLimits::is_still_valid(const auth::CredentialRef& credential) const {
+  return newest == nullptr || credential.is_still_valid(security::ImageCredentials(*newest, token_key));
 }
 
 }  // namespace weir::server

@@ -27,10 +27,10 @@ class FailedLogins {
   static constexpr size_t kNamesMax = 10'000;   // above it, the older half is discarded
 
   // Counts a failure and returns its delay, which is `first` for a first failure.
-  Duration count(std::string_view address, std::string_view user, Duration first, MonoTime now);
+  Duration count(std::string_view address, std::string_view user, Duration initial_delay, MonoTime now);
   // The end of the delay for this user at this address; a time in the past if none applies.
   MonoTime next_attempt(std::string_view address, std::string_view user) const;
-  size_t size() const { return recent_.size() + before_.size(); }
+  size_t size() const { return recent_.size() + previous_.size(); }
 
  private:
   struct Failure {
@@ -41,7 +41,7 @@ class FailedLogins {
   Failure& failure(uint64_t key);
 
   Failures recent_;
-  Failures before_;
+  Failures previous_;
   MonoTime since_;
 };
 
@@ -54,7 +54,7 @@ struct LoginLimits {
   std::string token_key;
 
   // False if the credential was changed or deleted during the exchange.
-  bool is_still_valid(const auth::CredentialRef& proof) const;
+  bool is_still_valid(const auth::CredentialRef& credential) const;
 };
 
 }  // namespace weir::server

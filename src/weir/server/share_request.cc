@@ -40,12 +40,12 @@ Result<coordinator::share::MemberKey> member_of(const std::optional<std::string>
 
 bool share_groups_enabled(const HandlerContext& context) { return context.image().feature_level("share.version") > 0; }
 
-bool may_read_shared(const HandlerContext& context, Uuid topic) {
+bool may_read_topic_id(const HandlerContext& context, Uuid topic) {
   const metadata::Topic* const found = context.image().topic(topic);
   return found == nullptr || context.may(security::Operation::kRead, security::topic(found->name));
 }
 
-Result<void> may_change_shares(const HandlerContext& context, const std::string& group) {
+Result<void> check_empty_share_group(const HandlerContext& context, const std::string& group) {
   if (!share_groups_enabled(context)) return fail(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled));
   WEIR_TRY(const coordinator::share::ShareGroup* const found, context.services().groups.share_groups().find(group));
   if (found->member_count() > 0) return fail(ErrorCode::kNonEmptyGroup, fmt::format("Group {} is not empty.", group));
@@ -64,7 +64,7 @@ Task<std::vector<Error>> acknowledge_all(HandlerContext& context, const coordina
   std::vector<std::shared_ptr<SharePartitionDriver::Save>> saves(acks.size());
   for (size_t i = 0; i < acks.size(); ++i) {
     const auto end = [&](const Error& error) { ends[i] = Error(error_for_member(error.code()), error.message()); };
-    if (!may_read_shared(context, acks[i].partition.topic)) {
+    if (!may_read_topic_id(context, acks[i].partition.topic)) {
       end(Error(ErrorCode::kTopicAuthorizationFailed));
       continue;
     }

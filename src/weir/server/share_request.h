@@ -9,27 +9,27 @@
 
 namespace weir::server {
 
-using SharedTopicPartition = coordinator::modern::TopicPartition;
+using ShareTopicPartition = coordinator::modern::TopicPartition;
 
 // Whether share.version is finalized at 1 or higher.
 bool share_groups_enabled(const HandlerContext& context);
 inline constexpr std::string_view kShareGroupsDisabled = "Share groups are not enabled; upgrade the feature share.version to 1.";
 
 // True if the caller has READ on the topic, or the topic ID is unknown.
-bool may_read_shared(const HandlerContext& context, Uuid topic);
+bool may_read_topic_id(const HandlerContext& context, Uuid topic);
 
 // Checks that `group` is an empty share group. Errors: kUnsupportedVersion, kGroupIdNotFound, kNonEmptyGroup, and coordinator
 // errors.
-Result<void> may_change_shares(const HandlerContext& context, const std::string& group);
+Result<void> check_empty_share_group(const HandlerContext& context, const std::string& group);
 
 // The acknowledgements for one partition. They point into the request.
 struct PartitionAcks {
-  SharedTopicPartition partition;
+  ShareTopicPartition partition;
   std::vector<coordinator::share::Acknowledgement> batches;
 };
 
 template <typename Topics>
-std::vector<PartitionAcks> acks_in(const Topics& topics) {
+std::vector<PartitionAcks> collect_acks(const Topics& topics) {
   std::vector<PartitionAcks> all;
   for (const auto& topic : topics) {
     for (const auto& partition : topic.partitions) {
@@ -57,7 +57,7 @@ int32_t lock_ms_of(HandlerContext& context, std::string_view group);
 
 // If `row` has a leadership error, adds the current leader and its endpoint to the response.
 template <typename Row, typename Response>
-void hint_share_leader(const HandlerContext& context, const SharedTopicPartition& at, Row& row, Response& response) {
+void hint_share_leader(const HandlerContext& context, const ShareTopicPartition& at, Row& row, Response& response) {
   if (row.error_code != ErrorCode::kNotLeaderOrFollower && row.error_code != ErrorCode::kFencedLeaderEpoch) return;
   const metadata::Topic* const topic = context.image().topic(at.topic);
   const metadata::Partition* const partition = topic == nullptr ? nullptr : topic->partition(at.partition);

@@ -15,7 +15,7 @@ using coordinator::share::ShareStatePartition;
 // `change(state_partition, key, request_partition, result)` applies the request to one partition and returns the offset to wait
 // for.
 template <typename Response, typename Request, typename Change>
-Task<Response> change_states(HandlerContext& context, const Request& request, Change change) {
+Task<Response> handle_share_state_request(HandlerContext& context, const Request& request, Change change) {
   struct Written {
     size_t topic;
     size_t partition;

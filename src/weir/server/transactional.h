@@ -9,7 +9,7 @@
 namespace weir::server {
 
 // The header of the first batch, if it is transactional. It points into `records`.
-inline std::optional<record::BatchHeader> transactional(const SharedBytes& records) {
+inline std::optional<record::BatchHeader> transactional_header(const SharedBytes& records) {
   if (records.size() < record::kHeaderBytes) return std::nullopt;
   const record::BatchHeader header = record::BatchHeader::unchecked(records);
   if (header.magic() != record::kMagicV2 || !header.is_transactional()) return std::nullopt;
@@ -20,7 +20,7 @@ inline bool has_transactional_batch(const protocol::ProduceRequest& request) {
   for (const auto& topic : request.topic_data) {
     for (const auto& partition : topic.partition_data) {
       const SharedBytes records = partition.records.joined();
-      if (transactional(records)) return true;
+      if (transactional_header(records)) return true;
     }
   }
   return false;

@@ -26,10 +26,10 @@ class UnauthenticatedConnection final : public ListHook {
 
 class UnauthenticatedConnections {
  public:
-  void enter(UnauthenticatedConnection& one) {
-    WEIR_ASSERT(one.list_ == nullptr);
-    one.list_ = this;
-    waiting_.push_back(one);
+  void enter(UnauthenticatedConnection& entry) {
+    WEIR_ASSERT(entry.list_ == nullptr);
+    entry.list_ = this;
+    waiting_.push_back(entry);
     ++count_;
   }
   size_t size() const { return count_; }

@@ -50,7 +50,8 @@ class HttpQuotas::RequestMeter {
   void charge(const Usage& use) {
     Duration throttle = quotas().charge(table(), info_, use, now());
     if (is_live_) {
-      const Duration own = quotas().time_for(table(), info_, Quota::kFetch, static_cast<double>(use.fetched_bytes), now());
+      const Duration own =
+          quotas().time_at_quota_rate(table(), info_, Quota::kFetch, static_cast<double>(use.fetched_bytes), now());
       throttle = std::min({throttle, own, kLiveThrottleMax});
     }
     throttled_until_ = now() + throttle;

@@ -38,9 +38,9 @@ Task<bool> record_intent(HandlerContext& context, const Request& request, typena
   if (is_unwritable) {
     count_failure(context, name_of_api<Request>(), "", ErrorCode::kPolicyViolation);
   } else {
-    typename Request::Response named;
-    reject_all(request, named, Error(ErrorCode::kPolicyViolation));
-    record_change(context, request, named, security::AuditTrail::kIntentOutcome);
+    typename Request::Response intent_response;
+    reject_all(request, intent_response, Error(ErrorCode::kPolicyViolation));
+    record_change(context, request, intent_response, security::AuditTrail::kIntentOutcome);
   }
   const Result<void> stored = co_await trail.flush(context.executor(), context.request().stop);
   if (stored || is_owner) co_return true;
@@ -52,13 +52,13 @@ Task<bool> record_intent(HandlerContext& context, const Request& request, typena
 // Returns the response of `make`, or POLICY_VIOLATION without calling it if the intent cannot be stored.
 template <typename Request>
 Task<typename Request::Response> audited(HandlerContext& context, const Request& request,
-                                         Task<typename Request::Response> (*make)(HandlerContext&, const Request&)) {
+                                         Task<typename Request::Response> (*handler)(HandlerContext&, const Request&)) {
   security::AuditTrail& trail = context.services().audit;
-  if (!trail.is_enabled() || context.on_controller()) co_return co_await make(context, request);
+  if (!trail.is_enabled() || context.on_controller()) co_return co_await handler(context, request);
   const bool is_recorded_first = trail.is_required() && is_change(request);
   typename Request::Response response;
   if (is_recorded_first && !co_await record_intent(context, request, &response)) co_return response;
-  response = co_await make(context, request);
+  response = co_await handler(context, request);
   record_change(context, request, response);
   if (is_recorded_first) (void)co_await trail.flush(context.executor(), context.request().stop);
   co_return response;

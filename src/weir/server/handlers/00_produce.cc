@@ -177,7 +177,7 @@ Result<InTransaction> batches_in_transaction(const HandlerContext& context, cons
     for (const auto& wanted : topic.partition_data) {
       const size_t here = place++;
       const SharedBytes records = wanted.records.joined();
-      const std::optional<record::BatchHeader> batch = transactional(records);
+      const std::optional<record::BatchHeader> batch = transactional_header(records);
       if (!batch || !batch->has_producer_id()) continue;
       if (!found.client) {
         found.client = TransactionClient{.transactional_id = *request.transactional_id,

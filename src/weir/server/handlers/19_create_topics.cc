@@ -49,7 +49,7 @@ Task<CreateTopicsResponse> create_topics(HandlerContext& context, const CreateTo
   CreateTopicsResponse refused;
   if (quota.applies()) {
     std::erase_if(admitted.topics, [&](const auto& topic) {
-      if (quota.admits(topic.name, partitions_wanted(context, topic))) return false;
+      if (quota.try_charge(topic.name, partitions_wanted(context, topic))) return false;
       refuse_topic(refused, topic.name, MutationQuota::exceeded_error());
       return true;
     });
@@ -59,11 +59,11 @@ Task<CreateTopicsResponse> create_topics(HandlerContext& context, const CreateTo
     refused.topics.clear();
     for (const auto& topic : request.topics) {
       refuse_topic(refused, topic.name, decided.error());
-      quota.settle(topic.name, decided.error().code());
+      quota.refund_if_failed(topic.name, decided.error().code());
     }
     decided = CreateTopicsResponse();
   }
-  for (const auto& topic : decided->topics) quota.settle(topic.name, topic.error_code);
+  for (const auto& topic : decided->topics) quota.refund_if_failed(topic.name, topic.error_code);
   hide_configs(context, *decided);
   std::ranges::move(refused.topics, std::back_inserter(decided->topics));
   decided->throttle_time_ms = std::max(decided->throttle_time_ms, quota.throttle_time_ms());

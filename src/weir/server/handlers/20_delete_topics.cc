@@ -29,7 +29,7 @@ DeleteTopicsResponse refuse_by_quota(const HandlerContext& context, MutationQuot
   if (!quota.applies()) return refused;
   std::erase_if(request.topics, [&](const auto& topic) {
     const metadata::Topic* const known = topic.name ? context.image().topic(std::string_view(*topic.name)) : context.image().topic(topic.topic_id);
-    if (known == nullptr || quota.admits(known->name, known->partition_count())) return false;
+    if (known == nullptr || quota.try_charge(known->name, known->partition_count())) return false;
     refuse_deletion(refused, topic, MutationQuota::exceeded_error());
     return true;
   });
@@ -52,7 +52,7 @@ Task<DeleteTopicsResponse> delete_topics(HandlerContext& context, const DeleteTo
     decided = DeleteTopicsResponse();
     for (const auto& topic : by_state.topics) refuse_deletion(*decided, topic, why);
   }
-  for (const auto& answer : decided->responses) quota.settle(answer.name.value_or(""), answer.error_code);
+  for (const auto& answer : decided->responses) quota.refund_if_failed(answer.name.value_or(""), answer.error_code);
   std::ranges::move(refused.responses, std::back_inserter(decided->responses));
   decided->throttle_time_ms = std::max(decided->throttle_time_ms, quota.throttle_time_ms());
   if (context.version() < kFirstVersionWithDisabledError) {

@@ -41,7 +41,7 @@ Task<Result<txn::Producer>> find_producer(HandlerContext& context, const protoco
 Task<protocol::InitProducerIdResponse> init_producer_id(HandlerContext& context, const protocol::InitProducerIdRequest& request) {
   const Result<txn::Producer> producer = co_await find_producer(context, request);
   protocol::InitProducerIdResponse response;
-  if (!producer) response.error_code = fenced_for(context.version(), kFirstInitThatKnowsFenced, producer.error().code());
+  if (!producer) response.error_code = fenced_error_for_version(context.version(), kFirstInitThatKnowsFenced, producer.error().code());
   response.producer_id = producer ? producer->id : kNoProducerId;
   response.producer_epoch = producer ? producer->epoch : kNoProducerEpoch;
   co_return response;

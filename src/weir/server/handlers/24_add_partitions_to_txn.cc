@@ -76,7 +76,8 @@ Task<Results> add_partitions(HandlerContext& context, const AddPartitionsToTxnRe
       .partitions = partitions_of(requested.topics),
       .txn_version = context.version() < kFirstAddByBrokers ? txn::TxnVersion::kVersion1 : txn::TxnVersion::kVersion2};
   const Result<void> added = co_await context.services().transactions.add(requested.transactional_id, std::move(request));
-  const ErrorCode code = added ? ErrorCode::kNone : fenced_for(context.version(), kFirstAddWithFenced, added.error().code());
+  const ErrorCode code =
+      added ? ErrorCode::kNone : fenced_error_for_version(context.version(), kFirstAddWithFenced, added.error().code());
   co_return results_for(requested.topics, [code](const std::string&, PartitionIndex) { return code; });
 }
 

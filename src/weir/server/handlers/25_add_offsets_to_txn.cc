@@ -32,7 +32,7 @@ Task<protocol::AddOffsetsToTxnResponse> add_offsets_to_txn(HandlerContext& conte
                                                            const protocol::AddOffsetsToTxnRequest& request) {
   protocol::AddOffsetsToTxnResponse response;
   const Result<void> added = co_await add_offsets(context, request);
-  if (!added) response.error_code = fenced_for(context.version(), kFirstAddOffsetsWithFenced, added.error().code());
+  if (!added) response.error_code = fenced_error_for_version(context.version(), kFirstAddOffsetsWithFenced, added.error().code());
   co_return response;
 }
 

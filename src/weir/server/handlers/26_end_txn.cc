@@ -33,7 +33,7 @@ Task<protocol::EndTxnResponse> end_txn(HandlerContext& context, const protocol::
       .producer = {request.producer_id, request.producer_epoch}, .commit = request.committed, .txn_version = txn_version};
   const Result<txn::Producer> ended = co_await context.services().transactions.end(request.transactional_id, end);
   if (!ended) {
-    response.error_code = fenced_for(context.version(), kFirstEndWithFenced, ended.error().code());
+    response.error_code = fenced_error_for_version(context.version(), kFirstEndWithFenced, ended.error().code());
   } else if (txn_version == txn::TxnVersion::kVersion2) {
     response.producer_id = ended->id;
     response.producer_epoch = ended->epoch;

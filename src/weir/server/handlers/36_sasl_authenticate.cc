@@ -32,12 +32,12 @@ Task<protocol::SaslAuthenticateResponse> sasl_authenticate(HandlerContext& conte
   }
   Result<Login::Reply> reply = co_await session.login->authenticate(
       Bytes(request.auth_bytes.view().begin(), request.auth_bytes.view().end()), context.services().environment,
-      login_pause(context.services()), context.request().stop);
+      failed_authentication_delay(context.services()), context.request().stop);
   if (reply) {
     response.auth_bytes = SharedBytes::copy_of(reply->message);
     response.session_lifetime_ms = reply->lifetime / 1ms;
-    if (reply->who) {
-      log_in(session, *reply->who);
+    if (reply->principal) {
+      log_in(session, *reply->principal);
       record_login(context, true);
     }
     co_return response;

@@ -29,7 +29,7 @@ Task<CreatePartitionsResponse> create_partitions(HandlerContext& context, const 
   CreatePartitionsResponse refused;
   if (quota.applies()) {
     std::erase_if(admitted.topics, [&](const auto& topic) {
-      if (quota.admits(topic.name, partitions_added(context, topic))) return false;
+      if (quota.try_charge(topic.name, partitions_added(context, topic))) return false;
       refuse_growth(refused, topic.name, MutationQuota::exceeded_error());
       return true;
     });
@@ -39,11 +39,11 @@ Task<CreatePartitionsResponse> create_partitions(HandlerContext& context, const 
     refused.results.clear();
     for (const auto& topic : request.topics) {
       refuse_growth(refused, topic.name, decided.error());
-      quota.settle(topic.name, decided.error().code());
+      quota.refund_if_failed(topic.name, decided.error().code());
     }
     decided = CreatePartitionsResponse();
   }
-  for (const auto& result : decided->results) quota.settle(result.name, result.error_code);
+  for (const auto& result : decided->results) quota.refund_if_failed(result.name, result.error_code);
   std::ranges::move(refused.results, std::back_inserter(decided->results));
   decided->throttle_time_ms = std::max(decided->throttle_time_ms, quota.throttle_time_ms());
   co_return std::move(*decided);

@@ -22,7 +22,7 @@ Task<protocol::CreateDelegationTokenResponse> create_delegation_token(HandlerCon
   }
   rejected.principal_type = owner.type;
   rejected.principal_name = owner.name;
-  if (context.version() >= kFirstWithRequester) {
+  if (context.version() >= kFirstVersionWithRequester) {
     rejected.token_requester_principal_type = caller.type;
     rejected.token_requester_principal_name = caller.name;
   }

@@ -47,7 +47,7 @@ Task<protocol::DescribeDelegationTokenResponse> describe_delegation_token(
     auto& shown = response.tokens.emplace_back();
     shown.principal_type = owner.type;
     shown.principal_name = owner.name;
-    if (context.version() >= kFirstWithRequester) {
+    if (context.version() >= kFirstVersionWithRequester) {
       shown.token_requester_principal_type = requester.type;
       shown.token_requester_principal_name = requester.name;
     }

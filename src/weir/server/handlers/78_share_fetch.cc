@@ -31,7 +31,7 @@ ShareFetchResponse share_fetch_error(const Error& error) {
 
 // The state of one session partition during this request. A wakeup that this request did not use is passed to the next waiter.
 struct FetchedShare {
-  explicit FetchedShare(const SharedTopicPartition& at) : at(at) {}
+  explicit FetchedShare(const ShareTopicPartition& at) : at(at) {}
   FetchedShare(const FetchedShare&) = delete;
   FetchedShare& operator=(const FetchedShare&) = delete;
   ~FetchedShare() {
@@ -39,7 +39,7 @@ struct FetchedShare {
     if (wait_entry.was_woken && shared) shared->wake_next();
   }
 
-  const SharedTopicPartition at;
+  const ShareTopicPartition at;
   share::SharePartitionManager::Ref shared;
   share::SharePartitionDriver::WaitEntry wait_entry;
   Error error{ErrorCode::kNone};
@@ -51,7 +51,7 @@ class ShareFetchPass {
  public:
   ShareFetchPass(HandlerContext& context, const ShareFetchRequest& request, const share::Session& session)
       : context_(context), request_(request), session_(session) {
-    for (const SharedTopicPartition& at : session.partitions) rows_.emplace_back(at);
+    for (const ShareTopicPartition& at : session.partitions) rows_.emplace_back(at);
   }
 
   // Returns when records were acquired, a partition failed, or the wait has timed out.
@@ -69,7 +69,7 @@ class ShareFetchPass {
   }
 
   std::deque<FetchedShare>& rows() { return rows_; }
-  FetchedShare& row_of(const SharedTopicPartition& at) {
+  FetchedShare& row_of(const ShareTopicPartition& at) {
     const auto found = std::ranges::find(rows_, at, &FetchedShare::at);
     return found != rows_.end() ? *found : rows_.emplace_back(at);
   }
@@ -98,7 +98,7 @@ class ShareFetchPass {
 
   Task<Result<void>> take(FetchedShare& row, size_t room) {
     // Checked on every read, because a permission can be revoked during a session.
-    if (!may_read_shared(context_, row.at.topic)) co_return fail(ErrorCode::kTopicAuthorizationFailed);
+    if (!may_read_topic_id(context_, row.at.topic)) co_return fail(ErrorCode::kTopicAuthorizationFailed);
     WEIR_CO_TRY(row.shared, context_.services().shares.find({session_.key.group, row.at.topic, row.at.partition}));
     const rpc::Patience patience{Deadline::at(context_.now() + kStateReadTimeout), context_.request().stop};
     WEIR_CO_CHECK(co_await row.shared->ready(patience));
@@ -149,11 +149,11 @@ void put_share_row(const HandlerContext& context, FetchedShare& row, ShareFetchR
 }
 
 // Adds and removes the session's partitions as requested. Returns the new ones.
-std::set<SharedTopicPartition> change_session(const ShareFetchRequest& request, share::Session& session) {
-  std::set<SharedTopicPartition> added;
+std::set<ShareTopicPartition> change_session(const ShareFetchRequest& request, share::Session& session) {
+  std::set<ShareTopicPartition> added;
   for (const auto& topic : request.topics) {
     for (const auto& partition : topic.partitions) {
-      const SharedTopicPartition at{topic.topic_id, partition.partition_index};
+      const ShareTopicPartition at{topic.topic_id, partition.partition_index};
       if (std::ranges::find(session.partitions, at) != session.partitions.end()) continue;
       session.partitions.push_back(at);
       added.insert(at);
@@ -173,7 +173,7 @@ Result<share::MemberKey> check_share_fetch(const ShareFetchRequest& request) {
   const bool fetches = request.max_bytes != 0 || request.min_bytes != 0 || request.max_records != 0 || request.max_wait_ms != 0;
   if (request.is_renew_ack && fetches)
     return fail(ErrorCode::kInvalidRequest, "MaxBytes, MinBytes, MaxRecords and MaxWaitMs must be 0 when IsRenewAck is set");
-  if (request.share_session_epoch == share::kInitialSessionEpoch && !acks_in(request.topics).empty()) {
+  if (request.share_session_epoch == share::kInitialSessionEpoch && !collect_acks(request.topics).empty()) {
     return fail(ErrorCode::kInvalidRequest, "a request that opens a share session must not contain acknowledgements");
   }
   return member;
@@ -191,8 +191,8 @@ Task<ShareFetchResponse> share_fetch(HandlerContext& context, const ShareFetchRe
   if (!session) co_return share_fetch_error(session.error());
 
   const bool is_last = request.share_session_epoch == share::kFinalSessionEpoch;
-  const std::set<SharedTopicPartition> added = is_last ? std::set<SharedTopicPartition>() : change_session(request, **session);
-  const std::vector<PartitionAcks> acks = acks_in(request.topics);
+  const std::set<ShareTopicPartition> added = is_last ? std::set<ShareTopicPartition>() : change_session(request, **session);
+  const std::vector<PartitionAcks> acks = collect_acks(request.topics);
   const std::vector<Error> ends = co_await acknowledge_all(context, **session, acks, request.is_renew_ack);
   ShareFetchPass pass(context, request, **session);
   if (is_last)

@@ -35,14 +35,14 @@ Task<ShareAcknowledgeResponse> share_acknowledge(HandlerContext& context, const 
   const Result<share::SessionRef> session = shares.begin(*member, request.share_session_epoch, context.request().stop);
   if (!session) co_return share_acknowledge_error(session.error());
 
-  const std::vector<PartitionAcks> acks = acks_in(request.topics);
+  const std::vector<PartitionAcks> acks = collect_acks(request.topics);
   const std::vector<Error> ends = co_await acknowledge_all(context, **session, acks, request.is_renew_ack);
   if (request.share_session_epoch == share::kFinalSessionEpoch) shares.close(*session);
 
   ShareAcknowledgeResponse response;
   response.acquisition_lock_timeout_ms = lock_ms_of(context, member->group);
   for (size_t i = 0; i < acks.size(); ++i) {
-    const SharedTopicPartition& at = acks[i].partition;
+    const ShareTopicPartition& at = acks[i].partition;
     if (response.responses.empty() || response.responses.back().topic_id != at.topic)
       response.responses.emplace_back().topic_id = at.topic;
     auto& row = response.responses.back().partitions.emplace_back();

@@ -10,7 +10,7 @@ namespace weir::server {
 
 Task<protocol::InitializeShareGroupStateResponse> initialize_share_group_state(
     HandlerContext& context, const protocol::InitializeShareGroupStateRequest& request) {
-  return change_states<protocol::InitializeShareGroupStateResponse>(
+  return handle_share_state_request<protocol::InitializeShareGroupStateResponse>(
       context, request, [](ShareStatePartition& state_partition, const ShareKey& key, const auto& requested, auto&) {
         return state_partition.initialize(key, requested.state_epoch, requested.start_offset);
       });

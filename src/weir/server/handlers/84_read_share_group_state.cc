@@ -8,7 +8,7 @@ namespace weir::server {
 
 Task<protocol::ReadShareGroupStateResponse> read_share_group_state(HandlerContext& context,
                                                                    const protocol::ReadShareGroupStateRequest& request) {
-  return change_states<protocol::ReadShareGroupStateResponse>(
+  return handle_share_state_request<protocol::ReadShareGroupStateResponse>(
       context, request, [](ShareStatePartition& state_partition, const ShareKey& key, const auto& requested, auto& response) {
         const Result<Offset> written = state_partition.update_leader_epoch(key, requested.leader_epoch);
         const coordinator::share::SavedState* const state = state_partition.find(key);

@@ -9,7 +9,7 @@ namespace weir::server {
 
 Task<protocol::WriteShareGroupStateResponse> write_share_group_state(HandlerContext& context,
                                                                      const protocol::WriteShareGroupStateRequest& request) {
-  return change_states<protocol::WriteShareGroupStateResponse>(
+  return handle_share_state_request<protocol::WriteShareGroupStateResponse>(
       context, request, [](ShareStatePartition& state_partition, const ShareKey& key, const auto& requested, auto&) {
         coordinator::share::StateUpdate update{
             .start = requested.start_offset, .settled = requested.delivery_complete_count, .batches = {}};

@@ -7,7 +7,7 @@ namespace weir::server {
 
 Task<protocol::DeleteShareGroupStateResponse> delete_share_group_state(HandlerContext& context,
                                                                        const protocol::DeleteShareGroupStateRequest& request) {
-  return change_states<protocol::DeleteShareGroupStateResponse>(
+  return handle_share_state_request<protocol::DeleteShareGroupStateResponse>(
       context, request,
       [](ShareStatePartition& state_partition, const ShareKey& key, const auto&, auto&) { return state_partition.remove(key); });
 }

@@ -8,7 +8,7 @@ namespace weir::server {
 
 Task<protocol::ReadShareGroupStateSummaryResponse> read_share_group_state_summary(
     HandlerContext& context, const protocol::ReadShareGroupStateSummaryRequest& request) {
-  return change_states<protocol::ReadShareGroupStateSummaryResponse>(
+  return handle_share_state_request<protocol::ReadShareGroupStateSummaryResponse>(
       context, request,
       [](ShareStatePartition& state_partition, const ShareKey& key, const auto&, auto& response) -> Result<Offset> {
         const coordinator::share::SavedState* const state = state_partition.find(key);

@@ -33,7 +33,7 @@ Task<void> alter_one(HandlerContext* context, coordinator::share::ShareKey key, 
 Task<AlterShareGroupOffsetsResponse> alter_share_group_offsets(HandlerContext& context,
                                                                const protocol::AlterShareGroupOffsetsRequest& request) {
   AlterShareGroupOffsetsResponse response;
-  const Result<void> may = may_change_shares(context, request.group_id);
+  const Result<void> may = check_empty_share_group(context, request.group_id);
   if (!may) {
     response.error_code = may.error().code();
     response.error_message = error_message_of(may.error());
@@ -64,7 +64,7 @@ Task<AlterShareGroupOffsetsResponse> alter_share_group_offsets(HandlerContext& c
   (void)co_await asking.join();
   for (const auto& topic : response.responses) {
     for (const auto& row : topic.partitions) {
-      if (row.error_code != ErrorCode::kNone) std::erase(altered, SharedTopicPartition{topic.topic_id, row.partition_index});
+      if (row.error_code != ErrorCode::kNone) std::erase(altered, ShareTopicPartition{topic.topic_id, row.partition_index});
     }
   }
   if (altered.empty()) co_return response;

@@ -13,7 +13,7 @@ namespace weir::server {
 Task<protocol::DeleteShareGroupOffsetsResponse> delete_share_group_offsets(
     HandlerContext& context, const protocol::DeleteShareGroupOffsetsRequest& request) {
   protocol::DeleteShareGroupOffsetsResponse response;
-  const Result<void> may = may_change_shares(context, request.group_id);
+  const Result<void> may = check_empty_share_group(context, request.group_id);
   if (!may) {
     response.error_code = may.error().code();
     response.error_message = error_message_of(may.error());

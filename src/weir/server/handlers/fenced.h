@@ -6,7 +6,7 @@
 namespace weir::server {
 
 // Versions before `first_version` have no PRODUCER_FENCED and get INVALID_PRODUCER_EPOCH instead.
-inline ErrorCode fenced_for(int16_t version, int16_t first_version, ErrorCode code) {
+inline ErrorCode fenced_error_for_version(int16_t version, int16_t first_version, ErrorCode code) {
   return code == ErrorCode::kProducerFenced && version < first_version ? ErrorCode::kInvalidProducerEpoch : code;
 }
 

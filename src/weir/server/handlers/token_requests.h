@@ -6,7 +6,7 @@
 
 namespace weir::server {
 
-inline constexpr int16_t kFirstWithRequester = 3;  // the first version whose responses name the requester
+inline constexpr int16_t kFirstVersionWithRequester = 3;  // the first version whose responses name the requester
 
 inline auth::Principal caller_of(const HandlerContext& context) {
   const Session& session = *context.request().session;

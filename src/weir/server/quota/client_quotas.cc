@@ -34,8 +34,8 @@ void ClientQuotas::count(size_t quota, Duration throttle_time) {
 }
 
 void ClientQuotas::refresh(const QuotaTable& quotas) {
-  if (known_.same_tree(quotas)) return;
-  known_ = quotas;
+  if (quotas_.same_tree(quotas)) return;
+  quotas_ = quotas;
   connection_limits_ = metadata::connection_limits(quotas);
   ++version_;
 }
@@ -43,7 +43,7 @@ void ClientQuotas::refresh(const QuotaTable& quotas) {
 ClientQuotas::AccountPtr ClientQuotas::open(std::string key, double limit, MonoTime now) {
   if (accounts_.size() >= sweep_at_ && now >= next_sweep_) {
     // An account that was idle for a whole window has no usage left.
-    const Duration memory = std::max(options_.clients.whole(), options_.changes.whole());
+    const Duration memory = std::max(options_.clients.total_length(), options_.mutations.total_length());
     std::erase_if(accounts_, [&](const auto& entry) { return now - entry.second->last_used > memory; });
     next_sweep_ = now + kSweepPause;
     ++version_;  // connections must drop their references to removed accounts
@@ -107,7 +107,8 @@ Duration ClientQuotas::pending_throttle_time(const QuotaTable& quotas, const Req
   return quota == Quota::kRequest ? std::min(throttle_time, options_.clients.length) : throttle_time;
 }
 
-Duration ClientQuotas::time_for(const QuotaTable& quotas, const RequestInfo& request, Quota quota, double amount, MonoTime now) {
+Duration ClientQuotas::time_at_quota_rate(const QuotaTable& quotas, const RequestInfo& request, Quota quota, double amount,
+                                          MonoTime now) {
   const QuotaAccount* const account = accounts_of(quotas, request, now).by_quota[static_cast<size_t>(quota)].get();
   if (account == nullptr) return 0ms;
   const double seconds = amount / std::max(account->limit, 1.0);
@@ -128,14 +129,14 @@ Duration ClientQuotas::charge_mutations(const QuotaTable& quotas, const RequestI
   QuotaAccount* const account = accounts_of(quotas, request, now).by_quota[static_cast<size_t>(Quota::kMutation)].get();
   if (account == nullptr) return 0ms;
   account->last_used = now;
-  const Duration overdrawn = account->changes.throttle_time(account->limit, now, options_.changes);
+  const Duration overdrawn = account->mutations.throttle_time(account->limit, now, options_.mutations);
   if (overdrawn > 0ms && !may_overdraw) {
     count(static_cast<size_t>(Quota::kMutation), overdrawn);
     return overdrawn;
   }
-  account->changes.take(partitions, account->limit, now, options_.changes);
+  account->mutations.take(partitions, account->limit, now, options_.mutations);
   if (!may_overdraw) return 0ms;
-  const Duration throttle_time = account->changes.throttle_time(account->limit, now, options_.changes);
+  const Duration throttle_time = account->mutations.throttle_time(account->limit, now, options_.mutations);
   if (partitions > 0) count(static_cast<size_t>(Quota::kMutation), throttle_time);
   return throttle_time;
 }

@@ -35,7 +35,7 @@ struct Usage {
 struct QuotaAccount {
   double limit = 0;
   SampleWindow window;
-  TokenBucket changes;  // controller mutations
+  TokenBucket mutations;  // controller mutations
   MonoTime last_used;
 };
 
@@ -51,8 +51,8 @@ class ClientQuotas {
   static constexpr size_t kAccountsMax = 100'000;
 
   struct Options {
-    WindowShape clients;  // quota.window.*
-    WindowShape changes;  // controller.quota.window.*
+    WindowConfig clients;    // quota.window.*
+    WindowConfig mutations;  // controller.quota.window.*
     // The CPU time of the calling thread. If null, CPU time is not measured.
     Duration (*busy_clock)() = nullptr;
   };
@@ -64,8 +64,8 @@ class ClientQuotas {
   Duration pending_throttle_time(const metadata::QuotaTable& quotas, const RequestInfo& request, metadata::Quota quota,
                                  MonoTime now);
   // The time that `amount` takes at the quota's rate; zero if no quota applies.
-  Duration time_for(const metadata::QuotaTable& quotas, const RequestInfo& request, metadata::Quota quota, double amount,
-                    MonoTime now);
+  Duration time_at_quota_rate(const metadata::QuotaTable& quotas, const RequestInfo& request, metadata::Quota quota,
+                              double amount, MonoTime now);
   // The largest fetch that does not by itself get the client throttled.
   size_t fetch_bytes_max(const metadata::QuotaTable& quotas, const RequestInfo& request, MonoTime now);
 
@@ -94,7 +94,7 @@ class ClientQuotas {
   void count(size_t quota, Duration throttle_time);
 
   Options options_;
-  metadata::QuotaTable known_;  // holds the tree, so that comparing pointers detects a change
+  metadata::QuotaTable quotas_;  // holds the tree, so that comparing pointers detects a change
   uint64_t version_ = 1;
   std::map<std::string, double, std::less<>> connection_limits_;
   std::unordered_map<std::string, AccountPtr> accounts_;  // by quota and sharing key

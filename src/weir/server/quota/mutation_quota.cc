@@ -7,21 +7,21 @@ MutationQuota::MutationQuota(HandlerContext& context, int16_t strict_since)
       applies_(!context.on_controller() && !context.image().quotas.empty()),
       is_strict_(context.version() >= strict_since) {}
 
-bool MutationQuota::admits(const std::string& topic, int32_t partitions) {
+bool MutationQuota::try_charge(const std::string& topic, int32_t partitions) {
   const Duration throttle_time = context_.services().quotas.charge_mutations(context_.image().quotas, context_.request(),
                                                                              partitions, !is_strict_, context_.now());
   throttle_time_ = std::max(throttle_time_, throttle_time);
   if (is_strict_ && throttle_time > 0ms) return false;
-  taken_[topic] += partitions;
+  charged_[topic] += partitions;
   return true;
 }
 
-void MutationQuota::settle(const std::string& topic, ErrorCode outcome) {
-  const auto taken = taken_.find(topic);
-  if (outcome == ErrorCode::kNone || taken == taken_.end()) return;
+void MutationQuota::refund_if_failed(const std::string& topic, ErrorCode outcome) {
+  const auto taken = charged_.find(topic);
+  if (outcome == ErrorCode::kNone || taken == charged_.end()) return;
   (void)context_.services().quotas.charge_mutations(context_.image().quotas, context_.request(), -taken->second, true,
                                                     context_.now());
-  taken_.erase(taken);
+  charged_.erase(taken);
 }
 
 }  // namespace weir::server

@@ -3,7 +3,7 @@
 //
 // Owner: the handler that forwards the request to the controller.
 //
-// Invariants: settle() refunds the charge for a topic whose change failed.
+// Invariants: refund_if_failed() refunds the charge for a topic whose change failed.
 #pragma once
 
 #include <map>
@@ -20,9 +20,9 @@ class MutationQuota {
   // False if nothing is charged.
   bool applies() const { return applies_; }
   // Charges a topic and returns whether it may be forwarded. Call it once per topic.
-  bool admits(const std::string& topic, int32_t partitions);
+  bool try_charge(const std::string& topic, int32_t partitions);
   // Reports the outcome of a topic's change.
-  void settle(const std::string& topic, ErrorCode outcome);
+  void refund_if_failed(const std::string& topic, ErrorCode outcome);
   // For the response.
   int32_t throttle_time_ms() const { return static_cast<int32_t>(throttle_time_ / 1ms); }
   static Error exceeded_error() {
@@ -34,7 +34,7 @@ class MutationQuota {
   bool applies_;
   bool is_strict_;
   Duration throttle_time_{0};
-  std::map<std::string, int32_t> taken_;
+  std::map<std::string, int32_t> charged_;
 };
 
 }  // namespace weir::server

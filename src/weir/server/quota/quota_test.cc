@@ -13,31 +13,31 @@ constexpr MonoTime kQuotaStart = MonoTime{} + 60min;
 // Property: the rate is measured over a full window even at the start, the throttle time brings it back to the limit, and usage
 // older than the window is ignored. Fails if a first burst is overestimated, or old usage never expires.
 TEST(SampleWindow, throttles_as_kafka_does) {
-  const WindowShape shape;
+  const WindowConfig config;
   SampleWindow window;
-  window.record(10'000, kQuotaStart, shape);
-  EXPECT_EQ(window.throttle_time(1000, kQuotaStart, shape), 0ms);  // ten seconds' worth
-  window.record(10'000, kQuotaStart, shape);
-  EXPECT_EQ(window.throttle_time(1000, kQuotaStart, shape), 10s);
-  EXPECT_EQ(window.throttle_time(1000, kQuotaStart + 500ms, shape), 9500ms);
-  EXPECT_EQ(window.throttle_time(1000, kQuotaStart + 11s, shape), 0ms);
+  window.record(10'000, kQuotaStart, config);
+  EXPECT_EQ(window.throttle_time(1000, kQuotaStart, config), 0ms);  // ten seconds' worth
+  window.record(10'000, kQuotaStart, config);
+  EXPECT_EQ(window.throttle_time(1000, kQuotaStart, config), 10s);
+  EXPECT_EQ(window.throttle_time(1000, kQuotaStart + 500ms, config), 9500ms);
+  EXPECT_EQ(window.throttle_time(1000, kQuotaStart + 11s, config), 0ms);
   SampleWindow hopeless;
-  hopeless.record(1e15, kQuotaStart, shape);
-  EXPECT_EQ(hopeless.throttle_time(1, kQuotaStart, shape), SampleWindow::kThrottleMax);
+  hopeless.record(1e15, kQuotaStart, config);
+  EXPECT_EQ(hopeless.throttle_time(1, kQuotaStart, config), SampleWindow::kThrottleMax);
 }
 
 // Property: a bucket starts full, can be overdrawn once, and throttles until the debt is repaid. Fails if a burst within the
 // accumulated tokens is throttled.
 TEST(TokenBucket, throttles_until_the_debt_is_repaid) {
-  const WindowShape shape;
+  const WindowConfig config;
   TokenBucket bucket;
-  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart, shape), 0ms);
-  bucket.take(60, 5, kQuotaStart, shape);  // it held 55
-  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart, shape), 1s);
-  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart + 1s, shape), 0ms);
-  bucket.take(-1000, 5, kQuotaStart + 1s, shape);
-  bucket.take(56, 5, kQuotaStart + 1s, shape);
-  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart + 1s, shape), 200ms);  // tokens accumulate for at most one window
+  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart, config), 0ms);
+  bucket.take(60, 5, kQuotaStart, config);  // it held 55
+  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart, config), 1s);
+  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart + 1s, config), 0ms);
+  bucket.take(-1000, 5, kQuotaStart + 1s, config);
+  bucket.take(56, 5, kQuotaStart + 1s, config);
+  EXPECT_EQ(bucket.throttle_time(5, kQuotaStart + 1s, config), 200ms);  // tokens accumulate for at most one window
 }
 
 class ClientQuotasTest : public testing::Test {

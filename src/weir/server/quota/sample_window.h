@@ -16,10 +16,10 @@
 namespace weir::server {
 
 // quota.window.num and quota.window.size.seconds.
-struct WindowShape {
+struct WindowConfig {
   int32_t samples = 11;
   Duration length = 1s;
-  Duration whole() const { return length * samples; }
+  Duration total_length() const { return length * samples; }
 };
 
 class SampleWindow {
@@ -27,9 +27,9 @@ class SampleWindow {
   static constexpr Duration kThrottleMax = std::chrono::milliseconds(INT32_MAX);
 
   // A negative `amount` undoes an earlier one.
-  void record(double amount, MonoTime now, const WindowShape& shape);
+  void record(double amount, MonoTime now, const WindowConfig& config);
   // Zero while the rate is at most `limit` per second. Rounded to milliseconds.
-  Duration throttle_time(double limit, MonoTime now, const WindowShape& shape);
+  Duration throttle_time(double limit, MonoTime now, const WindowConfig& config);
 
  private:
   struct Sample {

@@ -14,13 +14,13 @@ namespace weir::server {
 class TokenBucket {
  public:
   // A new bucket is full: it holds the tokens of one whole window.
-  void take(double tokens, double rate, MonoTime now, const WindowShape& shape) {
-    fill(rate, now, shape);
-    tokens_ = std::min(tokens_ - tokens, capacity(rate, shape));
+  void take(double tokens, double rate, MonoTime now, const WindowConfig& config) {
+    fill(rate, now, config);
+    tokens_ = std::min(tokens_ - tokens, capacity(rate, config));
   }
   // The time until the bucket is no longer overdrawn; zero if it is not.
-  Duration throttle_time(double rate, MonoTime now, const WindowShape& shape) {
-    fill(rate, now, shape);
+  Duration throttle_time(double rate, MonoTime now, const WindowConfig& config) {
+    fill(rate, now, config);
     if (tokens_ >= 0) return 0ms;
     const double throttle_ms = std::round(-tokens_ / rate * 1000);
     return throttle_ms >= static_cast<double>(INT32_MAX) ? SampleWindow::kThrottleMax
@@ -28,13 +28,13 @@ class TokenBucket {
   }
 
  private:
-  static double capacity(double rate, const WindowShape& shape) {
-    return rate * std::chrono::duration<double>(shape.whole()).count();
+  static double capacity(double rate, const WindowConfig& config) {
+    return rate * std::chrono::duration<double>(config.total_length()).count();
   }
-  void fill(double rate, MonoTime now, const WindowShape& shape) {
-    const double since =
-        is_new_ ? std::chrono::duration<double>(shape.whole()).count() : std::chrono::duration<double>(now - filled_).count();
-    tokens_ = std::min(capacity(rate, shape), tokens_ + rate * since);
+  void fill(double rate, MonoTime now, const WindowConfig& config) {
+    const double since = is_new_ ? std::chrono::duration<double>(config.total_length()).count()
+                                 : std::chrono::duration<double>(now - filled_).count();
+    tokens_ = std::min(capacity(rate, config), tokens_ + rate * since);
     filled_ = now;
     is_new_ = false;
   }

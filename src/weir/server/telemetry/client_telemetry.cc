@@ -66,20 +66,20 @@ ClientTelemetry::ClientTelemetry(size_t push_bytes_max, codec::Codecs& codecs, M
                                "Client metric data points dropped because the series limit was reached.")) {}
 
 void ClientTelemetry::refresh(const metadata::MetadataImage& image) {
-  if (known_.same_tree(image.configs)) return;
+  if (configs_.same_tree(image.configs)) return;
   const metadata::ConfigResource first{metadata::ConfigResourceType::kClientMetrics, ""};
   const auto is_over = [](const auto& map, const auto& at) {
     return at == map.end() || at->key.type != metadata::ConfigResourceType::kClientMetrics;
   };
-  auto before = known_.lower_bound(first);
+  auto before = configs_.lower_bound(first);
   auto after = image.configs.lower_bound(first);
-  while (!is_over(known_, before) && !is_over(image.configs, after) && before->key == after->key &&
+  while (!is_over(configs_, before) && !is_over(image.configs, after) && before->key == after->key &&
          before->value == after->value) {
     ++before;
     ++after;
   }
-  const bool changed = !is_over(known_, before) || !is_over(image.configs, after);
-  known_ = image.configs;
+  const bool changed = !is_over(configs_, before) || !is_over(image.configs, after);
+  configs_ = image.configs;
   if (!changed) return;
   subscriptions_ = metadata::metrics_subscriptions(image);
   ++version_;

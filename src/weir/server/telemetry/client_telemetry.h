@@ -97,7 +97,7 @@ class ClientTelemetry {
   codec::Codecs& codecs_;
   Counter& pushes_;
   Counter& dropped_;
-  decltype(metadata::MetadataImage::configs) known_;
+  decltype(metadata::MetadataImage::configs) configs_;
   std::vector<metadata::MetricsSubscription> subscriptions_;
   uint64_t version_ = 1;
   std::unordered_map<Uuid, Client> clients_;
