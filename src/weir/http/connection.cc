@@ -84,11 +84,11 @@ Task<Result<size_t>> Connection::read_some() {
 Task<void> Connection::read_ahead(Connection* self, runtime::StopToken handled) {
   const Result<void> slept = co_await runtime::sleep_until(self->executor_, self->executor_.now() + kDisconnectGrace, handled);
   if (!slept || std::exchange(self->is_reading_ahead_, true)) co_return;  // the read for an earlier request may be pending
-  while (self->is_handling_ && self->ahead_.size() < kReadStepBytes && !self->gone_.stop_requested()) {
+  while (self->is_handling_ && self->ahead_.size() < kReadStepBytes && !self->disconnected_.stop_requested()) {
     Bytes bytes(kReadStepBytes - self->ahead_.size());
     const Result<size_t> count = co_await self->stream_->read_some(bytes);
     bytes.resize(count.value_or(0));
-    if (bytes.empty()) self->gone_.request_stop();
+    if (bytes.empty()) self->disconnected_.request_stop();
     self->ahead_.insert(self->ahead_.end(), bytes.begin(), bytes.end());
   }
   self->is_reading_ahead_ = false;
@@ -115,7 +115,7 @@ Task<void> Connection::serve_requests() {
 Task<bool> Connection::receive() {
   executor_.arm(*this, executor_.now() + Server::kIdleTimeout);
   idle_since_ = executor_.now();
-  is_continued_ = false;
+  has_sent_continue_ = false;
   while (parser_.error_status() == 0 && !parser_.is_ready()) {
     const bool received = co_await read_more();
     if (!received) co_return false;
@@ -126,11 +126,11 @@ Task<bool> Connection::receive() {
 }
 
 Task<bool> Connection::read_more() {
-  if (!is_continued_ && parser_.awaits_continue()) {
+  if (!has_sent_continue_ && parser_.awaits_continue()) {
     const ByteView part = as_bytes(kContinue);
     const Result<void> sent = co_await stream_->write_all({&part, 1});
     if (!sent) co_return false;
-    is_continued_ = true;
+    has_sent_continue_ = true;
   }
   const Result<size_t> count = co_await read_some();
   if (!count || *count == 0) {
@@ -167,17 +167,17 @@ Task<Response> Connection::respond(Exchange& exchange) {
   request.peer = stream_->peer();
   request.is_encrypted = stream_->is_encrypted();
   if (exchange.in_pieces) request.reader = this;
-  exchange.wants_body = request.method != "HEAD";
+  exchange.sends_body = request.method != "HEAD";
   runtime::StopSource handled;
   is_handling_ = !exchange.in_pieces;
   if (is_handling_) {
-    request.gone = gone_.token();
+    request.gone = disconnected_.token();
     reading_ahead_.spawn(&Connection::read_ahead, this, handled.token());
   }
   Response response = co_await server_.handler_.handle(std::move(request));
   is_handling_ = false;
   handled.request_stop();
-  if (response.source != nullptr && exchange.wants_body && server_.streams_ >= Server::kStreamsMax) {
+  if (response.source != nullptr && exchange.sends_body && server_.streams_ >= Server::kStreamsMax) {
     co_return json_error(
         503, fmt::format("too many streaming responses (limit {}); close a browser tab or try again later", Server::kStreamsMax));
   }
@@ -186,11 +186,11 @@ Task<Response> Connection::respond(Exchange& exchange) {
 
 // Returns false if the connection must be closed.
 Task<bool> Connection::send(Response response, const Exchange& exchange) {
-  const bool streams = response.source != nullptr && exchange.wants_body;
+  const bool streams = response.source != nullptr && exchange.sends_body;
   const bool in_chunks = response.source != nullptr && exchange.takes_chunks;
   const bool keeps_alive = exchange.keeps_alive && !streams && !server_.stopping_;
   const std::string head = response_head(response, keeps_alive, in_chunks);
-  const ByteView parts[] = {as_bytes(head), exchange.wants_body ? as_bytes(response.body) : ByteView()};
+  const ByteView parts[] = {as_bytes(head), exchange.sends_body ? as_bytes(response.body) : ByteView()};
   const bool sent = co_await write(parts);
   if (sent && streams) co_await send_stream(*response.source, in_chunks);
   co_return sent&& keeps_alive;

@@ -29,7 +29,7 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
   struct Exchange {
     bool keeps_alive = false;
     bool takes_chunks = true;
-    bool wants_body = true;
+    bool sends_body = true;
     bool is_rejected = false;  // the parser rejected it, so no handler ran
     bool in_pieces = false;
   };
@@ -54,11 +54,11 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
   RequestParser parser_;
   Bytes buffer_;
   std::optional<MonoTime> idle_since_;
-  bool is_continued_ = false;  // 100 Continue was sent for this request
-  Bytes ahead_;                // bytes from read_ahead(); never larger than buffer_
-  bool is_handling_ = false;   // a handler is running for a request that has `gone`
+  bool has_sent_continue_ = false;  // 100 Continue was sent for this request
+  Bytes ahead_;                     // bytes from read_ahead(); never larger than buffer_
+  bool is_handling_ = false;        // a handler is running for a request that has `gone`
   bool is_reading_ahead_ = false;
-  runtime::StopSource gone_;
+  runtime::StopSource disconnected_;
   runtime::TaskGroup reading_ahead_{executor_};
 };
 

@@ -21,7 +21,7 @@ std::optional<runtime::Endpoint> parse_host(std::string_view text) {
 
 }  // namespace
 
-bool CsrfGuard::is_own(std::string_view host, const runtime::Endpoint& local) const {
+bool CsrfGuard::is_allowed_host(std::string_view host, const runtime::Endpoint& local) const {
   const auto is_same = [&](std::string_view name) { return equals_ignore_case(name, host); };
   return is_same("localhost") || is_same("127.0.0.1") || is_same("::1") || is_same(local.host) ||
          std::ranges::any_of(names_, is_same);
@@ -31,7 +31,7 @@ Result<void> CsrfGuard::check_host(const Request& request) const {
   const std::string* const host = request.field("Host");
   if (host == nullptr) return fail(ErrorCode::kPermissionDenied, "missing Host header");
   const auto named = parse_host(*host);
-  if (!named || !is_own(named->host, request.local)) {
+  if (!named || !is_allowed_host(named->host, request.local)) {
     return fail(
         ErrorCode::kPermissionDenied,
         fmt::format("Host header \"{}\" is not allowed; use localhost, {}{}", *host,

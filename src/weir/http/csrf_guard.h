@@ -29,7 +29,7 @@ class CsrfGuard {
   Result<void> check_host(const Request& request) const;
 
  private:
-  bool is_own(std::string_view host, const runtime::Endpoint& local) const;
+  bool is_allowed_host(std::string_view host, const runtime::Endpoint& local) const;
 
   std::vector<std::string> names_;
 };

@@ -24,7 +24,7 @@ class EventFeed {
   virtual ~EventFeed() = default;
   // Waits for the next event. Called after the previous one has been written. Errors: kDeadlineExceeded causes a heartbeat. Any
   // other error ends the stream, and the browser reconnects after one second.
-  virtual runtime::Task<Result<Event>> next(Deadline deadline, runtime::StopToken gone) = 0;
+  virtual runtime::Task<Result<Event>> next(Deadline deadline, runtime::StopToken disconnected) = 0;
 };
 
 // `executor` is the server's and outlives the response.

@@ -68,7 +68,7 @@ struct Router::Match {
   std::vector<std::string_view> allowed;  // the methods that the path supports, if the request's is not one
 };
 
-Router::Router(CsrfGuard guard, Handler* otherwise) : guard_(std::move(guard)), otherwise_(otherwise) {}
+Router::Router(CsrfGuard guard, Handler* fallback) : guard_(std::move(guard)), fallback_(fallback) {}
 Router::~Router() = default;
 
 void Router::add_route(std::string_view method, std::string_view pattern, std::unique_ptr<Target> target, RouteOptions options) {
@@ -105,7 +105,7 @@ std::vector<std::string> Router::routes() const {
 
 BodyRule Router::body_rule(const Request& head) const {
   const Match found = match(head);
-  if (found.route == nullptr && otherwise_ != nullptr) return otherwise_->body_rule(head);
+  if (found.route == nullptr && fallback_ != nullptr) return fallback_->body_rule(head);
   const RouteOptions options = found.route == nullptr ? RouteOptions() : found.route->options;
   return {.bytes_max = options.body_bytes_max, .in_pieces = options.streams_body};
 }
@@ -126,7 +126,7 @@ Task<Response> Router::handle(Request request) {
       response.fields.push_back({"Allow", allowed});
       co_return response;
     }
-    if (otherwise_ != nullptr) co_return co_await otherwise_->handle(std::move(request));
+    if (fallback_ != nullptr) co_return co_await fallback_->handle(std::move(request));
     co_return json_error(404, fmt::format("{} not found; / lists the available paths", request.path()));
   }
   const Route& route = *found.route;

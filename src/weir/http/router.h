@@ -33,7 +33,7 @@ struct RouteOptions {
 
 class Router final : public Handler {
  public:
-  explicit Router(CsrfGuard guard, Handler* otherwise = nullptr);
+  explicit Router(CsrfGuard guard, Handler* fallback = nullptr);
   ~Router() override;
 
   template <typename Owner>
@@ -68,7 +68,7 @@ class Router final : public Handler {
   Match match(const Request& request) const;
 
   CsrfGuard guard_;
-  Handler* otherwise_;
+  Handler* fallback_;
   std::vector<std::unique_ptr<Route>> routes_;
 };
 

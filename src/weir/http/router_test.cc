@@ -70,8 +70,8 @@ TEST_F(RouterTest, routes) {
 
 // Property: a request that matches no route goes to the fallback handler.
 TEST_F(RouterTest, unmatched_requests_go_to_the_fallback) {
-  FallbackHandler otherwise;
-  Router with{CsrfGuard(), &otherwise};
+  FallbackHandler fallback;
+  Router with{CsrfGuard(), &fallback};
   with.add("GET", "/views", shop, &Shop::list);
   EXPECT_EQ(executor.run(with.handle(request("GET", "/metrics"))).body, "otherwise");
   EXPECT_EQ(executor.run(with.handle(request("GET", "/views"))).body, "list");
