@@ -61,7 +61,7 @@ class Copier {
       client::Transaction transaction(cluster, {.id = id_, .timeout = kCopierTimeout});
       bool goes_on = true;
       while (goes_on) goes_on = co_await step(consumer, transaction);
-      is_lost_ = transaction.state() == TransactionState::kLost;
+      is_lost_ = transaction.state() == TransactionState::kFatal;
       if (is_lost_) job_.reached("chains: a copier was fenced by its successor");
       co_await transaction.close();
       (void)co_await consumer.close(patience(kCopierCloseFor));

@@ -225,7 +225,7 @@ class LineProducer {
       co_return fail(ErrorCode::kDeadlineExceeded, "interrupted: it is not known whether the last transaction was committed");
     }
     // Where this fails, the cluster does it after the timeout.
-    if (transaction_->state() != client::TransactionState::kLost) (void)co_await transaction_->abort(after_interrupt());
+    if (transaction_->state() != client::TransactionState::kFatal) (void)co_await transaction_->abort(after_interrupt());
     co_await take_back();
     if (fates_.first_failure()) co_return fail(ErrorCode::kCancelled);
     co_return read;

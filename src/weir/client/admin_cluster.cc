@@ -110,19 +110,20 @@ Task<Result<QuorumState>> ClusterAdmin::quorum(Patience patience) {
   co_return state;
 }
 
-Task<Result<void>> ClusterAdmin::reassign(std::vector<Placement> wanted, Patience patience) {
-  for (size_t begin = 0; begin < wanted.size(); begin += kMovesPerRequestMax) {
-    const size_t end = std::min(begin + kMovesPerRequestMax, wanted.size());
-    std::vector<Placement> some(wanted.begin() + static_cast<ptrdiff_t>(begin), wanted.begin() + static_cast<ptrdiff_t>(end));
-    WEIR_CO_CHECK(co_await reassign_some(std::move(some), patience));
+Task<Result<void>> ClusterAdmin::reassign(std::vector<Placement> assignments, Patience patience) {
+  for (size_t begin = 0; begin < assignments.size(); begin += kMovesPerRequestMax) {
+    const size_t end = std::min(begin + kMovesPerRequestMax, assignments.size());
+    std::vector<Placement> some(assignments.begin() + static_cast<ptrdiff_t>(begin),
+                                assignments.begin() + static_cast<ptrdiff_t>(end));
+    WEIR_CO_CHECK(co_await reassign_batch(std::move(some), patience));
   }
   co_return Result<void>();
 }
 
-Task<Result<void>> ClusterAdmin::reassign_some(std::vector<Placement> wanted, Patience patience) {
+Task<Result<void>> ClusterAdmin::reassign_batch(std::vector<Placement> assignments, Patience patience) {
   protocol::AlterPartitionReassignmentsRequest request;
   request.timeout_ms = kMoveTimeoutMs;
-  for (Placement& one : wanted) {
+  for (Placement& one : assignments) {
     if (request.topics.empty() || request.topics.back().name != one.topic) request.topics.emplace_back().name = one.topic;
     request.topics.back().partitions.push_back({.partition_index = one.partition, .replicas = std::move(one.replicas)});
   }

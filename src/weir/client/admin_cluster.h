@@ -56,7 +56,7 @@ class ClusterAdmin {
   Task<Result<std::vector<RegisteredBroker>>> brokers(Patience patience);
   Task<Result<QuorumState>> quorum(Patience patience);
   // Starts the reassignments and returns once the controller has accepted them all. Those accepted before an error continue.
-  Task<Result<void>> reassign(std::vector<Placement> wanted, Patience patience);
+  Task<Result<void>> reassign(std::vector<Placement> assignments, Patience patience);
   // Returns the number of partitions being reassigned.
   Task<Result<size_t>> count_reassignments(Patience patience);
   // Elects the preferred leader of every partition where it is in the ISR.
@@ -65,7 +65,7 @@ class ClusterAdmin {
   Task<Result<void>> unregister(BrokerId id, Patience patience);
 
  private:
-  Task<Result<void>> reassign_some(std::vector<Placement> wanted, Patience patience);
+  Task<Result<void>> reassign_batch(std::vector<Placement> assignments, Patience patience);
 
   Cluster& cluster_;
 };

@@ -56,7 +56,7 @@ Task<Result<std::vector<User>>> list_users(Cluster& cluster, Patience patience) 
 
 // A request may name each user only once, so each mechanism needs its own request.
 Task<Result<std::optional<int32_t>>> set_password(Cluster& cluster, std::string user, auth::Secret password, Patience patience,
-                                                  bool ends_tokens) {
+                                                  bool expire_tokens) {
   std::optional<int32_t> tokens_left;
   runtime::Environment& env = cluster.environment();
   for (const ScramKind& kind : kScramKinds) {
@@ -72,7 +72,7 @@ Task<Result<std::optional<int32_t>>> set_password(Cluster& cluster, std::string 
     upsertion.iterations = auth::kIterationsMin;
     upsertion.salt = SharedBytes::copy_of(salt);
     upsertion.salted_password = SharedBytes::copy_of(salted);
-    upsertion.weir_ends_tokens = ends_tokens;
+    upsertion.weir_ends_tokens = expire_tokens;
     WEIR_CO_TRY(tokens_left, co_await alter_users(cluster, std::move(request), patience));
   }
   co_return tokens_left;

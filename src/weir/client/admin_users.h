@@ -19,11 +19,11 @@ struct User {
 
 // Sorted by name.
 Task<Result<std::vector<User>>> list_users(Cluster& cluster, Patience patience);
-// Sets or replaces the user's credentials for every SCRAM mechanism. Only salted passwords are sent. `ends_tokens` also expires
+// Sets or replaces the user's credentials for every SCRAM mechanism. Only salted passwords are sent. `expire_tokens` also expires
 // the user's delegation tokens. Returns the number of remaining tokens, or nullopt from an Apache Kafka controller, which expires
 // none.
 Task<Result<std::optional<int32_t>>> set_password(Cluster& cluster, std::string user, auth::Secret password, Patience patience,
-                                                  bool ends_tokens = false);
+                                                  bool expire_tokens = false);
 Task<Result<void>> remove_user(Cluster& cluster, User user, Patience patience);
 
 }  // namespace weir::client

@@ -5,16 +5,16 @@
 namespace weir::client {
 
 Task<Result<ConnectionPtr>> CoordinatorLink::connect(Patience patience) {
-  if (!where_) {
-    WEIR_CO_TRY(where_, co_await find_coordinator(cluster_, name_, patience, what_));
+  if (!endpoint_) {
+    WEIR_CO_TRY(endpoint_, co_await find_coordinator(cluster_, name_, patience, type_));
   }
-  const runtime::Endpoint where = *where_;
-  co_return co_await cluster_.connection(where, rpc::Lane::kQuick, patience);
+  const runtime::Endpoint endpoint = *endpoint_;
+  co_return co_await cluster_.connection(endpoint, rpc::Lane::kQuick, patience);
 }
 
 Task<Result<void>> CoordinatorLink::wait(int attempt, Error why, Patience patience) {
   if (why.code() != ErrorCode::kConcurrentTransactions) {
-    where_.reset();
+    endpoint_.reset();
     co_return co_await cluster_.back_off(attempt, std::move(why), patience);
   }
   runtime::Environment& env = cluster_.environment();

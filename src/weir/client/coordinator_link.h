@@ -16,8 +16,8 @@ class CoordinatorLink {
   // The backoff for CONCURRENT_TRANSACTIONS, which lasts only milliseconds while the previous markers are written.
   static constexpr rpc::Backoff kMarkersBackoff{.first = 2ms, .max = 100ms};
 
-  CoordinatorLink(Cluster& cluster, std::string name, Coordinated what)
-      : cluster_(cluster), name_(std::move(name)), what_(what) {}
+  CoordinatorLink(Cluster& cluster, std::string name, Coordinated type)
+      : cluster_(cluster), name_(std::move(name)), type_(type) {}
 
   // Makes one attempt to find the coordinator and connect.
   Task<Result<ConnectionPtr>> connect(Patience patience);
@@ -47,8 +47,8 @@ class CoordinatorLink {
 
   Cluster& cluster_;
   std::string name_;
-  Coordinated what_;
-  std::optional<runtime::Endpoint> where_;
+  Coordinated type_;
+  std::optional<runtime::Endpoint> endpoint_;
 };
 
 }  // namespace weir::client

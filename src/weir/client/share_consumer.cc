@@ -64,7 +64,7 @@ Task<Result<int32_t>> ShareConsumer::heartbeat(int32_t epoch, Patience patience)
     }
     co_await refresh_topics(patience);
     changed_.notify_all();
-  } else if (lacks_leader()) {
+  } else if (has_leaderless_partition()) {
     co_await refresh_topics(patience);
     changed_.notify_all();
   }
@@ -92,7 +92,7 @@ Task<void> ShareConsumer::heartbeat_loop(ShareConsumer* self) {
 }
 
 // A leaderless partition is not fetched, so no fetch error would trigger a metadata refresh.
-bool ShareConsumer::lacks_leader() const {
+bool ShareConsumer::has_leaderless_partition() const {
   return std::ranges::any_of(assigned_, [&](const PartitionId& key) {
     const auto topic = topics_.find(key.first);
     const Partition* const partition = topic == topics_.end() ? nullptr : topic->second->partition(key.second);
@@ -100,7 +100,7 @@ bool ShareConsumer::lacks_leader() const {
   });
 }
 
-std::set<ShareConsumer::PartitionId> ShareConsumer::wanted_of(BrokerId broker) const {
+std::set<ShareConsumer::PartitionId> ShareConsumer::partitions_led_by(BrokerId broker) const {
   std::set<PartitionId> wanted;
   for (const PartitionId& key : assigned_) {
     const auto topic = topics_.find(key.first);
@@ -119,7 +119,7 @@ void ShareConsumer::start_fetches() {
   }
   for (auto& [broker, session] : sessions_) {
     if (session.is_fetching || session.buffered > 0 || session.not_before > env_.executor.now()) continue;
-    if (session.acks.empty() && wanted_of(broker).empty()) continue;
+    if (session.acks.empty() && partitions_led_by(broker).empty()) continue;
     session.is_fetching = true;
     tasks_.spawn(&ShareConsumer::fetch, this, broker);
   }
@@ -149,7 +149,7 @@ Task<Result<void>> ShareConsumer::fetch_once(BrokerId broker, BrokerSession& ses
   request.max_bytes = options_.bytes_max;
   request.max_records = options_.records_max;
   request.batch_size = options_.records_max;
-  const std::set<PartitionId> wanted = is_last ? std::set<PartitionId>() : wanted_of(broker);
+  const std::set<PartitionId> wanted = is_last ? std::set<PartitionId>() : partitions_led_by(broker);
   const auto row_of = [&](const PartitionId& key) -> Request::FetchPartition& {
     auto topic = std::ranges::find(request.topics, key.first, &Request::FetchTopic::topic_id);
     if (topic == request.topics.end()) topic = request.topics.insert(topic, {.topic_id = key.first, .partitions = {}});

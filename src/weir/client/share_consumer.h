@@ -89,8 +89,8 @@ class ShareConsumer {
   void start_fetches();
   static Task<void> fetch(ShareConsumer* self, BrokerId broker);
   Task<Result<void>> fetch_once(BrokerId broker, BrokerSession& session, bool is_last, Patience patience);
-  bool lacks_leader() const;
-  std::set<PartitionId> wanted_of(BrokerId broker) const;
+  bool has_leaderless_partition() const;
+  std::set<PartitionId> partitions_led_by(BrokerId broker) const;
   Result<std::optional<SharedRecords>> next_records();
   void acknowledge_last();
   void acknowledge(const Ack& ack);

@@ -80,9 +80,9 @@ TransactionState state_after(ErrorCode code, bool by_coordinator) {
     case ErrorCode::kTransactionalIdAuthorizationFailed:
     case ErrorCode::kClusterAuthorizationFailed:
     case ErrorCode::kUnsupportedVersion:
-    case ErrorCode::kInvalidTransactionTimeout: return TransactionState::kLost;
+    case ErrorCode::kInvalidTransactionTimeout: return TransactionState::kFatal;
     // A partition leader also returns this after a transaction timeout. Only the coordinator knows whether we are fenced.
-    case ErrorCode::kInvalidProducerEpoch: return by_coordinator ? TransactionState::kLost : TransactionState::kFailed;
+    case ErrorCode::kInvalidProducerEpoch: return by_coordinator ? TransactionState::kFatal : TransactionState::kFailed;
     default: return TransactionState::kFailed;
   }
 }
@@ -102,19 +102,19 @@ std::unexpected<Error> Transaction::failed(Error error, bool by_coordinator) {
   return fail(std::move(error));
 }
 
-std::unexpected<Error> Transaction::invalid_state(std::string_view wanted) const {
+std::unexpected<Error> Transaction::invalid_state(std::string_view operation) const {
   switch (state_) {
     case TransactionState::kNone:
-      return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: no transaction is in progress", wanted));
+      return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: no transaction is in progress", operation));
     case TransactionState::kOpen:
-      return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: a transaction is already in progress", wanted));
+      return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: a transaction is already in progress", operation));
     case TransactionState::kFailed:
-      return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: the transaction has failed and must be aborted", wanted));
+      return fail(ErrorCode::kInvalidTxnState, fmt::format("{}: the transaction has failed and must be aborted", operation));
     case TransactionState::kUndecided:
       return fail(ErrorCode::kInvalidTxnState,
-                  fmt::format("{}: it is unknown whether the transaction was {}; retry that operation first", wanted,
-                              commits_ ? "committed" : "aborted"));
-    case TransactionState::kLost: return fail(transaction_error(options_.id, ErrorCode::kProducerFenced));
+                  fmt::format("{}: it is unknown whether the transaction was {}; retry that operation first", operation,
+                              is_commit_ ? "committed" : "aborted"));
+    case TransactionState::kFatal: return fail(transaction_error(options_.id, ErrorCode::kProducerFenced));
   }
   return fail(ErrorCode::kInternal);
 }
@@ -124,7 +124,7 @@ Task<Result<void>> Transaction::begin(Patience patience) {
   if (!identity_ || needs_new_epoch_) WEIR_CO_CHECK(co_await init_producer_id(patience));
   producer_.begin_transaction(*identity_, is_version_2_ ? nullptr : this);
   enrolled_groups_.clear();
-  has_work_ = false;
+  is_started_ = false;
   state_ = TransactionState::kOpen;
   co_return Result<void>();
 }
@@ -142,7 +142,7 @@ Task<Result<void>> Transaction::init_producer_id(Patience patience) {
               co_await coordinator_.call(std::move(request), &code_of_all<protocol::InitProducerIdResponse>, patience));
   if (response.error_code != ErrorCode::kNone) {
     const Error why = transaction_error(options_.id, response.error_code);
-    if (state_after(why.code(), true) == TransactionState::kLost) state_ = TransactionState::kLost;
+    if (state_after(why.code(), true) == TransactionState::kFatal) state_ = TransactionState::kFatal;
     co_return fail(why);
   }
   WEIR_CO_TRY(const ConnectionPtr coordinator, co_await coordinator_.connect(patience));
@@ -155,7 +155,7 @@ Task<Result<void>> Transaction::init_producer_id(Patience patience) {
 
 Task<Result<Delivery>> Transaction::send(OutRecord record, Patience patience) {
   if (state_ != TransactionState::kOpen) co_return invalid_state("send");
-  has_work_ = true;
+  is_started_ = true;
   Result<Delivery> taken = co_await producer_.send(record, patience);
   if (!taken) state_ = state_after((producer_.failure() ? *producer_.failure() : taken.error()).code(), false);
   co_return taken;
@@ -186,7 +186,7 @@ Task<Result<void>> Transaction::enrol(PartitionSet partitions, Patience patience
 Task<Result<void>> Transaction::send_offsets(Committer committer, CommittedOffsets offsets, Patience patience) {
   if (state_ != TransactionState::kOpen) co_return invalid_state("send_offsets");
   if (offsets.empty()) co_return Result<void>();
-  has_work_ = true;
+  is_started_ = true;
   if (!is_version_2_ && !enrolled_groups_.contains(committer.group)) {
     protocol::AddOffsetsToTxnRequest request{.transactional_id = options_.id,
                                              .producer_id = identity_->id,
@@ -230,7 +230,7 @@ Task<Result<void>> Transaction::flush(Patience patience) {
 Task<Result<void>> Transaction::commit(Patience patience) {
   if (state_ == TransactionState::kOpen) {
     WEIR_CO_CHECK(co_await flush(patience));
-  } else if (state_ != TransactionState::kUndecided || !commits_) {
+  } else if (state_ != TransactionState::kUndecided || !is_commit_) {
     co_return invalid_state("commit");
   }
   co_return co_await end(true, patience);
@@ -240,41 +240,41 @@ Task<Result<void>> Transaction::abort(Patience patience) {
   if (state_ == TransactionState::kOpen || state_ == TransactionState::kFailed) {
     state_ = TransactionState::kFailed;
     WEIR_CO_CHECK(co_await producer_.end_transaction(Error(ErrorCode::kCancelled, "the transaction was aborted"), patience));
-  } else if (state_ != TransactionState::kUndecided || commits_) {
+  } else if (state_ != TransactionState::kUndecided || is_commit_) {
     co_return invalid_state("abort");
   }
   co_return co_await end(false, patience);
 }
 
-Task<Result<void>> Transaction::end(bool commits, Patience patience) {
-  if (!has_work_) {
+Task<Result<void>> Transaction::end(bool is_commit, Patience patience) {
+  if (!is_started_) {
     state_ = TransactionState::kNone;
     co_return Result<void>();
   }
-  commits_ = commits;
+  is_commit_ = is_commit;
   state_ = TransactionState::kUndecided;
   protocol::EndTxnRequest request{
-      .transactional_id = options_.id, .producer_id = identity_->id, .producer_epoch = identity_->epoch, .committed = commits};
+      .transactional_id = options_.id, .producer_id = identity_->id, .producer_epoch = identity_->epoch, .committed = is_commit};
   const auto response = co_await coordinator_.call(std::move(request), &code_of_all<protocol::EndTxnResponse>, patience,
                                                    is_version_2_ ? INT16_MAX : kEndTxnOneMax);
   if (!response) {
     if (is_local_interruption(response.error().code())) co_return fail(response.error());
     co_return failed(response.error(), true);
   }
-  co_return ended(commits, *response);
+  co_return ended(is_commit, *response);
 }
 
-Result<void> Transaction::ended(bool commits, const protocol::EndTxnResponse& response) {
+Result<void> Transaction::ended(bool is_commit, const protocol::EndTxnResponse& response) {
   const ErrorCode code = response.error_code;
   if (code == ErrorCode::kNone) {
     if (is_version_2_ && response.producer_id != kNoProducerId) identity_ = {response.producer_id, response.producer_epoch};
-    needs_new_epoch_ = !is_version_2_ && !commits;
+    needs_new_epoch_ = !is_version_2_ && !is_commit;
     state_ = TransactionState::kNone;
     return {};
   }
   const Error why = transaction_error(options_.id, code);
   // There was nothing to abort. The next InitProducerId decides whether this producer still owns the ID.
-  if (!commits && state_after(why.code(), true) == TransactionState::kFailed) {
+  if (!is_commit && state_after(why.code(), true) == TransactionState::kFailed) {
     needs_new_epoch_ = true;
     state_ = TransactionState::kNone;
     return {};

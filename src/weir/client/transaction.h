@@ -40,7 +40,7 @@ enum class TransactionState : uint8_t {
   kOpen,
   kFailed,     // call abort()
   kUndecided,  // repeat the commit() or abort() that got no response
-  kLost,       // call close(): the producer is fenced or the ID cannot be used
+  kFatal,      // call close(): the producer is fenced or the ID cannot be used
 };
 
 // Returns kFailed or kLost for an error in an open transaction. `by_coordinator` is false if a partition leader returned it.
@@ -79,11 +79,11 @@ class Transaction final : private Enrolment {
  private:
   Task<Result<void>> enrol(PartitionSet partitions, Patience patience) override;
   Task<Result<void>> init_producer_id(Patience patience);
-  Task<Result<void>> end(bool commits, Patience patience);
-  Result<void> ended(bool commits, const protocol::EndTxnResponse& response);
+  Task<Result<void>> end(bool is_commit, Patience patience);
+  Result<void> ended(bool is_commit, const protocol::EndTxnResponse& response);
   // Updates the state for `error` and returns the error.
   std::unexpected<Error> failed(Error error, bool by_coordinator);
-  std::unexpected<Error> invalid_state(std::string_view wanted) const;
+  std::unexpected<Error> invalid_state(std::string_view operation) const;
 
   Cluster& cluster_;
   TransactionOptions options_;
@@ -93,8 +93,8 @@ class Transaction final : private Enrolment {
   std::optional<ProducerIdentity> identity_;
   bool needs_new_epoch_ = false;
   bool is_version_2_ = false;
-  bool has_work_ = false;  // the cluster may know about the open transaction
-  bool commits_ = false;   // in kUndecided: whether a commit is pending, rather than an abort
+  bool is_started_ = false;  // the cluster may know about the open transaction
+  bool is_commit_ = false;   // in kUndecided: whether a commit is pending, rather than an abort
   TransactionState state_ = TransactionState::kNone;
   Producer producer_;
 };

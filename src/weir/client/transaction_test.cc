@@ -126,7 +126,7 @@ TEST(Transaction, is_fenced_by_another_producer) {
       cluster.epoch = ProducerEpoch(40);
       const Result<void> refused = co_await transaction.commit(patience);
       EXPECT_TRUE(!refused && refused.error().code() == ErrorCode::kProducerFenced);
-      EXPECT_EQ(transaction.state(), TransactionState::kLost);
+      EXPECT_EQ(transaction.state(), TransactionState::kFatal);
       EXPECT_FALSE(co_await transaction.begin(patience));
       co_return Result<void>();
     });

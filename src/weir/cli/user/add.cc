@@ -62,14 +62,14 @@ struct UserAddArgs {
   std::string name;
   std::string password_file;
   std::vector<std::string> reads, writes, groups;
-  bool ends_tokens = false;
+  bool expire_tokens = false;
 };
 
 constexpr std::string_view kExpireHint = "expire them with kafka-delegation-tokens.sh --expire";
 
 // Prints to standard error, because standard output is the client.properties file.
 void report_tokens(const UserAddArgs& args, std::optional<int32_t> left) {
-  if (!left && args.ends_tokens) {
+  if (!left && args.expire_tokens) {
     fmt::print(stderr, "weir: any delegation tokens of {} remain valid; {}\n", args.name, kExpireHint);
   } else if (left.value_or(0) > 0) {
     fmt::print(stderr, "weir: {} of {} {} valid after the password change; use --expire-tokens to expire {}\n",
@@ -142,7 +142,7 @@ Task<Result<void>> add_user(ClientContext& context, UserAddArgs args) {
   std::vector<client::AclBinding> rules = rules_of(args);
   if (!rules.empty()) WEIR_CO_CHECK(co_await client::create_acls(context.cluster, std::move(rules), context.patience()));
   WEIR_CO_TRY(const std::optional<int32_t> tokens_left,
-              co_await client::set_password(context.cluster, args.name, password, context.patience(), args.ends_tokens));
+              co_await client::set_password(context.cluster, args.name, password, context.patience(), args.expire_tokens));
   report_tokens(args, tokens_left);
   const LoginListener listener = co_await find_login_listener(context);
   std::string ca_pem;  // known only when connected as the owner of a local node
@@ -168,7 +168,7 @@ std::function<int()> declare_user_add(OptionList& options) {
   options.texts("--read", args->reads);
   options.texts("--write", args->writes);
   options.texts("--group", args->groups);
-  options.flag("--expire-tokens,--end-tokens", args->ends_tokens);
+  options.flag("--expire-tokens,--end-tokens", args->expire_tokens);
   options.cluster(args->cluster);
   return [args] { return run_client(*args, args->cluster, &add_user); };
 }
