@@ -31,7 +31,7 @@ class InputLines {
   // convert it), kInvalidArgument (more than kLineBytesMax), kCancelled.
   runtime::Task<Result<std::optional<std::string_view>>> next(runtime::StopToken stop);
 
-  LinePlace place() const { return {next_path_ - 1, line_}; }
+  LinePosition place() const { return {next_path_ - 1, line_}; }
   // The inputs as they are told: "standard input".
   std::vector<std::string> names() const;
   uint64_t bytes_read() const { return bytes_read_; }

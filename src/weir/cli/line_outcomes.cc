@@ -10,14 +10,14 @@ namespace weir::cli {
 
 using command::counted;
 
-void LineOutcomes::stored(LinePlace at) {
+void LineOutcomes::stored(LinePosition at) {
   if (lost_.empty()) ++stored_before_;
   ++stored_;
   last_ = at;
   is_last_lost_ = false;
 }
 
-void LineOutcomes::lost(LinePlace at, const Error& why) {
+void LineOutcomes::lost(LinePosition at, const Error& why) {
   if (is_last_lost_ && lost_.back().last.input == at.input)
     lost_.back().last = at;
   else

@@ -13,7 +13,7 @@ namespace weir::cli {
 
 inline constexpr std::string_view kStandardInput = "standard input";
 
-struct LinePlace {
+struct LinePosition {
   size_t input = 0;
   uint64_t line = 0;
 };
@@ -26,9 +26,9 @@ class LineOutcomes {
   LineOutcomes(std::vector<std::string> inputs, bool has_lines) : inputs_(std::move(inputs)), has_lines_(has_lines) {}
 
   // Call stored() and lost() in input order.
-  void stored(LinePlace at);
+  void stored(LinePosition at);
   // kCancelled means that the record was not sent because another one was rejected.
-  void lost(LinePlace at, const Error& why);
+  void lost(LinePosition at, const Error& why);
   // Records that some input may be unread.
   void stopped_reading() { has_more_ = true; }
 
@@ -39,8 +39,8 @@ class LineOutcomes {
  private:
   // A range of consecutive records.
   struct LineRange {
-    LinePlace first;
-    LinePlace last;
+    LinePosition first;
+    LinePosition last;
   };
   std::string place(const LineRange& range) const;
   std::string stored_summary() const;
@@ -50,7 +50,7 @@ class LineOutcomes {
   uint64_t stored_ = 0;
   uint64_t stored_before_ = 0;  // records stored before the first lost one
   std::vector<LineRange> lost_;
-  LinePlace last_;
+  LinePosition last_;
   bool is_last_lost_ = false;
   bool has_more_ = false;
   std::optional<Error> error_;

@@ -160,7 +160,7 @@ class LineProducer {
  private:
   struct Sent {
     client::Delivery delivery;
-    LinePlace place;
+    LinePosition place;
   };
 
   Task<Result<void>> send_input() {
@@ -307,7 +307,7 @@ class LineProducer {
   std::optional<client::Transaction> transaction_;
   LineOutcomes fates_;
   LineOutcomes committed_;          // before the open transaction
-  LinePlace first_;              // of the open transaction
+  LinePosition first_;              // of the open transaction
   int64_t in_transaction_ = 0;   // records
   uint64_t transactions_ = 0;    // committed
   Headers pairs_;  // of every record

@@ -37,7 +37,7 @@ struct AclListArgs {
 
 Task<Result<void>> list_access_rules(ClientContext& context, AclListArgs args) {
   client::AclFilter filter;
-  if (!args.user.empty()) filter.principal = principal_named(args.user);
+  if (!args.user.empty()) filter.principal = to_principal(args.user);
   WEIR_CO_TRY(const std::vector<client::AclBinding> rules,
               co_await client::describe_acls(context.cluster, std::move(filter), context.patience()));
   command::Table table({"RULE", "USER", "OPERATION", "RESOURCE", "HOST"});

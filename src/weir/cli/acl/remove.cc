@@ -44,7 +44,7 @@ Result<std::vector<client::AclFilter>> filters_of(const AclRemoveArgs& args) {
   if (args.all && !args.rule.operations.empty())
     return fail(ErrorCode::kInvalidArgument, "--all cannot be combined with an operation; specify only the user");
   if (args.all) {
-    client::AclFilter every{.principal = principal_named(args.rule.user)};
+    client::AclFilter every{.principal = to_principal(args.rule.user)};
     if (!args.rule.host.empty()) every.host = args.rule.host;
     return std::vector{std::move(every)};
   }

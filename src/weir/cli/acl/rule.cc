@@ -28,7 +28,7 @@ void set_name(AclBinding& rule, std::string_view name) {
 
 AclBinding rule_for(const std::string& user, ResourceType type, std::string_view name, Operation operation) {
   AclBinding rule{.resource_type = static_cast<int8_t>(type),
-                  .principal = principal_named(user),
+                  .principal = to_principal(user),
                   .host = std::string(security::kWildcard),
                   .operation = static_cast<int8_t>(operation),
                   .permission = static_cast<int8_t>(Permission::kAllow)};
@@ -95,7 +95,7 @@ Result<std::vector<AclBinding>> RuleArgs::rules(Permission permission) const {
   return rules;
 }
 
-std::string principal_named(const std::string& user) {
+std::string to_principal(const std::string& user) {
   return user.find(':') == std::string::npos ? fmt::format("{}{}", kUserKind, user) : user;
 }
 
@@ -139,7 +139,7 @@ std::string json_of(const AclBinding& rule) {
   return json.end_object().take();
 }
 
-std::vector<AclBinding> rules_to_read(const std::string& user, const std::vector<std::string>& topics,
+std::vector<AclBinding> consumer_acls(const std::string& user, const std::vector<std::string>& topics,
                                       const std::vector<std::string>& groups) {
   std::vector<AclBinding> rules;
   for (const std::string& topic : topics) rules.push_back(rule_for(user, ResourceType::kTopic, topic, Operation::kRead));
@@ -147,7 +147,7 @@ std::vector<AclBinding> rules_to_read(const std::string& user, const std::vector
   return rules;
 }
 
-std::vector<AclBinding> rules_to_write(const std::string& user, const std::vector<std::string>& topics) {
+std::vector<AclBinding> producer_acls(const std::string& user, const std::vector<std::string>& topics) {
   std::vector<AclBinding> rules;
   for (const std::string& topic : topics) rules.push_back(rule_for(user, ResourceType::kTopic, topic, Operation::kWrite));
   return rules;

@@ -24,7 +24,7 @@ struct RuleArgs {
 };
 
 // Converts "alice" to "User:alice". A name that has a principal type is unchanged.
-std::string principal_named(const std::string& user);
+std::string to_principal(const std::string& user);
 // The inverse of principal_named, for display.
 std::string user_of(const std::string& principal);
 
@@ -38,8 +38,8 @@ std::string text_of(const client::AclBinding& rule);
 std::string json_of(const client::AclBinding& rule);
 
 // Return the ACLs that let `user` read `topics` in `groups`, and write to `topics`.
-std::vector<client::AclBinding> rules_to_read(const std::string& user, const std::vector<std::string>& topics,
+std::vector<client::AclBinding> consumer_acls(const std::string& user, const std::vector<std::string>& topics,
                                               const std::vector<std::string>& groups);
-std::vector<client::AclBinding> rules_to_write(const std::string& user, const std::vector<std::string>& topics);
+std::vector<client::AclBinding> producer_acls(const std::string& user, const std::vector<std::string>& topics);
 
 }  // namespace weir::cli

@@ -13,8 +13,8 @@ constexpr Duration kPollTimeout = 500ms;  // an empty poll still updates the pos
 
 }  // namespace
 
-Task<Result<void>> read_audit(command::ClientContext* context, client::Start start, bool follows,
-                              std::function<void(Offset, std::string_view)> take) {
+Task<Result<void>> read_audit(command::ClientContext* context, client::Start start, bool follow,
+                              std::function<void(Offset, std::string_view)> on_record) {
   const std::string topic(kAuditTopic);
   const auto found = co_await context->cluster.topic(topic, context->patience());
   if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition) {
@@ -30,7 +30,7 @@ Task<Result<void>> read_audit(command::ClientContext* context, client::Start sta
   Result<void> outcome;
   while (!context->stop.stop_requested()) {
     const std::optional<Offset> at = consumer.position(topic, kOnly);
-    if (!follows && (end == Offset(0) || (at && *at >= end))) break;
+    if (!follow && (end == Offset(0) || (at && *at >= end))) break;
     auto batch = co_await consumer.poll({Deadline::at(context->env.executor.now() + kPollTimeout), context->stop});
     if (!batch) {
       if (!context->stop.stop_requested()) outcome = fail(batch.error());
@@ -38,7 +38,7 @@ Task<Result<void>> read_audit(command::ClientContext* context, client::Start sta
     }
     if (!*batch) continue;
     for (const record::Record& record : (*batch)->records) {
-      if (record.value && (follows || record.offset < end)) take(record.offset, as_text(*record.value));
+      if (record.value && (follow || record.offset < end)) on_record(record.offset, as_text(*record.value));
     }
   }
   co_await consumer.close();

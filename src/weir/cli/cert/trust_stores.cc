@@ -52,9 +52,7 @@ Result<void> write_public_file(const std::string& path, const std::string& text)
   return {};
 }
 
-std::string file_in(const SystemStore& store, const TrustedCa& authority) {
-  return fmt::format("{}/{}.crt", store.dir, authority.name);
-}
+std::string file_in(const SystemStore& store, const TrustedCa& ca) { return fmt::format("{}/{}.crt", store.dir, ca.name); }
 
 Result<void> run_store_update(const SystemStore& store) {
   return store.program.empty() ? Result<void>() : run_program({store.program});
@@ -67,13 +65,13 @@ const SystemStore* system_store() {
   return found == std::end(kSystemStores) ? nullptr : found;
 }
 
-Result<void> add_to(const SystemStore& store, const TrustedCa& authority) {
-  WEIR_CHECK(write_public_file(file_in(store, authority), authority.pem));
+Result<void> add_to(const SystemStore& store, const TrustedCa& ca) {
+  WEIR_CHECK(write_public_file(file_in(store, ca), ca.pem));
   return run_store_update(store);
 }
 
-Result<bool> remove_from(const SystemStore& store, const TrustedCa& authority) {
-  const std::string file = file_in(store, authority);
+Result<bool> remove_from(const SystemStore& store, const TrustedCa& ca) {
+  const std::string file = file_in(store, ca);
   if (!path_exists(file)) return false;
   if (::unlink(file.c_str()) != 0) return cannot_change(file);
   WEIR_CHECK(run_store_update(store));
@@ -98,19 +96,19 @@ std::vector<std::string> browser_stores(const std::string& home) {
   return found;
 }
 
-Result<void> add_to_browser(const std::string& dir, const TrustedCa& authority) {
-  std::string file = fmt::format("{}/{}.pem", dir, authority.name);
-  WEIR_CHECK(write_public_file(file, authority.pem));
-  const Result<void> added = run_program({"certutil", "-A", "-d", "sql:" + dir, "-n", authority.name, "-t", "C,,", "-i", file});
+Result<void> add_to_browser(const std::string& dir, const TrustedCa& ca) {
+  std::string file = fmt::format("{}/{}.pem", dir, ca.name);
+  WEIR_CHECK(write_public_file(file, ca.pem));
+  const Result<void> added = run_program({"certutil", "-A", "-d", "sql:" + dir, "-n", ca.name, "-t", "C,,", "-i", file});
   ::unlink(file.c_str());
   return added;
 }
 
-Result<bool> remove_from_browser(const std::string& dir, const TrustedCa& authority) {
-  const Result<void> is_known = run_program({"certutil", "-L", "-d", "sql:" + dir, "-n", authority.name});
+Result<bool> remove_from_browser(const std::string& dir, const TrustedCa& ca) {
+  const Result<void> is_known = run_program({"certutil", "-L", "-d", "sql:" + dir, "-n", ca.name});
   if (!is_known && is_known.error().code() == ErrorCode::kNotFound) return fail(is_known.error());
   if (!is_known) return false;
-  WEIR_CHECK(run_program({"certutil", "-D", "-d", "sql:" + dir, "-n", authority.name}));
+  WEIR_CHECK(run_program({"certutil", "-D", "-d", "sql:" + dir, "-n", ca.name}));
   return true;
 }
 

@@ -61,7 +61,7 @@ struct BalancePlan {
   std::vector<std::string> pairs;   // raised topics with two replicas and min.insync.replicas=1
   size_t new_leaders = 0;           // partitions whose leader changes
 
-  bool has_work() const { return !placement.wanted.empty() || new_leaders > 0; }
+  bool has_work() const { return !placement.reassignments.empty() || new_leaders > 0; }
 };
 
 std::vector<std::string> topics_to_raise(const ClusterState& state, size_t replica_count) {
@@ -76,7 +76,7 @@ std::vector<std::string> topics_to_raise(const ClusterState& state, size_t repli
 // Counts the partitions whose preferred leader after the plan is not their current leader.
 size_t count_new_leaders(const ClusterState& state, const PlacementPlan& plan) {
   std::map<std::pair<std::string_view, PartitionIndex>, BrokerId> first;
-  for (const client::Placement& one : plan.wanted) first[{one.topic, one.partition}] = one.replicas.front();
+  for (const client::Placement& one : plan.reassignments) first[{one.topic, one.partition}] = one.replicas.front();
   size_t count = 0;
   for (const client::TopicPtr& topic : state.topics) {
     for (const client::Partition& one : topic->partitions) {
@@ -125,15 +125,16 @@ void show_plan(const BalancePlan& plan) {
     fmt::print("increase the replication factor of {} to {}: {}\n", counted(plan.raised.size(), "topic"), plan.replica_count,
                abbreviated_list(plan.raised));
   if (!plan.pairs.empty()) fmt::print("remove the topic override {}=1 from: {}\n", kMinInSync, abbreviated_list(plan.pairs));
-  if (plan.placement.copied > 0) fmt::print("create {} on other brokers\n", counted(plan.placement.copied, "replica"));
+  if (plan.placement.new_replicas > 0)
+    fmt::print("create {} on other brokers\n", counted(plan.placement.new_replicas, "replica"));
   if (plan.new_leaders > 0) fmt::print("change the leader of {}\n", counted(plan.new_leaders, "partition"));
-  if (plan.has_work() && plan.new_leaders == 0 && plan.placement.copied == 0)
-    fmt::print("make the current leader the preferred leader of {}\n", counted(plan.placement.wanted.size(), "partition"));
+  if (plan.has_work() && plan.new_leaders == 0 && plan.placement.new_replicas == 0)
+    fmt::print("make the current leader the preferred leader of {}\n", counted(plan.placement.reassignments.size(), "partition"));
 }
 
 Task<Result<void>> execute_balance(ClientContext& context, BalancePlan plan) {
   client::ClusterAdmin admin(context.cluster);
-  WEIR_CO_CHECK(co_await admin.reassign(std::move(plan.placement.wanted), context.patience()));
+  WEIR_CO_CHECK(co_await admin.reassign(std::move(plan.placement.reassignments), context.patience()));
   WEIR_CO_CHECK(co_await await_reassignments(context));
   for (const std::string& topic : plan.pairs) {
     std::vector<client::ConfigChange> change{{std::string(kMinInSync), std::nullopt}};
@@ -156,7 +157,7 @@ Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs ar
   if (args.cluster.json) {
     codec::JsonWriter json;
     json.begin_object().field("done", is_done).field("topics_raised", plan.raised.size());
-    json.field("replicas_copied", plan.placement.copied).field("new_leaders", plan.new_leaders);
+    json.field("replicas_copied", plan.placement.new_replicas).field("new_leaders", plan.new_leaders);
     command::print_json_line(json.end_object());
   } else if (!plan.has_work()) {
     fmt::print("nothing to do: replicas and leaders are balanced\n");

@@ -81,8 +81,9 @@ class Layout {
     PlacementPlan plan;
     for (size_t p = 0; p < partitions_.size(); ++p) {
       if (partitions_[p].replicas == before[p].replicas) continue;
-      plan.wanted.push_back(partitions_[p]);
-      for (const BrokerId id : partitions_[p].replicas) plan.copied += std::ranges::count(before[p].replicas, id) == 0 ? 1 : 0;
+      plan.reassignments.push_back(partitions_[p]);
+      for (const BrokerId id : partitions_[p].replicas)
+        plan.new_replicas += std::ranges::count(before[p].replicas, id) == 0 ? 1 : 0;
     }
     return plan;
   }
@@ -253,12 +254,13 @@ PlacementPlan plan_balance(const std::vector<PlacementNode>& nodes, const std::v
 
 PlacementPlan plan_removal(const std::vector<PlacementNode>& nodes, const std::vector<Placement>& partitions, BrokerId leaving) {
   Layout layout(nodes, partitions);
-  std::vector<Placement> stuck;
+  std::vector<Placement> unplaceable;
   for (size_t p = 0; p < partitions.size(); ++p) {
-    if (std::ranges::count(partitions[p].replicas, leaving) > 0 && !layout.replace(p, leaving)) stuck.push_back(partitions[p]);
+    if (std::ranges::count(partitions[p].replicas, leaving) > 0 && !layout.replace(p, leaving))
+      unplaceable.push_back(partitions[p]);
   }
   PlacementPlan plan = layout.difference(partitions);
-  plan.stuck = std::move(stuck);
+  plan.unplaceable = std::move(unplaceable);
   return plan;
 }
 

@@ -19,9 +19,9 @@ struct PlacementNode {
 };
 
 struct PlacementPlan {
-  std::vector<client::Placement> wanted;  // new assignments of the changed partitions, in input order
-  size_t copied = 0;                      // number of replicas to create
-  std::vector<client::Placement> stuck;   // partitions for which no node can take a required replica
+  std::vector<client::Placement> reassignments;  // new assignments of the changed partitions, in input order
+  size_t new_replicas = 0;                       // number of replicas to create
+  std::vector<client::Placement> unplaceable;    // partitions for which no node can take a required replica
 };
 
 // Raises each partition to `replica_count` replicas, limited by the number of nodes, then balances replicas, then leaders.

@@ -28,7 +28,7 @@ Placement placed(int partition, std::vector<int> replicas, std::string topic = "
 
 // Returns the assignments after applying `plan`.
 std::vector<Placement> after(std::vector<Placement> partitions, const PlacementPlan& plan) {
-  for (const Placement& wanted : plan.wanted) {
+  for (const Placement& wanted : plan.reassignments) {
     const auto at = std::ranges::find_if(
         partitions, [&](const Placement& one) { return one.topic == wanted.topic && one.partition == wanted.partition; });
     EXPECT_NE(at, partitions.end());
@@ -70,11 +70,11 @@ TEST(Placement, adds_replicas_to_single_node_topics) {
   std::vector<Placement> partitions;
   for (int i = 0; i < 6; ++i) partitions.push_back(placed(i, {1}));
   const PlacementPlan plan = plan_balance(nodes, partitions, 3);
-  EXPECT_EQ(plan.copied, 12u);
+  EXPECT_EQ(plan.new_replicas, 12u);
   const std::vector<Placement> done = after(partitions, plan);
   for (const Placement& one : done) EXPECT_EQ(one.replicas.size(), 3u);
   EXPECT_EQ(spread_of(nodes, done, true).most, 2u);
-  EXPECT_TRUE(plan_balance(nodes, done, 3).wanted.empty()) << "a second plan must be empty";
+  EXPECT_TRUE(plan_balance(nodes, done, 3).reassignments.empty()) << "a second plan must be empty";
 }
 
 // Property: a fourth node gets its share with the minimum number of moves. Fails if replicas move between the old nodes.
@@ -83,7 +83,7 @@ TEST(Placement, fills_a_new_node_with_few_moves) {
   std::vector<Placement> partitions;
   for (int i = 0; i < 12; ++i) partitions.push_back(placed(i, {i % 3 + 1, (i + 1) % 3 + 1, (i + 2) % 3 + 1}));
   const PlacementPlan plan = plan_balance(nodes, partitions, 3);
-  EXPECT_EQ(plan.copied, 9u);  // 36 replicas over four nodes
+  EXPECT_EQ(plan.new_replicas, 9u);  // 36 replicas over four nodes
   const std::vector<Placement> done = after(partitions, plan);
   EXPECT_EQ(spread_of(nodes, done, false).most, 9u);
   EXPECT_EQ(spread_of(nodes, done, true).most, 3u);
@@ -110,11 +110,11 @@ TEST(Placement, separates_racks) {
 TEST(Placement, removal_empties_a_node) {
   const std::vector<Placement> partitions = {placed(0, {1, 2, 4}), placed(1, {4}), placed(2, {1, 2, 3})};
   const PlacementPlan plan = plan_removal(nodes_of(3), partitions, BrokerId(4));
-  EXPECT_EQ(plan.wanted.size(), 2u);
-  EXPECT_EQ(plan.copied, 2u);
-  EXPECT_TRUE(plan.stuck.empty());
+  EXPECT_EQ(plan.reassignments.size(), 2u);
+  EXPECT_EQ(plan.new_replicas, 2u);
+  EXPECT_TRUE(plan.unplaceable.empty());
   for (const Placement& one : after(partitions, plan)) EXPECT_EQ(std::ranges::count(one.replicas, BrokerId(4)), 0);
-  EXPECT_EQ(plan_removal(nodes_of(2), partitions, BrokerId(3)).stuck, std::vector<Placement>{partitions[2]});
+  EXPECT_EQ(plan_removal(nodes_of(2), partitions, BrokerId(3)).unplaceable, std::vector<Placement>{partitions[2]});
 }
 
 // Property: for any initial layout, no node gets a partition twice, rack coverage does not shrink, replica counts differ by at
@@ -144,7 +144,7 @@ TEST(Placement, invariants_hold_for_random_layouts) {
       const Spread copies = spread_of(nodes, done, false);
       EXPECT_LE(copies.most, copies.least + 1) << seed;
     }
-    EXPECT_EQ(plan_balance(nodes, done, wanted).copied, 0u) << seed;
+    EXPECT_EQ(plan_balance(nodes, done, wanted).new_replicas, 0u) << seed;
   }
 }
 

@@ -95,11 +95,11 @@ Result<void> check_vote(const ClusterState& state, BrokerId id) {
 
 // Checks that every affected partition has a destination node and a leader to replicate from.
 Result<void> check_replicas(const ClusterState& state, const PlacementPlan& plan, BrokerId id) {
-  if (!plan.stuck.empty()) {
+  if (!plan.unplaceable.empty()) {
     return fail(ErrorCode::kInvalidRequest,
                 fmt::format("{} would lose a replica: no other broker can replace node {} for {}\n"
                             "add another node first with weir serve --join",
-                            counted(plan.stuck.size(), "partition"), id, abbreviated_list(names_of(plan.stuck))));
+                            counted(plan.unplaceable.size(), "partition"), id, abbreviated_list(names_of(plan.unplaceable))));
   }
   std::vector<std::string> lost;
   for (const client::TopicPtr& topic : state.topics) {
@@ -141,7 +141,7 @@ Task<Result<void>> await_empty(ClientContext& context, BrokerId id) {
 
 Task<Result<void>> execute_removal(ClientContext& context, PlacementPlan plan, BrokerId id, bool is_broker, bool is_voter) {
   client::ClusterAdmin admin(context.cluster);
-  WEIR_CO_CHECK(co_await admin.reassign(std::move(plan.wanted), context.patience()));
+  WEIR_CO_CHECK(co_await admin.reassign(std::move(plan.reassignments), context.patience()));
   WEIR_CO_CHECK(co_await await_reassignments(context));
   WEIR_CO_CHECK(co_await await_empty(context, id));
   if (is_voter) WEIR_CO_CHECK(co_await remove_vote(context, id));
@@ -160,7 +160,7 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
   WEIR_CO_CHECK(check_replicas(state, plan, id));
   const bool is_voter = state.quorum.voter(id) != nullptr;
   if (!args.cluster.json) {
-    fmt::print("move {} from node {} to other brokers\n", counted(plan.copied, "partition"), id);
+    fmt::print("move {} from node {} to other brokers\n", counted(plan.new_replicas, "partition"), id);
     if (is_voter && state.quorum.voters.size() == kFaultTolerantVoters)
       fmt::print("only 2 voters will remain; the quorum cannot tolerate a failure until a third joins\n");
   }
@@ -169,7 +169,7 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
   WEIR_CO_CHECK(co_await execute_removal(context, plan, id, state.broker(id) != nullptr, is_voter));
   if (args.cluster.json) {
     command::print_json_line(
-        codec::JsonWriter().begin_object().field("removed", id).field("replicas_copied", plan.copied).end_object());
+        codec::JsonWriter().begin_object().field("removed", id).field("replicas_copied", plan.new_replicas).end_object());
   } else {
     fmt::print("node {} was removed from the cluster; stop it if it is still running\n", id);
   }

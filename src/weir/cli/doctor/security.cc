@@ -44,15 +44,15 @@ bool has_listener_of(std::string_view protocol, std::string_view listeners, std:
 }
 
 // Checks the OAUTHBEARER configuration.
-void check_tokens(const std::string& about, const Options& options, bool has_plaintext_sasl, Findings& findings) {
+void check_tokens(const std::string& subject, const Options& options, bool has_plaintext_sasl, Findings& findings) {
   if (has_plaintext_sasl) {
-    findings.push_back(
-        {Severity::kWarning, about, "OAUTHBEARER over SASL_PLAINTEXT sends tokens unencrypted", "use SASL_SSL on that listener"});
+    findings.push_back({Severity::kWarning, subject, "OAUTHBEARER over SASL_PLAINTEXT sends tokens unencrypted",
+                        "use SASL_SSL on that listener"});
   }
   const bool has_audience = std::ranges::any_of(
       options, [](const auto& one) { return one.first.ends_with("sasl.oauthbearer.expected.audience") && !one.second.empty(); });
   if (has_audience) return;
-  findings.push_back({Severity::kWarning, about,
+  findings.push_back({Severity::kWarning, subject,
                       "no token audience is configured, so tokens issued for other services are accepted",
                       "set sasl.oauthbearer.expected.audience"});
 }
@@ -74,9 +74,9 @@ std::string why_unmatchable(const client::AclBinding& rule) {
 
 }  // namespace
 
-void check_listeners(const std::string& about, const Options& options, Findings& findings) {
+void check_listeners(const std::string& subject, const Options& options, Findings& findings) {
   const auto warn = [&](std::string what, std::string advice) {
-    findings.push_back({Severity::kWarning, about, std::move(what), std::move(advice)});
+    findings.push_back({Severity::kWarning, subject, std::move(what), std::move(advice)});
   };
   const std::string_view listeners = option_of(options, "listeners");
   const std::string_view protocols = option_of(options, "listener.security.protocol.map");
@@ -86,7 +86,7 @@ void check_listeners(const std::string& about, const Options& options, Findings&
     warn("PLAIN over SASL_PLAINTEXT sends passwords unencrypted", "use SASL_SSL on that listener, or use SCRAM");
   }
   if (has_word(option_of(options, "sasl.enabled.mechanisms"), "OAUTHBEARER"))
-    check_tokens(about, options, has_plaintext_sasl, findings);
+    check_tokens(subject, options, has_plaintext_sasl, findings);
   const bool has_rules = !option_of(options, "authorizer.class.name").empty();
   const bool authenticates = has_plaintext_sasl || has_listener_of("SASL_SSL", listeners, protocols);
   if (authenticates && !has_rules) {
@@ -113,23 +113,23 @@ void check_listeners(const std::string& about, const Options& options, Findings&
   }
 }
 
-void check_certificate(const std::string& about, TimestampMs expiry, TimestampMs now, Findings& findings) {
+void check_certificate(const std::string& subject, TimestampMs expiry, TimestampMs now, Findings& findings) {
   const int64_t days = (expiry - now) / kMillisecondsPerDay;
   if (days >= kCertificateDaysMin) {
-    findings.push_back({Severity::kOk, about, fmt::format("the certificate is valid for {} more days", days), ""});
+    findings.push_back({Severity::kOk, subject, fmt::format("the certificate is valid for {} more days", days), ""});
     return;
   }
-  findings.push_back({Severity::kWarning, about,
+  findings.push_back({Severity::kWarning, subject,
                       fmt::format("the certificate expires in {} days; clients cannot connect after that", days),
                       "replace the file in ssl.keystore.location or run weir cert import; if the node generates its certificate, "
                       "check its log for the renewal error"});
 }
 
-void check_audit(const std::string& about, const Options& options, const client::Topic* log, const std::set<BrokerId>& full,
-                 Findings& findings) {
+void check_audit(const std::string& subject, const Options& options, const client::Topic* log,
+                 const std::set<BrokerId>& full_disk_brokers, Findings& findings) {
   if (option_of(options, "weir.audit.required") != "true") return;
   const auto report_rejecting = [&](std::string why, std::string advice) {
-    findings.push_back({Severity::kError, about, fmt::format("rejects changes because weir.audit.required=true and {}", why),
+    findings.push_back({Severity::kError, subject, fmt::format("rejects changes because weir.audit.required=true and {}", why),
                         std::move(advice)});
   };
   if (log != nullptr && !log->partitions.empty()) {
@@ -138,7 +138,7 @@ void check_audit(const std::string& about, const Options& options, const client:
     if (only.leader == kNoBroker) {
       return report_rejecting("the audit log has no leader", "start the brokers that host __weir_audit");
     }
-    if (full.contains(only.leader)) {
+    if (full_disk_brokers.contains(only.leader)) {
       return report_rejecting(fmt::format("the disk of broker {}, the audit log's leader, is full", only.leader),
                               "free disk space on that broker");
     }
@@ -148,7 +148,7 @@ void check_audit(const std::string& about, const Options& options, const client:
           "start the brokers that host __weir_audit");
     }
   }
-  findings.push_back({Severity::kOk, about, "every change is recorded in the audit log before it is applied", ""});
+  findings.push_back({Severity::kOk, subject, "every change is recorded in the audit log before it is applied", ""});
 }
 
 void check_acls(const std::vector<client::AclBinding>& rules, Findings& findings) {

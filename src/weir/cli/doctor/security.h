@@ -9,13 +9,13 @@
 namespace weir::cli {
 
 // Checks for unencrypted credentials, unenforced ACLs, and HTTP and SQL listeners without authentication.
-void check_listeners(const std::string& about, const Options& options, Findings& findings);
+void check_listeners(const std::string& subject, const Options& options, Findings& findings);
 // `expiry` is when the broker's certificate expires.
-void check_certificate(const std::string& about, TimestampMs expiry, TimestampMs now, Findings& findings);
+void check_certificate(const std::string& subject, TimestampMs expiry, TimestampMs now, Findings& findings);
 // Checks whether a broker with weir.audit.required=true can currently write the audit log, and so accept changes. `log` is the
 // audit topic, or null if it does not exist yet. `full` are the brokers with full disks.
-void check_audit(const std::string& about, const Options& options, const client::Topic* log, const std::set<BrokerId>& full,
-                 Findings& findings);
+void check_audit(const std::string& subject, const Options& options, const client::Topic* log,
+                 const std::set<BrokerId>& full_disk_brokers, Findings& findings);
 // Checks for ACLs that Kafka accepts but that can never match.
 void check_acls(const std::vector<client::AclBinding>& rules, Findings& findings);
 

@@ -72,7 +72,7 @@ std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Opt
   return {url(scheme, bound->port)};
 }
 
-void check_views(const std::string& about, const codec::JsonValue& list, Findings& findings) {
+void check_views(const std::string& subject, const codec::JsonValue& list, Findings& findings) {
   const codec::JsonValue* const objects = list.field("objects");
   if (objects == nullptr) return;
   const size_t before = findings.size();
@@ -80,20 +80,20 @@ void check_views(const std::string& about, const codec::JsonValue& list, Finding
     const codec::JsonValue* const warnings = object.field("warnings");
     if (warnings == nullptr) continue;
     for (const codec::JsonValue& warning : warnings->items) {
-      findings.push_back({Severity::kWarning, about, warning.text, "see \"Incomplete results\" in docs/sql.md"});
+      findings.push_back({Severity::kWarning, subject, warning.text, "see \"Incomplete results\" in docs/sql.md"});
     }
   }
-  if (findings.size() == before) findings.push_back({Severity::kOk, about, "no view, sink or alert has a warning", ""});
+  if (findings.size() == before) findings.push_back({Severity::kOk, subject, "no view, sink or alert has a warning", ""});
 }
 
 Task<Findings> check_cluster_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
-                                   command::NodeArgs typed) {
+                                   command::NodeArgs node_args) {
   Findings findings;
   std::set<BrokerId> checked;
-  if (!typed.url.empty() || !context->state_dir.empty()) {
-    const Result<BrokerId> node = co_await check_node_views(context, typed, std::nullopt, &findings);
+  if (!node_args.url.empty() || !context->state_dir.empty()) {
+    const Result<BrokerId> node = co_await check_node_views(context, node_args, std::nullopt, &findings);
     if (node) checked.insert(*node);
-    if (!node && !typed.url.empty()) {
+    if (!node && !node_args.url.empty()) {
       findings.push_back({Severity::kWarning, "cluster",
                           fmt::format("views were not checked at --url: {}", node.error().message()),
                           "specify the HTTP address of a node of this cluster"});
@@ -105,8 +105,8 @@ Task<Findings> check_cluster_views(command::ClientContext* context, const std::m
     if (own == options->end() || !own->second.contains(kHttpListenerOption)) continue;  // not a Weir node
     for (const std::string& url : http_urls_of(broker.endpoint, own->second)) {
       if (checked.contains(broker.id) || context->stop.stop_requested()) break;
-      typed.url = url;
-      const Result<BrokerId> node = co_await check_node_views(context, typed, broker.id, &findings);
+      node_args.url = url;
+      const Result<BrokerId> node = co_await check_node_views(context, node_args, broker.id, &findings);
       if (node) checked.insert(*node);
     }
     if (checked.contains(broker.id)) continue;

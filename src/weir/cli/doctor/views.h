@@ -18,10 +18,10 @@ namespace weir::cli {
 std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Options& options);
 
 // `list` is the response of GET /views. Pure.
-void check_views(const std::string& about, const codec::JsonValue& list, Findings& findings);
+void check_views(const std::string& subject, const codec::JsonValue& list, Findings& findings);
 
 // `typed` holds --url, --command-config and --data-dir.
 runtime::Task<Findings> check_cluster_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
-                                            command::NodeArgs typed);
+                                            command::NodeArgs node_args);
 
 }  // namespace weir::cli

@@ -81,8 +81,8 @@ void report_tokens(const UserAddArgs& args, std::optional<int32_t> left) {
 std::vector<client::AclBinding> rules_of(const UserAddArgs& args) {
   std::vector<std::string> groups = args.groups;
   if (groups.empty() && !args.reads.empty()) groups.push_back(args.name + "*");
-  std::vector<client::AclBinding> rules = rules_to_read(args.name, args.reads, groups);
-  for (client::AclBinding& rule : rules_to_write(args.name, args.writes)) rules.push_back(std::move(rule));
+  std::vector<client::AclBinding> rules = consumer_acls(args.name, args.reads, groups);
+  for (client::AclBinding& rule : producer_acls(args.name, args.writes)) rules.push_back(std::move(rule));
   return rules;
 }
 
