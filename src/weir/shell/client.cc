@@ -29,7 +29,7 @@ Task<Result<void>> fetch_token(const runtime::Environment* environment, std::sha
   const Deadline soon = Deadline::at(environment->executor.now() + command::kFirstContactTimeout);
   WEIR_CO_TRY(address->password, co_await identity->tokens->next(soon, {}));
   address->user = auth::kTokenUser;
-  address->is_by_token = true;
+  address->is_token_login = true;
   co_return Result<void>();
 }
 
@@ -89,8 +89,8 @@ Result<void> Client::use_tls(const tls::Settings& settings) {
           *done = fail(opened.error());
           co_return 0;
         }
-        self->keeper_ = std::move(*opened);
-        self->secure_ = std::make_unique<tls::Network>(environment, nullptr, self->keeper_.get());
+        self->reloader_ = std::move(*opened);
+        self->secure_ = std::make_unique<tls::Network>(environment, nullptr, self->reloader_.get());
         co_return 0;
       },
       &settings, this, &done);

@@ -40,7 +40,7 @@ class Client {
   Result<void> execute_once(const std::string& sql, ResultHandler& handler, std::optional<Duration> timeout);
 
   runtime::RealProcess process_;
-  std::unique_ptr<tls::CertificateReloader> keeper_;
+  std::unique_ptr<tls::CertificateReloader> reloader_;
   std::unique_ptr<tls::Network> secure_;
   std::shared_ptr<const auth::Identity> identity_;
   ServerAddress address_;

@@ -27,7 +27,7 @@ constexpr CommandRow kRows[] = {
 // Unsupported psql commands and their alternatives.
 struct PsqlAlternative {
   std::string_view name;
-  std::string_view what;
+  std::string_view description;
 };
 constexpr PsqlAlternative kPsqlAlternatives[] = {
     {"\\!", "quit with \\q, or suspend with Ctrl-Z and resume with fg"},
@@ -54,7 +54,8 @@ std::span<const CommandRow> command_rows() { return kRows; }
 std::string command_help() {
   std::string text;
   for (const CommandRow& row : kRows) {
-    if (*row.what != '\0') text += fmt::format("  {:<12} {}\n", fmt::format("{} {}", row.name, row.argument), row.what);
+    if (*row.description != '\0')
+      text += fmt::format("  {:<12} {}\n", fmt::format("{} {}", row.name, row.argument), row.description);
   }
   return text + R"(
 Statements end with a semicolon. A line that starts with a space is not saved in the history.
@@ -65,7 +66,7 @@ Tab completes, Up recalls, Ctrl-R searches the history, and Ctrl-C cancels a que
 std::string unknown_command(std::string_view name) {
   const auto found = std::ranges::find(kPsqlAlternatives, name, &PsqlAlternative::name);
   return fmt::format("unsupported command {}\n{}", command::printable(name),
-                     found == std::end(kPsqlAlternatives) ? "type \\? for a list of commands" : found->what);
+                     found == std::end(kPsqlAlternatives) ? "type \\? for a list of commands" : found->description);
 }
 
 }  // namespace weir::shell

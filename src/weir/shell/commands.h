@@ -10,7 +10,7 @@ namespace weir::shell {
 struct CommandRow {
   const char* name;      // "\\d"
   const char* argument;  // "[NAME]"
-  const char* what;
+  const char* description;
 };
 std::span<const CommandRow> command_rows();
 std::string command_help();

@@ -100,7 +100,7 @@ Task<Result<void>> Connection::start_up() {
       scram_.reset();
       co_return Result<void>();
     }
-    if (message.type == 'S') note_parameter(message.fields);
+    if (message.type == 'S') store_parameter(message.fields);
     if (message.type == 'E') {
       const ServerMessage refused = message_of(message.fields);
       co_return fail(ErrorCode::kInvalidRequest, fmt::format("{}: {}", address_.at.text(), format_message(refused, "")));
@@ -153,7 +153,7 @@ Task<Result<void>> Connection::send(Bytes bytes) {
   co_return co_await stream_->write_all({&part, 1});
 }
 
-void Connection::note_parameter(ByteView fields) {
+void Connection::store_parameter(ByteView fields) {
   Reader reader(fields);
   std::string name = read_cstring(reader);
   parameters_.insert_or_assign(std::move(name), read_cstring(reader));
@@ -225,7 +225,7 @@ Result<void> Connection::dispatch(const Message& message, ResultHandler& handler
       return {};
     case 'E':
     case 'N': handler.message(message_of(message.fields)); return {};
-    case 'S': note_parameter(message.fields); return {};
+    case 'S': store_parameter(message.fields); return {};
     // Ignore EmptyQueryResponse, notifications and COPY TO STDOUT data.
     case 'I':
     case 'A':

@@ -31,7 +31,7 @@ struct ServerAddress {
   std::string user = "weir";
   std::string database = "weir";
   auth::Secret password = {};
-  bool is_by_token = false;        // `password` is a token, sent as a cleartext password
+  bool is_token_login = false;     // `password` is a token, sent as a cleartext password
   tls::Network* secure = nullptr;  // null: no TLS; must outlive the connection
 };
 
@@ -71,7 +71,7 @@ class Connection {
   Task<Result<Message>> read_message();
   Task<Result<void>> fill(size_t bytes);
   Task<Result<void>> send(Bytes bytes);
-  void note_parameter(ByteView fields);
+  void store_parameter(ByteView fields);
   // Passes one message to the handler.
   Result<void> dispatch(const Message& message, ResultHandler& handler);
 

@@ -73,7 +73,7 @@ Task<Result<void>> Connection::authenticate(ByteView request) {
   }
   const std::string& host = address_.at.host;
   const bool is_confidential = address_.secure != nullptr || host == "localhost" || host == "::1" || host.starts_with("127.");
-  if (kind == kClearPassword && address_.is_by_token && is_confidential) {
+  if (kind == kClearPassword && address_.is_token_login && is_confidential) {
     Bytes password = clear_password(address_.password);
     co_return co_await send(std::move(password));
   }

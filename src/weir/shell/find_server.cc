@@ -47,12 +47,12 @@ Result<runtime::Endpoint> parse_server(const std::string& text) {
   return *at;
 }
 
-std::vector<uint16_t> likely_ports(std::vector<runtime::ListeningPort> of_weirs) {
-  const std::vector<runtime::ListeningPort> all = of_weirs;
-  std::ranges::sort(of_weirs, {},
+std::vector<uint16_t> likely_ports(std::vector<runtime::ListeningPort> weir_ports) {
+  const std::vector<runtime::ListeningPort> all = weir_ports;
+  std::ranges::sort(weir_ports, {},
                     [&](const runtime::ListeningPort& one) { return std::tuple(rank_of(one, all), one.holder.pid, one.port); });
   std::vector<uint16_t> ports;
-  for (const runtime::ListeningPort& one : of_weirs) ports.push_back(one.port);
+  for (const runtime::ListeningPort& one : weir_ports) ports.push_back(one.port);
   // The ports of other users' processes are not visible.
   if (std::ranges::find(ports, kSqlPort) == ports.end()) ports.push_back(kSqlPort);
   return ports;

@@ -16,7 +16,7 @@ inline constexpr uint16_t kSqlPort = 5433;  // the default of weir.postgres.list
 Result<runtime::Endpoint> parse_server(const std::string& text);
 
 // Returns the ports to try, most likely first. The default port is always included. Pure.
-std::vector<uint16_t> likely_ports(std::vector<runtime::ListeningPort> of_weirs);
+std::vector<uint16_t> likely_ports(std::vector<runtime::ListeningPort> weir_ports);
 
 // Connects to a local node. Tries the owner socket of the node that uses `data_dir` (empty: the default), then the ports of the
 // weir processes visible to this user, then the default port. Errors: kInvalidArgument if no node uses an explicit `data_dir`;

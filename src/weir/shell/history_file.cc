@@ -60,7 +60,7 @@ std::string default_history_file() {
   return home == nullptr || home[0] != '/' ? "" : std::string(home) + "/.local/state/weir/sql_history";
 }
 
-std::vector<std::string> read_history(const std::string& path, size_t most) {
+std::vector<std::string> read_history(const std::string& path, size_t count_max) {
   const std::string text = command::read_whole_file(path, kHistoryBytesMax).value_or("");
   std::vector<std::string_view> lines;
   for (std::string_view rest = text; !rest.empty();) {
@@ -68,8 +68,8 @@ std::vector<std::string> read_history(const std::string& path, size_t most) {
     if (end != 0) lines.push_back(rest.substr(0, end));
     rest = end == std::string_view::npos ? std::string_view() : rest.substr(end + 1);
   }
-  const size_t first = lines.size() > most ? lines.size() - most : 0;
-  if (lines.size() > 2 * most) {
+  const size_t first = lines.size() > count_max ? lines.size() - count_max : 0;
+  if (lines.size() > 2 * count_max) {
     // Write a new file and rename it, so that a full disk does not destroy the history.
     const std::string fresh = path + ".new";
     const size_t kept_from = static_cast<size_t>(lines[first].data() - text.data());

@@ -12,7 +12,7 @@ namespace weir::shell {
 std::string default_history_file();
 
 // Returns the last `most` statements, oldest first. A file with more than twice as many is trimmed to these.
-std::vector<std::string> read_history(const std::string& path, size_t most);
+std::vector<std::string> read_history(const std::string& path, size_t count_max);
 // Creates the file and its directory if necessary, accessible only to this user. Write errors are ignored.
 void append_history(const std::string& path, std::string_view statement);
 

@@ -181,7 +181,7 @@ LineEditor::Line LineEditor::read(const std::string& prompt) {
   return {.end = End::kLine, .text = std::move(text)};
 }
 
-void LineEditor::remember(const std::string& statement) {
+void LineEditor::add_to_history(const std::string& statement) {
   if (statement.empty() || statement.starts_with(' ')) return;
   HistEvent event;
   history(library_->history, &event, H_ENTER, statement.c_str());

@@ -36,7 +36,7 @@ class LineEditor {
   };
   Line read(const std::string& prompt);
   // Adds to the history, unless the statement starts with a space, which marks it as secret.
-  void remember(const std::string& statement);
+  void add_to_history(const std::string& statement);
 
  private:
   struct Library;

@@ -68,7 +68,7 @@ std::string json_value(const Column& column, const Cell& cell) {
 
 }  // namespace
 
-std::optional<Format> format_named(std::string_view name) {
+std::optional<Format> parse_format(std::string_view name) {
   const auto found = std::ranges::find(kFormatNames, name);
   if (found == std::end(kFormatNames)) return std::nullopt;
   return static_cast<Format>(found - std::begin(kFormatNames));

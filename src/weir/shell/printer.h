@@ -18,7 +18,7 @@ enum class Format : uint8_t {
   kCsv,       // with a header line
   kJson,      // one object per line
 };
-std::optional<Format> format_named(std::string_view name);
+std::optional<Format> parse_format(std::string_view name);
 inline constexpr const char* kFormatNames[] = {"table", "expanded", "tabs", "csv", "json"};
 
 // Formats a row as kTabs, kCsv or kJson, including the newline.

@@ -22,7 +22,7 @@ constexpr size_t kLinesSentMax = 10'000;
 
 Shell::Outcome Shell::report_error(std::string_view message) const {
   std::fflush(stdout);
-  command::report(message, is_at_terminal_);
+  command::report(message, is_interactive_);
   return Outcome::kFailed;
 }
 
@@ -42,10 +42,10 @@ Shell::Outcome Shell::run_script(std::string text, const std::string& name) {
   Input input{.text = std::move(text) + "\n;\n", .name = name, .is_script = true};
   Outcome outcome = run_complete(input);
   // Let the server report an unterminated quote.
-  if (outcome == Outcome::kDone && input.scan.has_words()) outcome = run_up_to(input, input.text.size());
+  if (outcome == Outcome::kDone && input.scan.has_content()) outcome = run_up_to(input, input.text.size());
   --script_depth_;
   // \q ends only the current file.
-  const bool is_inside = script_depth_ > 0 || is_at_terminal_;
+  const bool is_inside = script_depth_ > 0 || is_interactive_;
   return is_inside && outcome == Outcome::kQuit ? Outcome::kDone : outcome;
 }
 
@@ -80,23 +80,23 @@ Shell::Outcome Shell::run_complete(Input& input) {
 Shell::Outcome Shell::end_statement(Input& input) {
   const size_t end = input.begin + input.scan.at();
   const std::string_view statement = std::string_view(input.text).substr(input.begin, end - input.begin);
-  const bool has_words = input.scan.has_words();
-  const bool waits = input.is_script && (!has_words || is_one_of(first_word(statement), {"create", "drop"}));
+  const bool has_content = input.scan.has_content();
+  const bool waits = input.is_script && (!has_content || is_one_of(first_word(statement), {"create", "drop"}));
   if (!waits && input.pending < input.begin) {
     const Outcome outcome = run_up_to(input, input.begin);
     if (outcome != Outcome::kDone) return outcome;
   }
-  if (waits && (has_words || input.pending < input.begin)) {
+  if (waits && (has_content || input.pending < input.begin)) {
     input.begin = end + 1;
     input.scan = StatementScan();
     return Outcome::kDone;
   }
-  const Outcome outcome = has_words ? run_up_to(input, end) : Outcome::kDone;
-  forget_up_to(input, end + 1);
+  const Outcome outcome = has_content ? run_up_to(input, end) : Outcome::kDone;
+  discard_up_to(input, end + 1);
   return outcome;
 }
 
-void Shell::forget_up_to(Input& input, size_t end) {
+void Shell::discard_up_to(Input& input, size_t end) {
   for (size_t at = input.pending; at < end; ++at) input.pending_line += ends_line_at(input.text, at) ? 1 : 0;
   input.pending = end;
   input.begin = end;
@@ -107,8 +107,8 @@ Shell::Outcome Shell::run_up_to(Input& input, size_t end) {
   const size_t line = input.pending_line;
   std::string sql = input.text.substr(input.pending, end - input.pending);
   if (!input.is_script) sql.erase(0, sql.find_first_not_of(" \t\r\n"));
-  forget_up_to(input, end);
-  std::string place = is_at_terminal_ ? "" : "weir: ";
+  discard_up_to(input, end);
+  std::string place = is_interactive_ ? "" : "weir: ";
   if (!input.name.empty()) place += input.name + ": ";
   if (input.is_script && line > kLinesSentMax)
     place += fmt::format("starting at line {}: ", line);
@@ -119,7 +119,7 @@ Shell::Outcome Shell::run_up_to(Input& input, size_t end) {
 }
 
 Shell::Outcome Shell::run_statement(const std::string& sql) {
-  if (Client::take_interrupt() && !is_at_terminal_) return Outcome::kInterrupted;
+  if (Client::take_interrupt() && !is_interactive_) return Outcome::kInterrupted;
   relations_.reset();
   const bool is_read_only =
       is_one_of(first_word(sql), {"select", "with", "show", "describe", "desc", "explain", "values", "table"});
@@ -133,7 +133,7 @@ Shell::Outcome Shell::run_statement(const std::string& sql) {
     return Outcome::kInterrupted;
   }
   if (!executed) return report_error(executed.error().message());
-  if (is_timed_)
+  if (is_timing_enabled_)
     command::report_hint(fmt::format("Time: {:.3f} ms", static_cast<double>(command::monotonic_ns() - begun_ns) * 1e-6));
   return printer_.has_failed() ? Outcome::kFailed : Outcome::kDone;
 }

@@ -47,7 +47,7 @@ class Shell {
   Outcome end_statement(Input& input);
   // Runs and consumes the text from `pending` to `end`.
   Outcome run_up_to(Input& input, size_t end);
-  static void forget_up_to(Input& input, size_t end);
+  static void discard_up_to(Input& input, size_t end);
   Outcome run_statement(const std::string& sql);
 
   // Backslash commands (commands.h).
@@ -61,8 +61,8 @@ class Shell {
 
   Client& client_;
   Printer printer_;
-  bool is_timed_ = false;
-  bool is_at_terminal_ = false;
+  bool is_timing_enabled_ = false;
+  bool is_interactive_ = false;
   size_t script_depth_ = 0;
   std::optional<std::vector<Relation>> relations_;  // cached for completion until the next statement
 };

@@ -14,11 +14,12 @@ Shell::Outcome Shell::run_command(Input& input, const std::string& name, const s
   const size_t end = input.begin + input.scan.at();  // end of the preceding statement
   if (name == "\\q") return Outcome::kQuit;
   if (name == "\\r") {
-    forget_up_to(input, end);
+    discard_up_to(input, end);
     return Outcome::kDone;
   }
   if (name == "\\g" || name == "\\gx") {
-    if (!input.scan.has_words()) return report_error(fmt::format("{} must follow a statement, in place of its semicolon", name));
+    if (!input.scan.has_content())
+      return report_error(fmt::format("{} must follow a statement, in place of its semicolon", name));
     const Format format = printer_.format();
     if (name == "\\gx") printer_.set_format(Format::kExpanded);
     const Outcome outcome = run_up_to(input, end);
@@ -30,12 +31,12 @@ Shell::Outcome Shell::run_command(Input& input, const std::string& name, const s
       return Outcome::kDone;  // machine-readable formats
     const bool is_expanded = argument.empty() ? printer_.format() != Format::kExpanded : argument == "on";
     printer_.set_format(is_expanded ? Format::kExpanded : Format::kTable);
-    if (is_at_terminal_) command::report_hint(is_expanded ? "Expanded display is on." : "Expanded display is off.");
+    if (is_interactive_) command::report_hint(is_expanded ? "Expanded display is on." : "Expanded display is off.");
     return Outcome::kDone;
   }
   if (name == "\\timing") {
-    is_timed_ = argument.empty() ? !is_timed_ : argument == "on";
-    if (is_at_terminal_) command::report_hint(is_timed_ ? "Timing is on." : "Timing is off.");
+    is_timing_enabled_ = argument.empty() ? !is_timing_enabled_ : argument == "on";
+    if (is_interactive_) command::report_hint(is_timing_enabled_ ? "Timing is on." : "Timing is off.");
     return Outcome::kDone;
   }
   if (name == "\\?") {

@@ -141,7 +141,7 @@ int run_sql(const SqlArgs& args) {
   const bool is_shown = ::isatty(STDOUT_FILENO) == 1;
   const bool is_typed = ::isatty(STDIN_FILENO) == 1;
   const Format format = args.json              ? Format::kJson
-                        : !args.format.empty() ? *format_named(args.format)
+                        : !args.format.empty() ? *parse_format(args.format)
                         : is_shown             ? Format::kTable
                                                : Format::kTabs;
   Client client;

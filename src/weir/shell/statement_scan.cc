@@ -42,7 +42,7 @@ void StatementScan::step(std::string_view text) {
     at_ += 2;
     return;
   }
-  if (!is_blank(c) && !has_words()) begin_ = at_;
+  if (!is_blank(c) && !has_content()) begin_ = at_;
   if (const size_t tag = dollar_tag(text); tag > 0) {
     open_ = '$';
     tag_ = text.substr(at_, tag);

@@ -25,7 +25,7 @@ class StatementScan {
   // Returns the open quote (', " or $), '*' in a comment, or '-' if nothing is open.
   char open() const { return open_; }
   // Whether the text contains more than whitespace and comments, and where that content begins.
-  bool has_words() const { return begin_ != std::string_view::npos; }
+  bool has_content() const { return begin_ != std::string_view::npos; }
   size_t begin() const { return begin_; }
 
  private:

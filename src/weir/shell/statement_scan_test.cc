@@ -70,7 +70,7 @@ TEST(StatementScan, reports_the_open_quote) {
     StatementScan scan;
     EXPECT_EQ(scan.advance(text), Stop::kText) << text;
     EXPECT_EQ(scan.open(), open) << text;
-    EXPECT_EQ(scan.has_words(), text.starts_with("SELECT")) << text;
+    EXPECT_EQ(scan.has_content(), text.starts_with("SELECT")) << text;
   }
 }
 

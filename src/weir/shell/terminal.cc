@@ -30,7 +30,7 @@ Completions Shell::complete(const Input& input, std::string_view before, std::st
 }
 
 void Shell::run_terminal(std::string history_file) {
-  is_at_terminal_ = true;
+  is_interactive_ = true;
   Input input;
   LineEditor editor(std::move(history_file),
                     [&](std::string_view before, std::string_view after) { return complete(input, before, after); });
@@ -39,7 +39,7 @@ void Shell::run_terminal(std::string history_file) {
   std::string typed;  // input since the last complete statement
   for (Outcome outcome = Outcome::kDone; outcome != Outcome::kQuit;) {
     (void)Client::take_interrupt();  // discard a Ctrl-C that arrived after its query finished
-    const bool is_new = !input.scan.has_words() && input.scan.open() == '-';
+    const bool is_new = !input.scan.has_content() && input.scan.open() == '-';
     const LineEditor::Line line = editor.read(is_new ? "weir=> " : fmt::format("weir{}> ", input.scan.open()));
     if (line.end == LineEditor::End::kEnd) return;
     if (line.end == LineEditor::End::kInterrupt) {
@@ -53,8 +53,8 @@ void Shell::run_terminal(std::string history_file) {
     input.text.erase(0, input.begin);
     input.begin = 0;
     input.pending = 0;
-    if (input.scan.has_words() || input.scan.open() != '-') continue;
-    editor.remember(typed);
+    if (input.scan.has_content() || input.scan.open() != '-') continue;
+    editor.add_to_history(typed);
     typed.clear();
     input = Input();
   }
