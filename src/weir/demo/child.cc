@@ -79,7 +79,7 @@ std::optional<pid_t> Child::find_own_child() const {
   return std::nullopt;
 }
 
-bool Child::has_ended() {
+bool Child::has_exited() {
   if (pid_ > 0 && ::waitpid(pid_, nullptr, WNOHANG) == pid_) pid_ = -1;
   return pid_ <= 0;
 }
@@ -92,14 +92,14 @@ void Child::end(int signal) {
   pid_ = -1;
 }
 
-uint16_t free_ports_from(uint16_t wanted, int count) {
+uint16_t find_free_ports(uint16_t preferred, int count) {
   for (int i = 0; i < kPortsTried; ++i) {
-    const uint16_t port = wanted + static_cast<uint16_t>(i * count);
+    const uint16_t port = preferred + static_cast<uint16_t>(i * count);
     int free = 0;
     while (free < count && is_free(static_cast<uint16_t>(port + free))) ++free;
     if (free == count) return port;
   }
-  return wanted;
+  return preferred;
 }
 
 }  // namespace weir::demo

@@ -27,7 +27,7 @@ class Child {
   pid_t pid() const { return pid_; }
   // Returns a running child of the process, such as a node's SQL process.
   std::optional<pid_t> find_own_child() const;
-  bool has_ended();
+  bool has_exited();
   // Sends `signal` and waits for the process to exit.
   void end(int signal);
 
@@ -37,6 +37,6 @@ class Child {
 };
 
 // Returns the first of `count` consecutive free loopback ports, searching upward from `wanted`.
-uint16_t free_ports_from(uint16_t wanted, int count);
+uint16_t find_free_ports(uint16_t preferred, int count);
 
 }  // namespace weir::demo

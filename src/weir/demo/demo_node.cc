@@ -35,7 +35,7 @@ Task<Result<Duration>> DemoNode::start(runtime::StopToken stop) {
     const auto response =
         co_await http::fetch(env_, http_, {.method = "GET", .target = "/readyz", .fields = {}, .body = ""}, soon);
     if (response && response->status == 200) co_return executor.now() - began;
-    if (child_->has_ended()) co_return fail(ErrorCode::kUnavailable, fmt::format("weir exited during startup:\n{}", log_tail()));
+    if (child_->has_exited()) co_return fail(ErrorCode::kUnavailable, fmt::format("weir exited during startup:\n{}", log_tail()));
     if (executor.now() - began > kStartMax)
       co_return fail(ErrorCode::kUnavailable, fmt::format("weir is not ready after a minute:\n{}", log_tail()));
   }
@@ -55,7 +55,7 @@ Task<Result<void>> DemoNode::kill_sql_process(runtime::StopToken stop) {
 Task<Result<pid_t>> DemoNode::await_sql_process(pid_t old, runtime::StopToken stop) {
   runtime::Executor& executor = env_.executor;
   const MonoTime give_up = executor.now() + kStartMax;
-  while (child_ && !child_->has_ended() && executor.now() < give_up) {
+  while (child_ && !child_->has_exited() && executor.now() < give_up) {
     const std::optional<pid_t> pid = child_->find_own_child();
     if (pid && *pid != old) co_return *pid;
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kProcessPollInterval, stop));

@@ -48,7 +48,7 @@ Result<void> DemoSession::make_directory() {
 
 Task<Result<Duration>> DemoSession::open(runtime::StopToken stop) {
   WEIR_CO_CHECK(make_directory());
-  const uint16_t http_port = free_ports_from(kHttpPort, 1);
+  const uint16_t http_port = find_free_ports(kHttpPort, 1);
   const std::string http = fmt::format("127.0.0.1:{}", http_port);
   std::vector<std::string> arguments;
   if (options_.bootstrap) {
@@ -59,7 +59,7 @@ Task<Result<Duration>> DemoSession::open(runtime::StopToken stop) {
     WEIR_CO_CHECK(co_await runtime::write_file_atomically(env_.disk, file, to_bytes(sql)));
     arguments = {"sql", "run", file, "--bootstrap-server", bootstrap_, "--state-dir", dir_ + "/state", "--http", http};
   } else {
-    const uint16_t port = free_ports_from(options_.port, 2);
+    const uint16_t port = find_free_ports(options_.port, 2);
     bootstrap_ = fmt::format("localhost:{}", port);
     arguments = {
         "serve", "--data-dir", dir_ + "/data", "--port", fmt::format("{}", port), "--override", "weir.http.listener=" + http};

@@ -16,14 +16,14 @@ void ExpectedResults::apply(const ScenarioEvent& event) {
       ++user.views;
       user.products.insert(event.product);
       ++hour.views;
-      hour.lookers.insert(event.user);
+      hour.viewers.insert(event.user);
       break;
     case ScenarioAction::kClick: ++hour.clicks; break;
     case ScenarioAction::kCart:
       ++hour.carts;
       user.has_cart = true;
       user.items += event.quantity;
-      user.worth_cents += worth;
+      user.value_cents += worth;
       break;
     case ScenarioAction::kPurchase:
       ++hour.purchases;
@@ -32,13 +32,13 @@ void ExpectedResults::apply(const ScenarioEvent& event) {
     case ScenarioAction::kRemove:
       user.has_cart = true;
       user.items -= event.quantity;
-      user.worth_cents -= worth;
+      user.value_cents -= worth;
       break;
   }
   if (event.action != ScenarioAction::kView && event.action != ScenarioAction::kPurchase) return;
   Interest& interest = interests_[{event.user, event.product}];
-  ++(event.action == ScenarioAction::kView ? interest.looks : interest.purchases);
-  const bool is_present = interest.looks >= Scenario::kHesitantLooks && interest.purchases == 0;
+  ++(event.action == ScenarioAction::kView ? interest.views : interest.purchases);
+  const bool is_present = interest.views >= Scenario::kHesitantViews && interest.purchases == 0;
   const int64_t tick = event.at_us / kTickUs;
   if (!interest.changes.empty() && interest.changes.back().first == tick) {
     interest.changes.back().second = is_present;
@@ -47,7 +47,7 @@ void ExpectedResults::apply(const ScenarioEvent& event) {
   }
 }
 
-std::set<ExpectedResults::Pair> ExpectedResults::mails(int64_t until_us) const {
+std::set<ExpectedResults::Pair> ExpectedResults::emails(int64_t until_us) const {
   std::set<Pair> found;
   for (const auto& [pair, interest] : interests_) {
     int64_t since = -1;

@@ -21,10 +21,10 @@ class ExpectedResults {
     std::set<uint32_t> products;  // viewed products
     bool has_cart = false;        // has ever had a cart event
     int64_t items = 0;
-    int64_t worth_cents = 0;
+    int64_t value_cents = 0;
   };
   struct Hour {
-    std::set<int64_t> lookers;
+    std::set<int64_t> viewers;
     std::set<int64_t> buyers;
     uint64_t views = 0, clicks = 0, carts = 0, purchases = 0;
   };
@@ -35,14 +35,14 @@ class ExpectedResults {
   const std::map<int64_t, User>& users() const { return users_; }
   const std::map<int64_t, Hour>& hours() const { return hours_; }  // keyed by window start, in microseconds
   // Returns the pairs for which an email must have been sent by event time `until_us`.
-  std::set<Pair> mails(int64_t until_us) const;
+  std::set<Pair> emails(int64_t until_us) const;
 
  private:
   static constexpr int64_t kTickUs = 1'000'000;
   static constexpr int64_t kDelayUs = 20'000'000;
 
   struct Interest {
-    uint32_t looks = 0;
+    uint32_t views = 0;
     uint32_t purchases = 0;
     // For each second in which it changed, whether the alert's row existed at the end of that second.
     std::vector<std::pair<int64_t, bool>> changes;

@@ -35,11 +35,11 @@ std::span<const Product> catalogue() { return kCatalogue; }
 Scenario::Scenario(uint64_t seed, int64_t start_us, double rate)
     : prng_(seed), start_us_(start_us), rate_(rate), next_hesitant_us_(start_us + kHesitantEveryUs / 5), shoppers_(kShoppers) {
   WEIR_ASSERT(rate > 0);
-  for (Shopper& shopper : shoppers_) arrive(shopper);
+  for (Shopper& shopper : shoppers_) reset_shopper(shopper);
 }
 
-void Scenario::arrive(Shopper& shopper) {
-  shopper = Shopper{.user = next_user_++, .looks = std::vector<uint8_t>(kProducts), .cart = {}};
+void Scenario::reset_shopper(Shopper& shopper) {
+  shopper = Shopper{.user = next_user_++, .views = std::vector<uint8_t>(kProducts), .cart = {}};
 }
 
 // Picks a product from a skewed distribution. Returns false if the shopper has reached the view limit for all products.
@@ -48,7 +48,7 @@ bool Scenario::choose_product(Shopper& shopper) {
   const auto first = static_cast<size_t>(luck * luck * static_cast<double>(kProducts));
   for (size_t i = 0; i < kProducts; ++i) {
     const size_t product = (first + i) % kProducts;
-    if (shopper.looks[product] >= kLooksMax) continue;
+    if (shopper.views[product] >= kViewsMax) continue;
     shopper.product = static_cast<uint32_t>(product);
     return true;
   }
@@ -63,7 +63,7 @@ ScenarioEvent Scenario::step(Shopper& shopper) {
     luck -= is_in ? 0 : part;
     return is_in;
   };
-  const bool has_looked = shopper.looks[shopper.product] > 0;
+  const bool has_looked = shopper.views[shopper.product] > 0;
   if (falls_in(kClicks) && has_looked) {
     event.action = ScenarioAction::kClick;
   } else if (falls_in(kCarts) && has_looked) {
@@ -84,23 +84,23 @@ ScenarioEvent Scenario::step(Shopper& shopper) {
     shopper.cart.erase(bought);
   } else {
     if (!choose_product(shopper)) {
-      arrive(shopper);
+      reset_shopper(shopper);
       event.user = shopper.user;
       (void)choose_product(shopper);
     }
-    ++shopper.looks[shopper.product];
+    ++shopper.views[shopper.product];
   }
   event.product = shopper.product;
   return event;
 }
 
 // Schedules a hesitant shopper, who views one product five to eight times, about a second apart.
-void Scenario::plant(int64_t at_us) {
+void Scenario::schedule_hesitant_shopper(int64_t at_us) {
   const int64_t user = next_user_++;
   const auto product = static_cast<uint32_t>(prng_.below(kProducts));
-  const int64_t looks = kHesitantLooks + static_cast<int64_t>(prng_.below(4));
+  const int64_t views = kHesitantViews + static_cast<int64_t>(prng_.below(4));
   int64_t time = at_us;
-  for (int64_t i = 0; i < looks; ++i) {
+  for (int64_t i = 0; i < views; ++i) {
     planned_.push_back({.action = ScenarioAction::kView, .user = user, .product = product, .at_us = time});
     time += prng_.between(700'000, 1'300'000);
   }
@@ -116,7 +116,7 @@ void Scenario::plant(int64_t at_us) {
 ScenarioEvent Scenario::next() {
   const int64_t now = start_us_ + static_cast<int64_t>(static_cast<double>(count_++) * 1e6 / rate_);
   if (now >= next_hesitant_us_) {
-    plant(now);
+    schedule_hesitant_shopper(now);
     next_hesitant_us_ += kHesitantEveryUs;
   }
   ScenarioEvent event;

@@ -39,7 +39,7 @@ std::span<const Product> catalogue();
 
 class Scenario {
  public:
-  static constexpr uint32_t kHesitantLooks = 5;
+  static constexpr uint32_t kHesitantViews = 5;
   static constexpr int64_t kBuysWithinUs = 14'000'000;  // after the fifth view
   static constexpr int64_t kHesitantEveryUs = 15'000'000;
 
@@ -50,18 +50,18 @@ class Scenario {
 
  private:
   static constexpr size_t kShoppers = 1000;  // concurrently active
-  static constexpr uint8_t kLooksMax = kHesitantLooks - 1;
+  static constexpr uint8_t kViewsMax = kHesitantViews - 1;
 
   struct Shopper {
     int64_t user = 0;
-    std::vector<uint8_t> looks;         // by product
+    std::vector<uint8_t> views;         // by product
     std::map<uint32_t, uint32_t> cart;  // product -> quantity
     uint32_t product = 0;               // last viewed
   };
-  void arrive(Shopper& shopper);
+  void reset_shopper(Shopper& shopper);
   bool choose_product(Shopper& shopper);
   ScenarioEvent step(Shopper& shopper);
-  void plant(int64_t at_us);
+  void schedule_hesitant_shopper(int64_t at_us);
 
   Prng prng_;
   int64_t start_us_;

@@ -48,13 +48,14 @@ TEST(Scenario, only_hesitant_shoppers_get_mail) {
     count += event.action == ScenarioAction::kView ? 1 : 0;
     bought = bought || event.action == ScenarioAction::kPurchase;
   }
-  const std::set<ExpectedResults::Pair> mails = expected.mails(kStartUs + 600'000'000);
-  EXPECT_GT(mails.size(), 15u);
-  EXPECT_LT(mails.size(), 40u);
+  const std::set<ExpectedResults::Pair> emails = expected.emails(kStartUs + 600'000'000);
+  EXPECT_GT(emails.size(), 15u);
+  EXPECT_LT(emails.size(), 40u);
   size_t buyers = 0;
   for (const auto& [pair, seen] : looks) {
-    if (seen.first >= static_cast<int>(Scenario::kHesitantLooks) && seen.second) ++buyers;
-    if (mails.contains(pair)) EXPECT_TRUE(seen.first >= static_cast<int>(Scenario::kHesitantLooks) && !seen.second) << pair.first;
+    if (seen.first >= static_cast<int>(Scenario::kHesitantViews) && seen.second) ++buyers;
+    if (emails.contains(pair))
+      EXPECT_TRUE(seen.first >= static_cast<int>(Scenario::kHesitantViews) && !seen.second) << pair.first;
   }
   EXPECT_GT(buyers, 3u);
 }

@@ -99,7 +99,7 @@ void compare_carts(const JsonValue& rows, const ExpectedResults& expected, Verif
       continue;
     }
     compare.expect(what, "items", user->second.items, whole(row, "items"));
-    compare.expect(what, "worth in cents", user->second.worth_cents, cents(row, "worth"));
+    compare.expect(what, "worth in cents", user->second.value_cents, cents(row, "worth"));
   }
   verification.carts = rows.items.size();
 }
@@ -118,7 +118,7 @@ void compare_hours(const JsonValue& rows, const ExpectedResults& expected, Verif
       continue;
     }
     const auto count = [](size_t number) { return static_cast<int64_t>(number); };
-    compare.expect(what, "lookers", count(hour->second.lookers.size()), whole(row, "lookers"));
+    compare.expect(what, "lookers", count(hour->second.viewers.size()), whole(row, "lookers"));
     compare.expect(what, "buyers", count(hour->second.buyers.size()), whole(row, "buyers"));
     compare.expect(what, "views", count(hour->second.views), whole(row, "views"));
     compare.expect(what, "clicks", count(hour->second.clicks), whole(row, "clicks"));
@@ -130,7 +130,7 @@ void compare_hours(const JsonValue& rows, const ExpectedResults& expected, Verif
 
 void compare_mails(const JsonValue& response, const ExpectedResults& expected, int64_t until_us, Verification& verification) {
   Comparison compare(verification);
-  std::set<ExpectedResults::Pair> left = expected.mails(until_us);
+  std::set<ExpectedResults::Pair> left = expected.emails(until_us);
   const JsonValue* const firings = response.field("firings");
   if (firings == nullptr) {
     compare.add("the alert response has no firings");
@@ -145,7 +145,7 @@ void compare_mails(const JsonValue& response, const ExpectedResults& expected, i
         compare.add(fmt::format("the firing for shopper {} has state {}", whole(*row, "user_id").value_or(-1), state->text));
       continue;
     }
-    ++(state->text == "sent" ? verification.mails : verification.missed);
+    ++(state->text == "sent" ? verification.emails : verification.missed);
     const ExpectedResults::Pair pair{whole(*row, "user_id").value_or(-1),
                                      static_cast<uint32_t>(whole(*row, "product_id").value_or(0) - 1)};
     if (left.erase(pair) == 0)

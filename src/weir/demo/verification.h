@@ -13,7 +13,7 @@ struct Verification {
   size_t users = 0;
   size_t carts = 0;
   size_t hours = 0;
-  size_t mails = 0;                      // sent
+  size_t emails = 0;                     // sent
   size_t missed = 0;                     // due more than an hour before they could be sent, and so only listed
   std::vector<std::string> differences;  // messages; at most kDifferencesMax
 
