@@ -45,8 +45,8 @@ Task<Result<void>> bench_consume(ClientContext& context, LoadArgs args) {
 
 std::function<int()> declare_bench_consume(OptionList& options) {
   const auto args = std::make_shared<LoadArgs>();
-  declare_place(options, *args);
-  declare_reading(options, *args);
+  declare_target_options(options, *args);
+  declare_consumer_options(options, *args);
   options.one_of("--from", args->from, {"beginning", "end"});
   options.number("--connections", args->connections, 1, 10'000);
   options.number("--count", args->count);

@@ -48,9 +48,9 @@ std::function<int()> declare_bench_e2e(OptionList& options) {
   args->rate = 10'000;
   args->record_bytes = 100;
   args->linger_ms = 0;
-  declare_place(options, *args);
-  declare_writing(options, *args);
-  declare_reading(options, *args);
+  declare_target_options(options, *args);
+  declare_producer_options(options, *args);
+  declare_consumer_options(options, *args);
   return [args] { return run_client(*args, args->cluster, &bench_e2e, OnInterrupt::kStop); };
 }
 

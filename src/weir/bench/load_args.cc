@@ -9,13 +9,13 @@ constexpr uint64_t kBenchBytesMax = 1 << 30;  // a batch must be smaller than 2 
 
 }  // namespace
 
-void declare_place(OptionList& options, LoadArgs& into) {
+void declare_target_options(OptionList& options, LoadArgs& into) {
   options.cluster(into.cluster);
   options.number("--pid", into.pid, 1, INT32_MAX);
   options.text("topic", into.topic);
 }
 
-void declare_writing(OptionList& options, LoadArgs& into) {
+void declare_producer_options(OptionList& options, LoadArgs& into) {
   options.number("--partitions", into.partitions, 1, 1'000'000);
   options.number("--replicas", into.replicas, 1, 32'767);
   options.texts("--config", into.configs);
@@ -34,7 +34,7 @@ void declare_writing(OptionList& options, LoadArgs& into) {
   options.duration("--warm-up", into.warm_up_ms);
 }
 
-void declare_reading(OptionList& options, LoadArgs& into) {
+void declare_consumer_options(OptionList& options, LoadArgs& into) {
   options.number("--fan-out", into.fan_out, 1, 1000);
   options.bytes("--fetch-size", into.fetch_bytes);
   options.duration("--wait", into.wait_ms, INT32_MAX);

@@ -51,8 +51,8 @@ struct LoadArgs {
 };
 
 // Declares the cluster options, the topic and --pid.
-void declare_place(OptionList& options, LoadArgs& into);
-void declare_writing(OptionList& options, LoadArgs& into);
-void declare_reading(OptionList& options, LoadArgs& into);
+void declare_target_options(OptionList& options, LoadArgs& into);
+void declare_producer_options(OptionList& options, LoadArgs& into);
+void declare_consumer_options(OptionList& options, LoadArgs& into);
 
 }  // namespace weir::bench

@@ -55,8 +55,8 @@ Task<Result<void>> bench_produce(ClientContext& context, LoadArgs args) {
 
 std::function<int()> declare_bench_produce(OptionList& options) {
   const auto args = std::make_shared<LoadArgs>();
-  declare_place(options, *args);
-  declare_writing(options, *args);
+  declare_target_options(options, *args);
+  declare_producer_options(options, *args);
   options.flag("--verify", args->verify);
   return [args] { return run_client(*args, args->cluster, &bench_produce, OnInterrupt::kStop); };
 }
