@@ -61,7 +61,7 @@ Broker::Broker(NodeContext& context, Directories& directories, const Controller&
       cleaner_environment_(context.named("cleaner")),
       bytes_{.requests = server::ByteBudget(context.options.server.request_bytes_max),
              .answers = server::ByteBudget(context.options.server.answer_bytes_max)},
-      cleaning_(controller, context.options),
+      cleaner_config_(controller, context.options),
       background_(context.environment.executor) {
   WEIR_ASSERT(context.options.advertised.size() == context.options.server.listeners.size());
 }
@@ -152,7 +152,7 @@ Task<Result<void>> Broker::open() {
   });
   peers_->begin(*services_);
   server_ = std::make_unique<server::BrokerServer>(*services_);
-  cleaner_ = std::make_unique<storage::Cleaner>(cleaner_environment_, logs, cleaning_);
+  cleaner_ = std::make_unique<storage::Cleaner>(cleaner_environment_, logs, cleaner_config_);
   co_return co_await server_->listen();
 }
 
@@ -195,7 +195,7 @@ Task<Result<void>> Broker::serve() {
   // The other quorum members must be able to reach this node before it can learn the leader.
   server_->accept(true);
   background_.spawn(&Broker::watch_directories, this);
-  WEIR_CO_CHECK(co_await metadata.ready({Deadline::never(), context_.give_up.token()}));
+  WEIR_CO_CHECK(co_await metadata.ready({Deadline::never(), context_.abort_source.token()}));
   // Dynamic broker configuration applies from here on.
   const metadata::ConfigContext configured{*metadata.image(), options.static_config, options.server.node_id};
   WEIR_CO_CHECK(co_await directories_.load(broker_number_set(configured, "num.recovery.threads.per.data.dir")));
@@ -203,7 +203,7 @@ Task<Result<void>> Broker::serve() {
   server_->accept(false);
   background_.spawn(&serve_recovered, &directories_.logs(), &directories_.partitions(), background_stop_.token());
   background_.spawn(&Broker::expire_records, this);
-  if (cleaning_.is_enabled()) background_.spawn(&compact, cleaner_.get(), background_stop_.token());
+  if (cleaner_config_.is_enabled()) background_.spawn(&compact, cleaner_.get(), background_stop_.token());
   co_return Result<void>();
 }
 
@@ -241,7 +241,7 @@ void Broker::report_directories() {
 
 Task<Result<void>> Broker::join_cluster() {
   metadata::MetadataService& metadata = controller_.metadata();
-  const rpc::Patience patience{Deadline::never(), context_.give_up.token()};
+  const rpc::Patience patience{Deadline::never(), context_.abort_source.token()};
   membership_ = std::make_unique<metadata::Membership>(context_.named("membership"), metadata, *this);
   if (metadata::is_led_by_weir(*metadata.image()) == false) cordon();
   report_directories();
@@ -293,7 +293,7 @@ Task<void> Broker::watch_directories(Broker* self) {
 }
 
 // Controlled shutdown: moves partition leadership to other brokers first. The only broker of a cluster stops at once.
-Task<void> Broker::hand_over() {
+Task<void> Broker::controlled_shutdown() {
   const metadata::MetadataImage& image = *controller_.metadata().image();
   size_t others = 0;
   for (const auto& [id, broker] : image.brokers) others += id != context_.options.server.node_id && !broker->fenced ? 1 : 0;
@@ -308,7 +308,7 @@ Task<void> Broker::hand_over() {
   co_await controller_.metadata().quorum().hand_over();
 }
 
-Task<void> Broker::end_requests() {
+Task<void> Broker::drain_requests() {
   runtime::Executor& executor = context_.environment.executor;
   runtime::Event stopped;
   const Duration drain = context_.options.drain;
@@ -325,10 +325,10 @@ Task<void> Broker::end_requests() {
 }
 
 Task<Result<void>> Broker::stop() {
-  if (epoch_ != kNoBrokerEpoch) co_await hand_over();
+  if (epoch_ != kNoBrokerEpoch) co_await controlled_shutdown();
   background_stop_.request_stop();
   if (server_ != nullptr) controller_.metadata().unsubscribe(*server_);
-  if (server_ != nullptr) co_await end_requests();
+  if (server_ != nullptr) co_await drain_requests();
   if (membership_ != nullptr) co_await membership_->stop();
   (void)co_await background_.join();
   server_.reset();

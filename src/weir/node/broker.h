@@ -46,9 +46,9 @@ class Broker final : public Component, public metadata::RegistrationObserver {
   void cordon();
   void report_directories();
   Task<Result<void>> join_cluster();
-  Task<void> hand_over();
+  Task<void> controlled_shutdown();
   void on_registration_lost(Error why) override;
-  Task<void> end_requests();
+  Task<void> drain_requests();
   static Task<void> expire_records(Broker* self);
   static Task<void> watch_directories(Broker* self);
 
@@ -81,7 +81,7 @@ class Broker final : public Component, public metadata::RegistrationObserver {
   std::unique_ptr<security::AuditTrail> audit_;
   std::unique_ptr<server::Services> services_;
   std::unique_ptr<server::BrokerServer> server_;
-  NodeCleanerConfig cleaning_;
+  NodeCleanerConfig cleaner_config_;
   std::unique_ptr<storage::Cleaner> cleaner_;
   runtime::StopSource background_stop_;
   runtime::TaskGroup background_;

@@ -235,7 +235,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
   auto listeners = choose_listeners(settings, input, options.state_dir);
   const std::string among_brokers = listeners ? listeners->among_brokers : "";
   if (listeners) {
-    ServiceListeners doors = choose_service_listeners(settings, input, *listeners, problems);
+    ServiceListeners doors = read_service_listeners(settings, input, *listeners, problems);
     options.http = std::move(doors.http);
     options.postgres = std::move(doors.postgres);
     options.doors = std::move(doors.security);
@@ -259,7 +259,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
                           [](const server::ListenerOptions& one) { return is_loopback(one.bind.host); }) &&
       (!options.http || is_loopback(options.http->bind.host));
   options.engine =
-      choose_engine(settings, input, state_dir, is_loopback_only, problems);
+      read_engine_options(settings, input, state_dir, is_loopback_only, problems);
   if (!problems.empty()) return std::unexpected(std::move(problems));
 
   const std::string rack = text_of(settings, "broker.rack");

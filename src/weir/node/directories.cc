@@ -92,7 +92,7 @@ Task<Result<void>> Directories::rejoin_cluster() {
   WEIR_CO_TRY(const auto properties,
               co_await storage::read_meta_properties(context_.environment.disk, options.logs.dirs.front()));
   if (!properties) co_return Result<void>();
-  if (!options.has_node_id && properties->node_id >= BrokerId(0)) use_id(options, properties->node_id);
+  if (!options.has_node_id && properties->node_id >= BrokerId(0)) set_node_id(options, properties->node_id);
   if (options.join.empty()) co_return Result<void>();
   const Deadline soon = Deadline::at(context_.environment.executor.now() + kRediscoveryTimeout);
   const auto cluster = co_await try_find_cluster(cluster_access(context_), options.join, {soon, context_.stop});

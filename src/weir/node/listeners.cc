@@ -326,7 +326,7 @@ class Chooser {
                                     .serves_controller = controller,
                                     .mechanisms = std::move(mechanisms),
                                     .is_encrypted = is_encrypted(listener.name)};
-    std::ranges::move(choose_logins(settings_, options), std::back_inserter(problems_));
+    std::ranges::move(read_login_options(settings_, options), std::back_inserter(problems_));
     chosen_.listeners.insert(chosen_.listeners.begin() + static_cast<ptrdiff_t>(at), std::move(options));
     if (auto tls = tls_of(listener.name)) chosen_.tls.emplace(listener.name, std::move(*tls));
     chosen_.advertised.insert(chosen_.advertised.begin() + static_cast<ptrdiff_t>(at), std::move(told));

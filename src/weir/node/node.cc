@@ -44,7 +44,7 @@ Task<void> Node::limit_start(Node* self, runtime::StopToken stop) {
   runtime::Executor& executor = self->around_.environment.executor;
   (void)co_await self->started_.wait(executor, Deadline::never(), stop);
   if (stop.stop_requested() && !co_await self->started_.wait(executor, Deadline::at(executor.now() + kStartGrace))) {
-    self->around_.give_up.request_stop();
+    self->around_.abort_source.request_stop();
   }
 }
 
@@ -58,7 +58,7 @@ Task<Result<void>> Node::run(runtime::StopToken stop) {
     announce();
     around_.ready.set();
     runtime::Executor& executor = around_.environment.executor;
-    while (!around_.failure && !stop.stop_requested()) (void)co_await around_.failing.wait(executor, Deadline::never(), stop);
+    while (!around_.failure && !stop.stop_requested()) (void)co_await around_.failure_waiters.wait(executor, Deadline::never(), stop);
     around_.ready.reset();
     around_.environment.log.info("stopping");
   }

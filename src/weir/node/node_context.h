@@ -29,16 +29,16 @@ struct NodeContext {
     return copy;
   }
   // The same, with `way` as its network.
-  runtime::Environment named(std::string_view module, tls::Dialer& way) const {
-    runtime::Environment copy = way.environment();
+  runtime::Environment named(std::string_view module, tls::Dialer& dialer) const {
+    runtime::Environment copy = dialer.environment();
     copy.log = copy.log.named(module);
     return copy;
   }
   // Reports a fatal error. The node stops, or aborts its startup, and Node::run returns the error.
   void fail(Error why) {
     failure = std::move(why);
-    failing.notify_all();
-    give_up.request_stop();
+    failure_waiters.notify_all();
+    abort_source.request_stop();
   }
 
   runtime::Environment environment;
@@ -50,10 +50,10 @@ struct NodeContext {
   MetricRegistry metrics;
   codec::Codecs codecs;
   runtime::Event ready;
-  runtime::StopToken stop;      // requested when the node is asked to stop
-  runtime::StopSource give_up;  // aborts a startup that cannot succeed, or not before shutdown must begin
+  runtime::StopToken stop;           // requested when the node is asked to stop
+  runtime::StopSource abort_source;  // aborts a startup that cannot succeed, or not before shutdown must begin
   std::optional<Error> failure;
-  runtime::WaitQueue failing;  // notified when `failure` is set
+  runtime::WaitQueue failure_waiters;  // notified when `failure` is set
 };
 
 }  // namespace weir::node

@@ -35,16 +35,16 @@ NodePeers::NodePeers(NodeContext& context, metadata::MetadataService& metadata)
 
 Task<Result<void>> NodePeers::send(BrokerId broker, rpc::Call call, rpc::Patience patience) {
   if (patience.stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
-  if (broker == options_.server.node_id) co_return co_await call_here(call, patience.stop);
+  if (broker == options_.server.node_id) co_return co_await call_local(call, patience.stop);
   const std::optional<runtime::Endpoint> endpoint =
       replication::broker_endpoint(options_.static_config, *metadata_.image(), broker);
   if (!endpoint) co_return fail(ErrorCode::kUnavailable, fmt::format("broker {} is not registered", broker));
   WEIR_CO_TRY(const rpc::ConnectionPtr connection,
-              co_await pool_.connection(*endpoint, lane_of(call.request_type, next_turn_++), patience));
+              co_await pool_.connection(*endpoint, lane_of(call.request_type, round_robin_++), patience));
   co_return co_await connection->call(call, patience);
 }
 
-Task<Result<void>> NodePeers::call_here(rpc::Call call, runtime::StopToken stop) {
+Task<Result<void>> NodePeers::call_local(rpc::Call call, runtime::StopToken stop) {
   WEIR_ASSERT(services_ != nullptr);
   const protocol::VersionRange served = protocol::api_info(static_cast<protocol::ApiKey>(call.request_type.key)).served;
   if (served.last < served.first) co_return fail(ErrorCode::kUnsupportedVersion);

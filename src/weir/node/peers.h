@@ -31,13 +31,13 @@ class NodePeers final : public coordinator::Peers {
   Task<Result<void>> send(BrokerId broker, rpc::Call call, rpc::Patience patience) override;
 
  private:
-  Task<Result<void>> call_here(rpc::Call call, runtime::StopToken stop);
+  Task<Result<void>> call_local(rpc::Call call, runtime::StopToken stop);
 
   const NodeOptions& options_;
   metadata::MetadataService& metadata_;
   server::Services* services_ = nullptr;
   rpc::Pool pool_;
-  uint32_t next_turn_ = 0;
+  uint32_t round_robin_ = 0;
 };
 
 }  // namespace weir::node

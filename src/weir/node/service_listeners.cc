@@ -110,8 +110,8 @@ class ServiceListenerChooser {
 
 }  // namespace
 
-ServiceListeners choose_service_listeners(const Settings& settings, const ConfigInput& input, const ChosenListeners& listeners,
-                                          Problems& problems) {
+ServiceListeners read_service_listeners(const Settings& settings, const ConfigInput& input, const ChosenListeners& listeners,
+                                        Problems& problems) {
   return ServiceListenerChooser(settings, input, listeners, problems).run();
 }
 

@@ -16,7 +16,7 @@ struct ServiceListeners {
   std::vector<std::string> warnings;
 };
 
-ServiceListeners choose_service_listeners(const Settings& settings, const ConfigInput& input, const ChosenListeners& listeners,
-                                          Problems& problems);
+ServiceListeners read_service_listeners(const Settings& settings, const ConfigInput& input, const ChosenListeners& listeners,
+                                        Problems& problems);
 
 }  // namespace weir::node

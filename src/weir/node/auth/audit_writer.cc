@@ -69,14 +69,14 @@ Task<Result<void>> AuditWriter::stop() {
   stop_.request_stop();
   const auto end = [](AuditWriter* self) -> Task<void> {
     runtime::Executor& executor = self->environment_.executor;
-    (void)co_await runtime::sleep_until(executor, executor.now() + kFinalFlushMax, self->give_up_.token());
-    self->give_up_.request_stop();
+    (void)co_await runtime::sleep_until(executor, executor.now() + kFinalFlushMax, self->abort_.token());
+    self->abort_.request_stop();
   };
   runtime::TaskGroup limit(environment_.executor);
   limit.spawn(end, this);
   (void)co_await tasks_.join();
   if (cluster_ != nullptr) broker_.services().audit.close();
-  give_up_.request_stop();
+  abort_.request_stop();
   (void)co_await limit.join();
   if (producer_ != nullptr) co_await producer_->close();
   if (cluster_ != nullptr) co_await cluster_->shut_down();
@@ -84,7 +84,7 @@ Task<Result<void>> AuditWriter::stop() {
 }
 
 client::Patience AuditWriter::patience() const {
-  return {Deadline::at(environment_.executor.now() + kRequestTimeout), give_up_.token()};
+  return {Deadline::at(environment_.executor.now() + kRequestTimeout), abort_.token()};
 }
 
 Task<void> AuditWriter::run(AuditWriter* self) {
@@ -100,14 +100,14 @@ Task<void> AuditWriter::run(AuditWriter* self) {
 Task<void> AuditWriter::write_loop() {
   security::AuditTrail& trail = broker_.services().audit;
   runtime::Executor& executor = environment_.executor;
-  while (!give_up_.stop_requested()) {
+  while (!abort_.stop_requested()) {
     const Result<void> prepared = co_await prepare();
     if (prepared) break;
     if (!std::exchange(has_warned_, true))
       environment_.log.warning("cannot write the audit log, retrying: {}", prepared.error().describe());
-    (void)co_await runtime::sleep_until(executor, executor.now() + kRetryPause, give_up_.token());
+    (void)co_await runtime::sleep_until(executor, executor.now() + kRetryPause, abort_.token());
   }
-  while (!give_up_.stop_requested()) {
+  while (!abort_.stop_requested()) {
     const bool is_last = stop_.stop_requested();
     std::vector<std::string> values;
     for (const security::AuditEntry& entry : trail.take(environment_.clock.wall_ms(), is_last))
@@ -203,10 +203,10 @@ Task<Result<void>> AuditWriter::store(const std::vector<std::string>* values) {
       has_warned_ = false;
       co_return Result<void>();
     }
-    if (give_up_.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    if (abort_.stop_requested()) co_return fail(ErrorCode::kCancelled);
     if (!std::exchange(has_warned_, true))
       environment_.log.warning("cannot write the audit log, retrying: {}", stored.error().describe());
-    (void)co_await runtime::sleep_until(executor, executor.now() + kRetryPause, give_up_.token());
+    (void)co_await runtime::sleep_until(executor, executor.now() + kRetryPause, abort_.token());
     if (stored.error().code() == ErrorCode::kUnknownTopicOrPartition) (void)co_await ensure_topic();
   }
 }

@@ -53,7 +53,7 @@ class AuditWriter final : public Component {
   Offset written_ = kNoOffset;  // of the last record
   bool has_warned_ = false;     // that the topic is not writable
   runtime::StopSource stop_;    // stops waiting for new entries
-  runtime::StopSource give_up_;
+  runtime::StopSource abort_;
   runtime::TaskGroup tasks_;
 };
 

@@ -44,11 +44,11 @@ Task<Result<void>> BrokerAccessControl::open() {
 // The broker has loaded the cluster's users by now.
 Task<Result<void>> BrokerAccessControl::serve() {
   if (!credentials_) co_return Result<void>();
-  ConfiguredKeys mock_keys = credentials_->mock_keys_of_configured();
+  ConfiguredKeys mock_keys = credentials_->configured_mock_keys();
   if (mock_keys.empty()) co_return Result<void>();
   const auth::PlainUsers& users = credentials_->configured();
   credentials_->set_keys(co_await context_.environment.offload.run(
-      context_.environment.executor, [&users, &mock_keys] { return keys_of_configured(users, std::move(mock_keys)); }));
+      context_.environment.executor, [&users, &mock_keys] { return derive_configured_keys(users, std::move(mock_keys)); }));
   co_return Result<void>();
 }
 
@@ -118,7 +118,7 @@ runtime::Task<Result<void>> BrokerAccessControl::begin_change(auth::Caller calle
   } else {
     trail.append(entry_of(caller, action, target, security::AuditTrail::kIntentOutcome));
   }
-  const Result<void> stored = co_await trail.flush(context_.environment.executor, context_.give_up.token());
+  const Result<void> stored = co_await trail.flush(context_.environment.executor, context_.abort_source.token());
   if (stored) co_return stored;
   if (!is_unwritable) trail.append(entry_of(caller, std::move(action), std::move(target), error));
   co_return fail(ErrorCode::kUnavailable, stored.error().message());
@@ -128,7 +128,7 @@ runtime::Task<void> BrokerAccessControl::end_change(auth::Caller caller, std::st
                                                     std::string error) const {
   audit_change(caller, std::move(action), std::move(target), std::move(error));
   security::AuditTrail& trail = broker_.services().audit;
-  if (trail.is_required()) (void)co_await trail.flush(context_.environment.executor, context_.give_up.token());
+  if (trail.is_required()) (void)co_await trail.flush(context_.environment.executor, context_.abort_source.token());
 }
 
 bool BrokerAccessControl::is_allowed_on(const auth::Caller& caller, auth::Permission permission,

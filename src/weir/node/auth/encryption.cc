@@ -31,9 +31,9 @@ Task<Result<void>> Encryption::open() {
   });
   if ((uses_cluster_ca || is_migrating_to_tls) && !options.join.empty()) WEIR_CO_CHECK(co_await enroll(context_));
   for (server::ListenerOptions& listener : options.server.listeners) {
-    const auto wanted = options.tls.find(listener.name);
-    if (wanted == options.tls.end()) continue;
-    const Result<void> secured = co_await secure(listener, wanted->second);
+    const auto config = options.tls.find(listener.name);
+    if (config == options.tls.end()) continue;
+    const Result<void> secured = co_await secure(listener, config->second);
     if (!secured) co_return fail(secured.error().within("listener " + listener.name));
   }
   if (const Result<void> secured = co_await secure_services(); !secured) co_return fail(secured.error().within("HTTP and SQL"));
@@ -97,13 +97,13 @@ Task<void> Encryption::write_node_properties(bool is_node_certificate_for_broker
   if (!written) environment_.log.warning("cannot write {}: {}", file, written.error().describe());
 }
 
-Task<Result<void>> Encryption::enable_node_authentication(server::ListenerOptions& listener, ListenerTls& wanted) {
-  WEIR_CO_CHECK(co_await ensure_own_certificate(wanted));
+Task<Result<void>> Encryption::enable_node_authentication(server::ListenerOptions& listener, ListenerTls& config) {
+  WEIR_CO_CHECK(co_await ensure_own_certificate(config));
   const tls::Settings node_settings = ca_->node_server();
-  wanted.settings.certificate = node_settings.certificate;
-  wanted.settings.trusted = node_settings.trusted;
-  if (wanted.settings.client_certificate == tls::ClientCertificate::kNone)
-    wanted.settings.client_certificate = node_settings.client_certificate;
+  config.settings.certificate = node_settings.certificate;
+  config.settings.trusted = node_settings.trusted;
+  if (config.settings.client_certificate == tls::ClientCertificate::kNone)
+    config.settings.client_certificate = node_settings.client_certificate;
   if (invitations_ == nullptr) {
     (void)co_await login_secret(context_);  // creates the file if necessary
     WEIR_CO_TRY(Bytes shared, co_await read_shared_files(environment_.disk, context_.options.state_dir));
@@ -114,24 +114,24 @@ Task<Result<void>> Encryption::enable_node_authentication(server::ListenerOption
   co_return Result<void>();
 }
 
-Task<Result<void>> Encryption::secure(server::ListenerOptions& listener, ListenerTls wanted) {
-  is_presented_to_clients_ |= wanted.settings.certificate.empty() && !listener.serves_controller;
-  if (wanted.settings.certificate.empty() && !listener.serves_controller) wanted.settings.override_certificate = imported_file();
+Task<Result<void>> Encryption::secure(server::ListenerOptions& listener, ListenerTls config) {
+  is_presented_to_clients_ |= config.settings.certificate.empty() && !listener.serves_controller;
+  if (config.settings.certificate.empty() && !listener.serves_controller) config.settings.override_certificate = imported_file();
   // Client certificates come from `weir cert issue`, unless other CAs are configured.
   const bool trusts_other_cas =
-      wanted.settings.client_certificate != tls::ClientCertificate::kNone && !wanted.settings.trusted.empty();
-  if (wanted.settings.certificate.empty() && !trusts_other_cas)
-    WEIR_CO_CHECK(co_await enable_node_authentication(listener, wanted));
-  WEIR_CO_TRY(const ListenerState* const state, co_await add_listener_state(listener.name, wanted));
+      config.settings.client_certificate != tls::ClientCertificate::kNone && !config.settings.trusted.empty();
+  if (config.settings.certificate.empty() && !trusts_other_cas)
+    WEIR_CO_CHECK(co_await enable_node_authentication(listener, config));
+  WEIR_CO_TRY(const ListenerState* const state, co_await add_listener_state(listener.name, config));
   listener.network = state->network.get();
   listener.names = state->names.get();
   co_return Result<void>();
 }
 
 Task<Result<void>> Encryption::secure_services() {
-  const std::optional<ListenerTls>& wanted = context_.options.doors.tls;
-  if (!wanted) co_return Result<void>();
-  ListenerTls shown = *wanted;
+  const std::optional<ListenerTls>& config = context_.options.doors.tls;
+  if (!config) co_return Result<void>();
+  ListenerTls shown = *config;
   if (shown.settings.certificate.empty()) shown.settings.override_certificate = imported_file();
   is_presented_to_clients_ |= shown.settings.certificate.empty();
   WEIR_CO_TRY(const ListenerState* const state, co_await add_listener_state("HTTP", shown));
@@ -139,15 +139,15 @@ Task<Result<void>> Encryption::secure_services() {
   co_return Result<void>();
 }
 
-Task<Result<Encryption::ListenerState*>> Encryption::add_listener_state(std::string_view name, const ListenerTls& wanted) {
-  tls::Settings settings = wanted.settings;
+Task<Result<Encryption::ListenerState*>> Encryption::add_listener_state(std::string_view name, const ListenerTls& config) {
+  tls::Settings settings = config.settings;
   if (settings.certificate.empty()) {
-    WEIR_CO_CHECK(co_await ensure_own_certificate(wanted));
+    WEIR_CO_CHECK(co_await ensure_own_certificate(config));
     settings.certificate = ca_->server().certificate;
   }
   auto state = std::make_unique<ListenerState>();
   WEIR_CO_TRY(state->reloader, co_await tls::CertificateReloader::open(environment_, tls::Side::kServer, std::move(settings)));
-  WEIR_CO_TRY(tls::PrincipalMapper names, tls::PrincipalMapper::parse(wanted.name_rules));
+  WEIR_CO_TRY(tls::PrincipalMapper names, tls::PrincipalMapper::parse(config.name_rules));
   state->names = std::make_unique<tls::PrincipalMapper>(std::move(names));
   state->network = std::make_unique<tls::Network>(environment_, state->reloader.get(), nullptr);
   register_metrics(std::string(name), *state->reloader);
@@ -155,22 +155,22 @@ Task<Result<Encryption::ListenerState*>> Encryption::add_listener_state(std::str
   co_return listener_states_.emplace_back(std::move(state)).get();
 }
 
-Task<Result<void>> Encryption::ensure_own_certificate(const ListenerTls& wanted) {
+Task<Result<void>> Encryption::ensure_own_certificate(const ListenerTls& config) {
   if (ca_ != nullptr) co_return Result<void>();  // all listeners share one certificate: they have the same host names
   const std::string& dir = context_.options.state_dir;
-  WEIR_CO_TRY(ca_, co_await tls::CertificateAuthority::open(environment_, dir, wanted.names.front()));
-  WEIR_CO_TRY(const bool is_new, co_await ca_->renew(wanted.names));
+  WEIR_CO_TRY(ca_, co_await tls::CertificateAuthority::open(environment_, dir, config.names.front()));
+  WEIR_CO_TRY(const bool is_new, co_await ca_->renew(config.names));
   const std::string file = fmt::format("{}/{}", dir, kAuthorityFile);
   WEIR_CO_CHECK(co_await runtime::write_file_atomically(environment_.disk, file, to_bytes(ca_->certificate())));
   WEIR_CO_CHECK(co_await tls::write_trusted(environment_.disk, dir, ca_->certificate()));
   if (is_new && is_presented_to_clients_) {
     environment_.log.info("created a certificate for {}, renewed automatically; clients must trust {} (SHA-256 {})",
-                          wanted.names.front(), file, ca_->fingerprint());
+                          config.names.front(), file, ca_->fingerprint());
   } else if (is_new) {
     environment_.log.info("created a certificate for {}, renewed automatically; it authenticates this node to other nodes",
-                          wanted.names.front());
+                          config.names.front());
   }
-  tasks_.spawn(&Encryption::renew, ca_.get(), wanted.names, stop_.token());
+  tasks_.spawn(&Encryption::renew, ca_.get(), config.names, stop_.token());
   co_return Result<void>();
 }
 

@@ -42,19 +42,19 @@ class Encryption final : public Component {
     co_await reloader->watch(std::move(stop));
   }
   Task<void> prepare_owner_socket();
-  Task<Result<void>> secure(server::ListenerOptions& listener, ListenerTls wanted);
+  Task<Result<void>> secure(server::ListenerOptions& listener, ListenerTls config);
   Task<Result<void>> secure(tls::Dialer& dialer, WayToNodes& way);
   Task<Result<void>> secure_services();
   // Creates the TLS state of the listener `name`.
-  Task<Result<ListenerState*>> add_listener_state(std::string_view name, const ListenerTls& wanted);
+  Task<Result<ListenerState*>> add_listener_state(std::string_view name, const ListenerTls& config);
   // Issues a certificate from the cluster CA, for listeners that have none configured. Errors: disk errors, unreadable CA files.
-  Task<Result<void>> ensure_own_certificate(const ListenerTls& wanted);
+  Task<Result<void>> ensure_own_certificate(const ListenerTls& config);
   static Task<void> renew(tls::CertificateAuthority* ca, std::vector<std::string> names, runtime::StopToken stop) {
     co_await ca->watch(std::move(names), std::move(stop));
   }
   Task<void> write_node_properties(bool is_node_certificate_for_brokers);
   // Lets the listener authenticate nodes by the cluster CA and enroll new ones.
-  Task<Result<void>> enable_node_authentication(server::ListenerOptions& listener, ListenerTls& wanted);
+  Task<Result<void>> enable_node_authentication(server::ListenerOptions& listener, ListenerTls& config);
   static Task<void> watch_dialer(tls::Dialer* dialer, runtime::StopToken stop) { co_await dialer->watch(std::move(stop)); }
   std::string imported_file() const;
   void register_metrics(const std::string& listener, const tls::CertificateReloader& reloader);

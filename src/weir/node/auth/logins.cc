@@ -114,7 +114,7 @@ class LoginChooser {
 
 }  // namespace
 
-Problems choose_logins(const Settings& settings, server::ListenerOptions& listener) {
+Problems read_login_options(const Settings& settings, server::ListenerOptions& listener) {
   return LoginChooser(settings, listener).run();
 }
 

@@ -7,6 +7,6 @@ namespace weir::node {
 
 // Sets session_max, plain_users and bearer_rules. The listener's name and mechanisms must be set. Returns the configuration
 // errors, each with its location.
-Problems choose_logins(const Settings& settings, server::ListenerOptions& listener);
+Problems read_login_options(const Settings& settings, server::ListenerOptions& listener);
 
 }  // namespace weir::node

@@ -181,7 +181,7 @@ TEST(ServiceCredentials, include_configured_users) {
   const OneUser cluster;
   const auth::PlainUsers configured{{"app", auth::Secret("in the file")}, {"stored", auth::Secret("in the file")}};
   ServiceCredentials credentials(cluster, configured);
-  credentials.set_keys(keys_of_configured(configured, credentials.mock_keys_of_configured()));
+  credentials.set_keys(derive_configured_keys(configured, credentials.configured_mock_keys()));
   const auto opens = [&](const char* user, const char* password) {
     const auto keys = credentials.scram_keys(auth::Hash::kSha256, user);
     return keys && auth::verify_password(auth::Hash::kSha256, *keys, auth::Secret(password));

@@ -4,14 +4,14 @@ namespace weir::node {
 
 using auth::Hash;
 
-ConfiguredKeys keys_of_configured(const auth::PlainUsers& users, ConfiguredKeys mock_keys) {
+ConfiguredKeys derive_configured_keys(const auth::PlainUsers& users, ConfiguredKeys mock_keys) {
   for (auto& [user, keys] : mock_keys) {
     keys = auth::make_scram_keys(Hash::kSha256, users.at(user), std::move(keys.salt), keys.iterations);
   }
   return mock_keys;
 }
 
-ConfiguredKeys ServiceCredentials::mock_keys_of_configured() const {
+ConfiguredKeys ServiceCredentials::configured_mock_keys() const {
   ConfiguredKeys mock_keys;
   for (const auto& [user, password] : configured_) mock_keys.emplace(user, auth::keys_or_mock(cluster_, Hash::kSha256, user));
   return mock_keys;

@@ -16,7 +16,7 @@ namespace weir::node {
 using ConfiguredKeys = std::map<std::string, auth::ScramKeys, std::less<>>;
 
 // Derives keys with the salts and iteration counts of `mock_keys`. Takes milliseconds per user: call it through Offload.
-ConfiguredKeys keys_of_configured(const auth::PlainUsers& users, ConfiguredKeys mock_keys);
+ConfiguredKeys derive_configured_keys(const auth::PlainUsers& users, ConfiguredKeys mock_keys);
 
 class ServiceCredentials final : public auth::Credentials {
  public:
@@ -26,7 +26,7 @@ class ServiceCredentials final : public auth::Credentials {
 
   const auth::PlainUsers& configured() const { return configured_; }
   // The SCRAM-SHA-256 keys that the configured users currently present, so that their salts do not change in set_keys().
-  ConfiguredKeys mock_keys_of_configured() const;
+  ConfiguredKeys configured_mock_keys() const;
   // Until this is called, only the cluster's users can log in to SQL.
   void set_keys(ConfiguredKeys keys) { keys_ = std::move(keys); }
 

@@ -12,12 +12,13 @@ namespace {
 // A connection to another node. Requests that any broker can serve go to the local broker.
 class ProxiedConnection final : public rpc::Connection {
  public:
-  ProxiedConnection(server::Services& services, rpc::ConnectionPtr here, rpc::ConnectionPtr there, const LoopbackTransport& own)
+  ProxiedConnection(server::Services& services, rpc::ConnectionPtr here, rpc::ConnectionPtr there,
+                    const LoopbackTransport& loopback)
       : Connection(there->peer()),
         services_(services),
         here_(std::move(here)),
         there_(std::move(there)),
-        session_(own.begin_session()) {
+        session_(loopback.begin_session()) {
     for (const protocol::ApiInfo& api : protocol::kApis) {
       const rpc::Connection& target = server::is_node_specific(api.key) ? *there_ : *here_;
       set_served(static_cast<int16_t>(api.key), target.served(api.key));
@@ -58,13 +59,13 @@ class ProxiedConnection final : public rpc::Connection {
 }  // namespace
 
 Task<Result<rpc::ConnectionPtr>> CallerTransport::connect(runtime::Endpoint to, rpc::Patience patience) {
-  WEIR_CO_TRY(rpc::ConnectionPtr here, co_await own_->connect(to, patience));
-  if (own_->reaches(to)) co_return here;
+  WEIR_CO_TRY(rpc::ConnectionPtr here, co_await loopback_->connect(to, patience));
+  if (loopback_->reaches(to)) co_return here;
   const rpc::ConnectionOptions options{.client_id = "weir-console", .identity = node_};
   WEIR_CO_TRY(rpc::ConnectionPtr there,
               co_await rpc::NetworkConnection::open(to_brokers_, loops_, std::move(to), options, patience));
-  if (own_->is_node_owner()) co_return there;
-  co_return std::make_shared<ProxiedConnection>(services_, std::move(here), std::move(there), *own_);
+  if (loopback_->is_node_owner()) co_return there;
+  co_return std::make_shared<ProxiedConnection>(services_, std::move(here), std::move(there), *loopback_);
 }
 
 }  // namespace weir::node

@@ -16,8 +16,12 @@ class CallerTransport final : public console::UserTransport {
  public:
   // `to_brokers` connects to other nodes, and `node` is this node's identity there. `own` sends requests as the user.
   CallerTransport(runtime::Environment to_brokers, std::shared_ptr<const auth::Identity> node, server::Services& services,
-                  std::unique_ptr<LoopbackTransport> own)
-      : to_brokers_(to_brokers), node_(std::move(node)), services_(services), own_(std::move(own)), loops_(to_brokers.executor) {}
+                  std::unique_ptr<LoopbackTransport> loopback)
+      : to_brokers_(to_brokers),
+        node_(std::move(node)),
+        services_(services),
+        loopback_(std::move(loopback)),
+        loops_(to_brokers.executor) {}
 
   runtime::Task<Result<rpc::ConnectionPtr>> connect(runtime::Endpoint to, rpc::Patience patience) override;
   runtime::Task<void> close() override { (void)co_await loops_.join(); }
@@ -26,7 +30,7 @@ class CallerTransport final : public console::UserTransport {
   runtime::Environment to_brokers_;
   std::shared_ptr<const auth::Identity> node_;
   server::Services& services_;
-  std::unique_ptr<LoopbackTransport> own_;
+  std::unique_ptr<LoopbackTransport> loopback_;
   runtime::TaskGroup loops_;
 };
 

@@ -19,10 +19,10 @@ HttpService::HttpService(runtime::Environment environment, const HttpServiceOpti
                  environment.random,   options.secure == nullptr ? environment.network : *options.secure,
                  environment.disk,     environment.offload,
                  environment.log},
-      watch_(environment_, options.facts),
-      users_({environment_, options.access_control, options.backends, watch_, options.plain, options.names}),
+      sampler_(environment_, options.facts),
+      users_({environment_, options.access_control, options.backends, sampler_, options.plain, options.names}),
       auth_handler_(environment_, options.access_control, http::CsrfGuard(options.names), authenticated_handler(options.quotas),
-                    options.plain, options.provider, options.ended_logins),
+                    options.plain, options.provider, options.revoked_logins),
       start_gate_(start_gate_for(options, auth_handler_)),
       owner_start_gate_(start_gate_for(options, owner_handler_)),
       server_(listening_, start_gate_ ? static_cast<http::Handler&>(*start_gate_) : auth_handler_),
@@ -56,7 +56,7 @@ Task<void> HttpService::stop() {
   if (quotas_) quotas_->request_stop();
   (void)co_await serving_.join();
   co_await users_.close();
-  co_await watch_.close();
+  co_await sampler_.close();
 }
 
 Task<http::Response> HttpService::OwnerHandler::handle(http::Request request) {

@@ -22,11 +22,11 @@ struct HttpServiceOptions {
   const console::NodeFactsSource& facts;
   http::Handler& plain;  // serves paths that the console does not, and / for non-browser clients
   console::HostNames names = {};
-  const runtime::Event* ready = nullptr;           // until it is set, only health checks and metrics are served
-  auth::BearerTokenValidator* provider = nullptr;  // validates the tokens of an identity provider
-  console::RevokedLogins* ended_logins = nullptr;  // logouts, shared by all nodes
-  server::Services* quotas = nullptr;              // provides the client quotas
-  runtime::Network* secure = nullptr;              // the TLS network to listen on; null: the environment's network
+  const runtime::Event* ready = nullptr;             // until it is set, only health checks and metrics are served
+  auth::BearerTokenValidator* provider = nullptr;    // validates the tokens of an identity provider
+  console::RevokedLogins* revoked_logins = nullptr;  // logouts, shared by all nodes
+  server::Services* quotas = nullptr;                // provides the client quotas
+  runtime::Network* secure = nullptr;                // the TLS network to listen on; null: the environment's network
 };
 
 class HttpService {
@@ -56,7 +56,7 @@ class HttpService {
 
   runtime::Environment environment_;
   runtime::Environment listening_;
-  console::NodeSampler watch_;
+  console::NodeSampler sampler_;
   console::UserContextCache users_;
   std::optional<HttpQuotas> quotas_;
   console::AuthHandler auth_handler_;

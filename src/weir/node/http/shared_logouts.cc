@@ -33,7 +33,7 @@ bool SharedLogouts::has(std::string_view login) const {
 }
 
 Task<Result<void>> SharedLogouts::add(std::string login, TimestampMs until) {
-  const bool has_room = has_room_for(login);
+  const bool has_room = has_capacity_for(login);
   if (has_room) pending_[login] = until;
   if (!std::exchange(is_publishing_, true)) tasks_.spawn(&SharedLogouts::publish, this);
   if (!has_room) {
@@ -54,7 +54,7 @@ bool SharedLogouts::is_expired(const std::string& value) const {
   return expiry_of(value) < environment_.clock.wall_ms() - console::Tickets::kClockSkewMs;
 }
 
-bool SharedLogouts::has_room_for(const std::string& login) const {
+bool SharedLogouts::has_capacity_for(const std::string& login) const {
   const std::string user_prefix = fmt::format("{}{}", metadata::kRevokedLoginPrefix, login.substr(0, login.find('.') + 1));
   size_t all = pending_.size();
   size_t user_count = 0;
@@ -63,7 +63,7 @@ bool SharedLogouts::has_room_for(const std::string& login) const {
     ++all;
     if (name.starts_with(user_prefix)) ++user_count;
   }
-  return all < kEndedMax && user_count < kPerUserMax;
+  return all < kEntriesMax && user_count < kPerUserMax;
 }
 
 SharedLogouts::Changes SharedLogouts::next_changes() const {

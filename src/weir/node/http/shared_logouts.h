@@ -23,7 +23,7 @@ namespace weir::node {
 
 class SharedLogouts final : public console::RevokedLogins {
  public:
-  static constexpr size_t kEndedMax = 10'000;
+  static constexpr size_t kEntriesMax = 10'000;
   static constexpr size_t kPerUserMax = 1'000;
   static constexpr size_t kBatchMax = 1'000;
   static constexpr Duration kPublishTimeout = 5s;  // how long a logout waits; publishing continues afterwards
@@ -42,7 +42,7 @@ class SharedLogouts final : public console::RevokedLogins {
   static runtime::Task<void> publish(SharedLogouts* self);
   const metadata::ConfigMap& known() const;
   // True if another entry fits within the limits.
-  bool has_room_for(const std::string& login) const;
+  bool has_capacity_for(const std::string& login) const;
   bool is_expired(const std::string& value) const;
   // Adds the pending entries and deletes expired ones.
   Changes next_changes() const;

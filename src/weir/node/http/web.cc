@@ -47,7 +47,7 @@ Task<Result<void>> Web::open() {
                          .names = names(),
                          .ready = &context_.ready,
                          .provider = security_.access_control.provider(),
-                         .ended_logins = logouts_.get(),
+                         .revoked_logins = logouts_.get(),
                          .quotas = &broker_.services(),
                          .secure = options.http->is_encrypted ? security_.encryption.service_network() : nullptr});
   WEIR_CO_CHECK(co_await http_service_->listen(*options.http));

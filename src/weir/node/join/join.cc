@@ -68,7 +68,7 @@ class ClusterDiscovery {
     DiscoveredCluster cluster;
     if (brokers.error_code == ErrorCode::kNone) {
       cluster.cluster_id = brokers.cluster_id;
-      cluster.knows_all_brokers = there->version_of(protocol::ApiKey::kDescribeCluster).value_or(0) >= kFirstWithFenced;
+      cluster.is_broker_list_complete = there->version_of(protocol::ApiKey::kDescribeCluster).value_or(0) >= kFirstWithFenced;
       for (const auto& broker : brokers.brokers) cluster.brokers.insert(broker.broker_id);
     } else if (brokers.error_code == ErrorCode::kMismatchedEndpointType) {
       WEIR_CO_TRY(there, co_await leading_controller(there, cluster));
@@ -192,7 +192,7 @@ Task<Result<DiscoveredCluster>> find_cluster(ClusterAccess access, std::vector<E
   }
 }
 
-BrokerId free_id(const DiscoveredCluster& cluster) {
+BrokerId next_free_id(const DiscoveredCluster& cluster) {
   int32_t id = cluster.brokers.empty() ? 1 : cluster.brokers.rbegin()->value() + 1;
   while (cluster.voters.contains(BrokerId(id))) ++id;
   return BrokerId(id);

@@ -26,7 +26,7 @@ struct DiscoveredCluster {
   std::set<BrokerId> brokers;                  // registered brokers, including fenced ones
   std::set<BrokerId> voters;
   // Controllers do not report brokers that are down. If this is false, such a broker may have the ID that free_id() returns.
-  bool knows_all_brokers = false;
+  bool is_broker_list_complete = false;
   std::optional<bool> is_weir;              // whether the active controller is Weir; empty if unknown
   std::map<std::string, int16_t> features;  // finalized feature levels, such as "metadata.version" = 30
 };
@@ -55,7 +55,7 @@ runtime::Task<Result<DiscoveredCluster>> try_find_cluster(ClusterAccess access, 
 
 // The lowest unused ID above those of all brokers. Two nodes that join concurrently get the same ID. The one whose registration
 // is rejected adds the ID to `brokers` and tries the next.
-BrokerId free_id(const DiscoveredCluster& cluster);
+BrokerId next_free_id(const DiscoveredCluster& cluster);
 
 // Checks that the log directory `dir`, formatted for `cluster_id`, may join. Errors: kInconsistentClusterId, naming both IDs.
 Result<void> check_same_cluster(const DiscoveredCluster& cluster, std::string_view cluster_id, std::string_view dir);

@@ -175,8 +175,8 @@ TEST(Join, through_a_broker) {
   const auto found = one.ask({{"k1", 9092}});
   ASSERT_TRUE(found) << found.error().message();
   expect_three(*found);
-  EXPECT_TRUE(found->knows_all_brokers);
-  EXPECT_EQ(free_id(*found), BrokerId(6));
+  EXPECT_TRUE(found->is_broker_list_complete);
+  EXPECT_EQ(next_free_id(*found), BrokerId(6));
 }
 
 // Property: any controller address works, including a follower's. Fails if the leader is not contacted instead.
@@ -185,9 +185,9 @@ TEST(Join, through_a_controller) {
   const auto found = one.ask({{"k3", 9093}});
   ASSERT_TRUE(found) << found.error().message();
   expect_three(*found);
-  EXPECT_FALSE(found->knows_all_brokers);
+  EXPECT_FALSE(found->is_broker_list_complete);
   EXPECT_THAT(found->brokers, ElementsAre(BrokerId(4)));
-  EXPECT_EQ(free_id(*found), BrokerId(5));
+  EXPECT_EQ(next_free_id(*found), BrokerId(5));
 }
 
 // Property: one responding address is enough. If none responds, the error names an address.
@@ -243,7 +243,7 @@ TEST(Join, through_a_weir_node) {
   ASSERT_TRUE(found) << found.error().message();
   EXPECT_EQ(found->cluster_id, run.cluster_id);
   EXPECT_THAT(found->controllers, ElementsAre(Endpoint{"broker", 9093}));
-  EXPECT_EQ(free_id(*found), BrokerId(2));
+  EXPECT_EQ(next_free_id(*found), BrokerId(2));
   EXPECT_TRUE(stop_node(world, run));
 }
 

@@ -42,7 +42,7 @@ Task<Result<BrokerRegistrationResponse>> register_with_leader(NodeContext& conte
 
 }  // namespace
 
-void use_id(NodeOptions& options, BrokerId id) {
+void set_node_id(NodeOptions& options, BrokerId id) {
   options.server.node_id = id;
   options.logs.node_id = id;
   options.quorum.node_id = id;
@@ -78,7 +78,7 @@ Task<Result<void>> register_new_node(NodeContext& context, DiscoveredCluster& cl
   rpc::Pool pool(context.to_controllers.environment(), {.connection = {.identity = options.to_controllers.identity}});
   Result<void> taken;
   for (;;) {
-    if (!options.has_node_id) use_id(options, free_id(cluster));
+    if (!options.has_node_id) set_node_id(options, next_free_id(cluster));
     const auto response = co_await register_with_leader(context, pool, cluster, registration(context, log_dirs, -1));
     const ErrorCode code = response ? response->error_code : response.error().code();
     if (code == ErrorCode::kDuplicateBrokerRegistration && !options.has_node_id) {

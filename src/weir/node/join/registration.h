@@ -7,7 +7,7 @@
 
 namespace weir::node {
 
-void use_id(NodeOptions& options, BrokerId id);
+void set_node_id(NodeOptions& options, BrokerId id);
 
 // `previous_epoch` is the broker epoch of the last clean shutdown, or -1 if records may have been lost.
 protocol::BrokerRegistrationRequest registration(const NodeContext& context, std::vector<Uuid> log_dirs, int64_t previous_epoch);

@@ -24,7 +24,7 @@ BrokerService::BrokerService(server::Services& services, const auth::AccessContr
     : services_(services),
       access_control_(access_control),
       listener_(listener_for_sql(services)),
-      refusals_(services.environment.log) {}
+      rejection_log_(services.environment.log) {}
 
 template <typename Call>
 Task<Result<void>> BrokerService::respond_to(runtime::Stream* stream, Call call) {
@@ -39,7 +39,7 @@ Task<Result<void>> BrokerService::respond_to(runtime::Stream* stream, Call call)
 Task<void> BrokerService::serve_stream(BrokerService* self, std::unique_ptr<runtime::Stream> stream, runtime::StopToken stop) {
   const bool is_kafka = co_await self->serve_calls(stream.get(), stop);
   if (!is_kafka) co_return;
-  server::Connection connection(self->services_, self->listener_, std::move(stream), self->refusals_, self->logins_);
+  server::Connection connection(self->services_, self->listener_, std::move(stream), self->rejection_log_, self->logins_);
   connection.trust_as_this_node();
   const CloseOnStop closer(connection, stop);
   co_await connection.serve();

@@ -44,7 +44,7 @@ class BrokerService {
   const auth::AccessControl& access_control_;
   // Has the name of the inter-broker listener, so that metadata responses carry its addresses, but neither TLS nor a login.
   const server::ListenerOptions listener_;
-  server::RefusalLog refusals_;
+  server::RefusalLog rejection_log_;
   server::LoginLimits logins_;
   std::vector<BeginChange> unfinished_;  // at most one for each session or HTTP request
 };

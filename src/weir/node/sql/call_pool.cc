@@ -21,7 +21,7 @@ Task<Result<std::unique_ptr<runtime::Stream>>> CallPool::take() {
   co_return stream;
 }
 
-void CallPool::give_back(std::unique_ptr<runtime::Stream> stream) {
+void CallPool::release(std::unique_ptr<runtime::Stream> stream) {
   if (idle_.size() < kIdleStreamsMax) idle_.push_back(std::move(stream));
 }
 
@@ -35,7 +35,7 @@ Task<Result<std::string>> CallPool::exchange(Bytes request, Deadline deadline) {
   timeout.disarm();
   if (timeout.has_fired) co_return fail(ErrorCode::kDeadlineExceeded, "the SQL process is not responding");
   if (!response) co_return fail(sql_process_lost());
-  give_back(std::move(stream));
+  release(std::move(stream));
   co_return response;
 }
 

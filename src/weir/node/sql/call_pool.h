@@ -33,7 +33,7 @@ class CallPool {
   // A stream with no request in progress.
   Task<Result<std::unique_ptr<runtime::Stream>>> take();
   // Returns a stream to the pool after its response has been read completely.
-  void give_back(std::unique_ptr<runtime::Stream> stream);
+  void release(std::unique_ptr<runtime::Stream> stream);
   void close_idle() { idle_.clear(); }
 
  private:

@@ -33,7 +33,7 @@ std::map<std::string, std::string> CrashHistory::objects_to_pause() const {
   return reasons;
 }
 
-void CrashHistory::forget_paused() {
+void CrashHistory::reset_paused() {
   std::erase_if(objects_, [](const auto& one) { return one.second.crashes >= kCrashesMax; });
 }
 

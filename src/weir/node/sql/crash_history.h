@@ -32,7 +32,7 @@ class CrashHistory {
   // Maps each object's name to the reason for pausing it.
   std::map<std::string, std::string> objects_to_pause() const;
   // The engine has stored these objects as paused. Their counts start again, so that a restart does not undo a RESUME.
-  void forget_paused();
+  void reset_paused();
   std::vector<RejectedStatement> rejected_statements(MonoTime now) const;
 
  private:

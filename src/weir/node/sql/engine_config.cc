@@ -39,8 +39,8 @@ alert::SenderOptions choose_sender(const Settings& settings, const ConfigInput& 
 
 }  // namespace
 
-engine::EngineOptions choose_engine(const Settings& settings, const ConfigInput& input, const std::string& state_dir,
-                                    bool is_loopback_only, Problems& problems) {
+engine::EngineOptions read_engine_options(const Settings& settings, const ConfigInput& input, const std::string& state_dir,
+                                          bool is_loopback_only, Problems& problems) {
   const std::string chosen = text_of(settings, "weir.state.dir");
   const int64_t budget = number_of(settings, "weir.sql.memory.budget");
   return {

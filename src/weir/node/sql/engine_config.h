@@ -8,7 +8,7 @@ namespace weir::node {
 
 // `state_dir` is used unless weir.state.dir is set. `is_loopback_only` means that other machines cannot reach this node; alerts
 // may then connect to loopback addresses.
-engine::EngineOptions choose_engine(const Settings& settings, const ConfigInput& input, const std::string& state_dir,
-                                    bool is_loopback_only, Problems& problems);
+engine::EngineOptions read_engine_options(const Settings& settings, const ConfigInput& input, const std::string& state_dir,
+                                          bool is_loopback_only, Problems& problems);
 
 }  // namespace weir::node

@@ -28,18 +28,19 @@ struct EngineHost::Running {
   runtime::TaskGroup tasks;
 };
 
-EngineHost::EngineHost(runtime::Shard& here, runtime::Shard& there, runtime::Environment& environment, Duration lock_wait)
-    : here_(here), there_(there), environment_(environment), lock_wait_(lock_wait) {}
+EngineHost::EngineHost(runtime::Shard& caller_shard, runtime::Shard& engine_shard, runtime::Environment& environment,
+                       Duration lock_wait)
+    : caller_shard_(caller_shard), engine_shard_(engine_shard), environment_(environment), lock_wait_(lock_wait) {}
 
 EngineHost::~EngineHost() = default;
 
 Task<Result<void>> EngineHost::start(engine::EngineOptions options, client::ClientOptions client,
                                      std::optional<tls::Settings> tls) {
-  runtime::Executor& executor = here_.executor();
+  runtime::Executor& executor = caller_shard_.executor();
   const MonoTime give_up = executor.now() + lock_wait_;
   Result<void> opened;
   for (;;) {
-    opened = co_await runtime::call(here_, there_, [&] { return open(options, client, tls); });
+    opened = co_await runtime::call(caller_shard_, engine_shard_, [&] { return open(options, client, tls); });
     if (opened || opened.error().code() != ErrorCode::kLocked || executor.now() >= give_up) break;
     (void)co_await runtime::sleep_until(executor, executor.now() + kLockRetryPause);
   }
@@ -53,7 +54,7 @@ Task<Result<void>> EngineHost::start(engine::EngineOptions options, client::Clie
 }
 
 Task<Result<engine::Engine*>> EngineHost::started(runtime::StopToken stop) {
-  (void)co_await has_started_.wait(here_.executor(), Deadline::at(here_.executor().now() + kStartMax), stop);
+  (void)co_await has_started_.wait(caller_shard_.executor(), Deadline::at(caller_shard_.executor().now() + kStartMax), stop);
   if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
   if (engine_ == nullptr) co_return fail(unavailable_);
   co_return engine_;
@@ -81,7 +82,7 @@ Task<Result<void>> EngineHost::open(engine::EngineOptions options, client::Clien
 }
 
 Task<void> EngineHost::set_nodes(std::set<BrokerId> nodes) {
-  co_await runtime::call(here_, there_, [&nodes, engine = engine_] {
+  co_await runtime::call(caller_shard_, engine_shard_, [&nodes, engine = engine_] {
     if (engine != nullptr) engine->set_nodes(std::move(nodes));
   });
 }
@@ -90,7 +91,7 @@ Task<void> EngineHost::stop() {
   if (engine_ == nullptr) co_return;
   engine_ = nullptr;
   unavailable_ = Error(ErrorCode::kUnavailable, "the node is stopping");
-  co_await runtime::call(here_, there_, [&] { return close(); });
+  co_await runtime::call(caller_shard_, engine_shard_, [&] { return close(); });
 }
 
 Task<void> EngineHost::close() {

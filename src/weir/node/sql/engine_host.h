@@ -25,7 +25,8 @@ class EngineHost {
  public:
   // The arguments outlive the host. `environment` belongs to `there`. start() waits up to `lock_wait` for another process to
   // release the engine's directory.
-  EngineHost(runtime::Shard& here, runtime::Shard& there, runtime::Environment& environment, Duration lock_wait = 0s);
+  EngineHost(runtime::Shard& caller_shard, runtime::Shard& engine_shard, runtime::Environment& environment,
+             Duration lock_wait = 0s);
   ~EngineHost();
 
   // Opens the engine on the cluster that `client` and `tls` describe. Errors: those of Engine::open and Dialer::secure. After an
@@ -44,11 +45,11 @@ class EngineHost {
   // Runs `fn`, which may use the engine, on its shard.
   template <typename Fn>
   auto call(Fn fn) {
-    return runtime::call(here_, there_, std::move(fn));
+    return runtime::call(caller_shard_, engine_shard_, std::move(fn));
   }
   // The sessions connected to the engine. Unlike the engine, the registry belongs to `here`.
   engine::SessionRegistry& sessions() { return sessions_; }
-  runtime::Shard& engine_shard() { return there_; }
+  runtime::Shard& engine_shard() { return engine_shard_; }
   int64_t wall_ms() const { return environment_.clock.wall_ms(); }
   // A deadline on the engine's clock.
   Deadline deadline_in(Duration within) const { return Deadline::at(environment_.executor.now() + within); }
@@ -59,8 +60,8 @@ class EngineHost {
   Task<Result<void>> open(engine::EngineOptions options, client::ClientOptions client, std::optional<tls::Settings> tls);
   Task<void> close();
 
-  runtime::Shard& here_;
-  runtime::Shard& there_;
+  runtime::Shard& caller_shard_;
+  runtime::Shard& engine_shard_;
   runtime::Environment& environment_;
   const Duration lock_wait_;
   engine::SessionRegistry sessions_;

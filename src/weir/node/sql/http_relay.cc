@@ -48,7 +48,7 @@ class RelayedBody final : public http::BodySource {
       stream_.reset();
       co_return (is_at_line_start_ ? "" : "\n") + console::sql_error(sql_process_lost()).body;
     }
-    if (piece->empty() && !gone.stop_requested()) instance_->calls().give_back(std::move(stream_));
+    if (piece->empty() && !gone.stop_requested()) instance_->calls().release(std::move(stream_));
     is_at_line_start_ = piece->ends_with('\n');
     co_return std::move(*piece);
   }
@@ -100,7 +100,7 @@ Task<Result<http::Response>> HttpRelay::exchange(http::Request request) {
   if (head.is_streamed) {
     response.source = std::make_unique<RelayedBody>(std::move(instance), std::move(stream));
   } else {
-    instance->calls().give_back(std::move(stream));
+    instance->calls().release(std::move(stream));
   }
   co_return response;
 }

@@ -25,11 +25,11 @@ Task<Result<void>> PgService::open() {
   if (!options_) co_return Result<void>();
   WEIR_CO_CHECK(co_await server_.listen(co_await free_endpoint(&environment_, *options_)));
   is_open_ = true;
-  if (access_control() != nullptr) co_await open_to_owner();
+  if (access_control() != nullptr) co_await listen_for_owner();
   co_return Result<void>();
 }
 
-Task<void> PgService::open_to_owner() {
+Task<void> PgService::listen_for_owner() {
   co_await remove_owner_sockets();  // left by a process that was killed
   const std::string path = fmt::format("{}/{}{}", owner_dir_, kSocketName, server_.local().port);
   const Result<void> opened = co_await server_.listen_on_owner_socket(path);

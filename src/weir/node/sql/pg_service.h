@@ -36,7 +36,7 @@ class PgService final : public Component, public pgwire::ServerContext {
  private:
   static Task<void> run(PgService* self) { co_await self->server_.serve(); }
   // If the socket cannot be opened, the owner authenticates like any other user.
-  Task<void> open_to_owner();
+  Task<void> listen_for_owner();
   Task<void> remove_owner_sockets();
 
   runtime::Environment environment_;

@@ -46,7 +46,7 @@ Task<Result<void>> SqlService::serve() {
                       .tls = options.to_brokers.tls});
   // The engine reports any other error of its directory.
   const Result<runtime::DirEntry> objects = co_await context_.environment.disk.stat(options.engine.dir + "/objects");
-  if (objects || objects.error().code() != ErrorCode::kNotFound) supervisor_->demand();
+  if (objects || objects.error().code() != ErrorCode::kNotFound) supervisor_->request_start();
   co_return Result<void>();
 }
 

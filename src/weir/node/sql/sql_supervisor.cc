@@ -39,7 +39,7 @@ Task<void> SqlSupervisor::stop() {
 
 Task<Result<std::shared_ptr<SqlInstance>>> SqlSupervisor::acquire() {
   if (launcher_ == nullptr) co_return sql_unavailable("SQL is not enabled on this node");
-  demand();
+  request_start();
   const Deadline deadline = Deadline::at(environment_.executor.now() + kAcquireWaitMax);
   for (Result<void> woken; woken && current_ == nullptr;)
     woken = co_await state_changed_.wait(environment_.executor, deadline, stopping_.token());
@@ -60,7 +60,7 @@ Task<std::shared_ptr<SqlInstance>> SqlSupervisor::await_engine(Duration within) 
 Task<void> SqlSupervisor::supervise(SqlSupervisor* self) {
   runtime::Executor& executor = self->environment_.executor;
   const runtime::StopToken stop = self->stopping_.token();
-  (void)co_await self->is_demanded_.wait(executor, Deadline::never(), stop);
+  (void)co_await self->start_requested_.wait(executor, Deadline::never(), stop);
   while (!stop.stop_requested()) {
     const MonoTime launched = executor.now();
     co_await self->run_process();
@@ -89,7 +89,7 @@ Task<void> SqlSupervisor::run_process() {
   const runtime::ChildExit exit = co_await instance->wait();
   current_ = nullptr;
   past_cpu_seconds_ += instance->stats().cpu_seconds;
-  if (instance->is_ready()) crashes_.forget_paused();
+  if (instance->is_ready()) crashes_.reset_paused();
   report(*instance, exit);
   // The restart does not wait for Kafka requests of the old process.
   tasks_.spawn([](std::shared_ptr<SqlInstance> ended) -> Task<void> { co_await ended->close(); }, instance);

@@ -28,7 +28,7 @@ class SqlSupervisor {
   // Every process gets `start`, with the current nodes and crash history added. The references outlive the supervisor.
   void start(server::Services& services, const auth::AccessControl& access_control, RegisteredNodes& nodes, ChildStart start);
   // Starts the process and keeps it running from now on.
-  void demand() { is_demanded_.set(); }
+  void request_start() { start_requested_.set(); }
   // Completes when the process has exited. May be called twice.
   Task<void> stop();
 
@@ -40,7 +40,7 @@ class SqlSupervisor {
   const std::shared_ptr<SqlInstance>& current() const { return current_; }
 
   // SQL has not been used, so there are no objects.
-  bool is_unused() const { return launcher_ != nullptr && !is_demanded_.is_set(); }
+  bool is_unused() const { return launcher_ != nullptr && !start_requested_.is_set(); }
   bool is_stopping() const { return stopping_.stop_requested(); }
   uint64_t restarts() const { return restarts_; }
   // The total over all processes so far.
@@ -61,7 +61,7 @@ class SqlSupervisor {
   uint64_t launches_ = 0;
   uint64_t restarts_ = 0;
   double past_cpu_seconds_ = 0;
-  runtime::Event is_demanded_;
+  runtime::Event start_requested_;
   runtime::WaitQueue state_changed_;
   runtime::StopSource stopping_;
   runtime::TaskGroup tasks_;

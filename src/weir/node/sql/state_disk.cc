@@ -41,26 +41,26 @@ class StateDisk::LimitedFile final : public runtime::File {
 
 Task<Result<std::unique_ptr<runtime::File>>> StateDisk::open(std::string path, runtime::OpenMode mode) {
   const bool is_limited = path.starts_with(dir_ + "/") && runtime::parent_directory(path) != dir_;
-  WEIR_CO_TRY(std::unique_ptr<runtime::File> file, co_await below_.open(std::move(path), mode));
+  WEIR_CO_TRY(std::unique_ptr<runtime::File> file, co_await underlying_.open(std::move(path), mode));
   if (is_limited) file = std::make_unique<LimitedFile>(*this, std::move(file));
   co_return file;
 }
 
 Task<Result<void>> StateDisk::admit_write(int64_t bytes) {
-  if (bytes > room_bytes_ || executor_.now() - measured_at_ > kFreeSpaceAgeMax) {
-    const Result<runtime::DiskSpace> space = co_await below_.space(dir_);
+  if (bytes > available_bytes_ || executor_.now() - measured_at_ > kFreeSpaceAgeMax) {
+    const Result<runtime::DiskSpace> space = co_await underlying_.space(dir_);
     if (!space) co_return Result<void>();  // the write will report the error
     const int64_t reserve =
         reserve_bytes_ >= 0 ? reserve_bytes_ : storage::disk_reserve(static_cast<int64_t>(space->total_bytes));
     const uint64_t reserved = static_cast<uint64_t>(reserve) / 2 * 3;
-    room_bytes_ = space->usable_bytes > reserved ? static_cast<int64_t>(space->usable_bytes - reserved) : 0;
+    available_bytes_ = space->usable_bytes > reserved ? static_cast<int64_t>(space->usable_bytes - reserved) : 0;
     measured_at_ = executor_.now();
-    if (bytes > room_bytes_) {
+    if (bytes > available_bytes_) {
       co_return fail(ErrorCode::kNoSpace, fmt::format("the disk of {} has {} bytes free, and {} are reserved for topics", dir_,
                                                       space->usable_bytes, reserved));
     }
   }
-  room_bytes_ -= bytes;
+  available_bytes_ -= bytes;
   co_return Result<void>();
 }
 

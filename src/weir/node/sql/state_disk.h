@@ -22,22 +22,24 @@ using runtime::Task;
 class StateDisk final : public runtime::Disk {
  public:
   // `reserve_bytes` is storage::LogManagerOptions::disk_reserve_bytes. The services of `below` outlive the disk and its files.
-  StateDisk(const runtime::Environment& below, std::string dir, int64_t reserve_bytes)
-      : executor_(below.executor), below_(below.disk), dir_(std::move(dir)), reserve_bytes_(reserve_bytes) {}
+  StateDisk(const runtime::Environment& underlying, std::string dir, int64_t reserve_bytes)
+      : executor_(underlying.executor), underlying_(underlying.disk), dir_(std::move(dir)), reserve_bytes_(reserve_bytes) {}
 
   Task<Result<std::unique_ptr<runtime::File>>> open(std::string path, runtime::OpenMode mode) override;
 
-  Task<Result<std::vector<runtime::DirEntry>>> list(std::string dir) override { return below_.list(std::move(dir)); }
-  Task<Result<void>> create_directories(std::string dir) override { return below_.create_directories(std::move(dir)); }
-  Task<Result<void>> create_directory(std::string dir) override { return below_.create_directory(std::move(dir)); }
-  Task<Result<void>> rename(std::string from, std::string to) override { return below_.rename(std::move(from), std::move(to)); }
-  Task<Result<void>> remove(std::string path) override { return below_.remove(std::move(path)); }
-  Task<Result<void>> remove_all(std::string dir) override { return below_.remove_all(std::move(dir)); }
-  Task<Result<void>> sync_directory(std::string dir) override { return below_.sync_directory(std::move(dir)); }
-  Task<Result<std::unique_ptr<runtime::Volume>>> volume(std::string dir) override { return below_.volume(std::move(dir)); }
-  Task<Result<runtime::DirEntry>> stat(std::string path) override { return below_.stat(std::move(path)); }
-  Task<Result<runtime::DiskSpace>> space(std::string path) override { return below_.space(std::move(path)); }
-  Task<Result<std::unique_ptr<runtime::FileLock>>> lock(std::string path) override { return below_.lock(std::move(path)); }
+  Task<Result<std::vector<runtime::DirEntry>>> list(std::string dir) override { return underlying_.list(std::move(dir)); }
+  Task<Result<void>> create_directories(std::string dir) override { return underlying_.create_directories(std::move(dir)); }
+  Task<Result<void>> create_directory(std::string dir) override { return underlying_.create_directory(std::move(dir)); }
+  Task<Result<void>> rename(std::string from, std::string to) override {
+    return underlying_.rename(std::move(from), std::move(to));
+  }
+  Task<Result<void>> remove(std::string path) override { return underlying_.remove(std::move(path)); }
+  Task<Result<void>> remove_all(std::string dir) override { return underlying_.remove_all(std::move(dir)); }
+  Task<Result<void>> sync_directory(std::string dir) override { return underlying_.sync_directory(std::move(dir)); }
+  Task<Result<std::unique_ptr<runtime::Volume>>> volume(std::string dir) override { return underlying_.volume(std::move(dir)); }
+  Task<Result<runtime::DirEntry>> stat(std::string path) override { return underlying_.stat(std::move(path)); }
+  Task<Result<runtime::DiskSpace>> space(std::string path) override { return underlying_.space(std::move(path)); }
+  Task<Result<std::unique_ptr<runtime::FileLock>>> lock(std::string path) override { return underlying_.lock(std::move(path)); }
 
  private:
   class LimitedFile;
@@ -45,10 +47,10 @@ class StateDisk final : public runtime::Disk {
   Task<Result<void>> admit_write(int64_t bytes);
 
   runtime::Executor& executor_;
-  runtime::Disk& below_;
+  runtime::Disk& underlying_;
   const std::string dir_;
   const int64_t reserve_bytes_;
-  int64_t room_bytes_ = 0;  // as last measured, less what was written since
+  int64_t available_bytes_ = 0;  // as last measured, less what was written since
   MonoTime measured_at_;
 };
 
