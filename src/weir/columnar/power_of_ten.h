@@ -16,7 +16,7 @@ inline constexpr std::array<Unsigned, kNumericDigitsMax + 1> kPowersOfTen = [] {
 }();
 constexpr Unsigned power_of_ten(int exponent) { return kPowersOfTen[static_cast<size_t>(exponent)]; }
 
-// 38 nines.
+// The largest magnitude of Numeric::units(): 10^38 - 1.
 inline constexpr Unsigned kUnitsMax = kPowersOfTen.back() - 1;
 
 }  // namespace weir::columnar::detail

@@ -38,7 +38,7 @@ void append_row(std::string& bytes, const Batch& batch, uint32_t row);
 // Encodes one cell, and decodes a sequence of cells of one type. Arrays are stored this way.
 void append_cell(std::string& bytes, const Column& column, uint32_t row);
 Result<void> read_cells(std::string_view bytes, ColumnBuilder& into);
-// The rest of a valid row after its cells of `fields`.
+// Skips the cells of `fields` at the start of a valid row, and returns the remaining bytes.
 std::string_view skip_cells(std::string_view bytes, std::span<const Field> fields);
 // Decodes one row of the builder's schema and adds it with `weight`.
 Result<void> read_row(std::string_view bytes, BatchBuilder& into, int64_t weight = 1);

@@ -21,8 +21,8 @@ struct ValueLimit {
   size_t value_bytes = kValueBytesMax;  // one value
   size_t batch_bytes = kValueBytesMax;  // one result column, together with the held values
 
-  // For a view or query that may use `memory_bytes`. A value gets a quarter, since it is copied on its way to a state table or
-  // a client. The lower bounds admit whatever a source can deliver in one batch.
+  // Returns the limits for a view or query that may use `memory_bytes`. One value may use a quarter, since it is copied on its
+  // way to a state table or a client. The limits are never lower than the largest batch that a source can deliver.
   static ValueLimit of_memory(size_t memory_bytes);
   // Checks a value of `bytes` that follows `before` bytes in the same column, and returns the row error if it is too large.
   std::optional<RowError> check(uint32_t row, size_t before, size_t bytes) const {
@@ -60,7 +60,7 @@ class HeldValues {
     if (bytes_ > 0) release();
   }
 
-  // Takes the result of evaluate() and returns it. A column of the input batch does not count.
+  // Accounts for a result of evaluate() and returns it. A column of the input batch is not counted.
   ColumnPtr hold(ColumnPtr column) {
     if (!column->heap.empty() && column.use_count() == 1) add(column->heap.size());
     return column;

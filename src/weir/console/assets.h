@@ -20,10 +20,10 @@ struct Asset {
   std::string_view etag;          // quoted; changes whenever `bytes` change
   std::string_view bytes;
   std::string_view gzip;    // empty if compression saves nothing
-  std::string_view brotli;  // likewise; also empty if the build produces none
+  std::string_view brotli;  // empty if compression saves nothing or the build does not produce Brotli
 };
 
-// Sorted by path. A build without the web console has one page that explains this.
+// Returns the assets, sorted by path. A build without the web console has a single placeholder page.
 std::span<const Asset> built_assets();
 
 }  // namespace weir::console

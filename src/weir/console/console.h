@@ -8,7 +8,7 @@
 // Owner: UserContext. There is one per caller, and `cluster` and `engine` enforce that caller's permissions. All constructor
 // arguments must outlive it.
 //
-// Shard: that of the HTTP server and of `cluster`.
+// Shard: runs on the HTTP server's shard, as `cluster` must.
 #pragma once
 
 #include "weir/console/console_user.h"

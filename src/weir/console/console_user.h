@@ -10,7 +10,7 @@ struct ConsoleUser {
   auth::Caller caller;
 
   bool has_revocable_permissions() const { return access_control.requires_authentication() && !caller.is_owner; }
-  // Required to see the node's resource usage and ingest rate.
+  // Whether the user has DESCRIBE on the cluster, which is required to see the node's resource usage and ingest rate.
   bool can_describe_cluster() const { return access_control.is_allowed_on_cluster(caller, auth::Permission::kDescribe); }
 };
 

@@ -2,9 +2,9 @@
 //
 // Owner: the node.
 //
-// Shard: the HTTP server's.
+// Shard: runs on the HTTP server's shard.
 //
-// Errors: those of engine::Engine; kUnavailable while the engine is not running.
+// Errors: propagates errors from engine::Engine. Returns kUnavailable while the engine is not running.
 #pragma once
 
 #include <memory>
@@ -27,7 +27,7 @@ class RegisteredStatement {
 
 class EngineAccess : public EngineReader {
  public:
-  // The statement is cancelled when `gone` is stopped, or by another session.
+  // Registers a statement in pg_stat_activity. It is cancelled when `gone` signals a client disconnect, or by another session.
   virtual std::unique_ptr<RegisteredStatement> register_statement(std::string_view sql, const runtime::Endpoint& client,
                                                                   const runtime::StopToken& gone) = 0;
   virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) = 0;

@@ -3,9 +3,9 @@
 //
 // Owner: the node.
 //
-// Shard: the HTTP server's.
+// Shard: runs on the HTTP server's shard.
 //
-// Errors: those of engine::Engine; kUnavailable while the engine is not running.
+// Errors: propagates errors from engine::Engine. Returns kUnavailable while the engine is not running.
 #pragma once
 
 #include <string>
@@ -29,7 +29,7 @@ class EngineReader {
   virtual Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) = 0;
   // Waits for a visible change after change number `change`, and returns the new number. Errors: kDeadlineExceeded.
   virtual Task<Result<uint64_t>> changed(uint64_t change, Duration within) = 0;
-  // Newest first. An empty `alert` selects all alerts. The messages may lack their bodies.
+  // Returns firings, newest first. An empty `alert` selects all alerts. Message bodies may be omitted.
   virtual Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit) = 0;
   virtual Task<Result<alert::Firing>> firing(uint64_t id) = 0;
 };

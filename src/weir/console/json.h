@@ -19,7 +19,7 @@ inline constexpr int64_t kLagMin = 10'000;  // records
 std::optional<std::string_view> null_if_empty(std::string_view text);
 // Appends the fields of the JSON object `more` to the nonempty JSON object at the end of `json`.
 void append_fields(std::string& json, std::string_view more);
-// [{"name":"user_id","type":"bigint"}]
+// Formats a schema as [{"name":"user_id","type":"bigint"}].
 std::string json_of_columns(const columnar::Schema& schema);
 // Writes rows as {"user_id":412,"views":148}.
 class RowWriter {

@@ -9,7 +9,7 @@ namespace weir::console {
 
 class LocalSqlRoutes final : public SqlRoutes {
  public:
-  // Both must outlive the routes.
+  // `env` and `engine` must outlive the routes.
   LocalSqlRoutes(runtime::Environment& env, EngineAccess& engine) : view_routes_(engine), query_routes_(env, engine) {}
 
   void add_routes(http::Router& router) override {

@@ -10,10 +10,10 @@
 
 namespace weir::console {
 
-// `unit`, `file` and `dry_run`. Errors: kInvalidArgument.
+// Parses the `unit`, `file` and `dry_run` parameters. Errors: kInvalidArgument.
 Result<engine::ExecuteOptions> execute_options_of(const http::Request& request);
 
-// With `read_only=true`, the errors of sql::require_read_only.
+// If the request has `read_only=true`, checks `sql` with sql::require_read_only() and propagates its errors.
 Result<void> check_read_only(const http::Request& request, std::string_view sql);
 
 // A JSON object with "dry_run", "unit" and "changes", where they apply.

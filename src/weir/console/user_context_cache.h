@@ -2,7 +2,7 @@
 //
 // Owner: the HTTP service. Call close() after the server has stopped.
 //
-// Shard: the HTTP server's.
+// Shard: runs on the HTTP server's shard.
 //
 // Invariants: at most kContextsMax contexts exist besides the owner's. At the limit, the least recently used idle context is
 // evicted. One is always idle, because the server accepts no more connections than that.

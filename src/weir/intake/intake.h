@@ -2,7 +2,7 @@
 //
 // Owner: UserContext, which calls close() after the HTTP server has stopped.
 //
-// Shard: that of the HTTP server and of `cluster`, which must outlive it.
+// Shard: runs on the HTTP server's shard, as `cluster` must. `cluster` must outlive it.
 //
 // Invariants:
 // - A record is acknowledged when all in-sync replicas have it.

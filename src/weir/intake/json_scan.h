@@ -1,4 +1,4 @@
-// Validates JSON in place, without building a tree, so that a value can be stored exactly as it was sent. Pure.
+// Validates JSON in place, without building a tree, so that a value can be stored exactly as it was sent. No I/O.
 //
 // Input: RFC 8259 in UTF-8, nested at most kDepthMax levels deep.
 #pragma once

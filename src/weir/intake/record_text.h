@@ -1,4 +1,4 @@
-// Converts one JSON value of a request body into a record (docs/http.md, "Records"). String views point into the input. Pure.
+// Converts one JSON value of a request body into a record (docs/http.md, "Records"). String views point into the input. No I/O.
 #pragma once
 
 #include <optional>

@@ -49,7 +49,7 @@ class Connection {
   bool has_send_failed() const { return has_send_failed_; }
 
   void close();
-  // Stops when close() is called.
+  // Returns a token that is stopped when close() is called.
   runtime::StopToken closing() const { return closing_.token(); }
 
  private:

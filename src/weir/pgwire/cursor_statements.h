@@ -1,6 +1,6 @@
-// Parses DECLARE, FETCH, MOVE and COPY ... TO STDOUT, and formats the output of COPY. Pure.
+// Parses DECLARE, FETCH, MOVE and COPY ... TO STDOUT, and formats the output of COPY. No I/O.
 //
-// Errors: 42601, with the expected token as the hint; 0A000.
+// Errors: 42601 (syntax error), with the expected token as the hint; 0A000 (unsupported feature).
 #pragma once
 
 #include <optional>

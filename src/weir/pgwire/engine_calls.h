@@ -19,9 +19,9 @@ class EngineCalls {
       : executor_(executor), backend_(std::move(backend)), tasks_(executor) {}
 
   Backend& backend() { return *backend_; }
-  // `limit` is the statement timeout.
+  // Starts a statement. `limit` is the statement timeout.
   void begin(Duration limit);
-  // Stops when the current statement is cancelled or has timed out.
+  // Returns a token that is stopped when the current statement is cancelled or times out.
   runtime::StopToken token() const { return cancelled_.token(); }
   void cancel() { cancelled_.request_stop(); }
   // Cancels the current statement and all later ones.
@@ -33,7 +33,7 @@ class EngineCalls {
   void close_cursor(uint64_t cursor);
 
   // For read-only calls: a cancellation returns immediately, and the call finishes in the background.
-  // Errors: those of `task` and of check().
+  // Errors: propagates errors from `task` and check().
   template <typename T>
   Task<Result<T>> wait_for(Task<Result<T>> task) {
     WEIR_CO_CHECK(check());

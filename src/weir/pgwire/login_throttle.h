@@ -1,5 +1,5 @@
 // Slows down password guessing: the delay after a failed login doubles with each failure of the same user from the same address.
-// Pure.
+// No I/O.
 #pragma once
 
 #include <algorithm>
@@ -41,7 +41,7 @@ class LoginThrottle {
     MonoTime last;
     Duration delay{};
   };
-  // A hash, so that strings from unauthenticated clients are not retained.
+  // The key is a hash, so that strings from unauthenticated clients are not retained.
   static size_t key_of(std::string_view address, std::string_view user) {
     return std::hash<std::string_view>()(address) * 31 + std::hash<std::string_view>()(user);
   }

@@ -58,7 +58,7 @@ class MessageWriter {
   void end_copy() { empty_message('c'); }
   void parameter_description(std::span<const Oid> types);
   void command_complete(std::string_view tag);
-  // `severity`: ERROR or FATAL.
+  // Writes an ErrorResponse. `severity` is ERROR or FATAL.
   void report(std::string_view severity, const Error& error);
   void warning(std::string_view message, SqlState state);
   // Messages without fields: ParseComplete '1', BindComplete '2', CloseComplete '3', NoData 'n', EmptyQueryResponse 'I',

@@ -1,5 +1,5 @@
 // Maps error positions back to the text that the client sent. The engine sees only a part of that text, with literals substituted
-// for parameters, so each step that derives a text must map its errors back. Pure.
+// for parameters, so each step that derives a text must map its errors back. No I/O.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// Parses PREPARE and EXECUTE. The string views point into the statement text. Pure.
+// Parses PREPARE and EXECUTE. The string views point into the statement text. No I/O.
 #pragma once
 
 #include <string>

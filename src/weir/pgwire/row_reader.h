@@ -27,7 +27,7 @@ class RowReader {
   // Call before each FETCH or Execute, so that prefetched rows are not sent after a permission was revoked.
   // Errors: kTopicAuthorizationFailed, kCancelled; 55000 after an earlier error.
   Task<Result<void>> resume();
-  // Errors: those of the query; kCancelled.
+  // Whether another row is available, fetching more if needed. Errors: propagates errors from the query; kCancelled.
   Task<Result<bool>> has_next();
   // The current row. Valid after has_next() returned true.
   const columnar::Batch& batch() const { return fetched_.batches[batch_]; }
@@ -47,7 +47,7 @@ class RowReader {
   size_t batch_ = 0;
   uint32_t row_ = 0;
   uint64_t count_ = 0;
-  bool are_permissions_checked_ = true;  // its permissions have just been checked
+  bool are_permissions_checked_ = true;  // false after suspend() or resume()
   bool has_failed_ = false;
 };
 

@@ -1,4 +1,4 @@
-// Splits a client's text into statements, and substitutes literals for parameters. Pure.
+// Splits a client's text into statements, and substitutes literals for parameters. No I/O.
 #pragma once
 
 #include <optional>
@@ -39,7 +39,7 @@ class Script {
   size_t position_ = 0;
 };
 
-// Errors: 54000.
+// Errors: 54000 if the statement is too long.
 Result<void> check_statement_size(size_t bytes);
 
 inline constexpr size_t kParametersMax = 65'535;  // the protocol counts them in 16 bits
@@ -50,7 +50,7 @@ Result<size_t> parameter_count(std::string_view text);
 class BoundText {
  public:
   BoundText() = default;
-  // Errors: 42P02, 54000.
+  // Substitutes `literals` into `original`. Errors: 42P02 (undefined parameter), 54000 (statement too long).
   static Result<BoundText> of(std::string original, const std::vector<std::string>& literals);
 
   const std::string& original() const { return original_; }

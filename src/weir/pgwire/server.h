@@ -29,16 +29,16 @@ class Server {
   static constexpr size_t kUnauthenticatedMax = kConnectionsMax / 4;
   static constexpr Duration kAuthenticationTimeout = 30s;
 
-  // Both must outlive the server.
+  // `environment` and `context` must outlive the server.
   Server(runtime::Environment& environment, ServerContext& context);
   ~Server();
 
-  // Errors: those of Network::listen.
+  // Errors: propagates errors from Network::listen().
   Task<Result<void>> listen(runtime::Endpoint at);
   // Listens on a Unix socket that only the owner of this process can reach. Its clients have all permissions and are not
   // authenticated. Call after listen().
   Task<Result<void>> listen_on_owner_socket(std::string path);
-  // Has the assigned port if port 0 was requested.
+  // The listening address, with the assigned port if port 0 was requested.
   const runtime::Endpoint& local() const;
   // Accepts until stopped; returns when every session has ended.
   Task<void> serve();

@@ -1,6 +1,6 @@
 // The session of one client, from AuthenticationOk until the connection ends.
 //
-// Owner: the owner of the connection.
+// Owner: the task that owns the connection.
 //
 // Invariants:
 // - Responses are sent in request order. After an error in the extended protocol, messages are skipped until Sync.
@@ -45,8 +45,8 @@ class Session final : private engine::SignalTarget {
     std::string warning = {};  // in addition to the warning of `rows`
   };
   using Outcomes = std::vector<Outcome>;
-  // The columns described to the client, which it decodes rows by. Nullopt if it sent no Describe, or the statement returns no
-  // rows.
+  // The columns that were described to the client, which uses them to decode rows. Nullopt if it sent no Describe, or the
+  // statement returns no rows.
   using DescribedColumns = std::optional<columnar::Schema>;
   struct Prepared {
     std::string text;  // with at most one statement

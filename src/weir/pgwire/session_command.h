@@ -1,4 +1,4 @@
-// The statements that concern only the session: settings, transactions, DEALLOCATE, CLOSE, DISCARD. Pure.
+// The statements that concern only the session: settings, transactions, DEALLOCATE, CLOSE, DISCARD. No I/O.
 #pragma once
 
 #include <optional>
@@ -56,7 +56,7 @@ struct SessionCommand {
   bool is_allowed_after_error() const;
 };
 
-// Errors: 42601, 0A000.
+// Errors: 42601 (syntax error), 0A000 (unsupported feature).
 Result<SessionCommand> parse_command(std::string_view text);
 
 }  // namespace weir::pgwire

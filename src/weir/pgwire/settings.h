@@ -1,5 +1,5 @@
 // The settings of one session, in four layers: server defaults, the startup message (to which RESET returns), SET and SET LOCAL.
-// A value type: a transaction keeps a copy to roll back to. Names are case-insensitive. Pure.
+// A value type: a transaction keeps a copy to roll back to. Names are case-insensitive. No I/O.
 //
 // Invariants: every stored value has passed sql::check_setting.
 #pragma once
@@ -24,10 +24,11 @@ class Settings {
   static constexpr size_t kValuesMax = 1000;  // in each layer
   static constexpr size_t kValueBytesMax = 64u << 10;
 
-  // Applies the user, the `options` parameter and then the other parameters. Returns warnings. Errors: as set(); 42601.
+  // Applies the user, the `options` parameter and then the other parameters. Returns warnings. Errors: the same as set(), and
+  // 42601 (syntax error).
   Result<std::vector<std::string>> start(const SessionStart& start);
-  // A `value` of nullopt means DEFAULT. Returns a warning, or "". Errors: those of sql::check_setting; 42501 (switching to
-  // another role); 54000.
+  // Sets a value; nullopt means DEFAULT. Returns a warning or an empty string. Errors: 42501 (switching to another role), 54000
+  // (limit exceeded). Also propagates errors from sql::check_setting().
   Result<std::string> set(std::string_view name, std::optional<std::string_view> value, Scope scope = Scope::kSession);
   void reset_all();
   // Pins the transaction modes to the current values of their defaults.

@@ -1,4 +1,4 @@
-// Reads the tokens of a statement that the session parses itself. Pure.
+// Reads the tokens of a statement that the session parses itself. No I/O.
 //
 // Errors: each has a position in the statement.
 #pragma once

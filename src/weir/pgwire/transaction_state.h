@@ -1,6 +1,6 @@
 // A session's transaction block and the settings that it scopes. Data is not transactional: each statement takes effect when it
 // completes, and a rollback restores only settings. Outside a block, the statements of one Query message, or those before a Sync,
-// form an implicit transaction. Pure.
+// form an implicit transaction. No I/O.
 //
 // A returned string is a warning for the client, or empty.
 #pragma once
@@ -22,10 +22,11 @@ class TransactionState {
   explicit TransactionState(Settings settings = {});
 
   TransactionStatus status() const { return status_; }
-  // Replaced whenever a setting may have changed.
+  // The current settings. The pointer is replaced whenever a setting may have changed.
   const std::shared_ptr<const Settings>& settings() const { return current_.settings; }
 
-  // Errors: those of Settings::set; 25001.
+  // Errors: propagates errors from Settings::set(). Returns 25001 if the setting cannot be changed at this point of the
+  // transaction.
   Result<std::string> set(std::string_view name, std::optional<std::string_view> value, Settings::Scope scope);
   void reset_all();
 
@@ -36,7 +37,7 @@ class TransactionState {
   void begin();
   // Ends the block, or the implicit transaction. A block that has failed is rolled back.
   std::string end(bool commits);
-  // Valid only in a transaction block. Errors: 54000; 3B001.
+  // Valid only in a transaction block. Errors: 54000 (too many savepoints), 3B001 (the savepoint does not exist).
   Result<void> create_savepoint(std::string name);
   Result<void> release_savepoint(std::string_view name);
   Result<std::string> roll_back_to(std::string_view name);

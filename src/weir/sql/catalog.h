@@ -59,7 +59,7 @@ class Catalog {
   const std::shared_ptr<SessionContext>& session() const { return session_; }
   void set_session(std::shared_ptr<SessionContext> session) { session_ = std::move(session); }
 
-  // Also finds system tables (system_tables.h). No other member function includes them.
+  // Finds an object by name. Unlike the other member functions, it includes system tables (system_tables.h).
   ObjectPtr find(std::string_view name) const;
   void add(ObjectPtr object);
   void remove(std::string_view name);

@@ -1,4 +1,4 @@
-// The entry point of the SQL front end: parses, binds and plans statements without executing them. Pure.
+// The entry point of the SQL front end: parses, binds and plans statements without executing them. No I/O.
 //
 // Errors: kInvalidArgument with a SQLSTATE and a SqlDetail. The message has a summary, the source line, a caret under the token
 // and a hint. Only the first error is reported, and then no statement of the text is prepared.
@@ -54,7 +54,7 @@ struct DropObjects {
 // ALTER ... OWNER TO and REASSIGN OWNED. An empty user name means the current user.
 struct ChangeOwner {
   std::vector<std::string> names;   // the objects
-  std::vector<std::string> absent;  // as in DropObjects
+  std::vector<std::string> absent;  // with IF EXISTS: the names that do not exist
   std::vector<std::string> from;    // the users whose objects are reassigned
   std::string to;
 };

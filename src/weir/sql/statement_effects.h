@@ -1,4 +1,4 @@
-// Determines from its syntax alone what a SQL text would change. Pure.
+// Determines from its syntax alone what a SQL text would change. No I/O.
 #pragma once
 
 #include <string>

@@ -23,7 +23,8 @@ class ColumnMerger {
   void assign(const Expression& expression, const Batch& batch, Selection rows, RowErrors& errors);
   // The subset of `rows` that is NULL in the last source.
   std::vector<uint32_t> null_rows(Selection rows) const;
-  // Unassigned rows are NULL. Errors: those of value_limit.h.
+  // Returns the merged column, in which unassigned rows are NULL. A value that exceeds the limits of value_limit.h is a row
+  // error.
   Column finish(RowErrors& errors) const;
 
  private:

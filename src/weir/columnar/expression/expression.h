@@ -3,7 +3,7 @@
 // The make_ functions apply PostgreSQL's type rules: they resolve overloads, convert untyped literals and add implicit casts.
 // Their errors have PostgreSQL's SQLSTATE, and some have a hint in SqlDetail.
 //
-// Owner: shared and immutable. Pure: no clock and no random numbers.
+// Owner: shared and immutable. Evaluation is deterministic: it uses no clock and no random numbers.
 //
 // Errors: a row error, such as a division by zero or a failed cast, is appended to RowErrors and makes the row's value NULL; it
 // does not fail the evaluation. CASE, AND, OR and COALESCE evaluate an operand only for the rows that reach it.
@@ -121,7 +121,7 @@ struct Aggregate {
 };
 // Resolves an aggregate by its SQL name; `argument` is null for count(*). sum(integer) returns bigint; sum(bigint) and the avg of
 // integers return numeric.
-// Errors: as for make_call; kNotFound if no aggregate has that name.
+// Errors: the same as make_call(), and kNotFound if no aggregate has that name.
 Result<Aggregate> make_aggregate(std::string_view name, ExpressionPtr argument, bool is_distinct, ExpressionPtr filter);
 
 }  // namespace weir::columnar

@@ -9,20 +9,21 @@
 
 namespace weir::columnar {
 
-// A one-row column. An untyped literal becomes text.
+// Returns `value` as a one-row column. An untyped literal becomes text.
 ColumnPtr one_row(const Value& value);
-// The same for an expression with a literal(). All uses of a long literal share the column.
+// Like one_row(), for a literal expression. All uses of a long literal share the column.
 ColumnPtr literal_row(const Expression& literal);
 // A literal's contribution to Expression::size().
 uint64_t literal_size(const Value& value);
 
-// Adds a cast where the literal alone does not imply the type: 5, 5::bigint, 2.50, 'view', '2026-03-29'::date, NULL::text.
+// Formats a literal, with a cast where the literal alone does not imply the type: 5, 5::bigint, 2.50, 'view', '2026-03-29'::date,
+// NULL::text.
 std::string literal_text(const Value& value);
-// Without a cast, for contexts in which another operand implies the type.
+// Formats a literal without a cast, for contexts in which another operand implies the type.
 std::string bare_text(const Value& value);
 // The text of each argument. A literal has no cast if a non-literal argument has the same type.
 std::vector<std::string> argument_texts(std::span<const ExpressionPtr> arguments);
-// "(a + b)", "(a IS NULL)", "lower(a)".
+// Formats a call, such as "(a + b)", "(a IS NULL)" or "lower(a)".
 std::string call_text(std::string_view name, std::span<const ExpressionPtr> arguments);
 std::string joined(std::span<const std::string> texts, std::string_view between);
 

@@ -19,7 +19,8 @@ void append_lower(std::string_view text, std::string& out);
 void append_upper(std::string_view text, std::string& out);
 // Converts the first letter of each word to uppercase and the rest to lowercase.
 void append_initcap(std::string_view text, std::string& out);
-// The same with the word boundaries of planner version 1, which treats many symbols and punctuation marks as letters.
+// Like append_initcap(), with the word boundaries of planner version 1, which treats many symbols and punctuation marks as
+// letters.
 void append_initcap_v1(std::string_view text, std::string& out);
 
 uint32_t decode_character(std::string_view character);

@@ -95,7 +95,7 @@ struct Function {
 // instead of each row.
 Result<void> check_literals(const Function& function, std::span<const ExpressionPtr> arguments);
 
-// "length(text)"; "text + integer" for operators.
+// Formats a signature for error messages: "length(text)", or "text + integer" for an operator.
 std::string signature_of(std::string_view name, std::span<const TypeKind> arguments);
 bool is_operator(std::string_view name);
 

@@ -34,7 +34,7 @@ struct NumberPattern {
   int after_point = 0;
   int first_zero = 0;  // the first zero-padded position before the point, from 1; 0 if none
   int last_zero = 0;
-  int decimal_shift = 0;  // V: the value is multiplied by 10^shifted
+  int decimal_shift = 0;  // V: the value is multiplied by 10^decimal_shift
   int digits_before_sign = 0;
   bool has_point = false;
   bool is_padded = true;  // false with FM

@@ -7,7 +7,7 @@
 
 namespace weir::columnar {
 
-// "object", "array", "string", "number", "boolean", "null".
+// Returns "object", "array", "string", "number", "boolean" or "null".
 std::string_view json_type(std::string_view json);
 inline bool is_json_scalar(std::string_view json) { return json.front() != '{' && json.front() != '['; }
 
@@ -38,7 +38,7 @@ void append_json_characters(std::string& out, std::string_view json);
 
 // Compares by value: 1.50 equals 1.5.
 bool json_equal(std::string_view a, std::string_view b);
-// A text that is the same for equal values: trailing fractional zeros are removed.
+// Returns a normalized text that is identical for equal values: trailing fractional zeros are removed.
 std::string json_key(std::string_view json);
 // PostgreSQL's containment operator @>.
 bool json_contains(std::string_view whole, std::string_view part);

@@ -38,14 +38,14 @@ inline constexpr std::string_view kJsonNullsField = "_json_nulls";
 
 class JsonReader {
  public:
-  // Reads the first `columns` columns of `schema`; the caller fills the others and ends the row. If `wanted` is given, only those
-  // columns are parsed, which is faster; the others are NULL and their fields are not validated.
+  // Reads the first `columns` columns of `schema`; the caller fills the others and ends the row. If `projection` is given, only
+  // those columns are parsed, which is faster; the others are NULL and their fields are not validated.
   JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit = EpochUnit::kNone,
              std::optional<std::vector<size_t>> projection = {});
   ~JsonReader();
 
   // Adds one value to each of the reader's columns. On error it adds nothing and returns kInvalidArgument with the field and the
-  // reason. If `unreadable` is given, a field that does not fit its type is appended there instead, and its column is NULL.
+  // reason. If `field_errors` is given, a field that does not fit its type is appended there instead, and its column is NULL.
   Result<void> read(std::string_view record, BatchBuilder& into, std::vector<FieldError>* field_errors = nullptr);
 
  private:

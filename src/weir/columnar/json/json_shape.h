@@ -1,4 +1,4 @@
-// Infers columns from sample JSON records, for topics that have no declared schema. Pure.
+// Infers columns from sample JSON records, for topics that have no declared schema. No I/O.
 //
 // A column gets the narrowest type that accepts all sampled values: bigint, numeric or double precision for numbers, jsonb for
 // objects and arrays, and text for strings and mixed values. Its name is lowercased, like an unquoted SQL identifier, unless that
@@ -21,7 +21,7 @@ class JsonShape {
 
   // Returns false and changes nothing if the record is not a JSON object.
   bool add(std::string_view record);
-  // In order of first appearance.
+  // Returns the inferred columns in order of first appearance.
   std::vector<Field> fields() const;
 
  private:

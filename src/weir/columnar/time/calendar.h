@@ -19,7 +19,7 @@ struct CivilDate {
 constexpr int64_t floor_divide(int64_t value, int64_t by) { return value / by - (value % by < 0 ? 1 : 0); }
 // The day, counted from 1970-01-01, that contains a timestamp. Also correct before 1970.
 constexpr int64_t floor_days(int64_t microseconds) { return floor_divide(microseconds, kDayUs); }
-// 0 is Monday.
+// Returns the day of the week, where 0 is Monday.
 constexpr int weekday_of(int64_t days) { return static_cast<int>(((days + 3) % 7 + 7) % 7); }  // 1970-01-01 was a Thursday
 
 // Years start in March here, so that the leap day comes last. An era of 400 years has 146,097 days.

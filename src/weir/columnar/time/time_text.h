@@ -10,15 +10,15 @@
 
 namespace weir::columnar {
 
-// "2026-03-29", also "Mar 29, 2026" and "3/29/2026".
+// Accepts "2026-03-29", "Mar 29, 2026" and "3/29/2026".
 std::optional<int32_t> parse_date(std::string_view text);
-// "2026-03-29 01:30:00.5", or with a T. A time zone is ignored, as in PostgreSQL.
+// Accepts "2026-03-29 01:30:00.5", with a space or a T as the separator. A time zone is ignored, as in PostgreSQL.
 std::optional<int64_t> parse_timestamp(std::string_view text);
 // Accepts an offset (Z, +02, +02:00, +0200). The default is UTC.
 std::optional<TimestampUs> parse_timestamptz(std::string_view text);
 // Whether `text` has valid syntax but a field out of range, such as February 30 or 25:00.
 bool is_time_out_of_range(std::string_view text);
-// "20 seconds", "1 day 02:03:04", "2 months ago", "P1DT2H".
+// Accepts forms such as "20 seconds", "1 day 02:03:04", "2 months ago" and "P1DT2H".
 std::optional<Interval> parse_interval(std::string_view text);
 
 std::string date_text(int32_t days);

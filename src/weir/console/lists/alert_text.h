@@ -6,8 +6,8 @@
 
 namespace weir::console {
 
-// "email to shopper-{{user_id}}@shop.example, webhook to hooks.example". Only the host of a URL is shown, because the rest may
-// contain a secret. Empty if the alert has no notifications.
+// Returns a summary such as "email to shopper-{{user_id}}@shop.example, webhook to hooks.example", or an empty string if the
+// alert has no notifications. Only the host of a URL is shown, because the rest may contain a secret.
 std::string notification_summary(std::string_view statement);
 
 }  // namespace weir::console

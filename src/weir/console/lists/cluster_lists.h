@@ -28,7 +28,7 @@ class ClusterLists {
 
   explicit ClusterLists(client::Cluster& cluster) : cluster_(cluster) {}
 
-  // Errors: those of client::Cluster.
+  // Errors: propagates errors from client::Cluster.
   Task<Result<engine::ViewRows>> topics();
   Task<Result<engine::ViewRows>> groups();
 

@@ -1,5 +1,5 @@
 // Builds the rows of a built-in list in the form of a view's rows, so that pages can treat both alike. The first column is the
-// key. Pure.
+// key. No I/O.
 #pragma once
 
 #include <string>

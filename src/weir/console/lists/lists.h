@@ -28,8 +28,8 @@ class Lists {
 
   static std::span<const ListKind> kinds();
 
-  // Reads the list that `query` names. Errors: kNotFound for an unknown list, kInvalidArgument for an unknown column, and those
-  // of the engine and the cluster.
+  // Reads the list that `query` names. Errors: kNotFound for an unknown list, kInvalidArgument for an unknown column. Also
+  // propagates errors from the engine and the cluster.
   Task<Result<engine::ViewRows>> read(engine::Engine::ReadQuery query);
 
  private:

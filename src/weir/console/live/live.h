@@ -5,7 +5,7 @@
 // Invariants:
 // - Nothing is read while there are no subscribers.
 // - Browsers with identical panels share one subscription, which is read once per change.
-// - A browser has no queue. After it has received an event, it gets the changes since that event, at most once per
+// - Events are not queued per browser. Each event carries all changes since the previous one, and is sent at most once per
 //   kEventIntervalMin.
 // - Reading for all browsers takes at most a fifth of the engine's time.
 #pragma once
@@ -31,7 +31,7 @@ class Live {
  public:
   static constexpr size_t kPanelsMax = 64;  // per browser
   static constexpr Duration kEventIntervalMin = 50ms;
-  static constexpr Duration kPanelRetention = 60s;  // after its last browser left, in case it reconnects
+  static constexpr Duration kPanelRetention = 60s;  // how long a panel without subscribers is kept, in case a browser reconnects
   static constexpr Duration kPermissionRecheckInterval = 3s;
 
   // If the user's permissions can be revoked, panels are reread every kPermissionRecheckInterval even when the engine has not

@@ -1,4 +1,4 @@
-// The query behind one panel of a page: "users=views_per_user;order=-views;limit=8;where=country:PL". Pure.
+// The query behind one panel of a page: "users=views_per_user;order=-views;limit=8;where=country:PL". No I/O.
 //
 // Format: docs/http.md, "Live updates".
 #pragma once

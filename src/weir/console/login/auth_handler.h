@@ -12,7 +12,7 @@
 //
 // Owner: the node. All constructor arguments must outlive it.
 //
-// Shard: the HTTP server's.
+// Shard: runs on the HTTP server's shard.
 //
 // Invariants:
 // - Passwords, tokens and cookies are accepted only over TLS or loopback.
@@ -45,7 +45,7 @@ class AuthenticatedHandler {
  public:
   virtual ~AuthenticatedHandler() = default;
   virtual Task<http::Response> handle_as(auth::Caller caller, http::Request request) = 0;
-  // Must be the same for all callers.
+  // Returns the rule for the request's body, which must be the same for all callers.
   virtual http::BodyRule body_rule(const http::Request& head) const = 0;
 };
 
@@ -69,7 +69,7 @@ class AuthHandler final : public http::Handler {
     auth::Caller caller;
     TimestampMs until = INT64_MAX;
     Bytes fingerprint;          // password_fingerprint at the time of authentication
-    std::string login;          // Tickets::id_of; empty if the request had no ticket
+    std::string login;          // the ID from Tickets::id_of(); empty if the request had no ticket
     auth::CredentialRef token;  // a delegation token, which outlives a password change
   };
   class RevocableBody;
@@ -86,7 +86,7 @@ class AuthHandler final : public http::Handler {
   Task<http::Response> health(http::Request request);
   Task<http::Response> dispatch(http::Request request);
   Result<void> check_host(const http::Request& request) const;
-  // Call only after authentication.
+  // Reads the request body. Call only after authentication.
   Task<Result<void>> read_body(http::Request* request) const;
 
   // Errors: kSaslAuthenticationFailed; kUnavailable after too many failures.

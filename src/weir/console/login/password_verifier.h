@@ -2,7 +2,7 @@
 //
 // Owner: AuthHandler.
 //
-// Shard: the HTTP server's. Password hashing takes milliseconds and is offloaded.
+// Shard: runs on the HTTP server's shard. Password hashing takes milliseconds and is offloaded.
 //
 // Invariants:
 // - An unknown user gets the same response as a wrong password, after the same delay.

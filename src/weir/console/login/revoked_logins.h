@@ -1,6 +1,6 @@
 // The sessions that were logged out before their expiry, shared by all nodes and kept until they expire. The node implements it.
 //
-// Shard: the HTTP server's.
+// Shard: runs on the HTTP server's shard.
 #pragma once
 
 #include <string>
@@ -15,7 +15,7 @@ namespace weir::console {
 class RevokedLogins {
  public:
   virtual ~RevokedLogins() = default;
-  // `login` is a Tickets::id_of.
+  // Whether the session has been revoked. `login` is an ID from Tickets::id_of().
   virtual bool has(std::string_view login) const = 0;
   // Completes when the revocation is stored for all nodes. Errors: kUnavailable; the message says whether it may still be stored
   // later.

@@ -1,4 +1,4 @@
-// Stateless session credentials, issued after a successful login. Pure.
+// Stateless session credentials, issued after a successful login. No I/O.
 //
 // A session has two parts, and neither is valid alone:
 // - The ticket. A browser keeps it in an HttpOnly cookie, but sends that to every port of the host.
@@ -40,7 +40,7 @@ class Tickets {
   };
   // Identifies a ticket in the revocation list without revealing it. The part before the dot identifies the user.
   static std::string id_of(std::string_view user, std::string_view ticket);
-  // Returns nullopt if the ticket is invalid or has expired.
+  // Verifies a ticket and returns its claims, or nullopt if it is invalid or has expired.
   std::optional<Claims> verify(std::string_view ticket, std::string_view key, TimestampMs now) const;
 
  private:

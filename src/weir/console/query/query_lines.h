@@ -1,4 +1,4 @@
-// Formats SQL results as lines of JSON, incrementally (docs/http.md, "Queries"). Pure.
+// Formats SQL results as lines of JSON, incrementally (docs/http.md, "Queries"). No I/O.
 //
 // Owner: one response.
 //

@@ -1,6 +1,7 @@
 // Reads a page of a topic's records, merged across partitions by timestamp, for the record browser.
 //
-// Errors: those of the cluster; kDeadlineExceeded. An unreadable partition fails the whole scan.
+// Errors: propagates errors from the cluster, and returns kDeadlineExceeded on a timeout. An unreadable partition fails the whole
+// scan.
 #pragma once
 
 #include <map>
@@ -19,7 +20,7 @@ struct RecordPreview {
   PartitionIndex partition;
   Offset offset;
   TimestampMs time = kNoTimestamp;
-  std::optional<std::string> key;  // like the value, truncated to a preview
+  std::optional<std::string> key;  // the key and the value are truncated to a preview
   std::optional<std::string> value;
   size_t bytes = 0;  // the size of the full value
 };

@@ -40,13 +40,13 @@ class BindContext {
   virtual ~BindContext() = default;
   // `expr` contains a subquery. `is_condition` means that only the rows for which it is true are needed.
   virtual Result<ExpressionPtr> bind_subquery(const Expr& expr, Binder& binder, bool is_condition) = 0;
-  // A call with OVER.
+  // Binds a call that has an OVER clause.
   virtual Result<ExpressionPtr> bind_window_call(const Expr& expr, Binder& binder) = 0;
-  // A set-returning function, such as unnest or generate_series.
+  // Binds a set-returning function, such as unnest or generate_series.
   virtual Result<ExpressionPtr> bind_set_function(const Expr& expr, ExpressionPtr array, Binder& binder) = 0;
   // Resolves a name in the enclosing queries. Returns null if they have no such column.
   virtual Result<ExpressionPtr> outer_column(const Expr& name) = 0;
-  // Whether to plan as planner version 1 did, including its bugs. The state of a stored object depends on that plan.
+  // The planner version whose behavior to reproduce, including its bugs. The state of a stored object depends on that plan.
   virtual int planner_version() const = 0;
   // Functions and casts that read the catalog, such as pg_get_viewdef() and ::regclass. They return null for any other name.
   virtual Result<ExpressionPtr> catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) = 0;
@@ -143,7 +143,7 @@ Result<columnar::Type> bind_type(const SourceText& text, const TypeName& name);
 bool is_aggregate_name(std::string_view name);
 bool is_window_function_name(std::string_view name);
 bool returns_set(std::string_view function);
-// A set-returning function whose rows have a key and a value.
+// Whether `function` is a set-returning function whose rows have a key and a value.
 bool returns_pairs(std::string_view function);
 inline constexpr std::string_view kRegexpMatches = "regexp_matches";  // returns arrays, which the plan carries as text
 

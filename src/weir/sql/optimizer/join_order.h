@@ -1,5 +1,5 @@
 // Reorders inner joins so that relations are joined on equalities where possible. Otherwise FROM a, b, c WHERE a.x = c.x AND b.y
-// = c.y would start with the cross product of a and b. Pure.
+// = c.y would start with the cross product of a and b. No I/O.
 #pragma once
 
 #include "weir/sql/optimizer/steps.h"

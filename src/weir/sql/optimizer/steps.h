@@ -1,4 +1,4 @@
-// Builders of plan steps. `filtered` pushes conditions down as far as possible, and `simplified` prunes unused columns. Pure.
+// Builders of plan steps. `filtered` pushes conditions down as far as possible, and `simplified` prunes unused columns. No I/O.
 //
 // Invariants:
 // - The column names in a plan's schema are unique.
@@ -22,8 +22,8 @@ using streams::PlanPtr;
 inline constexpr size_t kPlanDepthMax = 200;
 size_t plan_depth(const PlanNode& plan);
 
-// The conditions must leave room for one more AND: less deep than columnar::kExpressionDepthMax, and at most kConditionsMax of
-// them.
+// Limits for all_of(), which combines conditions with AND: there may be at most kConditionsMax, and the depth of each must be
+// less than columnar::kExpressionDepthMax.
 inline constexpr size_t kConditionsMax = 5000;
 ExpressionPtr all_of(std::vector<ExpressionPtr> conditions);
 

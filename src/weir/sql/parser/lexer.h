@@ -40,7 +40,7 @@ inline constexpr size_t kTextBytesMax = size_t{4} << 20;
 // A text longer than kTextBytesMax gives a single kError token, because tokens take many times the memory of their text.
 std::vector<Token> tokens_of(std::string_view text);
 
-// Accepts a text of any length.
+// Returns the first token of a text of any length.
 Token first_token(std::string_view text);
 
 // The offset of the semicolon that ends the statement at `begin`, for a text of any length and without storing tokens.

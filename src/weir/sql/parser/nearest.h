@@ -7,7 +7,7 @@
 
 namespace weir::sql {
 
-// The element of `words` with the least edit distance to `wanted`, or empty if none is similar.
+// The element of `words` with the least edit distance to `target`, or empty if none is similar.
 std::string_view nearest(std::string_view target, std::span<const std::string_view> words);
 
 // The hint that suggests `word`. The web console recognizes it (web/src/lib/error_position.ts).

@@ -81,9 +81,9 @@ struct Expr {
   Span at;  // the whole expression
   std::vector<Identifier> words;
   std::vector<ExprPtr> operands;
-  ExprPtr filter;                    // of an aggregate
-  std::vector<OrderItem> order;      // of an aggregate, inside its parentheses or in WITHIN GROUP
-  std::shared_ptr<WindowSpec> over;  // of a window function
+  ExprPtr filter;                    // the FILTER clause of an aggregate
+  std::vector<OrderItem> order;      // the ORDER BY of an aggregate, inside its parentheses or in WITHIN GROUP
+  std::shared_ptr<WindowSpec> over;  // the OVER clause of a window function
   std::shared_ptr<Select> query;     // shared_ptr, because Select is incomplete here
   TypeName type;
 };
@@ -98,7 +98,7 @@ struct OrderItem {
 struct WindowSpec {
   std::vector<ExprPtr> partition;
   std::vector<OrderItem> order;
-  // As streams::RankFunction::Frame.
+  // The frame clause. The members have the same meaning as in streams::RankFunction::Frame.
   bool has_frame = false;
   bool counts_rows = false;
   std::optional<int64_t> begin;
@@ -160,7 +160,7 @@ struct SetPart {
 struct Select {
   std::vector<NamedQuery> with;
   std::vector<SetPart> parts;              // a set operation; if set, the members below are unused up to `order`
-  std::vector<std::vector<ExprPtr>> rows;  // VALUES; likewise
+  std::vector<std::vector<ExprPtr>> rows;  // VALUES; if set, the members below are unused up to `order`
   bool is_distinct = false;
   std::vector<ExprPtr> distinct_on;
   std::vector<SelectItem> items;

@@ -47,7 +47,7 @@ class TokenStream {
   Result<void> expect_words(std::string_view words);
   Result<void> expect_symbol(std::string_view symbol);
   Result<void> expect_list_end();                             // the closing parenthesis of a comma-separated list
-  Result<Identifier> expect_name(std::string_view expected);  // of a relation or a column
+  Result<Identifier> expect_name(std::string_view expected);  // the name of a relation or a column
   Result<Identifier> expect_string(std::string_view expected);
 
   // Records that the next token is an alias without AS. A syntax error right after it is often a misspelled keyword or a missing

@@ -52,7 +52,7 @@ struct RelationEntry {
   std::string name;
   char kind;                               // as in pg_class: 'r' a table, 'v' a view, 'i' the index of a PRIMARY KEY
   ObjectPtr object = nullptr;              // null for system tables
-  const SystemRelation* system = nullptr;  // null for all others
+  const SystemRelation* system = nullptr;  // null unless this is a system table
   int64_t rule = 0;                        // views: the OID of the rule in pg_rewrite
   int64_t table = 0;                       // indexes: the OID of the table
   int64_t constraint = 0;                  // indexes: the OID of the PRIMARY KEY in pg_constraint

@@ -44,22 +44,22 @@ struct SessionEffects {
 };
 
 struct SessionContext {
-  // From the session.
+  // Set by the session.
   int32_t pid = 0;
   std::map<std::string, std::string, std::less<>> settings;  // by lowercase name; they override the server's
   std::vector<std::shared_ptr<const SessionActivity>> sessions;
   std::vector<PreparedStatementRow> prepared;
 
-  // From the binder.
+  // Set by the binder.
   uint32_t sleep_calls = 0;
   bool has_signal_call = false;
   bool has_setting_call = false;
-  // The least LIMIT plus OFFSET above such a call. The calls are evaluated below LIMIT, so for more rows than the statement
-  // returns.
+  // The smallest LIMIT plus OFFSET that applies to a call with an effect. Such calls are evaluated before LIMIT, so they may run
+  // for more rows than the statement returns.
   std::optional<uint64_t> rows_max;
   bool has_offset = false;
 
-  // From the engine, before the statement runs.
+  // Set by the engine before the statement runs.
   bool is_running = false;
   bool is_superuser = false;
 

@@ -1,5 +1,5 @@
 // Validates the value of a session setting. A value is applied, rejected, or accepted with a warning that it has no effect.
-// Shared by SET, set_config() and the startup message. Pure.
+// Shared by SET, set_config() and the startup message. No I/O.
 #pragma once
 
 #include <optional>

@@ -8,10 +8,10 @@
 
 namespace weir::sql {
 
-extern const std::string_view kCatalogTables;            // pg_catalog; oid
-extern const std::string_view kCatalogViews;             // pg_catalog; name
-extern const std::string_view kCatalogCalls;             // functions of pg_catalog that are read as relations, with OID 0; text
-extern const std::string_view kInformationSchemaTables;  // information_schema; sql_identifier
-extern const std::string_view kInformationSchemaViews;   // likewise
+extern const std::string_view kCatalogTables;            // in pg_catalog; default type oid
+extern const std::string_view kCatalogViews;             // in pg_catalog; default type name
+extern const std::string_view kCatalogCalls;             // pg_catalog functions read as relations (OID 0); default type text
+extern const std::string_view kInformationSchemaTables;  // in information_schema; default type sql_identifier
+extern const std::string_view kInformationSchemaViews;   // in information_schema; default type sql_identifier
 
 }  // namespace weir::sql

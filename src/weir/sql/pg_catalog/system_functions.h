@@ -19,7 +19,7 @@ struct SystemFunction {
   std::vector<const SystemType*> arguments;
   const SystemType* result;
   char kind = 'f';        // as in pg_proc: also 'a' for an aggregate, 'w' for a window function
-  char volatility = 'i';  // 's', 'v'
+  char volatility = 'i';  // 'i' immutable, 's' stable, 'v' volatile
   bool is_strict = true;  // returns NULL if any argument is NULL
   bool returns_set = false;
   bool is_variadic = false;  // the last argument may be repeated

@@ -16,7 +16,7 @@ struct SystemSetting {
 
 std::span<const SystemSetting> system_settings();
 const SystemSetting* system_setting(std::string_view name);  // case-insensitive; null if unknown
-// "15.4 (Weir 0.2)". PostgreSQL's version comes first, because clients parse it.
+// Returns a version such as "15.4 (Weir 0.2)". PostgreSQL's version comes first, because clients parse it.
 const std::string& server_version();
 
 }  // namespace weir::sql

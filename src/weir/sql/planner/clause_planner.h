@@ -48,7 +48,7 @@ class ClausePlanner final : public BindContext {
     std::string domain;  // the name of the leaf of its plan that supplies the outer columns
     ExpressionPtr left;  // value IN (query): both sides cast to one type; `right` is bound in the subquery
     ExpressionPtr right;
-    columnar::Type type;  // of the result
+    columnar::Type type;  // the result type
     Slot slot;
   };
   struct Window {

@@ -20,12 +20,12 @@ inline constexpr uint64_t kPlanStepsMax = 50'000;
 // The columns and expression nodes of all steps of a plan.
 inline constexpr uint64_t kPlanNodesMax = 2'000'000;
 inline constexpr uint64_t kExpressionNodesMax = 1'000'000;
-// Per statement. Larger constants are computed during execution.
+// The limit on folded constants per statement. Larger constants are computed during execution.
 inline constexpr size_t kFoldedBytesMax = size_t{16} << 20;
-// A value that must be known while the statement is planned, such as one of INSERT ... VALUES.
+// The limit on a value that must be computed during planning, such as a value in INSERT ... VALUES.
 inline constexpr size_t kConstantBytesMax = size_t{64} << 20;
 
-// Work, in units of about one expression node visited.
+// Tracks the remaining planning work, in units of about one expression node visited.
 class PlanningBudget {
  public:
   explicit PlanningBudget(size_t text_bytes);
@@ -38,14 +38,15 @@ class PlanningBudget {
   int64_t statement_left_ = 0;
 };
 
-// These pass when `text` has no budget: objects of planner version 1 were stored without limits and must load.
+// The checks below always pass if `text` has no budget: objects of planner version 1 were stored without limits and must still
+// load.
 
 // Call this for each expression before anything walks it. `work` is the cost of binding it.
 Result<void> check_expression(const SourceText& text, Span at, const columnar::Expression& expression, uint64_t work);
 // Call it before anything walks a plan that may have grown by sharing. `conditions` are about to be pushed into it.
 Result<void> check_plan(const SourceText& text, Span at, const streams::PlanNode& plan,
                         std::span<const columnar::ExpressionPtr> conditions = {});
-// simplified() of steps.h, within the limits.
+// Runs simplified() (steps.h) and enforces the limits.
 Result<streams::PlanPtr> checked_simplified(const SourceText& text, Span at, const streams::PlanPtr& plan);
 
 }  // namespace weir::sql

@@ -29,7 +29,7 @@ struct Query {
   std::vector<ResultOrder> order = {};
   size_t outer_columns = 0;             // the number of trailing outer columns
   bool is_single_row = false;           // an aggregate without GROUP BY returns exactly one row
-  std::vector<std::string> names = {};  // of the visible columns, as selected; the plan's names are made unique
+  std::vector<std::string> names = {};  // the selected names of the visible columns; the plan's names are made unique
   std::vector<bool> is_untyped = {};    // per visible column: whether it is an untyped literal
   bool has_ambiguous_null_key = false;  // a FULL JOIN may give two rows whose key columns are all NULL
 };
@@ -138,7 +138,7 @@ class QueryPlanner {
   std::vector<std::string> reads_;
   std::vector<std::pair<std::string_view, Input>> with_;       // the WITH queries in scope, innermost last
   const std::vector<columnar::Type>* target_types_ = nullptr;  // the types for the untyped columns of the next query to plan
-  OuterReferences* outer_ = nullptr;  // of the current subquery; null if outer references are not allowed
+  OuterReferences* outer_ = nullptr;  // the current subquery's outer references; null if they are not allowed
   bool is_view_ = false;              // a stored query is being planned
   size_t names_ = 0;
   size_t nesting_ = 0;  // the depth of subqueries in expressions

@@ -1,4 +1,4 @@
-// Derives from a WHERE clause the range of a topic that a query must scan. Pure.
+// Derives from a WHERE clause the range of a topic that a query must scan. No I/O.
 #pragma once
 
 #include "weir/sql/binder/binder.h"
