@@ -3,19 +3,19 @@
 #include <algorithm>
 #include <utility>
 
-#include "weir/alert/notes.h"
+#include "weir/alert/metadata_table.h"
 
 namespace weir::alert {
 namespace {
 
-constexpr std::string_view kOffsetNote = "clock offset";
+constexpr std::string_view kOffsetKey = "clock offset";
 // Differences of times within this bound cannot overflow.
 constexpr TimestampUs kClockTimeMax = INT64_MAX / 4;
 
 }  // namespace
 
 void AlertClock::restored() {
-  offset_us_ = find_note(notes_, kOffsetNote);
+  offset_us_ = find_metadata(metadata_, kOffsetKey);
   is_resuming_ = offset_us_.has_value();
 }
 
@@ -45,7 +45,7 @@ void AlertClock::resume_at(int64_t offset_us) {
 
 void AlertClock::store(int64_t offset_us) {
   offset_us_ = offset_us;
-  put_note(notes_, kOffsetNote, offset_us);
+  put_metadata(metadata_, kOffsetKey, offset_us);
 }
 
 }  // namespace weir::alert

@@ -23,7 +23,7 @@ class AlertClock {
   static constexpr int64_t kIdleMinUs = 5'000'000;
 
   // `notes` must outlive this object.
-  explicit AlertClock(streams::Table& notes) : notes_(notes) {}
+  explicit AlertClock(streams::Table& metadata) : metadata_(metadata) {}
 
   void restored();
   void records_read() { has_records_ = true; }
@@ -40,7 +40,7 @@ class AlertClock {
  private:
   void store(int64_t offset_us);
 
-  streams::Table& notes_;
+  streams::Table& metadata_;
   std::optional<int64_t> offset_us_;  // as stored
   TimestampUs watermark_ = streams::kNoTime;
   int64_t idle_us_ = 0;

@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/alert/messages.h"
-#include "weir/alert/notes.h"
+#include "weir/alert/metadata_table.h"
 #include "weir/base/assert.h"
 #include "weir/streams/source/source_columns.h"
 
@@ -18,7 +18,7 @@ using streams::Step;
 
 constexpr size_t kTransitionsMax = 512;  // per step
 constexpr TimestampUs kNever = INT64_MAX;
-constexpr std::string_view kTickNote = "tick";
+constexpr std::string_view kTickKey = "tick";
 
 const streams::PlanNode* leaf_named(const streams::PlanNode& plan, std::string_view name) {
   if (plan.name == name) return &plan;
@@ -89,11 +89,11 @@ AlertDataflow::AlertDataflow(Definition definition, const std::vector<streams::S
       rows_(inputs_),
       view_rows_(schemas_of(inputs_)),
       tracker_(definition_),
-      notes_("notes", streams::Table::Order::kHashed),
-      clock_(notes_),
-      inheritance_(definition_, notes_),
-      evidence_(definition_, inputs_, notes_),
-      firings_(definition_.name, definition_.plan->schema, notes_),
+      metadata_("notes", streams::Table::Order::kHashed),
+      clock_(metadata_),
+      inheritance_(definition_, metadata_),
+      evidence_(definition_, inputs_, metadata_),
+      firings_(definition_.name, definition_.plan->schema, metadata_),
       outbox_(definition_, firings_) {}
 
 void AlertDataflow::inherit(const AlertDataflow& predecessor) {
@@ -143,7 +143,7 @@ std::string AlertDataflow::plan_text() const {
 std::vector<streams::Table*> AlertDataflow::tables() {
   std::vector<streams::Table*> all = graph_.tables();
   const auto add = [&](const std::vector<streams::Table*>& some) { std::ranges::copy(some, std::back_inserter(all)); };
-  add({&notes_, &rows_.table(), &evidence_.table().table(0), &evidence_.table().table(1)});
+  add({&metadata_, &rows_.table(), &evidence_.table().table(0), &evidence_.table().table(1)});
   add(tracker_.tables());
   add(firings_.tables());
   add({&view_rows_.table(), &inheritance_.table()});
@@ -151,7 +151,7 @@ std::vector<streams::Table*> AlertDataflow::tables() {
 }
 
 void AlertDataflow::restored() {
-  if (const auto tick = find_note(notes_, kTickNote)) tick_ = until_ = *tick;
+  if (const auto tick = find_metadata(metadata_, kTickKey)) tick_ = until_ = *tick;
   clock_.restored();
   inheritance_.restored();
   outbox_.restored();
@@ -188,13 +188,13 @@ Step AlertDataflow::settle(const Frontier& at) {
     case Stage::kRows: feed_rows(); return Step::kFull;
     case Stage::kGraph: settle_graph(at); return Step::kFull;
     case Stage::kKeys: settle_keys(at); return Step::kFull;
-    case Stage::kEnds: end_timers(at); return Step::kFull;
+    case Stage::kTimers: end_timers(at); return Step::kFull;
   }
   rows_.end();
   view_rows_.end();
   if (!has_event_time_) inheritance_.end_replay(until_);
   inheritance_.expire(until_);
-  outbox_.stored();
+  outbox_.mark_stored();
   settled_at_ = at.now;
   is_settling_ = false;
   return Step::kDone;
@@ -224,12 +224,12 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
 void AlertDataflow::advance_event_time(const Frontier& at) {
   if (inheritance_.replay_end() == kNever) inheritance_.end_replay(at.now);  // the predecessor was still waiting for a snapshot
   const TimestampUs time = clock_.advance(at.watermark, at.now);
-  if (time != streams::kNoTime) until_ = std::max(until_, tick_before(time));
+  if (time != streams::kNoTime) until_ = std::max(until_, floor_tick(time));
   if (until_ >= inheritance_.replay_end() || !clock_.is_idle()) return;
   // All records have been read. The predecessor's time is later only because it advanced while the sources were idle.
   if (const std::optional<int64_t> offset_us = inheritance_.clock_offset_us()) {
     clock_.resume_at(*offset_us);
-    until_ = std::max(until_, tick_before(at.now + *offset_us));
+    until_ = std::max(until_, floor_tick(at.now + *offset_us));
   }
   inheritance_.end_replay(until_);
 }
@@ -242,8 +242,8 @@ bool AlertDataflow::begin_tick() {
   if (next > until_) return false;
   WEIR_ASSERT(next >= tick_, next, tick_);
   tick_ = next;
-  put_note(notes_, kTickNote, tick_);
-  stage_ = with_rows == next ? Stage::kRows : Stage::kEnds;
+  put_metadata(metadata_, kTickKey, tick_);
+  stage_ = with_rows == next ? Stage::kRows : Stage::kTimers;
   return true;
 }
 
@@ -276,7 +276,7 @@ void AlertDataflow::settle_keys(const Frontier& at) {
   const auto history_of = [&](std::string_view key, std::string_view row) { return inheritance_.history_of(key, row, tick_); };
   for (KeyTracker::Transition& transition : tracker_.transitions(tick_, kTransitionsMax, history_of))
     apply_transition(std::move(transition), at);
-  if (!tracker_.has_changes()) stage_ = Stage::kEnds;
+  if (!tracker_.has_changes()) stage_ = Stage::kTimers;
 }
 
 void AlertDataflow::end_timers(const Frontier& at) {

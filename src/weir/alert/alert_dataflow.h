@@ -66,14 +66,14 @@ class AlertDataflow final : public streams::Dataflow {
   size_t pending_bytes() const override { return graph_.pending_bytes(); }
   void release_state() override { graph_.release_state(); }
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
-  bool has_outbox() const override { return outbox_.waits_for_disk(); }
+  bool has_outbox() const override { return outbox_.waits_for_sync(); }
   void durable(uint64_t epoch) override { outbox_.durable(epoch); }
   bool wants_epoch(TimestampUs now) const override;
   streams::RowLosses losses() const override { return graph_.losses(); }
 
  private:
   // The stages of processing one tick.
-  enum class Stage : uint8_t { kBegin, kRows, kGraph, kKeys, kEnds };
+  enum class Stage : uint8_t { kBegin, kRows, kGraph, kKeys, kTimers };
 
   bool is_view(size_t input) const { return inputs_[input].topic.empty(); }
   std::optional<int64_t> clock_offset_for(const AlertDataflow& successor) const;
@@ -96,7 +96,7 @@ class AlertDataflow final : public streams::Dataflow {
   TickRows rows_;
   ViewRows view_rows_;
   KeyTracker tracker_;
-  streams::Table notes_;  // scalar state, by name (notes.h)
+  streams::Table metadata_;  // scalar state, by name (metadata_table.h)
   AlertClock clock_;
   Inheritance inheritance_;
   EvidenceStore evidence_;

@@ -4,14 +4,14 @@ namespace weir::alert {
 
 using streams::Table;
 
-BoundedTable::BoundedTable(std::string name, Table::Order order, Bounds bounds, Table& notes)
+BoundedTable::BoundedTable(std::string name, Table::Order order, Bounds bounds, Table& metadata)
     : name_(std::move(name)),
       bounds_{bounds.rows_max / 2, bounds.bytes_max / 2},
       tables_{Table(name_ + "_0", order), Table(name_ + "_1", order)},
-      notes_(notes) {}
+      metadata_(metadata) {}
 
 size_t BoundedTable::active() const {
-  if (!active_) active_ = notes_.find(name_) ? 1 : 0;
+  if (!active_) active_ = metadata_.find(name_) ? 1 : 0;
   return *active_;
 }
 
@@ -34,9 +34,9 @@ void BoundedTable::put(std::string_view key, std::string_view row) {
     active_ = 1 - active();
     tables_[*active_].clear();
     if (*active_ == 1) {
-      notes_.put(name_, "1");
+      metadata_.put(name_, "1");
     } else {
-      notes_.erase(name_);
+      metadata_.erase(name_);
     }
   }
   tables_[active()].put(key, row);

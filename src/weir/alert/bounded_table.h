@@ -19,7 +19,7 @@ class BoundedTable {
     size_t bytes_max;
   };
   // `notes` records the active table under `name`. After a restart, it must be restored before the first call.
-  BoundedTable(std::string name, streams::Table::Order order, Bounds bounds, streams::Table& notes);
+  BoundedTable(std::string name, streams::Table::Order order, Bounds bounds, streams::Table& metadata);
 
   std::optional<std::string_view> find(std::string_view key) const;
   void put(std::string_view key, std::string_view row);
@@ -35,8 +35,8 @@ class BoundedTable {
   std::string name_;
   Bounds bounds_;  // per table
   streams::Table tables_[2];
-  streams::Table& notes_;
-  mutable std::optional<size_t> active_;  // cached from `notes_` on first use
+  streams::Table& metadata_;
+  mutable std::optional<size_t> active_;  // cached from `metadata_` on first use
   size_t bytes_since_check_ = 0;
 };
 

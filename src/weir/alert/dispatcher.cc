@@ -103,7 +103,7 @@ void Dispatcher::record_outcome(Worker& worker, const std::string& server, const
     for (size_t i = 0; i < kExpiredMax; ++i) {
       const DeliveryQueue::Attempt* const waiting = worker.queue.first_waiting(server);
       if (waiting == nullptr || !outbox.is_expired(waiting->ref, wall)) break;
-      outbox.give_up(waiting->ref, outcome.reason, wall);
+      outbox.fail_expired(waiting->ref, outcome.reason, wall);
       worker.queue.drop_first_waiting(server);
     }
   } else {

@@ -64,8 +64,8 @@ std::vector<Evidence> parse_evidence(std::string_view bytes) {
 }
 
 EvidenceStore::EvidenceStore(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs,
-                             streams::Table& notes)
-    : definition_(definition), inputs_(inputs), records_("evidence", streams::Table::Order::kHashed, kBounds, notes) {
+                             streams::Table& metadata)
+    : definition_(definition), inputs_(inputs), records_("evidence", streams::Table::Order::kHashed, kBounds, metadata) {
   std::vector<Lineage> lineages = lineage_of(*definition.plan, definition.key);
   for (Lineage& lineage : lineages) {
     const auto input = std::ranges::find(inputs, lineage.source, &streams::SourceDefinition::name);

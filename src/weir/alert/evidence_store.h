@@ -21,7 +21,7 @@ class EvidenceStore {
   static constexpr BoundedTable::Bounds kBounds{.rows_max = 400'000, .bytes_max = size_t{256} << 20};
 
   // `inputs` are the plan's inputs, by index. `definition` and `inputs` must outlive this object.
-  EvidenceStore(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs, streams::Table& notes);
+  EvidenceStore(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs, streams::Table& metadata);
 
   // `chunk` comes from a source. `tick` is used for records without an event time.
   void add(const TickRows::Chunk& chunk, TimestampUs tick);

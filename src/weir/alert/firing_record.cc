@@ -127,7 +127,7 @@ std::string bytes_of(const FiringRecord& record) {
   return std::string(as_text(writer.view()));
 }
 
-FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool is_whole) {
+FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool with_details) {
   Reader reader(as_bytes(bytes));
   FiringRecord record;
   Firing& firing = record.firing;
@@ -140,7 +140,7 @@ FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool is_
   firing.last_error = take_text(reader);
   record.row = take_text(reader);
   const std::string_view evidence = take_text(reader);
-  if (is_whole) firing.evidence = parse_evidence(evidence);
+  if (with_details) firing.evidence = parse_evidence(evidence);
   for (uint32_t left = reader.unsigned_varint(); left > 0 && !reader.failed(); --left) {
     const auto flags = reader.integer<uint8_t>();
     Message& message = firing.messages.emplace_back();
@@ -149,7 +149,7 @@ FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool is_
     record.deliveries.push_back({.is_settled = (flags & kIsSettled) != 0, .has_headers = (flags & kHasHeaders) != 0});
     for (std::string* text : {&message.id, &message.to, &message.subject}) *text = take_text(reader);
     const std::string_view body = take_text(reader);
-    if (is_whole) message.body = body;
+    if (with_details) message.body = body;
   }
   if (reader.remaining() > 0) {
     take_extension(reader, record);

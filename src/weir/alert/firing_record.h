@@ -41,7 +41,7 @@ struct FiringRecord {
 Row named_row(std::string_view bytes, const columnar::Schema& schema);
 
 std::string bytes_of(const FiringRecord& record);
-// `is_whole` includes the evidence and the message bodies.
-FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool is_whole = true);
+// `with_details` includes the evidence and the message bodies.
+FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool with_details = true);
 
 }  // namespace weir::alert

@@ -21,13 +21,13 @@ FiringKey key_at(std::string_view storage_key) {
 
 }  // namespace
 
-FiringStore::FiringStore(std::string alert, columnar::SchemaPtr schema, Table& notes)
+FiringStore::FiringStore(std::string alert, columnar::SchemaPtr schema, Table& metadata)
     : alert_(std::move(alert)),
       schema_(std::move(schema)),
       waiting_("waiting", Table::Order::kSorted),
       unsettled_("outbox", Table::Order::kSorted),
-      history_("history", Table::Order::kSorted, kHistory, notes),
-      cancelled_("cancelled", Table::Order::kSorted, kCancelled, notes) {}
+      history_("history", Table::Order::kSorted, kHistory, metadata),
+      cancelled_("cancelled", Table::Order::kSorted, kCancelled, metadata) {}
 
 void FiringStore::put(const FiringRecord& record) {
   const std::string storage_key = storage_key_of(record.key());

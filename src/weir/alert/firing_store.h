@@ -22,7 +22,7 @@ class FiringStore {
   static constexpr BoundedTable::Bounds kCancelled{.rows_max = 2'000, .bytes_max = size_t{8} << 20};
 
   // `schema` is that of the alert's rows.
-  FiringStore(std::string alert, columnar::SchemaPtr schema, streams::Table& notes);
+  FiringStore(std::string alert, columnar::SchemaPtr schema, streams::Table& metadata);
 
   // Stores the record in the table for its state.
   void put(const FiringRecord& record);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "weir/alert/notes.h"
+#include "weir/alert/metadata_table.h"
 #include "weir/columnar/row.h"
 
 namespace weir::alert {
@@ -11,11 +11,11 @@ namespace {
 
 using streams::kNoTime;
 
-constexpr std::string_view kGenerationNote = "generation";
-constexpr std::string_view kReplayEndNote = "replay end";
-constexpr std::string_view kInheritedOffsetNote = "inherited clock offset";
-constexpr std::string_view kEvictedNote = "history forgotten before";
-constexpr std::string_view kMasksNote = "inherited key columns";
+constexpr std::string_view kGenerationKey = "generation";
+constexpr std::string_view kReplayEndKey = "replay end";
+constexpr std::string_view kInheritedOffsetKey = "inherited clock offset";
+constexpr std::string_view kEvictedKey = "history forgotten before";
+constexpr std::string_view kMasksKey = "inherited key columns";
 constexpr TimestampUs kForever = INT64_MAX;
 
 // The first byte of a key in the table of marks.
@@ -84,9 +84,9 @@ class Inheritance::Importer {
     if (has_same_key_) add_keys();
     std::string masks;
     for (const std::string& mask : masks_) masks += mask + ';';
-    successor_.notes_.put(kMasksNote, masks);
+    successor_.metadata_.put(kMasksKey, masks);
     if (const auto time = old_.firings.evicted_before(); time && is_new_append_only_)
-      put_note(successor_.notes_, kEvictedNote, *time);
+      put_metadata(successor_.metadata_, kEvictedKey, *time);
   }
 
  private:
@@ -108,9 +108,9 @@ class Inheritance::Importer {
 
   // The history is bounded, but the cooldowns and current rows are complete.
   void add_keys() {
-    old_.tracker.each_cooldown(
+    old_.tracker.for_each_cooldown(
         [&](std::string_view key, TimestampUs fired) { successor_.merge(kByKey + std::string(key), {.fired = fired}); });
-    old_.tracker.each_row(
+    old_.tracker.for_each_row(
         [&](std::string_view key_and_row) { successor_.marks_.put(kPresentRow + std::string(key_and_row), {}); });
   }
 
@@ -178,24 +178,24 @@ class Inheritance::Importer {
   std::set<std::string> masks_;
 };
 
-Inheritance::Inheritance(const Definition& definition, streams::Table& notes)
-    : definition_(definition), notes_(notes), marks_("inherited", streams::Table::Order::kSorted) {}
+Inheritance::Inheritance(const Definition& definition, streams::Table& metadata)
+    : definition_(definition), metadata_(metadata), marks_("inherited", streams::Table::Order::kSorted) {}
 
 void Inheritance::inherit(const Predecessor& predecessor, bool awaits_snapshot) {
   const Inheritance& older = predecessor.inheritance;
   generation_ = older.generation_ + 1;
-  put_note(notes_, kGenerationNote, generation_);
+  put_metadata(metadata_, kGenerationKey, generation_);
   Importer(*this, predecessor).run();
   set_replay_end(awaits_snapshot ? kForever : std::max(predecessor.time, older.replay_end_));
-  if (predecessor.clock_offset_us) put_note(notes_, kInheritedOffsetNote, *predecessor.clock_offset_us);
+  if (predecessor.clock_offset_us) put_metadata(metadata_, kInheritedOffsetKey, *predecessor.clock_offset_us);
 }
 
 void Inheritance::restored() {
-  generation_ = find_note(notes_, kGenerationNote).value_or(0);
-  replay_end_ = find_note(notes_, kReplayEndNote).value_or(kNoTime);
+  generation_ = find_metadata(metadata_, kGenerationKey).value_or(0);
+  replay_end_ = find_metadata(metadata_, kReplayEndKey).value_or(kNoTime);
 }
 
-std::optional<int64_t> Inheritance::clock_offset_us() const { return find_note(notes_, kInheritedOffsetNote); }
+std::optional<int64_t> Inheritance::clock_offset_us() const { return find_metadata(metadata_, kInheritedOffsetKey); }
 
 void Inheritance::end_replay(TimestampUs time) {
   if (time < replay_end_) set_replay_end(time);
@@ -203,14 +203,14 @@ void Inheritance::end_replay(TimestampUs time) {
 
 void Inheritance::set_replay_end(TimestampUs time) {
   replay_end_ = time;
-  put_note(notes_, kReplayEndNote, time);
+  put_metadata(metadata_, kReplayEndKey, time);
 }
 
 void Inheritance::expire(TimestampUs time) {
   if (replay_end_ == kNoTime || time <= replay_end_ || time - definition_.cooldown_us <= replay_end_) return;
   replay_end_ = kNoTime;
   marks_.clear();
-  for (const std::string_view note : {kReplayEndNote, kInheritedOffsetNote, kEvictedNote, kMasksNote}) notes_.erase(note);
+  for (const std::string_view entry : {kReplayEndKey, kInheritedOffsetKey, kEvictedKey, kMasksKey}) metadata_.erase(entry);
 }
 
 std::optional<KeyHistory> Inheritance::history_of(std::string_view key, std::string_view row, TimestampUs tick) const {
@@ -219,14 +219,15 @@ std::optional<KeyHistory> Inheritance::history_of(std::string_view key, std::str
   Identity identity;
   for (const size_t column : definition_.key) identity.emplace_back(identity_text(values[column].second));
   Mark known = mark_at(kByKey + std::string(key));
-  for (std::string_view masks = notes_.find(kMasksNote).value_or(""); !masks.empty(); masks.remove_prefix(identity.size() + 1)) {
+  for (std::string_view masks = metadata_.find(kMasksKey).value_or(""); !masks.empty();
+       masks.remove_prefix(identity.size() + 1)) {
     const Mark mark = mark_at(identity_key(identity, masks.substr(0, identity.size())));
     known = {std::max(known.notified_until, mark.notified_until), std::max(known.fired, mark.fired),
              std::max(known.waiting_since, mark.waiting_since)};
   }
   KeyHistory history{.fired = known.fired};
   if (tick > replay_end_) return history;
-  history.is_notified = tick <= known.notified_until || tick < find_note(notes_, kEvictedNote).value_or(kNoTime);
+  history.is_notified = tick <= known.notified_until || tick < find_metadata(metadata_, kEvictedKey).value_or(kNoTime);
   // A snapshot does not record when its rows appeared.
   if (replay_end_ == kForever) history.waiting_since = known.waiting_since;
   if (history.is_notified || known.waiting_since != kNoTime) return history;

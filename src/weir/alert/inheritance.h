@@ -24,7 +24,7 @@ namespace weir::alert {
 class Inheritance {
  public:
   // Both arguments must outlive this object.
-  Inheritance(const Definition& definition, streams::Table& notes);
+  Inheritance(const Definition& definition, streams::Table& metadata);
 
   struct Predecessor {
     const Definition& definition;
@@ -68,7 +68,7 @@ class Inheritance {
   void set_replay_end(TimestampUs time);
 
   const Definition& definition_;
-  streams::Table& notes_;
+  streams::Table& metadata_;
   streams::Table marks_;
   int64_t generation_ = 0;
   TimestampUs replay_end_ = streams::kNoTime;

@@ -30,7 +30,7 @@ std::string bytes_of(const KeyState& state) {
 
 KeyTracker::KeyTracker(const Definition& definition)
     : key_(definition.key),
-      times_{whole_ticks(definition.delay_us), whole_ticks(definition.cooldown_us)},
+      times_{round_up_to_ticks(definition.delay_us), round_up_to_ticks(definition.cooldown_us)},
       keeps_rows_(!streams::is_append_only(*definition.plan)),
       states_("keys", Table::Order::kHashed),
       timers_("ends", Table::Order::kSorted),
@@ -67,7 +67,7 @@ std::vector<KeyTracker::Transition> KeyTracker::transitions(TimestampUs tick, si
     const bool is_present = !row.empty();
     if (is_present && node.mapped().rows <= 0) continue;
     const KeyState before = state_of(node.key());
-    KeyStep next = step(before, is_present ? KeyEvent::kRow : KeyEvent::kGone, tick, times_);
+    KeyStep next = step(before, is_present ? KeyEvent::kRowAdded : KeyEvent::kRowsRemoved, tick, times_);
     if (next.action == KeyAction::kWait) {
       if (const std::optional<KeyHistory> history = history_of(node.key(), row)) next = with_history(next, *history, times_);
     }
@@ -95,8 +95,8 @@ std::vector<KeyTracker::Transition> KeyTracker::expire_timers(TimestampUs tick, 
   std::vector<Transition> transitions;
   for (const std::string& key : keys) {
     const KeyState before = state_of(key);
-    if (auto transition =
-            apply_step(key, before, step(before, KeyEvent::kEnds, tick, times_), keeps_rows_ ? row_of(key) : std::string()))
+    if (auto transition = apply_step(key, before, step(before, KeyEvent::kTimerExpired, tick, times_),
+                                     keeps_rows_ ? row_of(key) : std::string()))
       transitions.push_back(*std::move(transition));
   }
   return transitions;
@@ -106,14 +106,14 @@ std::string KeyTracker::notified_row(std::string_view key) const {
   return state_of(key).phase == KeyState::Phase::kWaiting ? std::string() : row_of(key);
 }
 
-void KeyTracker::each_row(FunctionRef<void(std::string_view)> visit) const {
+void KeyTracker::for_each_row(FunctionRef<void(std::string_view)> visit) const {
   rows_.scan_all([&](std::string_view storage_key, std::string_view) {
     visit(storage_key);
     return true;
   });
 }
 
-void KeyTracker::each_cooldown(FunctionRef<void(std::string_view, TimestampUs)> visit) const {
+void KeyTracker::for_each_cooldown(FunctionRef<void(std::string_view, TimestampUs)> visit) const {
   states_.scan_all([&](std::string_view key, std::string_view) {
     const KeyState state = state_of(key);
     const TimestampUs until = state.phase == KeyState::Phase::kWaiting ? state.quiet_until : state.ends;

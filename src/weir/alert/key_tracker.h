@@ -47,8 +47,8 @@ class KeyTracker {
   bool keeps_rows() const { return keeps_rows_; }
   // A row of the key, or an empty string if it has none or is waiting to fire.
   std::string notified_row(std::string_view key) const;
-  void each_row(FunctionRef<void(std::string_view key_and_row)> visit) const;
-  void each_cooldown(FunctionRef<void(std::string_view key, TimestampUs fired)> visit) const;
+  void for_each_row(FunctionRef<void(std::string_view key_and_row)> visit) const;
+  void for_each_cooldown(FunctionRef<void(std::string_view key, TimestampUs fired)> visit) const;
 
   std::vector<streams::Table*> tables() { return {&states_, &timers_, &rows_}; }
 

@@ -52,13 +52,13 @@ std::string message_id(const Firing& firing, size_t notification, size_t recipie
 void limit_line(std::string& line, std::string_view what, Draft& draft) {
   if (line.size() <= kLineBytesMax) return;
   draft.failure = fmt::format("{} is longer than {} bytes", what, kLineBytesMax);
-  line.resize(cut_text(line, kLineBytesMax).size());
+  line.resize(truncate_text(line, kLineBytesMax).size());
 }
 
 void add_emails(const Notification& notification, size_t number, const Firing& firing, std::vector<Draft>& drafts) {
   Message mail;
   mail.subject =
-      cut_text(fill(argument_of(notification, "subject").value_or(""), firing.row, EscapeMode::kLine), kSubjectBytesMax);
+      truncate_text(fill(argument_of(notification, "subject").value_or(""), firing.row, EscapeMode::kLine), kSubjectBytesMax);
   if (mail.subject.empty()) mail.subject = firing.alert;
   const std::optional<std::string_view> body = argument_of(notification, "body");
   mail.body = body ? fill(*body, firing.row, EscapeMode::kText, kBodyBytesMax) : row_as_lines(firing.row);

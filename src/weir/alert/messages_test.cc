@@ -119,11 +119,11 @@ TEST(Messages, rejects_invalid_constants) {
 TEST(Messages, readers_get_no_keys) {
   Firing firing{.last_error = "HTTP/1.1 403 KEY: unknown KEY",
                 .messages = {{.is_email = false, .to = "http://h/KEY", .body = "KEY", .headers = {{"a", "KEY"}}}}};
-  hide_keys(firing);
+  redact_secrets(firing);
   EXPECT_EQ(firing.last_error + firing.messages[0].to + firing.messages[0].body, "HTTP 403(hidden)(hidden)");
   EXPECT_TRUE(firing.messages[0].headers.empty());
   firing.last_error = "Could not resolve host: KEY.example";
-  hide_keys(firing);
+  redact_secrets(firing);
   EXPECT_EQ(firing.last_error, "(hidden)");
 }
 

@@ -155,11 +155,11 @@ Result<OutboundRules> OutboundRules::parse(std::string_view text) {
   return rules;
 }
 
-bool OutboundRules::names(std::string_view host, uint16_t port) const {
+bool OutboundRules::lists_endpoint(std::string_view host, uint16_t port) const {
   return std::find(endpoints_.begin(), endpoints_.end(), fmt::format("{}:{}", plain_host(host), port)) != endpoints_.end();
 }
 
-std::string OutboundRules::denial_reason(const sockaddr& to, std::string_view host, uint16_t port, bool is_own) const {
+std::string OutboundRules::denial_reason(const sockaddr& to, std::string_view host, uint16_t port, bool is_local_address) const {
   IpBytes address;
   if (to.sa_family == AF_INET) {
     address = of_ipv4(&reinterpret_cast<const sockaddr_in&>(to).sin_addr);
@@ -170,12 +170,12 @@ std::string OutboundRules::denial_reason(const sockaddr& to, std::string_view ho
   }
   address = unpacked(address);
   const std::string shown = text_of(address);
-  if (names(shown, port)) return {};
+  if (lists_endpoint(shown, port)) return {};
   if (is_in(address, kMetadata)) {
     const std::string name = address.starts_with(kMapped) ? shown : "[" + shown + "]";
     return fmt::format("{} is a cloud metadata service; to allow it, list it in weir.outbound.allow as {}:{}", shown, name, port);
   }
-  if (names(host, port)) return {};
+  if (lists_endpoint(host, port)) return {};
   for (const Network& network : networks_) {
     if (is_within(address, network.address, network.bits)) return {};
   }
@@ -184,7 +184,7 @@ std::string OutboundRules::denial_reason(const sockaddr& to, std::string_view ho
     return allowed ? std::string()
                    : fmt::format("{} is a {} address; to allow it, add {} to weir.outbound.allow", shown, kind, kind);
   };
-  if (is_own || is_in(address, kLoopback)) return unless(loopback_, "loopback");
+  if (is_local_address || is_in(address, kLoopback)) return unless(loopback_, "loopback");
   if (is_in(address, kMulticastAndReserved)) return fmt::format("{} is a multicast or reserved address", shown);
   if (is_in(address, kLinkLocal)) return unless(link_local_, "link-local");
   if (is_in(address, kPrivate)) return unless(private_, "private");

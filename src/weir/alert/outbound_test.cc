@@ -18,7 +18,7 @@ struct AddressCheck {
 
   explicit AddressCheck(std::string_view text) : rules(*OutboundRules::parse(text)) {}
   std::string operator()(const std::string& address, std::string_view host = "hooks.example", uint16_t port = 443,
-                         bool is_own = false) const {
+                         bool is_local_address = false) const {
     sockaddr_storage storage{};
     if (address.find(':') == std::string::npos) {
       auto& ipv4 = reinterpret_cast<sockaddr_in&>(storage);
@@ -29,7 +29,7 @@ struct AddressCheck {
       ipv6.sin6_family = AF_INET6;
       EXPECT_EQ(::inet_pton(AF_INET6, address.c_str(), &ipv6.sin6_addr), 1) << address;
     }
-    return rules.denial_reason(reinterpret_cast<const sockaddr&>(storage), host, port, is_own);
+    return rules.denial_reason(reinterpret_cast<const sockaddr&>(storage), host, port, is_local_address);
   }
 };
 

@@ -107,7 +107,7 @@ bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, T
   return delivery.is_settled;
 }
 
-void Outbox::give_up(const MessageRef& ref, const std::string& reason, TimestampUs now) {
+void Outbox::fail_expired(const MessageRef& ref, const std::string& reason, TimestampUs now) {
   FiringRecord record = open_record(ref);
   settle_message(record, ref.message, std::string(kGivenUp) + reason, now);
   firings_.put(record);

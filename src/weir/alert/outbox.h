@@ -32,7 +32,7 @@ class Outbox {
 
   // Records that `epoch` created messages for the firing `key`.
   void add(const FiringKey& key, uint64_t epoch) { uncommitted_.push_back({epoch, key}); }
-  bool waits_for_disk() const { return !uncommitted_.empty(); }
+  bool waits_for_sync() const { return !uncommitted_.empty(); }
   void durable(uint64_t epoch);
   void restored();
 
@@ -55,10 +55,10 @@ class Outbox {
   // Returns true if the message is settled, and false if it must be retried. `now` is the wall clock time.
   bool record_attempt(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now);
   // Fails an expired message without another attempt. `reason` is why its server is unavailable.
-  void give_up(const MessageRef& ref, const std::string& reason, TimestampUs now);
+  void fail_expired(const MessageRef& ref, const std::string& reason, TimestampUs now);
   // Whether there is a change that no epoch has stored.
   bool has_changed() const { return has_changed_; }
-  void stored() { has_changed_ = false; }
+  void mark_stored() { has_changed_ = false; }
 
  private:
   struct Uncommitted {

@@ -18,7 +18,7 @@ std::string status_in(std::string_view reason) {
 
 }  // namespace
 
-void hide_keys(Firing& firing) {
+void redact_secrets(Firing& firing) {
   if (std::ranges::all_of(firing.messages, &Message::is_email)) return;
   for (Message& message : firing.messages) {
     if (message.is_email) continue;

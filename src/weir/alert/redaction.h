@@ -12,7 +12,7 @@ namespace weir::alert {
 
 inline constexpr std::string_view kHidden = "(hidden)";
 
-void hide_keys(Firing& firing);
+void redact_secrets(Firing& firing);
 // Removes the receiver's response text from a webhook's failure reason, for logging.
 std::string without_response(std::string_view reason);
 

@@ -50,9 +50,9 @@ KeyStep ended(const KeyState& state, TimestampUs at, const KeyTimes& times) {
 KeyStep step(const KeyState& state, KeyEvent event, TimestampUs at, const KeyTimes& times) {
   const bool is_cooldown_over = state.phase != Phase::kWaiting && at > state.ends;
   switch (event) {
-    case KeyEvent::kRow: return on_row_added(is_cooldown_over ? KeyState() : state, at, times);
-    case KeyEvent::kGone: return on_row_removed(state, at);
-    case KeyEvent::kEnds:
+    case KeyEvent::kRowAdded: return on_row_added(is_cooldown_over ? KeyState() : state, at, times);
+    case KeyEvent::kRowsRemoved: return on_row_removed(state, at);
+    case KeyEvent::kTimerExpired:
       WEIR_ASSERT(state.phase != Phase::kNone && at == state.ends, at, state.ends);
       return ended(state, at, times);
   }

@@ -29,9 +29,9 @@ struct KeyState {
 };
 
 enum class KeyEvent : uint8_t {
-  kRow,   // the key has more rows than before; an update is not an event
-  kGone,  // the key has no more rows
-  kEnds,  // event time has reached `ends`
+  kRowAdded,      // the key has more rows than before; an update is not an event
+  kRowsRemoved,   // the key has no more rows
+  kTimerExpired,  // event time has reached `ends`
 };
 
 enum class KeyAction : uint8_t { kNothing, kWait, kCancel, kFire };

@@ -24,7 +24,7 @@ struct Key {
   }
   void run_until(TimestampUs now) {
     while (state.phase != Phase::kNone && state.ends <= now) {
-      const KeyStep next = step(state, KeyEvent::kEnds, state.ends, kTimes);
+      const KeyStep next = step(state, KeyEvent::kTimerExpired, state.ends, kTimes);
       if (next.action == KeyAction::kFire) fired.push_back(state.ends);
       state = next.state;
     }
@@ -35,8 +35,8 @@ struct Key {
 // again.
 TEST(Rule, a_persistent_row_fires_once) {
   Key key;
-  EXPECT_EQ(key.at(10, KeyEvent::kRow), KeyAction::kWait);
-  EXPECT_EQ(key.at(25, KeyEvent::kRow), KeyAction::kNothing);
+  EXPECT_EQ(key.at(10, KeyEvent::kRowAdded), KeyAction::kWait);
+  EXPECT_EQ(key.at(25, KeyEvent::kRowAdded), KeyAction::kNothing);
   key.run_until(10'000);
   EXPECT_EQ(key.fired, std::vector<TimestampUs>{30});
   EXPECT_EQ(key.state, KeyState{}) << "a key without a timer has no state";
@@ -45,8 +45,8 @@ TEST(Rule, a_persistent_row_fires_once) {
 // Property: a row that is removed at the last moment does not fire. Fails if the timer is processed first.
 TEST(Rule, a_row_removed_in_time_cancels) {
   Key key;
-  key.at(10, KeyEvent::kRow);
-  EXPECT_EQ(key.at(30, KeyEvent::kGone), KeyAction::kCancel);
+  key.at(10, KeyEvent::kRowAdded);
+  EXPECT_EQ(key.at(30, KeyEvent::kRowsRemoved), KeyAction::kCancel);
   key.run_until(10'000);
   EXPECT_TRUE(key.fired.empty());
 }
@@ -54,11 +54,11 @@ TEST(Rule, a_row_removed_in_time_cancels) {
 // Property: a row that returns during the cooldown and stays fires at its end. Fails if it is lost or fires immediately.
 TEST(Rule, a_returning_row_waits_for_the_cooldown) {
   Key key;
-  key.at(10, KeyEvent::kRow);
-  EXPECT_EQ(key.at(40, KeyEvent::kGone), KeyAction::kNothing);
-  EXPECT_EQ(key.at(50, KeyEvent::kRow), KeyAction::kWait);
-  EXPECT_EQ(key.at(60, KeyEvent::kGone), KeyAction::kCancel);
-  EXPECT_EQ(key.at(70, KeyEvent::kRow), KeyAction::kWait);
+  key.at(10, KeyEvent::kRowAdded);
+  EXPECT_EQ(key.at(40, KeyEvent::kRowsRemoved), KeyAction::kNothing);
+  EXPECT_EQ(key.at(50, KeyEvent::kRowAdded), KeyAction::kWait);
+  EXPECT_EQ(key.at(60, KeyEvent::kRowsRemoved), KeyAction::kCancel);
+  EXPECT_EQ(key.at(70, KeyEvent::kRowAdded), KeyAction::kWait);
   key.run_until(10'000);
   EXPECT_EQ(key.fired, (std::vector<TimestampUs>{30, 130}));
 }
@@ -66,9 +66,9 @@ TEST(Rule, a_returning_row_waits_for_the_cooldown) {
 // Property: further rows of a key that has fired do not fire until the cooldown ends. Fails if each purchase sends another mail.
 TEST(Rule, more_rows_during_the_cooldown_do_not_fire) {
   Key key;
-  key.at(10, KeyEvent::kRow);
-  EXPECT_EQ(key.at(90, KeyEvent::kRow), KeyAction::kNothing);
-  EXPECT_EQ(key.at(200, KeyEvent::kRow), KeyAction::kWait);
+  key.at(10, KeyEvent::kRowAdded);
+  EXPECT_EQ(key.at(90, KeyEvent::kRowAdded), KeyAction::kNothing);
+  EXPECT_EQ(key.at(200, KeyEvent::kRowAdded), KeyAction::kWait);
   key.run_until(10'000);
   EXPECT_EQ(key.fired, (std::vector<TimestampUs>{30, 220}));
 }
@@ -82,7 +82,7 @@ TEST(Rule, random_events_keep_the_cooldown) {
     bool is_present = false;
     for (TimestampUs now = 1; now < 3000; now += random.between(1, 40)) {
       is_present = !is_present || random.chance(30);
-      key.at(now, is_present ? KeyEvent::kRow : KeyEvent::kGone);
+      key.at(now, is_present ? KeyEvent::kRowAdded : KeyEvent::kRowsRemoved);
     }
     for (size_t i = 1; i < key.fired.size(); ++i)
       EXPECT_GE(key.fired[i] - key.fired[i - 1], kTimes.cooldown_us) << "seed " << seed;

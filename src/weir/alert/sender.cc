@@ -94,7 +94,7 @@ Task<SendOutcome> Sender::State::call_webhook(Message message, runtime::StopToke
     const Result<TransferResult> result = co_await transfer(*request, stop);
     if (!result) co_return stopped();
     if (!is_redirect(*result)) co_return webhook_outcome(*result);
-    request = redirected(message, *request, *result);
+    request = make_redirect_request(message, *request, *result);
   }
   if (!request) co_return outcome_of(request.error());
   co_return SendOutcome{.kind = SendOutcome::Kind::kRejected, .reason = fmt::format("more than {} redirects", kRedirectsMax)};
@@ -108,7 +108,7 @@ Task<SendOutcome> Sender::send(Message message, runtime::StopToken stop) {
   Task<SendOutcome> sending =
       message.is_email ? state_->send_mail(std::move(message), stop) : state_->call_webhook(std::move(message), stop);
   SendOutcome outcome = co_await std::move(sending);
-  outcome.took = state_->env.executor.now() - began;
+  outcome.elapsed = state_->env.executor.now() - began;
   co_return outcome;
 }
 

@@ -36,7 +36,7 @@ struct SendOutcome {
   enum class Kind : uint8_t { kSent, kRetry, kRejected };
   Kind kind = Kind::kSent;
   std::string reason;  // the server's reply or the network error
-  Duration took{0};
+  Duration elapsed{0};
   std::optional<Duration> retry_after;  // a webhook's Retry-After
   bool is_server_unavailable = false;   // kRetry, and other messages to this server would fail too
 };

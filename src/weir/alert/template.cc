@@ -69,7 +69,7 @@ std::string markup_escaped(std::string_view text) {
 std::string render_value(const Value& value, EscapeMode mode, bool is_quoted, size_t bytes_max) {
   std::string text = text_of(value);
   const bool is_long = text.size() > bytes_max;
-  if (is_long) text = std::string(cut_text(text, bytes_max)) + "…";
+  if (is_long) text = std::string(truncate_text(text, bytes_max)) + "…";
   switch (mode) {
     case EscapeMode::kText: return text;
     case EscapeMode::kLine: return one_line(std::move(text));
@@ -204,7 +204,7 @@ std::vector<std::string_view> split_recipients(std::string_view text) {
   return recipients;
 }
 
-std::string_view cut_text(std::string_view text, size_t bytes_max) {
+std::string_view truncate_text(std::string_view text, size_t bytes_max) {
   if (text.size() <= bytes_max) return text;
   while (bytes_max > 0 && (static_cast<uint8_t>(text[bytes_max]) & 0xc0) == 0x80) --bytes_max;
   return text.substr(0, bytes_max);

@@ -37,6 +37,6 @@ bool can_fill(std::string_view text, const Row& row);
 std::vector<std::string_view> split_recipients(std::string_view text);
 
 // Truncates UTF-8 to at most `bytes_max` bytes, at a character boundary.
-std::string_view cut_text(std::string_view text, size_t bytes_max);
+std::string_view truncate_text(std::string_view text, size_t bytes_max);
 
 }  // namespace weir::alert

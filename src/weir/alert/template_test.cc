@@ -40,9 +40,9 @@ TEST(Template, braces_that_are_text) {
 
 // Property: text is truncated at a character boundary. Fails if the result is invalid UTF-8.
 TEST(Template, cuts_between_characters) {
-  EXPECT_EQ(cut_text("aé", 2), "a");
-  EXPECT_EQ(cut_text("aé", 3), "aé");
-  EXPECT_EQ(cut_text("€", 1), "");
+  EXPECT_EQ(truncate_text("aé", 2), "a");
+  EXPECT_EQ(truncate_text("aé", 3), "aé");
+  EXPECT_EQ(truncate_text("€", 1), "");
 }
 
 // Property: each notification has its own message with an ID derived from the firing, and omitted arguments have defaults.

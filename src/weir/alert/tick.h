@@ -16,15 +16,15 @@ using columnar::TimestampUs;
 inline constexpr int64_t kTickUs = 1'000'000;
 
 // The last tick at or before `time`.
-constexpr TimestampUs tick_before(TimestampUs time) {
+constexpr TimestampUs floor_tick(TimestampUs time) {
   const int64_t rest = time % kTickUs;
   const TimestampUs tick = time - rest - (rest < 0 ? kTickUs : 0);
   return tick > time ? time : tick;  // guards against underflow at the minimum time
 }
 // The tick that processes a row with event time `time`: the first one after it.
-constexpr TimestampUs tick_of(TimestampUs time) { return tick_before(time) + kTickUs; }
+constexpr TimestampUs tick_of(TimestampUs time) { return floor_tick(time) + kTickUs; }
 // Rounds a duration up to whole ticks.
-constexpr int64_t whole_ticks(int64_t duration_us) { return (duration_us + kTickUs - 1) / kTickUs * kTickUs; }
+constexpr int64_t round_up_to_ticks(int64_t duration_us) { return (duration_us + kTickUs - 1) / kTickUs * kTickUs; }
 
 // An order-preserving encoding of times, for table keys.
 inline constexpr size_t kTimeBytes = 8;

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "weir/alert/notes.h"
+#include "weir/alert/metadata_table.h"
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 
@@ -45,11 +45,11 @@ void ViewRows::end() {
       key.clear();
       append_time(key, static_cast<int64_t>(chunk.input));
       append_row(key, chunk.rows, row);
-      const int64_t weight = find_note(held_, key).value_or(0) + chunk.rows.weight(row);
+      const int64_t weight = find_metadata(held_, key).value_or(0) + chunk.rows.weight(row);
       if (weight == 0) {
         held_.erase(key);
       } else {
-        put_note(held_, key, weight);
+        put_metadata(held_, key, weight);
       }
     }
   }

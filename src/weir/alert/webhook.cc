@@ -67,7 +67,7 @@ Result<TransferRequest> webhook_request(const Message& message, const SenderOpti
 
 bool is_redirect(const TransferResult& result) { return result.status >= 300 && result.status < 400 && !result.location.empty(); }
 
-Result<TransferRequest> redirected(const Message& message, const TransferRequest& sent, const TransferResult& result) {
+Result<TransferRequest> make_redirect_request(const Message& message, const TransferRequest& sent, const TransferResult& result) {
   constexpr int kSeeOther = 303;
   const UrlParts from = parts_of(sent.url);
   const UrlParts to = parts_of(result.location);

@@ -17,7 +17,7 @@ namespace {
 constexpr Duration kReplacementCheck = 200ms;
 
 void redact(alert::Firing& firing, const VisibleObjects& visible) {
-  if (!visible.own.contains(firing.alert) && !visible.alterable_alerts.contains(firing.alert)) alert::hide_keys(firing);
+  if (!visible.own.contains(firing.alert) && !visible.alterable_alerts.contains(firing.alert)) alert::redact_secrets(firing);
 }
 
 size_t value_rows_bytes(const std::vector<std::vector<columnar::Value>>& rows) {

@@ -9,16 +9,16 @@
 
 namespace weir::alert {
 
-inline std::optional<int64_t> find_note(const streams::Table& notes, std::string_view name) {
-  const auto bytes = notes.find(name);
+inline std::optional<int64_t> find_metadata(const streams::Table& metadata, std::string_view name) {
+  const auto bytes = metadata.find(name);
   if (!bytes) return std::nullopt;
   return time_of(*bytes);
 }
 
-inline void put_note(streams::Table& notes, std::string_view name, int64_t number) {
+inline void put_metadata(streams::Table& metadata, std::string_view name, int64_t number) {
   std::string bytes;
   append_time(bytes, number);
-  notes.put(name, bytes);
+  metadata.put(name, bytes);
 }
 
 }  // namespace weir::alert
