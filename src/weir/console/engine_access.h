@@ -37,8 +37,8 @@ class EngineAccess : public EngineReader {
   virtual Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration max_wait) = 0;
   virtual Task<void> close_cursor(uint64_t cursor) = 0;
   // Like engine::Engine::describe.
-  virtual Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
-                                                   std::shared_ptr<engine::Request> request) = 0;
+  virtual Task<Result<engine::StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
+                                                              std::shared_ptr<engine::Request> request) = 0;
 };
 
 }  // namespace weir::console

@@ -74,9 +74,9 @@ class FakeEngine final : public EngineAccess {
     if (cursor == open_cursor_id) open_cursor_id = 0;
     co_return;
   }
-  Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
-                                           std::shared_ptr<engine::Request>) override {
-    engine::Described described;
+  Task<Result<engine::StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
+                                                      std::shared_ptr<engine::Request>) override {
+    engine::StatementDescription described;
     if (sql.starts_with("SELECT")) described.columns = {{{"user_id", {.kind = columnar::TypeKind::kBigint}}}};
     co_return described;
   }

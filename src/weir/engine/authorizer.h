@@ -15,7 +15,7 @@
 namespace weir::engine {
 
 struct RequiredPrivilege {
-  auth::Permission right;
+  auth::Permission permission;
   std::string name;  // of a topic or an object
   // The object that the user named, if `name` is reached only through it. Empty if the user named `name` itself.
   std::string through = {};

@@ -11,7 +11,7 @@ struct ChangeNotifier {
   uint64_t change = 1;
   runtime::WaitQueue waiting;
 
-  void note() {
+  void notify() {
     ++change;
     waiting.notify_all();
   }

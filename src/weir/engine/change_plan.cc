@@ -18,16 +18,16 @@ std::string current_signature(const DataflowDefinition& dataflow, PlanRecipe rec
 
 class ChangePlanner {
  public:
-  ChangePlanner(const Objects& before, ObjectsFile file, const Names& stated, int64_t now_us)
-      : before_(before), stated_(stated), now_us_(now_us), plan_{Objects::without_dataflows(std::move(file)), {}, {}} {}
+  ChangePlanner(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us)
+      : before_(before), defined_(defined), now_us_(now_us), plan_{Objects::without_dataflows(std::move(file)), {}, {}} {}
 
   Result<ChangePlan> plan() && {
     for (const auto& [name, error] : plan_.next.invalid) {
-      if (stated_.contains(name) || !before_.invalid.contains(name)) return fail(error);
+      if (defined_.contains(name) || !before_.invalid.contains(name)) return fail(error);
     }
     for (ObjectEntry& entry : plan_.next.file.objects) {
       if (plan_.next.definitions.has_dataflow(entry.name)) place(entry);
-      note_change(entry);
+      mark_stale(entry);
     }
     for (const ObjectEntry& entry : before_.file.objects) {
       const ObjectEntry* const now = plan_.next.entry(entry.name);
@@ -87,7 +87,7 @@ class ChangePlanner {
   // Dataflows that the text does not name stay with the other members of their former job. They never join the job of a view that
   // another statement created, because they would see the history of that view there.
   uint64_t new_job_for(const ObjectEntry& entry, const ObjectEntry* old) {
-    const bool is_stated = old == nullptr || stated_.contains(entry.name);
+    const bool is_stated = old == nullptr || defined_.contains(entry.name);
     const uint64_t group = is_stated ? 0 : old->job;
     auto job = new_jobs_.find(group);
     if (job == new_jobs_.end()) job = new_jobs_.emplace(group, plan_.next.file.next_job++).first;
@@ -114,11 +114,11 @@ class ChangePlanner {
     if (is_too_large(entry.name, *entry.recipe.not_inlined)) entry.recipe.not_inlined.reset();
   }
 
-  void note_change(const ObjectEntry& entry) {
+  void mark_stale(const ObjectEntry& entry) {
     using Action = ObjectChange::Action;
     const ObjectEntry* const old = old_entry(entry);
     const bool is_fresh = plan_.fresh.contains(entry.name);
-    if (!is_fresh && !stated_.contains(entry.name)) return;
+    if (!is_fresh && !defined_.contains(entry.name)) return;
     const Action action = old == nullptr          ? Action::kCreated
                           : is_fresh              ? Action::kRebuilt
                           : old->sql == entry.sql ? Action::kKept
@@ -127,7 +127,7 @@ class ChangePlanner {
   }
 
   const Objects& before_;
-  const Names& stated_;
+  const Names& defined_;
   const int64_t now_us_;
   ChangePlan plan_;
   std::map<uint64_t, uint64_t> new_jobs_;  // by former job; key 0 is the job of the text
@@ -135,8 +135,8 @@ class ChangePlanner {
 
 }  // namespace
 
-Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& stated, int64_t now_us) {
-  return ChangePlanner(before, std::move(file), stated, now_us).plan();
+Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us) {
+  return ChangePlanner(before, std::move(file), defined, now_us).plan();
 }
 
 }  // namespace weir::engine

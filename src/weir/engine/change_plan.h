@@ -22,6 +22,6 @@ struct ChangePlan {
 
 // `file`: the statements after the change. `stated`: the objects that the text creates or replaces.
 // Errors: those of sql::prepare, for an object that the change makes invalid.
-Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& stated, int64_t now_us);
+Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us);
 
 }  // namespace weir::engine

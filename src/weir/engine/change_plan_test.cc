@@ -20,8 +20,8 @@ class ChangePlanTest : public testing::Test {
     const auto prepared = sql::prepare(sql, rest.catalog);
     EXPECT_TRUE(prepared) << prepared.error().message();
     const Owners owners{.author = {.name = user, .host = "", .user = {}}, .new_owners = {}};
-    const Names stated = apply_statements(prepared.value(), {.unit = unit}, owners, rest);
-    ChangePlan plan = plan_change(objects_, std::move(rest.file), stated, 1).value();
+    const Names defined = apply_statements(prepared.value(), {.unit = unit}, owners, rest);
+    ChangePlan plan = plan_change(objects_, std::move(rest.file), defined, 1).value();
     apply_pauses(*prepared, plan.next.file);
     normalize_jobs(plan.next);
     origins_ = split_origins(objects_, plan.next, plan.fresh);

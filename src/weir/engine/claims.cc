@@ -74,7 +74,7 @@ std::vector<ClaimedObject> Claims::all_of(BrokerId node) const {
   return objects;
 }
 
-const Claim* Claims::elsewhere(std::string_view name, BrokerId self, const std::set<BrokerId>& nodes) const {
+const Claim* Claims::find_remote(std::string_view name, BrokerId self, const std::set<BrokerId>& nodes) const {
   const auto claims = by_name_.find(name);
   if (claims == by_name_.end()) return nullptr;
   const Claim* first = nullptr;
@@ -103,7 +103,7 @@ const Claim* Claims::conflict(std::string_view name, std::string_view kind, Brok
 std::map<std::string, std::string, std::less<>> Claims::redirects(BrokerId self, const std::set<BrokerId>& nodes) const {
   std::map<std::string, std::string, std::less<>> found;
   for (const auto& [name, claims] : by_name_) {
-    const Claim* const claim = claims.contains(self) ? nullptr : elsewhere(name, self, nodes);
+    const Claim* const claim = claims.contains(self) ? nullptr : find_remote(name, self, nodes);
     if (claim != nullptr) found.emplace(name, redirect_message(*claim));
   }
   return found;
@@ -116,7 +116,7 @@ std::string redirect_message(const Claim& claim) {
                      is_declaration(object.kind) ? fmt::format(", or create the {} on this node too", object.kind) : "");
 }
 
-Error redirected(const Error& error, const std::map<std::string, std::string, std::less<>>& redirects) {
+Error with_redirect(const Error& error, const std::map<std::string, std::string, std::less<>>& redirects) {
   const SqlDetail* const detail = error.sql_detail();
   if (detail == nullptr || error.sql_state() != SqlState::kUndefinedTable) return error;
   const auto found = redirects.find(detail->object);

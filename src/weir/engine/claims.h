@@ -47,7 +47,7 @@ class Claims {
   const Claim* find(BrokerId node, std::string_view name) const;
   std::vector<ClaimedObject> all_of(BrokerId node) const;
   // The earliest claim to `name` by a member of `nodes` other than `self`, or null.
-  const Claim* elsewhere(std::string_view name, BrokerId self, const std::set<BrokerId>& nodes) const;
+  const Claim* find_remote(std::string_view name, BrokerId self, const std::set<BrokerId>& nodes) const;
   // The claim that prevents `self` from having an object of this name and kind, or null.
   const Claim* conflict(std::string_view name, std::string_view kind, BrokerId self, const std::set<BrokerId>& nodes) const;
   // The names that only other nodes have, each with the message that redirects a client to that node.
@@ -62,6 +62,6 @@ std::string redirect_message(const Claim& claim);
 
 // If `error` reports an undefined relation that another node has, replaces its summary and hint with the redirect and keeps the
 // quoted line and caret. Returns any other error unchanged.
-Error redirected(const Error& error, const std::map<std::string, std::string, std::less<>>& redirects);
+Error with_redirect(const Error& error, const std::map<std::string, std::string, std::less<>>& redirects);
 
 }  // namespace weir::engine

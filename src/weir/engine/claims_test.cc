@@ -63,8 +63,8 @@ TEST_F(ClaimsTest, declarations_share_a_name) {
 // Property: the claims of a node that was removed from the cluster are ignored. Fails if they block those names forever.
 TEST_F(ClaimsTest, claims_of_a_removed_node_are_ignored) {
   has(kThree, "sales", "sink");
-  EXPECT_NE(claims_.elsewhere("sales", kOne, kAll), nullptr);
-  EXPECT_EQ(claims_.elsewhere("sales", kOne, {kOne, kTwo}), nullptr);
+  EXPECT_NE(claims_.find_remote("sales", kOne, kAll), nullptr);
+  EXPECT_EQ(claims_.find_remote("sales", kOne, {kOne, kTwo}), nullptr);
   EXPECT_EQ(claims_.conflict("sales", "sink", kOne, {kOne, kTwo}), nullptr);
   EXPECT_TRUE(claims_.redirects(kOne, {kOne, kTwo}).empty());
 }
@@ -96,7 +96,7 @@ TEST(ClaimsErrors, a_redirected_error_keeps_its_position) {
   const std::map<std::string, std::string, std::less<>> redirects{{"sales", "it belongs to node 2"}};
   const auto error_of = [&](std::string_view text) {
     sql::Catalog catalog;
-    return redirected(sql::prepare(text, catalog).error(), redirects);
+    return with_redirect(sql::prepare(text, catalog).error(), redirects);
   };
   const Error elsewhere = error_of("SELECT * FROM sales");
   EXPECT_EQ(elsewhere.message(), "it belongs to node 2\nline 1: SELECT * FROM sales\n                      ^");

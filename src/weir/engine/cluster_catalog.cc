@@ -59,11 +59,12 @@ void ClusterCatalog::set_nodes(std::set<BrokerId> nodes) {
 }
 
 std::map<std::string, std::string, std::less<>> ClusterCatalog::redirects() const {
-  return has_any() ? claims_.redirects(membership_->node, membership_->nodes) : std::map<std::string, std::string, std::less<>>();
+  return has_other_nodes() ? claims_.redirects(membership_->node, membership_->nodes)
+                           : std::map<std::string, std::string, std::less<>>();
 }
 
 Task<Result<void>> ClusterCatalog::refresh(client::Patience patience) {
-  if (!has_any()) co_return Result<void>();
+  if (!has_other_nodes()) co_return Result<void>();
   const Result<void> done = co_await read(patience);
   if (!done) co_return claims_unavailable(done.error());
   co_return done;
@@ -128,7 +129,7 @@ Task<Result<void>> ClusterCatalog::write(std::vector<Change> changes, client::Pa
   }
 }
 
-Result<void> ClusterCatalog::check_free(const std::vector<ClaimedObject>& objects) const {
+Result<void> ClusterCatalog::check_unclaimed(const std::vector<ClaimedObject>& objects) const {
   for (const ClaimedObject& object : objects) {
     const Claim* const conflict = claims_.conflict(object.name, object.kind, membership_->node, membership_->nodes);
     if (conflict == nullptr) continue;
@@ -140,7 +141,7 @@ Result<void> ClusterCatalog::check_free(const std::vector<ClaimedObject>& object
   return {};
 }
 
-std::vector<ClusterCatalog::Change> ClusterCatalog::missing(const std::vector<ClaimedObject>& objects) const {
+std::vector<ClusterCatalog::Change> ClusterCatalog::missing_claims(const std::vector<ClaimedObject>& objects) const {
   std::vector<Change> changes;
   for (const ClaimedObject& object : objects) {
     const Claim* const claim = claims_.find(membership_->node, object.name);
@@ -150,20 +151,20 @@ std::vector<ClusterCatalog::Change> ClusterCatalog::missing(const std::vector<Cl
 }
 
 Task<Result<void>> ClusterCatalog::claim(std::vector<ClaimedObject> objects, client::Patience patience) {
-  if (!has_any() || objects.empty()) co_return Result<void>();
+  if (!has_other_nodes() || objects.empty()) co_return Result<void>();
   WEIR_CO_CHECK(co_await refresh(patience));
-  WEIR_CO_CHECK(check_free(objects));
+  WEIR_CO_CHECK(check_unclaimed(objects));
   is_published_ = false;  // until the objects have been created
-  const Result<void> written = co_await write(missing(objects), patience);
+  const Result<void> written = co_await write(missing_claims(objects), patience);
   if (!written) co_return claims_unavailable(written.error());
-  co_return check_free(objects);  // another node may have claimed a name first
+  co_return check_unclaimed(objects);  // another node may have claimed a name first
 }
 
 Task<Result<void>> ClusterCatalog::publish(std::vector<ClaimedObject> present, client::Patience patience) {
   if (is_published()) co_return Result<void>();
   const bool is_first = !has_read_;
   if (is_first) WEIR_CO_CHECK(co_await refresh(patience));  // otherwise our claims are known: only we write them
-  std::vector<Change> changes = missing(present);
+  std::vector<Change> changes = missing_claims(present);
   for (const ClaimedObject& old : claims_.all_of(membership_->node)) {
     if (std::ranges::find(present, old.name, &ClaimedObject::name) == present.end()) changes.push_back({old.name, std::nullopt});
   }

@@ -37,7 +37,7 @@ class ClusterCatalog {
   ClusterCatalog(runtime::Environment& environment, client::Cluster& cluster, std::optional<ClusterMembership> membership);
 
   void set_nodes(std::set<BrokerId> nodes);
-  bool has_any() const { return membership_ && membership_->nodes.size() > 1; }
+  bool has_other_nodes() const { return membership_ && membership_->nodes.size() > 1; }
 
   // Reads the current claims of all nodes.
   Task<Result<void>> refresh(client::Patience patience);
@@ -46,7 +46,7 @@ class ClusterCatalog {
   // Updates the topic so that the claims of this node are exactly `present`.
   Task<Result<void>> publish(std::vector<ClaimedObject> present, client::Patience patience);
   // False if the topic may be out of date: after a start, after a change, and after the set of nodes has changed.
-  bool is_published() const { return is_published_ || !has_any(); }
+  bool is_published() const { return is_published_ || !has_other_nodes(); }
   void mark_stale() { is_published_ = false; }
 
   // The names that only other nodes have, each with its redirect message.
@@ -61,8 +61,8 @@ class ClusterCatalog {
   Task<Result<void>> read(client::Patience patience);
   // Resolves when all changes are stored and have been read back.
   Task<Result<void>> write(std::vector<Change> changes, client::Patience patience);
-  Result<void> check_free(const std::vector<ClaimedObject>& objects) const;
-  std::vector<Change> missing(const std::vector<ClaimedObject>& objects) const;
+  Result<void> check_unclaimed(const std::vector<ClaimedObject>& objects) const;
+  std::vector<Change> missing_claims(const std::vector<ClaimedObject>& objects) const;
 
   runtime::Environment& environment_;
   client::Cluster& cluster_;

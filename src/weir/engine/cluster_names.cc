@@ -18,9 +18,10 @@ Task<Result<std::vector<sql::Prepared>>> ClusterNames::prepare(std::string_view 
                                                                std::vector<columnar::Type>* parameters,
                                                                columnar::TimestampUs now) {
   Result<std::vector<sql::Prepared>> prepared = sql::prepare(sql, *catalog, parameters, now);
-  if (prepared || !cluster_catalog_.has_any() || prepared.error().sql_state() != SqlState::kUndefinedTable) co_return prepared;
+  if (prepared || !cluster_catalog_.has_other_nodes() || prepared.error().sql_state() != SqlState::kUndefinedTable)
+    co_return prepared;
   const Redirects redirects = co_await redirects_for(caller);
-  co_return fail(redirected(prepared.error(), redirects));
+  co_return fail(with_redirect(prepared.error(), redirects));
 }
 
 Task<ClusterNames::Redirects> ClusterNames::redirects_for(const auth::Caller* caller) {
@@ -34,7 +35,7 @@ Task<ClusterNames::Redirects> ClusterNames::redirects_for(const auth::Caller* ca
   co_return redirects;
 }
 
-Task<Result<void>> ClusterNames::claim(const ObjectsFile* next) {
+Task<Result<void>> ClusterNames::reserve_names(const ObjectsFile* next) {
   std::vector<ClaimedObject> added;
   for (const ObjectEntry& entry : next->objects) {
     const ObjectEntry* const before = store_.objects().entry(entry.name);
@@ -43,13 +44,13 @@ Task<Result<void>> ClusterNames::claim(const ObjectsFile* next) {
   co_return co_await cluster_catalog_.claim(std::move(added), context_.patience(kClaimTimeMax));
 }
 
-Task<Result<void>> ClusterNames::announce(Duration time_max, runtime::StopToken stopping) {
+Task<Result<void>> ClusterNames::publish(Duration time_max, runtime::StopToken stopping) {
   if (cluster_catalog_.is_published()) co_return Result<void>();
   std::vector<ClaimedObject> present;
   for (const ObjectEntry& entry : store_.objects().file.objects) present.push_back(claimed(entry, cluster_catalog_.address()));
   const client::Patience patience{Deadline::at(context_.env.executor.now() + time_max), std::move(stopping)};
   const Result<void> published = co_await cluster_catalog_.publish(std::move(present), patience);
-  next_announcement_ = context_.env.executor.now() + kRetryPause;
+  next_publish_at_ = context_.env.executor.now() + kRetryPause;
   co_return published;
 }
 

@@ -24,7 +24,7 @@ class ClusterNames {
         cluster_catalog_(context.env, context.cluster, context.options.membership) {}
 
   void set_nodes(std::set<BrokerId> nodes) { cluster_catalog_.set_nodes(std::move(nodes)); }
-  bool has_other_nodes() const { return cluster_catalog_.has_any(); }
+  bool has_other_nodes() const { return cluster_catalog_.has_other_nodes(); }
 
   // Calls sql::prepare. If that fails on a name that another node has, the error names that node.
   Task<Result<std::vector<sql::Prepared>>> prepare(std::string_view sql, sql::Catalog* catalog, const auth::Caller* caller,
@@ -34,20 +34,18 @@ class ClusterNames {
   Task<Redirects> redirects_for(const auth::Caller* caller);
 
   // Claims the names that `next` adds to the current objects.
-  Task<Result<void>> claim(const ObjectsFile* next);
-  void note_change() { cluster_catalog_.mark_stale(); }
-  bool is_announcement_due() const {
-    return !cluster_catalog_.is_published() && context_.env.executor.now() >= next_announcement_;
-  }
+  Task<Result<void>> reserve_names(const ObjectsFile* next);
+  void mark_stale() { cluster_catalog_.mark_stale(); }
+  bool is_publish_due() const { return !cluster_catalog_.is_published() && context_.env.executor.now() >= next_publish_at_; }
   // Publishes the objects of this node, unless the published claims are up to date.
-  Task<Result<void>> announce(Duration time_max, runtime::StopToken stopping);
+  Task<Result<void>> publish(Duration time_max, runtime::StopToken stopping);
 
  private:
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
   ClusterCatalog cluster_catalog_;
-  MonoTime next_announcement_;
+  MonoTime next_publish_at_;
 };
 
 }  // namespace weir::engine

@@ -63,7 +63,7 @@ Task<Result<FoundRows>> Cursor::fetch(Duration patience) {
     found.batches.push_back(std::move(*batch));
   }
   WEIR_CO_CHECK(control_.check());
-  WEIR_CO_TRY(found.memory, control_.hand_over(bytes));
+  WEIR_CO_TRY(found.memory, control_.reserve_result(bytes));
   run_.notify();
   found.is_over = has_ended_.is_set() && !run_.rows().has_ready();
   if (found.is_over) found.warning = run_.warning();

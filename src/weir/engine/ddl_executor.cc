@@ -19,7 +19,7 @@ namespace weir::engine {
 namespace {
 
 constexpr Duration kTopicTimeMax = 30s;  // for creating a topic
-constexpr Duration kAnnounceTimeMax = 5s;
+constexpr Duration kPublishTimeMax = 5s;
 constexpr Duration kOffsetsTimeMax = 10s;
 constexpr Duration kOwnerCheck = 1s;
 constexpr std::string_view kRedactedPause =
@@ -44,7 +44,7 @@ Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before) {
     const ObjectEntry* const old = before.entry(change.name);
     if (dataflow == nullptr || !dataflow->is_alert() || (old != nullptr && old->sql == plan.next.entry(change.name)->sql))
       continue;
-    WEIR_CHECK(alert::check_notifications(std::get<alert::Definition>(dataflow->what)));
+    WEIR_CHECK(alert::check_notifications(std::get<alert::Definition>(dataflow->definition)));
   }
   return {};
 }
@@ -157,12 +157,12 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);
 
   WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, caller));
-  const Names stated = apply_statements(text.prepared, options, owners, rest);
+  const Names defined = apply_statements(text.prepared, options, owners, rest);
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
-  Result<ChangePlan> plan = plan_change(store_.objects(), std::move(rest.file), stated, context_.env.clock.wall_ms() * 1000);
+  Result<ChangePlan> plan = plan_change(store_.objects(), std::move(rest.file), defined, context_.env.clock.wall_ms() * 1000);
   if (!plan) co_return fail(privileges_.is_restricted(*caller) ? without_names(plan.error()) : plan.error());
   WEIR_CO_CHECK(check_new_alerts(*plan, store_.objects()));
-  if (!stated.empty()) WEIR_CO_CHECK(store_.check_size(plan->next.file));
+  if (!defined.empty()) WEIR_CO_CHECK(store_.check_size(plan->next.file));
   apply_pauses(text.prepared, plan->next.file);
   if (plan->next.file.objects.empty() && store_.objects().file.objects.empty()) co_return std::move(text.results);
 
@@ -173,8 +173,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   for (size_t i = 0; i < text.prepared.size(); ++i)
     append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, jobs_));
   if (options.dry_run) co_return std::move(text.results);
-  WEIR_CO_CHECK(co_await names_.claim(&plan->next.file));
-  names_.note_change();
+  WEIR_CO_CHECK(co_await names_.reserve_names(&plan->next.file));
+  names_.mark_stale();
   WEIR_CO_CHECK(co_await store_.lock_directory());
   WEIR_CO_CHECK(co_await create_topics(&text));
   WEIR_CO_CHECK(co_await jobs_.commit(std::move(plan->next), std::move(plan->fresh)));
@@ -234,7 +234,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql,
   WEIR_CO_CHECK(co_await lock_.acquire(context_.env.executor, 1, Deadline::never(), context_.stop.token()));
   auto results = co_await execute_locked(std::move(sql), std::move(options), caller);
   // Dropped names are released before the response. If the announcement fails, maintain() retries it.
-  (void)co_await names_.announce(kAnnounceTimeMax, context_.stop.token());
+  (void)co_await names_.publish(kPublishTimeMax, context_.stop.token());
   lock_.release();
   co_return results;
 }
@@ -243,10 +243,10 @@ Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   if (!lock_.try_acquire()) co_return;
   co_await supervisor_.check();
   co_await table_retention_.check(stopping);
-  if (names_.is_announcement_due()) {
-    const Result<void> announced = co_await names_.announce(kTopicTimeMax, stopping);
-    if (!announced && announced.error().code() != ErrorCode::kCancelled)
-      context_.env.log.warning("{}", announced.error().message());
+  if (names_.is_publish_due()) {
+    const Result<void> published = co_await names_.publish(kTopicTimeMax, stopping);
+    if (!published && published.error().code() != ErrorCode::kCancelled)
+      context_.env.log.warning("{}", published.error().message());
   }
   if (context_.options.authorizer != nullptr && context_.env.executor.now() >= next_owner_check_) {
     Unauthorized unauthorized = co_await privileges_.unauthorized_objects();

@@ -66,14 +66,14 @@ std::string source_options_text(const streams::SourceDefinition& source) {
 // Everything that determines a dataflow's rows, except its sources.
 std::string dataflow_text(const DataflowDefinition& dataflow) {
   std::string text = streams::text_of(*dataflow.plan()) + schema_text(*dataflow.plan()->schema);
-  if (const auto* const alert = std::get_if<alert::Definition>(&dataflow.what)) {
+  if (const auto* const alert = std::get_if<alert::Definition>(&dataflow.definition)) {
     text += fmt::format("\nalert delay {} cooldown {} key {}", alert->delay_us, alert->cooldown_us, fmt::join(alert->key, " "));
-  } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.what)) {
+  } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
     text += fmt::format("\nsink to {}{}{}", sink->topic, sink->text ? " as text" : "",
                         sink->is_transactional ? " in transactions" : "");
     if (sink->key) text += fmt::format(" key {}", fmt::join(*sink->key, " "));
   } else {
-    text += fmt::format("\nview key {}", fmt::join(std::get<streams::ViewDefinition>(dataflow.what).key, " "));
+    text += fmt::format("\nview key {}", fmt::join(std::get<streams::ViewDefinition>(dataflow.definition).key, " "));
   }
   for (const streams::ViewLayout& view : dataflow.views)
     text += fmt::format("\nfollows {} key {}:{}", view.name, fmt::join(view.key, " "), schema_text(*view.schema));
@@ -83,9 +83,9 @@ std::string dataflow_text(const DataflowDefinition& dataflow) {
 }  // namespace
 
 const streams::PlanPtr& DataflowDefinition::plan() const {
-  if (const auto* const view = std::get_if<streams::ViewDefinition>(&what)) return view->plan;
-  if (const auto* const sink = std::get_if<streams::SinkDefinition>(&what)) return sink->plan;
-  return std::get<alert::Definition>(what).plan;
+  if (const auto* const view = std::get_if<streams::ViewDefinition>(&definition)) return view->plan;
+  if (const auto* const sink = std::get_if<streams::SinkDefinition>(&definition)) return sink->plan;
+  return std::get<alert::Definition>(definition).plan;
 }
 
 std::string state_signature(const DataflowDefinition& dataflow) {
@@ -153,10 +153,10 @@ DataflowDefinition Definitions::for_job(std::string_view name, const std::option
   const auto found = dataflows_.find(name);
   WEIR_ASSERT(found != dataflows_.end(), name);
   DataflowDefinition made = found->second;
-  if (not_inlined) std::visit([&](auto& what) { what.plan = inlined(what.plan, *not_inlined); }, made.what);
+  if (not_inlined) std::visit([&](auto& what) { what.plan = inlined(what.plan, *not_inlined); }, made.definition);
   for (const std::string& source : leaves_of(*made.plan(), PlanNode::Kind::kSource)) made.sources.push_back(sources_.at(source));
   for (const std::string& followed : leaves_of(*made.plan(), PlanNode::Kind::kView)) {
-    const auto& view = std::get<streams::ViewDefinition>(dataflows_.at(followed).what);
+    const auto& view = std::get<streams::ViewDefinition>(dataflows_.at(followed).definition);
     made.views.push_back({view.name, view.plan->schema, view.key});
   }
   return made;

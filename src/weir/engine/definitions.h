@@ -19,13 +19,13 @@ namespace weir::engine {
 // A materialized view, an alert or a sink, as a job runs it.
 struct DataflowDefinition {
   std::string name;
-  std::variant<streams::ViewDefinition, alert::Definition, streams::SinkDefinition> what;
+  std::variant<streams::ViewDefinition, alert::Definition, streams::SinkDefinition> definition;
   std::vector<streams::SourceDefinition> sources = {};  // the sources that the plan reads, sorted by name
   std::vector<streams::ViewLayout> views = {};          // the views that the plan follows, sorted by name
 
   const streams::PlanPtr& plan() const;
-  bool is_alert() const { return std::holds_alternative<alert::Definition>(what); }
-  bool is_view() const { return std::holds_alternative<streams::ViewDefinition>(what); }
+  bool is_alert() const { return std::holds_alternative<alert::Definition>(definition); }
+  bool is_view() const { return std::holds_alternative<streams::ViewDefinition>(definition); }
 };
 
 // Equal for two dataflows if either can continue from the stored state of the other.

@@ -87,8 +87,8 @@ Task<Result<FetchedRows>> Engine::fetch(uint64_t cursor, Duration patience) { re
 Task<Result<void>> Engine::authorize(RequestPtr request) { return state_->queries.authorize(std::move(request)); }
 Task<void> Engine::close_cursor(uint64_t cursor) { return state_->queries.close_cursor(cursor); }
 
-Task<Result<Described>> Engine::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
-                                         RequestPtr request) {
+Task<Result<StatementDescription>> Engine::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
+                                                    RequestPtr request) {
   return state_->queries.describe(std::move(sql), std::move(parameters), std::move(caller), std::move(request));
 }
 
@@ -153,7 +153,7 @@ Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> quer
   std::vector<Result<ViewRows>> found;
   std::vector<WarningSubject> subjects;
   for (size_t i = 0; i < queries.size(); ++i) {
-    found.push_back(allowed[i] ? read_here(queries[i], known ? *known : state.store.objects().catalog)
+    found.push_back(allowed[i] ? read_local(queries[i], known ? *known : state.store.objects().catalog)
                                : fail(allowed[i].error()));
     subjects.push_back(found[i] ? state.warnings.subject(queries[i].view) : WarningSubject());
     if (found[i]) found[i]->frontier = subjects[i].status.frontier;
@@ -172,7 +172,7 @@ Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> quer
   co_return found;
 }
 
-Result<ViewRows> Engine::read_here(const ReadQuery& query, const sql::Catalog& known) const {
+Result<ViewRows> Engine::read_local(const ReadQuery& query, const sql::Catalog& known) const {
   const sql::ObjectPtr object = known.find(query.view);
   if (object == nullptr) {
     const std::string nearest = known.nearest(query.view);
@@ -214,7 +214,7 @@ Result<ViewRows> Engine::read_here(const ReadQuery& query, const sql::Catalog& k
   QueryControl control(context.env, {context.options.memory_max, &context.budget}, query.view);
   ViewRows found{schema, view->definition().key, control.step([&] { return view->read(request); }), {}};
   WEIR_CHECK(control.check());
-  WEIR_TRY(found.memory, control.hand_over(value_rows_bytes(found.rows)));
+  WEIR_TRY(found.memory, control.reserve_result(value_rows_bytes(found.rows)));
   return found;
 }
 

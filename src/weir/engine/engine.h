@@ -84,7 +84,7 @@ struct StatementResult {
 // The schema for the text of EXPLAIN or SHOW, for clients that expect rows: one column, with one row per line.
 columnar::Schema text_columns(std::string_view tag);
 
-struct Described {
+struct StatementDescription {
   std::optional<columnar::Schema> columns;  // nullopt if the statement returns no rows
   std::vector<columnar::Type> parameters;
 };
@@ -138,8 +138,8 @@ class Engine {
   // Cancels the query and discards its remaining rows.
   Task<void> close_cursor(uint64_t cursor);
   // Describes the result of the last statement of `sql` without executing it. `parameters`: the types of $1, $2 ..., or unknown.
-  Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
-                                   auth::Caller caller = internal_caller(), std::shared_ptr<Request> request = {});
+  Task<Result<StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
+                                              auth::Caller caller = internal_caller(), std::shared_ptr<Request> request = {});
   std::vector<ObjectStatus> objects() const;
   streams::MemoryUsage memory_usage() const;
   Task<std::vector<ObjectStatus>> objects_for(auth::Caller caller);
@@ -172,7 +172,7 @@ class Engine {
  private:
   struct State;
   // `known`: the catalog as the reader may see it.
-  Result<ViewRows> read_here(const ReadQuery& query, const sql::Catalog& known) const;
+  Result<ViewRows> read_local(const ReadQuery& query, const sql::Catalog& known) const;
   std::unique_ptr<State> state_;
 };
 

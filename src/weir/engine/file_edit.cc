@@ -37,7 +37,7 @@ void change_owners(const sql::ChangeOwner& change, const NewOwner& new_owner, Ob
 void drop_entry(const std::string& name, Remainder& rest) {
   const auto found = std::ranges::find(rest.file.objects, name, &ObjectEntry::name);
   if (found == rest.file.objects.end()) return;
-  if (static_cast<size_t>(found - rest.file.objects.begin()) < rest.place) --rest.place;
+  if (static_cast<size_t>(found - rest.file.objects.begin()) < rest.insert_at) --rest.insert_at;
   rest.file.objects.erase(found);
 }
 
@@ -74,21 +74,21 @@ std::string resume_statement(const ObjectEntry& entry) {
 
 Remainder without_unit(const Objects& objects, const std::string& unit, const std::string& owner,
                        const std::vector<std::string>& creates) {
-  Remainder rest{.file = objects.file, .catalog = objects.catalog, .place = objects.file.objects.size(), .removed = {}};
+  Remainder rest{.file = objects.file, .catalog = objects.catalog, .insert_at = objects.file.objects.size(), .removed = {}};
   for (size_t i = unit.empty() ? 0 : rest.file.objects.size(); i-- > 0;) {
     const auto entry = rest.file.objects.begin() + static_cast<ptrdiff_t>(i);
     if (entry->unit != unit || (entry->owner != owner && std::ranges::find(creates, entry->name) == creates.end())) continue;
     rest.catalog.remove(entry->name);
     rest.removed.push_back(std::move(*entry));
     rest.file.objects.erase(entry);
-    rest.place = i;
+    rest.insert_at = i;
   }
   return rest;
 }
 
 Names apply_statements(const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options, const Owners& owners,
                        Remainder& rest) {
-  Names stated;
+  Names defined;
   std::vector<ObjectEntry>& entries = rest.file.objects;
   auto new_owner = owners.new_owners.begin();
   for (const sql::Prepared& one : prepared) {
@@ -104,7 +104,7 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
                          .kind = std::string(sql::name_of(object->kind)),
                          .sql = {},
                          .origin = options.origin};
-        entry = entries.insert(entries.begin() + static_cast<ptrdiff_t>(rest.place++), std::move(made));
+        entry = entries.insert(entries.begin() + static_cast<ptrdiff_t>(rest.insert_at++), std::move(made));
       }
       // A statement that is repeated unchanged keeps its planner version, and therefore its columns.
       const auto removed = std::ranges::find(rest.removed, object->name, &ObjectEntry::name);
@@ -113,11 +113,11 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
       entry->sql = object->text;
       entry->pause.reset();
       set_owner(*entry, owners.author);
-      stated.insert(object->name);
+      defined.insert(object->name);
     }
   }
   if (!is_in_dependency_order(rest.catalog, rest.file)) sort_entries(rest.catalog, rest.file);
-  return stated;
+  return defined;
 }
 
 void apply_pauses(const std::vector<sql::Prepared>& prepared, ObjectsFile& file) {
@@ -139,7 +139,7 @@ bool apply_crashes(const std::map<std::string, std::string>& crashed, ObjectsFil
     const auto crash = crashed.find(entry.name);
     if (crash == crashed.end()) continue;
     // An object that was not running can only have crashed the process while being loaded.
-    const Pause::Cause cause = entry.pause || entry.job == 0 ? Pause::Cause::kCrashWhileLoad : Pause::Cause::kCrash;
+    const Pause::Cause cause = entry.pause || entry.job == 0 ? Pause::Cause::kCrashOnLoad : Pause::Cause::kCrash;
     const std::string remedy = entry.job == 0 ? "drop or replace it" : "run " + resume_statement(entry) + " to retry";
     entry.pause = Pause{cause, fmt::format("paused: {}; {}", crash->second, remedy)};
     is_changed = true;

@@ -18,7 +18,7 @@ namespace weir::engine {
 
 struct PauseReason {
   Error error;
-  bool names_state = true;  // the message itself says that the object is paused; the message of a memory limit does not
+  bool mentions_pause = true;  // the message itself says that the object is paused; the message of a memory limit does not
 };
 using PauseReasons = std::map<std::string, PauseReason, std::less<>>;  // by dataflow
 

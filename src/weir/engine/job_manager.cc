@@ -13,7 +13,7 @@ namespace {
 // Two definitions of one name in one job have the same state, but an alert's notifications may differ.
 bool is_same_text(const DataflowDefinition& a, const DataflowDefinition& b) {
   if (a.name != b.name || a.is_alert() != b.is_alert()) return false;
-  return !a.is_alert() || std::get<alert::Definition>(a.what).text == std::get<alert::Definition>(b.what).text;
+  return !a.is_alert() || std::get<alert::Definition>(a.definition).text == std::get<alert::Definition>(b.definition).text;
 }
 
 bool can_keep_running(const RunningJob& job, const JobSpec& wanted) {
@@ -32,7 +32,7 @@ bool builds_replacement(const Objects& objects, uint64_t id) {
 
 // Jobs remain only after a simulated crash. They are destroyed in any order.
 JobManager::~JobManager() {
-  for (const auto& [id, job] : jobs_) job->unfollow_all();
+  for (const auto& [id, job] : jobs_) job->unsubscribe_all();
 }
 
 std::string JobManager::job_dir(uint64_t id) const { return fmt::format("{}/job-{}", context_.options.dir, id); }
@@ -63,7 +63,7 @@ std::unique_ptr<RunningJob> JobManager::make_job(uint64_t id, JobSpec spec) {
   return std::make_unique<RunningJob>(context_, dispatcher_, job_dir(id), std::move(spec), [this] { connect_inputs(); });
 }
 
-std::map<uint64_t, JobSpec> JobManager::wanted_jobs() const {
+std::map<uint64_t, JobSpec> JobManager::desired_jobs() const {
   std::map<uint64_t, JobSpec> wanted = jobs_of(store_.objects());
   for (auto& [id, spec] : wanted) {
     const auto first = std::ranges::find_if(
@@ -191,7 +191,7 @@ Task<Result<void>> JobManager::write_inherited_state(uint64_t id, JobSpec spec) 
 }
 
 Task<void> JobManager::reconcile() {
-  std::map<uint64_t, JobSpec> wanted = wanted_jobs();
+  std::map<uint64_t, JobSpec> wanted = desired_jobs();
   std::set<uint64_t> obsolete;
   for (const auto& [id, job] : jobs_) {
     const auto spec = wanted.find(id);
@@ -213,12 +213,12 @@ Task<void> JobManager::reconcile() {
     if (!jobs_.contains(id)) co_await open_job(id, std::move(spec));
   }
   connect_inputs();
-  context_.notifier.note();
+  context_.notifier.notify();
 }
 
 void JobManager::destroy_job(uint64_t id) {
   const auto removed = jobs_.extract(id);
-  for (const auto& [other, job] : jobs_) job->unfollow(*removed.mapped());
+  for (const auto& [other, job] : jobs_) job->unsubscribe(*removed.mapped());
 }
 
 Task<void> JobManager::open_job(uint64_t id, JobSpec spec) {
@@ -228,7 +228,7 @@ Task<void> JobManager::open_job(uint64_t id, JobSpec spec) {
   if (!opened) context_.env.log.error("cannot open job {}; its objects are unavailable: {}", id, opened.error().describe());
   job->start();
   jobs_.emplace(id, std::move(job));
-  context_.notifier.note();
+  context_.notifier.notify();
 }
 
 void JobManager::connect_inputs() {
@@ -239,7 +239,7 @@ void JobManager::connect_inputs() {
       // A replacement never follows a version that is itself being replaced: that version could read the replacement.
       const bool must_wait = view == nullptr || (view->previous && builds_replacement(objects, id));
       const auto upstream = must_wait ? jobs_.end() : jobs_.find(view->serving_job());
-      job->follow(input, upstream == jobs_.end() || upstream->first == id ? nullptr : upstream->second.get());
+      job->subscribe(input, upstream == jobs_.end() || upstream->first == id ? nullptr : upstream->second.get());
     }
   }
 }

@@ -47,7 +47,7 @@ class JobManager {
  private:
   std::string job_dir(uint64_t id) const;
   std::unique_ptr<RunningJob> make_job(uint64_t id, JobSpec spec);
-  std::map<uint64_t, JobSpec> wanted_jobs() const;
+  std::map<uint64_t, JobSpec> desired_jobs() const;
   Task<Result<void>> remove_unused_directories();
   Task<Result<void>> write_new_jobs(const Objects* next, const Names* fresh);
   Task<Result<void>> write_inherited_state(uint64_t id, JobSpec spec);

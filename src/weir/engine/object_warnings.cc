@@ -12,7 +12,7 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
           .name = entry->name,
           .status = jobs_.status(name),
           .is_paused = job != nullptr && job->is_paused(),
-          .failure_names_state = job != nullptr && job->reason_names_state(name)};
+          .failure_mentions_pause = job != nullptr && job->reason_mentions_pause(name)};
 }
 
 Task<std::vector<std::vector<std::string>>> ObjectWarnings::lines(std::vector<WarningSubject> subjects,

@@ -37,13 +37,13 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
   if (!entry.recipe.statements.empty()) {
     WEIR_TRY(DataflowDefinition pinned, plan_recipe(entry.name, entry.recipe));
     // Notifications have no state, so those of the current statement apply.
-    if (auto* const alert = std::get_if<alert::Definition>(&pinned.what); alert != nullptr && dataflow.is_alert()) {
-      alert->notifications = std::get<alert::Definition>(dataflow.what).notifications;
-      alert->text = std::get<alert::Definition>(dataflow.what).text;
+    if (auto* const alert = std::get_if<alert::Definition>(&pinned.definition); alert != nullptr && dataflow.is_alert()) {
+      alert->notifications = std::get<alert::Definition>(dataflow.definition).notifications;
+      alert->text = std::get<alert::Definition>(dataflow.definition).text;
     }
     dataflow = std::move(pinned);
   }
-  if (auto* const alert = std::get_if<alert::Definition>(&dataflow.what); alert != nullptr && entry.since_us > 0)
+  if (auto* const alert = std::get_if<alert::Definition>(&dataflow.definition); alert != nullptr && entry.since_us > 0)
     alert->sends_from_us = entry.since_us;
   return dataflow;
 }
@@ -76,7 +76,7 @@ Objects Objects::without_dataflows(ObjectsFile file) {
   Objects objects;
   for (const ObjectEntry& entry : file.objects) {
     const ActivityScope activity(Activity::Kind::kObject, entry.name);
-    const bool is_unsafe = entry.pause && entry.pause->cause == Pause::Cause::kCrashWhileLoad;
+    const bool is_unsafe = entry.pause && entry.pause->cause == Pause::Cause::kCrashOnLoad;
     const Result<void> planned = is_unsafe ? fail(SqlState::kObjectNotInPrerequisiteState, entry.pause->reason)
                                            : plan_statement(entry.sql, entry.planner, objects.catalog, objects.definitions);
     if (planned) continue;

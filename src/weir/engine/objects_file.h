@@ -37,10 +37,10 @@ struct PreviousVersion {
 
 struct Pause {
   enum class Cause : uint8_t {
-    kUser,            // ALTER ... PAUSE
-    kMemory,          // resumes automatically when the limits allow `bytes`
-    kCrash,           // it was executing in two crashes
-    kCrashWhileLoad,  // it crashed the process although it was paused: it is neither planned nor opened
+    kUser,         // ALTER ... PAUSE
+    kMemory,       // resumes automatically when the limits allow `bytes`
+    kCrash,        // it was executing in two crashes
+    kCrashOnLoad,  // it crashed the process although it was paused: it is neither planned nor opened
   };
   Cause cause = Cause::kUser;
   std::string reason;

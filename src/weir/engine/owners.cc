@@ -4,8 +4,8 @@
 
 namespace weir::engine {
 
-bool is_same_user(Uuid then, std::optional<Uuid> now) {
-  return now && (now->is_zero() || then == *now || then == auth::kExternalUserId);
+bool is_same_user(Uuid stored, std::optional<Uuid> current) {
+  return current && (current->is_zero() || stored == *current || stored == auth::kExternalUserId);
 }
 
 std::string as_identifier(std::string_view name) {

@@ -30,7 +30,7 @@ struct Owners {
 };
 
 // Whether the user id stored with an object is that of the current user of the same name.
-bool is_same_user(Uuid then, std::optional<Uuid> now);
+bool is_same_user(Uuid stored, std::optional<Uuid> current);
 
 // Quotes `name` as an SQL identifier.
 std::string as_identifier(std::string_view name);

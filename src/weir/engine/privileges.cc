@@ -46,10 +46,10 @@ void add_requirements(const Objects& objects, const ObjectEntry& entry, const st
 
 }  // namespace
 
-Task<Names> Privileges::allowed(const auth::Caller* caller, auth::Permission right, std::vector<std::string> names) {
+Task<Names> Privileges::allowed(const auth::Caller* caller, auth::Permission permission, std::vector<std::string> names) {
   if (!is_restricted(*caller) || names.empty()) co_return Names(names.begin(), names.end());
   std::vector<RequiredPrivilege> required;
-  for (const std::string& name : names) required.push_back({right, name});
+  for (const std::string& name : names) required.push_back({permission, name});
   const std::vector<bool> may = co_await context_.options.authorizer->are_allowed(*caller, std::move(required));
   Names found;
   for (size_t i = 0; i < names.size(); ++i) {
@@ -182,7 +182,7 @@ Task<std::map<std::string, Error, std::less<>>> Privileges::unauthorized_objects
                           caller.principal.text(), current_id ? " (the current user of that name is a different user)" : "",
                           as_identifier(caller.principal.name)));
       } else if (!may[i] && !owned.required[i].name.empty()) {
-        pause(owned.objects[i], permission_denied(caller, {owned.required[i].right, owned.required[i].name}).message());
+        pause(owned.objects[i], permission_denied(caller, {owned.required[i].permission, owned.required[i].name}).message());
       }
     }
   }

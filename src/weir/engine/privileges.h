@@ -21,7 +21,7 @@ class Privileges {
 
   bool is_restricted(const auth::Caller& caller) const { return context_.options.authorizer != nullptr && !caller.is_owner; }
   // The subset of `names` on which the caller has `right`.
-  Task<Names> allowed(const auth::Caller* caller, auth::Permission right, std::vector<std::string> names);
+  Task<Names> allowed(const auth::Caller* caller, auth::Permission permission, std::vector<std::string> names);
   // Errors: kTopicAuthorizationFailed, for the first permission that is missing.
   Task<Result<void>> require(const auth::Caller* caller, std::vector<RequiredPrivilege> required);
   Task<VisibleObjects> visible_objects(const auth::Caller* caller);

@@ -62,7 +62,7 @@ void QueryControl::set_result_bytes(uint64_t bytes) {
   account_.update(working_bytes_ + result_bytes_);
 }
 
-Result<std::shared_ptr<const void>> QueryControl::hand_over(uint64_t bytes) {
+Result<std::shared_ptr<const void>> QueryControl::reserve_result(uint64_t bytes) {
   streams::MemoryBudget* const budget = account_.limits().budget;
   if (budget == nullptr || bytes == 0) return nullptr;
   std::shared_ptr<const void> loan = budget->lend(bytes);

@@ -51,7 +51,7 @@ class QueryControl {
   // Exempts the query from being stopped by the budget until its memory next changes. Used once it has begun to write.
   void protect() { account_.set_idle(account_.bytes()); }
   // Counts `bytes` of rows that leave the engine, for as long as the returned pointer lives.
-  Result<std::shared_ptr<const void>> hand_over(uint64_t bytes);
+  Result<std::shared_ptr<const void>> reserve_result(uint64_t bytes);
 
   uint64_t bytes_max() const { return account_.limits().effective(); }
 

@@ -32,32 +32,32 @@ QueryRows::QueryRows(const sql::SelectRows& statement, size_t log_order_bytes_ma
     : order_(statement.is_ordered || log_order_bytes_max > 0 ? statement.order : std::vector<sql::SelectRows::Order>()),
       is_ordered_(statement.is_ordered),
       log_order_bytes_max_(log_order_bytes_max),
-      left_(statement.limit),
-      skipped_(statement.offset) {
+      remaining_limit_(statement.limit),
+      remaining_offset_(statement.offset) {
   columnar::Schema schema;
   for (size_t i = 0; i < statement.names.size(); ++i)
     schema.fields.push_back({statement.names[i], statement.plan->schema->fields[i].type});
-  shown_ = std::make_shared<const columnar::Schema>(std::move(schema));
+  output_schema_ = std::make_shared<const columnar::Schema>(std::move(schema));
 }
 
-bool QueryRows::has_enough() const {
-  if (!left_) return false;
-  if (order_.empty()) return *left_ == 0;
-  return !is_ordered_ && collected_rows_ >= add_row_counts(skipped_, *left_);
+bool QueryRows::is_limit_reached() const {
+  if (!remaining_limit_) return false;
+  if (order_.empty()) return *remaining_limit_ == 0;
+  return !is_ordered_ && collected_rows_ >= add_row_counts(remaining_offset_, *remaining_limit_);
 }
 
 void QueryRows::add(const Batch& found) {
-  if (found.rows == 0 || (left_ && *left_ == 0)) return;
+  if (found.rows == 0 || (remaining_limit_ && *remaining_limit_ == 0)) return;
   if (order_.empty()) return emit(found);
   collect(found);
-  const uint64_t wanted = add_row_counts(left_.value_or(0), skipped_);
+  const uint64_t wanted = add_row_counts(remaining_limit_.value_or(0), remaining_offset_);
   if (!is_ordered_ && (collected_rows_ > std::max<uint64_t>(kLogOrderRowsMax, wanted) || bytes() > log_order_bytes_max_)) {
     order_.clear();
     for (const Batch& batch : batches_) emit(batch);
     drop_collected();
     return;
   }
-  if (!left_ || entries_.size() / 2 <= wanted) return;
+  if (!remaining_limit_ || entries_.size() / 2 <= wanted) return;
   if (entries_.size() > 2 * wanted + kSpareRows || collected_bytes_ > 2 * pruned_bytes_ + kStepBytesMax) prune(wanted);
 }
 
@@ -78,10 +78,10 @@ void QueryRows::collect(const Batch& found) {
   batches_.push_back(found);
 }
 
-// Each entry stands for at least one row, so the first `wanted` entries contain all wanted rows.
-void QueryRows::prune(size_t wanted) {
-  std::ranges::nth_element(entries_, entries_.begin() + static_cast<ptrdiff_t>(wanted));
-  entries_.resize(wanted);
+// Each entry stands for at least one row, so the first `keep_count` entries contain all wanted rows.
+void QueryRows::prune(size_t keep_count) {
+  std::ranges::nth_element(entries_, entries_.begin() + static_cast<ptrdiff_t>(keep_count));
+  entries_.resize(keep_count);
   std::ranges::sort(entries_, {}, [](const SortEntry& entry) { return std::pair(entry.batch, entry.row); });
   std::vector<Batch> kept;
   collected_bytes_ = 0;
@@ -122,18 +122,18 @@ void QueryRows::emit(const Batch& rows) {
   bool has_copies = false;
   for (uint32_t row = 0; row < rows.rows; ++row) {
     auto copies = static_cast<uint64_t>(std::max<int64_t>(rows.weight(row), 0));
-    const uint64_t skipped = std::min(copies, skipped_);
-    skipped_ -= skipped;
-    copies = std::min(copies - skipped, left_.value_or(UINT64_MAX));
+    const uint64_t skipped = std::min(copies, remaining_offset_);
+    remaining_offset_ -= skipped;
+    copies = std::min(copies - skipped, remaining_limit_.value_or(UINT64_MAX));
     if (copies == 0) continue;
-    if (left_) *left_ -= copies;
+    if (remaining_limit_) *remaining_limit_ -= copies;
     wanted.push_back(row);
     weights.push_back(static_cast<int64_t>(copies));
     has_copies = has_copies || copies > 1;
   }
   if (wanted.empty()) return;
-  Batch emitted{.schema = shown_, .columns = rows.columns, .weights = {}, .rows = rows.rows};
-  emitted.columns.resize(shown_->fields.size());
+  Batch emitted{.schema = output_schema_, .columns = rows.columns, .weights = {}, .rows = rows.rows};
+  emitted.columns.resize(output_schema_->fields.size());
   if (wanted.size() < rows.rows) emitted = pick(emitted, wanted);
   if (has_copies) emitted.weights = std::move(weights);
   ready_bytes_ += memory_bytes(emitted);
@@ -144,9 +144,9 @@ void QueryRows::emit(const Batch& rows) {
 void QueryRows::emit_merged() {
   const auto is_later = [&](const Run& a, const Run& b) { return entries_[a.next] > entries_[b.next]; };
   std::ranges::make_heap(runs_, is_later);
-  columnar::BatchBuilder rows(shown_);
+  columnar::BatchBuilder rows(output_schema_);
   for (size_t bytes = 0; !runs_.empty() && !rows.is_full() && bytes < kStepBytesMax &&
-                         rows.rows() < add_row_counts(skipped_, left_.value_or(UINT64_MAX));) {
+                         rows.rows() < add_row_counts(remaining_offset_, remaining_limit_.value_or(UINT64_MAX));) {
     std::ranges::pop_heap(runs_, is_later);
     const SortEntry& entry = entries_[runs_.back().next++];
     if (runs_.back().next == runs_.back().end)
@@ -155,7 +155,7 @@ void QueryRows::emit_merged() {
       std::ranges::push_heap(runs_, is_later);
     const Batch& batch = batches_[entry.batch];
     bytes = 0;
-    for (size_t column = 0; column < shown_->fields.size(); ++column) {
+    for (size_t column = 0; column < output_schema_->fields.size(); ++column) {
       rows.column(column).add_from(*batch.columns[column], entry.row);
       bytes += rows.column(column).heap_bytes();
     }
@@ -173,7 +173,7 @@ Step QueryRows::finish() {
     if (sorted_ < entries_.size()) return Step::kFull;
   }
   if (!runs_.empty()) emit_merged();
-  if (!runs_.empty() && left_ != 0) return Step::kFull;
+  if (!runs_.empty() && remaining_limit_ != 0) return Step::kFull;
   drop_collected();
   return Step::kDone;
 }

@@ -28,7 +28,7 @@ class QueryRows {
   // `found` has the plan's schema and contains only insertions.
   void add(const columnar::Batch& found);
   // Whether further rows cannot change the result.
-  bool has_enough() const;
+  bool is_limit_reached() const;
   // Performs one step of sorting after the last row. Call again on kFull.
   streams::Step finish();
   // The next final rows, with the requested columns and without weights.
@@ -39,7 +39,7 @@ class QueryRows {
 
   size_t bytes() const { return ready_bytes_ + collected_bytes_ + entries_.capacity() * sizeof(SortEntry); }
   size_t ready_bytes() const { return ready_bytes_; }
-  const columnar::SchemaPtr& schema() const { return shown_; }
+  const columnar::SchemaPtr& schema() const { return output_schema_; }
 
  private:
   struct SortEntry {
@@ -54,19 +54,19 @@ class QueryRows {
     size_t end;
   };
   void collect(const columnar::Batch& found);
-  // Discards the rows that sort after the first `wanted`.
-  void prune(size_t wanted);
+  // Discards the rows that sort after the first `keep_count`.
+  void prune(size_t keep_count);
   void drop_collected();
   void emit(const columnar::Batch& rows);
   void emit_merged();
   columnar::Batch take_copies();
 
-  columnar::SchemaPtr shown_;
+  columnar::SchemaPtr output_schema_;
   std::vector<sql::SelectRows::Order> order_;
   bool is_ordered_;
   size_t log_order_bytes_max_;
-  std::optional<uint64_t> left_;  // the remaining LIMIT; nullopt if there is none
-  uint64_t skipped_;              // the remaining OFFSET
+  std::optional<uint64_t> remaining_limit_;  // the remaining LIMIT; nullopt if there is none
+  uint64_t remaining_offset_;                // the remaining OFFSET
 
   std::vector<columnar::Batch> batches_;
   std::vector<SortEntry> entries_;

@@ -53,7 +53,7 @@ class QueryRun::Reading final : public streams::Dataflow {
   std::vector<streams::Table*> tables() override { return run_.graph_.tables(); }
 
  private:
-  bool is_wanted() const { return !run_.is_abandoned_ && !run_.control_.is_stopped() && !run_.rows_.has_enough(); }
+  bool is_wanted() const { return !run_.is_abandoned_ && !run_.control_.is_stopped() && !run_.rows_.is_limit_reached(); }
 
   QueryRun& run_;
   std::string name_ = "the query";
@@ -122,7 +122,7 @@ Task<Result<void>> QueryRun::pause() {
 }
 
 Task<Result<void>> QueryRun::feed(size_t input, const Batch* rows) {
-  for (Step step = Step::kFull; step == Step::kFull && !rows_.has_enough();) {
+  for (Step step = Step::kFull; step == Step::kFull && !rows_.is_limit_reached();) {
     step = change(input, *rows);
     WEIR_CO_CHECK(co_await pause());
   }
@@ -149,7 +149,7 @@ Task<Result<void>> QueryRun::feed_snapshots() {
 }
 
 Task<Result<void>> QueryRun::finish() {
-  for (Step step = Step::kFull; step == Step::kFull && !rows_.has_enough();) {
+  for (Step step = Step::kFull; step == Step::kFull && !rows_.is_limit_reached();) {
     streams::Output output;
     control_.step([&] {
       step = graph_.settle({.epoch = 1, .positions = {}, .watermark = streams::kNoTime, .now = 0}, output);
@@ -199,7 +199,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
     behind_ = status.behind_records;
     // Each partition has a fixed end (ScanRange::stops_at_log_end). The job's last epoch delivers the records already taken.
     has_all = status.behind_records == 0;
-    if (status.failure || has_all || rows_.has_enough() || control_.is_stopped()) break;
+    if (status.failure || has_all || rows_.is_limit_reached() || control_.is_stopped()) break;
     control_.set_read_ahead_bytes(is_backpressured() ? job.read_ahead_bytes() : 0);
     if (is_backpressured())
       (void)co_await changed(Deadline::at(env_.executor.now() + kBackpressurePollInterval));

@@ -77,12 +77,12 @@ columnar::Schema text_columns(std::string_view tag) {
   return {{{tag == "EXPLAIN" ? "QUERY PLAN" : "answer", {.kind = columnar::TypeKind::kText}}}};
 }
 
-Task<Result<Described>> QueryService::describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
-                                               RequestPtr request) {
+Task<Result<StatementDescription>> QueryService::describe(std::string sql, std::vector<columnar::Type> parameters,
+                                                          auth::Caller caller, RequestPtr request) {
   sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
   catalog.set_session(session_of(request != nullptr ? request : std::make_shared<Request>()));
   WEIR_CO_CHECK(co_await add_topics(sql::outline_of(sql).topics, &catalog, &caller));
-  Described described{.columns = std::nullopt, .parameters = std::move(parameters)};
+  StatementDescription described{.columns = std::nullopt, .parameters = std::move(parameters)};
   WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await names_.prepare(sql, &catalog, &caller, &described.parameters));
   for (columnar::Type& type : described.parameters) {
     if (type.kind == columnar::TypeKind::kUnknown) type.kind = columnar::TypeKind::kText;
@@ -135,7 +135,7 @@ Task<Error> QueryService::no_such_topic(std::string topic, const auth::Caller* c
   std::vector<std::string> names;
   for (const client::TopicPtr& one : *topics) names.push_back(one->name);
   const Names known = co_await privileges_.allowed(caller, auth::Permission::kDescribe, std::move(names));
-  co_return TopicColumns::missing(topic, {known.begin(), known.end()});
+  co_return TopicColumns::unknown_topic_error(topic, {known.begin(), known.end()});
 }
 
 Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, const auth::Caller* caller, RequestPtr request) {
@@ -208,7 +208,7 @@ Task<Result<std::vector<StatementResult>>> QueryService::execute_all(const Prepa
   }
   const uint64_t bytes = control.result_bytes();
   control.set_result_bytes(0);
-  WEIR_CO_TRY(const std::shared_ptr<const void> memory, control.hand_over(bytes));
+  WEIR_CO_TRY(const std::shared_ptr<const void> memory, control.reserve_result(bytes));
   for (StatementResult& result : results) {
     if (result.rows) result.rows->memory = memory;
   }
@@ -257,9 +257,10 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
     } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(name)) {
       sources.push_back(*source);
     } else {
-      WEIR_CO_TRY(const streams::View* const view, co_await view_with(name, leaf_of(*statement->plan, name)->schema, control));
+      WEIR_CO_TRY(const streams::View* const view,
+                  co_await wait_for_view(name, leaf_of(*statement->plan, name)->schema, control));
       views.push_back(warnings_.subject(name));
-      WEIR_CO_CHECK(query->add_snapshot(input, *view, read_of(*statement, name)));
+      WEIR_CO_CHECK(query->add_snapshot(input, *view, make_read_request(*statement, name)));
     }
   }
   const std::string warning = co_await warnings_.text(std::move(views), &queries->caller);
@@ -297,7 +298,8 @@ Task<Result<void>> QueryService::finish_effects(sql::SessionContext* session, Qu
 }
 
 // Waits while the view's job is reopened, and while a replacement with other columns is being built.
-Task<Result<const streams::View*>> QueryService::view_with(std::string name, columnar::SchemaPtr columns, QueryControl* control) {
+Task<Result<const streams::View*>> QueryService::wait_for_view(std::string name, columnar::SchemaPtr columns,
+                                                               QueryControl* control) {
   const Deadline patience = Deadline::at(context_.env.executor.now() + kSuccessorMax);
   for (;;) {
     const RunningJob* const job = jobs_.serving(name);

@@ -31,8 +31,8 @@ class QueryService final : private RowFinder {
   Task<Result<std::vector<StatementResult>>> execute_all(const PreparedQueries* queries, runtime::StopToken cancel = {});
 
   // These five functions are described in engine.h.
-  Task<Result<Described>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
-                                   RequestPtr request);
+  Task<Result<StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
+                                              RequestPtr request);
   Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration patience, auth::Caller caller,
                                         RequestPtr request);
   Task<Result<FetchedRows>> fetch(uint64_t id, Duration patience);
@@ -62,7 +62,7 @@ class QueryService final : private RowFinder {
   Task<Result<void>> finish_effects(sql::SessionContext* session, QueryControl* control);
   static Task<void> run_cursor(QueryService* self, Cursor* cursor);
   // The serving view, once it has these columns. Read it before the next co_await. Errors: kUnavailable.
-  Task<Result<const streams::View*>> view_with(std::string name, columnar::SchemaPtr columns, QueryControl* control);
+  Task<Result<const streams::View*>> wait_for_view(std::string name, columnar::SchemaPtr columns, QueryControl* control);
 
   EngineContext& context_;
   const ObjectStore& store_;

@@ -13,8 +13,8 @@ namespace {
 using auth::Permission;
 using sql::ObjectKind;
 
-std::string_view verb_of(Permission right) {
-  switch (right) {
+std::string_view verb_of(Permission permission) {
+  switch (permission) {
     case Permission::kDescribe: return "describe";
     case Permission::kRead: return "read";
     case Permission::kWrite: return "write";
@@ -24,7 +24,7 @@ std::string_view verb_of(Permission right) {
     case Permission::kDescribeConfigs: return "describe_configs";
     case Permission::kAlterConfigs: return "alter_configs";
   }
-  WEIR_UNREACHABLE(static_cast<int>(right));
+  WEIR_UNREACHABLE(static_cast<int>(permission));
 }
 
 // The suffix with the `weir acl allow` command. Empty if a name would need quoting in a shell.
@@ -32,8 +32,8 @@ std::string remedy(const auth::Principal& principal, const RequiredPrivilege& pr
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
   const auto is_word = [&](std::string_view text) { return text.find_first_not_of(kPlain) == std::string_view::npos; };
   if (principal.type != auth::kUser || !is_word(principal.name) || !is_word(privilege.name)) return "";
-  return fmt::format("; to grant the permission, run: weir acl allow {} {} topic {}", principal.name, verb_of(privilege.right),
-                     privilege.name);
+  return fmt::format("; to grant the permission, run: weir acl allow {} {} topic {}", principal.name,
+                     verb_of(privilege.permission), privilege.name);
 }
 
 bool is_topic_name(const sql::Object& object) { return object.kind == ObjectKind::kSource || object.kind == ObjectKind::kTable; }
@@ -43,8 +43,8 @@ class PrivilegeList {
  public:
   explicit PrivilegeList(const sql::Catalog& catalog) : catalog_(catalog) {}
 
-  void add(Permission right, const std::string& name, const std::string& through = {}) {
-    const RequiredPrivilege privilege{right, name, through == name ? std::string() : through};
+  void add(Permission permission, const std::string& name, const std::string& through = {}) {
+    const RequiredPrivilege privilege{permission, name, through == name ? std::string() : through};
     if (std::ranges::find(required_, privilege) == required_.end()) required_.push_back(privilege);
   }
 
@@ -138,11 +138,11 @@ Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& pri
   if (!privilege.through.empty()) {
     return {ErrorCode::kTopicAuthorizationFailed,
             fmt::format("permission denied for \"{}\": {} is not authorized to {} an underlying topic or object",
-                        privilege.through, principal, verb_of(privilege.right))};
+                        privilege.through, principal, verb_of(privilege.permission))};
   }
   return {ErrorCode::kTopicAuthorizationFailed,
           fmt::format("permission denied for \"{}\": {} is not authorized to {} it{}", privilege.name, principal,
-                      verb_of(privilege.right), remedy(caller.principal, privilege))};
+                      verb_of(privilege.permission), remedy(caller.principal, privilege))};
 }
 
 }  // namespace weir::engine

@@ -32,7 +32,7 @@ sql::Catalog catalog_of(std::string_view text) {
 
 std::string text_of(const RequiredPrivilege& privilege) {
   constexpr std::string_view kNames[] = {"describe", "read", "write", "create", "delete", "alter"};
-  return fmt::format("{} {}{}{}", kNames[static_cast<size_t>(privilege.right)], privilege.name,
+  return fmt::format("{} {}{}{}", kNames[static_cast<size_t>(privilege.permission)], privilege.name,
                      privilege.through.empty() ? "" : " by ", privilege.through);
 }
 

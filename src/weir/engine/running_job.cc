@@ -15,11 +15,11 @@ Dataflow* dataflow_named(const std::vector<Dataflow*>& dataflows, std::string_vi
 }  // namespace
 
 RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, std::string dir, JobSpec spec,
-                       Callback<> on_followable)
+                       Callback<> on_view_ready)
     : context_(context),
       dispatcher_(dispatcher),
       spec_(std::move(spec)),
-      on_followable_(on_followable),
+      on_view_ready_(on_view_ready),
       inputs_([this] {
         input_changes_.notify_all();
         job_->wake();
@@ -28,16 +28,16 @@ RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, st
   std::vector<std::unique_ptr<streams::Dataflow>> made;
   for (const streams::ViewLayout& input : spec_.inputs) made.push_back(inputs_.add(input));
   for (const DataflowDefinition& dataflow : spec_.dataflows) {
-    if (const auto* const definition = std::get_if<streams::ViewDefinition>(&dataflow.what)) {
+    if (const auto* const definition = std::get_if<streams::ViewDefinition>(&dataflow.definition)) {
       auto view = std::make_unique<streams::View>(*definition);
       views_.push_back(view.get());
       made.push_back(std::move(view));
-    } else if (const auto* const writes = std::get_if<streams::SinkDefinition>(&dataflow.what)) {
+    } else if (const auto* const writes = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
       auto sink = std::make_unique<streams::TopicSink>(*writes);
       sinks_.push_back(sink.get());
       made.push_back(std::move(sink));
     } else {
-      auto alert = std::make_unique<alert::AlertDataflow>(std::get<alert::Definition>(dataflow.what), dataflow.sources);
+      auto alert = std::make_unique<alert::AlertDataflow>(std::get<alert::Definition>(dataflow.definition), dataflow.sources);
       alerts_.push_back(alert.get());
       made.push_back(std::move(alert));
     }
@@ -63,7 +63,7 @@ void RunningJob::start() {
   is_started_ = true;
   for (alert::AlertDataflow* const alert : alerts_) dispatcher_.add(*alert, *job_);
   tasks_.spawn(&RunningJob::drive, this);
-  tasks_.spawn(&RunningJob::announce, this);
+  tasks_.spawn(&RunningJob::notify_readers, this);
   for (streams::TopicSink* const sink : sinks_) {
     if (sink->definition().is_transactional)
       writers_.push_back(std::make_unique<streams::TxnSinkWriter>(context_.env, context_.cluster, *sink, *job_));
@@ -84,21 +84,21 @@ Task<void> RunningJob::drive(RunningJob* self) {
   self->inputs_.close();
   if (ended || stop.stop_requested()) co_return;
   self->failure_ = ended.error();
-  self->on_followable_();
-  self->context_.notifier.note();
+  self->on_view_ready_();
+  self->context_.notifier.notify();
 }
 
-Task<void> RunningJob::announce(RunningJob* self) {
+Task<void> RunningJob::notify_readers(RunningJob* self) {
   const runtime::StopToken stop = self->stop_.token();
   uint64_t seen = self->job_->status().frontier.epoch;
   while (co_await self->job_->published(seen, Deadline::never(), stop)) {
     seen = self->job_->status().frontier.epoch;
-    self->note_progress();
-    self->context_.notifier.note();
+    self->update_caught_up();
+    self->context_.notifier.notify();
   }
 }
 
-void RunningJob::note_progress() {
+void RunningJob::update_caught_up() {
   const size_t before = caught_up_.size();
   if (before == spec_.dataflows.size()) return;
   for (const DataflowDefinition& dataflow : spec_.dataflows) {
@@ -106,7 +106,7 @@ void RunningJob::note_progress() {
     caught_up_.insert(dataflow.name);
     if (streams::TopicSink* const sink = dataflow_named(sinks_, dataflow.name)) sink->caught_up();
   }
-  if (caught_up_.size() > before) on_followable_();
+  if (caught_up_.size() > before) on_view_ready_();
 }
 
 Task<void> RunningJob::stop() {
@@ -136,17 +136,17 @@ void RunningJob::inherit(std::string_view name, const RunningJob& predecessor) {
 
 Task<Result<void>> RunningJob::store_inherited_state() { return job_->store_initial_state(); }
 
-streams::View* RunningJob::followable_view(std::string_view name) const {
+streams::View* RunningJob::subscribable_view(std::string_view name) const {
   streams::View* const view = is_open_ ? dataflow_named(views_, name) : nullptr;
   if (view == nullptr || job_->durability()->is_lost(view->changed_epoch())) return nullptr;
   return has_caught_up(name) || is_paused() || has_failed() ? view : nullptr;
 }
 
-void RunningJob::follow(size_t input, RunningJob* upstream) {
+void RunningJob::subscribe(size_t input, RunningJob* upstream) {
   if (!is_open_ || is_paused() || is_stopped() || has_failed()) return;
   const std::string& name = spec_.inputs[input].name;
   if (upstream == nullptr) return inputs_.attach(input, {});
-  inputs_.attach(input, {upstream->followable_view(name), upstream->job_.get(), upstream->stop_reason(name)});
+  inputs_.attach(input, {upstream->subscribable_view(name), upstream->job_.get(), upstream->stop_reason(name)});
 }
 
 const streams::View* RunningJob::view(std::string_view name) const { return is_open_ ? dataflow_named(views_, name) : nullptr; }
@@ -170,9 +170,9 @@ std::optional<Error> RunningJob::stop_reason(std::string_view dataflow) const {
   return paused == spec_.paused.end() ? failure_ : paused->second.error;
 }
 
-bool RunningJob::reason_names_state(std::string_view dataflow) const {
+bool RunningJob::reason_mentions_pause(std::string_view dataflow) const {
   const auto paused = spec_.paused.find(dataflow);
-  return paused != spec_.paused.end() && paused->second.names_state;
+  return paused != spec_.paused.end() && paused->second.mentions_pause;
 }
 
 streams::JobStatus RunningJob::status(std::string_view dataflow) const {

@@ -27,8 +27,8 @@ namespace weir::engine {
 
 class RunningJob {
  public:
-  // `on_followable` is called when followable_view() may return one more view.
-  RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, std::string dir, JobSpec spec, Callback<> on_followable);
+  // `on_view_ready` is called when followable_view() may return one more view.
+  RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, std::string dir, JobSpec spec, Callback<> on_view_ready);
   ~RunningJob();
 
   // Restores the dataflows from the epoch log. Errors: those of Job::open; status() reports them too.
@@ -53,7 +53,7 @@ class RunningJob {
   // The reason that the job is paused or has failed.
   std::optional<Error> stop_reason(std::string_view dataflow) const;
   // PauseReason::names_state of a paused dataflow; false for any other.
-  bool reason_names_state(std::string_view dataflow) const;
+  bool reason_mentions_pause(std::string_view dataflow) const;
   // Null if the job has no such dataflow, or is not open.
   const streams::View* view(std::string_view name) const;
   const alert::AlertDataflow* alert(std::string_view name) const;
@@ -64,23 +64,23 @@ class RunningJob {
   // Whether the view has reached the end of its inputs at some time since the start.
   bool has_caught_up(std::string_view view) const { return caught_up_.contains(view); }
   // Connects input `input` of spec() to its view in `upstream`, once that view is complete. Null: disconnects it.
-  void follow(size_t input, RunningJob* upstream);
-  void unfollow(const RunningJob& upstream) { inputs_.detach(*upstream.job_); }
-  void unfollow_all() { inputs_.close(); }
+  void subscribe(size_t input, RunningJob* upstream);
+  void unsubscribe(const RunningJob& upstream) { inputs_.detach(*upstream.job_); }
+  void unsubscribe_all() { inputs_.close(); }
   // Whether the job has taken changes that an upstream job has lost.
   bool needs_reopen() const { return inputs_.needs_reopen(); }
 
  private:
   static Task<void> drive(RunningJob* self);
-  static Task<void> announce(RunningJob* self);
-  void note_progress();
+  static Task<void> notify_readers(RunningJob* self);
+  void update_caught_up();
   // Null while the view is backfilling, or shows rows that will never be stored.
-  streams::View* followable_view(std::string_view name) const;
+  streams::View* subscribable_view(std::string_view name) const;
 
   EngineContext& context_;
   alert::Dispatcher& dispatcher_;
   JobSpec spec_;
-  Callback<> on_followable_;
+  Callback<> on_view_ready_;
   streams::JobInputs inputs_;
   runtime::WaitQueue input_changes_;
   std::vector<streams::View*> views_;          // owned by job_

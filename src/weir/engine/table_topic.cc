@@ -25,39 +25,39 @@ bool deletes_records(const std::vector<client::ConfigEntry>& configs) {
   return value_of(configs, "cleanup.policy").contains("delete") && !has_unlimited_retention(configs);
 }
 
-Task<Result<void>> check_existing_topic(client::Admin* admin, client::Cluster* cluster, const RowTopic* wanted,
+Task<Result<void>> check_existing_topic(client::Admin* admin, client::Cluster* cluster, const RowTopic* spec,
                                         client::Patience patience) {
-  WEIR_CO_TRY(const std::vector<client::TopicPtr> found, co_await cluster->refresh({wanted->name}, patience));
+  WEIR_CO_TRY(const std::vector<client::TopicPtr> found, co_await cluster->refresh({spec->name}, patience));
   const auto partitions = found.empty() ? -1 : static_cast<int32_t>(found.front()->partitions.size());
-  if (wanted->partitions > 0 && partitions > 0 && partitions != wanted->partitions) {
+  if (spec->partitions > 0 && partitions > 0 && partitions != spec->partitions) {
     co_return fail(
         SqlState::kObjectNotInPrerequisiteState,
         fmt::format("topic \"{}\" already exists with {} partitions, not {}; omit the partitions option, or use another topic",
-                    wanted->name, partitions, wanted->partitions));
+                    spec->name, partitions, spec->partitions));
   }
-  if (!wanted->has_key || !wanted->keeps_all_rows) co_return Result<void>();
-  const auto configs = co_await admin->describe_configs({client::ResourceType::kTopic, wanted->name}, patience);
+  if (!spec->has_key || !spec->keeps_all_rows) co_return Result<void>();
+  const auto configs = co_await admin->describe_configs({client::ResourceType::kTopic, spec->name}, patience);
   if (!configs) co_return Result<void>();  // a user may be allowed to write but not to describe configs
   const bool is_compacted = value_of(*configs, "cleanup.policy").contains("compact");
   if (is_compacted || has_unlimited_retention(*configs)) co_return Result<void>();
   co_return fail(SqlState::kObjectNotInPrerequisiteState,
                  fmt::format("topic \"{0}\" has a retention limit, which would delete rows; to enable compaction, run: weir "
                              "topic alter {0} --config cleanup.policy=compact",
-                             wanted->name));
+                             spec->name));
 }
 
 }  // namespace
 
-Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic wanted, client::Patience patience) {
+Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic spec, client::Patience patience) {
   client::Admin admin(*cluster);
-  client::NewTopic topic{.name = wanted.name, .partitions = wanted.partitions, .configs = {}};
-  if (wanted.has_key) topic.configs.emplace_back("cleanup.policy", "compact");
-  if (!wanted.has_key && wanted.keeps_all_rows)
+  client::NewTopic topic{.name = spec.name, .partitions = spec.partitions, .configs = {}};
+  if (spec.has_key) topic.configs.emplace_back("cleanup.policy", "compact");
+  if (!spec.has_key && spec.keeps_all_rows)
     topic.configs = {{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
   const auto made = co_await admin.create_topic(std::move(topic), false, patience);
   if (made) co_return Result<void>();
   if (made.error().code() != ErrorCode::kTopicAlreadyExists) co_return fail(made.error());
-  co_return co_await check_existing_topic(&admin, cluster, &wanted, patience);
+  co_return co_await check_existing_topic(&admin, cluster, &spec, patience);
 }
 
 Task<std::string> retention_warning(client::Cluster* cluster, RowTopic topic, client::Patience patience) {

@@ -16,7 +16,7 @@ struct RowTopic {
   int32_t partitions = -1;      // -1: the broker's default, or any number for an existing topic
 };
 
-runtime::Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic wanted, client::Patience patience);
+runtime::Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic spec, client::Patience patience);
 
 // For a table's topic: a warning with the command that fixes it, if retention deletes rows. Empty if it does not, or if the
 // topic's configuration cannot be read.

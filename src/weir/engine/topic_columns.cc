@@ -72,7 +72,7 @@ Task<Result<streams::SourceDefinition>> TopicColumns::find(std::string topic) {
   co_return found;
 }
 
-Error TopicColumns::missing(std::string_view topic, const std::vector<std::string_view>& topics) {
+Error TopicColumns::unknown_topic_error(std::string_view topic, const std::vector<std::string_view>& topics) {
   const std::string_view nearest = sql::nearest(topic, topics);
   return {
       ErrorCode::kUnknownTopicOrPartition,
@@ -85,7 +85,7 @@ Task<Result<streams::SourceDefinition>> TopicColumns::infer(std::string topic) {
   if (std::ranges::find(topics, topic, &client::Topic::name) == topics.end()) {
     std::vector<std::string_view> names;
     for (const client::TopicPtr& one : topics) names.push_back(one->name);
-    co_return fail(missing(topic, names));
+    co_return fail(unknown_topic_error(topic, names));
   }
   client::Admin admin(cluster_);
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> ends, co_await admin.list_offsets(topic, {}, client::kLatest, patience));

@@ -28,7 +28,7 @@ class TopicColumns {
   // A topic whose records are not JSON objects has the single column _value.
   Task<Result<streams::SourceDefinition>> find(std::string topic);
   // The error that find() returns for a topic that is not among `topics`.
-  static Error missing(std::string_view topic, const std::vector<std::string_view>& topics);
+  static Error unknown_topic_error(std::string_view topic, const std::vector<std::string_view>& topics);
 
  private:
   struct Cached {

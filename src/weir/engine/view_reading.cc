@@ -55,7 +55,7 @@ bool find_order(const sql::SelectRows& statement, streams::ReadRequest& request)
 
 }  // namespace
 
-streams::ReadRequest read_of(const sql::SelectRows& statement, std::string_view view) {
+streams::ReadRequest make_read_request(const sql::SelectRows& statement, std::string_view view) {
   constexpr uint64_t kAll = std::numeric_limits<size_t>::max();
   const PlanNode& plan = *statement.plan;
   streams::ReadRequest request{.equals = {}, .order = {}, .limit = kAll};

@@ -10,6 +10,6 @@
 namespace weir::engine {
 
 // The request may select more rows than the query needs.
-streams::ReadRequest read_of(const sql::SelectRows& statement, std::string_view view);
+streams::ReadRequest make_read_request(const sql::SelectRows& statement, std::string_view view);
 
 }  // namespace weir::engine

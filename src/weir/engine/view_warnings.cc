@@ -36,7 +36,7 @@ std::string failure_text(const Error& failure, const WarningSubject& subject, bo
   const std::string_view state = subject.is_paused ? "paused" : "stopped";
   if (!shows_details) return fmt::format("is {}: the reason is visible to its owner", state);
   const std::string reason = failure.message().empty() ? failure.describe() : failure.message();
-  return subject.failure_names_state ? "is " + reason : fmt::format("is {}: {}", state, reason);
+  return subject.failure_mentions_pause ? "is " + reason : fmt::format("is {}: {}", state, reason);
 }
 
 }  // namespace

@@ -14,7 +14,7 @@ struct WarningSubject {
   std::string name;
   streams::JobStatus status;  // for this object
   bool is_paused = false;
-  bool failure_names_state = false;  // the message of status.failure already says "paused"
+  bool failure_mentions_pause = false;  // the message of status.failure already says "paused"
 };
 
 // One line each, in valid UTF-8 without control characters; none if the result is complete. Without `shows_details` they contain

@@ -30,7 +30,7 @@ TEST(ViewWarnings, describe_each_cause_of_an_incomplete_result) {
   EXPECT_THAT(view_warnings(view, true), ElementsAre("materialized view \"revenue\" is catching up: 50000 records behind"));
   view.status.failure = Error(ErrorCode::kUnavailable, "paused: permission denied");
   view.is_paused = true;
-  view.failure_names_state = true;
+  view.failure_mentions_pause = true;
   EXPECT_THAT(view_warnings(view, true), ElementsAre("materialized view \"revenue\" is paused: permission denied"));
   EXPECT_THAT(
       view_warnings(view_with_issues(), true),

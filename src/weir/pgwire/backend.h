@@ -33,8 +33,8 @@ class Backend {
   virtual Task<Result<void>> authorize(engine::RequestPtr request) = 0;
   virtual Task<void> close_cursor(uint64_t cursor) = 0;
   // Like engine::Engine::describe.
-  virtual Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
-                                                   Submission submission) = 0;
+  virtual Task<Result<engine::StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
+                                                              Submission submission) = 0;
 };
 
 }  // namespace weir::pgwire

@@ -84,7 +84,7 @@ Task<Result<Session::DescribedColumns>> Session::describe_text(std::string_view 
   if (kind == StatementKind::kQuery || kind == StatementKind::kWrite || kind == StatementKind::kOther) {
     std::vector<columnar::Type> types(parameters->size());
     std::ranges::transform(*parameters, types.begin(), type_of);
-    WEIR_CO_TRY(engine::Described found,
+    WEIR_CO_TRY(engine::StatementDescription found,
                 co_await calls_.wait_for(calls_.backend().describe(std::string(text), std::move(types), submission_of(""))));
     for (size_t i = 0; i < std::min(parameters->size(), found.parameters.size()); ++i) {
       if ((*parameters)[i] == kUnknownOid) (*parameters)[i] = oid_of(found.parameters[i]);

@@ -110,7 +110,7 @@ Task<http::Response> QueryRoutes::query(http::Request request) {
 Task<http::Response> QueryRoutes::describe(http::Request request) {
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
-  const Result<engine::Described> described = co_await engine_.describe(std::move(*sql), {}, nullptr);
+  const Result<engine::StatementDescription> described = co_await engine_.describe(std::move(*sql), {}, nullptr);
   if (!described) co_return sql_error(described.error());
   codec::JsonWriter json;
   json.begin_object().key("columns").raw(described->columns ? json_of_columns(*described->columns) : "null");

@@ -60,8 +60,8 @@ Task<Result<Authorize::Response>> BrokerService::handle(Authorize call) {
   std::vector<bool> allowed;
   allowed.reserve(call.needs.size());
   for (const engine::RequiredPrivilege& need : call.needs) {
-    const bool is_valid = need.right <= auth::Permission::kAlterConfigs;
-    allowed.push_back(is_valid && access_control_.is_allowed(call.caller, need.right, need.name));
+    const bool is_valid = need.permission <= auth::Permission::kAlterConfigs;
+    allowed.push_back(is_valid && access_control_.is_allowed(call.caller, need.permission, need.name));
   }
   co_return allowed;
 }

@@ -80,8 +80,8 @@ Task<void> CallerEngine::close_cursor(uint64_t cursor) {
   co_await host_.call([&] { return (*engine)->close_cursor(cursor); });
 }
 
-Task<Result<engine::Described>> CallerEngine::describe(std::string sql, std::vector<columnar::Type> parameters,
-                                                       engine::RequestPtr request) {
+Task<Result<engine::StatementDescription>> CallerEngine::describe(std::string sql, std::vector<columnar::Type> parameters,
+                                                                  engine::RequestPtr request) {
   WEIR_CO_CHECK(admit(sql));
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
   co_return co_await host_.call(

@@ -37,8 +37,8 @@ class CallerEngine final : public console::EngineAccess {
                                                 std::shared_ptr<engine::Request> request) override;
   Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration max_wait) override;
   Task<void> close_cursor(uint64_t cursor) override;
-  Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
-                                           std::shared_ptr<engine::Request> request) override;
+  Task<Result<engine::StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
+                                                      std::shared_ptr<engine::Request> request) override;
   Task<Result<std::vector<engine::ObjectStatus>>> objects() override;
   Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override;
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override;

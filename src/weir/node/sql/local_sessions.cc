@@ -28,8 +28,8 @@ class EngineBackend final : public pgwire::Backend {
   }
   Task<Result<engine::FetchedRows>> fetch(uint64_t cursor) override { co_return co_await engine_.fetch(cursor, Duration::max()); }
   Task<void> close_cursor(uint64_t cursor) override { co_await engine_.close_cursor(cursor); }
-  Task<Result<engine::Described>> describe(std::string sql, std::vector<columnar::Type> parameters,
-                                           pgwire::Submission submission) override {
+  Task<Result<engine::StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
+                                                      pgwire::Submission submission) override {
     co_return co_await engine_.describe(std::move(sql), std::move(parameters), std::move(submission.request));
   }
 

@@ -19,7 +19,7 @@ class WrittenRules final : public engine::Authorizer {
  public:
   runtime::Task<std::vector<bool>> are_allowed(auth::Caller caller, std::vector<engine::RequiredPrivilege> needs) override {
     const bool is_about_use =
-        !needs.empty() && needs[0].right != auth::Permission::kDescribe && needs[0].right != auth::Permission::kAlter;
+        !needs.empty() && needs[0].permission != auth::Permission::kDescribe && needs[0].permission != auth::Permission::kAlter;
     if (is_about_use) {
       for (const std::string& sql : std::exchange(meanwhile, {})) EXPECT_TRUE(co_await engine->execute(sql, "")) << sql;
     }
@@ -44,8 +44,8 @@ class WrittenRules final : public engine::Authorizer {
   bool has(const std::string& user, const engine::RequiredPrivilege& need) const {
     constexpr std::string_view kVerbs[] = {"describe", "read", "write", "create", "delete", "alter"};
     const auto is_there = [&](std::string_view verb) { return rules.contains(fmt::format("{} {} {}", user, verb, need.name)); };
-    if (is_there(kVerbs[static_cast<size_t>(need.right)])) return true;
-    return need.right == auth::Permission::kDescribe && (is_there("read") || is_there("write") || is_there("delete"));
+    if (is_there(kVerbs[static_cast<size_t>(need.permission)])) return true;
+    return need.permission == auth::Permission::kDescribe && (is_there("read") || is_there("write") || is_there("delete"));
   }
 };
 
