@@ -38,7 +38,7 @@ class Replay {
     }
     return {};
   }
-  Result<void> take_snapshot(const raft::LoadedSnapshot& snapshot, Offset end) {
+  Result<void> load_snapshot(const raft::LoadedSnapshot& snapshot, Offset end) {
     control = snapshot.control;
     this->end = end;
     return raft::visit_snapshot(snapshot, [&](const std::vector<ByteView>& values) { return take_values(values, end); });
@@ -84,7 +84,7 @@ Task<Result<Replayed>> replay(runtime::Disk& disk, std::string dir) {
   }
   if (newest) {
     WEIR_CO_TRY(const raft::LoadedSnapshot snapshot, co_await raft::load_snapshot_file(disk, fmt::format("{}/{}", log_dir, raft::snapshot_file_name(*newest))));
-    WEIR_CO_CHECK(replay.take_snapshot(snapshot, newest->end));
+    WEIR_CO_CHECK(replay.load_snapshot(snapshot, newest->end));
   }
   for (const std::string& name : segments) {
     WEIR_CO_TRY(const Bytes bytes, co_await runtime::read_file(disk, fmt::format("{}/{}", log_dir, name), kMetadataFileBytesMax));
@@ -95,7 +95,7 @@ Task<Result<Replayed>> replay(runtime::Disk& disk, std::string dir) {
     const std::string path = fmt::format("{}/{}", dir, raft::kBootstrapCheckpoint);
     const auto bootstrap = co_await raft::load_snapshot_file(disk, path);
     if (!bootstrap && bootstrap.error().code() != ErrorCode::kNotFound) co_return fail(bootstrap.error());
-    if (bootstrap) WEIR_CO_CHECK(replay.take_snapshot(*bootstrap, replay.end));
+    if (bootstrap) WEIR_CO_CHECK(replay.load_snapshot(*bootstrap, replay.end));
   }
   co_return Replayed{replay.finish(), replay.control, replay.end};
 }

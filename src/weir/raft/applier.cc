@@ -4,7 +4,7 @@
 
 namespace weir::raft {
 
-Result<void> Applier::take_snapshot(SnapshotId id, const LoadedSnapshot& snapshot) {
+Result<void> Applier::load_snapshot(SnapshotId id, const LoadedSnapshot& snapshot) {
   WEIR_ASSERT(id.end >= end_, id.end, end_);
   control_ = snapshot.control;
   end_ = id.end;
@@ -16,11 +16,11 @@ Result<void> Applier::take_snapshot(SnapshotId id, const LoadedSnapshot& snapsho
   return machine_.end_snapshot();
 }
 
-Result<void> Applier::take(ByteView batches) {
-  return for_each_batch(batches, [&](const record::BatchView& batch) { return take_batch(batch); });
+Result<void> Applier::apply(ByteView batches) {
+  return for_each_batch(batches, [&](const record::BatchView& batch) { return apply_batch(batch); });
 }
 
-Result<void> Applier::take_batch(const record::BatchView& batch) {
+Result<void> Applier::apply_batch(const record::BatchView& batch) {
   if (batch.next_offset() <= end_) return {};
   CommittedBatch committed{batch.base_offset(), batch.leader_epoch(), batch.max_timestamp(), {}};
   Bytes scratch;

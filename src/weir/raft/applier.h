@@ -18,9 +18,9 @@ class Applier {
   explicit Applier(StateMachine& machine) : machine_(machine) {}
 
   // Replaces everything before `id.end` with `snapshot`. The formatter's snapshot, which ends at 0, holds only voters.
-  Result<void> take_snapshot(SnapshotId id, const LoadedSnapshot& snapshot);
+  Result<void> load_snapshot(SnapshotId id, const LoadedSnapshot& snapshot);
   // Applies whole batches, skipping those that end at or before end().
-  Result<void> take(ByteView batches);
+  Result<void> apply(ByteView batches);
 
   Offset end() const { return end_; }
   SnapshotId snapshot_id() const { return {end_, epoch_}; }  // of a snapshot of the applied state
@@ -29,7 +29,7 @@ class Applier {
   void snapshot_written(uint64_t bytes) { bytes_since_snapshot_ -= bytes; }
 
  private:
-  Result<void> take_batch(const record::BatchView& batch);
+  Result<void> apply_batch(const record::BatchView& batch);
 
   StateMachine& machine_;
   Offset end_{0};

@@ -7,7 +7,7 @@
 
 namespace weir::raft {
 
-bool Election::grants(const VoteRequest& message, bool has_leader_contact) const {
+bool Election::can_grant_vote(const VoteRequest& message, bool has_leader_contact) const {
   const LogOutline& log = state_.log;
   const ElectionState& election = state_.election;
   WEIR_ASSERT(message.epoch == election.epoch, message.epoch, election.epoch);
@@ -22,8 +22,8 @@ void Election::begin(bool pre_vote) {
   first_call_ = state_.next_call();
   ballots_.clear();
   for (const Voter& voter : state_.log.voters().voters()) ballots_.push_back({voter.id});
-  wait_for(state_.options.election_timeout + state_.up_to(state_.options.election_spread));
-  if (pre_vote) count_own();
+  wait_for(state_.options.election_timeout + state_.random_delay(state_.options.election_jitter_max));
+  if (pre_vote) record_own_vote();
   request_missing_votes();
 }
 
@@ -39,7 +39,7 @@ void Election::request_missing_votes() {
   }
 }
 
-void Election::count(const ResponseReceived& received) {
+void Election::record_vote(const ResponseReceived& received) {
   if (received.call < first_call_ || received.response.epoch != state_.election.epoch) return;
   for (Ballot& ballot : ballots_) {
     if (ballot.voter != received.from || ballot.vote != Ballot::kPending) continue;
@@ -47,7 +47,7 @@ void Election::count(const ResponseReceived& received) {
   }
 }
 
-void Election::count_own() {
+void Election::record_own_vote() {
   for (Ballot& ballot : ballots_) {
     if (ballot.voter == state_.options.self.id) ballot.vote = Ballot::kGranted;
   }

@@ -24,13 +24,13 @@ class Election {
 
   // Whether to grant `message`, which must be of the current epoch. `has_leader_contact`: this node is the leader, or its leader
   // responds to fetches.
-  bool grants(const VoteRequest& message, bool has_leader_contact) const;
+  bool can_grant_vote(const VoteRequest& message, bool has_leader_contact) const;
 
   // Requests the votes of the other voters and sets deadline().
   void begin(bool pre_vote);
-  void count(const ResponseReceived& received);
+  void record_vote(const ResponseReceived& received);
   // Counts this node's own vote, once it is on disk.
-  void count_own();
+  void record_own_vote();
   Outcome outcome() const;
   // Retries the voters that have not responded.
   void tick();

@@ -111,10 +111,10 @@ struct SnapshotsChanged {  // a local snapshot was written or deleted; the log s
   SnapshotId oldest;
   SnapshotId newest;
 };
-struct Leaving {};  // shutdown: a leader resigns, and this node starts no further election
+struct ShutdownRequested {};  // shutdown: a leader resigns, and this node starts no further election
 
 using Event = std::variant<Tick, RequestReceived, ResponseReceived, RequestFailed, Saved, Appended, Synced, SnapshotProgress,
-                           SnapshotFetched, SnapshotFailed, SnapshotsChanged, Leaving>;
+                           SnapshotFetched, SnapshotFailed, SnapshotsChanged, ShutdownRequested>;
 
 // ---- Actions
 

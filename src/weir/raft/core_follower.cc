@@ -33,13 +33,13 @@ bool Follower::may_fetch() const {
 void Follower::tick() {
   if (call_ && state_.now >= fetch_at_) call_.reset();
   if (!call_ && may_fetch() && state_.now >= fetch_at_) fetch();
-  if (wants_change() && state_.now >= change_at_) request_change();
+  if (needs_voter_change() && state_.now >= voter_change_at_) request_voter_change();
 }
 
 MonoTime Follower::wake_at() const {
   MonoTime when = timeout_at_;
   if (call_ || may_fetch()) when = std::min(when, fetch_at_);
-  if (wants_change()) when = std::min(when, change_at_);
+  if (needs_voter_change()) when = std::min(when, voter_change_at_);
   return when;
 }
 
@@ -63,14 +63,14 @@ BrokerId Follower::next_to_probe() {
 }
 
 // Whether this node wants to become a voter, or is a voter whose recorded endpoints are out of date.
-bool Follower::wants_change() const {
+bool Follower::needs_voter_change() const {
   if (!has_contact_) return false;
   if (!state_.is_voter()) return state_.joins;
   return state_.kraft_version > 0 && *state_.log.voters().find(state_.options.self.id) != state_.options.self;
 }
 
-void Follower::request_change() {
-  change_at_ = state_.now + state_.options.call_timeout;
+void Follower::request_voter_change() {
+  voter_change_at_ = state_.now + state_.options.call_timeout;
   const auto kind = state_.is_voter() ? VoterRequest::Kind::kUpdate : VoterRequest::Kind::kJoin;
   state_.send(state_.election.leader, VoterRequest{kind, state_.options.self, state_.election.epoch});
 }
@@ -87,7 +87,7 @@ bool Follower::on_response(const ResponseReceived& received) {
   }
   record_contact();
   fetch_at_ = state_.now;
-  take(*response.fetch);
+  handle_fetch_result(*response.fetch);
   return true;
 }
 
@@ -98,12 +98,12 @@ void Follower::on_failure(const RequestFailed& failed) {
     // A restarted process does not resume its leadership, so time out early. The jitter keeps followers from all starting
     // elections at once.
     has_contact_ = false;
-    timeout_at_ = std::min(timeout_at_, state_.now + state_.up_to(state_.options.election_spread / 4));
+    timeout_at_ = std::min(timeout_at_, state_.now + state_.random_delay(state_.options.election_jitter_max / 4));
   }
   fetch_at_ = state_.now + state_.options.retry_backoff;
 }
 
-void Follower::take(const FetchResult& result) {
+void Follower::handle_fetch_result(const FetchResult& result) {
   // If the logs diverge, the rest of the response does not apply to this log.
   if (result.diverging) return truncate(*result.diverging);
   if (result.snapshot) {

@@ -47,11 +47,11 @@ class Follower {
   void record_contact();
   void fetch();
   BrokerId next_to_probe();
-  void take(const FetchResult& result);
+  void handle_fetch_result(const FetchResult& result);
   void truncate(const EpochEnd& diverging);
   void append(const std::vector<BatchOutline>& batches);
-  bool wants_change() const;
-  void request_change();
+  bool needs_voter_change() const;
+  void request_voter_change();
   bool may_fetch() const;
 
   CoreState& state_;
@@ -61,7 +61,7 @@ class Follower {
   bool has_contact_ = false;              // the current leader has responded
   MonoTime timeout_at_ = kFarFuture;      // when an unresponsive leader is presumed failed
   MonoTime fetch_at_;                     // the next fetch, or the timeout of the one in flight
-  MonoTime change_at_;
+  MonoTime voter_change_at_;
   size_t probes_ = 0;  // nodes tried during discovery
 };
 

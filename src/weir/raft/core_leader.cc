@@ -36,7 +36,7 @@ Offset Leader::synced_end(const Voter& voter) const {
   return progress == nullptr ? Offset(0) : progress->end;
 }
 
-void Leader::advance() {
+void Leader::advance_high_watermark() {
   const Offset reached = state_.log.voters().reached_by_majority<Offset>([&](const Voter& voter) { return synced_end(voter); });
   if (reached <= epoch_start_ && !state_.options.planted.commit_old_epoch) return;
   state_.commit(reached);
@@ -76,7 +76,7 @@ void Leader::reply_fetch(RequestId request, FetchResult result) {
   state_.out.reply.push_back({request, std::move(response)});
 }
 
-void Leader::fetched(RequestId request, const FetchRequest& message) {
+void Leader::on_fetch(RequestId request, const FetchRequest& message) {
   if (message.snapshot) {
     replicas_.touch(message.replica, state_.now);
     return reply_fetch(request);
@@ -85,17 +85,17 @@ void Leader::fetched(RequestId request, const FetchRequest& message) {
     replicas_.touch(message.replica, state_.now);
     return reply_fetch(request, std::move(*other));
   }
-  replicas_.fetched(message.replica, message.offset, state_.log.end(), state_.now);
-  std::erase_if(waiting_, [&](const Waiting& waiting) {
+  replicas_.on_fetch(message.replica, message.offset, state_.log.end(), state_.now);
+  std::erase_if(delayed_fetches_, [&](const DelayedFetch& waiting) {
     if (waiting.replica != message.replica) return false;
     reply_fetch(waiting.request);
     return true;
   });
-  waiting_.push_back({request, message.replica, message.offset, message.high_watermark, state_.now + message.wait});
+  delayed_fetches_.push_back({request, message.replica, message.offset, message.high_watermark, state_.now + message.wait});
 }
 
-void Leader::complete_waiting() {
-  std::erase_if(waiting_, [&](const Waiting& waiting) {
+void Leader::complete_delayed_fetches() {
+  std::erase_if(delayed_fetches_, [&](const DelayedFetch& waiting) {
     const bool has_update = waiting.offset < state_.log.end() || waiting.high_watermark < state_.high_watermark;
     if (!has_update && state_.now < waiting.until) return false;
     reply_fetch(waiting.request);
@@ -103,7 +103,7 @@ void Leader::complete_waiting() {
   });
 }
 
-void Leader::announce() {
+void Leader::announce_epoch() {
   if (state_.now < announce_at_) return;
   const Duration interval = state_.options.fetch_timeout / 2;
   announce_at_ = state_.now + interval;
@@ -115,16 +115,16 @@ void Leader::announce() {
 }
 
 void Leader::tick() {
-  advance();
+  advance_high_watermark();
   changes_.tick();
-  complete_waiting();
-  announce();
+  complete_delayed_fetches();
+  announce_epoch();
 }
 
 void Leader::resign() {
-  changes_.drop();
-  for (const Waiting& waiting : waiting_) state_.reply(waiting.request, ErrorCode::kNotLeaderOrFollower);
-  waiting_.clear();
+  changes_.fail_pending();
+  for (const DelayedFetch& waiting : delayed_fetches_) state_.reply(waiting.request, ErrorCode::kNotLeaderOrFollower);
+  delayed_fetches_.clear();
   std::vector<std::pair<Offset, BrokerId>> others;
   for (const Voter& voter : state_.log.voters().voters()) {
     if (voter.id != state_.options.self.id) others.emplace_back(synced_end(voter), voter.id);
@@ -138,7 +138,7 @@ void Leader::resign() {
 MonoTime Leader::wake_at() const {
   MonoTime when = quorum_lost_at();
   if (!state_.log.voters().is_only(state_.self())) when = std::min(when, announce_at_);
-  for (const Waiting& waiting : waiting_) when = std::min(when, waiting.until);
+  for (const DelayedFetch& waiting : delayed_fetches_) when = std::min(when, waiting.until);
   return when;
 }
 

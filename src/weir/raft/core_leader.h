@@ -23,7 +23,7 @@ class Leader {
   // Appends the first batch of the epoch.
   explicit Leader(CoreState& state);
 
-  void fetched(RequestId request, const FetchRequest& message);
+  void on_fetch(RequestId request, const FetchRequest& message);
   void on_voter_request(RequestId request, const VoterRequest& message) { changes_.on_request(request, message); }
   // Runs after every event: advances the high watermark, completes waiting fetches, and announces the epoch to voters that are
   // not fetching.
@@ -32,25 +32,25 @@ class Leader {
   void resign();
 
   // Whether the first record of this epoch is committed. Everything that earlier leaders committed precedes it.
-  bool serving() const { return state_.high_watermark > epoch_start_; }
+  bool is_serving() const { return state_.high_watermark > epoch_start_; }
   // Whether no majority has fetched within quorum_timeout.
   bool quorum_lost() const { return state_.now >= quorum_lost_at(); }
   // Whether this node's removal from the voter set has committed.
-  bool removed() const { return !state_.is_voter() && state_.log.voters_offset() < state_.high_watermark && serving(); }
+  bool is_removed() const { return !state_.is_voter() && state_.log.voters_offset() < state_.high_watermark && is_serving(); }
   MonoTime wake_at() const;
   const ReplicaTable& replicas() const { return replicas_; }
 
  private:
-  struct Waiting {
+  struct DelayedFetch {
     RequestId request;
     ReplicaKey replica;
     Offset offset;
     Offset high_watermark;  // as known to the replica
     MonoTime until;
   };
-  void advance();
-  void complete_waiting();
-  void announce();
+  void advance_high_watermark();
+  void complete_delayed_fetches();
+  void announce_epoch();
   Offset synced_end(const Voter& voter) const;
   MonoTime last_fetch(const Voter& voter) const;
   MonoTime quorum_lost_at() const;
@@ -62,7 +62,7 @@ class Leader {
   const MonoTime since_;
   ReplicaTable replicas_;
   VoterChanges changes_;
-  std::vector<Waiting> waiting_;  // at most one per replica
+  std::vector<DelayedFetch> delayed_fetches_;  // at most one per replica
   MonoTime announce_at_;
 };
 

@@ -21,11 +21,11 @@ CoreState::CoreState(CoreOptions given, ElectionState found, LogOutline outline)
       log(std::move(outline)),
       high_watermark(log.start()),
       random_(options.seed),
-      given_to_save_(election) {
+      last_submitted_election_(election) {
   // A quorum-state file older than the log was lost and recreated. The log's last epoch already had a leader.
   if (election.epoch < log.last_epoch()) enter_epoch(log.last_epoch());
   // A node that was the leader before a restart does not resume that leadership.
-  leader_gone = election.leader == options.self.id;
+  leader_resigned = election.leader == options.self.id;
 }
 
 void CoreState::enter_epoch(LeaderEpoch epoch) {
@@ -34,7 +34,7 @@ void CoreState::enter_epoch(LeaderEpoch epoch) {
   election.leader = kNoBroker;
   election.voted = kNoBroker;
   election.voted_directory = kZeroUuid;
-  leader_gone = false;
+  leader_resigned = false;
 }
 
 CallId CoreState::send(BrokerId to, Request message) {
@@ -62,15 +62,15 @@ void CoreState::append_control(bool leader_change, std::optional<VoterSet> voter
   out.append = ControlAppend{batch, leader_change};
 }
 
-void CoreState::saved() {
-  WEIR_ASSERT(saves_under_way_ > 0);
-  --saves_under_way_;
+void CoreState::on_saved() {
+  WEIR_ASSERT(pending_saves_ > 0);
+  --pending_saves_;
 }
 
 Actions CoreState::take_actions() {
-  if (election != given_to_save_) {
-    out.save = given_to_save_ = election;
-    ++saves_under_way_;
+  if (election != last_submitted_election_) {
+    out.save = last_submitted_election_ = election;
+    ++pending_saves_;
   }
   Actions actions = std::exchange(out, {});
   if (options.planted.vote_before_sync) return actions;

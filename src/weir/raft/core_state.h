@@ -16,11 +16,11 @@ namespace weir::raft {
 
 // Deliberate bugs that verify the tests. Each disables one rule.
 struct PlantedBugs {
-  bool vote_before_sync = false;        // sends messages before the election state is on disk
-  bool commit_old_epoch = false;        // commits records of older epochs before one of its own
-  bool two_changes = false;             // changes the voters while the previous change is uncommitted
-  bool leader_counts_unsynced = false;  // counts its own records before they are on disk
-  bool both_in_one_record = false;      // grows from one voter to three in one record
+  bool vote_before_sync = false;          // sends messages before the election state is on disk
+  bool commit_old_epoch = false;          // commits records of older epochs before one of its own
+  bool concurrent_voter_changes = false;  // changes the voters while the previous change is uncommitted
+  bool leader_counts_unsynced = false;    // counts its own records before they are on disk
+  bool add_two_voters_at_once = false;    // grows from one voter to three in one record
 };
 
 struct CoreOptions {
@@ -32,9 +32,9 @@ struct CoreOptions {
 
   Duration fetch_timeout = 2s;  // without a response from the leader
   Duration election_timeout = 1s;
-  Duration election_spread = 1s;  // the maximum jitter added to it
-  Duration quorum_timeout = 3s;   // without fetches from a majority
-  Duration fetch_wait = 500ms;    // the longest delay of an empty response
+  Duration election_jitter_max = 1s;  // the maximum jitter added to it
+  Duration quorum_timeout = 3s;       // without fetches from a majority
+  Duration fetch_wait = 500ms;        // the longest delay of an empty response
   Duration call_timeout = 1s;
   Duration retry_backoff = 50ms;
   PlantedBugs planted;
@@ -48,7 +48,7 @@ class CoreState {
   bool is_self(const Voter& voter) const { return voter.id == options.self.id && log.voters().contains(self()); }
   bool is_voter() const { return options.controller && log.voters().contains(self()); }
   // kNoBroker if the leader of this epoch has resigned.
-  BrokerId leader() const { return leader_gone ? kNoBroker : election.leader; }
+  BrokerId leader() const { return leader_resigned ? kNoBroker : election.leader; }
 
   // Moves to a later epoch, with no leader and no vote.
   void enter_epoch(LeaderEpoch epoch);
@@ -60,11 +60,11 @@ class CoreState {
   void commit(Offset end);
   // Appends a batch of control records in the current epoch.
   void append_control(bool leader_change, std::optional<VoterSet> voters);
-  Duration up_to(Duration most) { return Duration(random_.between(0, most.count())); }
+  Duration random_delay(Duration limit) { return Duration(random_.between(0, limit.count())); }
 
   // Reports that an election state passed to the driver is on disk.
-  void saved();
-  bool all_saved() const { return saves_under_way_ == 0; }
+  void on_saved();
+  bool all_saved() const { return pending_saves_ == 0; }
   Actions take_actions();
 
   const CoreOptions options;
@@ -72,7 +72,7 @@ class CoreState {
   int16_t kraft_version = options.kraft_version;  // 0: a static voter set, not recorded in the log
   MonoTime now;
   ElectionState election;
-  bool leader_gone = false;  // election.leader has resigned; it never leads this epoch again
+  bool leader_resigned = false;  // election.leader has resigned; it never leads this epoch again
   LogOutline log;
   Offset high_watermark;
   Actions out;
@@ -80,8 +80,8 @@ class CoreState {
  private:
   Prng random_;
   CallId next_call_ = 1;
-  ElectionState given_to_save_;
-  int saves_under_way_ = 0;
+  ElectionState last_submitted_election_;
+  int pending_saves_ = 0;
   std::vector<Send> held_sends_;  // until all election states are on disk
   std::vector<Reply> held_replies_;
 };

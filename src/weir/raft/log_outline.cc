@@ -33,7 +33,7 @@ void LogOutline::append(const BatchOutline& batch) {
   end_ = batch.end;
 }
 
-void LogOutline::synced(Offset end) {
+void LogOutline::mark_synced(Offset end) {
   WEIR_ASSERT(end <= end_, end, end_);
   synced_end_ = std::max(synced_end_, end);
 }
@@ -42,13 +42,13 @@ void LogOutline::truncate(Offset end) {
   WEIR_ASSERT(end >= start() && end <= end_, end, start(), end_);
   // Needed even if no record is removed: an epoch may start at the log end without having a record.
   std::erase_if(epochs_, [&](const EpochStart& entry) { return entry.start >= end; });
-  std::erase_if(voter_sets_, [&](const NamedVoters& named) { return named.offset >= end; });
+  std::erase_if(voter_sets_, [&](const VoterSetEntry& named) { return named.offset >= end; });
   WEIR_ASSERT(!voter_sets_.empty());
   end_ = end;
   synced_end_ = std::min(synced_end_, end);
 }
 
-void LogOutline::snapshots(SnapshotId oldest, SnapshotId newest) {
+void LogOutline::set_snapshots(SnapshotId oldest, SnapshotId newest) {
   WEIR_ASSERT(oldest.end >= start() && oldest <= newest && newest.end <= end_, oldest.end, newest.end, end_);
   oldest_ = oldest;
   newest_ = newest;

@@ -52,17 +52,17 @@ class LogOutline {
   EpochEnd end_of_epoch(LeaderEpoch epoch) const;
 
   void append(const BatchOutline& batch);
-  void synced(Offset end);
+  void mark_synced(Offset end);
   void truncate(Offset end);
   // Moves the log start to the end of `oldest`. `newest` is the snapshot offered to replicas that need one.
-  void snapshots(SnapshotId oldest, SnapshotId newest);
+  void set_snapshots(SnapshotId oldest, SnapshotId newest);
 
  private:
   struct EpochStart {
     LeaderEpoch epoch;
     Offset start;
   };
-  struct NamedVoters {
+  struct VoterSetEntry {
     Offset offset;
     VoterSet voters;
   };
@@ -72,7 +72,7 @@ class LogOutline {
   Offset end_;
   Offset synced_end_;
   std::vector<EpochStart> epochs_;
-  std::vector<NamedVoters> voter_sets_;  // never empty
+  std::vector<VoterSetEntry> voter_sets_;  // never empty
 };
 
 }  // namespace weir::raft

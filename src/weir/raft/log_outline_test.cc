@@ -46,7 +46,7 @@ TEST(LogOutline, agrees_with_the_batches) {
           while (log.back().outline.end > at.outline.end) log.pop_back();
         } else {
           oldest = {at.outline.end, at.outline.epoch};
-          outline.snapshots(oldest, oldest);
+          outline.set_snapshots(oldest, oldest);
         }
       }
       if (log.empty()) continue;

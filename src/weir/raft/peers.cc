@@ -34,17 +34,17 @@ runtime::Endpoint Peers::select_endpoint(const std::vector<ListenerAddress>& end
   return {chosen->host, chosen->port};
 }
 
-void Peers::learn(const VoterSet& voters) {
-  for (const Voter& voter : voters.voters()) learn(voter.id, voter.endpoints);
+void Peers::update_endpoints(const VoterSet& voters) {
+  for (const Voter& voter : voters.voters()) update_endpoints(voter.id, voter.endpoints);
 }
 
-void Peers::learn(BrokerId id, std::vector<ListenerAddress> endpoints) {
+void Peers::update_endpoints(BrokerId id, std::vector<ListenerAddress> endpoints) {
   if (endpoints.empty()) return;
   known_[id] = select_endpoint(endpoints);
   listeners_[id] = std::move(endpoints);
 }
 
-void Peers::learn(const std::vector<KnownNode>& nodes) {
+void Peers::update_endpoints(const std::vector<KnownNode>& nodes) {
   for (const KnownNode& node : nodes) {
     if (node.id == kNoBroker || node.at.host.empty() || node.at.port == 0) continue;
     const auto advertised = listeners_.find(node.id);
@@ -69,7 +69,7 @@ std::vector<runtime::Endpoint> Peers::addresses() const {
   return all;
 }
 
-std::optional<runtime::Endpoint> Peers::choose(BrokerId to) {
+std::optional<runtime::Endpoint> Peers::resolve_destination(BrokerId to) {
   if (to != kNoBroker) return find(to);
   const std::vector<runtime::Endpoint> all = addresses();
   if (all.empty()) return std::nullopt;
@@ -84,7 +84,7 @@ Task<Result<DecodedResponse>> Peers::exchange(runtime::Endpoint to, rpc::Lane la
 }
 
 Task<Result<DecodedResponse>> Peers::send_request(Send send, VoterSet voters, rpc::Patience patience) {
-  const std::optional<runtime::Endpoint> to = choose(send.to);
+  const std::optional<runtime::Endpoint> to = resolve_destination(send.to);
   if (!to) co_return fail(ErrorCode::kUnreachable, fmt::format("the address of node {} is unknown", send.to));
   const Voter* voter = voters.find(send.to);
   const ReplicaKey key{send.to, voter == nullptr ? kZeroUuid : voter->directory_id};

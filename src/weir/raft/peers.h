@@ -20,10 +20,10 @@ class Peers {
  public:
   Peers(runtime::Environment env, const QuorumOptions& options);
 
-  void learn(const VoterSet& voters);
-  void learn(BrokerId id, std::vector<ListenerAddress> endpoints);
+  void update_endpoints(const VoterSet& voters);
+  void update_endpoints(BrokerId id, std::vector<ListenerAddress> endpoints);
   // Endpoints reported by another node, which may use a different listener than this one.
-  void learn(const std::vector<KnownNode>& nodes);
+  void update_endpoints(const std::vector<KnownNode>& nodes);
   // Returns nullopt if the address is unknown.
   std::optional<runtime::Endpoint> find(BrokerId id) const;
   // The addresses to probe while the leader is unknown.
@@ -37,7 +37,7 @@ class Peers {
   runtime::Task<void> shut_down() { return pool_.shut_down(); }
 
  private:
-  std::optional<runtime::Endpoint> choose(BrokerId to);
+  std::optional<runtime::Endpoint> resolve_destination(BrokerId to);
   runtime::Endpoint select_endpoint(const std::vector<ListenerAddress>& endpoints) const;
   template <typename Request>
   runtime::Task<Result<DecodedResponse>> exchange(runtime::Endpoint to, rpc::Lane lane, Request request, rpc::Patience patience);

@@ -15,13 +15,13 @@ TEST(Peers, are_reached_at_the_listener_with_the_same_name) {
   Peers peers(machine.environment(), {.node_id = BrokerId(1), .listeners = {{"NODES", "n1", 9095}, {"CONTROLLER", "n1", 9093}}});
   const Voter other{.id = BrokerId(2), .directory_id = {}, .endpoints = {{"CONTROLLER", "n2", 9093}, {"NODES", "n2", 9095}}};
   const auto at = [&] { return peers.find(BrokerId(2)).value_or(runtime::Endpoint()).text(); };
-  peers.learn(VoterSet({other}));
+  peers.update_endpoints(VoterSet({other}));
   EXPECT_EQ(at(), "n2:9095");
-  peers.learn({KnownNode{BrokerId(2), {"n2", 9093}}});
+  peers.update_endpoints({KnownNode{BrokerId(2), {"n2", 9093}}});
   EXPECT_EQ(at(), "n2:9095");
-  peers.learn({KnownNode{BrokerId(2), {"n9", 9093}}});
+  peers.update_endpoints({KnownNode{BrokerId(2), {"n9", 9093}}});
   EXPECT_EQ(at(), "n9:9093");
-  peers.learn(BrokerId(2), {{"CONTROLLER", "n9", 9093}, {"NODES", "n9", 9095}});
+  peers.update_endpoints(BrokerId(2), {{"CONTROLLER", "n9", 9093}, {"NODES", "n9", 9095}});
   EXPECT_EQ(at(), "n9:9095");
   world.run(machine, peers.shut_down());
 }

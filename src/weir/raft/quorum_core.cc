@@ -21,9 +21,10 @@ Actions Core::step(const Event& event, MonoTime now) {
     started_ = true;
     const bool alone = state_.log.voters().is_only(state_.self());
     if (state_.leader() != kNoBroker && !alone) {
-      follow(state_.leader());
+      become_follower(state_.leader());
     } else {
-      become_unattached(alone ? Duration(0) : state_.options.election_timeout + state_.up_to(state_.options.election_spread));
+      become_unattached(alone ? Duration(0)
+                              : state_.options.election_timeout + state_.random_delay(state_.options.election_jitter_max));
     }
   }
   std::visit([this](const auto& one) { on(one); }, event);
@@ -50,23 +51,23 @@ void Core::on(const RequestReceived& received) {
 }
 
 void Core::on(const ResponseReceived& received) {
-  learn(received.response.leader, received.response.epoch);
+  maybe_transition(received.response.leader, received.response.epoch);
   if (follower_.on_response(received)) {
     // A leader that has resigned never leads the same epoch again.
     const CoreResponse& response = received.response;
     const bool gone = role_ == Role::kFollower && received.from == state_.election.leader && response.epoch == epoch() &&
                       response.error == ErrorCode::kNotLeaderOrFollower;
     if (!gone) return;
-    state_.leader_gone = true;
-    become_unattached(state_.up_to(state_.options.election_spread));
+    state_.leader_resigned = true;
+    become_unattached(state_.random_delay(state_.options.election_jitter_max));
   } else if (role_ == Role::kProspective || role_ == Role::kCandidate) {
-    election_.count(received);
+    election_.record_vote(received);
   }
 }
 
 void Core::on(const Saved&) {
-  state_.saved();
-  if (role_ == Role::kCandidate && state_.all_saved()) election_.count_own();
+  state_.on_saved();
+  if (role_ == Role::kCandidate && state_.all_saved()) election_.record_own_vote();
 }
 
 void Core::on(const Appended& appended) {
@@ -74,28 +75,28 @@ void Core::on(const Appended& appended) {
   state_.log.append({state_.log.end(), appended.end, epoch(), std::nullopt});
 }
 
-void Core::on(const Leaving&) {
-  leaving_ = true;
+void Core::on(const ShutdownRequested&) {
+  shutting_down_ = true;
   if (role_ == Role::kLeader) {
     stop_leading();
     become_unattached(Duration(0));
   }
 }
 
-ErrorCode Core::wrong_epoch(LeaderEpoch epoch) const {
+ErrorCode Core::validate_epoch(LeaderEpoch epoch) const {
   if (epoch < state_.election.epoch) return ErrorCode::kFencedLeaderEpoch;
   return epoch > state_.election.epoch ? ErrorCode::kUnknownLeaderEpoch : ErrorCode::kNone;
 }
 
 void Core::on_request(RequestId request, const VoteRequest& message) {
-  learn(kNoBroker, message.epoch);
-  if (const ErrorCode wrong = wrong_epoch(message.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
+  maybe_transition(kNoBroker, message.epoch);
+  if (const ErrorCode wrong = validate_epoch(message.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
   const bool has_leader_contact = role_ == Role::kLeader || (role_ == Role::kFollower && follower_.has_leader_contact());
-  const bool granted = election_.grants(message, has_leader_contact);
+  const bool granted = election_.can_grant_vote(message, has_leader_contact);
   if (granted && !message.pre_vote && state_.election.voted == kNoBroker) {
     state_.election.voted = message.candidate.id;
     state_.election.voted_directory = message.candidate.directory_id;
-    become_unattached(state_.options.election_timeout + state_.up_to(state_.options.election_spread));
+    become_unattached(state_.options.election_timeout + state_.random_delay(state_.options.election_jitter_max));
   }
   CoreResponse response = state_.make_response();
   response.vote_granted = granted;
@@ -104,37 +105,37 @@ void Core::on_request(RequestId request, const VoteRequest& message) {
 
 void Core::on_request(RequestId request, const FetchRequest& message) {
   // A replica in a later epoch cannot follow any leader until the quorum reaches that epoch.
-  learn(kNoBroker, message.epoch);
-  if (const ErrorCode wrong = wrong_epoch(message.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
+  maybe_transition(kNoBroker, message.epoch);
+  if (const ErrorCode wrong = validate_epoch(message.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
   if (role_ != Role::kLeader) return state_.reply(request, ErrorCode::kNotLeaderOrFollower);
-  leader_->fetched(request, message);
+  leader_->on_fetch(request, message);
 }
 
 void Core::on_request(RequestId request, const BeginEpochRequest& message) {
-  learn(message.leader, message.epoch);
-  state_.reply(request, wrong_epoch(message.epoch));
+  maybe_transition(message.leader, message.epoch);
+  state_.reply(request, validate_epoch(message.epoch));
 }
 
 void Core::on_request(RequestId request, const EndEpochRequest& message) {
-  learn(message.leader, message.epoch);
-  const ErrorCode wrong = wrong_epoch(message.epoch);
+  maybe_transition(message.leader, message.epoch);
+  const ErrorCode wrong = validate_epoch(message.epoch);
   state_.reply(request, wrong);
   if (wrong != ErrorCode::kNone || message.leader != state_.election.leader || role_ == Role::kLeader) return;
-  state_.leader_gone = true;
+  state_.leader_resigned = true;
   if (role_ != Role::kFollower) return;
   // The preferred successor starts an election immediately, and the others at staggered times.
   const auto place =
       std::find(message.successors.begin(), message.successors.end(), state_.options.self.id) - message.successors.begin();
-  become_unattached(state_.options.election_spread / 4 * std::min<int64_t>(place, 4));
+  become_unattached(state_.options.election_jitter_max / 4 * std::min<int64_t>(place, 4));
 }
 
 void Core::on_request(RequestId request, const VoterRequest& message) {
   if (message.kind == VoterRequest::Kind::kUpdate && message.epoch != kNoLeaderEpoch) {
-    if (const ErrorCode wrong = wrong_epoch(message.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
+    if (const ErrorCode wrong = validate_epoch(message.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
   }
   if (role_ != Role::kLeader) return state_.reply(request, ErrorCode::kNotLeaderOrFollower);
   // A static sole voter must be recorded in the log before another is added. The first batch of a new epoch does that.
-  if (state_.kraft_version == 0 && state_.log.voters().is_only(state_.self()) && leader_->serving()) {
+  if (state_.kraft_version == 0 && state_.log.voters().is_only(state_.self()) && leader_->is_serving()) {
     state_.kraft_version = kKraftVersionMax;
     stop_leading();
     start_election();
@@ -143,7 +144,7 @@ void Core::on_request(RequestId request, const VoterRequest& message) {
   leader_->on_voter_request(request, message);
 }
 
-void Core::learn(BrokerId leader, LeaderEpoch epoch) {
+void Core::maybe_transition(BrokerId leader, LeaderEpoch epoch) {
   if (epoch < state_.election.epoch) return;
   // Ignore an implausibly large jump. A node without any epoch yet accepts every epoch.
   const bool fresh = state_.election.epoch == LeaderEpoch(0);
@@ -152,13 +153,13 @@ void Core::learn(BrokerId leader, LeaderEpoch epoch) {
   if (epoch > state_.election.epoch) {
     stop_leading();
     state_.enter_epoch(epoch);
-    if (names_other) return follow(leader);
-    return become_unattached(state_.options.election_timeout + state_.up_to(state_.options.election_spread));
+    if (names_other) return become_follower(leader);
+    return become_unattached(state_.options.election_timeout + state_.random_delay(state_.options.election_jitter_max));
   }
-  if (!names_other || state_.leader_gone || role_ == Role::kFollower || role_ == Role::kLeader) return;
+  if (!names_other || state_.leader_resigned || role_ == Role::kFollower || role_ == Role::kLeader) return;
   // A prospective node already knows its unresponsive leader; hearing that name again must not end the pre-vote.
   const bool is_new = state_.election.leader == kNoBroker;
-  if (is_new || (role_ == Role::kUnattached && state_.election.leader == leader)) follow(leader);
+  if (is_new || (role_ == Role::kUnattached && state_.election.leader == leader)) become_follower(leader);
 }
 
 // ---- Time
@@ -167,9 +168,9 @@ void Core::run_timers() {
   switch (role_) {
     case Role::kLeader:
       leader_->tick();
-      if (!leader_->quorum_lost() && !leader_->removed()) return;
+      if (!leader_->quorum_lost() && !leader_->is_removed()) return;
       stop_leading();
-      return become_unattached(state_.options.election_timeout + state_.up_to(state_.options.election_spread));
+      return become_unattached(state_.options.election_timeout + state_.random_delay(state_.options.election_jitter_max));
     case Role::kUnattached:
     case Role::kFollower: return run_follower();
     case Role::kProspective:
@@ -187,7 +188,7 @@ void Core::run_follower() {
 
 void Core::run_election() {
   const Election::Outcome outcome = election_.outcome();
-  if (outcome == Election::Outcome::kWon) return role_ == Role::kCandidate ? lead() : become_candidate();
+  if (outcome == Election::Outcome::kWon) return role_ == Role::kCandidate ? become_leader() : become_candidate();
   const bool is_late = state_.now >= election_.deadline();
   // A sole voter has no competitor, so it waits for its vote to reach the disk however long that takes.
   const bool is_alone = state_.log.voters().is_only(state_.self());
@@ -200,12 +201,12 @@ void Core::run_election() {
 
 void Core::stop_leading() {
   if (leader_ == nullptr) return;
-  state_.leader_gone = true;
+  state_.leader_resigned = true;
   leader_->resign();
   leader_.reset();
 }
 
-void Core::follow(BrokerId leader) {
+void Core::become_follower(BrokerId leader) {
   WEIR_ASSERT(leader_ == nullptr && leader != state_.options.self.id, leader);
   WEIR_ASSERT(state_.election.leader == kNoBroker || state_.election.leader == leader, state_.election.leader, leader);
   role_ = Role::kFollower;
@@ -240,7 +241,7 @@ void Core::become_candidate() {
   election_.begin(false);
 }
 
-void Core::lead() {
+void Core::become_leader() {
   role_ = Role::kLeader;
   state_.election.leader = state_.options.self.id;
   state_.election.voted = kNoBroker;
@@ -251,8 +252,8 @@ void Core::lead() {
 
 // After a rejection or timeout, follows the known leader if there is one, and otherwise retries after a random delay.
 void Core::abandon_election() {
-  if (state_.leader() != kNoBroker) return follow(state_.leader());
-  become_unattached(state_.up_to(state_.options.election_spread));
+  if (state_.leader() != kNoBroker) return become_follower(state_.leader());
+  become_unattached(state_.random_delay(state_.options.election_jitter_max));
 }
 
 std::string_view role_name(Role role) {

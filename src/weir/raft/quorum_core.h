@@ -41,7 +41,7 @@ class Core {
   MonoTime wake_at() const;
 
   // From now on this node requests to become a voter.
-  void seek_vote() { state_.joins = true; }
+  void enable_auto_join() { state_.joins = true; }
 
   Role role() const { return role_; }
   LeaderEpoch epoch() const { return state_.election.epoch; }
@@ -51,7 +51,7 @@ class Core {
   bool is_voter() const { return state_.is_voter(); }
   // Whether this node leads and its high watermark covers all committed records. The controller may activate once it has applied
   // them.
-  bool serving() const { return leader_ != nullptr && leader_->serving(); }
+  bool is_serving() const { return leader_ != nullptr && leader_->is_serving(); }
   // The progress of the other replicas; null unless this node leads.
   const ReplicaTable* replicas() const { return leader_ == nullptr ? nullptr : &leader_->replicas(); }
 
@@ -62,12 +62,12 @@ class Core {
   void on(const RequestFailed& failed) { follower_.on_failure(failed); }
   void on(const Saved&);
   void on(const Appended& appended);
-  void on(const Synced& synced) { state_.log.synced(synced.end); }
+  void on(const Synced& synced) { state_.log.mark_synced(synced.end); }
   void on(const SnapshotProgress&) { follower_.snapshot_progress(); }
   void on(const SnapshotFetched& snapshot) { follower_.snapshot_fetched(snapshot); }
   void on(const SnapshotFailed&) { follower_.snapshot_failed(); }
-  void on(const SnapshotsChanged& changed) { state_.log.snapshots(changed.oldest, changed.newest); }
-  void on(const Leaving&);
+  void on(const SnapshotsChanged& changed) { state_.log.set_snapshots(changed.oldest, changed.newest); }
+  void on(const ShutdownRequested&);
 
   void on_request(RequestId request, const VoteRequest& message);
   void on_request(RequestId request, const FetchRequest& message);
@@ -76,9 +76,9 @@ class Core {
   void on_request(RequestId request, const VoterRequest& message);
 
   // Updates the epoch and leader from a received message.
-  void learn(BrokerId leader, LeaderEpoch epoch);
+  void maybe_transition(BrokerId leader, LeaderEpoch epoch);
   // kNone if `epoch` is the current epoch.
-  ErrorCode wrong_epoch(LeaderEpoch epoch) const;
+  ErrorCode validate_epoch(LeaderEpoch epoch) const;
 
   void run_timers();
   void run_follower();
@@ -86,14 +86,14 @@ class Core {
 
   // Includes a node whose removal is uncommitted: if only its log has that record, no other node can win.
   bool may_be_candidate() const {
-    return state_.options.controller && !leaving_ && state_.log.may_be_voter(state_.self(), state_.high_watermark);
+    return state_.options.controller && !shutting_down_ && state_.log.may_be_voter(state_.self(), state_.high_watermark);
   }
   void stop_leading();
-  void follow(BrokerId leader);
+  void become_follower(BrokerId leader);
   void become_unattached(Duration before_election);
   void start_election();
   void become_candidate();
-  void lead();
+  void become_leader();
   void abandon_election();
 
   CoreState state_;
@@ -102,7 +102,7 @@ class Core {
   Follower follower_;
   std::unique_ptr<Leader> leader_;  // while this node leads
   bool started_ = false;
-  bool leaving_ = false;
+  bool shutting_down_ = false;
 };
 
 std::string_view role_name(Role role);

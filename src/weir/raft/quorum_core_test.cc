@@ -22,7 +22,7 @@ VoterSet voters(std::initializer_list<int> ids) {
 LogOutline log_of(VoterSet set, std::initializer_list<EpochEnd> ends) {
   LogOutline log({}, std::move(set));
   for (const EpochEnd& one : ends) log.append({log.end(), one.end, one.epoch, std::nullopt});
-  log.synced(log.end());
+  log.mark_synced(log.end());
   return log;
 }
 
@@ -93,10 +93,10 @@ TEST(QuorumCore, a_single_voter_leads_immediately) {
     ASSERT_TRUE(actions.append.has_value());
     EXPECT_TRUE(actions.append->leader_change);
     EXPECT_EQ(actions.append->batch.voters, voters({1})) << "the log records the voter set";
-    EXPECT_FALSE(one.core.serving());
+    EXPECT_FALSE(one.core.is_serving());
     EXPECT_FALSE(one.step(Synced{Offset(40)}).commit.has_value()) << "records of older epochs do not commit on their own";
     EXPECT_EQ(one.step(Synced{one.core.log().end()}).commit, one.core.log().end());
-    EXPECT_TRUE(one.core.serving());
+    EXPECT_TRUE(one.core.is_serving());
     EXPECT_EQ(one.core.wake_at(), kFarFuture) << "a quorum of one has nothing to wait for";
   }
 }
@@ -116,7 +116,7 @@ TEST(QuorumCore, a_single_voter_leads_after_a_slow_save) {
   OneCore leaving(log_of(voters({1}), {{LeaderEpoch(5), Offset(40)}}), {.epoch = LeaderEpoch(3)});
   ASSERT_TRUE(leaving.step(Tick()).save.has_value());
   leaving.now = leaving.now + 1min;
-  EXPECT_FALSE(leaving.step(Leaving()).append.has_value());
+  EXPECT_FALSE(leaving.step(ShutdownRequested()).append.has_value());
 }
 
 // Property: a vote is on disk before it is sent, and an epoch gets one vote. Fails if a crash could make a node vote twice.
@@ -310,7 +310,7 @@ TEST(QuorumCore, hands_over_when_it_leaves) {
   one.win();
   one.receive(one.fetch_of(2, Offset(5), LeaderEpoch(2)));
   one.receive(one.fetch_of(3, Offset(10), LeaderEpoch(2)));
-  const std::vector<Send> sent = one.step(Leaving()).send;
+  const std::vector<Send> sent = one.step(ShutdownRequested()).send;
   ASSERT_GE(sent.size(), 2u);
   EXPECT_THAT(std::get<EndEpochRequest>(sent[0].message).successors, ElementsAre(BrokerId(3), BrokerId(2)));
   one.pass(60s);
@@ -334,7 +334,7 @@ TEST(QuorumCore, changes_one_voter_at_a_time) {
       << "before a record of this epoch committed";
   one.step(Synced{one.core.log().end()});
   one.receive(one.fetch_of(2, one.core.log().end(), one.core.epoch()));
-  ASSERT_TRUE(one.core.serving());
+  ASSERT_TRUE(one.core.is_serving());
 
   EXPECT_EQ(error(change(VoterRequest::Kind::kRemove, 9)), ErrorCode::kVoterNotFound);
   EXPECT_EQ(error(change(VoterRequest::Kind::kAdd, 3)), ErrorCode::kDuplicateVoter);
@@ -399,7 +399,7 @@ TEST(QuorumCore, records_a_static_voter_before_adding_another) {
   ASSERT_TRUE(actions.append.has_value());
   EXPECT_FALSE(actions.append->batch.voters.has_value()) << "a single node keeps kraft.version 0";
   one.step(Synced{actions.append->batch.end});
-  ASSERT_TRUE(one.core.serving());
+  ASSERT_TRUE(one.core.is_serving());
   const LeaderEpoch before = one.core.epoch();
 
   actions = one.receive(VoterRequest{VoterRequest::Kind::kJoin, voter(2)});
@@ -409,7 +409,7 @@ TEST(QuorumCore, records_a_static_voter_before_adding_another) {
   EXPECT_EQ(actions.append->batch.voters, voters({1}));
   EXPECT_EQ(one.core.epoch(), before.next());
   one.step(Synced{actions.append->batch.end});
-  EXPECT_TRUE(one.core.serving());
+  EXPECT_TRUE(one.core.is_serving());
 }
 
 }  // namespace

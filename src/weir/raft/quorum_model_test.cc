@@ -84,7 +84,7 @@ LogOutline QuorumModel::outline(const Node& node) const {
   const size_t begin = batches_below(node.log, node.snapshot.end);
   LogOutline outline(node.snapshot, voters_below(node.log, begin, node.formatted));
   for (size_t i = begin; i < node.log.size(); ++i) outline.append(node.log[i].outline);
-  outline.synced(outline.end());
+  outline.mark_synced(outline.end());
   return outline;
 }
 
@@ -124,7 +124,7 @@ void QuorumModel::heal() {
 int QuorumModel::serving_leader() const {
   int leader = -1;
   for (int node = 0; node < nodes(); ++node) {
-    if (!up(node) || !core(node).serving()) continue;
+    if (!up(node) || !core(node).is_serving()) continue;
     if (leader < 0 || core(node).epoch() > core(leader).epoch()) leader = node;
   }
   return leader;
@@ -143,7 +143,7 @@ void QuorumModel::request_voter_change(int node, VoterRequest::Kind kind, int vo
   if (up(node)) step(node, RequestReceived{next_request_++, VoterRequest{kind, model_voter(voter)}});
 }
 
-void QuorumModel::take_snapshot(int node) {
+void QuorumModel::load_snapshot(int node) {
   if (!up(node)) return;
   Node& one = nodes_[node];
   const size_t last = std::min(one.synced, batches_below(one.log, core(node).high_watermark()));

@@ -44,7 +44,7 @@ class QuorumModel {
   void start(int node);
   // Keeps the synced data and a random part of the rest.
   void crash(int node);
-  void leave(int node) { step(node, Leaving()); }
+  void leave(int node) { step(node, ShutdownRequested()); }
   void cut(int from, int to, bool off) { cut_[from][to] = off; }
   void heal();
   // Appends a batch if `node` considers itself the leader.
@@ -52,7 +52,7 @@ class QuorumModel {
   // Sends a voter change to `node` and ignores the response.
   void request_voter_change(int node, VoterRequest::Kind kind, int voter);
   // Takes a snapshot at a random committed batch and moves the log start to it.
-  void take_snapshot(int node);
+  void load_snapshot(int node);
 
   int nodes() const { return settings_.nodes; }
   bool up(int node) const { return nodes_[node].core != nullptr; }

@@ -89,7 +89,7 @@ class Schedule {
       case 0:
       case 1: crash(node); break;
       case 2: part(); break;
-      case 3: model_.take_snapshot(node); break;
+      case 3: model_.load_snapshot(node); break;
       case 4: change_voters(); break;
       default:
         if (model_.up(node) && choice_.chance(30)) {
@@ -190,9 +190,9 @@ TEST(QuorumSchedules, preserve_committed_records) {
 // Property: the schedules detect the removal of each of these rules. Fails if 500 seeds miss one. quorum_rules_test.cc covers the
 // other rules.
 TEST(QuorumSchedules, find_each_planted_bug) {
-  EXPECT_GT(seed_that_finds({.two_changes = true}), 0);
+  EXPECT_GT(seed_that_finds({.concurrent_voter_changes = true}), 0);
   EXPECT_GT(seed_that_finds({.leader_counts_unsynced = true}), 0);
-  EXPECT_GT(seed_that_finds({.both_in_one_record = true}), 0);
+  EXPECT_GT(seed_that_finds({.add_two_voters_at_once = true}), 0);
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ Replica::Replica(storage::LogServices services, QuorumOptions options, StateMach
 Task<Result<void>> Replica::start() {
   WEIR_CO_TRY(RecoveredLog found, co_await store_.open());
   if (found.snapshot) {
-    const Result<void> taken = applier_.take_snapshot(found.snapshot_id, *found.snapshot);
+    const Result<void> taken = applier_.load_snapshot(found.snapshot_id, *found.snapshot);
     if (!taken) co_return fail(taken.error().within(fmt::format("{}/{}", store_.dir(), snapshot_file_name(found.snapshot_id))));
   }
   kraft_version_ = found.kraft_version;
@@ -41,7 +41,7 @@ Task<Result<void>> Replica::start() {
   if (kraft_version_ == 0 && found.election.voters.empty()) {
     for (const Voter& voter : voters.voters()) found.election.voters.push_back(voter.id);
   }
-  peers_.learn(voters);
+  peers_.update_endpoints(voters);
   CoreOptions core;
   core.self = peers_.sender().self;
   core.joins = options_.wants_vote;
@@ -51,7 +51,7 @@ Task<Result<void>> Replica::start() {
   core_ = std::make_unique<Core>(std::move(core), std::move(found.election), std::move(found.outline));
   tasks_.spawn(&Replica::sync_loop, this);
   tasks_.spawn(&Replica::apply_loop, this);
-  feed(Tick());
+  post_event(Tick());
   co_return Result<void>();
 }
 
@@ -63,10 +63,10 @@ Task<void> Replica::abandon() {
 Task<Result<void>> Replica::ready(rpc::Patience patience) {
   for (;;) {
     if (const auto error = unavailable_error()) co_return fail(*error);
-    if (leading_ || caught_up_) co_return Result<void>();
+    if (leader_epoch_ || caught_up_) co_return Result<void>();
     if (cluster_mismatch_ && core_->leader() == kNoBroker) co_return fail(*cluster_mismatch_);
     const Result<void> woken = co_await changed_.wait(environment_.executor, patience.deadline, patience.stop);
-    if (woken || leading_ || caught_up_ || unavailable_error()) continue;
+    if (woken || leader_epoch_ || caught_up_ || unavailable_error()) continue;
     if (woken.error().code() == ErrorCode::kCancelled) co_return fail(ErrorCode::kCancelled);
     co_return fail(ErrorCode::kDeadlineExceeded, describe_wait());
   }
@@ -91,11 +91,11 @@ std::string Replica::describe_wait() const {
 Task<void> Replica::hand_over() {
   closing_ = true;
   // This terminates: a leader without a majority resigns, which fails its appends.
-  while (!pending_appends_.empty() && !failure_) (void)co_await settled_.wait(environment_.executor);
-  leave();
+  while (!pending_appends_.empty() && !failure_) (void)co_await operation_completed_.wait(environment_.executor);
+  stop_core();
   const Deadline patience = Deadline::at(environment_.executor.now() + kResignationTimeout);
   while (pending_resignations_ > 0) {
-    if (!co_await settled_.wait(environment_.executor, patience)) break;
+    if (!co_await operation_completed_.wait(environment_.executor, patience)) break;
   }
 }
 
@@ -109,7 +109,7 @@ Task<Result<void>> Replica::close() {
   to_apply_.notify_all();
   changed_.notify_all();
   pending_requests_.for_each([](PendingRequest& pending) { pending.waiter.notify_all(); });
-  while (active_requests_ > 0) (void)co_await settled_.wait(environment_.executor);
+  while (active_requests_ > 0) (void)co_await operation_completed_.wait(environment_.executor);
   co_await peers_.shut_down();
   const Result<void> joined = co_await tasks_.join();
   WEIR_ASSERT(joined.has_value());
@@ -133,17 +133,17 @@ void Replica::fail_with(const Error& error) {
   pending_appends_.for_each([&](PendingAppend& appending) { appending.finish(fail(error)); });
   pending_requests_.for_each([](PendingRequest& pending) { pending.waiter.notify_all(); });
   changed_.notify_all();
-  settled_.notify_all();
+  operation_completed_.notify_all();
   to_apply_.notify_all();
-  leave();
+  stop_core();
 }
 
 // The core's last step. A leader resigns, so that the others need not wait for a timeout.
-void Replica::leave() {
-  if (leaving_) return;
-  leaving_ = true;
+void Replica::stop_core() {
+  if (core_stopped_) return;
+  core_stopped_ = true;
   disarm();
-  Actions last = core_->step(Leaving(), environment_.executor.now());
+  Actions last = core_->step(ShutdownRequested(), environment_.executor.now());
   for (Send& send : last.send) {
     if (!std::holds_alternative<EndEpochRequest>(send.message)) continue;
     ++pending_resignations_;
@@ -155,19 +155,19 @@ void Replica::leave() {
 
 // ---- Steps
 
-void Replica::feed(Event event, SharedBytes records) {
-  if (leaving_) return;
+void Replica::post_event(Event event, SharedBytes records) {
+  if (core_stopped_) return;
   inputs_.push_back({std::move(event), std::move(records)});
   process_inputs();
 }
 
 void Replica::process_inputs() {
-  while (!writing_ && !leaving_ && !inputs_.empty()) {
+  while (!writing_ && !core_stopped_ && !inputs_.empty()) {
     Input input = std::move(inputs_.front());
     inputs_.pop_front();
     if (refresh_event(input.event)) step(std::move(input));
   }
-  if (!writing_ && !leaving_ && core_->wake_at() != kFarFuture) environment_.executor.arm(*this, core_->wake_at());
+  if (!writing_ && !core_stopped_ && core_->wake_at() != kFarFuture) environment_.executor.arm(*this, core_->wake_at());
 }
 
 // Updates a queued event to the current state of the log. Returns false if the event no longer applies.
@@ -189,19 +189,19 @@ void Replica::step(Input input) {
     pending_appends_.for_each([&](PendingAppend& appending) {
       if (appending.end <= core_->high_watermark()) return;
       appending.finish(fail(ErrorCode::kNotController, "this node is no longer the leader of the metadata quorum"));
-      settled_.notify_all();
+      operation_completed_.notify_all();
     });
   }
   if (!actions.save && !actions.install && !actions.truncate) return finish(std::move(actions));
   writing_ = true;
-  tasks_.spawn(&Replica::write_first, this, std::move(actions));
+  tasks_.spawn(&Replica::persist_then_finish, this, std::move(actions));
 }
 
-Task<void> Replica::write_first(Replica* self, Actions actions) {
+Task<void> Replica::persist_then_finish(Replica* self, Actions actions) {
   const Result<void> written = co_await self->write_files(actions);
   self->writing_ = false;
   if (!written) co_return self->fail_with(written.error());
-  if (self->leaving_) co_return;
+  if (self->core_stopped_) co_return;
   if (actions.save) self->inputs_.push_front({Saved(), {}});
   self->finish(std::move(actions));
   self->process_inputs();
@@ -215,7 +215,7 @@ Task<Result<void>> Replica::write_files(const Actions& actions) {
     WEIR_ASSERT(received_ && received_->id == *actions.install);
     installed_ = std::exchange(received_, std::nullopt);
     to_apply_.notify_all();
-    WEIR_CO_CHECK(co_await store_.begin_after(*actions.install));
+    WEIR_CO_CHECK(co_await store_.reset_to_snapshot(*actions.install));
   }
   if (actions.truncate) WEIR_CO_CHECK(co_await store_.truncate(*actions.truncate));
   co_return Result<void>();
@@ -243,7 +243,7 @@ Result<void> Replica::append_fetched(size_t batches) {
     WEIR_CHECK(store_.append(batch.bytes()));
     at += batch.size_bytes();
   }
-  peers_.learn(core_->log().voters());
+  peers_.update_endpoints(core_->log().voters());
   return {};
 }
 
@@ -251,7 +251,7 @@ Result<void> Replica::append_control(const ControlAppend& control) {
   const BatchPlace place{control.batch.base_offset, control.batch.epoch, environment_.clock.wall_ms()};
   const VoterSet& voters = core_->log().voters();
   const std::vector<Voter>* named = control.batch.voters ? &control.batch.voters->voters() : nullptr;
-  peers_.learn(voters);
+  peers_.update_endpoints(voters);
   if (named != nullptr) kraft_version_ = kKraftVersionMax;
   if (!control.leader_change) {
     WEIR_TRY(const Bytes batch, voters_batch(place, *named));
@@ -270,19 +270,19 @@ Task<void> Replica::send(Replica* self, Send send) {
   const Result<DecodedResponse> decoded = co_await self->peers_.send_request(send, self->core_->log().voters(), patience);
   if (std::holds_alternative<EndEpochRequest>(send.message) && self->pending_resignations_ > 0) {
     --self->pending_resignations_;
-    self->settled_.notify_all();
+    self->operation_completed_.notify_all();
   }
   self->on_response(send, decoded);
 }
 
 void Replica::on_response(const Send& send, const Result<DecodedResponse>& decoded) {
-  if (leaving_) return;
+  if (core_stopped_) return;
   if (!decoded) {
     last_failure_ = decoded.error();
-    return feed(RequestFailed{send.call, decoded.error().code() == ErrorCode::kConnectionRefused});
+    return post_event(RequestFailed{send.call, decoded.error().code() == ErrorCode::kConnectionRefused});
   }
   last_failure_.reset();
-  peers_.learn(decoded->nodes);
+  peers_.update_endpoints(decoded->nodes);
   const CoreResponse& response = decoded->response;
   if (response.error == ErrorCode::kInconsistentClusterId) {
     cluster_mismatch_ =
@@ -293,38 +293,38 @@ void Replica::on_response(const Send& send, const Result<DecodedResponse>& decod
   }
   const bool records = response.fetch && !response.fetch->diverging && !response.fetch->snapshot;
   if (records && !leader_high_watermark_) leader_high_watermark_ = response.fetch->high_watermark;
-  feed(ResponseReceived{send.call, send.to, response}, decoded->records);
+  post_event(ResponseReceived{send.call, send.to, response}, decoded->records);
 }
 
 Task<void> Replica::fetch_snapshot(Replica* self, SnapshotId id, uint64_t attempt) {
   Result<LoadedSnapshot> loaded = co_await self->receive_snapshot(id, attempt);
-  if (attempt != self->snapshot_attempts_ || self->leaving_) co_return;
+  if (attempt != self->snapshot_attempts_ || self->core_stopped_) co_return;
   if (!loaded) {
     self->environment_.log.warning("cannot fetch metadata snapshot {}: {}", snapshot_file_name(id), loaded.error().describe());
-    co_return self->feed(SnapshotFailed());
+    co_return self->post_event(SnapshotFailed());
   }
   const std::vector<Voter>& voters = loaded->control.voters;
   SnapshotFetched fetched{id, voters.empty() ? self->core_->log().voters() : VoterSet(voters)};
-  self->peers_.learn(fetched.voters);
-  self->received_ = Received{id, std::move(*loaded)};
-  self->feed(std::move(fetched));
+  self->peers_.update_endpoints(fetched.voters);
+  self->received_ = DownloadedSnapshot{id, std::move(*loaded)};
+  self->post_event(std::move(fetched));
 }
 
 Task<Result<LoadedSnapshot>> Replica::receive_snapshot(SnapshotId id, uint64_t attempt) {
-  WEIR_CO_TRY(std::unique_ptr<runtime::File> file, co_await store_.begin_received(id));
+  WEIR_CO_TRY(std::unique_ptr<runtime::File> file, co_await store_.begin_snapshot_download(id));
   for (uint64_t position = 0, size = 1; position < size;) {
     const rpc::Patience patience{Deadline::at(environment_.executor.now() + kSnapshotTimeout), stop_.token()};
     auto request = snapshot_request(peers_.sender(), core_->epoch(), id, static_cast<int64_t>(position));
     WEIR_CO_TRY(const auto response, co_await peers_.fetch_snapshot(core_->leader(), std::move(request), patience));
-    if (attempt != snapshot_attempts_ || leaving_) co_return fail(ErrorCode::kCancelled);
+    if (attempt != snapshot_attempts_ || core_stopped_) co_return fail(ErrorCode::kCancelled);
     WEIR_CO_TRY(const SnapshotChunk chunk, chunk_of(response, position));
     const ByteView parts[] = {chunk.bytes};
     WEIR_CO_CHECK(co_await file->write_at(position, parts));
     position += chunk.bytes.size();
     size = chunk.size_bytes;
-    feed(SnapshotProgress());
+    post_event(SnapshotProgress());
   }
-  co_return co_await store_.finish_received(id, std::move(file));
+  co_return co_await store_.finish_snapshot_download(id, std::move(file));
 }
 
 // ---- Loops
@@ -338,13 +338,13 @@ Task<void> Replica::sync_loop(Replica* self) {
     }
     const Result<void> durable = co_await log.durable(log.end_offset(), Deadline::never());
     if (!durable) co_return self->fail_with(durable.error());
-    self->feed(Synced());
+    self->post_event(Synced());
   }
 }
 
 Task<void> Replica::apply_loop(Replica* self) {
   while (!self->stopping_) {
-    const Result<bool> applied = co_await self->apply_some();
+    const Result<bool> applied = co_await self->apply_next_batches();
     if (!applied) self->fail_with(applied.error().within(self->store_.dir()));
     if (applied && *applied) continue;
     (void)co_await self->to_apply_.wait(self->environment_.executor);
@@ -353,12 +353,12 @@ Task<void> Replica::apply_loop(Replica* self) {
 }
 
 // Returns false if there is nothing to apply.
-Task<Result<bool>> Replica::apply_some() {
+Task<Result<bool>> Replica::apply_next_batches() {
   notify_leadership();
   if (failure_) co_return false;
   if (installed_) {
-    const Received installed = std::move(*std::exchange(installed_, std::nullopt));
-    if (installed.id.end > applier_.end()) WEIR_CO_CHECK(applier_.take_snapshot(installed.id, installed.snapshot));
+    const DownloadedSnapshot installed = std::move(*std::exchange(installed_, std::nullopt));
+    if (installed.id.end > applier_.end()) WEIR_CO_CHECK(applier_.load_snapshot(installed.id, installed.snapshot));
     co_return true;
   }
   const Offset below = std::min(core_->high_watermark(), store_.log().durable_end());
@@ -368,20 +368,20 @@ Task<Result<bool>> Replica::apply_some() {
   if (truncations != truncations_) co_return true;
   if (!read) co_return fail(read.error());
   if (read->slices.empty()) co_return fail(ErrorCode::kMalformedFile, fmt::format("no batch at offset {}", applier_.end()));
-  for (const SharedBytes& slice : read->slices) WEIR_CO_CHECK(applier_.take(slice));
+  for (const SharedBytes& slice : read->slices) WEIR_CO_CHECK(applier_.apply(slice));
   pending_appends_.for_each([&](PendingAppend& appending) {
     if (appending.end > applier_.end()) return;
     appending.finish({});
-    settled_.notify_all();
+    operation_completed_.notify_all();
   });
   co_return true;
 }
 
 // Reports leadership changes to the state machine.
 void Replica::notify_leadership() {
-  const bool serving = core_->serving() && !failure_;
-  if (leading_ && (!serving || *leading_ != core_->epoch())) {
-    leading_.reset();
+  const bool serving = core_->is_serving() && !failure_;
+  if (leader_epoch_ && (!serving || *leader_epoch_ != core_->epoch())) {
+    leader_epoch_.reset();
     machine_.on_leading_ended();
   }
   const std::pair<BrokerId, LeaderEpoch> leader(core_->leader(), core_->epoch());
@@ -394,9 +394,9 @@ void Replica::notify_leadership() {
     machine_.on_leader(leader.first, leader.second);
   }
   const bool all = applier_.end() >= core_->high_watermark();
-  if (!leading_ && serving && all) {
-    leading_ = core_->epoch();
-    machine_.on_leading(*leading_);
+  if (!leader_epoch_ && serving && all) {
+    leader_epoch_ = core_->epoch();
+    machine_.on_leading(*leader_epoch_);
     changed_.notify_all();
   }
   // A record of the leader's own epoch follows everything that was committed before that epoch.

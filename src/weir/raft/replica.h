@@ -34,7 +34,7 @@ class Replica final : public Quorum, private runtime::Timer {
 
   runtime::Task<Result<void>> ready(rpc::Patience patience) override;
   void seek_vote() override;
-  bool leads() const override { return leading_.has_value(); }
+  bool leads() const override { return leader_epoch_.has_value(); }
   std::optional<runtime::Endpoint> leader_endpoint() const override;
   runtime::Task<Result<void>> answer(rpc::Call call, runtime::StopToken stop) override;
   Offset next_offset() const override { return store_.log().end_offset(); }
@@ -71,7 +71,7 @@ class Replica final : public Quorum, private runtime::Timer {
     std::optional<CoreResponse> response;
     runtime::WaitQueue waiter;
   };
-  struct Received {
+  struct DownloadedSnapshot {
     SnapshotId id;
     LoadedSnapshot snapshot;
   };
@@ -80,7 +80,7 @@ class Replica final : public Quorum, private runtime::Timer {
   struct RequestScope {
     explicit RequestScope(Replica& replica) : replica(replica) { ++replica.active_requests_; }
     ~RequestScope() {
-      if (--replica.active_requests_ == 0) replica.settled_.notify_all();
+      if (--replica.active_requests_ == 0) replica.operation_completed_.notify_all();
     }
     RequestScope(const RequestScope&) = delete;
     RequestScope& operator=(const RequestScope&) = delete;
@@ -90,34 +90,34 @@ class Replica final : public Quorum, private runtime::Timer {
   // replica.cc
   std::optional<Error> unavailable_error() const;
   void fail_with(const Error& error);
-  void leave();
+  void stop_core();
   std::string describe_wait() const;
-  void feed(Event event, SharedBytes records = {});
+  void post_event(Event event, SharedBytes records = {});
   void process_inputs();
   bool refresh_event(Event& event) const;
   void step(Input input);
-  static runtime::Task<void> write_first(Replica* self, Actions actions);
+  static runtime::Task<void> persist_then_finish(Replica* self, Actions actions);
   runtime::Task<Result<void>> write_files(const Actions& actions);
   void finish(Actions actions);
   Result<void> append_fetched(size_t batches);
   Result<void> append_control(const ControlAppend& control);
-  void on_fire() override { feed(Tick()); }
+  void on_fire() override { post_event(Tick()); }
   static runtime::Task<void> send(Replica* self, Send send);
   void on_response(const Send& send, const Result<DecodedResponse>& decoded);
   static runtime::Task<void> fetch_snapshot(Replica* self, SnapshotId id, uint64_t attempt);
   runtime::Task<Result<LoadedSnapshot>> receive_snapshot(SnapshotId id, uint64_t attempt);
   static runtime::Task<void> sync_loop(Replica* self);
   static runtime::Task<void> apply_loop(Replica* self);
-  runtime::Task<Result<bool>> apply_some();
+  runtime::Task<Result<bool>> apply_next_batches();
   void notify_leadership();
 
   // replica_requests.cc
   runtime::Task<Result<CoreResponse>> submit(Request message, runtime::StopToken stop, Deadline deadline = Deadline::never());
   void deliver_replies(std::vector<Reply>& replies);
   std::vector<KnownNode> leader_of(const CoreResponse& response) const;
-  bool is_other_cluster(const std::optional<std::string>& cluster_id) const;
+  bool has_wrong_cluster_id(const std::optional<std::string>& cluster_id) const;
   template <typename Wire>
-  bool is_for_other(const Wire& request) const;
+  bool has_wrong_voter_key(const Wire& request) const;
   template <typename Wire>
   runtime::Task<Result<void>> handle_election_request(rpc::Call call, runtime::StopToken stop);
   template <typename Wire>
@@ -142,31 +142,31 @@ class Replica final : public Quorum, private runtime::Timer {
   bool writing_ = false;      // a step's files are being written; the next step waits
   uint64_t truncations_ = 0;  // lets a read detect a concurrent truncation
   uint64_t snapshot_attempts_ = 0;
-  std::optional<Received> received_;   // fetched, not yet installed
-  std::optional<Received> installed_;  // installed in the log, not yet applied
+  std::optional<DownloadedSnapshot> received_;   // fetched, not yet installed
+  std::optional<DownloadedSnapshot> installed_;  // installed in the log, not yet applied
   RequestId next_request_ = 1;
   IntrusiveList<PendingRequest> pending_requests_;
   IntrusiveList<PendingAppend> pending_appends_;
   size_t active_requests_ = 0;
   size_t pending_resignations_ = 0;  // EndQuorumEpoch requests in flight
 
-  std::optional<LeaderEpoch> leading_;                                           // as reported to the state machine
+  std::optional<LeaderEpoch> leader_epoch_;                                      // as reported to the state machine
   std::pair<BrokerId, LeaderEpoch> notified_leader_{kNoBroker, kNoLeaderEpoch};  // likewise
   std::optional<Offset> leader_high_watermark_;                                  // in the first fetch response with records
   bool caught_up_ = false;                                                       // everything below that offset is applied
   std::optional<Error> cluster_mismatch_;                                        // a peer reported another cluster ID
   std::optional<Error> last_failure_;                                            // of the last request, if it failed
   runtime::WaitQueue changed_;                                                   // callers of ready()
-  runtime::WaitQueue settled_;  // an append, a request or a resignation has completed
+  runtime::WaitQueue operation_completed_;  // an append, a request or a resignation has completed
   runtime::WaitQueue to_sync_;
   runtime::WaitQueue to_apply_;
 
   std::optional<Error> failure_;
-  bool closing_ = false;      // no new work is accepted
-  bool leaving_ = false;      // the core has taken its last step
-  bool stopping_ = false;     // the loops exit
-  runtime::StopSource stop_;  // cancels outgoing requests
-  runtime::TaskGroup tasks_;  // last: its tasks use all of the above
+  bool closing_ = false;       // no new work is accepted
+  bool core_stopped_ = false;  // the core has taken its last step
+  bool stopping_ = false;      // the loops exit
+  runtime::StopSource stop_;   // cancels outgoing requests
+  runtime::TaskGroup tasks_;   // last: its tasks use all of the above
 };
 
 }  // namespace weir::raft

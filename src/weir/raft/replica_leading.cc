@@ -30,13 +30,13 @@ Result<Bytes> encoded_batch(const BatchPlace& place, const std::vector<Bytes>& v
 }  // namespace
 
 void Replica::seek_vote() {
-  core_->seek_vote();
-  feed(Tick());
+  core_->enable_auto_join();
+  post_event(Tick());
 }
 
 Task<Result<Offset>> Replica::append_all(std::vector<std::vector<Bytes>> batches) {
   if (const auto error = unavailable_error()) co_return fail(*error);
-  if (!core_->serving() || leading_ != core_->epoch()) {
+  if (!core_->is_serving() || leader_epoch_ != core_->epoch()) {
     co_return fail(ErrorCode::kNotController, "this node is not the leader of the metadata quorum");
   }
   WEIR_ASSERT(!writing_);
@@ -56,7 +56,7 @@ Task<Result<Offset>> Replica::append_all(std::vector<std::vector<Bytes>> batches
   PendingAppend mine(next_offset());
   WEIR_ASSERT(mine.end == end, mine.end, end);
   pending_appends_.push_back(mine);
-  feed(Appended{mine.end});
+  post_event(Appended{mine.end});
   while (!mine.outcome) (void)co_await mine.waiter.wait(environment_.executor);
   if (!*mine.outcome) co_return fail(mine.outcome->error());
   co_return mine.end.prev();
@@ -72,7 +72,7 @@ Task<Result<SnapshotId>> Replica::write_snapshot(std::vector<Bytes> values, Time
   applier_.snapshot_written(std::min(bytes_before, applier_.bytes_since_snapshot()));
   environment_.log.info("wrote metadata snapshot {}", snapshot_file_name(id));
   const Result<void> retained = co_await store_.apply_retention(core_->high_watermark());
-  feed(SnapshotsChanged());
+  post_event(SnapshotsChanged());
   if (!retained) co_return fail(retained.error());
   co_return id;
 }

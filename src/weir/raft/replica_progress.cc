@@ -21,7 +21,7 @@ ReplicaProgress& ReplicaTable::entry(const ReplicaKey& replica) {
   return replicas_.back();
 }
 
-void ReplicaTable::fetched(const ReplicaKey& replica, Offset offset, Offset leader_end, MonoTime now) {
+void ReplicaTable::on_fetch(const ReplicaKey& replica, Offset offset, Offset leader_end, MonoTime now) {
   if (replica.id == kNoBroker) return;
   ReplicaProgress& progress = entry(replica);
   // Reaching the log end as of the previous fetch also counts, because under load no replica ever has the very last record.

@@ -28,7 +28,7 @@ class ReplicaTable {
   void touch(const ReplicaKey& replica, MonoTime now) {
     if (replica.id != kNoBroker) entry(replica).last_fetch = now;
   }
-  void fetched(const ReplicaKey& replica, Offset offset, Offset leader_end, MonoTime now);
+  void on_fetch(const ReplicaKey& replica, Offset offset, Offset leader_end, MonoTime now);
 
   // Null for a replica that has not fetched yet.
   const ReplicaProgress* find(const ReplicaKey& replica) const;

@@ -43,7 +43,7 @@ std::string_view reason_of(ErrorCode code) {
 Task<Result<void>> Replica::answer(rpc::Call call, runtime::StopToken stop) {
   // Do not check closing_: a leader that is about to resign needs fetches to commit its last appends.
   if (failure_) co_return fail(ErrorCode::kUnavailable, failure_->message());
-  if (leaving_) co_return fail(ErrorCode::kUnavailable, "this node is leaving the metadata quorum");
+  if (core_stopped_) co_return fail(ErrorCode::kUnavailable, "this node is leaving the metadata quorum");
   const RequestScope here(*this);
   switch (static_cast<ApiKey>(call.request_type.key)) {
     case ApiKey::kFetch:
@@ -65,9 +65,9 @@ Task<Result<void>> Replica::answer(rpc::Call call, runtime::StopToken stop) {
 Task<Result<CoreResponse>> Replica::submit(Request message, runtime::StopToken stop, Deadline deadline) {
   PendingRequest mine(next_request_++);
   pending_requests_.push_back(mine);
-  feed(RequestReceived{mine.id, std::move(message)});
+  post_event(RequestReceived{mine.id, std::move(message)});
   while (!mine.response) {
-    if (leaving_) co_return fail(ErrorCode::kUnavailable, "this node is leaving the metadata quorum");
+    if (core_stopped_) co_return fail(ErrorCode::kUnavailable, "this node is leaving the metadata quorum");
     const Result<void> woken = co_await mine.waiter.wait(environment_.executor, deadline, stop);
     if (woken || mine.response) continue;
     if (woken.error().code() != ErrorCode::kDeadlineExceeded) co_return fail(ErrorCode::kUnavailable, "the request was canceled");
@@ -94,13 +94,13 @@ std::vector<KnownNode> Replica::leader_of(const CoreResponse& core_response) con
   return at ? std::vector<KnownNode>{{core_response.leader, *at}} : std::vector<KnownNode>();
 }
 
-bool Replica::is_other_cluster(const std::optional<std::string>& cluster_id) const {
+bool Replica::has_wrong_cluster_id(const std::optional<std::string>& cluster_id) const {
   return cluster_id && *cluster_id != options_.cluster_id;
 }
 
 // Whether the request was meant for another voter, such as a replaced node with the same address or ID.
 template <typename Wire>
-bool Replica::is_for_other(const Wire& request) const {
+bool Replica::has_wrong_voter_key(const Wire& request) const {
   if constexpr (requires { request.voter_id; }) {
     const Uuid& directory = request.topics[0].partitions[0].voter_directory_id;
     return (request.voter_id != kNoBroker && request.voter_id != options_.node_id) ||
@@ -115,17 +115,17 @@ Task<Result<void>> Replica::handle_election_request(rpc::Call call, runtime::Sto
   const Wire& request = request_of<Wire>(call);
   typename Wire::Response& response = response_of<Wire>(call);
   const auto message = from_wire(request);
-  if (is_other_cluster(request.cluster_id))
+  if (has_wrong_cluster_id(request.cluster_id))
     response.error_code = ErrorCode::kInconsistentClusterId;
   else if (!message)
     response.error_code = message.error().code();
   if (response.error_code != ErrorCode::kNone) co_return Result<void>();
   CoreResponse core_response{.error = ErrorCode::kInvalidVoterKey, .leader = core_->leader(), .epoch = core_->epoch()};
-  if (!is_for_other(request)) {
+  if (!has_wrong_voter_key(request)) {
     if constexpr (requires { request.leader_endpoints; }) {
       std::vector<ListenerAddress> endpoints;
       for (const auto& one : request.leader_endpoints) endpoints.push_back({one.name, one.host, one.port});
-      peers_.learn(message->leader, std::move(endpoints));
+      peers_.update_endpoints(message->leader, std::move(endpoints));
     }
     WEIR_CO_TRY(core_response, co_await submit(*message, stop));
   }
@@ -141,7 +141,7 @@ Task<Result<void>> Replica::handle_voter_change(rpc::Call call, runtime::StopTok
   const auto message = from_wire(request);
   CoreResponse core_response{.error = ErrorCode::kInconsistentClusterId, .leader = core_->leader(), .epoch = core_->epoch()};
   std::string reason = "the request is for another cluster";
-  if (!is_other_cluster(request.cluster_id)) {
+  if (!has_wrong_cluster_id(request.cluster_id)) {
     if (message) {
       Deadline deadline;
       if constexpr (requires { request.timeout_ms; }) {
@@ -169,7 +169,7 @@ Task<Result<void>> Replica::handle_voter_change(rpc::Call call, runtime::StopTok
 Task<Result<void>> Replica::handle_fetch(const protocol::FetchRequest& request, protocol::FetchResponse& response,
                                          runtime::StopToken stop) {
   const Result<FetchRequest> message = from_wire(request);
-  if (is_other_cluster(request.cluster_id))
+  if (has_wrong_cluster_id(request.cluster_id))
     response.error_code = ErrorCode::kInconsistentClusterId;
   else if (!message)
     response.error_code = message.error().code();
@@ -205,7 +205,7 @@ Task<Result<void>> Replica::handle_fetch_snapshot(const protocol::FetchSnapshotR
                                                   protocol::FetchSnapshotResponse& response, runtime::StopToken stop) {
   const bool ours = request.topics.size() == 1 && request.topics[0].name == kMetadataTopic &&
                     request.topics[0].partitions.size() == 1 && request.topics[0].partitions[0].partition == PartitionIndex(0);
-  if (is_other_cluster(request.cluster_id))
+  if (has_wrong_cluster_id(request.cluster_id))
     response.error_code = ErrorCode::kInconsistentClusterId;
   else if (!ours)
     response.error_code = ErrorCode::kUnknownTopicOrPartition;

@@ -65,7 +65,7 @@ Task<Result<RecoveredLog>> Store::open() {
         ErrorCode::kMalformedFile,
         fmt::format("{}: the log starts at offset {}, but no snapshot covers the earlier records", dir_, log_->start_offset()));
   }
-  WEIR_CO_TRY(const bool follows, co_await follows_others(found.election));
+  WEIR_CO_TRY(const bool follows, co_await starts_as_follower(found.election));
   found.outline = LogOutline(found.snapshot_id, first_voters(options_, found.election, control, follows));
   WEIR_CO_CHECK(co_await read_outline(found, std::move(control)));
   co_return found;
@@ -81,7 +81,7 @@ Task<Result<void>> Store::check_topic() {
 
 // A node configured to join a quorum must not form its own if it is restarted without a bootstrap address, however little it has
 // fetched. It therefore writes quorum-state at its first start. A node that forms a quorum names itself in that file.
-Task<Result<bool>> Store::follows_others(ElectionState election) {
+Task<Result<bool>> Store::starts_as_follower(ElectionState election) {
   const auto file = co_await environment_.disk.stat(fmt::format("{}/{}", dir_, kQuorumStateFile));
   if (!file && file.error().code() != ErrorCode::kNotFound) co_return fail(file.error());
   if (file) co_return election.leader != options_.node_id&& election.voted != options_.node_id;
@@ -129,7 +129,7 @@ Task<Result<void>> Store::read_outline(RecoveredLog& found, ControlState control
       if (!taken) co_return fail(taken.error().within(dir_));
     }
   }
-  found.outline.synced(end);
+  found.outline.mark_synced(end);
   // An empty log gets the latest version. An existing log without a voter set keeps its version.
   found.kraft_version = end == Offset(0) ? kKraftVersionMax : control.kraft_version;
   co_return Result<void>();
@@ -159,7 +159,7 @@ Task<Result<void>> Store::truncate(Offset end) {
                  fmt::format("{}: the leader's log diverges from this one at offset {}, in the middle of a batch", dir_, end));
 }
 
-Task<Result<void>> Store::begin_after(SnapshotId snapshot) {
+Task<Result<void>> Store::reset_to_snapshot(SnapshotId snapshot) {
   WEIR_CO_CHECK(co_await log_->truncate_fully_and_start_at(snapshot.end));
   while (snapshots_.size() > 1 && snapshots_.front().id.end < snapshot.end) {
     const std::string path = path_of(snapshots_.front().id);
@@ -223,13 +223,13 @@ Task<Result<Store::Chunk>> Store::read_chunk(SnapshotId id, uint64_t position, s
   co_return Chunk{bytes.slice(0, count), size};
 }
 
-Task<Result<std::unique_ptr<runtime::File>>> Store::begin_received(SnapshotId id) {
+Task<Result<std::unique_ptr<runtime::File>>> Store::begin_snapshot_download(SnapshotId id) {
   const std::string part = path_of(id) + std::string(kPartSuffix);
   WEIR_CO_CHECK(co_await environment_.disk.remove(part));
   co_return co_await environment_.disk.open(part, runtime::OpenMode::kCreateNew);
 }
 
-Task<Result<LoadedSnapshot>> Store::finish_received(SnapshotId id, std::unique_ptr<runtime::File> file) {
+Task<Result<LoadedSnapshot>> Store::finish_snapshot_download(SnapshotId id, std::unique_ptr<runtime::File> file) {
   WEIR_CO_CHECK(co_await file->sync_data());
   const std::string part = file->path();
   file.reset();

@@ -47,7 +47,7 @@ class Store {
   // Errors: kInvalidRequest if `end` is inside a batch.
   runtime::Task<Result<void>> truncate(Offset end);
   // Empties the log and restarts it after `snapshot`, which must be complete and in this directory.
-  runtime::Task<Result<void>> begin_after(SnapshotId snapshot);
+  runtime::Task<Result<void>> reset_to_snapshot(SnapshotId snapshot);
 
   runtime::Task<Result<void>> write_snapshot(SnapshotId id, SnapshotContent content);
   // Deletes the oldest snapshots, never the newest, while the size or age limit is exceeded, and then the log below the oldest
@@ -63,14 +63,14 @@ class Store {
   };
   runtime::Task<Result<Chunk>> read_chunk(SnapshotId id, uint64_t position, size_t bytes_max);
   // A fetched snapshot is written to a temporary file, then validated and renamed.
-  runtime::Task<Result<std::unique_ptr<runtime::File>>> begin_received(SnapshotId id);
-  runtime::Task<Result<LoadedSnapshot>> finish_received(SnapshotId id, std::unique_ptr<runtime::File> file);
+  runtime::Task<Result<std::unique_ptr<runtime::File>>> begin_snapshot_download(SnapshotId id);
+  runtime::Task<Result<LoadedSnapshot>> finish_snapshot_download(SnapshotId id, std::unique_ptr<runtime::File> file);
 
  private:
   std::string path_of(SnapshotId id) const;
   bool has(SnapshotId id) const;
   runtime::Task<Result<void>> check_topic();
-  runtime::Task<Result<bool>> follows_others(ElectionState election);
+  runtime::Task<Result<bool>> starts_as_follower(ElectionState election);
   runtime::Task<Result<void>> open_log();
   runtime::Task<Result<void>> read_outline(RecoveredLog& found, ControlState control);
   uint64_t total_bytes() const;

@@ -6,7 +6,7 @@ namespace weir::raft {
 
 bool VoterChanges::can_change() const {
   if (state_.out.append || state_.high_watermark <= epoch_start_) return false;
-  return state_.options.planted.two_changes || state_.log.voters_offset() < state_.high_watermark;
+  return state_.options.planted.concurrent_voter_changes || state_.log.voters_offset() < state_.high_watermark;
 }
 
 bool VoterChanges::caught_up(const Voter& voter) const {
@@ -32,7 +32,7 @@ void VoterChanges::on_request(RequestId request, const VoterRequest& message) {
   if (rejected != ErrorCode::kNone) return state_.reply(request, rejected);
   const VoterSet& voters = state_.log.voters();
   const bool removes = message.kind == VoterRequest::Kind::kRemove;
-  waiting_.push_back({request, state_.log.end()});
+  pending_changes_.push_back({request, state_.log.end()});
   state_.append_control(false, removes ? voters.without(message.voter.id) : voters.with(message.voter));
 }
 
@@ -48,18 +48,18 @@ void VoterChanges::join(RequestId request, const Voter& voter) {
 void VoterChanges::add_joiners() {
   const VoterSet& voters = state_.log.voters();
   std::erase_if(joiners_, [&](const Voter& one) { return voters.find(one.id) != nullptr; });
-  if (joiners_.empty() || voters.size() >= kVotersJoined || !can_change()) return;
+  if (joiners_.empty() || voters.size() >= kAutoJoinTargetVoters || !can_change()) return;
   std::vector<Voter> ready;
   std::copy_if(joiners_.begin(), joiners_.end(), std::back_inserter(ready), [&](const Voter& one) { return caught_up(one); });
   const size_t needed = voters.size() == 1 ? 2 : 1;
   if (ready.size() < needed) return;
   VoterSet grown = voters.with(ready[0]);
-  if (state_.options.planted.both_in_one_record && needed == 2) grown = grown.with(ready[1]);
+  if (state_.options.planted.add_two_voters_at_once && needed == 2) grown = grown.with(ready[1]);
   state_.append_control(false, std::move(grown));
 }
 
 void VoterChanges::tick() {
-  std::erase_if(waiting_, [&](const Waiting& waiting) {
+  std::erase_if(pending_changes_, [&](const PendingChange& waiting) {
     const bool committed = waiting.offset < state_.high_watermark;
     if (committed) state_.reply(waiting.request, ErrorCode::kNone);
     return committed;
@@ -67,9 +67,9 @@ void VoterChanges::tick() {
   add_joiners();
 }
 
-void VoterChanges::drop() {
-  for (const Waiting& waiting : waiting_) state_.reply(waiting.request, ErrorCode::kNotLeaderOrFollower);
-  waiting_.clear();
+void VoterChanges::fail_pending() {
+  for (const PendingChange& waiting : pending_changes_) state_.reply(waiting.request, ErrorCode::kNotLeaderOrFollower);
+  pending_changes_.clear();
 }
 
 }  // namespace weir::raft

@@ -22,7 +22,7 @@ namespace weir::raft {
 
 class VoterChanges {
  public:
-  static constexpr size_t kVotersJoined = 3;
+  static constexpr size_t kAutoJoinTargetVoters = 3;
   static constexpr size_t kJoinersMax = 16;
 
   VoterChanges(CoreState& state, const ReplicaTable& replicas, Offset epoch_start)
@@ -34,10 +34,10 @@ class VoterChanges {
   // Call it after the high watermark or a replica has advanced.
   void tick();
   // Fails the waiting requests when the leadership ends.
-  void drop();
+  void fail_pending();
 
  private:
-  struct Waiting {
+  struct PendingChange {
     RequestId request;
     Offset offset;  // of the change's record
   };
@@ -50,7 +50,7 @@ class VoterChanges {
   CoreState& state_;
   const ReplicaTable& replicas_;
   const Offset epoch_start_;
-  std::vector<Waiting> waiting_;
+  std::vector<PendingChange> pending_changes_;
   std::vector<Voter> joiners_;
 };
 
