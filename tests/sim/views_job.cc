@@ -88,7 +88,7 @@ class Teller final : public streams::Dataflow {
     total_ = stored();
     if (total_ > 0) outside_.reached("views: came back with state");
   }
-  bool has_outbox() const override { return !waiting_.empty(); }
+  bool has_unsynced_output() const override { return !waiting_.empty(); }
   void durable(uint64_t epoch) override {
     while (!waiting_.empty() && waiting_.front().epoch <= epoch) {
       outside_.told = std::max(outside_.told, waiting_.front().total);

@@ -157,7 +157,7 @@ void AlertDataflow::restored() {
   outbox_.restored();
 }
 
-bool AlertDataflow::wants_epoch(TimestampUs now) const {
+bool AlertDataflow::needs_epoch(TimestampUs now) const {
   const bool waits_for_time = rows_.has_deferred() || !view_rows_.is_empty() || tracker_.next_timer();
   return outbox_.has_changed() || (waits_for_time && now >= settled_at_ + kTickUs);
 }

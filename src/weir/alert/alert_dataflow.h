@@ -66,9 +66,9 @@ class AlertDataflow final : public streams::Dataflow {
   size_t pending_bytes() const override { return graph_.pending_bytes(); }
   void release_state() override { graph_.release_state(); }
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
-  bool has_outbox() const override { return outbox_.waits_for_sync(); }
+  bool has_unsynced_output() const override { return outbox_.waits_for_sync(); }
   void durable(uint64_t epoch) override { outbox_.durable(epoch); }
-  bool wants_epoch(TimestampUs now) const override;
+  bool needs_epoch(TimestampUs now) const override;
   streams::RowLosses losses() const override { return graph_.losses(); }
 
  private:

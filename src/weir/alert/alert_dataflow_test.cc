@@ -33,23 +33,23 @@ TEST(AlertDataflow, sends_after_the_delay_once_durable) {
   part.change(0, shop_batch(kThreeLooks));
   settle(part, after(22.9), after(23), 1);
   EXPECT_EQ(state_of(part), State::kWaiting);
-  EXPECT_FALSE(part.has_outbox());
+  EXPECT_FALSE(part.has_unsynced_output());
   settle(part, after(23), after(24), 2);
   EXPECT_EQ(state_of(part), State::kPending);
-  EXPECT_TRUE(part.has_outbox());
+  EXPECT_TRUE(part.has_unsynced_output());
   EXPECT_FALSE(part.outbox().next());
   part.durable(1);
   EXPECT_FALSE(part.outbox().next());
   part.durable(2);
-  EXPECT_FALSE(part.has_outbox());
+  EXPECT_FALSE(part.has_unsynced_output());
 
   const auto ref = part.outbox().next();
   ASSERT_TRUE(ref);
   EXPECT_FALSE(part.outbox().next());
   EXPECT_EQ(part.outbox().message(*ref).to, "7@shop.example");
-  EXPECT_FALSE(part.wants_epoch(after(24)));
+  EXPECT_FALSE(part.needs_epoch(after(24)));
   EXPECT_TRUE(part.outbox().record_attempt(*ref, {}, after(25)));
-  EXPECT_TRUE(part.wants_epoch(after(24))) << "the acknowledgement must be stored";
+  EXPECT_TRUE(part.needs_epoch(after(24))) << "the acknowledgement must be stored";
 
   const Firing listed = part.firings(10).at(0);
   EXPECT_THAT(listed.evidence, IsEmpty()) << "a list has no details";
@@ -76,7 +76,7 @@ TEST(AlertDataflow, a_purchase_in_time_cancels) {
   part.change(0, shop_batch({{7, "buy", after(22.9), 2, 1}}));
   settle(part, after(100), after(100));
   EXPECT_EQ(state_of(part), State::kCancelled);
-  EXPECT_FALSE(part.has_outbox());
+  EXPECT_FALSE(part.has_unsynced_output());
 }
 
 // Property: a firing that is long overdue, or that the previous definition covered, is listed but not sent.
@@ -85,7 +85,7 @@ TEST(AlertDataflow, replays_send_nothing) {
   late.change(0, shop_batch(kThreeLooks));
   settle(late, after(30), after(3624));
   EXPECT_EQ(state_of(late), State::kMissed);
-  EXPECT_FALSE(late.has_outbox());
+  EXPECT_FALSE(late.has_unsynced_output());
 
   Definition successor = hesitant_shopper();
   successor.sends_from_us = after(24);
@@ -93,7 +93,7 @@ TEST(AlertDataflow, replays_send_nothing) {
   next.change(0, shop_batch(kThreeLooks));
   settle(next, after(30), after(31));
   EXPECT_EQ(state_of(next), State::kMissed);
-  EXPECT_FALSE(next.has_outbox());
+  EXPECT_FALSE(next.has_unsynced_output());
 }
 
 // Property: an alert without GROUP BY fires for each record, at most once per key and cooldown.
@@ -128,7 +128,7 @@ TEST(AlertDataflow, ignores_filtered_rows) {
   AlertDataflow part(definition, {shop_source()});
   part.change(0, shop_batch({{1, "buy", after(0.1), 0, 5}, {1, "look", after(0.2), 0, 6}, {2, "buy", after(9), 0, 7}}));
   settle(part, after(1), after(1));
-  EXPECT_FALSE(part.wants_epoch(after(0))) << "no row is deferred";
+  EXPECT_FALSE(part.needs_epoch(after(0))) << "no row is deferred";
   const std::vector<Firing> firings = part.firings(10);
   ASSERT_THAT(firings, SizeIs(1));
   const std::vector<Evidence> evidence = part.firing(firings.front().id)->evidence;

@@ -207,7 +207,7 @@ TEST(AlertReplay, same_firings_however_the_log_is_read) {
     World world(seed);
     const size_t rows_max = size_t{1} << world.random.between(3, 9);
     bool is_open = true;
-    while (is_open || world.part->has_outbox() || !world.in_flight.empty()) {
+    while (is_open || world.part->has_unsynced_output() || !world.in_flight.empty()) {
       is_open = world.run_epoch(rows_max);
       if (world.random.chance(70)) world.sync();
       if (world.random.chance(50)) world.send();

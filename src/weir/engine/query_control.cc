@@ -39,7 +39,7 @@ Result<void> QueryControl::check() const {
   if (!is_stopped()) return {};
   const std::optional<streams::MemoryOverrun>& overrun = account_.overrun() ? account_.overrun() : read_ahead_.overrun();
   if (!overrun) return fail(ErrorCode::kCancelled, "canceling statement due to user request");
-  if (!overrun->is_of_budget)
+  if (!overrun->is_budget_limit)
     return fail(out_of_query_memory(overrun->describe(), "Select fewer rows or columns, or raise weir.sql.memory.max."));
   return fail(
       out_of_query_memory(fmt::format("total SQL memory exceeds weir.sql.memory.budget ({}), and this is the largest query ({})",
@@ -65,8 +65,8 @@ void QueryControl::set_result_bytes(uint64_t bytes) {
 Result<std::shared_ptr<const void>> QueryControl::reserve_result(uint64_t bytes) {
   streams::MemoryBudget* const budget = account_.limits().budget;
   if (budget == nullptr || bytes == 0) return nullptr;
-  std::shared_ptr<const void> loan = budget->lend(bytes);
-  if (loan != nullptr) return loan;
+  std::shared_ptr<const void> reservation = budget->reserve_result(bytes);
+  if (reservation != nullptr) return reservation;
   return fail(out_of_query_memory("unread query results fill half of weir.sql.memory.budget",
                                   "Close unused cursors, or raise weir.sql.memory.budget."));
 }

@@ -114,7 +114,7 @@ struct Graph::State {
   // `input`: the batch that the operator processed; null for settle().
   void note_losses(const Output& output, const Batch* input) {
     const auto record_of = [input](std::optional<uint32_t> row) {
-      return input != nullptr && row ? record_place_of(*input, *row) : std::nullopt;
+      return input != nullptr && row ? record_position_of(*input, *row) : std::nullopt;
     };
     if (output.late_rows > 0) {
       losses.late = {losses.late.count + static_cast<int64_t>(output.late_rows),

@@ -4,7 +4,7 @@
 
 namespace weir::streams {
 
-std::optional<RecordPlace> record_place_of(const columnar::Batch& batch, uint32_t row) {
+std::optional<RecordPosition> record_position_of(const columnar::Batch& batch, uint32_t row) {
   const auto column = [&](std::string_view name, columnar::TypeKind kind) -> const columnar::Column* {
     const columnar::Column* found = nullptr;
     for (size_t i = 0; batch.schema != nullptr && i < batch.schema->fields.size() && i < batch.columns.size(); ++i) {
@@ -18,10 +18,10 @@ std::optional<RecordPlace> record_place_of(const columnar::Batch& batch, uint32_
   const columnar::Column* const partitions = column("_partition", columnar::TypeKind::kInteger);
   const columnar::Column* const offsets = column("_offset", columnar::TypeKind::kBigint);
   if (partitions == nullptr || offsets == nullptr) return std::nullopt;
-  return RecordPlace{PartitionIndex(partitions->get<int32_t>(row)), Offset(offsets->get<int64_t>(row))};
+  return RecordPosition{PartitionIndex(partitions->get<int32_t>(row)), Offset(offsets->get<int64_t>(row))};
 }
 
-std::string location_of(std::string_view topic, RecordPlace record) {
+std::string location_of(std::string_view topic, RecordPosition record) {
   return fmt::format("topic \"{}\", partition {}, offset {}", topic, record.partition, record.offset);
 }
 

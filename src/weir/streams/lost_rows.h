@@ -10,21 +10,21 @@
 
 namespace weir::streams {
 
-struct RecordPlace {
+struct RecordPosition {
   PartitionIndex partition;
   Offset offset;
 };
 
 // The record that a row came from, or nullopt if the batch no longer has the columns _partition and _offset.
-std::optional<RecordPlace> record_place_of(const columnar::Batch& batch, uint32_t row);
+std::optional<RecordPosition> record_position_of(const columnar::Batch& batch, uint32_t row);
 
 // "topic \"sales\", partition 0, offset 73"
-std::string location_of(std::string_view topic, RecordPlace record);
+std::string location_of(std::string_view topic, RecordPosition record);
 
 struct LostRows {
   int64_t count = 0;
-  std::string reason = {};                 // of the last row
-  std::optional<RecordPlace> record = {};  // of the last row
+  std::string reason = {};                    // of the last row
+  std::optional<RecordPosition> record = {};  // of the last row
 };
 
 struct RowLosses {

@@ -28,7 +28,7 @@ std::string memory_text(uint64_t bytes) {
 }
 
 std::string MemoryOverrun::describe() const {
-  if (!is_of_budget) {
+  if (!is_budget_limit) {
     if (memory_text(bytes) == memory_text(limit))
       return fmt::format("it uses more than the {} that {} allows", memory_text(limit), option());
     return fmt::format("it uses {}, more than the {} that {} allows", memory_text(bytes), memory_text(limit), option());
@@ -56,33 +56,33 @@ uint64_t MemoryBudget::counted() const {
 }
 
 MemoryUsage MemoryBudget::usage() {
-  collect_loans();
+  release_expired_reservations();
   return usage_;
 }
 
-std::shared_ptr<const void> MemoryBudget::lend(uint64_t bytes) {
-  collect_loans();
+std::shared_ptr<const void> MemoryBudget::reserve_result(uint64_t bytes) {
+  release_expired_reservations();
   // A single result has already been admitted in its query's account.
-  const bool is_limited = usage_.budget_bytes > 0 && bytes > kSmallLoanBytes && lent_bytes_ > kSmallLoanBytes;
-  if (is_limited && lent_bytes_ + bytes > usage_.budget_bytes / 2) return nullptr;
+  const bool is_limited = usage_.budget_bytes > 0 && bytes > kSmallLoanBytes && reserved_bytes_ > kSmallLoanBytes;
+  if (is_limited && reserved_bytes_ + bytes > usage_.budget_bytes / 2) return nullptr;
   auto holder = std::make_shared<const uint64_t>(bytes);
-  loans_.push_back({holder, bytes});
-  lent_bytes_ += bytes;
+  reservations_.push_back({holder, bytes});
+  reserved_bytes_ += bytes;
   usage_.query_bytes += bytes;
   return holder;
 }
 
-void MemoryBudget::collect_loans() {
-  std::erase_if(loans_, [&](const Loan& loan) {
-    if (!loan.holder.expired()) return false;
-    lent_bytes_ -= loan.bytes;
-    usage_.query_bytes -= loan.bytes;
+void MemoryBudget::release_expired_reservations() {
+  std::erase_if(reservations_, [&](const ResultReservation& reservation) {
+    if (!reservation.holder.expired()) return false;
+    reserved_bytes_ -= reservation.bytes;
+    usage_.query_bytes -= reservation.bytes;
     return true;
   });
 }
 
 uint64_t MemoryBudget::available() {
-  collect_loans();
+  release_expired_reservations();
   return usage_.budget_bytes == 0 ? UINT64_MAX : usage_.budget_bytes - std::min(usage_.budget_bytes, counted());
 }
 
@@ -108,11 +108,11 @@ MemoryAccount* MemoryBudget::account_to_stop(MemoryAccount& grown) const {
 
 void MemoryBudget::enforce(MemoryAccount& grown, uint64_t headroom) {
   const auto is_exceeded = [&] { return usage_.budget_bytes > 0 && counted() + headroom > usage_.budget_bytes; };
-  if (is_exceeded()) collect_loans();
+  if (is_exceeded()) release_expired_reservations();
   while (is_exceeded() && !grown.overrun_) {
     MemoryAccount* const account = account_to_stop(grown);
     if (account == nullptr) return;
-    account->exceed({.bytes = account->counted_, .limit = usage_.budget_bytes, .is_of_budget = true});
+    account->mark_overrun({.bytes = account->counted_, .limit = usage_.budget_bytes, .is_budget_limit = true});
   }
 }
 
@@ -142,7 +142,7 @@ MemoryAccount::~MemoryAccount() {
 bool MemoryAccount::update(uint64_t bytes) {
   measured_ = bytes;
   is_idle_ = false;
-  return hold(bytes);
+  return try_reserve(bytes);
 }
 
 void MemoryAccount::set_idle(uint64_t bytes) {
@@ -151,14 +151,14 @@ void MemoryAccount::set_idle(uint64_t bytes) {
   count(bytes);
 }
 
-bool MemoryAccount::allows(uint64_t bytes) { return hold(measured_ + bytes); }
+bool MemoryAccount::allows(uint64_t bytes) { return try_reserve(measured_ + bytes); }
 
 uint64_t MemoryAccount::releasable() const { return retained_ ? counted_ - std::min(counted_, retained_()) : counted_; }
 
-bool MemoryAccount::hold(uint64_t bytes) {
+bool MemoryAccount::try_reserve(uint64_t bytes) {
   if (overrun_) return false;
   if (limits_.account_max > 0 && bytes > limits_.account_max) {
-    exceed({.bytes = bytes, .limit = limits_.account_max, .is_of_budget = false});
+    mark_overrun({.bytes = bytes, .limit = limits_.account_max, .is_budget_limit = false});
     return false;
   }
   const bool has_grown = bytes > counted_;
@@ -179,7 +179,7 @@ void MemoryAccount::count(uint64_t bytes) {
   counted_ = bytes;
 }
 
-void MemoryAccount::exceed(MemoryOverrun overrun) {
+void MemoryAccount::mark_overrun(MemoryOverrun overrun) {
   overrun_ = overrun;
   count(counted_ - releasable());
   if (limits_.budget != nullptr) ++(is_query() ? limits_.budget->usage_.query_overruns : limits_.budget->usage_.object_overruns);

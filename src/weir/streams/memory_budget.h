@@ -53,17 +53,17 @@ class MemoryBudget {
   uint64_t available();
   // Counts a query result that leaves the engine until the last copy of the pointer is destroyed, on any shard. Such memory
   // cannot be reclaimed, so it is limited: returns null if a large result would bring it above half of the budget.
-  std::shared_ptr<const void> lend(uint64_t bytes);
+  std::shared_ptr<const void> reserve_result(uint64_t bytes);
 
  private:
   friend class MemoryAccount;
   friend Activity largest_memory_account();
 
-  struct Loan {
+  struct ResultReservation {
     std::weak_ptr<const void> holder;
     uint64_t bytes;
   };
-  void collect_loans();
+  void release_expired_reservations();
   uint64_t counted() const;
   // Stops accounts as needed after `grown` has grown. `headroom` must stay free.
   void enforce(MemoryAccount& grown, uint64_t headroom);
@@ -72,8 +72,8 @@ class MemoryBudget {
 
   MemoryUsage usage_;
   std::vector<MemoryAccount*> accounts_;
-  std::vector<Loan> loans_;
-  uint64_t lent_bytes_ = 0;  // part of usage_.query_bytes
+  std::vector<ResultReservation> reservations_;
+  uint64_t reserved_bytes_ = 0;  // part of usage_.query_bytes
 };
 
 // The largest account of the budget that was last created on this thread; Kind::kNone if there is none. Does not allocate.
@@ -82,12 +82,12 @@ Activity largest_memory_account();
 struct MemoryOverrun {
   uint64_t bytes = 0;  // the size that the account held or requested
   uint64_t limit = 0;
-  bool is_of_budget = false;  // false: the account's own limit was exceeded
+  bool is_budget_limit = false;  // false: the account's own limit was exceeded
 
   // A message with the size, the limit and the option that sets the limit.
   std::string describe() const;
   // The name of the option to raise.
-  std::string_view option() const { return is_of_budget ? "weir.sql.memory.budget" : "weir.sql.memory.max"; }
+  std::string_view option() const { return is_budget_limit ? "weir.sql.memory.budget" : "weir.sql.memory.max"; }
 };
 
 struct MemoryLimits {
@@ -125,9 +125,9 @@ class MemoryAccount final : public MemoryLimit {
 
   bool is_query() const { return owner_.kind == Activity::Kind::kStatement; }
   uint64_t releasable() const;
-  bool hold(uint64_t bytes);
+  bool try_reserve(uint64_t bytes);
   void count(uint64_t bytes);
-  void exceed(MemoryOverrun overrun);
+  void mark_overrun(MemoryOverrun overrun);
 
   MemoryLimits limits_;
   Activity owner_;

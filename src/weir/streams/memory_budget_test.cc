@@ -80,10 +80,10 @@ TEST(MemoryBudget, spares_idle_accounts_and_small_queries) {
 // Property: a result counts until it is released, and unread results never use more than half of the budget.
 TEST(MemoryBudget, counts_results_until_they_are_released) {
   MemoryBudget budget(100 * kMiB);
-  std::shared_ptr<const void> first = budget.lend(30 * kMiB);
+  std::shared_ptr<const void> first = budget.reserve_result(30 * kMiB);
   ASSERT_NE(first, nullptr);
-  EXPECT_EQ(budget.lend(30 * kMiB), nullptr);
-  EXPECT_NE(budget.lend(100), nullptr);
+  EXPECT_EQ(budget.reserve_result(30 * kMiB), nullptr);
+  EXPECT_NE(budget.reserve_result(100), nullptr);
   EXPECT_EQ(budget.usage().query_bytes, 30 * kMiB);
   first.reset();
   MemoryAccount view({0, &budget}, kSomeView);
@@ -104,7 +104,7 @@ TEST(MemoryBudget, denies_charges_above_the_limit) {
   EXPECT_FALSE(charge_memory(uint64_t{1} << 32, uint64_t{1} << 32));
   EXPECT_TRUE(is_memory_denied());
   ASSERT_TRUE(account.overrun());
-  EXPECT_FALSE(account.overrun()->is_of_budget);
+  EXPECT_FALSE(account.overrun()->is_budget_limit);
 }
 
 }  // namespace

@@ -63,7 +63,7 @@ std::string join_text(const PlanNode& node, bool types) {
   std::string text(kind);
   for (const JoinKey& key : node.join_keys) {
     text += &key == node.join_keys.data() ? " on " : " and ";
-    text += fmt::format("{} {} {}", key.left->text(), key.is_null_a_value ? "is" : "=", key.right->text());
+    text += fmt::format("{} {} {}", key.left->text(), key.nulls_equal ? "is" : "=", key.right->text());
     if (types) text += fmt::format("::{}", name_of(key.left->type()));
   }
   return types ? text : text + "; keeps the rows of both sides";

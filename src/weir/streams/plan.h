@@ -56,7 +56,7 @@ SchemaPtr source_schema(std::vector<columnar::Field> declared);
 struct JoinKey {
   ExpressionPtr left;
   ExpressionPtr right;
-  bool is_null_a_value = false;  // NULL equals NULL
+  bool nulls_equal = false;  // NULL equals NULL
 };
 
 // A window function, which is computed over the ordered rows of a partition.

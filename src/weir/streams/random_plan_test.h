@@ -112,7 +112,7 @@ class RandomPlan {
     for (size_t i = 0; i < left->schema->fields.size(); ++i) {
       const TypeKind kind = left->schema->fields[i].type.kind;
       if (kind != TypeKind::kBigint || (!keys.empty() && random_.chance(70))) continue;
-      keys.push_back({.left = column(left, i), .right = column(right, 0), .is_null_a_value = random_.chance(20)});
+      keys.push_back({.left = column(left, i), .right = column(right, 0), .nulls_equal = random_.chance(20)});
     }
     if (keys.empty()) return left;  // a cross join would be too large
     return join(left, right, std::move(keys), random_.chance(50), random_.chance(30));

@@ -234,7 +234,7 @@ inline Recomputed join_of(const PlanNode& plan, const Recomputed& left, const Re
   const auto right_keys = keys_of(right, false);
   const auto are_partners = [&](const Values& a, const Values& b) {
     for (size_t i = 0; i < a.size(); ++i) {
-      if (identity(a[i]) != identity(b[i]) || (a[i].is_null() && !plan.join_keys[i].is_null_a_value)) return false;
+      if (identity(a[i]) != identity(b[i]) || (a[i].is_null() && !plan.join_keys[i].nulls_equal)) return false;
     }
     return true;
   };

@@ -34,7 +34,7 @@ void flatten_joins(const PlanPtr& plan, const std::vector<ExpressionPtr>& column
   const std::vector<ExpressionPtr> left(columns.begin() + static_cast<ptrdiff_t>(first), columns.end());
   const std::vector<ExpressionPtr> right(columns.begin() + static_cast<ptrdiff_t>(middle), columns.end());
   for (const JoinKey& key : plan->join_keys)
-    into.keys.push_back({key.left->substitute(left), key.right->substitute(right), key.is_null_a_value});
+    into.keys.push_back({key.left->substitute(left), key.right->substitute(right), key.nulls_equal});
   into.has_cross_join = into.has_cross_join || plan->join_keys.empty();
 }
 
@@ -102,7 +102,7 @@ class JoinOrder {
       const bool is_swapped = !(is_known(key.left) && is_of(key.right, part));
       const ExpressionPtr& left = is_swapped ? key.right : key.left;
       const ExpressionPtr& right = is_swapped ? key.left : key.right;
-      keys.push_back({left->substitute(known), right->substitute(own), key.is_null_a_value});
+      keys.push_back({left->substitute(known), right->substitute(own), key.nulls_equal});
       return true;
     });
     const size_t before = plan_->schema->fields.size();
@@ -113,7 +113,7 @@ class JoinOrder {
     std::vector<ExpressionPtr> conditions;
     std::erase_if(graph_.keys, [&](const JoinKey& key) {
       if (!is_known(key.left) || !is_known(key.right)) return false;
-      Result<ExpressionPtr> equal = columnar::make_call(key.is_null_a_value ? "is not distinct from" : "=",
+      Result<ExpressionPtr> equal = columnar::make_call(key.nulls_equal ? "is not distinct from" : "=",
                                                         {key.left->substitute(now), key.right->substitute(now)});
       WEIR_ASSERT(equal.has_value());
       conditions.push_back(std::move(*equal));

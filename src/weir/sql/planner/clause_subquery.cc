@@ -73,7 +73,7 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
   for (size_t i = 0; i < outer_values.size(); ++i) {
     keys.push_back({.left = outer_values[i],
                     .right = columnar::make_column(i, outer_columns[i]->type(), outer_columns[i]->text()),
-                    .is_null_a_value = true});
+                    .nulls_equal = true});
   }
   if (subquery.kind == Expr::Kind::kInQuery) return attach_in(std::move(plan), subquery, keys, by);
 

@@ -57,7 +57,7 @@ std::string explain_join(const PlanNode& step) {
   std::string text = step.keeps_left ? (step.keeps_right ? "full join" : "left join") : "join";
   for (const streams::JoinKey& key : step.join_keys) {
     text += fmt::format(" {} {} {} {}", &key == step.join_keys.data() ? "on" : "and", key.left->text(),
-                        key.is_null_a_value ? "IS NOT DISTINCT FROM" : "=", key.right->text());
+                        key.nulls_equal ? "IS NOT DISTINCT FROM" : "=", key.right->text());
   }
   return text + "; state: all rows of both inputs";
 }

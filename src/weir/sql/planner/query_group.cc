@@ -56,7 +56,7 @@ PlanPtr QueryPlanner::with_empty_groups(PlanPtr group, const Grouping& grouping)
   const PlanPtr& domain = outer_->domain;
   std::vector<streams::JoinKey> keys;
   for (size_t i = 0; i < domain->schema->fields.size(); ++i) {
-    keys.push_back({.left = column_of(*domain->schema, i), .right = column_of(*group->schema, i), .is_null_a_value = true});
+    keys.push_back({.left = column_of(*domain->schema, i), .right = column_of(*group->schema, i), .nulls_equal = true});
   }
   const columnar::SchemaPtr schema = group->schema;
   const PlanPtr all = joined(domain, group, std::move(keys), true, false);

@@ -78,7 +78,7 @@ PlanPtr left_join_with_residual(const PlanPtr& left, const PlanPtr& right, JoinC
   const PlanPtr taken = grouped(pairs, std::move(columns), {std::move(*count)}, std::move(names));
   std::vector<JoinKey> same;
   for (size_t i = 0; i < before; ++i) {
-    same.push_back({.left = column_of(*left->schema, i), .right = column_of(*taken->schema, i), .is_null_a_value = true});
+    same.push_back({.left = column_of(*left->schema, i), .right = column_of(*taken->schema, i), .nulls_equal = true});
   }
   const PlanPtr all = joined(left, taken, std::move(same), true, false);
   Result<ExpressionPtr> is_unmatched = columnar::make_call("is null", {column_of(*all->schema, before * 2)});

@@ -56,15 +56,15 @@ class Dataflow {
   virtual std::optional<uint64_t> backlog_progress() const { return std::nullopt; }
 
   // True if output of this epoch is waiting to leave the process, so that the epoch is synced immediately.
-  virtual bool has_outbox() const { return false; }
+  virtual bool has_unsynced_output() const { return false; }
   virtual void durable(uint64_t epoch) {}
   // True if an epoch is needed although no record has arrived, for example to store an acknowledgement or because a timer is due.
-  virtual bool wants_epoch(TimestampUs now) const { return false; }
+  virtual bool needs_epoch(TimestampUs now) const { return false; }
   // Running totals, such as Graph::losses. The job stores their increases, so they may begin at zero after a restart.
   virtual RowLosses losses() const { return {}; }
   // For a dataflow without inputs that mirrors a view of another job: the status of that view as of the mirrored changes. Readers
   // of the mirror take their watermark and warnings from it. Null for every other dataflow.
-  virtual const DataflowStatus* mirrored() const { return nullptr; }
+  virtual const DataflowStatus* upstream_status() const { return nullptr; }
 };
 
 }  // namespace weir::streams

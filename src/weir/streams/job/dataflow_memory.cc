@@ -52,7 +52,7 @@ OverLimit DataflowMemory::stalled() const {
                             "the other objects of its file",
                             memory_text(account_.bytes())),
       .bytes = account_.bytes(),
-      .is_of_budget = false};
+      .is_budget_limit = false};
 }
 
 OverLimit DataflowMemory::over_limit() const {
@@ -68,7 +68,7 @@ OverLimit DataflowMemory::over_limit() const {
           .reason = fmt::format("{}: {}. Raise {}, or replace its query with one that keeps fewer rows", overrun->describe(),
                                 where, overrun->option()),
           .bytes = overrun->bytes,
-          .is_of_budget = overrun->is_of_budget};
+          .is_budget_limit = overrun->is_budget_limit};
 }
 
 DataflowMemory::Backlog DataflowMemory::backlog(MonoTime now) {

@@ -21,12 +21,12 @@ void inherit_issues(std::vector<RowIssue> issues, const std::string& from, std::
   }
 }
 
-void inherit_lag(const DataflowStatus& mirrored, const std::string& from, DataflowStatus& into) {
-  const bool is_known = into.behind_records >= 0 && mirrored.behind_records >= 0;
-  into.behind_records = is_known ? into.behind_records + mirrored.behind_records : -1;
-  into.is_catching_up = into.is_catching_up || mirrored.is_catching_up;
+void inherit_lag(const DataflowStatus& upstream_status, const std::string& from, DataflowStatus& into) {
+  const bool is_known = into.behind_records >= 0 && upstream_status.behind_records >= 0;
+  into.behind_records = is_known ? into.behind_records + upstream_status.behind_records : -1;
+  into.is_catching_up = into.is_catching_up || upstream_status.is_catching_up;
   // Omits the reason: the owner of this dataflow may not be allowed to see the inputs of that view.
-  if (mirrored.failure && !into.failure)
+  if (upstream_status.failure && !into.failure)
     into.failure = Error(ErrorCode::kUnavailable, fmt::format("it reads \"{}\", which has stopped", from));
 }
 
@@ -36,26 +36,26 @@ DataflowProgress::DataflowProgress(const std::vector<const Dataflow*>& dataflows
     : sources_(sources), watermarks_(sources.size(), Watermark::unknown()), read_(sources.size()) {
   for (const Dataflow* const dataflow : dataflows) {
     std::vector<Input> inputs;
-    std::set<size_t> sources_below;
-    std::set<size_t> dataflows_below;
+    std::set<size_t> upstream_sources;
+    std::set<size_t> upstream_dataflows;
     for (const std::string& name : dataflow->inputs()) {
       if (const auto source = std::ranges::find(sources, name, &SourceDefinition::name); source != sources.end()) {
         inputs.push_back({true, static_cast<size_t>(source - sources.begin())});
-        sources_below.insert(inputs.back().number);
+        upstream_sources.insert(inputs.back().number);
         continue;
       }
       const auto below = std::ranges::find_if(members_, [&](const Member& other) { return other.dataflow->name() == name; });
       WEIR_ASSERT(below != members_.end(), dataflow->name(), name);
       inputs.push_back({false, static_cast<size_t>(below - members_.begin())});
-      sources_below.insert(below->sources_below.begin(), below->sources_below.end());
-      dataflows_below.insert(below->dataflows_below.begin(), below->dataflows_below.end());
-      dataflows_below.insert(inputs.back().number);
+      upstream_sources.insert(below->upstream_sources.begin(), below->upstream_sources.end());
+      upstream_dataflows.insert(below->upstream_dataflows.begin(), below->upstream_dataflows.end());
+      upstream_dataflows.insert(inputs.back().number);
     }
     Member& member = members_.emplace_back();
     member.dataflow = dataflow;
     member.inputs = std::move(inputs);
-    member.sources_below.assign(sources_below.begin(), sources_below.end());
-    member.dataflows_below.assign(dataflows_below.begin(), dataflows_below.end());
+    member.upstream_sources.assign(upstream_sources.begin(), upstream_sources.end());
+    member.upstream_dataflows.assign(upstream_dataflows.begin(), upstream_dataflows.end());
   }
 }
 
@@ -69,15 +69,15 @@ void DataflowProgress::restored() {
   }
 }
 
-void DataflowProgress::note_read(size_t source, PartitionIndex partition, Offset first, Offset last) {
+void DataflowProgress::record_read(size_t source, PartitionIndex partition, Offset first, Offset last) {
   read_[source].try_emplace(partition, OffsetRange{first, last}).first->second.last = last;
 }
 
 Watermark DataflowProgress::watermark_of(Input input) const {
   if (input.is_source) return watermarks_[input.number];
   const Member& member = members_[input.number];
-  const DataflowStatus* const mirrored = member.dataflow->mirrored();
-  return mirrored != nullptr ? mirrored->watermark : member.watermark;
+  const DataflowStatus* const upstream_status = member.dataflow->upstream_status();
+  return upstream_status != nullptr ? upstream_status->watermark : member.watermark;
 }
 
 void DataflowProgress::prepare(size_t dataflow, Frontier& at) {
@@ -90,13 +90,14 @@ void DataflowProgress::prepare(size_t dataflow, Frontier& at) {
 
 // The location of the record itself if it is known, and otherwise the offset ranges that the epoch read.
 std::string DataflowProgress::location(const Member& member, const LostRows& rows) const {
-  const bool has_one_topic = member.sources_below.size() == 1 && std::ranges::none_of(member.dataflows_below, [&](size_t below) {
-                               return members_[below].dataflow->mirrored() != nullptr;
-                             });
-  if (rows.record && has_one_topic) return location_of(sources_[member.sources_below.front()].topic, *rows.record);
+  const bool has_one_topic =
+      member.upstream_sources.size() == 1 && std::ranges::none_of(member.upstream_dataflows, [&](size_t below) {
+        return members_[below].dataflow->upstream_status() != nullptr;
+      });
+  if (rows.record && has_one_topic) return location_of(sources_[member.upstream_sources.front()].topic, *rows.record);
   std::string text;
   size_t named = 0;
-  for (const size_t source : member.sources_below) {
+  for (const size_t source : member.upstream_sources) {
     for (const auto& [partition, range] : read_[source]) {
       if (++named > kRangesNamedMax) return text + "; and other partitions";
       text += text.empty() ? "detected while reading " : "; ";
@@ -124,15 +125,16 @@ void DataflowProgress::end_epoch() {
 
 DataflowStatus DataflowProgress::status(size_t dataflow, DataflowStatus of_sources) const {
   const Member& member = members_[dataflow];
-  if (const DataflowStatus* const mirrored = member.dataflow->mirrored()) return *mirrored;
+  if (const DataflowStatus* const upstream_status = member.dataflow->upstream_status()) return *upstream_status;
   DataflowStatus status = std::move(of_sources);
   status.watermark = member.published;
   status.issues = member.issues.all();
-  for (const size_t number : member.dataflows_below) {
+  for (const size_t number : member.upstream_dataflows) {
     const Member& below = members_[number];
-    const DataflowStatus* const mirrored = below.dataflow->mirrored();
-    inherit_issues(mirrored != nullptr ? mirrored->issues : below.issues.all(), below.dataflow->name(), status.issues);
-    if (mirrored != nullptr) inherit_lag(*mirrored, below.dataflow->name(), status);
+    const DataflowStatus* const upstream_status = below.dataflow->upstream_status();
+    inherit_issues(upstream_status != nullptr ? upstream_status->issues : below.issues.all(), below.dataflow->name(),
+                   status.issues);
+    if (upstream_status != nullptr) inherit_lag(*upstream_status, below.dataflow->name(), status);
   }
   return status;
 }

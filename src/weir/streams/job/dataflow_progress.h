@@ -25,11 +25,11 @@ class DataflowProgress {
 
   DataflowIssues& issues(size_t dataflow) { return members_[dataflow].issues; }
   // The sources that a dataflow reads directly or indirectly, in ascending order.
-  std::span<const size_t> sources_below(size_t dataflow) const { return members_[dataflow].sources_below; }
+  std::span<const size_t> upstream_sources(size_t dataflow) const { return members_[dataflow].upstream_sources; }
   // Called after recovery and set_watermark().
   void restored();
 
-  void note_read(size_t source, PartitionIndex partition, Offset first, Offset last);
+  void record_read(size_t source, PartitionIndex partition, Offset first, Offset last);
   void set_watermark(size_t source, Watermark watermark) { watermarks_[source] = watermark; }
   // Sets the watermarks in `at` to those of the dataflow, which settles next.
   void prepare(size_t dataflow, Frontier& at);
@@ -47,9 +47,9 @@ class DataflowProgress {
   struct Member {
     const Dataflow* dataflow = nullptr;
     std::vector<Input> inputs;
-    std::vector<size_t> sources_below;
-    std::vector<size_t> dataflows_below;  // ascending
-    Watermark watermark;                  // of the current epoch
+    std::vector<size_t> upstream_sources;
+    std::vector<size_t> upstream_dataflows;  // ascending
+    Watermark watermark;                     // of the current epoch
     Watermark published = Watermark::unknown();
     DataflowIssues issues;
   };

@@ -18,12 +18,12 @@ class Durability {
   explicit Durability(Callback<> on_request) : on_request_(on_request) {}
 
   uint64_t durable() const { return durable_; }
-  uint64_t wanted() const { return wanted_; }
+  uint64_t requested() const { return requested_; }
   bool is_lost(uint64_t epoch) const { return is_closed_ && epoch > durable_; }
 
   void request(uint64_t epoch) {
-    if (is_closed_ || epoch <= durable_ || epoch <= wanted_) return;
-    wanted_ = epoch;
+    if (is_closed_ || epoch <= durable_ || epoch <= requested_) return;
+    requested_ = epoch;
     on_request_();
   }
   // Notified by advance() and close().
@@ -41,7 +41,7 @@ class Durability {
  private:
   Callback<> on_request_;
   uint64_t durable_ = 0;
-  uint64_t wanted_ = 0;
+  uint64_t requested_ = 0;
   bool is_closed_ = false;
   runtime::WaitQueue changes_;
 };

@@ -24,12 +24,13 @@ LogCatalog log_catalog_of(const std::vector<SourceDefinition>& sources, const Jo
 }  // namespace
 
 Job::State::State(runtime::Environment& environment, client::Cluster& cluster, std::vector<SourceDefinition> definitions,
-                  std::vector<std::unique_ptr<Dataflow>> given, JobOptions chosen)
+                  std::vector<std::unique_ptr<Dataflow>> initial_dataflows, JobOptions job_options)
     : env(environment),
       sources(std::move(definitions)),
-      options(std::move(chosen)),
+      options(std::move(job_options)),
       watermarks(sources.size(), SourceWatermark(options.idle_partition)),
-      dataflows(environment, std::move(given), sources, {options.memory_max, options.budget}, [this] { interrupt(); }),
+      dataflows(environment, std::move(initial_dataflows), sources, {options.memory_max, options.budget},
+                [this] { interrupt(); }),
       feed(environment, cluster, sources, dataflows.sources_read(), watermarks),
       log(environment, options.dir),
       tasks(environment.executor) {
@@ -84,7 +85,9 @@ JobStatus Job::State::status() const {
 }
 
 // The feed updates its state only at the end of an epoch, and an idle job runs one epoch per second.
-bool Job::State::is_stale(SourceFeed::Sources of) const { return feed.is_catching_up(of) && (gathered > 0 || feed.lag(of) != 0); }
+bool Job::State::is_stale(SourceFeed::Sources of) const {
+  return feed.is_catching_up(of) && (epoch_records > 0 || feed.lag(of) != 0);
+}
 
 std::optional<size_t> Job::State::find_dataflow(std::string_view name) const {
   for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
@@ -94,7 +97,7 @@ std::optional<size_t> Job::State::find_dataflow(std::string_view name) const {
 }
 
 DataflowStatus Job::State::dataflow_status(size_t dataflow) const {
-  const std::span<const size_t> below = dataflows.progress().sources_below(dataflow);
+  const std::span<const size_t> below = dataflows.progress().upstream_sources(dataflow);
   DataflowStatus status{.behind_records = feed.lag(below), .is_catching_up = is_stale(below)};
   if (const std::optional<std::string>& reason = dataflows.stopped(dataflow))
     status.failure = Error(ErrorCode::kUnavailable, *reason);

@@ -63,9 +63,9 @@ struct StoppedDataflowStatus {
 // The dataflow that ended its job by exceeding a memory limit.
 struct OverLimit {
   std::string dataflow;
-  std::string reason;         // a message for the user, from MemoryOverrun::describe()
-  uint64_t bytes = 0;         // the minimum that it needs to continue
-  bool is_of_budget = false;  // false: the limit was JobOptions::memory_max
+  std::string reason;            // a message for the user, from MemoryOverrun::describe()
+  uint64_t bytes = 0;            // the minimum that it needs to continue
+  bool is_budget_limit = false;  // false: the limit was JobOptions::memory_max
 };
 
 struct JobStatus {

@@ -48,7 +48,7 @@ JobDataflows::JobDataflows(runtime::Environment& env, std::vector<std::unique_pt
           {number, input, columns_read_by(*dataflow, input, source->schema->fields.size())});
     }
     all.push_back(dataflow.get());
-    auto memory = std::make_unique<DataflowMemory>(*dataflow, limits, [this, number] { note_overrun(number); });
+    auto memory = std::make_unique<DataflowMemory>(*dataflow, limits, [this, number] { on_overrun(number); });
     members_.push_back({std::move(dataflow), {}, {}, std::move(memory)});
   }
   progress_ = std::make_unique<DataflowProgress>(all, sources);
@@ -156,7 +156,7 @@ void JobDataflows::start(runtime::StopToken stop) {
   for (const Member& member : members_) member.stopped ? member.memory->set_idle() : member.memory->update();
 }
 
-void JobDataflows::note_overrun(size_t dataflow) {
+void JobDataflows::on_overrun(size_t dataflow) {
   if (over_limit_) return;
   over_limit_ = members_[dataflow].memory->over_limit();
   on_over_limit_();
@@ -170,7 +170,8 @@ bool JobDataflows::is_epoch_full(size_t record_bytes) const {
 bool JobDataflows::needs_store() const {
   return over_limit_ || std::ranges::any_of(members_, [](const Member& member) {
            if (member.stopped) return false;
-           return member.memory->is_near_limit() || (member.dataflow->backlog_progress() && member.dataflow->has_outbox());
+           return member.memory->is_near_limit() ||
+                  (member.dataflow->backlog_progress() && member.dataflow->has_unsynced_output());
          });
 }
 
@@ -184,7 +185,7 @@ bool JobDataflows::waits_for_backlog() {
     // later. Then it waits if it is alone; otherwise the job ends, so that the sink can continue in a job of its own.
     if (backlog != DataflowMemory::Backlog::kStalled || !member.memory->is_half_full()) continue;
     const auto is_other = [&](const Member& other) {
-      return &other != &member && !other.stopped && other.dataflow->mirrored() == nullptr;
+      return &other != &member && !other.stopped && other.dataflow->upstream_status() == nullptr;
     };
     if (std::ranges::none_of(members_, is_other)) {
       waits = true;
@@ -205,13 +206,14 @@ void JobDataflows::set_idle() {
   for (const Member& member : members_) member.memory->set_idle();
 }
 
-bool JobDataflows::has_outbox() const {
-  return std::ranges::any_of(members_, [](const Member& member) { return !member.stopped && member.dataflow->has_outbox(); });
+bool JobDataflows::has_unsynced_output() const {
+  return std::ranges::any_of(members_,
+                             [](const Member& member) { return !member.stopped && member.dataflow->has_unsynced_output(); });
 }
 
-bool JobDataflows::wants_epoch(TimestampUs now) const {
+bool JobDataflows::needs_epoch(TimestampUs now) const {
   return std::ranges::any_of(members_,
-                             [now](const Member& member) { return !member.stopped && member.dataflow->wants_epoch(now); });
+                             [now](const Member& member) { return !member.stopped && member.dataflow->needs_epoch(now); });
 }
 
 void JobDataflows::stop(size_t dataflow, std::string reason) {

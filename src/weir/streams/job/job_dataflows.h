@@ -68,8 +68,8 @@ class JobDataflows {
   void release_state();
   void set_idle();
 
-  bool has_outbox() const;
-  bool wants_epoch(TimestampUs now) const;
+  bool has_unsynced_output() const;
+  bool needs_epoch(TimestampUs now) const;
 
   // The reason that a dataflow has stopped, or nullopt if it runs.
   const std::optional<std::string>& stopped(size_t dataflow) const { return members_[dataflow].stopped; }
@@ -91,7 +91,7 @@ class JobDataflows {
   };
   runtime::Task<void> change(const Reader* reader, const Batch* rows);
   runtime::Task<void> yield_turn();
-  void note_overrun(size_t dataflow);
+  void on_overrun(size_t dataflow);
 
   runtime::Environment& env_;
   TimeSlice time_slice_;

@@ -51,7 +51,7 @@ class CountingDataflow final : public Dataflow {
   const std::vector<Batch>& changes() const override { return changes_; }
   void publish(const Frontier& at) override { published = at; }
   std::vector<Table*> tables() override { return {&table}; }
-  bool has_outbox() const override { return has_pending_output; }
+  bool has_unsynced_output() const override { return has_pending_output; }
   void durable(uint64_t epoch) override { durable_epoch = epoch; }
 
   std::map<std::string, int> counts() const {

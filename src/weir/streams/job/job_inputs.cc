@@ -14,24 +14,24 @@ using runtime::Task;
 class JobInputs::Input final : public Dataflow, private ViewObserver {
  public:
   Input(JobInputs& inputs, ViewLayout layout) : inputs_(inputs), copy_(std::move(layout)) {}
-  ~Input() override { follow({}); }
+  ~Input() override { subscribe({}); }
 
   View* view() const { return upstream_.view; }
   const Job* job() const { return upstream_.job; }
   RowCopy& copy() { return copy_; }
 
-  void follow(UpstreamView upstream) {
+  void subscribe(UpstreamView upstream) {
     if (upstream.view != view()) {
       if (view() != nullptr) view()->remove_observer(*this);
       if (upstream.view != nullptr) upstream.view->add_observer(*this);
-      copy_.note_all();
+      copy_.mark_all_dirty();
     }
     upstream_ = std::move(upstream);
   }
 
   // Ends the comparison of this epoch. Returns true if the copy changed.
-  bool take() {
-    if (view() != nullptr) copy_.compare_noted(view()->row_table());
+  bool read_changes() {
+    if (view() != nullptr) copy_.compare_dirty(view()->row_table());
     changes_ = copy_.take_changes();
     for (const Batch& batch : changes_) change_bytes_ += memory_bytes(batch);
     take_status();
@@ -43,7 +43,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
   std::string plan_text() const override { return ""; }
   const std::vector<std::string>& inputs() const override { return no_inputs_; }
   Step change(size_t input, const Batch& delta) override { return Step::kDone; }
-  Step settle(const Frontier& at) override { return inputs_.take(); }
+  Step settle(const Frontier& at) override { return inputs_.read_changes(); }
   const std::vector<Batch>& changes() const override { return changes_; }
   void publish(const Frontier& at) override {
     changes_.clear();
@@ -52,8 +52,8 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
   }
   std::vector<Table*> tables() override { return {&copy_.table()}; }
   size_t pending_bytes() const override { return copy_.pending_bytes() + change_bytes_; }
-  bool wants_epoch(TimestampUs now) const override { return view() != nullptr && !copy_.is_current(); }
-  const DataflowStatus* mirrored() const override { return &status_; }
+  bool needs_epoch(TimestampUs now) const override { return view() != nullptr && !copy_.is_current(); }
+  const DataflowStatus* upstream_status() const override { return &status_; }
 
  private:
   void take_status() {
@@ -72,7 +72,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
   }
 
   void view_changed(const std::vector<Batch>& changes) override {
-    copy_.note(changes);
+    copy_.mark_dirty(changes);
     inputs_.wake_();
   }
 
@@ -98,7 +98,7 @@ void JobInputs::attach(size_t input, UpstreamView upstream) {
   if (view == nullptr || view->schema() != *layout.schema || view->definition().key != layout.key) upstream = {};
   const bool is_new = upstream.view != one.view();
   if (is_new) finish_comparison();
-  one.follow(std::move(upstream));
+  one.subscribe(std::move(upstream));
   if (is_new) wake_();
 }
 
@@ -110,15 +110,15 @@ void JobInputs::detach(const Job& job) {
 
 void JobInputs::close() {
   stage_ = Stage::kIdle;
-  for (Input* const input : inputs_) input->follow({});
+  for (Input* const input : inputs_) input->subscribe({});
 }
 
 bool JobInputs::can_start() const {
   return std::ranges::all_of(inputs_, [](Input* input) { return input->view() != nullptr || input->copy().table().size() > 0; });
 }
 
-Step JobInputs::take() {
-  if (stage_ == Stage::kTaken) return Step::kDone;
+Step JobInputs::read_changes() {
+  if (stage_ == Stage::kConsumed) return Step::kDone;
   stage_ = Stage::kComparing;
   for (Input* const input : inputs_) {
     if (input->view() == nullptr || !input->copy().needs_comparison()) continue;
@@ -126,17 +126,17 @@ Step JobInputs::take() {
     return Step::kFull;
   }
   for (Input* const input : inputs_) {
-    if (!input->take()) continue;
+    if (!input->read_changes()) continue;
     const std::shared_ptr<Durability>& upstream = input->job()->durability();
     uint64_t& epoch = needed_[upstream];
     epoch = std::max(epoch, input->view()->changed_epoch());
   }
-  stage_ = Stage::kTaken;
+  stage_ = Stage::kConsumed;
   return Step::kDone;
 }
 
 void JobInputs::finish_comparison() {
-  while (stage_ == Stage::kComparing) take();
+  while (stage_ == Stage::kComparing) read_changes();
 }
 
 Task<Result<void>> JobInputs::wait_until_durable(runtime::Environment* env, runtime::StopToken stop) {

@@ -63,10 +63,10 @@ class JobInputs {
 
  private:
   class Input;
-  enum class Stage : uint8_t { kIdle, kComparing, kTaken };
+  enum class Stage : uint8_t { kIdle, kComparing, kConsumed };
 
   // One step of taking the inputs for this epoch.
-  Step take();
+  Step read_changes();
   // Called before an input switches views, because a half-compared copy is a state that the view never had.
   void finish_comparison();
 

@@ -108,7 +108,7 @@ TEST(JobMemory, stops_the_largest_dataflow_when_the_budget_is_full) {
   ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }, 100ms));
   ASSERT_TRUE(at.status().over_limit);
   EXPECT_EQ(at.status().over_limit->dataflow, "notes");
-  EXPECT_TRUE(at.status().over_limit->is_of_budget);
+  EXPECT_TRUE(at.status().over_limit->is_budget_limit);
   EXPECT_LT(budget.usage().object_bytes, other.bytes() + (1 << 20));
 }
 

@@ -61,7 +61,7 @@ void Job::State::release_state() {
 
 Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
   notify_durable();
-  Result<void> gathered = co_await gather(stop);
+  Result<void> gathered = co_await read_records(stop);
   // The records that were read before the error are still processed.
   is_last_epoch = !gathered;
   WEIR_CO_CHECK(co_await end_epoch(stop));
@@ -70,7 +70,7 @@ Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
 }
 
 // Reads until the epoch is over.
-Task<Result<void>> Job::State::gather(runtime::StopToken stop) {
+Task<Result<void>> Job::State::read_records(runtime::StopToken stop) {
   size_t count = 0;
   size_t bytes = 0;
   MonoTime first;
@@ -81,7 +81,7 @@ Task<Result<void>> Job::State::gather(runtime::StopToken stop) {
         break;
       until = std::min(first + kEpochTimeMax, now() + kEpochQuiet);
     } else {
-      if (is_woken || dataflows.wants_epoch(wall_us())) until = std::min(until, settled_at + kEpochQuiet);
+      if (is_woken || dataflows.needs_epoch(wall_us())) until = std::min(until, settled_at + kEpochQuiet);
       if (now() >= until || sync_failure) break;
       if (dataflows.waits_for_backlog()) {
         // Empty epochs continue, because they store the sink's next batches.
@@ -101,18 +101,19 @@ Task<Result<void>> Job::State::gather(runtime::StopToken stop) {
     }
     if (count == 0) first = now();
     count += (*slice)->records.size();
-    gathered = count;
+    epoch_records = count;
     bytes += (*slice)->bytes;
-    co_await take(&**slice);
+    co_await decode_slice(&**slice);
   }
   co_return Result<void>();
 }
 
-Task<void> Job::State::take(const SourceFeed::Slice* slice) {
+Task<void> Job::State::decode_slice(const SourceFeed::Slice* slice) {
   for (const SourceFeed::Reader& reader : slice->readers) {
     SourceRows& into = rows[reader.source];
-    watermarks[reader.source][reader.watermark_index].note_read();
-    dataflows.progress().note_read(reader.source, slice->partition, slice->records.front().offset, slice->records.back().offset);
+    watermarks[reader.source][reader.watermark_index].record_read();
+    dataflows.progress().record_read(reader.source, slice->partition, slice->records.front().offset,
+                                     slice->records.back().offset);
     into.begin(slice->partition, reader.watermark_index);
     for (std::span<const record::Record> left = slice->records; !left.empty();) {
       if (into.is_full()) co_await flush(reader.source);
@@ -153,7 +154,7 @@ TimestampUs Job::State::advance_watermarks() {
 
 Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   if (!options.planted_position_before_state) co_await flush_all();
-  feed.note_log_ends();
+  feed.report_log_ends();
   std::vector<StoredPosition> positions = feed.positions();
   Frontier next{frontier.epoch + 1, {}, advance_watermarks(), wall_us()};
   for (const StoredPosition& stored : positions) next.positions.push_back(stored.position);
@@ -161,8 +162,8 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   co_await dataflows.settle(&next);
   if (dataflows.is_abandoned()) co_return Result<void>();
   dataflows.publish(next);
-  feed.note_published();
-  records += std::exchange(gathered, 0);
+  feed.mark_published();
+  records += std::exchange(epoch_records, 0);
   frontier = std::move(next);
   settled_at = now();
   publications.notify_all();
@@ -170,7 +171,7 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   // An epoch in which only time has passed is not stored.
   Result<void> stored;
   const bool has_progress = positions != stored_positions || has_changes();
-  const bool is_awaited = durability->wanted() > log.written_epoch();
+  const bool is_awaited = durability->requested() > log.written_epoch();
   if (is_awaited || (has_progress && !can_defer_store(stop))) stored = co_await store(std::move(positions), stop);
   if (options.planted_position_before_state) co_await flush_all();
   co_return stored;
@@ -180,11 +181,11 @@ bool Job::State::can_defer_store(const runtime::StopToken& stop) const {
   if (is_last_epoch || stop.stop_requested() || dataflows.needs_store() || now() >= stored_at + options.sync_interval)
     return false;
   // Each store of a follower forces its upstream jobs to sync.
-  return is_catching_up() || (options.inputs != nullptr && !dataflows.has_outbox());
+  return is_catching_up() || (options.inputs != nullptr && !dataflows.has_unsynced_output());
 }
 
-void Job::State::note_sync_request() {
-  if (durability->wanted() > log.written_epoch()) {
+void Job::State::on_sync_request() {
+  if (durability->requested() > log.written_epoch()) {
     is_woken = true;
     interrupt();
   } else {
@@ -209,11 +210,11 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
     dataflows.durable(frontier.epoch);
     co_return Result<void>();
   }
-  EpochHead head{.epoch = frontier.epoch,
-                 .now = frontier.now,
-                 .watermark = frontier.watermark,
-                 .positions = stored_positions,
-                 .stopped = {}};
+  EpochHeader head{.epoch = frontier.epoch,
+                   .now = frontier.now,
+                   .watermark = frontier.watermark,
+                   .positions = stored_positions,
+                   .stopped = {}};
   for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
     if (dataflows.stopped(dataflow)) head.stopped.push_back({dataflow, *dataflows.stopped(dataflow)});
   }
@@ -230,7 +231,7 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
     if (!slept) co_return Result<void>();  // the records will be read again
   }
   disk_error.reset();
-  sync_is_urgent = sync_is_urgent || dataflows.has_outbox() || durability->wanted() > log.durable_epoch();
+  sync_is_urgent = sync_is_urgent || dataflows.has_unsynced_output() || durability->requested() > log.durable_epoch();
   sync_wakeups.notify_all();
   co_return Result<void>();
 }

@@ -19,7 +19,7 @@ namespace weir::streams {
 
 struct Job::State {
   State(runtime::Environment& environment, client::Cluster& cluster, std::vector<SourceDefinition> definitions,
-        std::vector<std::unique_ptr<Dataflow>> given, JobOptions chosen);
+        std::vector<std::unique_ptr<Dataflow>> initial_dataflows, JobOptions job_options);
 
   Task<Result<void>> open();
   Task<Result<void>> run(runtime::StopToken stop);
@@ -30,8 +30,8 @@ struct Job::State {
 
   // Runs one epoch: reads records, settles and publishes the dataflows, and writes the epoch's record. Errors are fatal.
   Task<Result<void>> run_epoch(runtime::StopToken stop);
-  Task<Result<void>> gather(runtime::StopToken stop);
-  Task<void> take(const SourceFeed::Slice* slice);
+  Task<Result<void>> read_records(runtime::StopToken stop);
+  Task<void> decode_slice(const SourceFeed::Slice* slice);
   Task<void> flush(size_t source);
   Task<void> flush_all();
   Task<Result<void>> end_epoch(runtime::StopToken stop);
@@ -46,7 +46,7 @@ struct Job::State {
   // Calls durable() on the dataflows. This happens only between two epochs.
   void notify_durable();
   // Called when a follower waits for an epoch to become durable.
-  void note_sync_request();
+  void on_sync_request();
   static Task<void> sync_loop(State* self);
   Task<void> end();
   // Ends a wait for records, or for a sink.
@@ -68,7 +68,7 @@ struct Job::State {
   Frontier frontier;
   std::vector<StoredPosition> stored_positions;
   uint64_t records = 0;             // of published epochs
-  uint64_t gathered = 0;            // records of the current epoch
+  uint64_t epoch_records = 0;       // records of the current epoch
   std::optional<Error> failure;     // fatal
   std::optional<Error> disk_error;  // transient
   runtime::WaitQueue publications;
@@ -83,7 +83,7 @@ struct Job::State {
   MonoTime bad_records_logged_at;
 
   EpochLog log;
-  const std::shared_ptr<Durability> durability = std::make_shared<Durability>([this] { note_sync_request(); });
+  const std::shared_ptr<Durability> durability = std::make_shared<Durability>([this] { on_sync_request(); });
   uint64_t notified_durable_epoch = 0;
   bool sync_is_urgent = false;
   bool is_ending = false;

@@ -9,8 +9,8 @@ namespace {
 
 class CollectedValues final : public Accumulator {
  public:
-  CollectedValues(const columnar::Aggregate& aggregate, const AccumulatorPlace& place)
-      : Accumulator(place.offset), is_distinct_(aggregate.is_distinct), values_(place.table, Table::Order::kSorted) {}
+  CollectedValues(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout)
+      : Accumulator(layout.offset), is_distinct_(aggregate.is_distinct), values_(layout.table, Table::Order::kSorted) {}
 
   size_t size() const override { return 0; }
   std::vector<Table*> tables() override { return {&values_}; }
@@ -69,8 +69,8 @@ class CollectedValues final : public Accumulator {
 
 }  // namespace
 
-AccumulatorPtr make_collected(const columnar::Aggregate& aggregate, const AccumulatorPlace& place) {
-  return std::make_unique<CollectedValues>(aggregate, place);
+AccumulatorPtr make_array_agg(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout) {
+  return std::make_unique<CollectedValues>(aggregate, layout);
 }
 
 }  // namespace weir::streams

@@ -10,11 +10,11 @@ namespace {
 
 class Distinct final : public Accumulator {
  public:
-  Distinct(AccumulatorPtr inner, const AccumulatorPlace& place)
-      : Accumulator(place.offset),
+  Distinct(AccumulatorPtr inner, const AccumulatorLayout& layout)
+      : Accumulator(layout.offset),
         inner_(std::move(inner)),
-        is_append_only_(place.is_append_only),
-        counts_(place.table, Table::Order::kHashed) {}
+        is_append_only_(layout.is_append_only),
+        counts_(layout.table, Table::Order::kHashed) {}
 
   size_t size() const override { return inner_->size(); }
   std::vector<Table*> tables() override { return {&counts_}; }
@@ -73,8 +73,8 @@ class Distinct final : public Accumulator {
 
 }  // namespace
 
-AccumulatorPtr make_distinct(AccumulatorPtr inner, const AccumulatorPlace& place) {
-  return std::make_unique<Distinct>(std::move(inner), place);
+AccumulatorPtr make_distinct(AccumulatorPtr inner, const AccumulatorLayout& layout) {
+  return std::make_unique<Distinct>(std::move(inner), layout);
 }
 
 }  // namespace weir::streams

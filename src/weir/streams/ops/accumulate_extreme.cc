@@ -18,11 +18,11 @@ namespace {
 // Key: the group's key, then the value's. Row: the count, then the value in the form in which it first arrived.
 class Extreme final : public Accumulator {
  public:
-  Extreme(const Aggregate& aggregate, const AccumulatorPlace& place)
-      : Accumulator(place.offset),
+  Extreme(const Aggregate& aggregate, const AccumulatorLayout& layout)
+      : Accumulator(layout.offset),
         is_max_(aggregate.kind == AggregateKind::kMax),
         schema_(std::make_shared<const Schema>(Schema{{{"value", aggregate.argument->type()}}})),
-        values_(place.table, Table::Order::kSorted) {}
+        values_(layout.table, Table::Order::kSorted) {}
 
   size_t size() const override { return 0; }
   std::vector<Table*> tables() override { return {&values_}; }
@@ -85,9 +85,9 @@ class Extreme final : public Accumulator {
 
 }  // namespace
 
-AccumulatorPtr make_extreme(const Aggregate& aggregate, const AccumulatorPlace& place) {
-  if (place.is_append_only) return make_running_extreme(aggregate, place);
-  return std::make_unique<Extreme>(aggregate, place);
+AccumulatorPtr make_min_max(const Aggregate& aggregate, const AccumulatorLayout& layout) {
+  if (layout.is_append_only) return make_append_only_min_max(aggregate, layout);
+  return std::make_unique<Extreme>(aggregate, layout);
 }
 
 }  // namespace weir::streams

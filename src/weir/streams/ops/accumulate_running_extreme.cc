@@ -65,11 +65,11 @@ class RunningExtreme final : public Accumulator {
 // For variable-size types and intervals. State: a table group -> size of the value's key, that key, the value as a row.
 class RunningExtremeInTable final : public Accumulator {
  public:
-  RunningExtremeInTable(const Aggregate& aggregate, const AccumulatorPlace& place)
-      : Accumulator(place.offset),
+  RunningExtremeInTable(const Aggregate& aggregate, const AccumulatorLayout& layout)
+      : Accumulator(layout.offset),
         is_max_(aggregate.kind == AggregateKind::kMax),
         schema_(std::make_shared<const Schema>(Schema{{{"value", aggregate.argument->type()}}})),
-        best_(place.table, Table::Order::kHashed) {}
+        best_(layout.table, Table::Order::kHashed) {}
 
   size_t size() const override { return 0; }
   std::vector<Table*> tables() override { return {&best_}; }
@@ -118,23 +118,23 @@ class RunningExtremeInTable final : public Accumulator {
 };
 
 template <typename T>
-AccumulatorPtr make_extreme_in_place(const Aggregate& aggregate, const AccumulatorPlace& place) {
-  return std::make_unique<RunningExtreme<T>>(place.offset, aggregate.kind == AggregateKind::kMax);
+AccumulatorPtr make_extreme_in_place(const Aggregate& aggregate, const AccumulatorLayout& layout) {
+  return std::make_unique<RunningExtreme<T>>(layout.offset, aggregate.kind == AggregateKind::kMax);
 }
 
 }  // namespace
 
-AccumulatorPtr make_running_extreme(const Aggregate& aggregate, const AccumulatorPlace& place) {
+AccumulatorPtr make_append_only_min_max(const Aggregate& aggregate, const AccumulatorLayout& layout) {
   switch (aggregate.argument->type().kind) {
-    case TypeKind::kSmallint: return make_extreme_in_place<int16_t>(aggregate, place);
+    case TypeKind::kSmallint: return make_extreme_in_place<int16_t>(aggregate, layout);
     case TypeKind::kInteger:
-    case TypeKind::kDate: return make_extreme_in_place<int32_t>(aggregate, place);
+    case TypeKind::kDate: return make_extreme_in_place<int32_t>(aggregate, layout);
     case TypeKind::kBigint:
     case TypeKind::kTimestamp:
-    case TypeKind::kTimestamptz: return make_extreme_in_place<int64_t>(aggregate, place);
-    case TypeKind::kNumeric: return make_extreme_in_place<Numeric>(aggregate, place);
-    case TypeKind::kFloat8: return make_extreme_in_place<double>(aggregate, place);
-    default: return std::make_unique<RunningExtremeInTable>(aggregate, place);
+    case TypeKind::kTimestamptz: return make_extreme_in_place<int64_t>(aggregate, layout);
+    case TypeKind::kNumeric: return make_extreme_in_place<Numeric>(aggregate, layout);
+    case TypeKind::kFloat8: return make_extreme_in_place<double>(aggregate, layout);
+    default: return std::make_unique<RunningExtremeInTable>(aggregate, layout);
   }
 }
 

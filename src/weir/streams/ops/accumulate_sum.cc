@@ -135,18 +135,18 @@ class SumOf final : public Accumulator {
 
 }  // namespace
 
-AccumulatorPtr make_sum(const Aggregate& aggregate, const AccumulatorPlace& place) {
+AccumulatorPtr make_sum(const Aggregate& aggregate, const AccumulatorLayout& layout) {
   switch (aggregate.argument->type().kind) {
-    case TypeKind::kSmallint: return std::make_unique<SumOf<int16_t, IntegerSum>>(place.offset, aggregate);
-    case TypeKind::kInteger: return std::make_unique<SumOf<int32_t, IntegerSum>>(place.offset, aggregate);
-    case TypeKind::kBigint: return std::make_unique<SumOf<int64_t, IntegerSum>>(place.offset, aggregate);
+    case TypeKind::kSmallint: return std::make_unique<SumOf<int16_t, IntegerSum>>(layout.offset, aggregate);
+    case TypeKind::kInteger: return std::make_unique<SumOf<int32_t, IntegerSum>>(layout.offset, aggregate);
+    case TypeKind::kBigint: return std::make_unique<SumOf<int64_t, IntegerSum>>(layout.offset, aggregate);
     case TypeKind::kNumeric:
-      if (place.is_append_only || aggregate.argument->type().precision != 0) {  // otherwise the scale may shrink
-        return std::make_unique<SumOf<Numeric, DecimalSum>>(place.offset, aggregate);
+      if (layout.is_append_only || aggregate.argument->type().precision != 0) {  // otherwise the scale may shrink
+        return std::make_unique<SumOf<Numeric, DecimalSum>>(layout.offset, aggregate);
       }
-      return std::make_unique<SumOf<Numeric, ChangingDecimalSum>>(place.offset, aggregate);
-    case TypeKind::kInterval: return std::make_unique<SumOf<Interval, IntervalSum>>(place.offset, aggregate);
-    case TypeKind::kFloat8: return std::make_unique<SumOf<double, FloatSum>>(place.offset, aggregate);
+      return std::make_unique<SumOf<Numeric, RetractableDecimalSum>>(layout.offset, aggregate);
+    case TypeKind::kInterval: return std::make_unique<SumOf<Interval, IntervalSum>>(layout.offset, aggregate);
+    case TypeKind::kFloat8: return std::make_unique<SumOf<double, FloatSum>>(layout.offset, aggregate);
     default: WEIR_UNREACHABLE(name_of(aggregate.argument->type()));
   }
 }

@@ -52,17 +52,17 @@ class TruthCount final : public Accumulator {
   bool is_and_;
 };
 
-AccumulatorPtr make_plain(const Aggregate& aggregate, const AccumulatorPlace& place) {
+AccumulatorPtr make_plain(const Aggregate& aggregate, const AccumulatorLayout& layout) {
   switch (aggregate.kind) {
     case AggregateKind::kCountRows:
-    case AggregateKind::kCount: return std::make_unique<Count>(place.offset);
+    case AggregateKind::kCount: return std::make_unique<Count>(layout.offset);
     case AggregateKind::kSum:
-    case AggregateKind::kAverage: return make_sum(aggregate, place);
+    case AggregateKind::kAverage: return make_sum(aggregate, layout);
     case AggregateKind::kMin:
-    case AggregateKind::kMax: return make_extreme(aggregate, place);
+    case AggregateKind::kMax: return make_min_max(aggregate, layout);
     case AggregateKind::kBoolAnd:
-    case AggregateKind::kBoolOr: return std::make_unique<TruthCount>(place.offset, aggregate.kind == AggregateKind::kBoolAnd);
-    case AggregateKind::kCollect: return make_collected(aggregate, place);
+    case AggregateKind::kBoolOr: return std::make_unique<TruthCount>(layout.offset, aggregate.kind == AggregateKind::kBoolAnd);
+    case AggregateKind::kCollect: return make_array_agg(aggregate, layout);
   }
   WEIR_UNREACHABLE(static_cast<int>(aggregate.kind));
 }
@@ -74,10 +74,10 @@ bool counts_twice(AggregateKind kind) {
 
 }  // namespace
 
-AccumulatorPtr make_accumulator(const Aggregate& aggregate, const AccumulatorPlace& place) {
+AccumulatorPtr make_accumulator(const Aggregate& aggregate, const AccumulatorLayout& layout) {
   WEIR_ASSERT((aggregate.argument == nullptr) == (aggregate.kind == AggregateKind::kCountRows));
-  AccumulatorPtr plain = make_plain(aggregate, place);
-  return aggregate.is_distinct && counts_twice(aggregate.kind) ? make_distinct(std::move(plain), place) : std::move(plain);
+  AccumulatorPtr plain = make_plain(aggregate, layout);
+  return aggregate.is_distinct && counts_twice(aggregate.kind) ? make_distinct(std::move(plain), layout) : std::move(plain);
 }
 
 }  // namespace weir::streams

@@ -77,21 +77,21 @@ class Accumulator {
 };
 using AccumulatorPtr = std::unique_ptr<Accumulator>;
 
-struct AccumulatorPlace {
+struct AccumulatorLayout {
   size_t offset = 0;
   bool is_append_only = false;  // no row is ever retracted, so less state is needed
   std::string table;            // the name of its table, if it needs one
 };
-AccumulatorPtr make_accumulator(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
+AccumulatorPtr make_accumulator(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
 
 // The factories that make_accumulator chooses from. sum and avg:
-AccumulatorPtr make_sum(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
+AccumulatorPtr make_sum(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
 // min and max; the second is for append-only input:
-AccumulatorPtr make_extreme(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
-AccumulatorPtr make_running_extreme(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
+AccumulatorPtr make_min_max(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
+AccumulatorPtr make_append_only_min_max(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
 // array_agg:
-AccumulatorPtr make_collected(const columnar::Aggregate& aggregate, const AccumulatorPlace& place);
+AccumulatorPtr make_array_agg(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
 // Applies `inner` to each distinct value once:
-AccumulatorPtr make_distinct(AccumulatorPtr inner, const AccumulatorPlace& place);
+AccumulatorPtr make_distinct(AccumulatorPtr inner, const AccumulatorLayout& layout);
 
 }  // namespace weir::streams

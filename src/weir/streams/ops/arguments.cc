@@ -30,8 +30,8 @@ size_t Arguments::add(const Aggregate& aggregate) {
   return arguments_.size() - 1;
 }
 
-template <typename IsWanted>
-GroupedRows Arguments::Rows::pick(const GroupedRows& from, IsWanted is_wanted) {
+template <typename Predicate>
+GroupedRows Arguments::Rows::pick(const GroupedRows& from, Predicate predicate) {
   // Branch-free, because the condition is often unpredictable.
   const size_t count = from.rows.size();
   rows.resize(count);
@@ -42,7 +42,7 @@ GroupedRows Arguments::Rows::pick(const GroupedRows& from, IsWanted is_wanted) {
     rows[kept] = from.rows[i];
     weights[kept] = from.weights[i];
     groups[kept] = from.groups[i];
-    kept += is_wanted(from.rows[i]) ? 1 : 0;
+    kept += predicate(from.rows[i]) ? 1 : 0;
   }
   return {std::span(rows).first(kept), std::span(weights).first(kept), std::span(groups).first(kept)};
 }

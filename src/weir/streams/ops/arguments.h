@@ -23,9 +23,9 @@ class Arguments {
 
  private:
   struct Rows {
-    // Selects the rows of `from` for which `is_wanted(row)` is true.
-    template <typename IsWanted>
-    GroupedRows pick(const GroupedRows& from, IsWanted is_wanted);
+    // Selects the rows of `from` for which `predicate(row)` is true.
+    template <typename Predicate>
+    GroupedRows pick(const GroupedRows& from, Predicate predicate);
 
     std::vector<uint32_t> rows;
     std::vector<int64_t> weights;

@@ -91,7 +91,7 @@ std::optional<Numeric> DecimalSum::value(int64_t scale) const {
   return Numeric::of(is_negative ? -signed_units : signed_units, static_cast<int>(std::min(scale_, scale)));
 }
 
-std::optional<Numeric> ChangingDecimalSum::value() const {
+std::optional<Numeric> RetractableDecimalSum::value() const {
   int64_t scale = columnar::kNumericScaleMax;
   while (scale > 0 && with_scale_[scale] == 0) --scale;
   return sum_.value(scale);

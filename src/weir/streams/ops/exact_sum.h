@@ -30,7 +30,7 @@ class DecimalSum {
 };
 
 // A sum of decimals with retractions. Its scale is the largest scale of the remaining values.
-class ChangingDecimalSum {
+class RetractableDecimalSum {
  public:
   void add(const columnar::Numeric& value, int64_t weight) {
     sum_.add(value, weight);

@@ -80,7 +80,7 @@ TEST(ExactSum, decimal_sum_recovers_from_overflow) {
 // Property: the scale of a sum is the largest scale of its remaining values. Fails if a retracted value leaves extra digits, or
 // makes a large sum overflow.
 TEST(ExactSum, decimal_scale_shrinks_after_retraction) {
-  ChangingDecimalSum sum;
+  RetractableDecimalSum sum;
   sum.add(Numeric::of(-150, 2), 1);
   sum.add(Numeric::of(-1, 38), 1);
   sum.add(Numeric::of(7, 20), 2);

@@ -155,7 +155,7 @@ Step Group::change(size_t, const Batch& delta, Output& out) {
   weights_.clear();
   for (const uint32_t row : rows_) weights_.push_back(delta.weight(row));
   const GroupStates states{state_keys_, state_rows_};
-  const GroupedRows grouped{rows_, weights_, numbers_.of_rows()};
+  const GroupedRows grouped{rows_, weights_, numbers_.row_groups()};
   for (size_t i = 0; i < rows_.size(); ++i) {
     if (!add_to_count(state_rows_[grouped.groups[i]] + kRowsOffset, weights_[i]))
       out.faults.push_back({"a group has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange});
@@ -166,7 +166,7 @@ Step Group::change(size_t, const Batch& delta, Output& out) {
     const Arguments::Evaluated& argument = arguments_[*result.argument];
     if (!argument.rows.rows.empty()) result.accumulator->add(argument.values, argument.rows, states);
   }
-  note_faults(std::move(errors), delta, out);
+  record_faults(std::move(errors), delta, out);
   return Step::kDone;
 }
 
@@ -231,10 +231,10 @@ void Group::add_keys(size_t begin, size_t count, const std::vector<ColumnPtr>& k
   }
 }
 
-void Group::note_faults(RowErrors errors, const Batch& delta, Output& out) {
+void Group::record_faults(RowErrors errors, const Batch& delta, Output& out) {
   for (RowError& error : errors) {
     const auto at = std::ranges::lower_bound(rows_, error.row) - rows_.begin();
-    const std::string_view key = state_keys_[numbers_.of_rows()[static_cast<size_t>(at)]];
+    const std::string_view key = state_keys_[numbers_.row_groups()[static_cast<size_t>(at)]];
     const int64_t weight = delta.weight(error.row);
     char* count = faults_.edit(key, sizeof(int64_t)).row.data();
     add_to_count(count, weight);

@@ -44,7 +44,7 @@ class Group final : public Operator {
   void touch(const std::vector<ColumnPtr>& keys, Output& out);
   // Appends the keys of `count` new groups, starting at `begin`.
   void add_keys(size_t begin, size_t count, const std::vector<ColumnPtr>& keys, columnar::BatchBuilder& into) const;
-  void note_faults(RowErrors errors, const Batch& delta, Output& out);
+  void record_faults(RowErrors errors, const Batch& delta, Output& out);
   void emit(Touched& touched, Output& out);
   // Whether the group has rows, and none of them has failed.
   bool has_result(std::string_view key, const char* state) const;

@@ -36,7 +36,7 @@ void GroupNumbers::clear() {
   keys_.clear();
 }
 
-void GroupNumbers::make_room(size_t groups) {
+void GroupNumbers::reserve_slots(size_t groups) {
   if (2 * groups <= slots_.size()) return;
   slots_.assign(std::bit_ceil(2 * groups), 0);
   const size_t mask = slots_.size() - 1;
@@ -101,7 +101,7 @@ void GroupNumbers::assign_any(std::span<const ColumnPtr> columns, std::span<cons
 
 void GroupNumbers::assign(std::span<const ColumnPtr> columns, std::span<const uint32_t> rows) {
   const size_t known = hashes_.size();
-  make_room(known + rows.size());
+  reserve_slots(known + rows.size());
   numbers_.clear();
   first_rows_.clear();
   if (columns.empty() && !rows.empty()) {

@@ -19,7 +19,7 @@ class GroupNumbers {
   void clear();
 
   // The group number of each row of the last batch.
-  std::span<const uint32_t> of_rows() const { return numbers_; }
+  std::span<const uint32_t> row_groups() const { return numbers_; }
   // The key and the first row of each group that was new in the last batch. These groups have the highest numbers.
   std::span<const std::string_view> new_keys() const { return new_keys_; }
   std::span<const uint32_t> first_rows() const { return first_rows_; }
@@ -33,7 +33,7 @@ class GroupNumbers {
   template <typename IsSame>
   uint32_t find(uint64_t hash, IsSame is_same) const;
   void add(uint64_t hash, uint32_t row);
-  void make_room(size_t groups);
+  void reserve_slots(size_t groups);
 
   std::vector<uint32_t> slots_;  // the hash table: group number + 1, or 0 if empty
   std::vector<uint64_t> hashes_;

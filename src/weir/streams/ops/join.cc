@@ -93,7 +93,7 @@ Join::Join(const PlanNode& plan, const std::string& name)
 bool Join::key_of(size_t input, const std::vector<ColumnPtr>& keys, uint32_t row, std::string& key) const {
   key.clear();
   for (size_t i = 0; i < keys.size(); ++i) {
-    if (keys[i]->is_null(row) && !keys_[i].is_null_a_value) return false;
+    if (keys[i]->is_null(row) && !keys_[i].nulls_equal) return false;
     append_key(key, *keys[i], row);
   }
   return true;

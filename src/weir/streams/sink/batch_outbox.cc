@@ -13,9 +13,9 @@ namespace weir::streams {
 namespace {
 
 constexpr size_t kRecordsPerStep = 1000;
-constexpr std::string_view kTopicNote = "topic";
+constexpr std::string_view kTopicKey = "topic";
 
-std::string offset_note(PartitionIndex partition) { return "p" + big_endian(partition.value()); }
+std::string offset_key(PartitionIndex partition) { return "p" + big_endian(partition.value()); }
 
 PartitionIndex partition_of(std::string_view row) { return PartitionIndex(from_big_endian<int32_t>(row)); }
 ByteView batch_of(std::string_view row) { return as_bytes(row.substr(sizeof(int32_t))); }
@@ -44,21 +44,21 @@ void BatchOutbox::begin(uint64_t epoch) {
   epoch_ = epoch;
   has_writer_update_ = false;
   for (const Acknowledgement& one : std::exchange(acknowledged_, {})) {
-    forget(one.number);
-    if (one.next_offset >= Offset(0)) note_offset(one.partition, one.next_offset);
+    erase_batch(one.number);
+    if (one.next_offset >= Offset(0)) update_safe_offset(one.partition, one.next_offset);
   }
   if (!next_writer_) return;
   writer_ = std::exchange(next_writer_, std::nullopt);
   sequences_.assign(writer_->ends.size(), 0);
-  notes_.put(kTopicNote, big_endian(writer_->topic.high) + big_endian(writer_->topic.low));
-  for (size_t i = 0; i < writer_->ends.size(); ++i) note_offset(PartitionIndex(static_cast<int32_t>(i)), writer_->ends[i]);
+  metadata_.put(kTopicKey, big_endian(writer_->topic.high) + big_endian(writer_->topic.low));
+  for (size_t i = 0; i < writer_->ends.size(); ++i) update_safe_offset(PartitionIndex(static_cast<int32_t>(i)), writer_->ends[i]);
   reassign_sequences();
 }
 
-void BatchOutbox::note_offset(PartitionIndex partition, Offset offset) {
-  const std::string note = offset_note(partition);
+void BatchOutbox::update_safe_offset(PartitionIndex partition, Offset offset) {
+  const std::string note = offset_key(partition);
   const std::string value = big_endian(offset.value());
-  if (notes_.find(note) != std::string_view(value)) notes_.put(note, value);
+  if (metadata_.find(note) != std::string_view(value)) metadata_.put(note, value);
 }
 
 // Assigns the batches in flight to the new producer. They get new numbers, so they wait for the next durable epoch.
@@ -71,7 +71,7 @@ void BatchOutbox::reassign_sequences() {
     batches.emplace_back(partition_of(row), Bytes(batch.begin(), batch.end()));
     return true;
   });
-  for (const uint64_t number : numbers) forget(number);
+  for (const uint64_t number : numbers) erase_batch(number);
   unsynced_.clear();
   ready_.clear();
   for (auto& [partition, batch] : batches) {
@@ -83,7 +83,7 @@ void BatchOutbox::reassign_sequences() {
   }
 }
 
-void BatchOutbox::forget(uint64_t number) {
+void BatchOutbox::erase_batch(uint64_t number) {
   const std::string key = big_endian(number);
   const auto row = batches_.find(key);
   if (!row) return;
@@ -101,11 +101,11 @@ void BatchOutbox::store(PartitionIndex partition, Bytes batch) {
   unsynced_.push_back({epoch_, next_number_++, partition});
 }
 
-void BatchOutbox::keep_waiting(const PendingRecord& record, TimestampMs now) {
+void BatchOutbox::add_to_waiting(const PendingRecord& record, TimestampMs now) {
   waiting_.put(has_keys_ ? record.key : big_endian(next_record_++), pending_row(now, record.value));
 }
 
-void BatchOutbox::put_into_batch(const PendingRecord& record, TimestampMs when) {
+void BatchOutbox::append_to_batch(const PendingRecord& record, TimestampMs when) {
   const size_t partitions = writer_->ends.size();
   const std::optional<ByteView> key = has_keys_ ? std::optional(as_bytes(record.key)) : std::nullopt;
   const std::optional<ByteView> value = record.value ? std::optional(as_bytes(*record.value)) : std::nullopt;
@@ -115,7 +115,7 @@ void BatchOutbox::put_into_batch(const PendingRecord& record, TimestampMs when) 
   if (const auto open = builders_.find(partition);
       open != builders_.end() && open->second.size_bytes() + bytes > writer_->batch_bytes) {
     finish(partition);
-    if (!key) return put_into_batch(record, when);  // round_robin_ has moved to the next partition
+    if (!key) return append_to_batch(record, when);  // round_robin_ has moved to the next partition
   }
   auto& builder = builders_.try_emplace(partition, record::BatchOptions{}).first->second;
   const size_t before = builder.empty() ? 0 : builder.size_bytes();
@@ -154,18 +154,18 @@ void BatchOutbox::take_waiting() {
     }
     PendingRow decoded = read_pending_row(row);
     waiting_.erase(key);
-    put_into_batch({has_keys_ ? key : "", std::move(decoded.value)}, decoded.time);
+    append_to_batch({has_keys_ ? key : "", std::move(decoded.value)}, decoded.time);
   }
   if (!taken.empty()) cursor_ = taken.back().first;
 }
 
-bool BatchOutbox::work(TimestampMs now) {
+bool BatchOutbox::prepare_step(TimestampMs now) {
   for (size_t i = 0; i < kRecordsPerStep && !fresh_.empty(); ++i) {
     // Waiting records are older, so a new record must not overtake them.
     if (writer_ && waiting_.size() == 0 && has_room())
-      put_into_batch(fresh_.front(), now);
+      append_to_batch(fresh_.front(), now);
     else
-      keep_waiting(fresh_.front(), now);
+      add_to_waiting(fresh_.front(), now);
     fresh_bytes_ -= fresh_record_bytes(fresh_.front().key, fresh_.front().value);
     fresh_.pop_front();
   }
@@ -210,7 +210,7 @@ size_t BatchOutbox::unsent() const {
   return records;
 }
 
-void BatchOutbox::each_unsent_key(FunctionRef<void(std::string_view key)> visit) const {
+void BatchOutbox::for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const {
   waiting_.scan_all([&](std::string_view key, std::string_view) {
     visit(key);
     return true;
@@ -249,13 +249,13 @@ void BatchOutbox::acknowledge(const PendingBatch& pending, Offset next_offset) {
 }
 
 std::optional<Uuid> BatchOutbox::topic() const {
-  const auto note = notes_.find(kTopicNote);
+  const auto note = metadata_.find(kTopicKey);
   if (!note) return std::nullopt;
   return Uuid{from_big_endian<uint64_t>(*note), from_big_endian<uint64_t>(note->substr(sizeof(uint64_t)))};
 }
 
 Offset BatchOutbox::safe_offset(PartitionIndex partition) const {
-  const auto note = notes_.find(offset_note(partition));
+  const auto note = metadata_.find(offset_key(partition));
   return note ? Offset(from_big_endian<int64_t>(*note)) : Offset(0);
 }
 

@@ -39,14 +39,14 @@ class BatchOutbox final : public Outbox {
 
   void begin(uint64_t epoch) override;
   void add(std::string key, std::optional<std::string> value) override;
-  bool work(TimestampMs now) override;
-  std::vector<Table*> tables() override { return {&waiting_, &batches_, &notes_}; }
+  bool prepare_step(TimestampMs now) override;
+  std::vector<Table*> tables() override { return {&waiting_, &batches_, &metadata_}; }
   void restored() override;
   bool waits_for_sync() const override { return !unsynced_.empty(); }
   void durable(uint64_t epoch) override;
-  bool wants_epoch() const override { return has_writer_update_ || (writer_ && waiting_.size() > 0 && has_room()); }
+  bool needs_epoch() const override { return has_writer_update_ || (writer_ && waiting_.size() > 0 && has_room()); }
   size_t unsent() const override;
-  void each_unsent_key(FunctionRef<void(std::string_view key)> visit) const override;
+  void for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const override;
   size_t pending_bytes() const override { return fresh_bytes_ + bytes_in_builders_; }
   void limit_in_flight(size_t bytes) override;
   size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes(); }
@@ -97,19 +97,19 @@ class BatchOutbox final : public Outbox {
     Offset next_offset;
   };
   bool has_room() const { return bytes_in_flight_ + bytes_in_builders_ < in_flight_bytes_max_; }
-  void keep_waiting(const PendingRecord& record, TimestampMs now);
-  void put_into_batch(const PendingRecord& record, TimestampMs when);
+  void add_to_waiting(const PendingRecord& record, TimestampMs now);
+  void append_to_batch(const PendingRecord& record, TimestampMs when);
   void take_waiting();
   void finish(PartitionIndex partition);
   void store(PartitionIndex partition, Bytes batch);
-  void forget(uint64_t number);
+  void erase_batch(uint64_t number);
   void reassign_sequences();
-  void note_offset(PartitionIndex partition, Offset offset);
+  void update_safe_offset(PartitionIndex partition, Offset offset);
 
   const bool has_keys_;
   Table waiting_{"waiting", Table::Order::kSorted};
   Table batches_{"batches", Table::Order::kSorted};
-  Table notes_{"notes", Table::Order::kHashed};
+  Table metadata_{"notes", Table::Order::kHashed};
 
   std::deque<PendingRecord> fresh_;  // of this epoch
   size_t fresh_bytes_ = 0;

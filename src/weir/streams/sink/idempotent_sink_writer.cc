@@ -37,7 +37,7 @@ IdempotentSinkWriter::IdempotentSinkWriter(runtime::Environment& env, client::Cl
       planted_blind_(planted_blind),
       producer_(cluster, sink.definition().topic) {}
 
-void IdempotentSinkWriter::note(const Error& error) {
+void IdempotentSinkWriter::report_error(const Error& error) {
   const bool is_known = transient_error_ && transient_error_->message() == error.message();
   transient_error_ = error;
   if (!is_known) env_.log.warning("sink {} cannot write; retrying: {}", sink_.name(), error.describe());
@@ -48,7 +48,7 @@ Task<void> IdempotentSinkWriter::run(runtime::StopToken stop) {
     const Result<void> ended = co_await send_all(stop);
     if (stop.stop_requested()) co_return;
     const bool is_retriable = client::reaction_to(ended.error().code()) != client::Reaction::kFail;
-    if (!is_retriable || ++failures_ >= kFailuresBeforeReport) note(ended.error());
+    if (!is_retriable || ++failures_ >= kFailuresBeforeReport) report_error(ended.error());
     const Duration pause = is_retriable ? cluster_.options().retry_backoff.after(std::max(1, failures_)) : kRejectedRetryDelay;
     (void)co_await sleep_until(env_.executor, env_.executor.now() + pause, stop);
   }
@@ -95,19 +95,19 @@ Task<Result<void>> IdempotentSinkWriter::open(Patience patience) {
   co_return Result<void>();
 }
 
-Result<void> IdempotentSinkWriter::take(const PendingBatches& pending_batches,
-                                        const std::vector<client::ReplayProducer::BatchResult>& answers) {
+Result<void> IdempotentSinkWriter::handle_results(const PendingBatches& pending_batches,
+                                                  const std::vector<client::ReplayProducer::BatchResult>& results) {
   std::optional<Error> worst;
   for (size_t i = 0; i < pending_batches.size(); ++i) {
-    const client::ReplayProducer::BatchResult& answer = answers[i];
-    if (answer.code == ErrorCode::kNone || answer.code == ErrorCode::kDuplicateSequenceNumber) {
-      outbox_.acknowledge(pending_batches[i], answer.next);
-    } else if (is_producer_state_lost(answer.code)) {
+    const client::ReplayProducer::BatchResult& batch_result = results[i];
+    if (batch_result.code == ErrorCode::kNone || batch_result.code == ErrorCode::kDuplicateSequenceNumber) {
+      outbox_.acknowledge(pending_batches[i], batch_result.next);
+    } else if (is_producer_state_lost(batch_result.code)) {
       if (lost_.empty()) lost_up_to_ = outbox_.last_number();
       lost_.insert(pending_batches[i].partition);
-    } else if (!worst || !answer.is_retriable()) {
-      const std::string what = answer.message.empty() ? std::string(name_of(answer.code)) : answer.message;
-      worst = Error(answer.code,
+    } else if (!worst || !batch_result.is_retriable()) {
+      const std::string what = batch_result.message.empty() ? std::string(name_of(batch_result.code)) : batch_result.message;
+      worst = Error(batch_result.code,
                     fmt::format("{}-{} rejected a batch: {}", sink_.definition().topic, pending_batches[i].partition, what));
     }
   }
@@ -141,8 +141,8 @@ Task<Result<void>> IdempotentSinkWriter::send_all(runtime::StopToken stop) {
     }
     std::vector<client::ReadyBatch> batches;
     for (const BatchOutbox::PendingBatch& pending : pending_batches) batches.push_back({pending.partition, pending.bytes});
-    const auto answers = co_await producer_.send(std::move(batches), patience());
-    WEIR_CO_CHECK(take(pending_batches, answers));
+    const auto results = co_await producer_.send(std::move(batches), patience());
+    WEIR_CO_CHECK(handle_results(pending_batches, results));
   }
 }
 

@@ -43,8 +43,9 @@ class IdempotentSinkWriter final : public SinkWriter {
   // Acknowledges the batches that the topic already contains.
   runtime::Task<Result<void>> acknowledge_stored(client::Patience patience);
   runtime::Task<Result<void>> open(client::Patience patience);
-  Result<void> take(const PendingBatches& pending_batches, const std::vector<client::ReplayProducer::BatchResult>& answers);
-  void note(const Error& error);
+  Result<void> handle_results(const PendingBatches& pending_batches,
+                              const std::vector<client::ReplayProducer::BatchResult>& results);
+  void report_error(const Error& error);
 
   runtime::Environment& env_;
   client::Cluster& cluster_;

@@ -25,18 +25,18 @@ class Outbox {
   virtual void add(std::string key, std::optional<std::string> value) = 0;
   // Performs one step of preparing the records for sending, with `now` as their timestamp. Returns true if more steps are needed
   // before the epoch may end.
-  virtual bool work(TimestampMs now) = 0;
+  virtual bool prepare_step(TimestampMs now) = 0;
 
   virtual std::vector<Table*> tables() = 0;
   virtual void restored() = 0;
   virtual bool waits_for_sync() const = 0;
   virtual void durable(uint64_t epoch) = 0;
   // Whether the writer has reported a result, or there is room for waiting records.
-  virtual bool wants_epoch() const = 0;
+  virtual bool needs_epoch() const = 0;
   // The number of records whose acknowledgement has not been applied yet.
   virtual size_t unsent() const = 0;
   // Visits the keys of those records, possibly more than once. Only for keyed records, and only between two epochs.
-  virtual void each_unsent_key(FunctionRef<void(std::string_view key)> visit) const = 0;
+  virtual void for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const = 0;
 
   // Memory outside the tables.
   virtual size_t pending_bytes() const = 0;

@@ -5,13 +5,13 @@
 namespace weir::streams {
 namespace {
 
-constexpr std::string_view kTrackedNote = "tracked";
+constexpr std::string_view kTrackedKey = "tracked";
 constexpr std::string_view kStaleKey = "stale";
 
 }  // namespace
 
 void SinkKeys::restored() {
-  is_tracked_ = notes_.find(kTrackedNote).has_value();
+  is_tracked_ = metadata_.find(kTrackedKey).has_value();
   stale_ = 0;
   keys_.scan_all([&](std::string_view, std::string_view row) {
     if (row == kStaleKey) ++stale_;
@@ -21,10 +21,10 @@ void SinkKeys::restored() {
 
 void SinkKeys::start_tracking() {
   is_tracked_ = true;
-  notes_.put(kTrackedNote, "");
+  metadata_.put(kTrackedKey, "");
 }
 
-void SinkKeys::note_record(std::string_view key, bool is_tombstone) {
+void SinkKeys::track(std::string_view key, bool is_tombstone) {
   if (!is_tracked_ && stale_ == 0) return;
   const std::optional<std::string_view> known = keys_.find(key);
   const bool was_stale = known == kStaleKey;
@@ -35,7 +35,7 @@ void SinkKeys::note_record(std::string_view key, bool is_tombstone) {
     keys_.put(key, "");
 }
 
-void SinkKeys::each_key(VisitKey visit) const {
+void SinkKeys::for_each_key(VisitKey visit) const {
   keys_.scan_all([&](std::string_view key, std::string_view) {
     visit(key);
     return true;

@@ -21,16 +21,16 @@ class SinkKeys {
  public:
   using VisitKey = FunctionRef<void(std::string_view key)>;
 
-  std::vector<Table*> tables() { return {&keys_, &notes_}; }
+  std::vector<Table*> tables() { return {&keys_, &metadata_}; }
   void restored();
 
   // Must be called before the sink's first record.
   void start_tracking();
   bool is_tracked() const { return is_tracked_; }
   // Records that the sink writes a record with this key.
-  void note_record(std::string_view key, bool is_tombstone);
+  void track(std::string_view key, bool is_tombstone);
   // Visits all keys, including stale ones.
-  void each_key(VisitKey visit) const;
+  void for_each_key(VisitKey visit) const;
 
   // Must be called before the sink's first record.
   void add_stale(std::string_view key);
@@ -40,7 +40,7 @@ class SinkKeys {
 
  private:
   Table keys_{"keys", Table::Order::kHashed};
-  Table notes_{"key notes", Table::Order::kHashed};
+  Table metadata_{"key notes", Table::Order::kHashed};
   bool is_tracked_ = false;
   size_t stale_ = 0;
   size_t next_range_ = 0;

@@ -82,9 +82,9 @@ bool TopicSink::inherit(const TopicSink& replaced) {
   initialize();
   if (definition_.key && replaced.definition_.key && replaced.definition_.topic == definition_.topic) {
     const auto add = [&](std::string_view key) { keys_.add_stale(key); };
-    replaced.keys_.each_key(add);
+    replaced.keys_.for_each_key(add);
     // A key whose tombstone was not sent still has a value in the topic.
-    replaced.outbox_->each_unsent_key(add);
+    replaced.outbox_->for_each_unsent_key(add);
     // After an abandoned epoch, such tombstones may be in neither the key list nor the outbox.
     if (replaced.stage_ > Stage::kGraph) return false;
   }
@@ -113,7 +113,7 @@ std::optional<uint64_t> TopicSink::backlog_progress() const {
   return outbox_->acknowledgements();
 }
 
-void TopicSink::take(const Batch& delta) {
+void TopicSink::add_changes(const Batch& delta) {
   std::vector<columnar::Value> row(delta.columns.size());
   for (uint32_t i = 0; i < delta.rows; ++i) {
     for (size_t column = 0; column < row.size(); ++column) row[column] = delta.columns[column]->value(i);
@@ -151,7 +151,7 @@ Step TopicSink::settle_graph(const Frontier& at) {
   for (size_t rows = 0; !results_.empty() && rows < columnar::kBatchRowsMax; results_.pop_front()) {
     rows += results_.front().rows;
     result_bytes_ -= memory_bytes(results_.front());
-    take(results_.front());
+    add_changes(results_.front());
   }
   return results_.empty() && std::exchange(is_graph_settled_, false) ? Step::kDone : Step::kFull;
 }
@@ -166,7 +166,7 @@ Step TopicSink::emit_keyed_changes() {
     std::erase_if(values, [](const auto& one) { return one.second == 0; });
     if (values.empty()) continue;
     const auto now = std::ranges::find_if(values, [](const auto& one) { return one.second > 0; });
-    keys_.note_record(change.key(), now == values.end());
+    keys_.track(change.key(), now == values.end());
     outbox_->add(std::move(change.key()), now == values.end() ? std::nullopt : std::optional(std::move(now->first)));
   }
   return Step::kDone;
@@ -200,7 +200,7 @@ Step TopicSink::settle(const Frontier& at) {
       stage_ = Stage::kRecords;
       [[fallthrough]];
     case Stage::kRecords:
-      if (outbox_->work(at.now / kUsPerMs)) return Step::kFull;
+      if (outbox_->prepare_step(at.now / kUsPerMs)) return Step::kFull;
       stage_ = Stage::kBegin;
   }
   return Step::kDone;

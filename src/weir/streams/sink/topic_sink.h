@@ -62,15 +62,15 @@ class TopicSink final : public Dataflow {
   void release_state() override;
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
   std::optional<uint64_t> backlog_progress() const override;
-  bool has_outbox() const override { return outbox_->waits_for_sync(); }
+  bool has_unsynced_output() const override { return outbox_->waits_for_sync(); }
   void durable(uint64_t epoch) override { outbox_->durable(epoch); }
-  bool wants_epoch(TimestampUs now) const override { return outbox_->wants_epoch() || deletes_stale_keys(); }
+  bool needs_epoch(TimestampUs now) const override { return outbox_->needs_epoch() || deletes_stale_keys(); }
 
  private:
   enum class Stage : uint8_t { kBegin, kGraph, kKeys, kStaleKeys, kRecords };
   // One step of kGraph.
   Step settle_graph(const Frontier& at);
-  void take(const Batch& delta);
+  void add_changes(const Batch& delta);
   // One step of kKeys.
   Step emit_keyed_changes();
   bool deletes_stale_keys() const { return has_caught_up_ && keys_.stale() > 0 && !backlog_progress(); }

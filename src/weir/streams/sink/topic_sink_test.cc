@@ -126,11 +126,11 @@ TEST(TopicSink, deletes_the_keys_of_a_replaced_sink) {
     third.restart();
     third.run_epoch({{7, 1}});
     third.sink().caught_up();
-    EXPECT_TRUE(third.sink().wants_epoch(0));
+    EXPECT_TRUE(third.sink().needs_epoch(0));
     third.run_epoch();
     third.send_all(topic);
     EXPECT_EQ(keys_text(topic), "37x");
-    EXPECT_FALSE(third.sink().wants_epoch(0));
+    EXPECT_FALSE(third.sink().needs_epoch(0));
   }
 }
 

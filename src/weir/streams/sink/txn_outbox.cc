@@ -9,8 +9,8 @@ namespace weir::streams {
 namespace {
 
 constexpr size_t kTxnRecordsPerStep = 1000;
-constexpr std::string_view kTransactionNote = "load";
-constexpr std::string_view kWriterNote = "writer";
+constexpr std::string_view kTransactionKey = "load";
+constexpr std::string_view kWriterKey = "writer";
 
 }  // namespace
 
@@ -25,7 +25,7 @@ void TxnOutbox::open(Writer writer) {
 }
 
 std::optional<TxnOutbox::Writer> TxnOutbox::writer() const {
-  const auto note = notes_.find(kWriterNote);
+  const auto note = metadata_.find(kWriterKey);
   if (!note) return std::nullopt;
   const auto word = [&](size_t i) { return from_big_endian<uint64_t>(note->substr(i * sizeof(uint64_t))); };
   return Writer{{word(0), word(1)}, {word(2), word(3)}};
@@ -37,14 +37,14 @@ void TxnOutbox::begin(uint64_t epoch) {
   if (std::exchange(is_committed_, false)) transaction_.clear();
   if (next_writer_) {
     const Writer writer = *std::exchange(next_writer_, std::nullopt);
-    notes_.put(kWriterNote, big_endian(writer.id.high) + big_endian(writer.id.low) + big_endian(writer.topic.high) +
-                                big_endian(writer.topic.low));
+    metadata_.put(kWriterKey, big_endian(writer.id.high) + big_endian(writer.id.low) + big_endian(writer.topic.high) +
+                                  big_endian(writer.topic.low));
     wakeups_.notify_all();
   }
-  is_taking_ = writer() && transaction_.size() == 0;
+  is_building_transaction_ = writer() && transaction_.size() == 0;
 }
 
-bool TxnOutbox::work(TimestampMs now) {
+bool TxnOutbox::prepare_step(TimestampMs now) {
   for (size_t i = 0; i < kTxnRecordsPerStep && !fresh_.empty(); ++i) {
     auto& [key, value] = fresh_.front();
     waiting_.put(has_keys_ ? key : big_endian(next_record_++), pending_row(now, value));
@@ -52,12 +52,12 @@ bool TxnOutbox::work(TimestampMs now) {
     fresh_.pop_front();
   }
   if (!fresh_.empty()) return true;
-  if (!is_taking_) return false;
+  if (!is_building_transaction_) return false;
   take_waiting();
   if (waiting_.size() > 0) return true;
-  is_taking_ = false;
+  is_building_transaction_ = false;
   if (transaction_.size() == 0) return false;
-  notes_.put(kTransactionNote, big_endian(++number_));
+  metadata_.put(kTransactionKey, big_endian(++number_));
   unsynced_epoch_ = epoch_;
   return false;
 }
@@ -84,7 +84,7 @@ void TxnOutbox::durable(uint64_t epoch) {
 }
 
 void TxnOutbox::restored() {
-  if (const auto note = notes_.find(kTransactionNote)) number_ = from_big_endian<uint64_t>(*note);
+  if (const auto note = metadata_.find(kTransactionKey)) number_ = from_big_endian<uint64_t>(*note);
   is_ready_ = transaction_.size() > 0;
   if (has_keys_) return;
   waiting_.scan_back(big_endian(UINT64_MAX), [&](std::string_view key, std::string_view) {
@@ -106,7 +106,7 @@ std::vector<TxnOutbox::Record> TxnOutbox::records(uint64_t from) const {
   return found;
 }
 
-void TxnOutbox::each_unsent_key(FunctionRef<void(std::string_view key)> visit) const {
+void TxnOutbox::for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const {
   waiting_.scan_all([&](std::string_view key, std::string_view) {
     visit(key);
     return true;

@@ -30,16 +30,16 @@ class TxnOutbox final : public Outbox {
 
   void begin(uint64_t epoch) override;
   void add(std::string key, std::optional<std::string> value) override;
-  bool work(TimestampMs now) override;
-  std::vector<Table*> tables() override { return {&waiting_, &transaction_, &notes_}; }
+  bool prepare_step(TimestampMs now) override;
+  std::vector<Table*> tables() override { return {&waiting_, &transaction_, &metadata_}; }
   void restored() override;
   bool waits_for_sync() const override { return unsynced_epoch_.has_value(); }
   void durable(uint64_t epoch) override;
-  bool wants_epoch() const override {
+  bool needs_epoch() const override {
     return has_writer_update_ || (writer() && transaction_.size() == 0 && waiting_.size() > 0);
   }
   size_t unsent() const override { return fresh_.size() + waiting_.size() + (is_committed_ ? 0 : transaction_.size()); }
-  void each_unsent_key(FunctionRef<void(std::string_view key)> visit) const override;
+  void for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const override;
   size_t pending_bytes() const override { return fresh_bytes_; }
   size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes(); }
   uint64_t acknowledgements() const override { return acknowledgements_; }
@@ -74,7 +74,7 @@ class TxnOutbox final : public Outbox {
   const bool has_keys_;
   Table waiting_{"waiting", Table::Order::kSorted};
   Table transaction_{"load", Table::Order::kSorted};
-  Table notes_{"notes", Table::Order::kHashed};
+  Table metadata_{"notes", Table::Order::kHashed};
 
   std::deque<std::pair<std::string, std::optional<std::string>>> fresh_;  // of this epoch
   size_t fresh_bytes_ = 0;
@@ -82,7 +82,7 @@ class TxnOutbox final : public Outbox {
   uint64_t next_record_ = 0;
   uint64_t number_ = 0;  // of the last transaction
   uint64_t epoch_ = 0;
-  bool is_taking_ = false;                  // this epoch creates a transaction
+  bool is_building_transaction_ = false;    // this epoch creates a transaction
   std::optional<uint64_t> unsynced_epoch_;  // the epoch that created the transaction, until it is durable
   bool is_ready_ = false;
   bool is_committed_ = false;  // the next epoch removes the committed transaction

@@ -15,7 +15,7 @@ void run_epoch(TxnOutbox& outbox, uint64_t epoch, const std::vector<std::string>
     const size_t at = change.find('=');
     outbox.add(change.substr(0, at), at == std::string::npos ? std::nullopt : std::optional(change.substr(at + 1)));
   }
-  while (outbox.work(TimestampMs(epoch))) {
+  while (outbox.prepare_step(TimestampMs(epoch))) {
   }
   if (is_durable) outbox.durable(epoch);
 }
@@ -33,7 +33,7 @@ TEST(TxnOutbox, each_transaction_ends_at_an_epoch_boundary) {
   run_epoch(outbox, 1, {"a=1", "b=1"});
   EXPECT_FALSE(outbox.ready()) << "no writer has opened the outbox";
   outbox.open({{1, 2}, {3, 4}});
-  EXPECT_TRUE(outbox.wants_epoch());
+  EXPECT_TRUE(outbox.needs_epoch());
   run_epoch(outbox, 2, {"b=2"}, false);
   EXPECT_FALSE(outbox.ready());
   EXPECT_TRUE(outbox.waits_for_sync());
@@ -46,7 +46,7 @@ TEST(TxnOutbox, each_transaction_ends_at_an_epoch_boundary) {
   EXPECT_THAT(texts_of(outbox), ElementsAre("a=1", "b=2"));
   EXPECT_EQ(outbox.unsent(), 5);
   outbox.acknowledge();
-  EXPECT_TRUE(outbox.wants_epoch());
+  EXPECT_TRUE(outbox.needs_epoch());
   EXPECT_EQ(outbox.unsent(), 3);
   run_epoch(outbox, 5, {});
   ASSERT_EQ(outbox.ready(), 2);
@@ -54,7 +54,7 @@ TEST(TxnOutbox, each_transaction_ends_at_an_epoch_boundary) {
   outbox.acknowledge();
   run_epoch(outbox, 6, {});
   EXPECT_FALSE(outbox.ready());
-  EXPECT_FALSE(outbox.wants_epoch());
+  EXPECT_FALSE(outbox.needs_epoch());
   EXPECT_EQ(outbox.unsent(), 0);
 }
 

@@ -18,8 +18,8 @@ void PartitionWatermark::observe_ahead(TimestampUs stamp) {
   if (ahead_since_ == 0 || stamp - ahead_since_ > kAheadToleranceUs) observe(stamp);
 }
 
-void PartitionWatermark::note_at_end(std::optional<MonoTime> confirmed_at) {
-  if (!confirmed_at) return note_read();
+void PartitionWatermark::set_at_end(std::optional<MonoTime> confirmed_at) {
+  if (!confirmed_at) return record_read();
   if (!end_since_) end_since_ = confirmed_at;
   end_confirmed_at_ = *confirmed_at;
 }

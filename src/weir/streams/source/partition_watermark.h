@@ -35,15 +35,15 @@ class PartitionWatermark {
     return false;
   }
   // Like observe(), for a row whose record has the timestamp `stamp`, which is not negative.
-  void observe_stamped(TimestampUs time, TimestampUs stamp) {
+  void observe_with_timestamp(TimestampUs time, TimestampUs stamp) {
     if (time > stamp + kAheadToleranceUs) return observe_ahead(stamp);
     ahead_since_ = kNoTime;
     observe(time);
   }
   // Records when a broker confirmed that the partition is read to its end; nullopt if it is not, or that is unknown.
-  void note_at_end(std::optional<MonoTime> confirmed_at);
+  void set_at_end(std::optional<MonoTime> confirmed_at);
   // Records that records were read, so the partition is not idle.
-  void note_read() { end_since_.reset(); }
+  void record_read() { end_since_.reset(); }
 
   TimestampUs newest() const { return newest_; }
   // The watermark: the newest event time minus the delay.

@@ -69,22 +69,22 @@ TEST(SourceWatermark, event_times_ahead_of_their_records_are_not_trusted) {
   constexpr int64_t kTolerance = PartitionWatermark::kAheadToleranceUs;
   constexpr int64_t kFast = 1800 * kSecond;
   PartitionWatermark watermark(0);
-  watermark.observe_stamped(5 * kSecond, kNow);
+  watermark.observe_with_timestamp(5 * kSecond, kNow);
   EXPECT_EQ(watermark.time(), 5 * kSecond) << "a replay of old events";
-  watermark.observe_stamped(kNow + kFast, kNow);
+  watermark.observe_with_timestamp(kNow + kFast, kNow);
   EXPECT_EQ(watermark.time(), 5 * kSecond);
-  watermark.observe_stamped(kNow + kTolerance, kNow);
+  watermark.observe_with_timestamp(kNow + kTolerance, kNow);
   EXPECT_EQ(watermark.time(), kNow + kTolerance);
 
   const TimestampUs later = kNow + 100 * kSecond;
-  watermark.observe_stamped(later + kFast, later);
-  watermark.observe_stamped(later + kTolerance + kFast, later + kTolerance);
+  watermark.observe_with_timestamp(later + kFast, later);
+  watermark.observe_with_timestamp(later + kTolerance + kFast, later + kTolerance);
   EXPECT_EQ(watermark.time(), kNow + kTolerance);
-  watermark.observe_stamped(later + 2 * kTolerance + kFast, later + 2 * kTolerance);
+  watermark.observe_with_timestamp(later + 2 * kTolerance + kFast, later + 2 * kTolerance);
   EXPECT_EQ(watermark.time(), later + 2 * kTolerance);
 
   PartitionWatermark only_fast(0);
-  only_fast.observe_stamped(kNow + kFast, kNow);
+  only_fast.observe_with_timestamp(kNow + kFast, kNow);
   EXPECT_EQ(only_fast.time(), kNow);
 }
 
@@ -98,7 +98,7 @@ TEST(SourceWatermark, advances_when_all_partitions_are_idle) {
   // The event at 100 s was read at time 0. Brokers return an empty fetch response every half second.
   Duration closed{0};
   for (Duration time = 0s; closed == 0s && time < 60s; time += 500ms) {
-    for (size_t partition = 0; partition < 3; ++partition) watermarks[partition].note_at_end(at(time));
+    for (size_t partition = 0; partition < 3; ++partition) watermarks[partition].set_at_end(at(time));
     if (watermarks.advance() >= 100 * kSecond) closed = time;
   }
   EXPECT_GT(closed, 5s) << "the window closed before the delay";
@@ -115,7 +115,7 @@ TEST(SourceWatermark, stalls_while_a_leader_is_unavailable) {
   watermarks[1].observe(100 * kSecond);
   const auto hear = [&](size_t partition, Duration from, Duration to) {
     for (Duration time = from; time <= to; time += 500ms) {
-      watermarks[partition].note_at_end(at(time));
+      watermarks[partition].set_at_end(at(time));
       watermarks.advance();
     }
   };
@@ -124,10 +124,10 @@ TEST(SourceWatermark, stalls_while_a_leader_is_unavailable) {
   const TimestampUs before = watermarks.watermark();
   hear(0, 2s, 30s);  // partition 1 has no leader
   EXPECT_EQ(watermarks.watermark(), before);
-  watermarks[1].note_at_end(at(30s));
+  watermarks[1].set_at_end(at(30s));
   EXPECT_EQ(watermarks.advance(), before + kSecond);
   // A partition that resumes with older rows does not lower the watermark, and its rows are judged by its own watermark.
-  watermarks[1].note_read();
+  watermarks[1].record_read();
   EXPECT_FALSE(watermarks[1].observe(100 * kSecond));
   EXPECT_EQ(watermarks.advance(), before + kSecond);
 }

@@ -38,17 +38,17 @@ std::string headers_json(const record::Headers& headers) {
 
 }  // namespace
 
-SourceBatchBuilder::SourceBatchBuilder(const SourceDefinition& source, std::span<const size_t> wanted)
+SourceBatchBuilder::SourceBatchBuilder(const SourceDefinition& source, std::span<const size_t> used_columns)
     : declared_(source.declared),
       tombstones_are_rows_(!source.key.empty() && !source.skips_tombstones),
-      wants_key_(std::ranges::binary_search(wanted, hidden(HiddenColumn::kKey))),
-      wants_headers_(std::ranges::binary_search(wanted, hidden(HiddenColumn::kHeaders))),
+      wants_key_(std::ranges::binary_search(used_columns, hidden(HiddenColumn::kKey))),
+      wants_headers_(std::ranges::binary_search(used_columns, hidden(HiddenColumn::kHeaders))),
       rows_(source.schema) {
   WEIR_ASSERT(source.schema->fields.size() == declared_ + kHiddenColumns, declared_);
 }
 
 void SourceBatchBuilder::skip(const record::Record& record, const Error& error) {
-  next_.unreadable = {next_.unreadable.count + 1, error.message(), RecordPlace{partition_, record.offset}};
+  next_.unreadable = {next_.unreadable.count + 1, error.message(), RecordPosition{partition_, record.offset}};
   next_.unreadable_at = rows_.rows();
 }
 

@@ -37,7 +37,7 @@ struct SourceBatch {
 class SourceBatchBuilder {
  public:
   // `wanted`: the columns that some dataflow reads, in ascending order.
-  SourceBatchBuilder(const SourceDefinition& source, std::span<const size_t> wanted);
+  SourceBatchBuilder(const SourceDefinition& source, std::span<const size_t> used_columns);
 
   // Sets the partition of the records that are added next.
   void set_partition(PartitionIndex partition) { partition_ = partition; }

@@ -98,7 +98,7 @@ Task<void> SourceFeed::refresh_metadata(SourceFeed* self) {
     const auto found = co_await self->cluster_.refresh(names, self->cluster_.one_attempt({Deadline::never(), stop}));
     if (found) {
       self->metadata_error_.reset();
-      self->take(*found);
+      self->apply_metadata(*found);
     } else {
       self->metadata_error_ = found.error();
     }
@@ -114,20 +114,20 @@ Task<void> SourceFeed::refresh_metadata(SourceFeed* self) {
   }
 }
 
-void SourceFeed::take(const std::vector<client::TopicPtr>& found) {
+void SourceFeed::apply_metadata(const std::vector<client::TopicPtr>& found) {
   for (Topic& topic : topics_) {
     const auto match =
         std::ranges::find(found, topic.name, [](const client::TopicPtr& one) -> const std::string& { return one->name; });
     topic.is_looked_up = true;
     topic.exists = match != found.end();
     if (topic.exists)
-      take(topic, **match);
+      apply_metadata(topic, **match);
     else if (!topic.waits_if_missing)
       end(topic.name, ErrorCode::kUnknownTopicOrPartition, fmt::format("topic \"{}\" does not exist", topic.name));
   }
 }
 
-void SourceFeed::take(Topic& topic, const client::Topic& found) {
+void SourceFeed::apply_metadata(Topic& topic, const client::Topic& found) {
   if (!topic.id.is_zero() && !found.id.is_zero() && topic.id != found.id) {
     return end_topic_recreated(topic.name);
   }
@@ -254,12 +254,12 @@ std::vector<StoredPosition> SourceFeed::positions() const {
   return positions;
 }
 
-void SourceFeed::note_log_ends() {
+void SourceFeed::report_log_ends() {
   for (Topic& topic : topics_) {
     for (auto& [partition, state] : topic.partitions) {
       const std::optional<MonoTime> confirmed_at =
           has_buffered_records(topic, partition) ? std::nullopt : consumer_.end_heard(topic.name, partition);
-      for (const Reader& reader : state.readers) watermarks_[reader.source][reader.watermark_index].note_at_end(confirmed_at);
+      for (const Reader& reader : state.readers) watermarks_[reader.source][reader.watermark_index].set_at_end(confirmed_at);
       if (confirmed_at) state.transient_error.reset();
     }
   }
@@ -312,7 +312,7 @@ bool SourceFeed::has_reached_target(const Topic& topic) const {
                              [&](const auto& one) { return next_offset(topic, one.first, one.second) >= one.second.target; });
 }
 
-void SourceFeed::note_published() {
+void SourceFeed::mark_published() {
   for (Topic& topic : topics_) {
     if (topic.target_set_at && has_reached_target(topic)) topic.reached_at = std::exchange(topic.target_set_at, std::nullopt);
     if (topic.target_set_at || topic_lag(topic) < 0) continue;

@@ -61,9 +61,9 @@ class SourceFeed {
   // The positions after the last returned slice.
   std::vector<StoredPosition> positions() const;
   // Reports to the watermarks which partitions are confirmed to be read to their end.
-  void note_log_ends();
+  void report_log_ends();
   // Records that everything that next() has returned is now visible to readers.
-  void note_published();
+  void mark_published();
   // Whether the source's topic was found, or is known not to exist.
   bool knows_partitions(size_t source) const;
 
@@ -108,8 +108,8 @@ class SourceFeed {
     bool is_among(const Sources& some) const;
   };
   static runtime::Task<void> refresh_metadata(SourceFeed* self);
-  void take(const std::vector<client::TopicPtr>& found);
-  void take(Topic& topic, const client::Topic& found);
+  void apply_metadata(const std::vector<client::TopicPtr>& found);
+  void apply_metadata(Topic& topic, const client::Topic& found);
   void assign(const Topic& topic, PartitionIndex partition, PartitionState& state);
   PartitionState& state(Topic& topic, PartitionIndex partition);
   void trim_batch_to_range();

@@ -15,22 +15,22 @@ namespace {
 constexpr size_t kReasonBytesMax = 300;
 
 // The declared columns that must be decoded. The event time is always among them, because the watermark needs it.
-std::vector<size_t> value_columns(const SourceDefinition& definition, std::vector<size_t> wanted) {
-  if (definition.time_column) wanted.push_back(*definition.time_column);
-  std::erase_if(wanted, [&](size_t column) { return column >= definition.declared; });
-  std::ranges::sort(wanted);
-  const auto twice = std::ranges::unique(wanted);
-  wanted.erase(twice.begin(), twice.end());
-  return wanted;
+std::vector<size_t> value_columns(const SourceDefinition& definition, std::vector<size_t> used_columns) {
+  if (definition.time_column) used_columns.push_back(*definition.time_column);
+  std::erase_if(used_columns, [&](size_t column) { return column >= definition.declared; });
+  std::ranges::sort(used_columns);
+  const auto twice = std::ranges::unique(used_columns);
+  used_columns.erase(twice.begin(), twice.end());
+  return used_columns;
 }
 
 }  // namespace
 
-SourceRows::SourceRows(SourceDefinition definition, std::vector<size_t> wanted)
+SourceRows::SourceRows(SourceDefinition definition, std::vector<size_t> used_columns)
     : definition_(std::move(definition)),
-      wanted_(std::move(wanted)),
-      decoder_(make_row_decoder(definition_, value_columns(definition_, wanted_))),
-      builder_(definition_, wanted_),
+      used_columns_(std::move(used_columns)),
+      decoder_(make_row_decoder(definition_, value_columns(definition_, used_columns_))),
+      builder_(definition_, used_columns_),
       nulls_(definition_.schema->fields.size()) {}
 
 void SourceRows::begin(PartitionIndex partition, size_t watermark_index) {
@@ -57,7 +57,7 @@ SourceBatch SourceRows::take(SourceWatermark& watermarks) {
   if (!runs_.empty()) runs_ = {{runs_.back().watermark_index, 0}};
   std::ranges::sort(batch.bad_fields, {}, [](const SourceBatch::BadField& field) { return std::pair(field.row, field.column); });
   std::vector<uint32_t> rows;
-  const LostRows skipped = skipped_for(batch, wanted_, rows);
+  const LostRows skipped = skipped_for(batch, used_columns_, rows);
   counts_.bad_records += static_cast<uint64_t>(skipped.count);
   if (skipped.record) {
     counts_.last_bad_record = fmt::format("{} {}:{}: {}", definition_.topic, skipped.record->partition, skipped.record->offset,
@@ -78,7 +78,7 @@ void SourceRows::advance_watermark(SourceBatch& batch, uint32_t begin, uint32_t 
     if (stamps.is_null(row)) {
       watermark.observe(time);
     } else if (time <= stamp + kEventTimeAheadMaxUs) {
-      watermark.observe_stamped(time, stamp);
+      watermark.observe_with_timestamp(time, stamp);
     } else {
       batch.bad_fields.push_back(
           {row, time_column,
@@ -119,7 +119,7 @@ columnar::ColumnPtr SourceRows::nulls(size_t column, uint32_t rows) {
 Batch SourceRows::rows_for(const SourceBatch& batch, std::span<const size_t> columns, RowIssue& skipped) {
   Batch rows = batch.rows;
   // Operators store whole rows and break ties by them, so the columns of other dataflows must not be visible.
-  for (const size_t column : wanted_) {
+  for (const size_t column : used_columns_) {
     const bool is_always_read =
         column == definition_.time_column || (column > hidden(HiddenColumn::kKey) && column < hidden(HiddenColumn::kHeaders));
     if (!is_always_read && !std::ranges::binary_search(columns, column)) rows.columns[column] = nulls(column, rows.rows);

@@ -37,7 +37,7 @@ struct SourceCounts {
 class SourceRows {
  public:
   // `wanted`: the columns that some dataflow reads, in ascending order.
-  SourceRows(SourceDefinition definition, std::vector<size_t> wanted);
+  SourceRows(SourceDefinition definition, std::vector<size_t> used_columns);
 
   const SourceDefinition& definition() const { return definition_; }
   // Sets the partition of the records that are added next, and its index in the SourceWatermark.
@@ -68,7 +68,7 @@ class SourceRows {
   columnar::ColumnPtr nulls(size_t column, uint32_t rows);
 
   SourceDefinition definition_;
-  std::vector<size_t> wanted_;
+  std::vector<size_t> used_columns_;
   std::unique_ptr<RowDecoder> decoder_;
   SourceBatchBuilder builder_;
   std::vector<Run> runs_;

@@ -34,7 +34,7 @@ Task<Result<void>> EpochLog::open_last() {
   co_return Result<void>();
 }
 
-void EpochLog::prepare(EpochHead head) {
+void EpochLog::prepare(EpochHeader head) {
   WEIR_ASSERT(prepared_.empty() && head.epoch > written_epoch_, head.epoch, written_epoch_);
   begins_file_ = files_.empty() || next_range_ == kRanges;
   needs_catalog_ = needs_catalog_ || begins_file_;

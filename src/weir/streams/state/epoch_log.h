@@ -38,7 +38,7 @@ class EpochLog {
   runtime::Task<Result<Recovered>> open(LogCatalog catalog, std::vector<Table*> tables);
 
   // Encodes the record of an epoch from the changes of the tables. `head` has all positions and all stopped dataflows.
-  void prepare(EpochHead head);
+  void prepare(EpochHeader head);
   // Writes the prepared record.
   runtime::Task<Result<void>> write();
 

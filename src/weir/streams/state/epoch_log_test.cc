@@ -48,7 +48,7 @@ struct LoggedTables {
       else
         table.put(key, std::string(prng.below(40), static_cast<char>('a' + prng.below(26))));
     }
-    EpochHead head{.epoch = epoch, .now = static_cast<TimestampUs>(epoch) * 10, .watermark = 5, .positions = {}, .stopped = {}};
+    EpochHeader head{.epoch = epoch, .now = static_cast<TimestampUs>(epoch) * 10, .watermark = 5, .positions = {}, .stopped = {}};
     head.positions.push_back({{0, Uuid{1, 2}, PartitionIndex(0), Offset(static_cast<int64_t>(epoch)), LeaderEpoch(3)}, 77});
     log.prepare(std::move(head));
   }

@@ -33,7 +33,7 @@ void begin_frame(Writer& out, FrameKind kind) {
 }
 
 Bytes finish_frame(Writer out) {
-  const ByteView body = out.view().subspan(kFrameHeadBytes);
+  const ByteView body = out.view().subspan(kFrameHeaderBytes);
   const uint32_t crc = crc32c(body);
   out.patch<uint64_t>(0, body.size());
   out.patch<uint32_t>(8, crc);
@@ -90,8 +90,8 @@ Result<void> read_catalog(Reader& in, FrameVisitor& visitor) {
   return visitor.catalog(std::move(catalog));
 }
 
-EpochHead get_head(Reader& in, FrameKind kind) {
-  EpochHead head;
+EpochHeader get_head(Reader& in, FrameKind kind) {
+  EpochHeader head;
   head.epoch = static_cast<uint64_t>(in.varlong());
   head.durable = head.epoch - static_cast<uint64_t>(in.varlong());
   head.now = in.i64();
@@ -143,7 +143,7 @@ Bytes encode(const LogCatalog& catalog) {
   return finish_frame(std::move(out));
 }
 
-EpochWriter::EpochWriter(const EpochHead& head) {
+EpochWriter::EpochWriter(const EpochHeader& head) {
   WEIR_ASSERT(head.durable <= head.epoch, head.durable, head.epoch);
   begin_frame(out_, FrameKind::kEpoch);
   out_.varlong(static_cast<int64_t>(head.epoch));
@@ -180,10 +180,10 @@ Bytes EpochWriter::finish() && {
 }
 
 std::optional<ByteView> frame_body(ByteView bytes) {
-  if (bytes.size() <= kFrameHeadBytes) return std::nullopt;
+  if (bytes.size() <= kFrameHeaderBytes) return std::nullopt;
   const auto size = load_be<uint64_t>(bytes.data());
-  if (size == 0 || size > bytes.size() - kFrameHeadBytes) return std::nullopt;
-  const ByteView body = bytes.subspan(kFrameHeadBytes, size);
+  if (size == 0 || size > bytes.size() - kFrameHeaderBytes) return std::nullopt;
+  const ByteView body = bytes.subspan(kFrameHeaderBytes, size);
   if (crc32c(body) != load_be<uint32_t>(bytes.data() + 8)) return std::nullopt;
   return body;
 }
@@ -193,7 +193,7 @@ Result<void> read_frame(ByteView body, FrameVisitor& visitor) {
   const auto kind = static_cast<FrameKind>(in.integer<uint8_t>());
   if (kind == FrameKind::kCatalog) return read_catalog(in, visitor);
   if (!is_epoch(kind)) return malformed("unknown frame kind");
-  EpochHead head = get_head(in, kind);
+  EpochHeader head = get_head(in, kind);
   if (in.failed()) return malformed("invalid epoch header");
   WEIR_CHECK(visitor.epoch(std::move(head)));
   read_tables(in, visitor);

@@ -22,7 +22,7 @@ namespace weir::streams {
 
 inline constexpr uint8_t kEpochLogFormat = 2;
 inline constexpr uint8_t kEpochLogFormatMin = 1;  // the oldest format that can be read
-inline constexpr size_t kFrameHeadBytes = 12;     // the length and the checksum of the body
+inline constexpr size_t kFrameHeaderBytes = 12;   // the length and the checksum of the body
 
 // Defines the numbers that the following frames use.
 struct LogCatalog {
@@ -51,7 +51,7 @@ struct StoppedDataflow {
   std::string reason;
 };
 
-struct EpochHead {
+struct EpochHeader {
   uint64_t epoch = 0;
   uint64_t durable = 0;  // the last durable epoch when the record was prepared
   TimestampUs now = 0;
@@ -66,7 +66,7 @@ Bytes encode(const LogCatalog& catalog);
 // Encodes the record of an epoch incrementally: the header, the changed rows table by table, then images of key ranges.
 class EpochWriter {
  public:
-  explicit EpochWriter(const EpochHead& head);
+  explicit EpochWriter(const EpochHeader& head);
 
   void begin_table(size_t number) { out_.unsigned_varint(static_cast<uint32_t>(number + 1)); }
   // `row` is nullopt for a deleted key.
@@ -86,7 +86,7 @@ class EpochWriter {
 class FrameVisitor {
  public:
   virtual Result<void> catalog(LogCatalog catalog) = 0;
-  virtual Result<void> epoch(EpochHead head) = 0;
+  virtual Result<void> epoch(EpochHeader head) = 0;
   virtual void row(size_t table, std::string_view key, std::optional<std::string_view> row) = 0;
   // The rows that follow are the complete content of this range.
   virtual void image(size_t range) = 0;

@@ -17,7 +17,7 @@ constexpr TimestampUs kExampleTime = 1'700'000'000'000'000;
 LogCatalog example_catalog() { return {0, {{"events", "shop"}}, {{"counts", "count", {"groups"}}}}; }
 
 Bytes example_log() {
-  EpochHead head{.epoch = 1, .now = kExampleTime, .watermark = kExampleTime, .positions = {}, .stopped = {}};
+  EpochHeader head{.epoch = 1, .now = kExampleTime, .watermark = kExampleTime, .positions = {}, .stopped = {}};
   head.positions.push_back({{0, Uuid{1, 2}, PartitionIndex(0), Offset(3), LeaderEpoch(0)}, kExampleTime});
   head.source_watermarks = {kExampleTime};
   EpochWriter record(head);
@@ -60,7 +60,7 @@ struct Listing final : FrameVisitor {
     text += fmt::format("catalogue {} {} {}; ", catalog.epoch, catalog.sources.size(), catalog.dataflows.at(0).tables.at(0));
     return {};
   }
-  Result<void> epoch(EpochHead head) override {
+  Result<void> epoch(EpochHeader head) override {
     text += fmt::format("epoch {} {} next {}; ", head.epoch, head.durable, head.positions.at(0).position.next);
     return {};
   }
@@ -83,7 +83,7 @@ TEST(EpochRecord, documented_example) {
   ByteView rest = log;
   while (const std::optional<ByteView> body = frame_body(rest)) {
     ASSERT_TRUE(read_frame(*body, listing));
-    rest = rest.subspan(kFrameHeadBytes + body->size());
+    rest = rest.subspan(kFrameHeaderBytes + body->size());
   }
   EXPECT_TRUE(rest.empty());
   EXPECT_EQ(listing.text, "catalogue 0 1 groups; epoch 1 0 next 3; 0 a=3; 0 b=gone; image 0; ");
@@ -107,7 +107,7 @@ TEST(EpochRecord, watermarks_of_both_formats_are_restored) {
   const auto apply = [&](ByteView rest) {
     while (const std::optional<ByteView> body = frame_body(rest)) {
       ASSERT_TRUE(replay.apply(*body));
-      rest = rest.subspan(kFrameHeadBytes + body->size());
+      rest = rest.subspan(kFrameHeaderBytes + body->size());
     }
     EXPECT_TRUE(rest.empty());
   };
@@ -127,7 +127,7 @@ TEST(EpochRecord, watermarks_of_both_formats_are_restored) {
 TEST(EpochRecord, a_truncated_body_is_rejected) {
   const Bytes log = example_log();
   const size_t catalog = frame_body(log)->size();
-  for (const ByteView body : {*frame_body(log), *frame_body(ByteView(log).subspan(kFrameHeadBytes + catalog))}) {
+  for (const ByteView body : {*frame_body(log), *frame_body(ByteView(log).subspan(kFrameHeaderBytes + catalog))}) {
     for (size_t size = 0; size < body.size(); ++size) {
       Listing listing;
       EXPECT_FALSE(read_frame(body.first(size), listing)) << size;

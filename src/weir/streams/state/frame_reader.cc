@@ -14,9 +14,9 @@ namespace {
 // The first position at which a frame may begin that was written when an epoch after `epoch` was durable, or bytes.size(). The
 // epoch numbers are cheap to check and rarely match by accident.
 size_t find_later_epoch(ByteView bytes, uint64_t epoch) {
-  for (size_t at = 0; at + kFrameHeadBytes < bytes.size(); ++at) {
+  for (size_t at = 0; at + kFrameHeaderBytes < bytes.size(); ++at) {
     if (bytes[at] != std::byte{0}) continue;  // no frame has 2^56 bytes
-    const ByteView body = bytes.subspan(at + kFrameHeadBytes);
+    const ByteView body = bytes.subspan(at + kFrameHeaderBytes);
     const std::optional<EpochNumbers> numbers = numbers_of(body.first(std::min(body.size(), kNumbersBytesMax)));
     if (numbers && numbers->durable > epoch && numbers->durable < numbers->epoch) return at;
   }
@@ -44,12 +44,12 @@ Task<Result<ByteView>> FrameReader::peek(uint64_t count) {
 }
 
 Task<Result<std::optional<ByteView>>> FrameReader::next() {
-  WEIR_CO_TRY(const ByteView head, co_await peek(kFrameHeadBytes));
-  if (head.size() < kFrameHeadBytes) co_return std::optional<ByteView>();
+  WEIR_CO_TRY(const ByteView head, co_await peek(kFrameHeaderBytes));
+  if (head.size() < kFrameHeaderBytes) co_return std::optional<ByteView>();
   const auto size = load_be<uint64_t>(head.data());
   WEIR_CO_TRY(const uint64_t file_size, file_.size());
-  if (size > file_size - position_ - kFrameHeadBytes) co_return std::optional<ByteView>();
-  WEIR_CO_TRY(const ByteView frame, co_await peek(kFrameHeadBytes + size));
+  if (size > file_size - position_ - kFrameHeaderBytes) co_return std::optional<ByteView>();
+  WEIR_CO_TRY(const ByteView frame, co_await peek(kFrameHeaderBytes + size));
   const std::optional<ByteView> body = frame_body(frame);
   if (body) position_ += frame.size();
   co_return body;
@@ -57,13 +57,13 @@ Task<Result<std::optional<ByteView>>> FrameReader::next() {
 
 Task<Result<bool>> FrameReader::has_later_durable_epoch(uint64_t epoch) {
   WEIR_CO_TRY(const uint64_t file_size, file_.size());
-  while (position_ + kFrameHeadBytes < file_size) {
+  while (position_ + kFrameHeaderBytes < file_size) {
     WEIR_CO_TRY(const ByteView some, co_await peek(kReadBytes));
     const size_t at = find_later_epoch(some, epoch);
     position_ += at;
     if (at == some.size()) {
       // A frame may straddle the end of the searched bytes.
-      if (position_ < file_size) position_ -= kFrameHeadBytes + kNumbersBytesMax;
+      if (position_ < file_size) position_ -= kFrameHeaderBytes + kNumbersBytesMax;
       continue;
     }
     WEIR_CO_TRY(const std::optional<ByteView> body, co_await next());

@@ -49,8 +49,8 @@ size_t count_leftovers(const std::vector<uint64_t>& numbers) {
 
 class Recovery {
  public:
-  Recovery(runtime::Environment& env, std::string dir, const LogCatalog& wanted, const std::vector<Table*>& tables)
-      : env_(env), dir_(std::move(dir)), replay_(wanted, tables), time_slice_(env) {}
+  Recovery(runtime::Environment& env, std::string dir, const LogCatalog& expected, const std::vector<Table*>& tables)
+      : env_(env), dir_(std::move(dir)), replay_(expected, tables), time_slice_(env) {}
 
   Task<Result<Recovered>> run() {
     WEIR_CO_TRY(files_, co_await epoch_files(&env_.disk, dir_));
@@ -141,9 +141,9 @@ class Recovery {
 
 std::string epoch_file_name(uint64_t number) { return fmt::format("{:08}{}", number, kSuffix); }
 
-Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const LogCatalog* wanted,
+Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const LogCatalog* expected,
                                 const std::vector<Table*>* tables) {
-  Recovery recovery(env, std::move(dir), *wanted, *tables);
+  Recovery recovery(env, std::move(dir), *expected, *tables);
   co_return co_await recovery.run();
 }
 

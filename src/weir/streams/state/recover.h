@@ -33,8 +33,8 @@ struct Recovered {
 
 std::string epoch_file_name(uint64_t number);
 
-// `tables` are those of `wanted`, in its order, and empty.
-runtime::Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const LogCatalog* wanted,
+// `tables` are those of `expected`, in its order, and empty.
+runtime::Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const LogCatalog* expected,
                                          const std::vector<Table*>* tables);
 
 }  // namespace weir::streams

@@ -16,21 +16,21 @@ Result<void> Replay::apply(ByteView body) {
 }
 
 Result<void> Replay::catalog(LogCatalog catalog) {
-  announced_ = std::move(catalog);
+  pending_catalog_ = std::move(catalog);
   return {};
 }
 
-void Replay::use_announced() {
-  catalog_ = std::move(*announced_);
-  announced_.reset();
+void Replay::apply_pending_catalog() {
+  catalog_ = std::move(*pending_catalog_);
+  pending_catalog_.reset();
   numbered_.clear();
   for (const LogCatalog::DataflowState& dataflow : catalog_.dataflows) {
     for (const std::string& name : dataflow.tables) {
       Table* found = nullptr;
       size_t number = 0;
-      for (const LogCatalog::DataflowState& wanted : wanted_.dataflows) {
-        for (const std::string& table : wanted.tables) {
-          if (wanted.name == dataflow.name && table == name) found = tables_[number];
+      for (const LogCatalog::DataflowState& expected : expected_.dataflows) {
+        for (const std::string& table : expected.tables) {
+          if (expected.name == dataflow.name && table == name) found = tables_[number];
           ++number;
         }
       }
@@ -42,11 +42,11 @@ void Replay::use_announced() {
   stopped_.clear();
 }
 
-Result<void> Replay::epoch(EpochHead head) {
+Result<void> Replay::epoch(EpochHeader head) {
   if (head.epoch <= epoch_) {
     return fail(ErrorCode::kMalformedFile, fmt::format("epoch {} is out of order after epoch {}", head.epoch, epoch_));
   }
-  if (announced_) use_announced();
+  if (pending_catalog_) apply_pending_catalog();
   epoch_ = head.epoch;
   watermark_ = head.watermark;
   source_watermarks_ = std::move(head.source_watermarks);
@@ -82,10 +82,10 @@ std::vector<StoredPosition> Replay::positions() const {
   std::vector<StoredPosition> positions;
   for (const auto& [key, stored] : positions_) {
     if (key.first >= catalog_.sources.size()) continue;
-    const auto same = std::ranges::find(wanted_.sources, catalog_.sources[key.first].name, &LogCatalog::Source::name);
-    if (same == wanted_.sources.end()) continue;
+    const auto same = std::ranges::find(expected_.sources, catalog_.sources[key.first].name, &LogCatalog::Source::name);
+    if (same == expected_.sources.end()) continue;
     positions.push_back(stored);
-    positions.back().position.source = static_cast<size_t>(same - wanted_.sources.begin());
+    positions.back().position.source = static_cast<size_t>(same - expected_.sources.begin());
   }
   return positions;
 }
@@ -94,15 +94,15 @@ std::vector<StoppedDataflow> Replay::stopped() const {
   std::vector<StoppedDataflow> stopped;
   for (const auto& [dataflow, reason] : stopped_) {
     if (dataflow >= catalog_.dataflows.size()) continue;
-    const auto same = std::ranges::find(wanted_.dataflows, catalog_.dataflows[dataflow].name, &LogCatalog::DataflowState::name);
-    if (same != wanted_.dataflows.end()) stopped.push_back({static_cast<size_t>(same - wanted_.dataflows.begin()), reason});
+    const auto same = std::ranges::find(expected_.dataflows, catalog_.dataflows[dataflow].name, &LogCatalog::DataflowState::name);
+    if (same != expected_.dataflows.end()) stopped.push_back({static_cast<size_t>(same - expected_.dataflows.begin()), reason});
   }
   return stopped;
 }
 
 std::vector<TimestampUs> Replay::source_watermarks() const {
   std::vector<TimestampUs> watermarks;
-  for (const LogCatalog::Source& source : wanted_.sources) {
+  for (const LogCatalog::Source& source : expected_.sources) {
     const auto stored = std::ranges::find(catalog_.sources, source.name, &LogCatalog::Source::name);
     const auto number = static_cast<size_t>(stored - catalog_.sources.begin());
     if (stored == catalog_.sources.end())
@@ -115,7 +115,7 @@ std::vector<TimestampUs> Replay::source_watermarks() const {
 
 Result<void> Replay::check() const {
   if (epoch_ == 0) return {};
-  for (const LogCatalog::DataflowState& dataflow : wanted_.dataflows) {
+  for (const LogCatalog::DataflowState& dataflow : expected_.dataflows) {
     const auto stored = std::ranges::find(catalog_.dataflows, dataflow.name, &LogCatalog::DataflowState::name);
     if (stored == catalog_.dataflows.end()) {
       return fail(ErrorCode::kInvalidArgument,
@@ -128,7 +128,7 @@ Result<void> Replay::check() const {
   }
   // A source without stored positions was not read by any of these dataflows.
   for (const StoredPosition& stored : positions()) {
-    const LogCatalog::Source& source = wanted_.sources[stored.position.source];
+    const LogCatalog::Source& source = expected_.sources[stored.position.source];
     const auto before = std::ranges::find(catalog_.sources, source.name, &LogCatalog::Source::name);
     if (before->topic == source.topic) continue;
     return fail(ErrorCode::kInvalidArgument,

@@ -235,7 +235,7 @@ RankedRows& PublishedRows::ranked(const RowOrder& order, size_t limit) {
   return made.rows;
 }
 
-void PublishedRows::each_row(const ReadRequest& request, FunctionRef<bool(std::string_view row, int64_t copies)> visit) {
+void PublishedRows::for_each_row(const ReadRequest& request, FunctionRef<bool(std::string_view row, int64_t copies)> visit) {
   size_t left = request.limit;
   const auto give = [&](std::string_view row) {
     int64_t copies = 1;
@@ -253,7 +253,7 @@ void PublishedRows::each_row(const ReadRequest& request, FunctionRef<bool(std::s
   if (limit == 0) return;
   const RowOrder order(request);
   if (limit <= kCachedRowsMax && !full_key(order)) {
-    ranked(order, limit).each_key(give_key);
+    ranked(order, limit).for_each_key(give_key);
   } else if (request.equals.empty() && request.order.empty()) {
     // Sort by key, which needs no copy of the keys.
     if (!charge_memory(sizeof(std::string_view), table_.size())) return;
@@ -270,13 +270,13 @@ void PublishedRows::each_row(const ReadRequest& request, FunctionRef<bool(std::s
   } else {
     RankedRows once(limit);
     rank_all(order, once, limit);
-    once.each_key(give_key);
+    once.for_each_key(give_key);
   }
 }
 
 std::vector<std::vector<Value>> PublishedRows::read(const ReadRequest& request) {
   std::vector<std::vector<Value>> values;
-  each_row(request, [&](std::string_view row, int64_t copies) {
+  for_each_row(request, [&](std::string_view row, int64_t copies) {
     if (!charge_memory(row.size() + schema_->fields.size() * sizeof(Value), static_cast<uint64_t>(copies))) return false;
     for (; copies > 0; --copies) values.push_back(*read_row(row, *schema_));
     return true;
@@ -288,7 +288,7 @@ std::vector<Batch> PublishedRows::snapshot(const ReadRequest& request) {
   std::vector<Batch> batches;
   BatchBuilder builder(schema_);
   size_t bytes = 0;  // in the builder
-  each_row(request, [&](std::string_view row, int64_t copies) {
+  for_each_row(request, [&](std::string_view row, int64_t copies) {
     if (!charge_memory(row.size())) return false;
     const auto is_read = read_row(row, builder, copies);
     WEIR_ASSERT(is_read.has_value(), table_.name());

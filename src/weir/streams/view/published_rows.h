@@ -61,7 +61,7 @@ class PublishedRows {
   // The first `charged` rows that are added are charged as memory.
   void rank_all(const RowOrder& order, RankedRows& into, size_t charged = 0) const;
   // Calls `visit` for the requested rows, in order, until it returns false.
-  void each_row(const ReadRequest& request, FunctionRef<bool(std::string_view row, int64_t copies)> visit);
+  void for_each_row(const ReadRequest& request, FunctionRef<bool(std::string_view row, int64_t copies)> visit);
 
   SchemaPtr schema_;
   std::vector<size_t> key_;

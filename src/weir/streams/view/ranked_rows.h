@@ -32,7 +32,7 @@ class RankedRows {
   bool has_first(size_t count) const { return is_complete_ || sort_keys_.size() >= count; }
   // Calls `visit` for the keys, in order, until it returns false.
   template <typename Visit>
-  void each_key(Visit visit) const {
+  void for_each_key(Visit visit) const {
     for (const SortKey& sort_key : sort_keys_) {
       if (!visit(std::string_view(sort_key.bytes).substr(sort_key.key_begin))) return;
     }

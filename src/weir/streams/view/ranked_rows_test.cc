@@ -31,7 +31,7 @@ TEST(RankedRows, has_the_first_rows_or_reports_a_gap) {
       ++answered;
       std::vector<std::string> keys;
       if (wanted > 0) {
-        ranked.each_key([&](std::string_view key) {
+        ranked.for_each_key([&](std::string_view key) {
           keys.emplace_back(key);
           return keys.size() < wanted;
         });

@@ -35,20 +35,20 @@ RowCopy::RowCopy(ViewLayout layout)
   std::iota(key_columns_.begin(), key_columns_.end(), 0);
 }
 
-void RowCopy::note_all() {
+void RowCopy::mark_all_dirty() {
   next_range_ = 0;
-  noted_.clear();
-  noted_bytes_ = 0;
+  dirty_.clear();
+  dirty_bytes_ = 0;
 }
 
-void RowCopy::note(const std::vector<Batch>& changes) {
+void RowCopy::mark_dirty(const std::vector<Batch>& changes) {
   if (next_range_ == 0) return;
   for (const Batch& batch : changes) {
-    noted_.push_back(batch);
-    noted_bytes_ += memory_bytes(batch);
+    dirty_.push_back(batch);
+    dirty_bytes_ += memory_bytes(batch);
   }
   // A comparison in progress is never restarted: under constant change it would not end. Its steps drain the noted changes.
-  if (noted_bytes_ > kNotedBytesMax && !needs_comparison()) note_all();
+  if (dirty_bytes_ > kDirtyBytesMax && !needs_comparison()) mark_all_dirty();
 }
 
 void RowCopy::compare_range(const Table& view) {
@@ -64,19 +64,19 @@ void RowCopy::compare_range(const Table& view) {
     update(key, row);
     return true;
   });
-  if (noted_bytes_ > kNotedBytesMax) compare_noted(view);
+  if (dirty_bytes_ > kDirtyBytesMax) compare_dirty(view);
 }
 
-void RowCopy::compare_noted(const Table& view) {
+void RowCopy::compare_dirty(const Table& view) {
   std::string key;
-  for (const Batch& batch : std::exchange(noted_, {})) {
+  for (const Batch& batch : std::exchange(dirty_, {})) {
     for (uint32_t row = 0; row < batch.rows; ++row) {
       key.clear();
       append_key(key, batch, row, key_columns_);
       update(key, view.find(key));
     }
   }
-  noted_bytes_ = 0;
+  dirty_bytes_ = 0;
 }
 
 void RowCopy::update(std::string_view key, std::optional<std::string_view> row) {

@@ -19,7 +19,7 @@ namespace weir::streams {
 class RowCopy {
  public:
   // Beyond this size, noted changes are dropped in favor of a full comparison.
-  static constexpr size_t kNotedBytesMax = size_t{16} << 20;
+  static constexpr size_t kDirtyBytesMax = size_t{16} << 20;
 
   explicit RowCopy(ViewLayout layout);
 
@@ -28,18 +28,18 @@ class RowCopy {
   const Table& table() const { return rows_; }
 
   // Schedules a full comparison, because any row may differ.
-  void note_all();
+  void mark_all_dirty();
   // Notes changes that the view has applied.
-  void note(const std::vector<Batch>& changes);
+  void mark_dirty(const std::vector<Batch>& changes);
   bool needs_comparison() const { return next_range_ < kRanges; }
-  bool is_current() const { return !needs_comparison() && noted_.empty(); }
+  bool is_current() const { return !needs_comparison() && dirty_.empty(); }
 
   // One step of the full comparison with the view's table.
   void compare_range(const Table& view);
   // Updates the rows of the noted changes. Without a comparison pending, the copy then equals the view.
-  void compare_noted(const Table& view);
+  void compare_dirty(const Table& view);
   std::vector<Batch> take_changes();
-  size_t pending_bytes() const { return noted_bytes_ + change_bytes_; }
+  size_t pending_bytes() const { return dirty_bytes_ + change_bytes_; }
 
  private:
   void update(std::string_view key, std::optional<std::string_view> row);
@@ -50,8 +50,8 @@ class RowCopy {
   std::vector<size_t> key_columns_;
   Table rows_;
   size_t next_range_ = 0;
-  std::vector<Batch> noted_;
-  size_t noted_bytes_ = 0;
+  std::vector<Batch> dirty_;
+  size_t dirty_bytes_ = 0;
   columnar::BatchBuilder builder_;
   std::vector<Batch> changes_;
   size_t change_bytes_ = 0;

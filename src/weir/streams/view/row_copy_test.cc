@@ -45,13 +45,13 @@ TEST(RowCopy, follows_a_view_that_changes_during_the_comparison) {
       const std::vector<Batch> changes{builder.finish()};
       add_rows(changes, expected);
       view.apply(changes);
-      copy.note(changes);
+      copy.mark_dirty(changes);
     };
     for (int round = 0; round < 20; ++round) {
-      if (round % 5 == 4) copy.note_all();
+      if (round % 5 == 4) copy.mark_all_dirty();
       for (int i = 0; i < 50; ++i) change_view();
       for (; copy.needs_comparison(); change_view()) copy.compare_range(view.table());
-      copy.compare_noted(view.table());
+      copy.compare_dirty(view.table());
       add_rows(copy.take_changes(), copied);
       ASSERT_EQ(copied, expected) << round;
       ASSERT_TRUE(copy.is_current());

@@ -10,13 +10,13 @@ RowOrder::RowOrder(const ReadRequest& request) : order_(request.order) {
   for (const auto& [column, value] : request.equals) {
     std::string key;
     append_key(key, value);
-    wanted_.emplace_back(column, std::move(key));
+    filter_.emplace_back(column, std::move(key));
   }
 }
 
 bool RowOrder::append(std::string& sort_key, const Batch& batch, uint32_t row) const {
   const size_t begin = sort_key.size();
-  for (const auto& [column, key] : wanted_) {
+  for (const auto& [column, key] : filter_) {
     append_key(sort_key, *batch.columns[column], row);
     const bool is_wanted = std::string_view(sort_key).substr(begin) == key;
     sort_key.resize(begin);
@@ -32,8 +32,8 @@ bool RowOrder::append(std::string& sort_key, const Batch& batch, uint32_t row) c
 std::optional<std::string> RowOrder::full_key(std::span<const size_t> columns) const {
   std::string key;
   for (const size_t column : columns) {
-    const auto value = std::ranges::find(wanted_, column, &std::pair<size_t, std::string>::first);
-    if (value == wanted_.end()) return std::nullopt;
+    const auto value = std::ranges::find(filter_, column, &std::pair<size_t, std::string>::first);
+    if (value == filter_.end()) return std::nullopt;
     key += value->second;
   }
   return key;

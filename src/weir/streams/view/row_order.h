@@ -23,7 +23,7 @@ class RowOrder {
   friend bool operator==(const RowOrder&, const RowOrder&) = default;
 
  private:
-  std::vector<std::pair<size_t, std::string>> wanted_;  // a column, and its required value as a key
+  std::vector<std::pair<size_t, std::string>> filter_;  // a column, and its required value as a key
   std::vector<ReadRequest::Order> order_;
 };
 
