@@ -64,7 +64,7 @@ std::optional<ClientLimit> client_limit(const QuotaTable& quotas, Quota quota, s
   return std::nullopt;
 }
 
-std::optional<std::string> plain_address(std::string_view text) {
+std::optional<std::string> normalize_address(std::string_view text) {
   const std::string terminated(text);
   char bytes[sizeof(in6_addr)];
   char plain[INET6_ADDRSTRLEN] = "";
@@ -93,7 +93,7 @@ std::map<std::string, double, std::less<>> connection_limits(const QuotaTable& q
     if (entity.size() != 1 || entity.front().type != kQuotaIp) continue;
     const double* rate = values.find(kConnectionRateQuota);
     // A Kafka controller may have accepted a host name. It is ignored.
-    const std::optional<std::string> address = entity.front().name ? plain_address(*entity.front().name) : std::string();
+    const std::optional<std::string> address = entity.front().name ? normalize_address(*entity.front().name) : std::string();
     if (rate != nullptr && *rate > 0 && address) limits[*address] = *rate;
   }
   return limits;

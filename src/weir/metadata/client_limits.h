@@ -39,7 +39,7 @@ using QuotaTable = PersistentMap<QuotaEntity, QuotaMap>;
 std::optional<ClientLimit> client_limit(const QuotaTable& quotas, Quota quota, std::string_view user, std::string_view client_id);
 
 // Normalizes an IP address to the form that sockets report. Returns nullopt if `text` is not an IP address.
-std::optional<std::string> plain_address(std::string_view text);
+std::optional<std::string> normalize_address(std::string_view text);
 // The 4 or 16 bytes of an IP address, or those of 127.0.0.1 if `text` is not one.
 Bytes address_bytes(std::string_view text);
 // The limit on new connections per second for each address. The key "" holds the default, which applies to each other address

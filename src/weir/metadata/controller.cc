@@ -48,7 +48,7 @@ Controller::Controller(runtime::Environment& environment, raft::Quorum& quorum, 
       images_(images),
       options_(std::move(options)),
       registration_(options_.node_id, environment.random.uuid(), options_.listeners),
-      restarted_(options_.node_id),
+      restarted_broker_(options_.node_id),
       tasks_(environment.executor) {}
 
 Controller::~Controller() = default;
@@ -63,9 +63,9 @@ void Controller::claim() {
 
 void Controller::renounce() {
   if (leadership_ == nullptr) return;
-  const LeadershipPtr lead = std::exchange(leadership_, nullptr);
-  lead->ended.request_stop();
-  lead->writes.close(Error(ErrorCode::kNotController, "this node is no longer the leader of the metadata quorum"));
+  const LeadershipPtr leadership = std::exchange(leadership_, nullptr);
+  leadership->ended.request_stop();
+  leadership->writes.close(Error(ErrorCode::kNotController, "this node is no longer the leader of the metadata quorum"));
   activation_.notify_all();
 }
 
@@ -82,38 +82,38 @@ Task<Result<void>> Controller::wait_until_active(rpc::Patience patience) {
   }
 }
 
-Task<void> Controller::activate(Controller* self, LeadershipPtr lead) {
+Task<void> Controller::activate(Controller* self, LeadershipPtr leadership) {
   const Activation activation{self->environment_.disk, self->quorum_, self->images_, self->registration_,
                               self->options_.bootstrap_path};
-  const Result<void> activated = co_await activate_controller(activation, lead->writes);
-  if (activated && !lead->writes.failure()) {
-    WEIR_ASSERT(lead == self->leadership_);  // renounce() closes the write queue
-    lead->cluster.activate(self->restarted_);
-    lead->is_activated = true;
-    self->tasks_.spawn(&Controller::fence_expired_brokers, lead);
-    self->tasks_.spawn(&Controller::elect_periodically, self, lead);
-    if (!token_key(self->options_.static_config).empty()) self->tasks_.spawn(&Controller::expire_tokens, self, lead);
-  } else if (!lead->writes.failure()) {
-    lead->writes.close(activated.error());
+  const Result<void> activated = co_await activate_controller(activation, leadership->writes);
+  if (activated && !leadership->writes.failure()) {
+    WEIR_ASSERT(leadership == self->leadership_);  // renounce() closes the write queue
+    leadership->cluster.activate(self->restarted_broker_);
+    leadership->is_activated = true;
+    self->tasks_.spawn(&Controller::fence_expired_brokers, leadership);
+    self->tasks_.spawn(&Controller::elect_periodically, self, leadership);
+    if (!token_key(self->options_.static_config).empty()) self->tasks_.spawn(&Controller::expire_tokens, self, leadership);
+  } else if (!leadership->writes.failure()) {
+    leadership->writes.close(activated.error());
     self->environment_.log.error("this node leads the metadata quorum but cannot activate the controller: {}",
                                  activated.error().describe());
   }
   self->activation_.notify_all();
 }
 
-Task<void> Controller::fence_expired_brokers(LeadershipPtr lead) {
-  co_await lead->cluster.fence_expired_brokers(lead->ended.token());
+Task<void> Controller::fence_expired_brokers(LeadershipPtr leadership) {
+  co_await leadership->cluster.fence_expired_brokers(leadership->ended.token());
 }
 
-Task<void> Controller::elect_periodically(Controller* self, LeadershipPtr lead) {
-  co_await run_periodic_elections(self->environment_, lead->writes, self->changes_, lead->ended.token());
+Task<void> Controller::elect_periodically(Controller* self, LeadershipPtr leadership) {
+  co_await run_periodic_elections(self->environment_, leadership->writes, self->changes_, leadership->ended.token());
 }
 
-Task<void> Controller::expire_tokens(Controller* self, LeadershipPtr lead) {
-  co_await run_token_expiry(self->environment_, lead->writes, self->changes_, lead->ended.token());
+Task<void> Controller::expire_tokens(Controller* self, LeadershipPtr leadership) {
+  co_await run_token_expiry(self->environment_, leadership->writes, self->changes_, leadership->ended.token());
 }
 
-void Controller::lost_connection(BrokerId broker) {
+void Controller::on_connection_closed(BrokerId broker) {
   if (is_active()) leadership_->cluster.on_connection_closed(broker);
 }
 
@@ -133,24 +133,24 @@ Task<Result<void>> Controller::handle(rpc::Call call) {
   }
   if (const auto rejected = rejection()) co_return fail(*rejected);
   const PendingChanges::Guard guard(changes_);
-  const LeadershipPtr lead = leadership_;
-  const ControllerContext context = lead->writes.context();
-  DecisionInputs inputs{context, lead->cluster.sessions(), environment_.executor.now()};
+  const LeadershipPtr leadership = leadership_;
+  const ControllerContext context = leadership->writes.context();
+  DecisionInputs inputs{context, leadership->cluster.sessions(), environment_.executor.now()};
   WEIR_CO_TRY(ControllerResult result, decide(inputs, call.request, call.answer));
   if (is_call_of(call, protocol::ApiKey::kBrokerRegistration)) on_broker_registration(call.request, result);
-  lead->cluster.on_sessions_changed();
-  if (!result.records.empty()) co_return co_await lead->writes.append(std::move(result.records), result.atomic);
-  if (is_settled_heartbeat(call, lead->writes)) co_return Result<void>();
+  leadership->cluster.on_sessions_changed();
+  if (!result.records.empty()) co_return co_await leadership->writes.append(std::move(result.records), result.atomic);
+  if (is_settled_heartbeat(call, leadership->writes)) co_return Result<void>();
   // A response without records may depend on uncommitted changes ("topic already exists"), so it waits for them.
-  co_return co_await lead->writes.wait_for_earlier_changes();
+  co_return co_await leadership->writes.wait_for_earlier_changes();
 }
 
 void Controller::on_broker_registration(const void* request, const ControllerResult& result) {
   const BrokerId broker = static_cast<const protocol::BrokerRegistrationRequest*>(request)->broker_id;
   if (result.error) {
     environment_.log.info("broker {} cannot register: {}", broker, result.error->describe());
-  } else if (broker == restarted_) {
-    restarted_ = kNoBroker;
+  } else if (broker == restarted_broker_) {
+    restarted_broker_ = kNoBroker;
   }
 }
 

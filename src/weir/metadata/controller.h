@@ -66,7 +66,7 @@ class Controller {
   protocol::ControllerRegistrationRequest registration() const { return registration_.request(); }
   bool is_registered(const MetadataImage& image) const { return registration_.is_current(image); }
   // A broker has closed its connection; it may have failed.
-  void lost_connection(BrokerId broker);
+  void on_connection_closed(BrokerId broker);
 
   // Shutdown has two steps: reject new requests, then wait for the accepted ones. Closing the quorum in between completes them.
   void begin_shutdown() { changes_.close(); }
@@ -77,10 +77,10 @@ class Controller {
   using LeadershipPtr = std::shared_ptr<Leadership>;
 
   // The tasks of a leadership. Each keeps it alive.
-  static runtime::Task<void> activate(Controller* self, LeadershipPtr lead);
-  static runtime::Task<void> fence_expired_brokers(LeadershipPtr lead);
-  static runtime::Task<void> elect_periodically(Controller* self, LeadershipPtr lead);
-  static runtime::Task<void> expire_tokens(Controller* self, LeadershipPtr lead);
+  static runtime::Task<void> activate(Controller* self, LeadershipPtr leadership);
+  static runtime::Task<void> fence_expired_brokers(LeadershipPtr leadership);
+  static runtime::Task<void> elect_periodically(Controller* self, LeadershipPtr leadership);
+  static runtime::Task<void> expire_tokens(Controller* self, LeadershipPtr leadership);
 
   std::optional<Error> rejection() const;
   void on_broker_registration(const void* request, const ControllerResult& result);
@@ -90,8 +90,8 @@ class Controller {
   ImagePublisher& images_;
   const ControllerOptions options_;
   const SelfRegistration registration_;
-  BrokerId restarted_;        // this node's broker, until it has registered since the process started
-  LeadershipPtr leadership_;  // null unless this node leads
+  BrokerId restarted_broker_;  // this node's broker, until it has registered since the process started
+  LeadershipPtr leadership_;   // null unless this node leads
   runtime::WaitQueue activation_;
   PendingChanges changes_;
   runtime::TaskGroup tasks_;  // last: its tasks use all of the above

@@ -19,11 +19,11 @@ SharedBytes joined(const std::vector<SharedBytes>& parts, size_t without) {
   return whole.slice(without, size - without);
 }
 
-Result<SharedBytes> bytes_of(const auth::Principal& who) {
+Result<SharedBytes> bytes_of(const auth::Principal& principal) {
   protocol::DefaultPrincipalData data;
-  data.type = who.type;
-  data.name = who.name;
-  data.token_authenticated = who.by_token;
+  data.type = principal.type;
+  data.name = principal.name;
+  data.token_authenticated = principal.by_token;
   protocol::FrameWriter out;
   out.integer(kPrincipalVersion);
   WEIR_CHECK(protocol::encode(out, data, kPrincipalVersion));
@@ -40,10 +40,10 @@ Result<auth::Principal> principal_in(const std::optional<SharedBytes>& bytes) {
 }
 
 template <typename Request, auto kFunction>
-Result<ControllerResult> decide_for(const DecisionInputs& inputs, const auth::Principal& who, const protocol::RequestHead& head,
-                                    ByteView body, protocol::EnvelopeResponse& result) {
+Result<ControllerResult> decide_for(const DecisionInputs& inputs, const auth::Principal& principal,
+                                    const protocol::RequestHead& head, ByteView body, protocol::EnvelopeResponse& result) {
   WEIR_TRY(const Request request, protocol::decode<Request>(body, head.api_version));
-  auto decision = kFunction(inputs.context, who, request);
+  auto decision = kFunction(inputs.context, principal, request);
   WEIR_TRY(std::vector<SharedBytes> frame, protocol::response_frame(decision.response, head.api_version, head.correlation_id));
   result.response_data = joined(frame, protocol::kFrameSizeBytes);
   return ControllerResult{std::move(decision.records), decision.atomic};
@@ -57,7 +57,7 @@ Result<protocol::EnvelopeRequest> envelope_of(const EnvelopeCaller& caller, cons
            protocol::request_frame(call.request_type, call.request, api.versions.last, 0, std::nullopt));
   protocol::EnvelopeRequest envelope;
   envelope.request_data = joined(frame, protocol::kFrameSizeBytes);
-  WEIR_TRY(envelope.request_principal, bytes_of(caller.who));
+  WEIR_TRY(envelope.request_principal, bytes_of(caller.principal));
   envelope.client_host_address = SharedBytes::copy_of(address_bytes(caller.address));
   return envelope;
 }
@@ -79,16 +79,19 @@ Result<ControllerResult> decide_envelope(DecisionInputs& inputs, const void* req
   auto& response = *static_cast<protocol::EnvelopeResponse*>(result);
   const ByteView frame = envelope.request_data.view();
   WEIR_TRY(const protocol::RequestHead head, protocol::read_request_head(frame));
-  WEIR_TRY(const auth::Principal who, principal_in(envelope.request_principal));
+  WEIR_TRY(const auth::Principal principal, principal_in(envelope.request_principal));
   const ByteView body = frame.subspan(std::min(head.body_at, frame.size()));
   if (head.version_known()) {
     switch (head.api->key) {
       case protocol::ApiKey::kCreateDelegationToken:
-        return decide_for<protocol::CreateDelegationTokenRequest, &create_delegation_token>(inputs, who, head, body, response);
+        return decide_for<protocol::CreateDelegationTokenRequest, &create_delegation_token>(inputs, principal, head, body,
+                                                                                            response);
       case protocol::ApiKey::kRenewDelegationToken:
-        return decide_for<protocol::RenewDelegationTokenRequest, &renew_delegation_token>(inputs, who, head, body, response);
+        return decide_for<protocol::RenewDelegationTokenRequest, &renew_delegation_token>(inputs, principal, head, body,
+                                                                                          response);
       case protocol::ApiKey::kExpireDelegationToken:
-        return decide_for<protocol::ExpireDelegationTokenRequest, &expire_delegation_token>(inputs, who, head, body, response);
+        return decide_for<protocol::ExpireDelegationTokenRequest, &expire_delegation_token>(inputs, principal, head, body,
+                                                                                            response);
       default: break;
     }
   }

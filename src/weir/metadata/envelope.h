@@ -10,7 +10,7 @@
 namespace weir::metadata {
 
 struct EnvelopeCaller {
-  auth::Principal who;
+  auth::Principal principal;
   std::string address;  // the client's IP address
 };
 

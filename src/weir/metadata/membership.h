@@ -24,7 +24,7 @@ namespace weir::metadata {
 // Notified when this broker was unregistered, or another broker has registered with its ID.
 class RegistrationObserver {
  public:
-  virtual void on_registration_lost(Error why) = 0;
+  virtual void on_registration_lost(Error reason) = 0;
 
  protected:
   ~RegistrationObserver() = default;

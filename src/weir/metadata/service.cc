@@ -110,7 +110,7 @@ class Service final : public MetadataService {
   void unsubscribe(MetadataSubscriber& subscriber) override { images_.unsubscribe(subscriber); }
 
   ControllerLink& here() override { return *here_; }
-  void lost_connection(BrokerId broker) override { controller_->lost_connection(broker); }
+  void lost_connection(BrokerId broker) override { controller_->on_connection_closed(broker); }
   raft::Quorum& quorum() override { return *quorum_; }
   Task<Result<raft::SnapshotId>> snapshot() override { return snapshots_->write(); }
 

@@ -10,7 +10,7 @@ using Acls = metadata::PersistentMap<Uuid, metadata::Acl>;
 
 // Normalizes the host to the form that sockets report. Java writes ::1 as 0:0:0:0:0:0:0:1.
 metadata::Acl with_plain_host(metadata::Acl acl) {
-  if (const auto plain = metadata::plain_address(acl.host)) acl.host = *plain;
+  if (const auto plain = metadata::normalize_address(acl.host)) acl.host = *plain;
   return acl;
 }
 

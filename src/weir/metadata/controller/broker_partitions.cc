@@ -11,7 +11,7 @@ bool is_listed(const std::vector<BrokerId>& brokers, BrokerId id) { return std::
 
 // `update` returns the change for a partition, or nullopt to skip it.
 template <typename UpdateOf>
-void change_where(Draft& draft, BrokerId leaving, BrokerId arriving, UpdateOf update) {
+void change_where(Draft& draft, BrokerId fencing, BrokerId unfencing, UpdateOf update) {
   const auto topics = draft.image().topics_by_id;  // a copy, so each partition is visited once
   for (const auto& [id, topic] : topics) {
     std::optional<PartitionRules> rules;
@@ -20,8 +20,8 @@ void change_where(Draft& draft, BrokerId leaving, BrokerId arriving, UpdateOf up
       if (!requested) continue;
       if (!rules) {
         rules.emplace(partition_rules(draft.context(), *topic));
-        rules->leaving = leaving;
-        rules->arriving = arriving;
+        rules->fencing = fencing;
+        rules->unfencing = unfencing;
       }
       if (auto change = change_partition(*rules, id, index, *partition, *requested)) draft.add(std::move(*change));
     }
@@ -62,13 +62,13 @@ void bump_single_replica_epochs(Draft& draft, BrokerId broker) {
 
 }  // namespace
 
-void remove_from_partitions(Draft& draft, BrokerId broker, Departure departure) {
+void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason) {
   const bool elr_enabled = is_elr_enabled(draft.image());
-  const bool unclean = departure == Departure::kUncleanRestart && elr_enabled;
+  const bool unclean = reason == RemovalReason::kUncleanRestart && elr_enabled;
   const bool is_seen =
       std::ranges::any_of(draft.image().brokers, [&](const auto& other) { return other.key != broker && !other.value->fenced; });
-  const bool leaves_single = elr_enabled || (departure == Departure::kFenced && is_seen);
-  if (departure == Departure::kUncleanRestart && !leaves_single) bump_single_replica_epochs(draft, broker);
+  const bool leaves_single = elr_enabled || (reason == RemovalReason::kFenced && is_seen);
+  if (reason == RemovalReason::kUncleanRestart && !leaves_single) bump_single_replica_epochs(draft, broker);
   change_where(draft, broker, kNoBroker, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
     const bool counts = partition.leader == broker || is_listed(partition.isr, broker);
     if (!counts && !(unclean && is_listed(partition.elr, broker))) return std::nullopt;
@@ -89,9 +89,10 @@ void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uu
   });
 }
 
-void elect_missing_leaders(Draft& draft, BrokerId arriving) {
-  change_where(draft, kNoBroker, arriving, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
-    if (partition.leader != kNoBroker || (arriving != kNoBroker && !is_listed(partition.replicas, arriving))) return std::nullopt;
+void elect_missing_leaders(Draft& draft, BrokerId unfencing) {
+  change_where(draft, kNoBroker, unfencing, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
+    if (partition.leader != kNoBroker || (unfencing != kNoBroker && !is_listed(partition.replicas, unfencing)))
+      return std::nullopt;
     return PartitionUpdate();
   });
 }
@@ -107,7 +108,7 @@ void recompute_elr(Draft& draft) {
 void fence(Draft& draft, const Broker& broker) {
   const protocol::BrokerRegistrationChangeRecord change = state_change(broker, 1);
   const bool changes = !broker.fenced;
-  remove_from_partitions(draft, change.broker_id, Departure::kFenced);
+  remove_from_partitions(draft, change.broker_id, RemovalReason::kFenced);
   if (changes) draft.add(change);
 }
 
@@ -117,7 +118,7 @@ void unfence(Draft& draft, const Broker& broker) {
   elect_missing_leaders(draft, change.broker_id);
 }
 
-bool leads_any(const MetadataImage& image, BrokerId broker) {
+bool has_leaderships(const MetadataImage& image, BrokerId broker) {
   return std::ranges::any_of(image.topics_by_id, [&](const auto& topic) {
     return std::ranges::any_of(topic.value->partitions, [&](const auto& entry) { return entry.value->leader == broker; });
   });

@@ -8,7 +8,7 @@
 
 namespace weir::metadata {
 
-enum class Departure : uint8_t {
+enum class RemovalReason : uint8_t {
   kFenced,
   kCleanRestart,    // it has all its records
   kUncleanRestart,  // it may have lost unsynced records, so it also leaves the ELR
@@ -17,11 +17,11 @@ enum class Departure : uint8_t {
 // Removes the broker from every ISR and leadership. Without eligible leader replicas (ELR, KIP-966) there are two exceptions. The
 // last ISR member stays in the ISR. A partition with a single replica keeps its leader across a restart, and while no other
 // broker is unfenced; an unclean restart only bumps its leader epoch.
-void remove_from_partitions(Draft& draft, BrokerId broker, Departure departure);
+void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason);
 // The same, for the broker's replicas in `directories`.
 void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uuid>& directories);
 // Elects leaders for leaderless partitions, treating `arriving` as unfenced.
-void elect_missing_leaders(Draft& draft, BrokerId arriving = kNoBroker);
+void elect_missing_leaders(Draft& draft, BrokerId unfencing = kNoBroker);
 
 // Recomputes the ELRs for the current min.insync.replicas. A partition with enough in-sync replicas has an empty ELR.
 void recompute_elr(Draft& draft);
@@ -31,6 +31,6 @@ void recompute_elr(Draft& draft);
 void fence(Draft& draft, const Broker& broker);
 void unfence(Draft& draft, const Broker& broker);
 
-bool leads_any(const MetadataImage& image, BrokerId broker);
+bool has_leaderships(const MetadataImage& image, BrokerId broker);
 
 }  // namespace weir::metadata

@@ -58,7 +58,8 @@ MonoTime BrokerSessions::expiry_of(const Session& session) const {
   if (session.grace) return *session.grace;
   MonoTime end = session.last_contact + timeout_;
   MonoTime early = session.last_contact + (session.has_contact ? kQuickTimeout : kNoContactTimeout);
-  if (session.closed) early = std::min(early, std::max(*session.closed + kDisconnectTimeout, session.last_contact + kOverdue));
+  if (session.closed)
+    early = std::min(early, std::max(*session.closed + kDisconnectTimeout, session.last_contact + kHeartbeatOverdue));
   if (may_expire_early(session, early)) end = std::min(end, early);
   return end;
 }
@@ -71,14 +72,14 @@ MonoTime BrokerSessions::wake_at() const {
   return first;
 }
 
-std::vector<BrokerSessions::Lost> BrokerSessions::expired(MonoTime now) {
-  std::vector<Lost> lost;
+std::vector<BrokerSessions::ExpiredSession> BrokerSessions::expired(MonoTime now) {
+  std::vector<ExpiredSession> lost;
   for (auto& [id, session] : sessions_) {
     if (!session.open) continue;
     const MonoTime end = expiry_of(session);
     if (now < end) continue;
-    if (!session.grace && now - end > kLate) {
-      session.grace = now + kGrace;
+    if (!session.grace && now - end > kStallThreshold) {
+      session.grace = now + kStallGracePeriod;
       continue;
     }
     if (now < session.last_contact + timeout_) session.early_expiry = now;
@@ -88,7 +89,7 @@ std::vector<BrokerSessions::Lost> BrokerSessions::expired(MonoTime now) {
   return lost;
 }
 
-void BrokerSessions::closed_connection(BrokerId broker, MonoTime now) {
+void BrokerSessions::on_connection_closed(BrokerId broker, MonoTime now) {
   const auto found = sessions_.find(broker);
   if (found != sessions_.end() && !found->second.closed) found->second.closed = now;
 }

@@ -31,16 +31,16 @@ class BrokerSessions {
  public:
   static constexpr Duration kQuickTimeout = 2s;           // since the last heartbeat
   static constexpr Duration kDisconnectTimeout = 500ms;   // since the connection closed
-  static constexpr Duration kOverdue = 750ms;             // since the last heartbeat; the interval is 500 ms
+  static constexpr Duration kHeartbeatOverdue = 750ms;    // since the last heartbeat; the interval is 500 ms
   static constexpr Duration kNoContactTimeout = 1s;       // since this controller became active
   static constexpr Duration kEarlyExpiryInterval = 1min;  // between early expiries
-  static constexpr Duration kLate = 100ms;                // a check this late means the controller itself was stalled
-  static constexpr Duration kGrace = 200ms;               // extra time to read the heartbeats queued during a stall
+  static constexpr Duration kStallThreshold = 100ms;      // a check this late means the controller itself was stalled
+  static constexpr Duration kStallGracePeriod = 200ms;    // extra time to read the heartbeats queued during a stall
 
-  struct Lost {
+  struct ExpiredSession {
     BrokerId id;
     BrokerEpoch epoch;
-    friend bool operator==(const Lost&, const Lost&) = default;
+    friend bool operator==(const ExpiredSession&, const ExpiredSession&) = default;
   };
 
   explicit BrokerSessions(Duration timeout) : timeout_(timeout) {}
@@ -62,10 +62,10 @@ class BrokerSessions {
 
   // A connection that carried the broker's heartbeats was closed. It may be a stale one, so it counts only when the next
   // heartbeat is overdue.
-  void closed_connection(BrokerId broker, MonoTime now);
+  void on_connection_closed(BrokerId broker, MonoTime now);
 
   // Closes the expired sessions and returns their brokers, which the caller must fence. Call it again at wake_at().
-  std::vector<Lost> expired(MonoTime now);
+  std::vector<ExpiredSession> expired(MonoTime now);
   MonoTime wake_at() const;  // kFarFuture if no session is open
 
  private:

@@ -97,7 +97,7 @@ TEST(Sessions, quick_sessions_expire_early) {
   for (const bool quick : {true, false}) {
     Members members(2, quick);
     for (const int id : {1, 2}) members.heartbeat(members.of(id));
-    members.sessions.closed_connection(BrokerId(1), members.now);
+    members.sessions.on_connection_closed(BrokerId(1), members.now);
     EXPECT_EQ(members.sessions.wake_at(), kStart + (quick ? Duration(750ms) : Duration(9s)));
     EXPECT_THAT(members.lost_after(749ms), IsEmpty());
     EXPECT_EQ(members.lost_after(1ms).size(), quick ? 1u : 0u);
@@ -111,7 +111,7 @@ TEST(Sessions, quick_sessions_expire_early) {
 TEST(Sessions, reconnecting_in_time_keeps_the_session) {
   Members members(1, true);
   members.heartbeat(members.of(1));
-  members.sessions.closed_connection(BrokerId(1), members.now);
+  members.sessions.on_connection_closed(BrokerId(1), members.now);
   members.now = members.now + 400ms;
   members.heartbeat(members.of(1));
   EXPECT_THAT(members.lost_after(1s), IsEmpty());
@@ -122,7 +122,7 @@ TEST(Sessions, reconnecting_in_time_keeps_the_session) {
 TEST(Sessions, closing_a_stale_connection_keeps_the_session) {
   Members members(1, true);
   members.heartbeat(members.of(1));
-  members.sessions.closed_connection(BrokerId(1), members.now);
+  members.sessions.on_connection_closed(BrokerId(1), members.now);
   EXPECT_THAT(members.lost_after(510ms), IsEmpty()) << "the next heartbeat is on its way";
   members.heartbeat(members.of(1));
   EXPECT_THAT(members.lost_after(1s), IsEmpty());
@@ -159,7 +159,7 @@ TEST(Sessions, a_late_check_grants_one_grace_period) {
   Members members(2);
   for (const int id : {1, 2}) members.heartbeat(members.of(id));
   EXPECT_THAT(members.lost_after(30s), IsEmpty());
-  EXPECT_EQ(members.sessions.wake_at(), members.now + BrokerSessions::kGrace);
+  EXPECT_EQ(members.sessions.wake_at(), members.now + BrokerSessions::kStallGracePeriod);
   members.heartbeat(members.of(1));
   EXPECT_THAT(members.lost_after(5s), ElementsAre(BrokerId(2))) << "the grace period is granted once";
 }

@@ -57,7 +57,7 @@ Result<Decision<protocol::UnregisterBrokerResponse>> unregister_broker(const Con
     return fail(ErrorCode::kBrokerIdNotRegistered, fmt::format("broker {} is not registered", request.broker_id));
   }
   Draft draft(context);
-  remove_from_partitions(draft, request.broker_id, Departure::kFenced);
+  remove_from_partitions(draft, request.broker_id, RemovalReason::kFenced);
   draft.add(protocol::UnregisterBrokerRecord{request.broker_id, broker->epoch});
   Decision<protocol::UnregisterBrokerResponse> decision;
   decision.records = std::move(draft).take();

@@ -107,12 +107,12 @@ TEST(Brokers, an_unclean_restart_renews_leader_epochs) {
   Cluster cluster(2);
   cluster.run(create_topics, CreateTopicsRequest{{assigned("mine", {{0, {1}}, {1, {1}}}), assigned("other", {{0, {2}}})}});
   const auto epoch_of = [&](const char* topic) { return cluster.image->topic(topic)->partition(PartitionIndex(0))->leader_epoch; };
-  for (const Departure departure : {Departure::kCleanRestart, Departure::kUncleanRestart}) {
+  for (const RemovalReason departure : {RemovalReason::kCleanRestart, RemovalReason::kUncleanRestart}) {
     const ControllerContext context = cluster.context();
     Draft draft(context);
     remove_from_partitions(draft, BrokerId(1), departure);
     cluster.apply(std::move(draft).take());
-    EXPECT_EQ(epoch_of("mine"), LeaderEpoch(departure == Departure::kCleanRestart ? 0 : 1));
+    EXPECT_EQ(epoch_of("mine"), LeaderEpoch(departure == RemovalReason::kCleanRestart ? 0 : 1));
     EXPECT_EQ(cluster.image->topic("mine")->partition(PartitionIndex(1))->leader, BrokerId(1));
   }
   EXPECT_EQ(epoch_of("other"), LeaderEpoch(0));

@@ -26,7 +26,7 @@ BrokerSessions& ClusterControl::sessions() {
 }
 
 void ClusterControl::on_connection_closed(BrokerId broker) {
-  sessions().closed_connection(broker, environment_.executor.now());
+  sessions().on_connection_closed(broker, environment_.executor.now());
   on_sessions_changed();
 }
 
@@ -34,19 +34,19 @@ Task<void> ClusterControl::fence_expired_brokers(runtime::StopToken stop) {
   WEIR_ASSERT(is_active_);
   runtime::Executor& executor = environment_.executor;
   while (!stop.stop_requested()) {
-    for (const BrokerSessions::Lost& lost : sessions_.expired(executor.now())) {
-      const Result<void> fenced = co_await fence(lost);
-      if (!fenced) environment_.log.warning("cannot fence broker {}: {}", lost.id, fenced.error().describe());
+    for (const BrokerSessions::ExpiredSession& expired : sessions_.expired(executor.now())) {
+      const Result<void> fenced = co_await fence(expired);
+      if (!fenced) environment_.log.warning("cannot fence broker {}: {}", expired.id, fenced.error().describe());
     }
     (void)co_await sessions_changed_.wait(executor, Deadline::at(sessions_.wake_at()), stop);
   }
 }
 
-Task<Result<void>> ClusterControl::fence(BrokerSessions::Lost lost) {
+Task<Result<void>> ClusterControl::fence(BrokerSessions::ExpiredSession expired) {
   const PendingChanges::Guard guard(changes_);
-  WEIR_CO_TRY(std::vector<MetadataRecord> records, set_broker_fenced(writes_.context(), lost.id, lost.epoch, true));
+  WEIR_CO_TRY(std::vector<MetadataRecord> records, set_broker_fenced(writes_.context(), expired.id, expired.epoch, true));
   if (records.empty()) co_return Result<void>();
-  environment_.log.warning("fencing broker {}: its session has expired", lost.id);
+  environment_.log.warning("fencing broker {}: its session has expired", expired.id);
   co_return co_await writes_.append(std::move(records), false);
 }
 

@@ -38,7 +38,7 @@ class ClusterControl {
   runtime::Task<void> fence_expired_brokers(runtime::StopToken stop);
 
  private:
-  runtime::Task<Result<void>> fence(BrokerSessions::Lost lost);
+  runtime::Task<Result<void>> fence(BrokerSessions::ExpiredSession expired);
 
   runtime::Environment& environment_;
   WriteQueue& writes_;

@@ -120,7 +120,7 @@ void ModelCluster::crash(BrokerId id) {
     ModelLog& log = replicas.logs[id];
     log.resize(log.size() - static_cast<size_t>(any(static_cast<int>(log.size()) + 1)));
   }
-  if (any(2) == 0) sessions_.closed_connection(id, now_);
+  if (any(2) == 0) sessions_.on_connection_closed(id, now_);
 }
 
 void ModelCluster::produce(const std::string& topic) {

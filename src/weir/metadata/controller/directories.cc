@@ -27,10 +27,10 @@ ErrorCode assign_one(Draft& draft, BrokerId id, Uuid directory, Uuid topic_id, P
   if (!has_directory(broker, directory)) {
     update.isr = partition->isr;
     std::erase(*update.isr, id);
-    rules.leaving = id;
+    rules.fencing = id;
   } else if (!has_directory(broker, before)) {
     update.unclean_restart = id;
-    update.is_emptied = true;
+    update.lost_all_records = true;
   }
   if (auto change = change_partition(rules, topic_id, index, *partition, update)) draft.add(std::move(*change));
   return ErrorCode::kNone;

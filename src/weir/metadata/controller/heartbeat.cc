@@ -80,12 +80,12 @@ class BrokerSessions::Heartbeat {
       return fence(draft_, broker());
     }
     if (!request_.want_shut_down) return;
-    const bool leads = leads_any(draft_.image(), request_.broker_id);
+    const bool leads = has_leaderships(draft_.image(), request_.broker_id);
     const bool leaving = broker().in_controlled_shutdown;
     if (!leads && !leaving) return grant_shutdown();
     if (leads || session_.leaders_moved == kNoOffset) {
       begin_controlled_shutdown();
-      remove_from_partitions(draft_, request_.broker_id, Departure::kFenced);
+      remove_from_partitions(draft_, request_.broker_id, RemovalReason::kFenced);
       session_.leaders_moved = draft_.next_offset().prev();
     }
     if (sessions_.all_have_applied(draft_.image(), session_.leaders_moved)) grant_shutdown();

@@ -44,9 +44,9 @@ void keep_two_replica_topics_writable(Draft& draft) {
 
 }  // namespace
 
-void enable_elr(Draft& draft, int64_t everywhere) {
+void enable_elr(Draft& draft, int64_t cluster_default) {
   if (!is_set_everywhere(draft.image())) {
-    draft.add(min_insync_record(ConfigResourceType::kBroker, "", std::to_string(everywhere)));
+    draft.add(min_insync_record(ConfigResourceType::kBroker, "", std::to_string(cluster_default)));
   }
   const auto configs = draft.image().configs;
   for (const auto& [resource, values] : configs) {

@@ -11,7 +11,7 @@ namespace weir::metadata {
 
 // Finalizes the ELR feature. From then on min.insync.replicas is set only for the cluster or per topic: `everywhere` becomes the
 // cluster-wide value unless one exists, and per-broker values are deleted.
-void enable_elr(Draft& draft, int64_t everywhere);
+void enable_elr(Draft& draft, int64_t cluster_default);
 
 // If `joining` will be the cluster's third broker, raises min.insync.replicas to 2 and enables ELR where supported. Topics with
 // two replicas get an override of 1, so that they stay writable with one replica down. An explicit setting is kept, and the value

@@ -24,8 +24,8 @@ Brokers without(const Brokers& brokers, const Brokers& gone) {
 // Builds the next state of a partition. Each step depends on the earlier ones.
 class NextState {
  public:
-  NextState(const PartitionRules& rules, const Partition& now, const PartitionUpdate& update)
-      : rules_(rules), now_(now), update_(update), next_(now), elr_enabled_(is_elr_enabled(rules.image)) {}
+  NextState(const PartitionRules& rules, const Partition& current, const PartitionUpdate& update)
+      : rules_(rules), now_(current), update_(update), next_(current), elr_enabled_(is_elr_enabled(rules.image)) {}
 
   const Partition& decide() {
     apply_update();
@@ -131,7 +131,7 @@ class NextState {
     } else if (none_known && is_complete_now(update_.unclean_restart)) {
       next_.last_known_elr = {update_.unclean_restart};
     }
-    if (update_.is_emptied) std::erase(next_.last_known_elr, update_.unclean_restart);
+    if (update_.lost_all_records) std::erase(next_.last_known_elr, update_.unclean_restart);
   }
 
   void place() {
@@ -155,15 +155,15 @@ class NextState {
   const bool elr_enabled_;
 };
 
-bool is_new_epoch(int16_t metadata_version, const Partition& now, const Partition& next) {
-  if (next.leader != now.leader || !has_all(next.replicas, now.replicas)) return true;
+bool is_new_epoch(int16_t metadata_version, const Partition& current, const Partition& next) {
+  if (next.leader != current.leader || !has_all(next.replicas, current.replicas)) return true;
   // Brokers before Kafka 3.6 notice an ISR shrink only with a new leader epoch (KAFKA-15021).
-  return metadata_version < kLevelShrinkKeepsEpoch && !has_all(next.isr, now.isr);
+  return metadata_version < kLevelShrinkKeepsEpoch && !has_all(next.isr, current.isr);
 }
 
 template <typename T>
-bool set_if_different(const T& now, const T& next, std::optional<T>& field) {
-  if (now == next) return false;
+bool set_if_different(const T& current, const T& next, std::optional<T>& field) {
+  if (current == next) return false;
   field = next;
   return true;
 }
@@ -178,8 +178,8 @@ bool is_elr_enabled(const MetadataImage& image) { return image.feature_level(kEl
 
 bool PartitionRules::may_lead(const Partition& partition, BrokerId id) const {
   const Broker* broker = image.broker(id);
-  if (broker == nullptr || id == leaving || broker->in_controlled_shutdown) return false;
-  if (broker->fenced && id != arriving) return false;
+  if (broker == nullptr || id == fencing || broker->in_controlled_shutdown) return false;
+  if (broker->fenced && id != unfencing) return false;
   const auto at = std::ranges::find(partition.replicas, id);
   return at == partition.replicas.end() ||
          has_directory(*broker, partition.directories.at(static_cast<size_t>(at - partition.replicas.begin())));
@@ -194,24 +194,24 @@ PartitionRules partition_rules(const ControllerContext& context, const Topic& to
 }
 
 std::optional<protocol::PartitionChangeRecord> change_partition(const PartitionRules& rules, Uuid topic, PartitionIndex index,
-                                                                const Partition& now, const PartitionUpdate& update) {
-  const Partition next = NextState(rules, now, update).decide();
+                                                                const Partition& current, const PartitionUpdate& update) {
+  const Partition next = NextState(rules, current, update).decide();
   const int16_t version = rules.image.feature_level("metadata.version");
   protocol::PartitionChangeRecord record;
   record.topic_id = topic;
   record.partition_id = index;
-  bool changes = set_if_different(now.isr, next.isr, record.isr);
-  changes |= set_if_different(now.replicas, next.replicas, record.replicas);
-  changes |= set_if_different(now.adding_replicas, next.adding_replicas, record.adding_replicas);
-  changes |= set_if_different(now.removing_replicas, next.removing_replicas, record.removing_replicas);
-  changes |= set_if_different(now.elr, next.elr, record.eligible_leader_replicas);
-  changes |= set_if_different(now.last_known_elr, next.last_known_elr, record.last_known_elr);
-  if (has_directories(version)) changes |= set_if_different(now.directories, next.directories, record.directories);
-  if (now.recovery_state != next.recovery_state) {
+  bool changes = set_if_different(current.isr, next.isr, record.isr);
+  changes |= set_if_different(current.replicas, next.replicas, record.replicas);
+  changes |= set_if_different(current.adding_replicas, next.adding_replicas, record.adding_replicas);
+  changes |= set_if_different(current.removing_replicas, next.removing_replicas, record.removing_replicas);
+  changes |= set_if_different(current.elr, next.elr, record.eligible_leader_replicas);
+  changes |= set_if_different(current.last_known_elr, next.last_known_elr, record.last_known_elr);
+  if (has_directories(version)) changes |= set_if_different(current.directories, next.directories, record.directories);
+  if (current.recovery_state != next.recovery_state) {
     record.leader_recovery_state = static_cast<int8_t>(next.recovery_state);
     changes = true;
   }
-  if (update.new_epoch || is_new_epoch(version, now, next)) {
+  if (update.new_epoch || is_new_epoch(version, current, next)) {
     record.leader = next.leader;
     changes = true;
   }

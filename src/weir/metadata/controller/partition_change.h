@@ -42,7 +42,7 @@ struct PartitionUpdate {
   std::optional<LeaderRecoveryState> recovery_state;
   std::optional<std::pair<BrokerId, Uuid>> directory;  // the new directory of this broker's replica
   BrokerId unclean_restart = kNoBroker;                // may have lost unsynced records; leaves the ISR and ELR
-  bool is_emptied = false;                             // the replica of `unclean_restart` has lost all its records
+  bool lost_all_records = false;                       // the replica of `unclean_restart` has lost all its records
   Election election = Election::kOnline;
   bool new_epoch = false;  // bump the leader epoch even if the leader stays
 };
@@ -52,8 +52,8 @@ struct PartitionRules {
   const MetadataImage& image;
   int64_t min_insync_replicas = 1;
   bool unclean_election = false;
-  BrokerId leaving = kNoBroker;   // treated as fenced, regardless of the image
-  BrokerId arriving = kNoBroker;  // treated as unfenced
+  BrokerId fencing = kNoBroker;    // treated as fenced, regardless of the image
+  BrokerId unfencing = kNoBroker;  // treated as unfenced
 
   bool may_lead(const Partition& partition, BrokerId broker) const;
 };
@@ -61,7 +61,7 @@ PartitionRules partition_rules(const ControllerContext& context, const Topic& to
 
 // Returns nullopt if nothing changes.
 std::optional<protocol::PartitionChangeRecord> change_partition(const PartitionRules& rules, Uuid topic, PartitionIndex index,
-                                                                const Partition& now, const PartitionUpdate& update);
+                                                                const Partition& current, const PartitionUpdate& update);
 
 bool is_reassigning(const Partition& partition);
 bool is_elr_enabled(const MetadataImage& image);  // eligible.leader.replicas.version is finalized

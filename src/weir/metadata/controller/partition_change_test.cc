@@ -280,7 +280,7 @@ TEST(PartitionChange, a_replaced_disk_does_not_lead) {
   now.directories[0] = kDirectoryLost;
   EXPECT_FALSE(rules.may_lead(now, BrokerId(1)));
   EXPECT_TRUE(rules.may_lead(now, BrokerId(2)));
-  rules.leaving = BrokerId(2);
+  rules.fencing = BrokerId(2);
   EXPECT_FALSE(rules.may_lead(now, BrokerId(2)));
 }
 

@@ -49,7 +49,7 @@ Result<bool> check_entity(const QuotaEntity& entity) {
     if (name && name->empty()) return bad_quota(fmt::format("the {} name must not be empty", type));
     if (type != kQuotaIp) continue;
     if (entity.size() > 1) return bad_quota("ip cannot be combined with user or client-id");
-    if (name && !plain_address(*name)) return bad_quota(fmt::format("\"{}\" is not an IP address", *name));
+    if (name && !normalize_address(*name)) return bad_quota(fmt::format("\"{}\" is not an IP address", *name));
   }
   return entity.front().type == kQuotaIp;
 }

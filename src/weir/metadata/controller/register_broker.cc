@@ -126,7 +126,7 @@ Result<Decision<BrokerEpoch>> register_broker(const ControllerContext& context, 
   } else {
     const bool clean = known != nullptr && known->epoch == BrokerEpoch(request.previous_broker_epoch);
     prepare_for_third_broker(draft, request);
-    remove_from_partitions(draft, request.broker_id, clean ? Departure::kCleanRestart : Departure::kUncleanRestart);
+    remove_from_partitions(draft, request.broker_id, clean ? RemovalReason::kCleanRestart : RemovalReason::kUncleanRestart);
     record.broker_epoch = BrokerEpoch(draft.next_offset().value());
   }
   Decision<BrokerEpoch> decision;
