@@ -15,16 +15,16 @@ Uuid DirectoryAssignments::directory_of(const Partition& partition) const {
   return logs_.directories().at(logs_.directory_of(partition.name().topic, partition.name().partition)).id;
 }
 
-void DirectoryAssignments::compare(const Partition& partition, const metadata::Partition& state) {
+void DirectoryAssignments::check_assignment(const Partition& partition, const metadata::Partition& state) {
   if (!has_multiple_dirs_) return;
   const auto own = std::ranges::find(state.replicas, self_);
   const auto place = static_cast<size_t>(own - state.replicas.begin());
   if (place >= state.directories.size()) return;
-  if (state.directories[place] == directory_of(partition)) return forget(partition.id());
-  moved(partition.id());
+  if (state.directories[place] == directory_of(partition)) return remove_partition(partition.id());
+  on_log_dir_changed(partition.id());
 }
 
-void DirectoryAssignments::moved(const PartitionId& partition) {
+void DirectoryAssignments::on_log_dir_changed(const PartitionId& partition) {
   due_.insert(partition);
   has_due_.set();
 }

@@ -35,10 +35,10 @@ class DirectoryAssignments {
         has_multiple_dirs_(logs.directories().size() > 1) {}
 
   // Schedules a report if `state`, the metadata of a local partition, names another directory.
-  void compare(const Partition& partition, const metadata::Partition& state);
+  void check_assignment(const Partition& partition, const metadata::Partition& state);
   // Schedules a report for a partition whose log has moved.
-  void moved(const PartitionId& partition);
-  void forget(const PartitionId& partition) { due_.erase(partition); }
+  void on_log_dir_changed(const PartitionId& partition);
+  void remove_partition(const PartitionId& partition) { due_.erase(partition); }
   void set_epoch(BrokerEpoch epoch) { epoch_ = epoch; }
   bool empty() const { return due_.empty(); }
   // Runs until `stop`.

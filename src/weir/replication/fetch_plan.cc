@@ -10,8 +10,8 @@ namespace {
 // The logs match up to the smaller of their two ends of that epoch. If the local log lacks the epoch, the next fetch goes further
 // back.
 Offset shared_end(const Divergence& divergence) {
-  const auto& [leader, here] = divergence;
-  return here.end_offset == kNoOffset ? leader.end_offset : std::min(leader.end_offset, here.end_offset);
+  const auto& [leader, local] = divergence;
+  return local.end_offset == kNoOffset ? leader.end_offset : std::min(leader.end_offset, local.end_offset);
 }
 
 }  // namespace

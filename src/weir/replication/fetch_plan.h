@@ -56,7 +56,7 @@ struct FetchedBatch {
 // The leader's latest epoch that is not above the requested one.
 struct Divergence {
   storage::EpochEnd leader;  // DivergingEpoch of the response
-  storage::EpochEnd here;    // Log::end_offset_for_epoch(leader.leader_epoch) of this replica
+  storage::EpochEnd local;   // Log::end_offset_for_epoch(leader.leader_epoch) of this replica
 };
 
 struct FetchOutcome {

@@ -43,23 +43,23 @@ void Fetcher::set_endpoint(std::optional<runtime::Endpoint> endpoint) {
   changed_.set();
 }
 
-void Fetcher::make_due(const PartitionId& id, Followed& followed) {
+void Fetcher::mark_due(const PartitionId& id, PartitionFetchState& followed) {
   if (std::exchange(followed.is_due, true)) return;
   due_.push_back(id);
   changed_.set();
 }
 
 void Fetcher::follow(const PartitionId& partition) {
-  Followed& followed = followed_[partition];
-  followed.is_wanted = true;
-  make_due(partition, followed);
+  PartitionFetchState& followed = followed_[partition];
+  followed.is_assigned = true;
+  mark_due(partition, followed);
 }
 
-void Fetcher::forget(const PartitionId& partition) {
+void Fetcher::remove_partition(const PartitionId& partition) {
   const auto found = followed_.find(partition);
   if (found == followed_.end()) return;
-  found->second.is_wanted = false;
-  make_due(partition, found->second);
+  found->second.is_assigned = false;
+  mark_due(partition, found->second);
 }
 
 // The next request opens a new session with all partitions.
@@ -68,7 +68,7 @@ void Fetcher::reset_session() {
   session_size_ = 0;
   for (auto& [id, followed] : followed_) {
     followed.requested.reset();
-    make_due(id, followed);
+    mark_due(id, followed);
   }
 }
 
@@ -77,7 +77,7 @@ Task<void> Fetcher::run(runtime::StopToken stop) {
   bool is_reachable = true;
   while (!stop.stop_requested()) {
     changed_.reset();
-    co_await begin_due();
+    co_await begin_following_due();
     if (!endpoint_ || (due_.empty() && session_size_ == 0)) {
       (void)co_await changed_.wait(executor, Deadline::never(), stop);
       continue;
@@ -93,7 +93,7 @@ Task<void> Fetcher::run(runtime::StopToken stop) {
       if (*connection != connection_) reset_session();
       connection_ = *connection;
       Round round = next_round();
-      if (!round.ranges.empty()) co_await find_ranges(**connection, std::move(round.ranges), stop);
+      if (!round.ranges.empty()) co_await fetch_offset_ranges(**connection, std::move(round.ranges), stop);
       if (session_size_ == 0) {
         session_id_ = session_epoch_ = 0;
         (void)co_await changed_.wait(executor, Deadline::at(executor.now() + round.wait), stop);
@@ -106,7 +106,7 @@ Task<void> Fetcher::run(runtime::StopToken stop) {
   }
 }
 
-Task<void> Fetcher::begin_due() {
+Task<void> Fetcher::begin_following_due() {
   const std::vector<PartitionId> due = due_;
   for (const PartitionId& id : due) {
     const PartitionRef partition = partitions_.find(id.topic_id, id.index);
@@ -129,31 +129,31 @@ Fetcher::Round Fetcher::next_round() {
     WEIR_ASSERT(found != followed_.end() && found->second.is_due);
     found->second.is_due = false;
     add(round, id, found->second);
-    if (!found->second.is_wanted) followed_.erase(found);
+    if (!found->second.is_assigned) followed_.erase(found);
   }
   changed_.reset();  // the partitions that are due again were just examined
   return round;
 }
 
-void Fetcher::add(Round& round, const PartitionId& id, Followed& followed) {
-  const PartitionRef partition = followed.is_wanted ? partitions_.find(id.topic_id, id.index) : PartitionRef();
+void Fetcher::add(Round& round, const PartitionId& id, PartitionFetchState& followed) {
+  const PartitionRef partition = followed.is_assigned ? partitions_.find(id.topic_id, id.index) : PartitionRef();
   std::optional<FetchPosition> position = partition ? partition->next_fetch() : std::nullopt;
   const MonoTime now = environment_.executor.now();
   const bool is_throttled = position && partitions_.fetched().must_wait(id, partitions_.described(id), self_.id, now);
   if (is_throttled) position.reset();
-  if (!position || position->kind == RequestKind::kRange) drop(round, id, followed);
+  if (!position || position->kind == RequestKind::kRange) remove_from_session(round, id, followed);
   if (!partition) return;
   if (!position) {
     const MonoTime at = is_throttled ? now + kThrottleBackoff : partition->next_fetch_time();
     if (at == kFarFuture) return;
     // The partition is backing off, throttled or waiting for its disk.
     round.wait = std::clamp<Duration>(at - now, kRetryBackoff, round.wait);
-    make_due(id, followed);
+    mark_due(id, followed);
     return;
   }
   if (position->kind == RequestKind::kRange) {
     round.ranges.emplace_back(id, *position);
-    make_due(id, followed);
+    mark_due(id, followed);
     return;
   }
   if (followed.requested == position) return;
@@ -170,7 +170,7 @@ void Fetcher::add(Round& round, const PartitionId& id, Followed& followed) {
                                                   .partition_max_bytes = kPartitionBytesMax});
 }
 
-void Fetcher::drop(Round& round, const PartitionId& id, Followed& followed) {
+void Fetcher::remove_from_session(Round& round, const PartitionId& id, PartitionFetchState& followed) {
   if (!followed.requested) return;
   --session_size_;
   followed.requested.reset();
@@ -195,12 +195,12 @@ Task<bool> Fetcher::fetch(rpc::Connection& connection, FetchRequest request, run
   }
   session_id_ = response->session_id;
   session_epoch_ = session_epoch_ == INT32_MAX ? 1 : session_epoch_ + 1;
-  co_await take(std::move(*response));
+  co_await process_response(std::move(*response));
   if (session_id_ == 0) reset_session();  // the leader did not create a session
   co_return true;
 }
 
-Task<void> Fetcher::take(FetchResponse response) {
+Task<void> Fetcher::process_response(FetchResponse response) {
   std::vector<PartitionRef> grown;
   for (auto& topic : response.responses) {
     for (FetchResponse::PartitionData& data : topic.partitions) {
@@ -208,7 +208,7 @@ Task<void> Fetcher::take(FetchResponse response) {
       const auto found = followed_.find(id);
       partitions_.fetched().count(id, data.records.size(), environment_.executor.now());
       if (found == followed_.end() || !found->second.requested) continue;
-      make_due(id, found->second);
+      mark_due(id, found->second);
       const FetchPosition requested = *found->second.requested;
       PartitionRef partition = partitions_.find(id.topic_id, id.index);
       if (!partition) continue;
@@ -221,8 +221,8 @@ Task<void> Fetcher::take(FetchResponse response) {
   for (const PartitionRef& partition : grown) (void)co_await partition->wait_persisted(deadline);
 }
 
-Task<void> Fetcher::find_ranges(rpc::Connection& connection, std::vector<std::pair<PartitionId, FetchPosition>> ranges,
-                                runtime::StopToken stop) {
+Task<void> Fetcher::fetch_offset_ranges(rpc::Connection& connection, std::vector<std::pair<PartitionId, FetchPosition>> ranges,
+                                        runtime::StopToken stop) {
   std::map<std::pair<std::string, PartitionIndex>, LeaderResponse> responses;
   for (const int64_t timestamp : {kEarliestOffset, kLatestOffset}) {
     ListOffsetsRequest request;

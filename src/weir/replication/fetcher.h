@@ -52,13 +52,13 @@ class Fetcher {
   void set_endpoint(std::optional<runtime::Endpoint> endpoint);
   // Start or stop following this leader. Call follow() again for each new leader epoch.
   void follow(const PartitionId& partition);
-  void forget(const PartitionId& partition);
+  void remove_partition(const PartitionId& partition);
 
   runtime::Task<void> run(runtime::StopToken stop);
 
  private:
-  struct Followed {
-    bool is_wanted = true;
+  struct PartitionFetchState {
+    bool is_assigned = true;
     bool is_due = false;                     // in due_
     std::optional<FetchPosition> requested;  // the position in the leader's fetch session
   };
@@ -69,16 +69,16 @@ class Fetcher {
     Duration wait = std::chrono::milliseconds(kWaitMs);
   };
 
-  void make_due(const PartitionId& id, Followed& followed);
+  void mark_due(const PartitionId& id, PartitionFetchState& followed);
   void reset_session();
-  runtime::Task<void> begin_due();
+  runtime::Task<void> begin_following_due();
   Round next_round();
-  void add(Round& round, const PartitionId& id, Followed& followed);
-  void drop(Round& round, const PartitionId& id, Followed& followed);
+  void add(Round& round, const PartitionId& id, PartitionFetchState& followed);
+  void remove_from_session(Round& round, const PartitionId& id, PartitionFetchState& followed);
   runtime::Task<bool> fetch(rpc::Connection& connection, protocol::FetchRequest request, runtime::StopToken stop);
-  runtime::Task<void> take(protocol::FetchResponse response);
-  runtime::Task<void> find_ranges(rpc::Connection& connection, std::vector<std::pair<PartitionId, FetchPosition>> ranges,
-                                  runtime::StopToken stop);
+  runtime::Task<void> process_response(protocol::FetchResponse response);
+  runtime::Task<void> fetch_offset_ranges(rpc::Connection& connection, std::vector<std::pair<PartitionId, FetchPosition>> ranges,
+                                          runtime::StopToken stop);
 
   runtime::Environment& environment_;
   PartitionManager& partitions_;
@@ -86,7 +86,7 @@ class Fetcher {
   const ReplicaIdentity& self_;
   BrokerId leader_;
   std::optional<runtime::Endpoint> endpoint_;
-  std::map<PartitionId, Followed> followed_;
+  std::map<PartitionId, PartitionFetchState> followed_;
   std::vector<PartitionId> due_;
   runtime::Event changed_;
   rpc::ConnectionPtr connection_;  // the connection of the fetch session

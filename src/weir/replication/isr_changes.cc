@@ -12,7 +12,7 @@ using protocol::AlterPartitionRequest;
 using protocol::AlterPartitionResponse;
 using runtime::Task;
 
-void IsrChanges::consider(const PartitionId& partition) {
+void IsrChanges::schedule_proposal(const PartitionId& partition) {
   due_.insert(partition);
   has_due_.set();
 }
@@ -83,7 +83,7 @@ Task<bool> IsrChanges::send(metadata::ControllerLink& controller, const std::vec
     if (partition) partition->on_isr_response(proposal, error, response.has_value());
     if (error == ErrorCode::kNone) continue;
     // The partition decides whether to retry or to wait for new metadata.
-    consider(id);
+    schedule_proposal(id);
     is_done = false;
   }
   co_return is_done;

@@ -31,7 +31,7 @@ class IsrChanges final : public IsrProposer {
   IsrChanges(runtime::Environment& environment, PartitionManager& partitions, BrokerId self)
       : environment_(environment), partitions_(partitions), self_(self) {}
 
-  void consider(const PartitionId& partition) override;
+  void schedule_proposal(const PartitionId& partition) override;
   void set_epoch(BrokerEpoch epoch) { epoch_ = epoch; }
   // Runs until `stop`.
   runtime::Task<void> run(metadata::ControllerLink& controller, runtime::StopToken stop);

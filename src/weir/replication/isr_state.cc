@@ -56,7 +56,7 @@ void IsrState::apply(const metadata::Partition& state) {
   must_retry_ = false;
 }
 
-std::vector<BrokerId> IsrState::without_laggards(const LeaderView& view) const {
+std::vector<BrokerId> IsrState::isr_without_lagging_replicas(const LeaderView& view) const {
   std::vector<BrokerId> remaining;
   for (const BrokerId member : committed_) {
     const Follower* follower = view.followers.find(member);
@@ -91,7 +91,7 @@ IsrProposal IsrState::proposal_of(const std::vector<BrokerId>& isr, const Follow
 std::optional<IsrProposal> IsrState::propose(const LeaderView& view) {
   if (pending_ && !std::exchange(must_retry_, false)) return std::nullopt;
   if (!pending_) {
-    std::vector<BrokerId> wanted = without_laggards(view);
+    std::vector<BrokerId> wanted = isr_without_lagging_replicas(view);
     target_size_ = wanted.size();
     const bool shrinks = wanted.size() < committed_.size();
     // Fsync first. Otherwise a power failure on the last in-sync replica could lose records that were committed in the memory of

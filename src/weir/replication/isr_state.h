@@ -88,7 +88,7 @@ class IsrState {
   Offset high_watermark(const LeaderView& view, int min_insync_replicas) const;
 
  private:
-  std::vector<BrokerId> without_laggards(const LeaderView& view) const;
+  std::vector<BrokerId> isr_without_lagging_replicas(const LeaderView& view) const;
   BrokerId next_joining_replica(const LeaderView& view) const;
   IsrProposal proposal_of(const std::vector<BrokerId>& isr, const Followers& followers) const;
 

@@ -90,7 +90,7 @@ Task<void> LogMoves::run(LogMoves* self, storage::TopicPartition partition) {
     const size_t directory = target->second;
     const Result<void> done = co_await self->execute(partition, directory);
     if (self->stop_.stop_requested()) co_return;
-    if (!self->is_requested(partition, directory) || (done && !self->has_arrived(partition, directory))) continue;
+    if (!self->is_requested(partition, directory) || (done && !self->is_move_complete(partition, directory))) continue;
     self->targets_.erase(partition);
     if (done) continue;
     self->environment_.log.error("cannot move {}-{} to {}; it stays in its current log directory: {}", partition.topic,
@@ -116,13 +116,13 @@ Task<Result<void>> LogMoves::execute(storage::TopicPartition partition, size_t d
     if (copy) {
       environment_.log.info("moving {}-{} from {} to {}", partition.topic, partition.partition, directories[before].path,
                             directories[directory].path);
-      done = co_await fill(*held, directory, **copy);
+      done = co_await copy_until_caught_up(*held, directory, **copy);
     } else {
       done = fail(copy.error());
     }
     if (done && logs_.directory_of(partition.topic, partition.partition) == directory) {
       environment_.log.info("moved {}-{} to {}", partition.topic, partition.partition, directories[directory].path);
-      replication_.moved(held->id());
+      replication_.on_log_dir_changed(held->id());
       co_return done;
     }
   }
@@ -133,20 +133,20 @@ Task<Result<void>> LogMoves::execute(storage::TopicPartition partition, size_t d
 }
 
 // The target may have changed and changed back while the first copy was being dropped.
-bool LogMoves::has_arrived(const storage::TopicPartition& partition, size_t directory) const {
+bool LogMoves::is_move_complete(const storage::TopicPartition& partition, size_t directory) const {
   const PartitionRef held = partitions_.find(partition.topic, partition.partition);
   return !held || held->is_retired() || logs_.directory_of(partition.topic, partition.partition) == directory;
 }
 
 // Returns early, without an error, if the target changes or the partition is removed.
-Task<Result<void>> LogMoves::fill(Partition& partition, size_t directory, storage::Log& copy) {
+Task<Result<void>> LogMoves::copy_until_caught_up(Partition& partition, size_t directory, storage::Log& copy) {
   size_t unsynced = 0;
   int flushes = 0;
   while (should_continue(partition, directory)) {
     WEIR_CO_TRY(const storage::CopyStep step, co_await storage::copy_some(partition.log(), copy, step_bytes()));
     unsynced += step.bytes;
     co_await runtime::yield(environment_.executor);  // the disk calls may all have completed without suspending
-    co_await pace(step.bytes, partition, directory);
+    co_await maybe_throttle(step.bytes, partition, directory);
     if (!step.is_caught_up || !should_continue(partition, directory)) continue;
     if (unsynced <= kUnsyncedBytesMax || flushes == kFlushesMax) co_return co_await logs_.finish_move(partition.name());
     WEIR_CO_CHECK(co_await copy.flush());
@@ -163,12 +163,12 @@ int64_t LogMoves::limit() const {
 size_t LogMoves::step_bytes() const { return static_cast<size_t>(std::clamp<int64_t>(limit(), 1, kStepBytes)); }
 
 // Waits until `bytes` fit the rate limit, which can change meanwhile. Unused allowance is kept for one second.
-Task<void> LogMoves::pace(size_t bytes, const Partition& partition, size_t directory) {
+Task<void> LogMoves::maybe_throttle(size_t bytes, const Partition& partition, size_t directory) {
   allowance_ -= static_cast<double>(bytes);
   while (should_continue(partition, directory)) {
     const MonoTime now = environment_.executor.now();
     const auto per_second = static_cast<double>(limit());
-    const std::chrono::duration<double> passed = std::min<Duration>(now - std::exchange(allowed_at_, now), 1s);
+    const std::chrono::duration<double> passed = std::min<Duration>(now - std::exchange(allowance_updated_at_, now), 1s);
     allowance_ = std::min(allowance_ + per_second * passed.count(), per_second);
     if (allowance_ >= 0) co_return;
     (void)co_await runtime::sleep_until(environment_.executor, now + kPaceTick, stop_.token());

@@ -53,11 +53,11 @@ class LogMoves {
   void start_next();
   static runtime::Task<void> run(LogMoves* self, storage::TopicPartition partition);
   runtime::Task<Result<void>> execute(storage::TopicPartition partition, size_t directory);
-  runtime::Task<Result<void>> fill(Partition& partition, size_t directory, storage::Log& copy);
+  runtime::Task<Result<void>> copy_until_caught_up(Partition& partition, size_t directory, storage::Log& copy);
   int64_t limit() const;  // bytes per second
   size_t step_bytes() const;
-  runtime::Task<void> pace(size_t bytes, const Partition& partition, size_t directory);
-  bool has_arrived(const storage::TopicPartition& partition, size_t directory) const;
+  runtime::Task<void> maybe_throttle(size_t bytes, const Partition& partition, size_t directory);
+  bool is_move_complete(const storage::TopicPartition& partition, size_t directory) const;
   bool is_requested(const storage::TopicPartition& partition, size_t directory) const;
   bool should_continue(const Partition& partition, size_t directory) const;
 
@@ -68,7 +68,7 @@ class LogMoves {
   std::map<storage::TopicPartition, size_t> targets_;
   std::set<storage::TopicPartition> running_;
   double allowance_ = 0;  // bytes that may be copied now; negative after an overshoot
-  MonoTime allowed_at_{};
+  MonoTime allowance_updated_at_{};
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

@@ -46,7 +46,7 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
   high_watermark_ = std::max(high_watermark_, std::min(log_.noted_high_watermark(), log_.written_end()));
   if (is_leader()) {
     if (has_new_role) log_.begin_epoch(leader_epoch_);
-    lead(state, has_new_role);
+    apply_leader_state(state, has_new_role);
   } else if (leader_ != kNoBroker && follower_state_ == nullptr) {
     follower_state_ = std::make_unique<FollowerState>(environment_.executor, log_, leader_epoch_);
   }
@@ -89,7 +89,7 @@ void Partition::retire(ErrorCode reason) {
   wake_all();
 }
 
-Task<void> Partition::unused() {
+Task<void> Partition::wait_unreferenced() {
   WEIR_ASSERT(retired_);
   while (references_ > 0) (void)co_await unreferenced_.wait(environment_.executor);
 }
@@ -125,7 +125,7 @@ Result<storage::AppendResult> Partition::append(SharedBytes batch, const storage
   return log_.append(std::move(batch), stamped);
 }
 
-Result<void> Partition::check_leads_in(LeaderEpoch epoch) const {
+Result<void> Partition::check_leader_in_epoch(LeaderEpoch epoch) const {
   WEIR_CHECK(check_usable());
   if (leader_epoch_ != epoch || !is_leader()) return fail(ErrorCode::kNotLeaderOrFollower);
   return {};
@@ -135,7 +135,7 @@ Result<void> Partition::check_leads_in(LeaderEpoch epoch) const {
 Task<Result<void>> Partition::committed(Offset last, LeaderEpoch epoch, Deadline deadline) {
   WEIR_ASSERT(epoch <= leader_epoch_, epoch, leader_epoch_);
   while (leader_epoch_ != epoch || high_watermark_ <= last) {
-    WEIR_CO_CHECK(check_leads_in(epoch));
+    WEIR_CO_CHECK(check_leader_in_epoch(epoch));
     WEIR_ASSERT(last < log_.end_offset(), last, log_.end_offset());
     if (!meets_min_isr()) co_return fail(ErrorCode::kNotEnoughReplicasAfterAppend);
     const Result<void> woken = co_await progress_.wait(environment_.executor, deadline);
@@ -148,7 +148,7 @@ Task<Result<void>> Partition::written(Offset last, LeaderEpoch epoch, Deadline d
   // Without followers, acks=1 promises that a consumer can read the record, so wait for the high watermark.
   if (leader_state_ == nullptr) co_return co_await committed(last, epoch, deadline);
   while (leader_epoch_ != epoch || log_.written_end() <= last) {
-    WEIR_CO_CHECK(check_leads_in(epoch));
+    WEIR_CO_CHECK(check_leader_in_epoch(epoch));
     const Result<void> woken = co_await progress_.wait(environment_.executor, deadline);
     if (!woken && log_.written_end() <= last) co_return fail(ErrorCode::kRequestTimedOut);
   }
@@ -229,7 +229,7 @@ void Partition::on_written(Offset written_end) {
 
 void Partition::on_durable(Offset) {
   if (log_.options().flush_on_ack) advance_high_watermark();
-  if (leader_state_ && leader_state_->awaits_sync()) consider_isr();
+  if (leader_state_ && leader_state_->awaits_sync()) schedule_isr_check();
 }
 
 void Partition::on_start_moved(Offset) { wake_all(); }

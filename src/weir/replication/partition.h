@@ -53,7 +53,7 @@ struct PartitionId {
 class IsrProposer {
  public:
   // Schedules a call of the partition's propose_isr(), because its ISR may have to change.
-  virtual void consider(const PartitionId& partition) = 0;
+  virtual void schedule_proposal(const PartitionId& partition) = 0;
 
  protected:
   ~IsrProposer() = default;
@@ -144,7 +144,7 @@ class Partition final : private storage::LogObserver {
   // Called on topic deletion or shutdown. All waiting and later requests fail with `reason`.
   void retire(ErrorCode reason);
   // Waits until no PartitionRef is left. Call only after retire().
-  Task<void> unused();
+  Task<void> wait_unreferenced();
 
   bool is_retired() const { return retired_; }
   bool is_leader() const { return leader_ == self_ && !retired_; }
@@ -239,7 +239,7 @@ class Partition final : private storage::LogObserver {
   void advance_high_watermark();
   void wake_all();
   Result<void> check_usable() const;
-  Result<void> check_leads_in(LeaderEpoch epoch) const;
+  Result<void> check_leader_in_epoch(LeaderEpoch epoch) const;
   bool meets_min_isr() const;
   // A read returns batches below `below`. Those below `by_file_below` may be returned as a file range.
   struct ReadBounds {
@@ -250,8 +250,8 @@ class Partition final : private storage::LogObserver {
   Task<Result<FetchedRecords>> read(Offset from, ReadBounds bounds, size_t bytes_max, bool at_least_one_batch);
   void raise_high_watermark(Offset offset);
   void update_flush_mode();
-  void lead(const metadata::Partition& state, bool is_new_epoch);
-  void consider_isr();
+  void apply_leader_state(const metadata::Partition& state, bool is_new_epoch);
+  void schedule_isr_check();
   Task<Result<void>> update_log(LogUpdate update);
   Task<Result<void>> truncate(Offset offset, bool restart);
 

@@ -8,7 +8,7 @@
 
 namespace weir::replication {
 
-void Partition::lead(const metadata::Partition& state, bool is_new_epoch) {
+void Partition::apply_leader_state(const metadata::Partition& state, bool is_new_epoch) {
   WEIR_ASSERT(is_leader(), leader_, self_);
   if (state.replicas.size() <= 1) {
     leader_state_.reset();
@@ -19,11 +19,11 @@ void Partition::lead(const metadata::Partition& state, bool is_new_epoch) {
   } else {
     leader_state_->apply(state);
   }
-  if (leader_state_ != nullptr && isr_ < replicas_) consider_isr();
+  if (leader_state_ != nullptr && isr_ < replicas_) schedule_isr_check();
 }
 
-void Partition::consider_isr() {
-  if (proposer_ != nullptr) proposer_->consider(id());
+void Partition::schedule_isr_check() {
+  if (proposer_ != nullptr) proposer_->schedule_proposal(id());
 }
 
 Result<void> Partition::check_committed_end_known() const {
@@ -35,7 +35,7 @@ void Partition::set_eligible(EligibleBrokers eligible) {
   if (leader_state_ == nullptr) return;
   leader_state_->set_eligible(std::move(eligible));
   advance_high_watermark();
-  consider_isr();
+  schedule_isr_check();
 }
 
 Result<std::optional<storage::EpochEnd>> Partition::follower_fetched(const FollowerFetch& fetch) {
@@ -46,7 +46,7 @@ Result<std::optional<storage::EpochEnd>> Partition::follower_fetched(const Follo
   WEIR_TRY(const std::optional<storage::EpochEnd> diverging, leader_state_->on_follower_fetch(fetch));
   if (diverging) return diverging;
   advance_high_watermark();
-  if (!leader_state_->is_in_isr(fetch.broker)) consider_isr();
+  if (!leader_state_->is_in_isr(fetch.broker)) schedule_isr_check();
   return std::nullopt;
 }
 

@@ -250,16 +250,16 @@ Task<void> PartitionManager::remove_topic(std::string name, Uuid id) {
   topics_.erase(it);
   std::erase_if(failed_, [&](const auto& row) { return row.first.topic == name; });
   by_id_.erase(id);
-  sent_.forget(id);
-  fetched_.forget(id);
+  sent_.remove_topic(id);
+  fetched_.remove_topic(id);
   for (const auto& partition : topic->partitions) {
     if (partition != nullptr) traffic_of_deleted_ += partition->traffic();
   }
   for (size_t i = 0; i < topic->partitions.size(); ++i) {
     if (const auto& partition = topic->partitions[i]) {
-      replication_.forget(partition->id());
+      replication_.remove_partition(partition->id());
       partition->retire(ErrorCode::kUnknownTopicOrPartition);
-      co_await partition->unused();
+      co_await partition->wait_unreferenced();
     }
     // Also where there is no Partition: its log may lie here and not be readable.
     const PartitionIndex index(static_cast<int32_t>(i));
@@ -334,10 +334,10 @@ Task<void> PartitionManager::update_topic(const metadata::MetadataDelta* delta, 
 // Its replica is another broker's now.
 Task<void> PartitionManager::remove_partition(std::unique_ptr<Partition> partition) {
   const storage::TopicPartition name = partition->name();
-  replication_.forget(partition->id());
+  replication_.remove_partition(partition->id());
   traffic_of_deleted_ += partition->traffic();
   partition->retire(ErrorCode::kNotLeaderOrFollower);
-  co_await partition->unused();
+  co_await partition->wait_unreferenced();
   partition.reset();
   const Result<void> removed = co_await logs_.delete_log(name.topic, name.partition);
   if (!removed) environment_.log.error("cannot delete {}-{}: {}", name.topic, name.partition, removed.error().describe());

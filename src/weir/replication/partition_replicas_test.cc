@@ -19,7 +19,7 @@ constexpr BrokerId kSecond{2};
 constexpr BrokerId kThird{3};
 
 struct Considered final : IsrProposer {
-  void consider(const PartitionId&) override { ++times; }
+  void schedule_proposal(const PartitionId&) override { ++times; }
   int times = 0;
 };
 
@@ -47,7 +47,7 @@ struct CopiesKit {
   }
   Task<void> close() {
     partition->retire(ErrorCode::kNotLeaderOrFollower);
-    co_await partition->unused();
+    co_await partition->wait_unreferenced();
     co_await log->abandon();
     partition.reset();
   }

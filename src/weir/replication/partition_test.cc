@@ -43,7 +43,7 @@ struct PartitionKit {
   }
   Task<void> close() {
     partition->retire(ErrorCode::kNotLeaderOrFollower);
-    co_await partition->unused();
+    co_await partition->wait_unreferenced();
     co_await log->abandon();
     partition.reset();
   }
@@ -165,7 +165,7 @@ TEST(Partition, retire_wakes_everybody) {
 }
 
 Task<void> note_unused(Partition* partition, bool* unused) {
-  co_await partition->unused();
+  co_await partition->wait_unreferenced();
   *unused = true;
 }
 

@@ -34,7 +34,7 @@ void Replication::start_needed_tasks() {
   for (auto& [id, peer] : peers_) {
     if (!std::exchange(peer.is_running, true)) tasks_.spawn(&run_fetcher, peer.fetcher.get(), stop_.token());
   }
-  if (has_led_replicated_ && !std::exchange(leader_tasks_running_, true)) {
+  if (was_leader_with_followers_ && !std::exchange(leader_tasks_running_, true)) {
     tasks_.spawn(&run_isr_changes, this, stop_.token());
     tasks_.spawn(&check_follower_lag, this, stop_.token());
   }
@@ -60,7 +60,7 @@ Task<void> Replication::check_follower_lag(Replication* self, runtime::StopToken
   runtime::Executor& executor = self->environment_.executor;
   while (co_await runtime::sleep_until(executor, executor.now() + kLagCheck, stop)) {
     self->partitions_.for_each([self](const Partition& partition) {
-      if (partition.has_followers()) self->isr_changes_.consider(partition.id());
+      if (partition.has_followers()) self->isr_changes_.schedule_proposal(partition.id());
     });
   }
 }
@@ -87,7 +87,7 @@ void Replication::follow(Partition& partition, const metadata::Partition& state,
   const BrokerId leader = state.leader == self_.id ? kNoBroker : state.leader;
   const auto before = leaders_.find(id);
   if (before != leaders_.end() && before->second != leader) {
-    peers_.at(before->second).fetcher->forget(id);
+    peers_.at(before->second).fetcher->remove_partition(id);
     leaders_.erase(before);
   }
   if (leader != kNoBroker) {
@@ -95,29 +95,29 @@ void Replication::follow(Partition& partition, const metadata::Partition& state,
     leaders_[id] = leader;
   }
   if (partition.has_followers()) {
-    has_led_replicated_ = true;
+    was_leader_with_followers_ = true;
     partition.set_eligible({image, state.replicas});
   }
-  assignments_.compare(partition, state);
+  assignments_.check_assignment(partition, state);
   start_needed_tasks();
 }
 
-void Replication::moved(const PartitionId& partition) {
-  assignments_.moved(partition);
+void Replication::on_log_dir_changed(const PartitionId& partition) {
+  assignments_.on_log_dir_changed(partition);
   start_needed_tasks();
 }
 
-void Replication::forget(const PartitionId& partition) {
-  assignments_.forget(partition);
+void Replication::remove_partition(const PartitionId& partition) {
+  assignments_.remove_partition(partition);
   const auto found = leaders_.find(partition);
   if (found == leaders_.end()) return;
-  peers_.at(found->second).fetcher->forget(partition);
+  peers_.at(found->second).fetcher->remove_partition(partition);
   leaders_.erase(found);
 }
 
 void Replication::update_brokers(const metadata::MetadataImage& image) {
   for (auto& [id, peer] : peers_) peer.fetcher->set_endpoint(endpoint_of(id, image));
-  if (!has_led_replicated_) return;
+  if (!was_leader_with_followers_) return;
   partitions_.for_each([&](Partition& partition) {
     if (!partition.has_followers()) return;
     const metadata::Partition* state = image.partition(partition.topic_id(), partition.name().partition);

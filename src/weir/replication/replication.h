@@ -38,9 +38,9 @@ class Replication {
   // Call after `partition` has applied `state`, which belongs to `image`.
   void follow(Partition& partition, const metadata::Partition& state, const metadata::MetadataImage& image);
   // Call after the partition's log has moved to another directory.
-  void moved(const PartitionId& partition);
+  void on_log_dir_changed(const PartitionId& partition);
   // Call after the partition has been removed from this broker.
-  void forget(const PartitionId& partition);
+  void remove_partition(const PartitionId& partition);
   // Call after brokers were added, removed or changed.
   void update_brokers(const metadata::MetadataImage& image);
 
@@ -71,7 +71,7 @@ class Replication {
   std::unique_ptr<rpc::Pool> pool_;
   std::map<BrokerId, Peer> peers_;
   std::map<PartitionId, BrokerId> leaders_;  // the leader of each followed partition
-  bool has_led_replicated_ = false;          // this broker has led a partition with followers
+  bool was_leader_with_followers_ = false;   // this broker has led a partition with followers
   bool leader_tasks_running_ = false;
   bool assignments_running_ = false;
   runtime::StopSource stop_;

@@ -32,7 +32,7 @@ class ReplicationQuota {
 
   // `replicas` is the value of the topic option: "partition:broker,..." or "*". Only the entries for `self` apply.
   void set_throttled_replicas(Uuid topic, std::string_view replicas, BrokerId self);
-  void forget(Uuid topic) { throttled_.erase(topic); }
+  void remove_topic(Uuid topic) { throttled_.erase(topic); }
   bool is_throttled(const PartitionId& id) const;
 
   // Records replicated bytes. Partitions that are not throttled are ignored.
