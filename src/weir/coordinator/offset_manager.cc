@@ -97,7 +97,7 @@ Task<Result<void>> OffsetManager::commit(Commit commit) {
                    .producer_id = transaction ? transaction->producer_id : kNoProducerId,
                    .counter = &services_.metrics.offset_commits,
                    .outcome = outcome};
-  const storage::AppendInfo info{.guard = transaction ? transaction->guard : storage::TransactionGuard::kNotAsked};
+  const storage::AppendInfo info{.guard = transaction ? transaction->guard : storage::TransactionGuard::kUnchecked};
   WEIR_CO_CHECK(partition->append(std::move(batch), std::move(write), info));
   co_return co_await store_.wait(outcome);
 }

@@ -64,7 +64,7 @@ struct AppendInfo {
   LeaderEpoch leader_epoch{0};
   TimestampMs now = kNoTimestamp;                  // wall clock of the caller's validation
   AppendOrigin origin = AppendOrigin::kClient;
-  TransactionGuard guard = TransactionGuard::kNotAsked;   // of a batch in a transaction
+  TransactionGuard guard = TransactionGuard::kUnchecked;   // of a batch in a transaction
   int8_t transaction_version = 0;                         // of a marker
 };
 

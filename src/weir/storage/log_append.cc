@@ -55,10 +55,10 @@ void Log::Core::enqueue(SharedBytes batch, const BatchInfo& info, TimestampMs no
   if (info.epoch != kNoLeaderEpoch) epochs_.assign(info.epoch, info.base);
   if (info.producer) {
     if (const auto aborted = apply_to_producers(producers_, *info.producer, batch.view(), info.base))
-      active.note_aborted(*aborted);
+      active.add_aborted(*aborted);
   }
   producers_.set_map_end(info.last.next());
-  active.account(info.last, info.max_timestamp, batch.size(), options.index_interval_bytes);
+  active.on_append(info.last, info.max_timestamp, batch.size(), options.index_interval_bytes);
   offsets.end = info.last.next();
 
   queued.bytes = reader_.cache(info.base, info.last, std::move(batch));
@@ -85,7 +85,7 @@ Result<AppendResult> Log::Core::append(SharedBytes batch, const AppendInfo& info
       WEIR_TRY(const std::optional<record::Marker> marker, record::parse_marker(whole));
       if (marker) WEIR_CHECK(producers_.check_marker(header, marker->marker, info.transaction_version));
     } else if (from_client) {
-      const TransactionGuard guard = context_.options.planted_guard_ignored ? TransactionGuard::kNotAsked : info.guard;
+      const TransactionGuard guard = context_.options.planted_guard_ignored ? TransactionGuard::kUnchecked : info.guard;
       WEIR_TRY(const std::optional<RememberedBatch> repeated, producers_.check(header, guard));
       if (repeated) return AppendResult{repeated->first_offset(), repeated->last_offset, repeated->timestamp, true};
     } else {

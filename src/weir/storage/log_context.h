@@ -28,8 +28,8 @@ struct LogOffsets {
 };
 
 struct LogContext {
-  LogContext(LogServices given, std::string path, const LogOptions& log_options, Callback<> on_failed)
-      : services(given),
+  LogContext(LogServices log_services, std::string path, const LogOptions& log_options, Callback<> on_failed)
+      : services(log_services),
         options(log_options),
         files(services.environment.disk, std::move(path)),
         status(services.directory, files.path(), on_failed) {}

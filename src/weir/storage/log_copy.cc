@@ -18,7 +18,7 @@ Result<Offset> first_offset(const ReadResult& read) {
 
 // Aligns the start and end offsets of the copy with those of the log.
 Task<Result<void>> follow_truncations(const Log& log, Log& copy) {
-  const Offset shared = shared_end(log, copy);
+  const Offset shared = common_prefix_end(log, copy);
   if (shared < copy.end_offset()) WEIR_CO_CHECK(co_await copy.truncate_to(shared));
   const Offset start = log.start_offset();
   if (start < copy.start_offset()) co_return co_await copy.truncate_fully_and_start_at(start);
@@ -50,7 +50,7 @@ Result<void> append_gap(const Log& log, Log& copy, Offset end) {
 }  // namespace
 
 // Compares leader epochs: a leader writes only one record at each offset.
-Offset shared_end(const Log& log, const Log& copy) {
+Offset common_prefix_end(const Log& log, const Log& copy) {
   const Offset shorter = std::min(log.end_offset(), copy.end_offset());
   LeaderEpoch epoch = std::min(log.latest_epoch(), copy.latest_epoch());
   while (epoch != kNoLeaderEpoch) {
@@ -68,7 +68,7 @@ Task<Result<CopyStep>> copy_some(Log& log, Log& copy, size_t bytes_max) {
   const Offset from = std::max(copy.end_offset(), log.start_offset());
   const Result<ReadResult> read = co_await log.read(from, below, bytes_max, true);
   // If the log was truncated or trimmed during the read, the next step handles it.
-  const bool is_stale = shared_end(log, copy) < copy.end_offset() || log.start_offset() > from;
+  const bool is_stale = common_prefix_end(log, copy) < copy.end_offset() || log.start_offset() > from;
   if (is_stale || (!read && read.error().code() == ErrorCode::kOffsetOutOfRange)) co_return CopyStep{};
   if (!read) co_return fail(read.error());
   if (read->bytes == 0) {

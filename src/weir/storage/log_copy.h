@@ -21,6 +21,6 @@ struct CopyStep {
 Task<Result<CopyStep>> copy_some(Log& log, Log& copy, size_t bytes_max);
 
 // Returns the offset up to which both logs have the same records.
-Offset shared_end(const Log& log, const Log& copy);
+Offset common_prefix_end(const Log& log, const Log& copy);
 
 }  // namespace weir::storage

@@ -51,7 +51,7 @@ Task<Result<void>> Log::Core::load(LogRecovery recovery) {
   // point is already durable, with its indexes and epochs, unless recovery changed its files.
   if (offsets.end != recovery.recovery_point || loaded.files_changed) WEIR_CO_CHECK(co_await flusher_.sync_files(offsets.end));
   for (const auto& segment : segments_.all()) {
-    segment->note_synced(segment->written_bytes());
+    segment->on_synced(segment->written_bytes());
     segment->close_files();
   }
   co_return Result<void>();
@@ -138,7 +138,7 @@ Task<Result<void>> Log::Core::write_final_state() {
     }
     if (done) done = co_await segment.write_indexes();
     if (done) done = co_await segment.sync_indexes();
-    context_.files.note_changed();
+    context_.files.mark_changed();
   }
   if (done) done = co_await flusher_.sync_files(context_.offsets.written);
   if (!done && !status.has_failed()) {
@@ -154,7 +154,7 @@ Task<Result<void>> Log::Core::write_final_state() {
     if (segments_[i]->indexes_damaged()) done = co_await context_.files.disk().remove(segments_[i]->path(kOffsetIndexSuffix));
   }
   // Moves the recovery point to the end offset.
-  for (size_t i = 0; done && i < segments_.size(); ++i) segments_[i]->note_indexes_synced();
+  for (size_t i = 0; done && i < segments_.size(); ++i) segments_[i]->mark_indexes_synced();
   co_return done;
 }
 

@@ -34,7 +34,7 @@ class LogFiles {
   std::string path_of(Offset base, std::string_view suffix) const;
 
   // Call this after creating, renaming or deleting a file, never before: an fsync in progress must not cover the change.
-  void note_changed() { ++changes_; }
+  void mark_changed() { ++changes_; }
   // Fsyncs the directory if it has changed. Calls may overlap.
   runtime::Task<Result<void>> sync_changes();
 

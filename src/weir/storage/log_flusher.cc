@@ -137,14 +137,14 @@ Task<Result<void>> LogFlusher::sync_files(Offset target) {
     const int64_t bytes = segment->written_bytes();
     WEIR_CO_TRY(const auto file, co_await segment->log_file());
     WEIR_CO_CHECK(co_await file->sync_data());
-    segment->note_synced(bytes);
+    segment->on_synced(bytes);
   }
   WEIR_CO_CHECK(co_await context_.files.sync_changes());
   advance_durable(target);
   for (const auto& segment : segments) {
     if (!segment->awaits_index_sync() || segment->base_offset() >= writing->base_offset()) continue;
     WEIR_CO_CHECK(co_await segment->sync_indexes());
-    segment->note_indexes_synced();
+    segment->mark_indexes_synced();
   }
   WEIR_CO_CHECK(co_await snapshots_.sync());
   const LogOffsets& offsets = context_.offsets;

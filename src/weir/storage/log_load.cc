@@ -51,7 +51,7 @@ Task<Result<LoadedLog>> load_without_segments(LogContext& context, LogContents c
   WEIR_CO_CHECK(co_await contents.snapshots.delete_above(kNoOffset));
   contents.epochs.clear();
   contents.producers.set_map_end(offsets.end);
-  context.files.note_changed();
+  context.files.mark_changed();
   co_return LoadedLog{};
 }
 

@@ -58,7 +58,7 @@ Task<Result<void>> LogLoader::load() {
   };
   std::copy_if(deferred.begin(), deferred.end(), std::back_inserter(foreground), is_foreground);
   std::erase_if(deferred, is_foreground);
-  leave_for_background(std::move(deferred));
+  defer_to_background(std::move(deferred));
   co_await load_all(foreground, nullptr);
   logs_.mark_loaded();
   // Recovery may have truncated below an old recovery point, so write the new ones before the first append.
@@ -84,7 +84,7 @@ Task<void> LogLoader::load_all(std::vector<LoadJob>& jobs, std::vector<LoadJob>*
   WEIR_ASSERT(joined.has_value());
 }
 
-void LogLoader::leave_for_background(std::vector<LoadJob> jobs) {
+void LogLoader::defer_to_background(std::vector<LoadJob> jobs) {
   // If a partition is in two directories, the second one fails to load, as in the foreground.
   for (const LoadJob& job : jobs) logs_.begin_recovery(job.partition, job.dir);
   background_jobs_ = std::move(jobs);
@@ -138,8 +138,8 @@ Task<void> LogLoader::resolve_interrupted_moves(std::vector<LoadJob>& jobs) {
     environment_.log.info("resolving an interrupted move of {}-{}: the directory in {} is superseded", job.partition.topic,
                           job.partition.partition, directories_[job.dir].path());
     ManagedDirectory& dir = directories_[job.dir];
-    dir.note_found(job.partition);
-    Result<std::string> renamed = co_await dir.rename_away(dir.path_of(job.partition), job.partition, *kind);
+    dir.mark_found(job.partition);
+    Result<std::string> renamed = co_await dir.rename_for_removal(dir.path_of(job.partition), job.partition, *kind);
     if (renamed && *kind == DirectoryKind::kDelete) logs_.delete_later(std::move(*renamed), Duration(0));
   }
   std::vector<LoadJob> current;
@@ -263,7 +263,7 @@ Result<void> LogLoader::check_not_loaded(const TopicPartition& partition) const 
 Task<Result<void>> LogLoader::load_one(LoadJob& job) {
   ManagedDirectory& dir = directories_[job.dir];
   if (dir.is_offline()) co_return Result<void>();
-  dir.note_found(job.partition);
+  dir.mark_found(job.partition);
   WEIR_CO_CHECK(check_not_loaded(job.partition));
   const std::string path = dir.path_of(job.partition);
   WEIR_CO_TRY(job.topic_id, co_await read_partition_metadata(environment_.disk, path));
@@ -275,8 +275,8 @@ Task<Result<void>> LogLoader::load_one(LoadJob& job) {
   WEIR_CO_TRY(std::unique_ptr<Log> log, co_await Log::open(logs_.services(job.dir), path, options_.defaults, recovery));
   WEIR_CO_CHECK(check_not_loaded(job.partition));  // both may have been opened concurrently
   const Checkpoint& cleaned = dir.checkpoint(kCleanerFile);
-  if (const auto row = cleaned.find(job.partition); row != cleaned.end()) CleanableLog(*log).note_cleaned(row->second);
-  if (log->end_offset() < recovery.high_watermark) dir.note_lost_records();
+  if (const auto row = cleaned.find(job.partition); row != cleaned.end()) CleanableLog(*log).set_cleaned_end(row->second);
+  if (log->end_offset() < recovery.high_watermark) dir.mark_records_lost();
   logs_.add(job.partition, {std::move(log), job.topic_id, job.dir});
   co_return Result<void>();
 }

@@ -55,7 +55,7 @@ class LogLoader {
   Task<void> load_job(LoadJob job);
   Result<void> check_not_loaded(const TopicPartition& partition) const;
   Task<Result<void>> load_one(LoadJob& job);
-  void leave_for_background(std::vector<LoadJob> jobs);
+  void defer_to_background(std::vector<LoadJob> jobs);
   static Task<void> background_worker(LogLoader* self);
   static Task<void> report_recovery(LogLoader* self);
 

@@ -55,11 +55,11 @@ Result<size_t> recover_batches(LogContext& context, LogContents contents, Segmen
       problem = fmt::format("offset {} does not follow {}", batch->first_offset(), end);
       return position;
     }
-    segment.account(batch->last_offset(), batch->max_timestamp(), batch->size_bytes(), context.options.index_interval_bytes);
+    segment.on_append(batch->last_offset(), batch->max_timestamp(), batch->size_bytes(), context.options.index_interval_bytes);
     if (const record::BatchView* v2 = batch->v2()) {
       if (v2->leader_epoch() > contents.epochs.cache().latest()) contents.epochs.assign(v2->leader_epoch(), v2->base_offset());
       if (const auto aborted = apply_to_producers(contents.producers, *v2, v2->bytes(), v2->base_offset()))
-        segment.note_aborted(*aborted);
+        segment.add_aborted(*aborted);
     }
     end = batch->next_offset();
     contents.producers.set_map_end(end);
@@ -143,7 +143,7 @@ Task<Result<LoadedLog>> recover_log(LogContext& context, LogContents contents, O
       WEIR_CO_CHECK(co_await segment->write_indexes());
     }
   }
-  context.files.note_changed();
+  context.files.mark_changed();
   co_return loaded;
 }
 

@@ -49,7 +49,7 @@ Task<Result<void>> Log::Core::do_truncate_to(Offset offset) {
 
   WEIR_CO_CHECK(co_await segments_.delete_from(index + 1));
   WEIR_CO_CHECK(co_await segment->truncate(std::move(point)));
-  context_.files.note_changed();
+  context_.files.mark_changed();
   segments_.set_writing(segment);
 
   epochs_.truncate_from_end(new_end);
@@ -89,7 +89,7 @@ Task<Result<void>> Log::Core::do_truncate_fully(Offset offset) {
   // The name of the empty file records where the log starts.
   WEIR_CO_TRY(const auto file, co_await segments_.writing()->log_file(runtime::OpenMode::kCreate));
   WEIR_CO_CHECK(co_await file->sync_data());
-  context_.files.note_changed();
+  context_.files.mark_changed();
   co_return co_await flusher_.sync_files(offset);
 }
 

@@ -138,7 +138,7 @@ Task<Result<void>> LogWriter::write_in_flight() {
     std::shared_ptr<runtime::File> file = segment->open_log_file();
     if (file == nullptr) {
       WEIR_CO_TRY(file, co_await segment->log_file(runtime::OpenMode::kCreate));
-      if (segment->written_bytes() == 0) context_.files.note_changed();
+      if (segment->written_bytes() == 0) context_.files.mark_changed();
     }
     parts_.clear();
     size_t bytes = 0;
@@ -155,7 +155,7 @@ Task<Result<void>> LogWriter::write_in_flight() {
     }
     WEIR_CO_CHECK(co_await file->write_at(static_cast<uint64_t>(segment->written_bytes()), parts_));
     if (stalled_) end_stall();
-    segment->note_written(bytes);
+    segment->on_written(bytes);
     const Offset reached = in_flight_[next - 1].next_offset;
     at = next;
     advance_written(reached);
@@ -177,13 +177,13 @@ Task<Result<void>> LogWriter::switch_segment(QueuedBatch& first) {
   if (previous->size_bytes() == 0) {  // an empty segment before a large gap: its file name records the log start
     const auto created = co_await previous->log_file(runtime::OpenMode::kCreate);
     if (!created) co_return fail(created.error());
-    files.note_changed();
+    files.mark_changed();
   }
   if (!previous->is_synced()) {
     WEIR_CO_TRY(const auto file, co_await previous->log_file());
     const Result<void> synced = co_await file->sync_data();
     WEIR_CO_CHECK(fatal_if_failed(synced));
-    previous->note_synced(previous->written_bytes());
+    previous->on_synced(previous->written_bytes());
   }
   const Result<void> directory_synced = co_await files.sync_changes();
   WEIR_CO_CHECK(fatal_if_failed(directory_synced));
@@ -196,7 +196,7 @@ Task<Result<void>> LogWriter::switch_segment(QueuedBatch& first) {
   // The file must exist, even if it stays empty, before older segments can be deleted: its name then records the log's position.
   const auto created = co_await next->log_file(runtime::OpenMode::kCreate);
   if (!created) co_return fail(created.error());
-  files.note_changed();
+  files.mark_changed();
   first.roll_snapshot.reset();
   segments_.set_writing(next);
   state_waiters_.notify_all();

@@ -130,7 +130,8 @@ Offset ManagedDirectory::missing_high_watermark(const TopicPartition& partition)
   return found == missing_.end() ? Offset(0) : found->second;
 }
 
-Task<Result<std::string>> ManagedDirectory::rename_away(std::string from, const TopicPartition& partition, DirectoryKind kind) {
+Task<Result<std::string>> ManagedDirectory::rename_for_removal(std::string from, const TopicPartition& partition,
+                                                               DirectoryKind kind) {
   WEIR_ASSERT(kind == DirectoryKind::kDelete || kind == DirectoryKind::kStray, from);
   if (is_offline()) co_return fail(health_.offline_error());
   runtime::Disk& disk = environment_.disk;

@@ -76,16 +76,16 @@ class ManagedDirectory final : private RecoveryPointWriter {
 
   // The checkpointed high watermark of a log that loading did not find here; 0 if there is none.
   Offset missing_high_watermark(const TopicPartition& partition) const;
-  void note_found(const TopicPartition& partition) { missing_.erase(partition); }
-  void note_lost_records() { has_lost_records_ = true; }
+  void mark_found(const TopicPartition& partition) { missing_.erase(partition); }
+  void mark_records_lost() { has_lost_records_ = true; }
 
   // Fsyncs the whole file system.
   Task<Result<void>> sync_volume() { return volume_->sync(); }
   // Renames the log directory `from` to its -delete or -stray name, durably. Returns the new path.
-  Task<Result<std::string>> rename_away(std::string from, const TopicPartition& partition, DirectoryKind kind);
+  Task<Result<std::string>> rename_for_removal(std::string from, const TopicPartition& partition, DirectoryKind kind);
   // Measures free space, and starts or stops rejecting client writes. Returns the usable bytes, or 0 if they are unknown.
   Task<int64_t> measure_space();
-  Task<void> resize_spare_file(int64_t usable_bytes, size_t log_count) { return spare_.renew(usable_bytes, log_count); }
+  Task<void> resize_spare_file(int64_t usable_bytes, size_t log_count) { return spare_.maybe_grow(usable_bytes, log_count); }
 
  private:
   runtime::Environment& environment_;

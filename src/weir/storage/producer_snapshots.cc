@@ -30,7 +30,7 @@ Task<Result<void>> ProducerSnapshots::write(Offset offset, const Bytes& snapshot
   WEIR_CO_CHECK(co_await file->write_at(0, {&part, 1}));
   if (!covers(offset)) offsets_.push_back(offset);
   unsynced_.push_back(offset);
-  files.note_changed();
+  files.mark_changed();
   co_return Result<void>();
 }
 
@@ -52,7 +52,7 @@ Task<Result<void>> ProducerSnapshots::delete_above(Offset offset) {
   while (!offsets_.empty() && offsets_.back() > offset) {
     const Offset last = offsets_.back();
     WEIR_CO_CHECK(co_await files.disk().remove(files.path_of(last, kSnapshotSuffix)));
-    files.note_changed();
+    files.mark_changed();
     std::erase(unsynced_, last);
     offsets_.pop_back();
   }

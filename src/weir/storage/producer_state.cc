@@ -66,7 +66,7 @@ Result<void> ProducerState::check_epoch(const record::BatchHeader& batch) const 
 }
 
 Result<void> ProducerState::check_guard(const record::BatchHeader& batch, TransactionGuard guard) const {
-  if (!batch.is_transactional() || guard == TransactionGuard::kNotAsked) return {};
+  if (!batch.is_transactional() || guard == TransactionGuard::kUnchecked) return {};
   if (is_in_transaction(batch.producer_id(), batch.producer_epoch())) return {};
   const auto asked = asked_.find(batch.producer_id());
   if (guard != TransactionGuard::kNone && asked != asked_.end() && asked->second.guard == guard) return {};

@@ -64,10 +64,10 @@ class ProducerState {
   // What a client's batch (with a producer id, not a control batch) would meet: the remembered batch it repeats, or nothing.
   // Errors: kInvalidProducerEpoch, kOutOfOrderSequenceNumber, kInvalidTxnState (also: `guard` does not admit it).
   Result<std::optional<RememberedBatch>> check(const record::BatchHeader& batch,
-                                               TransactionGuard guard = TransactionGuard::kNotAsked) const;
+                                               TransactionGuard guard = TransactionGuard::kUnchecked) const;
   // What a coordinator's batch with a producer id would meet: its sequence does not matter. Errors: kInvalidProducerEpoch,
   // kInvalidTxnState.
-  Result<void> check_positions(const record::BatchHeader& batch, TransactionGuard guard = TransactionGuard::kNotAsked) const;
+  Result<void> check_positions(const record::BatchHeader& batch, TransactionGuard guard = TransactionGuard::kUnchecked) const;
   // What a transaction marker would meet. From transaction version 2 on its epoch is above that of the data it ends.
   // Errors: kInvalidProducerEpoch, kTransactionCoordinatorFenced.
   Result<void> check_marker(const record::BatchHeader& batch, const record::EndTxnMarker& marker,

@@ -33,7 +33,7 @@ bool Segment::must_roll(const LogOptions& options, size_t bytes, TimestampMs max
   return age > options.segment_ms - roll_jitter_ms_;
 }
 
-void Segment::account(Offset last_offset, TimestampMs max_timestamp, size_t bytes, int64_t index_interval_bytes) {
+void Segment::on_append(Offset last_offset, TimestampMs max_timestamp, size_t bytes, int64_t index_interval_bytes) {
   WEIR_ASSERT(!sealed_ && last_offset >= data_.base_offset, last_offset, data_.base_offset);
   WEIR_ASSERT(last_offset - data_.base_offset <= INT32_MAX && size_bytes_ <= INT32_MAX, last_offset, data_.base_offset,
               size_bytes_);
@@ -54,12 +54,12 @@ void Segment::append_time_entry() {
   data_.time_index.append({largest_.timestamp, static_cast<int32_t>(largest_.offset - data_.base_offset)});
 }
 
-void Segment::note_written(size_t bytes) {
+void Segment::on_written(size_t bytes) {
   data_.written_bytes += static_cast<int64_t>(bytes);
   WEIR_ASSERT(data_.written_bytes <= size_bytes_, data_.written_bytes, size_bytes_);
 }
 
-void Segment::note_synced(int64_t bytes) {
+void Segment::on_synced(int64_t bytes) {
   WEIR_ASSERT(bytes >= 0 && bytes <= data_.written_bytes, bytes, data_.written_bytes);
   synced_bytes_ = std::max(synced_bytes_, bytes);
 }
@@ -115,7 +115,7 @@ runtime::Task<Result<void>> Segment::replace_with_prefix_copy(std::shared_ptr<ru
 runtime::Task<Result<void>> Segment::truncate(TruncationPoint at) {
   WEIR_ASSERT(at.position <= data_.written_bytes && data_.written_bytes == size_bytes_, at.position, data_.written_bytes,
               size_bytes_);
-  if (reader_.is_lent_beyond(at.position)) {
+  if (reader_.has_live_range_beyond(at.position)) {
     WEIR_CO_CHECK(co_await replace_with_prefix_copy(std::move(at.file), at.position));
   } else {
     WEIR_CO_CHECK(co_await at.file->truncate(static_cast<uint64_t>(at.position)));

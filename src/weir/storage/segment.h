@@ -79,17 +79,17 @@ class Segment {
   // For the newest segment after a clean shutdown. Returns the offset after its last batch, reading only the batches after the
   // last index entry. Errors: kCorruptMessage (the segment needs recovery).
   runtime::Task<Result<Offset>> load_end();
-  // Bracket a recovery, which calls account() for every batch again.
+  // Bracket a recovery, which calls on_append() for every batch again.
   void begin_recovery();
   void end_recovery();
 
   // Whether the next batch must start a new segment, because of this one's size, offset range, index sizes or age.
   bool must_roll(const LogOptions& options, size_t bytes, TimestampMs max_timestamp, Offset last_offset, TimestampMs now) const;
   // Updates the size, indexes and largest timestamp for an appended batch.
-  void account(Offset last_offset, TimestampMs max_timestamp, size_t bytes, int64_t index_interval_bytes);
-  void note_aborted(const AbortedTransaction& transaction) { txn_index_.append(transaction); }
-  void note_written(size_t bytes);  // `bytes` more were written
-  void note_synced(int64_t bytes);  // `bytes` is written_bytes() at the start of the fsync
+  void on_append(Offset last_offset, TimestampMs max_timestamp, size_t bytes, int64_t index_interval_bytes);
+  void add_aborted(const AbortedTransaction& transaction) { txn_index_.append(transaction); }
+  void on_written(size_t bytes);  // `bytes` more were written
+  void on_synced(int64_t bytes);  // `bytes` is written_bytes() at the start of the fsync
   // Returns true once, when 15/16 of `segment_bytes` are written.
   bool becomes_nearly_full(int64_t segment_bytes);
   // Ends appends and adds the final time index entry.
@@ -128,7 +128,7 @@ class Segment {
   // A sealed segment whose indexes are fsynced needs no recovery.
   bool indexes_synced() const { return indexes_synced_; }
   bool awaits_index_sync() const { return sealed_ && !indexes_synced_; }
-  void note_indexes_synced() { indexes_synced_ = true; }
+  void mark_indexes_synced() { indexes_synced_ = true; }
   // Whether so many index entries are in memory that the writer should write them out.
   bool must_spill() const;
   // Writes the index entries and aborted transactions that are in memory. The files then have their exact sizes.

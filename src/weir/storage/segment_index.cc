@@ -41,7 +41,7 @@ runtime::Task<Result<void>> Segment::rebuild_indexes(int64_t index_interval_byte
       co_return fail(ErrorCode::kCorruptMessage,
                      fmt::format("{}: offset {} is outside the range of the segment", path(kLogSuffix), batch->last_offset()));
     }
-    fresh.account(batch->last_offset(), batch->max_timestamp(), batch->size_bytes(), index_interval_bytes);
+    fresh.on_append(batch->last_offset(), batch->max_timestamp(), batch->size_bytes(), index_interval_bytes);
   }
   fresh.seal();
   data_.offset_index.replace(std::move(fresh.data_.offset_index).take());
@@ -49,7 +49,7 @@ runtime::Task<Result<void>> Segment::rebuild_indexes(int64_t index_interval_byte
   largest_ = fresh.largest_;
   largest_known_ = true;
   indexes_synced_ = false;
-  reader_.trust_indexes();
+  reader_.clear_indexes_damaged();
   co_return Result<void>();
 }
 

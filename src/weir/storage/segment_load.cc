@@ -107,7 +107,7 @@ void Segment::begin_recovery() {
   data_.time_index.reset();
   txn_index_.replace({});
   sealed_ = indexes_synced_ = false;
-  reader_.trust_indexes();
+  reader_.clear_indexes_damaged();
 }
 
 void Segment::end_recovery() {

@@ -132,11 +132,11 @@ Task<Result<std::optional<LogRange>>> SegmentReader::find_range(Offset from, Off
   const int64_t limit = *begin + static_cast<int64_t>(std::min(bytes_max, size_t{INT32_MAX}));
   const auto range_to = [&](int64_t to, Offset next) -> std::optional<LogRange> {
     if (to - *begin < static_cast<int64_t>(bytes_min)) return std::nullopt;
-    if (loans_ == nullptr) loans_ = std::make_shared<char>();
-    if (loans_.use_count() == 1) lent_end_ = 0;
-    auto lent = data_.files.lend(file, loans_);
+    if (range_token_ == nullptr) range_token_ = std::make_shared<char>();
+    if (range_token_.use_count() == 1) live_ranges_end_ = 0;
+    auto lent = data_.files.lend(file, range_token_);
     if (lent == nullptr) return std::nullopt;
-    lent_end_ = std::max(lent_end_, to);
+    live_ranges_end_ = std::max(live_ranges_end_, to);
     return LogRange{{std::move(lent), static_cast<uint64_t>(*begin), static_cast<size_t>(to - *begin)}, next};
   };
   if (below == written_end && limit >= end) co_return range_to(end, written_end);

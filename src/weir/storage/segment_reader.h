@@ -56,9 +56,9 @@ class SegmentReader {
 
   bool indexes_damaged() const { return indexes_damaged_; }
   // Call this when the indexes have been reset or rebuilt.
-  void trust_indexes() { indexes_damaged_ = false; }
+  void clear_indexes_damaged() { indexes_damaged_ = false; }
   // Whether a range from find_range() that extends beyond `position` may still be in use.
-  bool is_lent_beyond(int64_t position) const { return loans_.use_count() > 1 && lent_end_ > position; }
+  bool has_live_range_beyond(int64_t position) const { return range_token_.use_count() > 1 && live_ranges_end_ > position; }
 
  private:
   // Returns where a scan for `offset` can start: the position of a batch that ends at or before it, or 0.
@@ -72,8 +72,8 @@ class SegmentReader {
   Task<Result<std::optional<record::BatchSpan>>> verified_span(OffsetEntry entry);
 
   SegmentData& data_;
-  std::shared_ptr<const void> loans_;  // shared with every range in use
-  int64_t lent_end_ = 0;               // the furthest end of a range since none was in use
+  std::shared_ptr<const void> range_token_;  // shared with every range in use
+  int64_t live_ranges_end_ = 0;              // the furthest end of a range since none was in use
   bool indexes_damaged_ = false;
 };
 

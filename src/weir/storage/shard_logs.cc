@@ -137,20 +137,20 @@ Task<Result<void>> ShardLogs::remove_log(std::string topic, PartitionIndex parti
     logs_.erase(found);
     ++generation_;
     co_await log->abandon();
-    WEIR_CO_TRY(std::string to, co_await rename_away(index, key, kind));
+    WEIR_CO_TRY(std::string to, co_await rename_for_removal(index, key, kind));
     if (kind == DirectoryKind::kDelete) delete_later(std::move(to), duration_of_ms(log->options().file_delete_delay_ms));
   }
   if (const auto found = unreadable_.find(key); found != unreadable_.end()) {
-    WEIR_CO_TRY(std::string to, co_await rename_away(found->second.dir, key, kind));
+    WEIR_CO_TRY(std::string to, co_await rename_for_removal(found->second.dir, key, kind));
     unreadable_.erase(found);
     if (kind == DirectoryKind::kDelete) delete_later(std::move(to), duration_of_ms(options_.defaults.file_delete_delay_ms));
   }
   co_return Result<void>();
 }
 
-Task<Result<std::string>> ShardLogs::rename_away(size_t directory, const TopicPartition& partition, DirectoryKind kind) {
+Task<Result<std::string>> ShardLogs::rename_for_removal(size_t directory, const TopicPartition& partition, DirectoryKind kind) {
   ManagedDirectory& dir = directories_[directory];
-  return dir.rename_away(dir.path_of(partition), partition, kind);
+  return dir.rename_for_removal(dir.path_of(partition), partition, kind);
 }
 
 void ShardLogs::delete_later(std::string path, Duration delay) {

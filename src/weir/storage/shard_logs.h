@@ -74,8 +74,8 @@ class ShardLogs final : public CheckpointSource {
   // Every log on disk is now open, unreadable or recovering.
   void mark_loaded() { loaded_ = true; }
 
-  Task<std::vector<Result<Log*>>> create_logs(std::vector<LogManager::NewLog> wanted);
-  Task<Result<Log*>> create_log(LogManager::NewLog wanted);
+  Task<std::vector<Result<Log*>>> create_logs(std::vector<LogManager::NewLog> requested);
+  Task<Result<Log*>> create_log(LogManager::NewLog requested);
   void prefer_directory(TopicPartition partition, size_t directory);
   // `kind` is kDelete or kStray.
   Task<Result<void>> remove_log(std::string topic, PartitionIndex partition, DirectoryKind kind);
@@ -136,16 +136,16 @@ class ShardLogs final : public CheckpointSource {
   };
 
   bool is_closing() const { return stop_.stop_requested(); }
-  Task<Result<std::string>> rename_away(size_t directory, const TopicPartition& partition, DirectoryKind kind);
+  Task<Result<std::string>> rename_for_removal(size_t directory, const TopicPartition& partition, DirectoryKind kind);
   static Task<void> delete_after_delay(ShardLogs* self, std::string path, Duration delay);
   static Task<void> close_worker(ShardLogs* self, std::vector<Entry*>* remaining, std::vector<bool>* failed);
 
   std::vector<size_t> count_logs() const;
   size_t choose_dir(const TopicPartition& partition, const std::vector<size_t>& counts) const;
-  Task<Result<Log*>> existing_log(const LogManager::NewLog& wanted);
+  Task<Result<Log*>> existing_log(const LogManager::NewLog& requested);
   bool report_if_lost(const TopicPartition& partition) const;
   void report_missing(const std::vector<TopicPartition>& partitions) const;
-  static Task<Result<void>> forget_checkpointed(ManagedDirectory& dir, const std::vector<Creation*>& batch);
+  static Task<Result<void>> remove_checkpoint_entries(ManagedDirectory& dir, const std::vector<Creation*>& batch);
   Task<Result<void>> make_directory(Creation& creation, bool in_batch);
   Task<Result<void>> make_directories(ManagedDirectory& dir, const std::vector<Creation*>& batch);
   Task<void> create_batch(size_t index, std::vector<Creation*> batch);

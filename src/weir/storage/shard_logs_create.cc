@@ -39,8 +39,8 @@ size_t ShardLogs::choose_dir(const TopicPartition& partition, const std::vector<
 }
 
 // Returns the existing log, or null if a new one may be created.
-Task<Result<Log*>> ShardLogs::existing_log(const LogManager::NewLog& wanted) {
-  const auto& [topic, partition, topic_id, options_wanted, existence] = wanted;
+Task<Result<Log*>> ShardLogs::existing_log(const LogManager::NewLog& requested) {
+  const auto& [topic, partition, topic_id, options_wanted, existence] = requested;
   if (!is_topic_name(topic) || partition < PartitionIndex(0)) {
     co_return fail(ErrorCode::kInvalidTopicException, fmt::format("invalid topic name \"{}\"", topic));
   }
@@ -70,7 +70,7 @@ Task<Result<Log*>> ShardLogs::existing_log(const LogManager::NewLog& wanted) {
     environment_.log.warning(
         "the unreadable log of {}-{} belongs to another topic id; renaming its directory to -stray and keeping it", topic,
         partition);
-    WEIR_CO_CHECK(co_await rename_away(unreadable->second.dir, unreadable->first, DirectoryKind::kStray));
+    WEIR_CO_CHECK(co_await rename_for_removal(unreadable->second.dir, unreadable->first, DirectoryKind::kStray));
     unreadable_.erase(unreadable);
   }
   if (existence == LogManager::Existence::kMayExist && directories_.offline_count() > 0) {
@@ -108,7 +108,7 @@ void ShardLogs::report_missing(const std::vector<TopicPartition>& partitions) co
 }
 
 // Removes the checkpoint entries of earlier logs with the same names, including entries that are being written now.
-Task<Result<void>> ShardLogs::forget_checkpointed(ManagedDirectory& dir, const std::vector<Creation*>& batch) {
+Task<Result<void>> ShardLogs::remove_checkpoint_entries(ManagedDirectory& dir, const std::vector<Creation*>& batch) {
   WEIR_CO_CHECK(co_await dir.wait_for_checkpoints());
   for (const std::string_view file : kCheckpointFiles) {
     const auto has_entry = [&](const Creation* creation) { return dir.checkpoint(file).contains(creation->key); };
@@ -137,7 +137,7 @@ Task<Result<void>> ShardLogs::make_directory(Creation& creation, bool in_batch) 
 
 Task<Result<void>> ShardLogs::make_directories(ManagedDirectory& dir, const std::vector<Creation*>& batch) {
   const bool sync_together = batch.size() > kSyncedOneByOneMax;
-  WEIR_CO_CHECK(co_await forget_checkpointed(dir, batch));
+  WEIR_CO_CHECK(co_await remove_checkpoint_entries(dir, batch));
   for (size_t i = 0; i < batch.size(); ++i) {
     WEIR_CO_CHECK(co_await make_directory(*batch[i], sync_together));
     if (i % kPerTurn == kPerTurn - 1) co_await runtime::yield(environment_.executor);
@@ -178,22 +178,23 @@ Task<void> ShardLogs::create_batch(size_t index, std::vector<Creation*> batch) {
   }
 }
 
-Task<std::vector<Result<Log*>>> ShardLogs::create_logs(std::vector<LogManager::NewLog> wanted) {
+Task<std::vector<Result<Log*>>> ShardLogs::create_logs(std::vector<LogManager::NewLog> requested) {
   const Result<void> locked = co_await structure_.acquire(environment_.executor);
   WEIR_ASSERT(locked.has_value());
   const runtime::HeldPermit lock(structure_);
-  std::vector<Creation> creations(wanted.size());
+  std::vector<Creation> creations(requested.size());
   std::vector<size_t> counts = count_logs();
   std::vector<std::vector<Creation*>> missing(directories_.size());
   std::vector<TopicPartition> unknown;     // expected on this node but not found
   std::map<TopicPartition, size_t> first;  // the first request for each new log, so that duplicates share it
-  for (size_t i = 0; i < wanted.size(); ++i) {
+  for (size_t i = 0; i < requested.size(); ++i) {
     Creation& creation = creations[i];
-    creation.result = co_await existing_log(wanted[i]);
+    creation.result = co_await existing_log(requested[i]);
     if (!creation.result || *creation.result != nullptr) continue;
-    creation.key = {wanted[i].topic, wanted[i].partition};
+    creation.key = {requested[i].topic, requested[i].partition};
     if (!first.emplace(creation.key, i).second) continue;
-    if (wanted[i].existence == LogManager::Existence::kMayExist && !report_if_lost(creation.key)) unknown.push_back(creation.key);
+    if (requested[i].existence == LogManager::Existence::kMayExist && !report_if_lost(creation.key))
+      unknown.push_back(creation.key);
     const size_t index = choose_dir(creation.key, counts);
     if (index == directories_.size()) {
       creation.result = fail(ErrorCode::kKafkaStorageError, "all log directories are offline");
@@ -203,8 +204,8 @@ Task<std::vector<Result<Log*>>> ShardLogs::create_logs(std::vector<LogManager::N
     preferred_.erase(creation.key);
     creation.path = directories_[index].path_of(creation.key);
     creation.dir = index;
-    creation.topic_id = wanted[i].topic_id;
-    creation.options = wanted[i].options;
+    creation.topic_id = requested[i].topic_id;
+    creation.options = requested[i].options;
     creation.options.keep_planted(options_.defaults);
     missing[index].push_back(&creation);
   }
@@ -227,9 +228,9 @@ Task<std::vector<Result<Log*>>> ShardLogs::create_logs(std::vector<LogManager::N
   co_return results;
 }
 
-Task<Result<Log*>> ShardLogs::create_log(LogManager::NewLog wanted) {
+Task<Result<Log*>> ShardLogs::create_log(LogManager::NewLog requested) {
   std::vector<LogManager::NewLog> one;
-  one.push_back(std::move(wanted));
+  one.push_back(std::move(requested));
   const std::vector<Result<Log*>> made = co_await create_logs(std::move(one));
   co_return made.front();
 }

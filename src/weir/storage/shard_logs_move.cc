@@ -141,7 +141,7 @@ Task<Result<void>> ShardLogs::finish_move(TopicPartition partition) {
   const Result<void> checkpointed = co_await directories_[entry->second.dir].write_checkpoint(kRecoveryPointFile);
   if (!checkpointed) environment_.log.warning("checkpoint: {}", checkpointed.error().describe());
   // If the rename fails, the next start identifies the old directory by its token.
-  Result<std::string> renamed = co_await rename_away(old, partition, DirectoryKind::kDelete);
+  Result<std::string> renamed = co_await rename_for_removal(old, partition, DirectoryKind::kDelete);
   if (renamed)
     delete_later(std::move(*renamed), duration_of_ms(log.options().file_delete_delay_ms));
   else
@@ -189,7 +189,8 @@ Task<void> ShardLogs::remove_copy(const TopicPartition& partition) {
   const Copy copy = std::move(found->second);
   copies_.erase(found);
   if (copy.entry.log != nullptr) co_await copy.entry.log->abandon();
-  Result<std::string> renamed = co_await directories_[copy.entry.dir].rename_away(copy.path, partition, DirectoryKind::kDelete);
+  Result<std::string> renamed =
+      co_await directories_[copy.entry.dir].rename_for_removal(copy.path, partition, DirectoryKind::kDelete);
   if (renamed) delete_later(std::move(*renamed), Duration(0));
 }
 

@@ -28,7 +28,7 @@ class SpareFile {
   runtime::Task<void> open();
   // Call periodically. Grows the file to what `logs` logs need, but to at most 3/4 of the available space, so that later starts
   // have some too.
-  runtime::Task<void> renew(int64_t usable_bytes, size_t logs);
+  runtime::Task<void> maybe_grow(int64_t usable_bytes, size_t logs);
 
  private:
   std::string path() const;

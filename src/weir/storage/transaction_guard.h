@@ -13,8 +13,8 @@
 namespace weir::storage {
 
 enum class TransactionGuard : uint64_t {
-  kNone = 0,               // the transaction must already be open in this log
-  kNotAsked = UINT64_MAX,  // no check; the caller is responsible
+  kNone = 0,                // the transaction must already be open in this log
+  kUnchecked = UINT64_MAX,  // no check; the caller is responsible
 };
 
 struct TransactionOpening {

@@ -226,7 +226,7 @@ Task<Result<Leaves>> take_leaves(HandlerContext& context, const ProduceRequest& 
   // Also when this broker leads them a moment later: nobody has asked for them.
   for (const size_t place : written.elsewhere) leaves.emplace(place, Leave{.error = ErrorCode::kNotLeaderOrFollower});
   if (!asks_coordinator(context)) {
-    for (const size_t place : written.places) leaves.emplace(place, Leave{.guard = storage::TransactionGuard::kNotAsked});
+    for (const size_t place : written.places) leaves.emplace(place, Leave{.guard = storage::TransactionGuard::kUnchecked});
     co_return leaves;
   }
   const rpc::Patience patience{context.deadline_in(request.timeout_ms), context.request().stop};

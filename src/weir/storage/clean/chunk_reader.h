@@ -21,11 +21,11 @@ class ChunkReader {
   // truncated batch), and read errors.
   runtime::Task<Result<ByteView>> read();
   // Consumes `bytes` of them, which must be whole batches.
-  void take(size_t bytes);
+  void consume(size_t bytes);
   // The bytes of the file that have not been consumed.
-  int64_t left() const { return end_ - position_; }
+  int64_t remaining() const { return end_ - position_; }
   // Returns the bytes read since the last call.
-  size_t take_count() { return std::exchange(read_, 0); }
+  size_t take_bytes_read() { return std::exchange(read_, 0); }
 
  private:
   std::shared_ptr<runtime::File> file_;

@@ -26,7 +26,7 @@ uint64_t CleanableLog::generation() const { return core_->segments().generation(
 
 Offset CleanableLog::cleaned_end(const Log& log) { return log.core_->cleaned_end; }
 // A checkpoint beyond the log end refers to lost records, whose offsets will be reused.
-void CleanableLog::note_cleaned(Offset end) { core_->cleaned_end = end <= core_->context().offsets.end ? end : kNoOffset; }
+void CleanableLog::set_cleaned_end(Offset end) { core_->cleaned_end = end <= core_->context().offsets.end ? end : kNoOffset; }
 Offset CleanableLog::dirty() const { return std::max(core_->cleaned_end, core_->context().offsets.start); }
 
 Offset CleanableLog::stable_end() const {

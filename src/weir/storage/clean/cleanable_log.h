@@ -47,7 +47,7 @@ class CleanableLog {
   // The first dirty offset: where the last pass ended, or the log start offset if that is higher.
   Offset dirty() const;
   static Offset cleaned_end(const Log& log);  // the checkpoint value; kNoOffset if there is none
-  void note_cleaned(Offset end);
+  void set_cleaned_end(Offset end);
   // Records below this offset are replicated, durable and not in an open transaction, so the records that they supersede can be
   // removed.
   Offset stable_end() const;
@@ -76,7 +76,7 @@ class CleanableLog {
   explicit CleanableLog(Log::Core* core) : core_(core) {}
   LogFiles& files() const;
   Task<Result<void>> commit(Segment& cleaned);
-  Task<Result<void>> drop_unfinished(const Segment& but);
+  Task<Result<void>> delete_unfinished_segments(const Segment& except);
   Task<Result<void>> rename_into_place(const std::vector<std::shared_ptr<Segment>>& old, Segment& cleaned);
   Task<Result<void>> finish_swap(const std::vector<std::shared_ptr<Segment>>& old, Segment& cleaned);
 

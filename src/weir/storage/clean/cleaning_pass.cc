@@ -79,7 +79,7 @@ Task<Result<void>> CleaningPass::throttle_and_check(CleanableLog& log, size_t by
     return log.stop().stop_requested() || stop_.stop_requested() || log.generation() != generation_;
   };
   if (is_cancelled()) co_return fail(ErrorCode::kCancelled);
-  WEIR_CO_CHECK(co_await throttle_->spend(log.services().environment.executor, bytes, log.stop()));
+  WEIR_CO_CHECK(co_await throttle_->maybe_throttle(log.services().environment.executor, bytes, log.stop()));
   if (is_cancelled()) co_return fail(ErrorCode::kCancelled);
   co_return Result<void>();
 }
@@ -124,7 +124,7 @@ Task<Result<void>> CleaningPass::clean(CleanableLog& log) {
     at += static_cast<ptrdiff_t>(done);
   }
   counts.records = filter.counts();
-  log.note_cleaned(end);
+  log.set_cleaned_end(end);
   co_return Result<void>();
 }
 
@@ -156,8 +156,8 @@ Task<Result<bool>> CleaningPass::scan_segment(CleanableLog& log, Segment& segmen
     };
     WEIR_CO_TRY(const size_t taken,
                 co_await environment.offload.run(environment.executor, [&] { return take_batches(bytes, add); }));
-    reader.take(taken);
-    const size_t count = reader.take_count();
+    reader.consume(taken);
+    const size_t count = reader.take_bytes_read();
     counts.bytes_read += static_cast<int64_t>(count);
     WEIR_CO_CHECK(co_await throttle_and_check(log, count));
   }
@@ -216,8 +216,8 @@ Task<Result<void>> CleaningPass::copy(CleanableLog& log, Segment& from, RecordFi
     };
     WEIR_CO_TRY(const size_t taken,
                 co_await environment.offload.run(environment.executor, [&] { return take_batches(bytes, add); }));
-    reader.take(taken);
-    const size_t count = reader.take_count() + out_.size();
+    reader.consume(taken);
+    const size_t count = reader.take_bytes_read() + out_.size();
     counts.bytes_read += static_cast<int64_t>(count - out_.size());
     WEIR_CO_CHECK(co_await write(log, filter, to));
     WEIR_CO_CHECK(co_await throttle_and_check(log, count));
@@ -230,14 +230,14 @@ Task<Result<void>> CleaningPass::write(CleanableLog& log, RecordFilter& filter, 
   if (to.size_bytes() + static_cast<int64_t>(out_.size()) > INT32_MAX) {
     co_return fail(ErrorCode::kRecordListTooLarge, fmt::format("segment {} would be larger than 2 GiB", to.base_offset()));
   }
-  for (const AbortedTransaction& aborted : filter.take_aborted()) to.note_aborted(aborted);
+  for (const AbortedTransaction& aborted : filter.take_aborted()) to.add_aborted(aborted);
   if (out_.empty()) co_return Result<void>();
   WEIR_CO_TRY(const auto file, co_await to.log_file());
   const ByteView part(out_);
   WEIR_CO_CHECK(co_await file->write_at(static_cast<uint64_t>(to.written_bytes()), {&part, 1}));
   for (const RetainedBatch& batch : retained_)
-    to.account(batch.last_offset, batch.max_timestamp, batch.bytes, log.options().index_interval_bytes);
-  to.note_written(out_.size());
+    to.on_append(batch.last_offset, batch.max_timestamp, batch.bytes, log.options().index_interval_bytes);
+  to.on_written(out_.size());
   counts.bytes_written += static_cast<int64_t>(out_.size());
   out_.clear();
   retained_.clear();
@@ -254,8 +254,8 @@ Task<Result<void>> CleaningPass::finish(runtime::Environment& environment, Segme
     WEIR_CO_CHECK(co_await cleaned.sync_indexes());
     co_await leave_cache(environment, file);
   }
-  cleaned.note_synced(cleaned.written_bytes());
-  cleaned.note_indexes_synced();
+  cleaned.on_synced(cleaned.written_bytes());
+  cleaned.mark_indexes_synced();
   co_return Result<void>();
 }
 

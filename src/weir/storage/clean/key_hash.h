@@ -34,8 +34,8 @@ class SipHash {
     SipHash state = *this;
     const std::byte* at = key.data();
     size_t left = key.size();
-    for (; left >= 8; left -= 8, at += 8) state.take(word(at, 8));
-    state.take(word(at, left) | static_cast<uint64_t>(key.size()) << 56);
+    for (; left >= 8; left -= 8, at += 8) state.compress(word(at, 8));
+    state.compress(word(at, left) | static_cast<uint64_t>(key.size()) << 56);
     state.v2_ ^= 0xee;
     for (int i = 0; i < 4; ++i) state.round();
     const uint64_t low = state.v0_ ^ state.v1_ ^ state.v2_ ^ state.v3_;
@@ -52,7 +52,7 @@ class SipHash {
     static_assert(std::endian::native == std::endian::little);
     return value;
   }
-  void take(uint64_t word) {
+  void compress(uint64_t word) {
     v3_ ^= word;
     round();
     round();

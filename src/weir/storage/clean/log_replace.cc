@@ -29,16 +29,16 @@ Task<void> CleanableLog::discard(Offset base) {
       if (!removed) core_->context().logger().warning("log {}: {}", path(), removed.error().describe());
     }
   }
-  files().note_changed();
+  files().mark_changed();
 }
 
 // Loading rolls back a .swap segment if a .cleaned file exists, so the leftovers of earlier passes must be deleted first.
-Task<Result<void>> CleanableLog::drop_unfinished(const Segment& but) {
+Task<Result<void>> CleanableLog::delete_unfinished_segments(const Segment& except) {
   WEIR_CO_TRY(const std::vector<runtime::DirEntry> entries, co_await files().disk().list(path()));
   for (const runtime::DirEntry& file : entries) {
     const auto name = parse_segment_file_name(file.name);
     const bool is_unfinished = name && (name->mark == kCleanedSuffix || name->mark == kSwapSuffix);
-    if (is_unfinished && name->base != but.base_offset())
+    if (is_unfinished && name->base != except.base_offset())
       WEIR_CO_CHECK(co_await files().disk().remove(files().path_of(file.name)));
   }
   co_return Result<void>();
@@ -48,12 +48,12 @@ Task<Result<void>> CleanableLog::rename_into_place(const std::vector<std::shared
   for (const auto& segment : old) {
     if (!segment->is_removed()) WEIR_CO_CHECK(co_await segment->mark_deleted());
   }
-  files().note_changed();
+  files().mark_changed();
   // The removal must be durable before the new segment gets its name. Otherwise the old segments could reappear beside it after a
   // crash.
   WEIR_CO_CHECK(co_await files().sync_changes());
   WEIR_CO_CHECK(co_await core_->segments().rename_into_place(cleaned));
-  files().note_changed();
+  files().mark_changed();
   co_return co_await files().sync_changes();
 }
 
@@ -71,9 +71,9 @@ Task<Result<void>> CleanableLog::finish_swap(const std::vector<std::shared_ptr<S
 
 // After this step, loading the log completes the swap.
 Task<Result<void>> CleanableLog::commit(Segment& cleaned) {
-  WEIR_CO_CHECK(co_await drop_unfinished(cleaned));
+  WEIR_CO_CHECK(co_await delete_unfinished_segments(cleaned));
   WEIR_CO_CHECK(co_await cleaned.mark_files(kSwapSuffix));
-  files().note_changed();
+  files().mark_changed();
   co_return co_await files().sync_changes();
 }
 

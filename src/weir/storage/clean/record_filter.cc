@@ -43,7 +43,7 @@ struct RecordFilter::Header {
   int32_t records = 0;
 };
 
-RetainedBatch RecordFilter::put_header(const record::BatchView& batch, const Header& header, size_t at, Bytes& out) {
+RetainedBatch RecordFilter::write_header(const record::BatchView& batch, const Header& header, size_t at, Bytes& out) {
   const MutableBytes bytes = MutableBytes(out).subspan(at);
   std::copy_n(batch.bytes().begin(), record::kHeaderBytes, bytes.begin());
   store_be(bytes.data() + 8, static_cast<int32_t>(bytes.size() - record::kPrefixBytes));
@@ -55,21 +55,21 @@ RetainedBatch RecordFilter::put_header(const record::BatchView& batch, const Hea
   return {batch.last_offset(), header.max_timestamp, bytes.size()};
 }
 
-RetainedBatch RecordFilter::put_whole(const record::BatchView& batch, Bytes& out) {
+RetainedBatch RecordFilter::write_unchanged(const record::BatchView& batch, Bytes& out) {
   append(out, batch.bytes());
   return {batch.last_offset(), batch.max_timestamp(), batch.size_bytes()};
 }
 
-RetainedBatch RecordFilter::put_empty(const record::BatchView& batch, TimestampMs max_timestamp, Bytes& out) {
+RetainedBatch RecordFilter::write_empty(const record::BatchView& batch, TimestampMs max_timestamp, Bytes& out) {
   constexpr int kClearedBits = record::kCompressionMask | record::kDeleteHorizonBit;
   const size_t at = out.size();
   out.resize(at + record::kHeaderBytes);
-  return put_header(
+  return write_header(
       batch, {.attributes = static_cast<int16_t>(batch.attributes() & ~kClearedBits), .max_timestamp = max_timestamp}, at, out);
 }
 
 // Writes a batch of the records in retained_.
-Result<RetainedBatch> RecordFilter::put_chosen(const record::BatchView& batch, bool sets_horizon, Bytes& out) {
+Result<RetainedBatch> RecordFilter::write_retained(const record::BatchView& batch, bool sets_horizon, Bytes& out) {
   WEIR_ASSERT(!retained_.empty(), batch.base_offset());
   Header header{.attributes = batch.attributes(),
                 .base_timestamp = batch.base_timestamp(),
@@ -100,7 +100,7 @@ Result<RetainedBatch> RecordFilter::put_chosen(const record::BatchView& batch, b
     WEIR_TRY(const Bytes compressed, codecs_.compress(codec, codec::default_level(codec), body_));
     append(out, compressed);
   }
-  return put_header(batch, header, at, out);
+  return write_header(batch, header, at, out);
 }
 
 bool RecordFilter::is_last_of_producer(const record::BatchHeader& batch) const {
@@ -123,7 +123,7 @@ bool RecordFilter::should_retain(const record::BatchView& batch, const RawRecord
   return record.has_value || !batch.has_delete_horizon() || rules_.now < batch.base_timestamp();
 }
 
-Result<bool> RecordFilter::choose(const record::BatchView& batch) {
+Result<bool> RecordFilter::select_retained(const record::BatchView& batch) {
   hashes_.clear();
   WEIR_TRY(RawRecords records, RawRecords::open(batch, codecs_, scratch_));
   for (;;) {
@@ -146,26 +146,26 @@ Result<std::optional<RetainedBatch>> RecordFilter::add_data(const record::BatchV
   retained_.clear();
   bool is_whole = false;
   if (!is_aborted) {
-    WEIR_TRY(is_whole, choose(batch));
+    WEIR_TRY(is_whole, select_retained(batch));
   }
   counts_.retained += static_cast<int64_t>(retained_.size());
   if (retained_.empty()) {
     if (!is_last_of_producer(batch)) return std::nullopt;
-    return put_empty(batch, batch.max_timestamp(), out);
+    return write_empty(batch, batch.max_timestamp(), out);
   }
   // A batch that extends beyond the end gets its horizon in the next pass, because older records of its keys may remain until
   // then.
   const bool has_tombstones = std::ranges::any_of(retained_, [](const RawRecord& record) { return !record.has_value; });
   const bool sets_horizon = has_tombstones && !batch.has_delete_horizon() && batch.next_offset() <= rules_.end;
-  if (is_whole && !sets_horizon) return put_whole(batch, out);
-  return put_chosen(batch, sets_horizon, out);
+  if (is_whole && !sets_horizon) return write_unchanged(batch, out);
+  return write_retained(batch, sets_horizon, out);
 }
 
 Result<std::optional<RetainedBatch>> RecordFilter::add_control(const record::BatchView& batch, Bytes& out) {
   const bool must_retain = is_last_of_producer(batch);
   WEIR_TRY(const std::optional<record::Marker> marker, record::parse_marker(batch));
   if (!marker) {
-    if (batch.record_count() > 0 || must_retain) return put_whole(batch, out);
+    if (batch.record_count() > 0 || must_retain) return write_unchanged(batch, out);
     return std::nullopt;
   }
   counts_.records += batch.record_count();
@@ -174,17 +174,17 @@ Result<std::optional<RetainedBatch>> RecordFilter::add_control(const record::Bat
   if (is_expired && !must_retain) return std::nullopt;
   counts_.retained += batch.record_count();
   if (has_data) {
-    const AbortedTransaction* ended = transactions_.ended_at(batch.producer_id(), batch.base_offset());
+    const AbortedTransaction* ended = transactions_.find_by_marker(batch.producer_id(), batch.base_offset());
     if (ended != nullptr) aborted_.push_back(*ended);
   }
-  if (has_data || batch.has_delete_horizon()) return put_whole(batch, out);
+  if (has_data || batch.has_delete_horizon()) return write_unchanged(batch, out);
   WEIR_TRY(RawRecords records, RawRecords::open(batch, codecs_, scratch_));
   WEIR_TRY(const std::optional<RawRecord> only, records.next());
   retained_.assign(1, *only);
-  return put_chosen(batch, true, out);
+  return write_retained(batch, true, out);
 }
 
-Result<Bytes> RecordFilter::converted(const record::AnyBatch& batch) {
+Result<Bytes> RecordFilter::convert_to_v2(const record::AnyBatch& batch) {
   const record::LegacyView& message = *batch.legacy();
   Bytes scratch;
   WEIR_TRY(const std::vector<record::Record> records, record::read_records(batch, codecs_, kDecompressedBatchBytesMax, scratch));
@@ -206,7 +206,7 @@ std::optional<RetainedBatch> RecordFilter::end_file(Bytes& out) {
 
 Result<std::optional<RetainedBatch>> RecordFilter::add(const record::AnyBatch& batch, Bytes& out) {
   if (batch.legacy() != nullptr) {
-    WEIR_TRY(const Bytes bytes, converted(batch));
+    WEIR_TRY(const Bytes bytes, convert_to_v2(batch));
     WEIR_TRY(const record::BatchView view, record::BatchView::parse(bytes));
     return add(view, out);
   }
@@ -216,14 +216,14 @@ Result<std::optional<RetainedBatch>> RecordFilter::add(const record::AnyBatch& b
     WEIR_TRY(const std::optional<RetainedBatch> retained, view.is_control() ? add_control(view, out) : add_data(view, out));
     if (retained) return retained;
     dropped_header_.clear();
-    dropped_ = put_empty(view, kNoTimestamp, dropped_header_);  // no timestamp: the time index refers only to records
+    dropped_ = write_empty(view, kNoTimestamp, dropped_header_);  // no timestamp: the time index refers only to records
     return std::nullopt;
   }
   if (view.is_control()) {
-    const AbortedTransaction* ended = transactions_.ended_at(view.producer_id(), view.base_offset());
+    const AbortedTransaction* ended = transactions_.find_by_marker(view.producer_id(), view.base_offset());
     if (ended != nullptr) aborted_.push_back(*ended);
   }
-  return put_whole(view, out);
+  return write_unchanged(view, out);
 }
 
 }  // namespace weir::storage

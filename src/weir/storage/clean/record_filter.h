@@ -64,13 +64,13 @@ class RecordFilter {
   Result<std::optional<RetainedBatch>> add_control(const record::BatchView& batch, Bytes& out);
   Result<std::optional<RetainedBatch>> add_data(const record::BatchView& batch, Bytes& out);
   // Collects the records to retain in retained_. Returns whether that is all of them.
-  Result<bool> choose(const record::BatchView& batch);
-  Result<Bytes> converted(const record::AnyBatch& batch);
+  Result<bool> select_retained(const record::BatchView& batch);
+  Result<Bytes> convert_to_v2(const record::AnyBatch& batch);
 
-  RetainedBatch put_whole(const record::BatchView& batch, Bytes& out);
-  RetainedBatch put_empty(const record::BatchView& batch, TimestampMs max_timestamp, Bytes& out);
-  Result<RetainedBatch> put_chosen(const record::BatchView& batch, bool sets_horizon, Bytes& out);
-  static RetainedBatch put_header(const record::BatchView& batch, const Header& header, size_t at, Bytes& out);
+  RetainedBatch write_unchanged(const record::BatchView& batch, Bytes& out);
+  RetainedBatch write_empty(const record::BatchView& batch, TimestampMs max_timestamp, Bytes& out);
+  Result<RetainedBatch> write_retained(const record::BatchView& batch, bool sets_horizon, Bytes& out);
+  static RetainedBatch write_header(const record::BatchView& batch, const Header& header, size_t at, Bytes& out);
 
   FilterRules rules_;
   const KeyTable& keys_;

@@ -47,8 +47,8 @@ std::optional<size_t> choose(std::span<const Candidate> candidates) {
   return best;
 }
 
-bool fits_in_group(const SegmentToClean& copied, const SegmentToClean& next, const SegmentLimits& room) {
-  return copied.bytes + next.bytes <= room.bytes && copied.index_entries + next.index_entries <= room.index_entries &&
+bool fits_in_group(const SegmentToClean& copied, const SegmentToClean& next, const SegmentLimits& limits) {
+  return copied.bytes + next.bytes <= limits.bytes && copied.index_entries + next.index_entries <= limits.index_entries &&
          next.next_offset - copied.base_offset <= int64_t{INT32_MAX} + 1;
 }
 

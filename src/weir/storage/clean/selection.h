@@ -58,6 +58,6 @@ struct SegmentLimits {
   size_t index_entries = 0;
 };
 // Whether all of `next` fits in the output segment, whose contents so far are described by `copied`.
-bool fits_in_group(const SegmentToClean& copied, const SegmentToClean& next, const SegmentLimits& room);
+bool fits_in_group(const SegmentToClean& copied, const SegmentToClean& next, const SegmentLimits& limits);
 
 }  // namespace weir::storage

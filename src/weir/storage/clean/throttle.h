@@ -15,13 +15,13 @@ class Throttle {
   void set_rate(double bytes_per_second) { rate_ = bytes_per_second; }
 
   // Counts `bytes` that were read or written, and waits until they fit the rate. Errors: kCancelled.
-  runtime::Task<Result<void>> spend(runtime::Executor& executor, size_t bytes, runtime::StopToken stop) {
-    owed_bytes_ += static_cast<double>(bytes);
+  runtime::Task<Result<void>> maybe_throttle(runtime::Executor& executor, size_t bytes, runtime::StopToken stop) {
+    excess_bytes_ += static_cast<double>(bytes);
     for (;;) {
       const MonoTime now = executor.now();
       const std::chrono::duration<double> passed = now - std::exchange(last_, now);
-      owed_bytes_ = std::max(0.0, owed_bytes_ - passed.count() * rate_);
-      if (owed_bytes_ <= rate_ * std::chrono::duration<double>(kBurst).count()) co_return Result<void>();
+      excess_bytes_ = std::max(0.0, excess_bytes_ - passed.count() * rate_);
+      if (excess_bytes_ <= rate_ * std::chrono::duration<double>(kBurst).count()) co_return Result<void>();
       WEIR_CO_CHECK(co_await runtime::sleep_until(executor, now + kBurst, stop));
     }
   }
@@ -29,7 +29,7 @@ class Throttle {
  private:
   static constexpr Duration kBurst = 50ms;
   double rate_ = 1e18;
-  double owed_bytes_ = 0;
+  double excess_bytes_ = 0;
   MonoTime last_;
 };
 

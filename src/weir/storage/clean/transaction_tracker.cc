@@ -9,7 +9,7 @@ TransactionTracker::TransactionTracker(std::vector<AbortedTransaction> aborted) 
   std::ranges::sort(aborted_, {}, [](const AbortedTransaction& one) { return std::pair(one.producer_id, one.first_offset); });
 }
 
-const AbortedTransaction* TransactionTracker::begun_before(ProducerId producer, Offset offset) const {
+const AbortedTransaction* TransactionTracker::find_by_first_offset(ProducerId producer, Offset offset) const {
   const auto after = std::ranges::upper_bound(aborted_, std::pair(producer, offset), {}, [](const AbortedTransaction& one) {
     return std::pair(one.producer_id, one.first_offset);
   });
@@ -20,12 +20,12 @@ const AbortedTransaction* TransactionTracker::begun_before(ProducerId producer, 
 bool TransactionTracker::on_data_batch(const record::BatchHeader& batch) {
   if (!batch.is_transactional()) return false;
   with_data_.insert(batch.producer_id());
-  const AbortedTransaction* found = begun_before(batch.producer_id(), batch.base_offset());
+  const AbortedTransaction* found = find_by_first_offset(batch.producer_id(), batch.base_offset());
   return found != nullptr && batch.base_offset() <= found->last_offset;
 }
 
-const AbortedTransaction* TransactionTracker::ended_at(ProducerId producer, Offset offset) const {
-  const AbortedTransaction* found = begun_before(producer, offset);
+const AbortedTransaction* TransactionTracker::find_by_marker(ProducerId producer, Offset offset) const {
+  const AbortedTransaction* found = find_by_first_offset(producer, offset);
   return found != nullptr && found->last_offset == offset ? found : nullptr;
 }
 

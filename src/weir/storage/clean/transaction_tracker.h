@@ -25,11 +25,11 @@ class TransactionTracker {
   // Call for each marker. Returns whether the scan has seen data of its transaction.
   bool on_marker(const record::BatchHeader& batch) { return with_data_.erase(batch.producer_id()) > 0; }
   // Returns the aborted transaction that the marker at `offset` ends, or null.
-  const AbortedTransaction* ended_at(ProducerId producer, Offset offset) const;
+  const AbortedTransaction* find_by_marker(ProducerId producer, Offset offset) const;
 
  private:
   // Returns the last aborted transaction of `producer` that starts at or before `offset`, or null.
-  const AbortedTransaction* begun_before(ProducerId producer, Offset offset) const;
+  const AbortedTransaction* find_by_first_offset(ProducerId producer, Offset offset) const;
 
   std::vector<AbortedTransaction> aborted_;  // sorted by producer and first offset
   std::unordered_set<ProducerId> with_data_;
