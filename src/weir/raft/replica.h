@@ -1,7 +1,7 @@
 // One node of the metadata quorum, and the driver of its core: it feeds events to the core and performs the resulting actions.
 //
 // One task syncs the log and one applies committed batches. Each outgoing request and each snapshot fetch has its own task. The
-// code is in replica.cc (lifecycle, steps, actions), replica_leading.cc (appends, snapshots, description) and replica_requests.cc
+// code is in replica.cc (lifecycle, steps, actions), replica_leader.cc (appends, snapshots, description) and replica_requests.cc
 // (incoming requests).
 //
 // Owner: the caller of Quorum::open.
