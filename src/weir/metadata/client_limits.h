@@ -24,7 +24,7 @@ inline constexpr std::string_view kConnectionRateQuota = "connection_creation_ra
 enum class Quota : uint8_t { kProduce, kFetch, kRequest, kMutation };
 inline constexpr size_t kQuotaCount = 4;
 
-// The configuration name, such as "producer_byte_rate".
+// Returns the configuration name, such as "producer_byte_rate".
 std::string_view name_of(Quota quota);
 
 struct ClientLimit {
@@ -40,10 +40,10 @@ std::optional<ClientLimit> client_limit(const QuotaTable& quotas, Quota quota, s
 
 // Normalizes an IP address to the form that sockets report. Returns nullopt if `text` is not an IP address.
 std::optional<std::string> normalize_address(std::string_view text);
-// The 4 or 16 bytes of an IP address, or those of 127.0.0.1 if `text` is not one.
+// Returns the 4 or 16 bytes of an IP address. Falls back to 127.0.0.1 if `text` is not an IP address.
 Bytes address_bytes(std::string_view text);
-// The limit on new connections per second for each address. The key "" holds the default, which applies to each other address
-// separately.
+// Returns the limit on new connections per second for each address. The key "" holds the default, which applies to each other
+// address separately.
 std::map<std::string, double, std::less<>> connection_limits(const QuotaTable& quotas);
 
 }  // namespace weir::metadata

@@ -50,7 +50,7 @@ struct MetricsSubscription {
 
 inline constexpr int32_t kMetricsIntervalDefaultMs = 300'000;
 
-// All subscriptions whose match expression can be parsed.
+// Returns all subscriptions whose match expression can be parsed.
 std::vector<MetricsSubscription> metrics_subscriptions(const MetadataImage& image);
 
 }  // namespace weir::metadata

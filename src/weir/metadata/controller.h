@@ -41,7 +41,7 @@ namespace weir::metadata {
 
 struct ControllerOptions {
   BrokerId node_id;
-  std::vector<raft::ListenerAddress> listeners;  // of this node's controller
+  std::vector<raft::ListenerAddress> listeners;  // the listeners of this node's controller
   StaticConfig static_config;
   std::string bootstrap_path;  // bootstrap.checkpoint: the first records of a cluster
 };
@@ -54,18 +54,20 @@ class Controller {
   // Called when this node gains and loses the leadership of the quorum.
   void claim();
   void renounce();
-  // Resolves when the current leadership serves requests. Errors: those of activate_controller(), kNotController,
-  // kDeadlineExceeded, kCancelled.
+  // Resolves when the current leadership serves requests. Errors: kNotController, kDeadlineExceeded, kCancelled; propagates
+  // errors from activate_controller().
   runtime::Task<Result<void>> wait_until_active(rpc::Patience patience);
   bool is_active() const;
 
   // Handles a controller request. Errors: kNotController, kUnavailable (shutting down), kThrottlingQuotaExceeded (too many
-  // pending changes), kUnsupportedVersion (not a controller request), and those of the decision and of WriteQueue::append.
+  // pending changes), kUnsupportedVersion (not a controller request); propagates errors from the decision and from
+  // WriteQueue::append().
   runtime::Task<Result<void>> handle(rpc::Call call);
-  // The request that registers this controller with the active one, and whether `image` has that registration.
+  // registration() builds the request that registers this controller with the active one. is_registered() returns whether `image`
+  // contains that registration.
   protocol::ControllerRegistrationRequest registration() const { return registration_.request(); }
   bool is_registered(const MetadataImage& image) const { return registration_.is_current(image); }
-  // A broker has closed its connection; it may have failed.
+  // Called when a broker closes its connection, which may mean that the broker has failed.
   void on_connection_closed(BrokerId broker);
 
   // Shutdown has two steps: reject new requests, then wait for the accepted ones. Closing the quorum in between completes them.
@@ -76,7 +78,7 @@ class Controller {
   struct Leadership;
   using LeadershipPtr = std::shared_ptr<Leadership>;
 
-  // The tasks of a leadership. Each keeps it alive.
+  // Background tasks that run during one leadership. Each holds a reference that keeps the Leadership alive.
   static runtime::Task<void> activate(Controller* self, LeadershipPtr leadership);
   static runtime::Task<void> fence_expired_brokers(LeadershipPtr leadership);
   static runtime::Task<void> elect_periodically(Controller* self, LeadershipPtr leadership);
@@ -91,10 +93,10 @@ class Controller {
   const ControllerOptions options_;
   const SelfRegistration registration_;
   BrokerId restarted_broker_;  // this node's broker, until it has registered since the process started
-  LeadershipPtr leadership_;   // null unless this node leads
+  LeadershipPtr leadership_;   // null unless this node is the leader
   runtime::WaitQueue activation_;
   PendingChanges changes_;
-  runtime::TaskGroup tasks_;  // last: its tasks use all of the above
+  runtime::TaskGroup tasks_;  // declared last because its tasks use the other members
 };
 
 }  // namespace weir::metadata

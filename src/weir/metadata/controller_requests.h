@@ -18,7 +18,7 @@ struct DecisionInputs {
 
 struct ControllerResult {
   std::vector<MetadataRecord> records;
-  bool atomic = true;               // as in Decision
+  bool atomic = true;               // the records must be committed in one batch
   std::optional<Error> error = {};  // a failed request's error, for logging
 };
 
@@ -26,7 +26,7 @@ struct ControllerResult {
 // error code; nothing is appended then.
 using DecideFunction = Result<ControllerResult> (*)(DecisionInputs& inputs, const void* request, void* response);
 
-// Null if the controller does not handle the API.
+// Returns null if the controller does not handle the API.
 DecideFunction find_controller_request(int16_t api_key);
 
 }  // namespace weir::metadata

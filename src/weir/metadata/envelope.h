@@ -14,12 +14,12 @@ struct EnvelopeCaller {
   std::string address;  // the client's IP address
 };
 
-// Wraps the request, encoded at its highest version. Errors: encoding errors.
+// Wraps the request, encoded at its highest version. Propagates errors from the encoder.
 Result<protocol::EnvelopeRequest> envelope_of(const EnvelopeCaller& caller, const rpc::Call& call);
 // Decodes the wrapped response into `call`. Errors: the Envelope's error code, kMalformedFrame.
 Result<void> unwrap_response(const protocol::EnvelopeResponse& envelope, const rpc::Call& call);
 
-// Like ControllerLink::send, with the same errors.
+// Sends `request` to the active controller in an Envelope. Propagates errors from ControllerLink::send().
 template <protocol::WireMessage Request>
 runtime::Task<Result<typename Request::Response>> send_in_envelope(ControllerLink& controller, EnvelopeCaller caller,
                                                                    Request request, rpc::Patience patience) {
@@ -31,7 +31,7 @@ runtime::Task<Result<typename Request::Response>> send_in_envelope(ControllerLin
   co_return response;
 }
 
-// The controller's side: decides the wrapped request. Only delegation token requests are supported; all others are forwarded
+// Decides the wrapped request on the controller. Only delegation token requests are supported; all others are forwarded
 // without an Envelope.
 Result<ControllerResult> decide_envelope(DecisionInputs& inputs, const void* request, void* response);
 

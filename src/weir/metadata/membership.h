@@ -42,7 +42,8 @@ class Membership {
   // Errors: kInconsistentClusterId, kUnsupportedVersion (of a feature) and kInvalidRegistration, each with a message; kCancelled,
   // kDeadlineExceeded.
   runtime::Task<Result<BrokerEpoch>> join(protocol::BrokerRegistrationRequest request, rpc::Patience patience);
-  // Reported with each heartbeat. A broker whose directories are all cordoned is excluded from automatic placement.
+  // Sets the offline and cordoned directories, which each heartbeat reports. A broker whose directories are all cordoned is
+  // excluded from automatic placement.
   void set_directories(std::vector<Uuid> offline, std::optional<std::vector<Uuid>> cordoned);
   // Resolves when the controller has unfenced this broker. Errors: kDeadlineExceeded, kCancelled.
   runtime::Task<Result<void>> unfence(rpc::Patience patience);
@@ -74,7 +75,7 @@ class Membership {
   runtime::WaitQueue changed_;  // the requested state or the directories changed
   runtime::WaitQueue responded_;
   runtime::StopSource stop_;
-  runtime::TaskGroup tasks_;  // last: its task uses all of the above
+  runtime::TaskGroup tasks_;  // declared last because its task uses the other members
 };
 
 }  // namespace weir::metadata

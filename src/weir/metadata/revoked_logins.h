@@ -6,7 +6,8 @@
 
 namespace weir::metadata {
 
-// Followed by the login's name. The value is the time at which the login would have expired, in milliseconds.
+// The configuration name is this prefix followed by the login's name. The value is the time at which the login would have
+// expired, in milliseconds.
 inline constexpr std::string_view kRevokedLoginPrefix = "weir.ended.login.";
 
 }  // namespace weir::metadata

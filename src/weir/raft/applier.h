@@ -23,7 +23,7 @@ class Applier {
   Result<void> apply(ByteView batches);
 
   Offset end() const { return end_; }
-  SnapshotId snapshot_id() const { return {end_, epoch_}; }  // of a snapshot of the applied state
+  SnapshotId snapshot_id() const { return {end_, epoch_}; }  // the ID for a snapshot of the applied state
   const ControlState& control() const { return control_; }
   uint64_t bytes_since_snapshot() const { return bytes_since_snapshot_; }
   void snapshot_written(uint64_t bytes) { bytes_since_snapshot_ -= bytes; }

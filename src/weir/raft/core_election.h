@@ -22,8 +22,8 @@ class Election {
 
   explicit Election(CoreState& state) : state_(state) {}
 
-  // Whether to grant `message`, which must be of the current epoch. `has_leader_contact`: this node is the leader, or its leader
-  // responds to fetches.
+  // Whether to grant `message`, which must be of the current epoch. `has_leader_contact` is true if this node is the leader, or
+  // its leader responds to fetches.
   bool can_grant_vote(const VoteRequest& message, bool has_leader_contact) const;
 
   // Requests the votes of the other voters and sets deadline().

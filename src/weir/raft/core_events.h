@@ -21,7 +21,7 @@ namespace weir::raft {
 using CallId = uint64_t;     // identifies an outgoing request
 using RequestId = uint64_t;  // identifies an incoming request; assigned by the driver
 
-// ---- Requests between nodes. `epoch` is the sender's.
+// ---- Requests between nodes. `epoch` is the sender's epoch.
 
 struct VoteRequest {
   ReplicaKey candidate;
@@ -34,7 +34,7 @@ struct FetchRequest {
   ReplicaKey replica;
   LeaderEpoch epoch;
   Offset offset;
-  LeaderEpoch last_epoch;  // of the record before `offset`
+  LeaderEpoch last_epoch;  // the epoch of the record before `offset`
   Offset high_watermark;
   Duration wait = 500ms;  // the longest delay of an empty response
   bool snapshot = false;  // a FetchSnapshot, which only shows that the replica is alive
@@ -48,7 +48,7 @@ struct EndEpochRequest {
   LeaderEpoch epoch;
   std::vector<BrokerId> successors;  // in order of preference
 };
-// AddRaftVoter, RemoveRaftVoter, UpdateRaftVoter.
+// An AddRaftVoter, RemoveRaftVoter or UpdateRaftVoter request.
 struct VoterRequest {
   enum class Kind : uint8_t { kAdd, kJoin, kRemove, kUpdate };
   Kind kind = Kind::kAdd;  // kJoin: the node adds itself (ack_when_committed=false) and may need to retry
@@ -111,7 +111,7 @@ struct SnapshotsChanged {  // a local snapshot was written or deleted; the log s
   SnapshotId oldest;
   SnapshotId newest;
 };
-struct ShutdownRequested {};  // shutdown: a leader resigns, and this node starts no further election
+struct ShutdownRequested {};  // a leader resigns, and this node starts no further election
 
 using Event = std::variant<Tick, RequestReceived, ResponseReceived, RequestFailed, Saved, Appended, Synced, SnapshotProgress,
                            SnapshotFetched, SnapshotFailed, SnapshotsChanged, ShutdownRequested>;
@@ -133,14 +133,15 @@ struct ControlAppend {
   bool leader_change = false;  // the first batch of the epoch
 };
 
-// Performed in field order. The core withholds messages until the election state that they reflect is on disk.
+// The driver performs the actions in field order. The core withholds messages until the election state that they reflect is on
+// disk.
 struct Actions {
-  std::optional<ElectionState> save;         // write and sync, then Saved
+  std::optional<ElectionState> save;         // write and sync this state, then report Saved
   std::optional<SnapshotId> install;         // empty the log and continue after this fetched snapshot
   std::optional<Offset> truncate;            // the new log end offset
-  size_t append_fetched = 0;                 // append this many batches of the last response; sync, then Synced
-  std::optional<ControlAppend> append;       // append; sync, then Synced
-  std::optional<SnapshotId> fetch_snapshot;  // from the leader; SnapshotProgress, then SnapshotFetched or SnapshotFailed
+  size_t append_fetched = 0;                 // append this many fetched batches, sync, then report Synced
+  std::optional<ControlAppend> append;       // append this batch, sync, then report Synced
+  std::optional<SnapshotId> fetch_snapshot;  // download it; report progress, then SnapshotFetched or SnapshotFailed
   std::optional<Offset> commit;              // the high watermark, exclusive
   std::vector<Send> send;
   std::vector<Reply> reply;

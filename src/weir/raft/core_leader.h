@@ -45,7 +45,7 @@ class Leader {
     RequestId request;
     ReplicaKey replica;
     Offset offset;
-    Offset high_watermark;  // as known to the replica
+    Offset high_watermark;  // the high watermark known to the replica
     MonoTime until;
   };
   void advance_high_watermark();

@@ -25,15 +25,15 @@ struct PlantedBugs {
 
 struct CoreOptions {
   Voter self;
-  bool controller = true;  // may vote, so it syncs before it fetches; brokers need not
+  bool controller = true;  // a controller may vote, so unlike a broker it syncs before it fetches
   bool joins = false;      // requests to become a voter
   int16_t kraft_version = kKraftVersionMax;
-  uint64_t seed = 0;  // for the election jitter
+  uint64_t seed = 0;  // seeds the election jitter
 
-  Duration fetch_timeout = 2s;  // without a response from the leader
+  Duration fetch_timeout = 2s;  // maximum time without a response from the leader
   Duration election_timeout = 1s;
-  Duration election_jitter_max = 1s;  // the maximum jitter added to it
-  Duration quorum_timeout = 3s;       // without fetches from a majority
+  Duration election_jitter_max = 1s;  // the maximum jitter added to election_timeout
+  Duration quorum_timeout = 3s;       // maximum time without fetches from a majority
   Duration fetch_wait = 500ms;        // the longest delay of an empty response
   Duration call_timeout = 1s;
   Duration retry_backoff = 50ms;
@@ -47,7 +47,7 @@ class CoreState {
   ReplicaKey self() const { return {options.self.id, options.self.directory_id}; }
   bool is_self(const Voter& voter) const { return voter.id == options.self.id && log.voters().contains(self()); }
   bool is_voter() const { return options.controller && log.voters().contains(self()); }
-  // kNoBroker if the leader of this epoch has resigned.
+  // Returns kNoBroker if the leader of this epoch has resigned.
   BrokerId leader() const { return leader_resigned ? kNoBroker : election.leader; }
 
   // Moves to a later epoch, with no leader and no vote.
@@ -82,7 +82,7 @@ class CoreState {
   CallId next_call_ = 1;
   ElectionState last_submitted_election_;
   int pending_saves_ = 0;
-  std::vector<Send> held_sends_;  // until all election states are on disk
+  std::vector<Send> held_sends_;  // withheld until all election states are on disk
   std::vector<Reply> held_replies_;
 };
 

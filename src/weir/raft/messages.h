@@ -20,7 +20,7 @@
 
 namespace weir::raft {
 
-inline constexpr int32_t kFetchBytesMax = 1 << 20;  // of records, and of one snapshot chunk
+inline constexpr int32_t kFetchBytesMax = 1 << 20;  // size limit for fetched records and for one snapshot chunk
 
 struct KnownNode {
   BrokerId id;
@@ -39,7 +39,7 @@ protocol::FetchRequest to_wire(const FetchRequest& message, const Sender& sender
 protocol::VoteRequest to_wire(const VoteRequest& message, const Sender& sender, const ReplicaKey& to);
 protocol::BeginQuorumEpochRequest to_wire(const BeginEpochRequest& message, const Sender& sender, const ReplicaKey& to);
 protocol::EndQuorumEpochRequest to_wire(const EndEpochRequest& message, const Sender& sender, const VoterSet& voters);
-// Voter changes that a node requests for itself.
+// Build the requests with which a node adds or updates itself as a voter.
 protocol::AddRaftVoterRequest join_request(const Sender& sender, Duration timeout);
 protocol::UpdateRaftVoterRequest update_request(const Sender& sender, LeaderEpoch epoch);
 protocol::FetchSnapshotRequest snapshot_request(const Sender& sender, LeaderEpoch epoch, SnapshotId id, int64_t position);
@@ -48,7 +48,7 @@ protocol::FetchSnapshotRequest snapshot_request(const Sender& sender, LeaderEpoc
 struct DecodedResponse {
   CoreResponse response;
   std::vector<KnownNode> nodes;
-  SharedBytes records;  // of a fetch; response.fetch->batches outlines the whole batches
+  SharedBytes records;  // the fetched records; response.fetch->batches describes their complete batches
 };
 // Errors: kCorruptMessage, kMalformedFile (records that must not be appended).
 Result<DecodedResponse> from_wire(const protocol::FetchResponse& response);
@@ -61,7 +61,7 @@ DecodedResponse from_wire(const protocol::UpdateRaftVoterResponse& response);
 // Errors: the leader's error, or kMalformedFrame if the chunk is empty or does not start at `position`.
 struct SnapshotChunk {
   SharedBytes bytes;
-  uint64_t size_bytes = 0;  // of the whole snapshot
+  uint64_t size_bytes = 0;  // total size of the snapshot
 };
 Result<SnapshotChunk> chunk_of(const protocol::FetchSnapshotResponse& response, uint64_t position);
 

@@ -22,7 +22,7 @@ class Peers {
 
   void update_endpoints(const VoterSet& voters);
   void update_endpoints(BrokerId id, std::vector<ListenerAddress> endpoints);
-  // Endpoints reported by another node, which may use a different listener than this one.
+  // Records endpoints reported by another node, which may use a different listener than this one.
   void update_endpoints(const std::vector<KnownNode>& nodes);
   // Returns nullopt if the address is unknown.
   std::optional<runtime::Endpoint> find(BrokerId id) const;
@@ -30,7 +30,8 @@ class Peers {
   std::vector<runtime::Endpoint> addresses() const;
   const Sender& sender() const { return sender_; }
 
-  // Sends the core's request and waits for the response. Errors: kUnreachable (unknown address), and those of rpc::Connection.
+  // Sends the core's request and waits for the response. Errors: kUnreachable (unknown address); propagates errors from
+  // rpc::Connection.
   runtime::Task<Result<DecodedResponse>> send_request(Send send, VoterSet voters, rpc::Patience patience);
   runtime::Task<Result<protocol::FetchSnapshotResponse>> fetch_snapshot(BrokerId leader, protocol::FetchSnapshotRequest request,
                                                                         rpc::Patience patience);

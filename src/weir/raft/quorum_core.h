@@ -46,13 +46,13 @@ class Core {
   Role role() const { return role_; }
   LeaderEpoch epoch() const { return state_.election.epoch; }
   BrokerId leader() const { return state_.leader(); }
-  Offset high_watermark() const { return state_.high_watermark; }  // exclusive
+  Offset high_watermark() const { return state_.high_watermark; }  // the first uncommitted offset
   const LogOutline& log() const { return state_.log; }
   bool is_voter() const { return state_.is_voter(); }
-  // Whether this node leads and its high watermark covers all committed records. The controller may activate once it has applied
-  // them.
+  // Whether this node is the leader and its high watermark covers all committed records. The controller may activate once it has
+  // applied them.
   bool is_serving() const { return leader_ != nullptr && leader_->is_serving(); }
-  // The progress of the other replicas; null unless this node leads.
+  // The progress of the other replicas; null unless this node is the leader.
   const ReplicaTable* replicas() const { return leader_ == nullptr ? nullptr : &leader_->replicas(); }
 
  private:
@@ -77,14 +77,14 @@ class Core {
 
   // Updates the epoch and leader from a received message.
   void maybe_transition(BrokerId leader, LeaderEpoch epoch);
-  // kNone if `epoch` is the current epoch.
+  // Returns kNone if `epoch` is the current epoch.
   ErrorCode validate_epoch(LeaderEpoch epoch) const;
 
   void run_timers();
   void run_follower();
   void run_election();
 
-  // Includes a node whose removal is uncommitted: if only its log has that record, no other node can win.
+  // Also true for a node whose removal is uncommitted: if only its log has that record, no other node can win.
   bool may_be_candidate() const {
     return state_.options.controller && !shutting_down_ && state_.log.may_be_voter(state_.self(), state_.high_watermark);
   }
@@ -100,7 +100,7 @@ class Core {
   Role role_ = Role::kUnattached;
   Election election_;
   Follower follower_;
-  std::unique_ptr<Leader> leader_;  // while this node leads
+  std::unique_ptr<Leader> leader_;  // null unless this node is the leader
   bool started_ = false;
   bool shutting_down_ = false;
 };

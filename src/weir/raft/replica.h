@@ -150,23 +150,23 @@ class Replica final : public Quorum, private runtime::Timer {
   size_t active_requests_ = 0;
   size_t pending_resignations_ = 0;  // EndQuorumEpoch requests in flight
 
-  std::optional<LeaderEpoch> leader_epoch_;                                      // as reported to the state machine
-  std::pair<BrokerId, LeaderEpoch> notified_leader_{kNoBroker, kNoLeaderEpoch};  // likewise
-  std::optional<Offset> leader_high_watermark_;                                  // in the first fetch response with records
-  bool caught_up_ = false;                                                       // everything below that offset is applied
-  std::optional<Error> cluster_mismatch_;                                        // a peer reported another cluster ID
-  std::optional<Error> last_failure_;                                            // of the last request, if it failed
-  runtime::WaitQueue changed_;                                                   // callers of ready()
-  runtime::WaitQueue operation_completed_;  // an append, a request or a resignation has completed
+  std::optional<LeaderEpoch> leader_epoch_;  // the epoch in which this node leads, as reported to the state machine
+  std::pair<BrokerId, LeaderEpoch> notified_leader_{kNoBroker, kNoLeaderEpoch};  // the leader last reported to the state machine
+  std::optional<Offset> leader_high_watermark_;  // the leader's high watermark at the first non-empty fetch
+  bool caught_up_ = false;                       // everything below that offset is applied
+  std::optional<Error> cluster_mismatch_;        // a peer reported another cluster ID
+  std::optional<Error> last_failure_;            // the error from the last request
+  runtime::WaitQueue changed_;                   // wakes the callers of ready()
+  runtime::WaitQueue operation_completed_;       // an append, a request or a resignation has completed
   runtime::WaitQueue to_sync_;
   runtime::WaitQueue to_apply_;
 
   std::optional<Error> failure_;
   bool closing_ = false;       // no new work is accepted
   bool core_stopped_ = false;  // the core has taken its last step
-  bool stopping_ = false;      // the loops exit
+  bool stopping_ = false;      // tells the sync and apply loops to exit
   runtime::StopSource stop_;   // cancels outgoing requests
-  runtime::TaskGroup tasks_;   // last: its tasks use all of the above
+  runtime::TaskGroup tasks_;   // declared last because its tasks use the other members
 };
 
 }  // namespace weir::raft

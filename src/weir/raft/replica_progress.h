@@ -13,10 +13,10 @@ namespace weir::raft {
 struct ReplicaProgress {
   ReplicaKey replica;
   Offset end{0};        // the last fetch offset; a voter has synced everything below it
-  MonoTime last_fetch;  // including diverging and snapshot fetches
-  MonoTime caught_up;   // when it last had the leader's whole log
+  MonoTime last_fetch;  // time of the last fetch, including diverging and snapshot fetches
+  MonoTime caught_up;   // when the replica last had the leader's whole log
   bool was_caught_up = false;
-  Offset leader_end{0};  // at last_fetch
+  Offset leader_end{0};  // the leader's log end offset at last_fetch
 };
 
 class ReplicaTable {
@@ -30,7 +30,7 @@ class ReplicaTable {
   }
   void on_fetch(const ReplicaKey& replica, Offset offset, Offset leader_end, MonoTime now);
 
-  // Null for a replica that has not fetched yet.
+  // Returns null for a replica that has not fetched yet.
   const ReplicaProgress* find(const ReplicaKey& replica) const;
   const std::vector<ReplicaProgress>& all() const { return replicas_; }
   // Whether the replica had all records at some time within the last `lag`.

@@ -23,10 +23,10 @@ namespace weir::raft {
 // The state found at startup.
 struct RecoveredLog {
   ElectionState election;
-  int16_t kraft_version = 0;  // of the whole log, committed or not
+  int16_t kraft_version = 0;  // the latest version in the log, committed or not
   LogOutline outline;         // starts at the newest snapshot
   SnapshotId snapshot_id;
-  std::optional<LoadedSnapshot> snapshot;  // the newest
+  std::optional<LoadedSnapshot> snapshot;  // the newest snapshot
 };
 
 class Store {
@@ -53,13 +53,13 @@ class Store {
   // Deletes the oldest snapshots, never the newest, while the size or age limit is exceeded, and then the log below the oldest
   // remaining one. `committed` is the high watermark.
   runtime::Task<Result<void>> apply_retention(Offset committed);
-  // The oldest snapshot that ends at or after `from`, and the newest.
+  // Returns the oldest snapshot that ends at or after `from`, and the newest snapshot.
   std::optional<SnapshotsChanged> snapshots_from(Offset from) const;
 
   // A chunk of a snapshot for another node. Errors: kSnapshotNotFound, kPositionOutOfRange, kDiskError.
   struct Chunk {
     SharedBytes bytes;
-    uint64_t size_bytes = 0;  // of the whole snapshot
+    uint64_t size_bytes = 0;  // total size of the snapshot
   };
   runtime::Task<Result<Chunk>> read_chunk(SnapshotId id, uint64_t position, size_t bytes_max);
   // A fetched snapshot is written to a temporary file, then validated and renamed.

@@ -39,7 +39,7 @@ class VoterChanges {
  private:
   struct PendingChange {
     RequestId request;
-    Offset offset;  // of the change's record
+    Offset offset;  // the offset of the change's VotersRecord
   };
   bool can_change() const;
   bool caught_up(const Voter& voter) const;

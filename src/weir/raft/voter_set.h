@@ -14,7 +14,7 @@ namespace weir::raft {
 struct ReplicaKey {
   BrokerId id = kNoBroker;
   Uuid directory_id;
-  // Whether the node is the same, and the directory too where both are known.
+  // Whether the node IDs are equal and, if both directory IDs are known, those are equal too.
   bool matches(const ReplicaKey& other) const {
     return id == other.id && (directory_id.is_zero() || other.directory_id.is_zero() || directory_id == other.directory_id);
   }
@@ -35,7 +35,7 @@ class VoterSet {
   size_t majority() const { return voters_.size() / 2 + 1; }
   bool is_only(const ReplicaKey& replica) const { return size() == 1 && contains(replica); }
 
-  // A copy in which `voter` replaces the voter with the same ID, or is appended.
+  // Returns a copy in which `voter` replaces the voter with the same ID, or is appended.
   VoterSet with(const Voter& voter) const;
   VoterSet without(BrokerId id) const;
 

@@ -24,7 +24,7 @@ class DirectoryAssignments {
  public:
   static constexpr size_t kReplicasPerRequest = 2000;
   static constexpr Duration kRequestTimeout = 10s;
-  static constexpr Duration kRetryBackoff = 1s;  // after an error
+  static constexpr Duration kRetryBackoff = 1s;  // delay before retrying after an error
 
   DirectoryAssignments(runtime::Environment& environment, PartitionManager& partitions, const storage::LogManager& logs,
                        BrokerId self)
@@ -41,7 +41,7 @@ class DirectoryAssignments {
   void remove_partition(const PartitionId& partition) { due_.erase(partition); }
   void set_epoch(BrokerEpoch epoch) { epoch_ = epoch; }
   bool empty() const { return due_.empty(); }
-  // Runs until `stop`.
+  // Runs until `stop` is requested.
   runtime::Task<void> run(metadata::ControllerLink& controller, runtime::StopToken stop);
 
  private:

@@ -5,13 +5,13 @@
 // Owner: FollowerState. The class does no I/O. The caller passes in the log's offsets and applies each LogChange completely
 // before the next call.
 //
-// Shard: the partition's.
+// Shard: runs on the partition's shard.
 //
 // Format: Fetch (KIP-101, DivergingEpoch of KIP-595); ListOffsets only after OFFSET_OUT_OF_RANGE.
 //
 // Invariants:
 // - Below the local high watermark, the log is identical to the leader's.
-// - Of a response that reports a divergence, only the truncation offset is used.
+// - If a response reports a divergence, only its truncation offset is used.
 // - The fetch position is derived from the log alone, so a lost or empty response cannot change it.
 #pragma once
 
@@ -60,11 +60,11 @@ struct Divergence {
 };
 
 struct FetchOutcome {
-  ErrorCode error = ErrorCode::kNone;  // also the reason for a missing response
+  ErrorCode error = ErrorCode::kNone;  // the partition's error, or why no response arrived
   std::optional<Divergence> diverging;
   std::vector<FetchedBatch> batches;
   Offset log_start = kNoOffset;
-  Offset log_end = kNoOffset;  // only for kRange
+  Offset log_end = kNoOffset;  // set only for kRange
   Offset high_watermark = kNoOffset;
 };
 

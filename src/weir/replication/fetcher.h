@@ -41,8 +41,8 @@ class Fetcher {
   static constexpr int32_t kBytesMax = 10 << 20;          // replica.fetch.response.max.bytes
   static constexpr int32_t kPartitionBytesMax = 1 << 20;  // replica.fetch.max.bytes
   static constexpr Duration kRequestTimeout = 30s;        // replica.socket.timeout.ms
-  static constexpr Duration kRetryBackoff = 50ms;         // after a top-level error
-  static constexpr Duration kThrottleBackoff = 100ms;     // before a throttled replica is checked again
+  static constexpr Duration kRetryBackoff = 50ms;         // delay after a top-level error
+  static constexpr Duration kThrottleBackoff = 100ms;     // delay before a throttled replica is checked again
   static constexpr Duration kSyncTimeout = 500ms;         // how long a slow disk may delay other partitions
 
   Fetcher(runtime::Environment& environment, PartitionManager& partitions, rpc::Pool& pool, const ReplicaIdentity& self,
@@ -59,7 +59,7 @@ class Fetcher {
  private:
   struct PartitionFetchState {
     bool is_assigned = true;
-    bool is_due = false;                     // in due_
+    bool is_due = false;                     // the partition is listed in due_
     std::optional<FetchPosition> requested;  // the position in the leader's fetch session
   };
   // The requests of one iteration.

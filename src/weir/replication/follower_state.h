@@ -3,7 +3,7 @@
 // Owner: Partition, which creates a new one for each leader epoch. That can happen during any co_await, so this class only reads
 // the log, and Partition applies the changes.
 //
-// Shard: the partition's.
+// Shard: runs on the partition's shard.
 //
 // Invariants:
 // - Nothing is fetched before the change from begin() has been applied.
@@ -22,7 +22,7 @@ namespace weir::replication {
 
 // One partition of the leader's Fetch or ListOffsets response.
 struct LeaderResponse {
-  ErrorCode error = ErrorCode::kNone;  // also the reason for a missing response
+  ErrorCode error = ErrorCode::kNone;  // the partition's error, or why no response arrived
   std::optional<storage::EpochEnd> diverging;
   protocol::Records records;
   Offset log_start = kNoOffset;

@@ -2,7 +2,7 @@
 //
 // Owner: LeaderState, so nothing carries over to the next leader epoch.
 //
-// Shard: the partition's.
+// Shard: runs on the partition's shard.
 //
 // Invariants:
 // - A follower's end offset was sent by that follower in this epoch, and its log matches the leader's up to there.
@@ -51,19 +51,19 @@ struct LeaderLog {
 struct FollowerFetch {
   BrokerId broker;
   BrokerEpoch broker_epoch;
-  Offset offset;                                    // its log end offset
-  LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;  // of its last record; kNoLeaderEpoch for an empty log
+  Offset offset;                                    // the follower's log end offset
+  LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;  // the epoch of its last record; kNoLeaderEpoch for an empty log
 };
 
 struct Follower {
   BrokerId id;
-  BrokerEpoch epoch = kNoBrokerEpoch;  // of its last fetch
+  BrokerEpoch epoch = kNoBrokerEpoch;  // the broker epoch in its last fetch
   Offset end = kNoOffset;              // kNoOffset before its first fetch
   std::optional<MonoTime> caught_up;   // when it last had all of the leader's records
   MonoTime last_fetch;
   Offset leader_end = kNoOffset;  // the leader's log end offset at its last fetch
 
-  // Whether it has all records, or had them within `lag_max` (replica.lag.time.max.ms).
+  // Whether the follower has all records, or had them within `lag_max` (replica.lag.time.max.ms).
   bool is_caught_up(Offset log_end, MonoTime now, Duration lag_max) const;
 };
 

@@ -33,7 +33,7 @@ class IsrChanges final : public IsrProposer {
 
   void schedule_proposal(const PartitionId& partition) override;
   void set_epoch(BrokerEpoch epoch) { epoch_ = epoch; }
-  // Runs until `stop`.
+  // Runs until `stop` is requested.
   runtime::Task<void> run(metadata::ControllerLink& controller, runtime::StopToken stop);
 
  private:

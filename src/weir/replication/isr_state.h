@@ -1,12 +1,12 @@
 // The in-sync replica set (ISR) of a partition that this broker leads: the replicas that must have a record before it is
-// committed. The controller changes the set, on one proposal at a time.
+// committed. The leader proposes changes to the controller, and at most one change is in flight.
 //
 //   committed --propose()--> expanding or shrinking --apply(): a newer partition epoch--> committed
 //                                       +--on_response(INELIGIBLE_REPLICA)--------------> committed
 //
 // Owner: LeaderState. The class does no I/O; time and events are passed in.
 //
-// Shard: the partition's.
+// Shard: runs on the partition's shard.
 //
 // Format: AlterPartition (KIP-497, KIP-903) carries the proposals.
 //
@@ -28,9 +28,9 @@
 
 namespace weir::replication {
 
-// Whether a replica counts only as far as it is fsynced (weir.flush.on.ack). Followers pass the ISR size from the metadata; the
-// leader uses IsrState::requires_sync(). `auto` requires fsync below three in-sync replicas: with three, a power failure on one
-// loses nothing that the others do not have.
+// Whether only fsynced offsets count toward the high watermark (weir.flush.on.ack). Followers pass the ISR size from the
+// metadata; the leader uses IsrState::requires_sync(). `auto` requires fsync below three in-sync replicas: with three, a power
+// failure on one loses nothing that the others do not have.
 bool requires_sync(metadata::FlushOnAck setting, size_t isr);
 
 // A snapshot of the inputs to the leader's decisions.
@@ -40,7 +40,7 @@ struct LeaderView {
   Offset epoch_start;  // the log end offset at the start of this leader epoch
   Offset written_end;
   Offset durable_end;
-  Offset high_watermark;  // the current value
+  Offset high_watermark;  // the current high watermark
   metadata::FlushOnAck flush;
   MonoTime now;
   Duration lag_max = 30s;  // replica.lag.time.max.ms

@@ -2,7 +2,7 @@
 //
 // Owner: Partition, which creates a new one for each leader epoch.
 //
-// Shard: the partition's.
+// Shard: runs on the partition's shard.
 //
 // Invariants:
 // - high_watermark() never returns less than the current high watermark.
@@ -42,7 +42,7 @@ class LeaderState {
   Result<std::optional<storage::EpochEnd>> on_follower_fetch(const FollowerFetch& fetch);
 
   bool is_in_isr(BrokerId broker) const { return contains_broker(isr_.committed(), broker); }
-  // Whether this replica counts only as far as it is fsynced.
+  // Whether only this replica's fsynced offsets count toward the high watermark.
   bool requires_sync() const { return isr_.requires_sync(rules_.flush_on_ack); }
   // Until the high watermark reaches this offset, it can be lower than one that the previous leader reported.
   Offset epoch_start() const { return epoch_start_; }
@@ -69,7 +69,7 @@ class LeaderState {
   IsrState isr_;
   EligibleBrokers eligible_;
   Offset epoch_start_;
-  Offset written_end_;  // as of the last on_written()
+  Offset written_end_;  // the written offset at the last on_written()
   bool awaits_sync_ = false;
   std::optional<MonoTime> late_request_until_;  // the controller may process a timed-out request until then
 };

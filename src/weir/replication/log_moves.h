@@ -29,9 +29,9 @@ class Replication;
 class LogMoves {
  public:
   static constexpr size_t kConcurrentMovesMax = 16;
-  static constexpr size_t kStepBytes = size_t{1} << 20;          // copied between yields
-  static constexpr size_t kUnsyncedBytesMax = size_t{16} << 20;  // the most that a partition should wait to fsync at the switch
-  static constexpr int kFlushesMax = 20;                         // after this many, the switch accepts more unsynced data
+  static constexpr size_t kStepBytes = size_t{1} << 20;          // bytes copied between yields
+  static constexpr size_t kUnsyncedBytesMax = size_t{16} << 20;  // target limit on unsynced bytes at the switch
+  static constexpr int kFlushesMax = 20;                         // flushes after which that limit is waived
 
   LogMoves(runtime::Environment& environment, PartitionManager& partitions, storage::LogManager& logs, Replication& replication);
 

@@ -42,7 +42,7 @@ class FollowerState;
 struct LeaderResponse;
 struct LogUpdate;
 
-// Uses the topic id, because a topic name can be reused.
+// Identifies a partition by topic ID, because a topic name can be reused.
 struct PartitionId {
   Uuid topic_id;
   PartitionIndex index;
@@ -99,7 +99,7 @@ struct FetchedRecords {
   Offset high_watermark;
   Offset last_stable_offset;
   Offset log_start_offset;
-  std::optional<std::vector<storage::AbortedTransaction>> aborted;  // only for kReadCommitted
+  std::optional<std::vector<storage::AbortedTransaction>> aborted;  // set only for kReadCommitted
 };
 
 // Keeps a partition and its log from being destroyed while a request uses them; hold one across every co_await.
@@ -164,7 +164,8 @@ class Partition final : private storage::LogObserver {
   // have the offset by then); kNotEnoughReplicasAfterAppend (the ISR has become too small); kKafkaStorageError; the reason given
   // to retire().
   Task<Result<void>> committed(Offset last, LeaderEpoch epoch, Deadline deadline);
-  // Waits until `last` is written locally (acks = 1), or committed if there are no other replicas. Errors: as for committed().
+  // Waits until `last` is written locally (acks = 1), or committed if there are no other replicas. Returns the same errors as
+  // committed().
   Task<Result<void>> written(Offset last, LeaderEpoch epoch, Deadline deadline);
 
   Offset log_start_offset() const;
@@ -178,7 +179,7 @@ class Partition final : private storage::LogObserver {
   // new offset is durable after storage::LogManager::save_start_offsets().
   //
   // Errors: kPolicyViolation (cleanup.policy is only compact), kOffsetOutOfRange, kKafkaStorageError, kRequestTimedOut (other
-  // operations hold the log until `deadline`), and those of check_leader().
+  // operations hold the log until `deadline`); propagates errors from check_leader().
   Task<Result<Offset>> delete_records(Offset target, Deadline deadline);
 
   // Reads whole batches from `from` that are visible at that isolation level; the result is empty at the end of the log. A gap
@@ -204,9 +205,9 @@ class Partition final : private storage::LogObserver {
   void set_eligible(EligibleBrokers eligible);
   // Handles a follower's fetch, which can advance the high watermark. See Followers::fetched().
   Result<std::optional<storage::EpochEnd>> follower_fetched(const FollowerFetch& fetch);
-  // Reads whole batches from `from` up to the written end. Errors: as for fetch().
+  // Reads whole batches from `from` up to the written end. Returns the same errors as fetch().
   Task<Result<FetchedRecords>> fetch_for_follower(Offset from, size_t bytes_max, bool at_least_one_batch);
-  // See IsrState.
+  // Forward to IsrState::propose() and IsrState::on_response().
   std::optional<IsrProposal> propose_isr();
   void on_isr_response(const IsrProposal& requested, ErrorCode error, bool has_response);
 
@@ -219,7 +220,7 @@ class Partition final : private storage::LogObserver {
   MonoTime next_fetch_time() const;
   // Applies the leader's response to the log. Calls must not overlap. Appended records may still be unwritten on return.
   Task<void> apply_response(FetchPosition requested, LeaderResponse response);
-  // Waits until the whole log may be acknowledged to the leader. Errors: kDeadlineExceeded, and those of the log.
+  // Waits until the whole log may be acknowledged to the leader. Errors: kDeadlineExceeded; propagates errors from the log.
   Task<Result<void>> wait_persisted(Deadline deadline);
 
   void watch(PartitionWatch& watch) { watches_.push_back(watch); }

@@ -64,10 +64,10 @@ class Replication {
   PartitionManager& partitions_;
   const metadata::StaticConfig& config_;
   ReplicaIdentity self_;
-  metadata::ControllerLink* controller_ = nullptr;  // from start() to stop()
+  metadata::ControllerLink* controller_ = nullptr;  // set between start() and stop()
   IsrChanges isr_changes_;
   DirectoryAssignments assignments_;
-  const std::shared_ptr<const auth::Identity> identity_;  // for brokers that require authentication
+  const std::shared_ptr<const auth::Identity> identity_;  // used to authenticate to other brokers
   std::unique_ptr<rpc::Pool> pool_;
   std::map<BrokerId, Peer> peers_;
   std::map<PartitionId, BrokerId> leaders_;  // the leader of each followed partition

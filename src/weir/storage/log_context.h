@@ -2,7 +2,7 @@
 //
 // Owner: Log::Core, which constructs it before its components and destroys it after them.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 #pragma once
 
 #include <string>

@@ -2,7 +2,7 @@
 //
 // Owner: the caller of LogManager::begin_move(), which is the only writer of the copy.
 //
-// Shard: that of both logs.
+// Shard: runs on the shard that owns both logs.
 //
 // Invariants: the copy has the records that the log has at the same offsets, or had there before compaction.
 #pragma once

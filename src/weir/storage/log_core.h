@@ -7,7 +7,7 @@
 //
 // Owner: Log, which shares it with the calls in progress.
 //
-// Shard: the partition's.
+// Shard: runs on the partition's shard.
 //
 // Appends and reads may run at any time, and so may the single writer task. All other operations on the files take
 // LogContext::maintenance. A component refers only to the components declared before it, and to the task group.
@@ -56,7 +56,7 @@ class Log::Core final {
   void release();
   void take_over_from(Core& old);
 
-  // For Log and CleanableLog, which forward their other calls to the components.
+  // Accessors for Log and CleanableLog, which forward their other calls to the components.
   LogContext& context() { return context_; }
   SegmentList& segments() { return segments_; }
   LogEpochs& epochs() { return epochs_; }
@@ -108,7 +108,7 @@ class Log::Core final {
   LogWriter writer_;
   LogReader reader_;
   SegmentRemover remover_;
-  runtime::TaskGroup tasks_;  // last, because its coroutine frames use the members above
+  runtime::TaskGroup tasks_;  // declared last because its coroutine frames use the members above
 };
 
 }  // namespace weir::storage

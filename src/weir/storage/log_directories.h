@@ -2,7 +2,7 @@
 //
 // Owner: LogManager.
 //
-// Shard: the LogManager's.
+// Shard: runs on the LogManager's shard.
 //
 // Invariants:
 // - All directories belong to the same cluster and node, and each has its own directory.id.
@@ -28,7 +28,7 @@ class LogDirectories {
   LogDirectories(runtime::Environment& environment, const LogManagerOptions& options)
       : environment_(environment), options_(options), cluster_id_(options.cluster_id) {}
 
-  // Checks the identity of each directory, then locks and opens it. Errors: as for LogManager::open().
+  // Checks the identity of each directory, then locks and opens it. Returns the same errors as LogManager::open().
   Task<Result<void>> open(CheckpointSource& source);
 
   size_t size() const { return directories_.size(); }

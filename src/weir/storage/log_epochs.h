@@ -2,7 +2,7 @@
 //
 // Owner: Log::Core.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Invariants: the file may be out of date only from unsaved_from() on. The recovery point stays at or below that offset, so
 // that recovery rebuilds the missing epochs from the batches.
@@ -21,7 +21,7 @@ namespace weir::storage {
 class LogEpochs {
  public:
   const LeaderEpochCache& cache() const { return cache_; }
-  // Empty when the file is up to date.
+  // Returns nullopt if the file is up to date.
   std::optional<Offset> unsaved_from() const { return unsaved_from_; }
 
   void assign(LeaderEpoch epoch, Offset start) {
@@ -30,7 +30,7 @@ class LogEpochs {
   void truncate_from_end(Offset end) {
     if (cache_.truncate_from_end(end)) mark_unsaved(end);
   }
-  // These two need no write of the file: loading the log repeats them.
+  // These two operations do not require a write of the file, because loading the log repeats them.
   void truncate_from_start(Offset start) { cache_.truncate_from_start(start); }
   void clear() { cache_.clear(); }
   // Drops all epochs because the log restarts, empty, at `start`.
@@ -38,7 +38,7 @@ class LogEpochs {
   // Copies the epochs of `other`, which can differ from the saved ones only from `from` on.
   void adopt(const LogEpochs& other, Offset from);
 
-  // A missing file is not an error. Errors: kMalformedFile, and those of the disk.
+  // A missing file is not an error. Errors: kMalformedFile; propagates disk errors.
   runtime::Task<Result<void>> load(const LogFiles& files);
   runtime::Task<Result<void>> save(const LogFiles& files);
 

@@ -2,7 +2,7 @@
 //
 // Owner: LogContext.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Invariants: a change to the directory counts as durable only after an fsync that started after the change has finished.
 #pragma once

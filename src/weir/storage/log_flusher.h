@@ -3,7 +3,7 @@
 //
 // Owner: Log::Core.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Invariants:
 // - The durable offset never exceeds the written offset, and advances only after the data and the directory are fsynced.

@@ -1,6 +1,6 @@
 // Loads a log from its directory: removes leftovers, finds the segments and the log end offset, and recovers if necessary.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Format: docs/formats/segment.md, docs/formats/indexes.md.
 #pragma once
@@ -29,7 +29,7 @@ struct LoadedLog {
 };
 
 // Fills `contents`, which must be empty, and sets the start and end offsets of `context`. The end can be below the start, which
-// comes from a checkpoint. Recovered data is not fsynced. Errors: as for Log::open().
+// comes from a checkpoint. Recovered data is not fsynced. Returns the same errors as Log::open().
 Task<Result<LoadedLog>> load_log(LogContext& context, LogContents contents, LogRecovery recovery);
 
 }  // namespace weir::storage

@@ -2,7 +2,7 @@
 //
 // Owner: LogManager.
 //
-// Shard: the logs'.
+// Shard: runs on the shard that owns the logs.
 //
 // Invariants:
 // - load() runs before any log is created or removed.
@@ -35,7 +35,7 @@ class LogLoader {
   void start_background_recovery();
   // See LogManager::next_recovered().
   Task<std::optional<TopicPartition>> next_recovered(runtime::StopToken stop);
-  // Indexed by directory.
+  // Returns the remaining recovery work, indexed by directory.
   const std::vector<RecoveryLeft>& recovery_left() const { return recovery_left_; }
 
  private:

@@ -3,7 +3,7 @@
 //
 // Owner: Log::Core.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Invariants:
 // - Reads return only data below the written offset.

@@ -1,6 +1,6 @@
 // Log recovery: rereads the segments from the recovery point on and truncates the log at the first invalid batch.
 //
-// Shard: the log's. CRC checks run on an offload thread.
+// Shard: runs on the log's shard. CRC checks run on an offload thread.
 #pragma once
 
 #include "weir/base/error.h"

@@ -2,7 +2,7 @@
 //
 // Owner: LogContext.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Invariants: closing and failure are permanent. The first error is kept, and the failure callback runs once.
 #pragma once

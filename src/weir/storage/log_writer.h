@@ -3,7 +3,7 @@
 //
 // Owner: Log::Core.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Invariants:
 // - At most one writer task runs, and it writes batches in queue order.
@@ -73,7 +73,7 @@ class LogWriter final : private runtime::TurnHook {
   void resume();
   bool is_paused() const { return paused_; }
 
-  // For a log that fails or closes.
+  // Called when the log fails or closes.
   void discard_queue() { queue_.clear(); }
   void wake_written_waiters() { written_waiters_.notify_all(); }
   void wake_state_waiters() { state_waiters_.notify_all(); }

@@ -3,7 +3,7 @@
 //
 // Owner: LogDirectories.
 //
-// Shard: the LogManager's.
+// Shard: runs on the LogManager's shard.
 //
 // Format: docs/formats/log-directory.md.
 //
@@ -57,7 +57,7 @@ class ManagedDirectory final : private RecoveryPointWriter {
   // The path of the partition's log in this directory.
   std::string path_of(const TopicPartition& partition) const;
 
-  // Creates the directory if necessary and locks it. Errors: kLocked, and those of the disk.
+  // Creates the directory if necessary and locks it. Errors: kLocked; propagates disk errors.
   Task<Result<void>> lock();
   void set_properties(const MetaProperties& properties) { properties_ = properties; }
   const MetaProperties& properties() const { return properties_; }

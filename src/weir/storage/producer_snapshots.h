@@ -2,7 +2,7 @@
 //
 // Owner: Log::Core.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Format: docs/formats/indexes.md, "Producer snapshot".
 //

@@ -5,7 +5,7 @@
 //
 // Owner: SegmentList. Reads in progress keep a removed segment alive.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Format: docs/formats/segment.md.
 //
@@ -53,7 +53,7 @@ class Segment {
 
   Offset base_offset() const { return data_.base_offset; }
   std::string path(std::string_view suffix) const { return data_.path(suffix); }
-  int64_t size_bytes() const { return size_bytes_; }             // including queued batches
+  int64_t size_bytes() const { return size_bytes_; }             // includes queued batches
   int64_t written_bytes() const { return data_.written_bytes; }  // the part that is in the file
   bool is_synced() const { return synced_bytes_ == data_.written_bytes; }
   bool is_sealed() const { return sealed_; }
@@ -68,18 +68,19 @@ class Segment {
   // The modification time of the .log file, which serves as the age of records without timestamps.
   runtime::Task<TimestampMs> last_write_ms();
 
-  // Called during loading: for its .log file, for each index file, and if it is not the newest segment.
+  // Called during loading: on_log_found() for the .log file, on_index_found() for each index file, and mark_sealed() unless this
+  // is the newest segment.
   void on_log_found(uint64_t bytes);
   void on_index_found(std::string_view suffix, uint64_t bytes);
   void mark_sealed() { sealed_ = true; }
   // Runs cheap checks for missing entries and trailing zeros. Returns false if the segment needs recovery.
   runtime::Task<Result<bool>> check_indexes_after_clean_stop(bool is_newest);
-  // For a segment below the recovery point. Returns false if its offset index is missing or corrupt.
+  // Checks a segment below the recovery point. Returns false if its offset index is missing or corrupt.
   runtime::Task<Result<bool>> check_indexes_after_crash();
-  // For the newest segment after a clean shutdown. Returns the offset after its last batch, reading only the batches after the
-  // last index entry. Errors: kCorruptMessage (the segment needs recovery).
+  // Called for the newest segment after a clean shutdown. Returns the offset after its last batch, reading only the batches after
+  // the last index entry. Errors: kCorruptMessage (the segment needs recovery).
   runtime::Task<Result<Offset>> load_end();
-  // Bracket a recovery, which calls on_append() for every batch again.
+  // Called before and after a recovery, which calls on_append() for every batch again.
   void begin_recovery();
   void end_recovery();
 
@@ -114,13 +115,13 @@ class Segment {
   runtime::Task<Result<TimestampOffset>> load_largest_timestamp();
   // Returns the largest timestamp of the first batch, or kNoTimestamp if the segment is empty.
   runtime::Task<Result<TimestampMs>> load_first_timestamp();
-  // The same two timestamps, if they are known without reading the files.
+  // Return the first and the largest timestamp if they are known without reading the files.
   std::optional<TimestampMs> first_timestamp() const { return first_timestamp_; }
   std::optional<TimestampMs> largest_timestamp() const {
     return largest_known_ ? std::optional(largest_.timestamp) : std::nullopt;
   }
   size_t index_entries() const { return std::max(data_.offset_index.entries(), data_.time_index.entries()); }
-  // All aborted transactions of this segment.
+  // Loads all aborted transactions of this segment.
   runtime::Task<Result<std::vector<AbortedTransaction>>> load_aborted() {
     return txn_index_.load(data_.files.disk(), path(kTxnIndexSuffix));
   }
@@ -164,7 +165,7 @@ class Segment {
 
   TimestampMs created_ms_;
   int64_t roll_jitter_ms_;
-  std::optional<TimestampMs> first_timestamp_;  // of the first batch, if known; the basis for segment.ms
+  std::optional<TimestampMs> first_timestamp_;  // the first batch's timestamp, if known; the basis for segment.ms
   TimestampOffset largest_;
   bool largest_known_ = true;  // false for a segment found on disk until the value is loaded
 

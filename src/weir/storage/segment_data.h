@@ -2,7 +2,7 @@
 //
 // Owner: Segment, which writes them. SegmentReader only reads and caches.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Format: docs/formats/segment.md, docs/formats/indexes.md.
 #pragma once

@@ -2,7 +2,7 @@
 //
 // Owner: Log::Core. Reads in progress share ownership of the segments that they use.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Invariants, once the log is loaded:
 // - The list is never empty, and base offsets increase strictly.

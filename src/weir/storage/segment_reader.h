@@ -2,7 +2,7 @@
 //
 // Owner: Segment.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Invariants:
 // - Reads stay within the written bytes of the .log file.

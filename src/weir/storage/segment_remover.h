@@ -3,7 +3,7 @@
 //
 // Owner: Log::Core.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Invariants:
 // - Only segments entirely below the log start offset and behind the writer are removed.

@@ -5,7 +5,7 @@
 //
 // Owner: LogManager.
 //
-// Shard: the logs'.
+// Shard: runs on the shard that owns the logs.
 //
 // Invariants:
 // - A partition has at most one open log, and at most one copy (future replica) in another directory.
@@ -64,14 +64,14 @@ class ShardLogs final : public CheckpointSource {
     return recovering_.contains(Less::View{topic, partition});
   }
 
-  // For LogLoader.
+  // Called by LogLoader while it loads the logs.
   void add(const TopicPartition& partition, Entry entry);
   void add_unreadable(const TopicPartition& partition, Unreadable log) { unreadable_.emplace(partition, std::move(log)); }
   void add_interrupted_copy(const TopicPartition& partition, size_t directory, std::string path);
   void begin_recovery(const TopicPartition& partition, size_t directory);
   // Returns how to remove the log if its removal was requested during the recovery.
   std::optional<DirectoryKind> end_recovery(const TopicPartition& partition);
-  // Every log on disk is now open, unreadable or recovering.
+  // Records that every log on disk is now open, unreadable or recovering.
   void mark_loaded() { loaded_ = true; }
 
   Task<std::vector<Result<Log*>>> create_logs(std::vector<LogManager::NewLog> requested);

@@ -16,7 +16,7 @@
 namespace weir::storage {
 
 inline constexpr std::string_view kSpareFile = "weir-spare";
-// A start writes more with each log: checkpoint entries, a metadata record and a small file.
+// Startup writes additional data for each log: checkpoint entries, a metadata record and a small file.
 inline constexpr int64_t kSpareBytes = 256 << 10;
 inline constexpr int64_t kSpareBytesPerLog = 512;
 
@@ -26,8 +26,8 @@ class SpareFile {
 
   // Call at startup, before any write. Deletes the file if less space than its size is free.
   runtime::Task<void> open();
-  // Call periodically. Grows the file to what `logs` logs need, but to at most 3/4 of the available space, so that later starts
-  // have some too.
+  // Call periodically. Grows the file to the size required for `logs` logs, but to at most 3/4 of the available space, so that
+  // space remains for later starts.
   runtime::Task<void> maybe_grow(int64_t usable_bytes, size_t logs);
 
  private:

@@ -3,7 +3,7 @@
 //
 // The caller gets a guard from Log::guard_transaction(), verifies the transaction with the coordinator, and passes the guard to
 // the append. The guard is valid until the producer writes a transactional batch to this log or receives a marker, so a late
-// response about a transaction that has ended admits nothing.
+// response about a transaction that has ended cannot authorize an append.
 #pragma once
 
 #include <cstdint>

@@ -27,7 +27,8 @@ struct Activation {
 // Aborts a metadata transaction that the previous controller left open, starts `writes`, bootstraps a new cluster, checks the
 // finalized features, registers this controller, and elects leaders for leaderless partitions.
 //
-// Errors: kUnsupportedFeature, kMalformedFile and kDiskError, each with a message for the operator; those of WriteQueue::append.
+// Errors: kUnsupportedFeature, kMalformedFile and kDiskError, each with a message for the operator; propagates errors from
+// WriteQueue::append().
 runtime::Task<Result<void>> activate_controller(Activation activation, WriteQueue& writes);
 
 }  // namespace weir::metadata

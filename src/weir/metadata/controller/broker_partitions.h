@@ -10,15 +10,15 @@ namespace weir::metadata {
 
 enum class RemovalReason : uint8_t {
   kFenced,
-  kCleanRestart,    // it has all its records
-  kUncleanRestart,  // it may have lost unsynced records, so it also leaves the ELR
+  kCleanRestart,    // the broker restarted with all its records
+  kUncleanRestart,  // the broker may have lost unsynced records, so it also leaves the ELR
 };
 
 // Removes the broker from every ISR and leadership. Without eligible leader replicas (ELR, KIP-966) there are two exceptions. The
 // last ISR member stays in the ISR. A partition with a single replica keeps its leader across a restart, and while no other
 // broker is unfenced; an unclean restart only bumps its leader epoch.
 void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason);
-// The same, for the broker's replicas in `directories`.
+// Like remove_from_partitions(), but only for the broker's replicas in `directories`.
 void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uuid>& directories);
 // Elects leaders for leaderless partitions, treating `arriving` as unfenced.
 void elect_missing_leaders(Draft& draft, BrokerId unfencing = kNoBroker);

@@ -29,13 +29,13 @@ namespace weir::metadata {
 
 class BrokerSessions {
  public:
-  static constexpr Duration kQuickTimeout = 2s;           // since the last heartbeat
-  static constexpr Duration kDisconnectTimeout = 500ms;   // since the connection closed
-  static constexpr Duration kHeartbeatOverdue = 750ms;    // since the last heartbeat; the interval is 500 ms
-  static constexpr Duration kNoContactTimeout = 1s;       // since this controller became active
-  static constexpr Duration kEarlyExpiryInterval = 1min;  // between early expiries
-  static constexpr Duration kStallThreshold = 100ms;      // a check this late means the controller itself was stalled
-  static constexpr Duration kStallGracePeriod = 200ms;    // extra time to read the heartbeats queued during a stall
+  static constexpr Duration kQuickTimeout = 2s;           // measured from the last heartbeat
+  static constexpr Duration kDisconnectTimeout = 500ms;   // measured from the close of the connection
+  static constexpr Duration kHeartbeatOverdue = 750ms;    // age at which a heartbeat (sent every 500 ms) is overdue
+  static constexpr Duration kNoContactTimeout = 1s;       // measured from this controller's activation
+  static constexpr Duration kEarlyExpiryInterval = 1min;  // minimum time between early expiries
+  static constexpr Duration kStallThreshold = 100ms;      // a check this late means the controller stalled
+  static constexpr Duration kStallGracePeriod = 200ms;    // time to read heartbeats queued during a stall
 
   struct ExpiredSession {
     BrokerId id;
@@ -49,7 +49,8 @@ class BrokerSessions {
   // registered since the process started; its new incarnation need not wait for the old session to expire.
   void begin(const MetadataImage& image, MonoTime now, BrokerId restarted = kNoBroker);
 
-  // Errors: kDuplicateBrokerRegistration while another incarnation has a session, and those of metadata::register_broker.
+  // Errors: kDuplicateBrokerRegistration while another incarnation has a session; propagates errors from
+  // metadata::register_broker().
   Result<Decision<protocol::BrokerRegistrationResponse>> register_broker(const ControllerContext& context,
                                                                          const protocol::BrokerRegistrationRequest& request,
                                                                          MonoTime now);
@@ -60,8 +61,8 @@ class BrokerSessions {
   Result<Decision<protocol::BrokerHeartbeatResponse>> heartbeat(const ControllerContext& context,
                                                                 const protocol::BrokerHeartbeatRequest& request, MonoTime now);
 
-  // A connection that carried the broker's heartbeats was closed. It may be a stale one, so it counts only when the next
-  // heartbeat is overdue.
+  // Called when a connection that carried the broker's heartbeats closes. The connection may be stale, so this takes effect only
+  // when the next heartbeat is overdue.
   void on_connection_closed(BrokerId broker, MonoTime now);
 
   // Closes the expired sessions and returns their brokers, which the caller must fence. Call it again at wake_at().
@@ -73,15 +74,15 @@ class BrokerSessions {
     BrokerEpoch epoch = kNoBrokerEpoch;
     bool open = false;
     bool quick = false;
-    bool has_contact = false;  // with this controller
+    bool has_contact = false;  // the broker has contacted this controller
     bool replaceable = false;
     MonoTime last_contact;
     std::optional<MonoTime> closed;
     std::optional<MonoTime> grace;
-    std::optional<MonoTime> early_expiry;  // the most recent one
-    Offset registered = kNoOffset;         // of its latest registration record
+    std::optional<MonoTime> early_expiry;  // time of the most recent early expiry
+    Offset registered = kNoOffset;         // offset of the broker's latest registration record
     Offset applied = kNoOffset;            // the metadata offset in its last heartbeat
-    Offset leaders_moved = kNoOffset;      // the last record that moved its leaders for shutdown
+    Offset leaders_moved = kNoOffset;      // offset of the last record that moved its leaders for shutdown
   };
   class Heartbeat;
 

@@ -28,13 +28,14 @@ class ClusterControl {
   // Starts a session for every unfenced broker of the pending image. See BrokerSessions::begin for `restarted`.
   void activate(BrokerId restarted);
 
-  // For registrations and heartbeats. Call on_sessions_changed() afterwards, so that the next expiry is recomputed.
+  // Returns the sessions, for handling registrations and heartbeats. Call on_sessions_changed() afterwards, so that the next
+  // expiry is recomputed.
   BrokerSessions& sessions();
   void on_sessions_changed() { sessions_changed_.notify_all(); }
-  // A connection that carried heartbeats of `broker` was closed; the broker may have failed.
+  // Called when a connection that carried heartbeats of `broker` closes; the broker may have failed.
   void on_connection_closed(BrokerId broker);
 
-  // Fences each broker whose session expires, until `stop`.
+  // Fences each broker whose session expires, until `stop` is requested.
   runtime::Task<void> fence_expired_brokers(runtime::StopToken stop);
 
  private:

@@ -18,8 +18,8 @@ void enable_elr(Draft& draft, int64_t cluster_default);
 // is never lowered automatically. Does nothing for any other registration.
 void prepare_for_third_broker(Draft& draft, const protocol::BrokerRegistrationRequest& joining);
 
-// The partition changes that must precede the configuration records `changes`. They remove the ELR members that would be unsafe
-// with the new value.
+// Returns the partition changes that must precede the configuration records `changes`. They remove the ELR members that would be
+// unsafe with the new value.
 std::vector<MetadataRecord> elr_changes_for(const ControllerContext& context, const std::vector<MetadataRecord>& changes);
 
 // Errors: kInvalidConfig if ELR is enabled and `change` sets a per-broker value or deletes the cluster-wide one.

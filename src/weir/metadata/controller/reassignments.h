@@ -16,7 +16,7 @@ namespace weir::metadata {
 Result<Decision<protocol::AlterPartitionReassignmentsResponse>> alter_partition_reassignments(
     const ControllerContext& context, const protocol::AlterPartitionReassignmentsRequest& request);
 
-// The reassignments in progress, for all topics or the given partitions. Any node can serve this.
+// Lists the reassignments in progress, for all topics or the given partitions. Any node can serve this.
 protocol::ListPartitionReassignmentsResponse list_partition_reassignments(
     const MetadataImage& image, const protocol::ListPartitionReassignmentsRequest& request);
 

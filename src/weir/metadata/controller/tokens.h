@@ -35,7 +35,8 @@ Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(const 
                                                                           const auth::Principal& caller,
                                                                           const protocol::ExpireDelegationTokenRequest& request);
 
-// Removal records for at most kTokensPerSweep expired tokens, and for all tokens that `user` owns or requested.
+// sweep_tokens() returns removal records for at most kTokensPerSweep expired tokens. remove_tokens_of() returns them for all
+// tokens that `user` owns or requested.
 std::vector<MetadataRecord> sweep_tokens(const ControllerContext& context);
 std::vector<MetadataRecord> remove_tokens_of(const MetadataImage& image, std::string_view user);
 

@@ -30,7 +30,7 @@ namespace weir::metadata {
 
 class WriteQueue {
  public:
-  // The arguments must outlive the queue. `static_config` is that of `node`.
+  // The arguments must outlive the queue. `static_config` is the configuration of `node`.
   WriteQueue(runtime::Environment& environment, raft::Quorum& quorum, ImagePublisher& images, const StaticConfig& static_config,
              BrokerId node);
 
@@ -47,9 +47,10 @@ class WriteQueue {
   // Resolves when `records`, and all earlier ones, are committed and published on this node. `records` must not be empty. If
   // `atomic`, they must fit in one batch.
   //
-  // Errors: kPolicyViolation (too large for one batch), failure(), and those of MetadataDelta::apply and Quorum::append_all.
+  // Errors: kPolicyViolation (too large for one batch); returns failure() if it is set, and propagates errors from
+  // MetadataDelta::apply() and Quorum::append_all().
   runtime::Task<Result<void>> append(std::vector<MetadataRecord> records, bool atomic);
-  // Resolves when every change appended so far is committed and published. Errors: failure().
+  // Resolves when every change appended so far is committed and published. Returns failure() if the queue has failed.
   runtime::Task<Result<void>> wait_for_earlier_changes();
 
   // Fails all later appends and wakes the waiters. An earlier failure is kept.

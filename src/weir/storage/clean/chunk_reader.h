@@ -20,7 +20,7 @@ class ChunkReader {
   // Returns bytes that start with at least one whole batch, or nothing at the end of the file. Errors: kCorruptMessage (a
   // truncated batch), and read errors.
   runtime::Task<Result<ByteView>> read();
-  // Consumes `bytes` of them, which must be whole batches.
+  // Consumes the first `bytes` bytes that read() returned, which must be whole batches.
   void consume(size_t bytes);
   // The bytes of the file that have not been consumed.
   int64_t remaining() const { return end_ - position_; }

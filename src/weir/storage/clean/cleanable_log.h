@@ -2,7 +2,7 @@
 //
 // Owner: the caller. The object is a handle that must not outlive the log.
 //
-// Shard: the log's.
+// Shard: runs on the log's shard.
 //
 // Format: docs/formats/segment.md, "Suffixes".
 //

@@ -2,7 +2,7 @@
 //
 // Owner: the node.
 //
-// Shard: the logs'. CPU-heavy work runs on offload threads.
+// Shard: runs on the shard that owns the logs. CPU-heavy work runs on offload threads.
 //
 // Invariants:
 // - One log is compacted at a time, within log.cleaner.io.max.bytes.per.second. See cleaning_pass.h for memory limits.
@@ -39,7 +39,7 @@ class CleanerConfig {
   ~CleanerConfig() = default;
 };
 
-// Metrics: totals, and the figures of the last pass.
+// Cumulative metrics, and the statistics of the last pass.
 struct CleanerStats {
   uint64_t passes = 0;
   uint64_t failures = 0;
@@ -48,7 +48,7 @@ struct CleanerStats {
   uint64_t bytes_reclaimed = 0;
   PassCounts last;
   Duration last_duration{};
-  double max_dirty_ratio = 0;  // of the dirtiest log
+  double max_dirty_ratio = 0;  // the dirty ratio of the dirtiest log
   int64_t overdue_ms = 0;      // the longest time by which a log exceeds max.compaction.lag.ms
   MonoTime last_scan;          // when the cleaner last checked for work
 };
@@ -58,7 +58,7 @@ class Cleaner {
   // All arguments must outlive the cleaner.
   Cleaner(runtime::Environment& environment, LogManager& logs, const CleanerConfig& config);
 
-  // Runs until `stop`, which also cancels the current pass.
+  // Runs until `stop` is requested, which also cancels the current pass.
   Task<void> run(runtime::StopToken stop);
 
   // The logs whose last compaction failed, with the error.

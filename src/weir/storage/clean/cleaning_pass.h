@@ -3,7 +3,7 @@
 //
 // Owner: shared by the Cleaner and the log that runs it as a task.
 //
-// Shard: the log's. CPU-heavy work runs on offload threads.
+// Shard: runs on the log's shard. CPU-heavy work runs on offload threads.
 //
 // Invariants:
 // - Memory is limited to key_bytes_max for the keys, two buffers of buffer_bytes, and any single larger batch.
@@ -37,7 +37,7 @@ struct PassCounts {
   int64_t bytes_before = 0;  // the size of the replaced segments
   int64_t bytes_after = 0;
   FilterCounts records;
-  double key_table_used = 0;  // as a fraction of its capacity
+  double key_table_used = 0;  // the fraction of the key table's capacity in use
 };
 
 // Describes the sealed segments of a log without reading their files.

@@ -17,7 +17,7 @@ namespace weir::storage {
 
 // Identifies the batch that preserves the state of an active producer. That batch stays in the log even if it becomes empty.
 struct ProducerLastBatch {
-  Offset data = kNoOffset;  // last offset of its last batch
+  Offset data = kNoOffset;  // the last offset of the producer's last data batch
   ProducerEpoch epoch;      // without a data batch, the last marker of this epoch is preserved
   Offset marker = kNoOffset;
 };

@@ -23,8 +23,8 @@ struct SegmentToClean {
   Offset base_offset;
   Offset next_offset;  // the base offset of the next segment
   int64_t bytes = 0;
-  size_t index_entries = 0;                    // of the larger of its two indexes
-  TimestampMs first_timestamp = kNoTimestamp;  // of its first batch
+  size_t index_entries = 0;                    // the entry count of the larger of its two indexes
+  TimestampMs first_timestamp = kNoTimestamp;  // the timestamp of its first batch
   TimestampMs largest_timestamp = kNoTimestamp;
 };
 
@@ -35,7 +35,7 @@ Offset cleanable_end(std::span<const SegmentToClean> segments, Offset dirty, Off
 
 struct DirtyStats {
   int64_t clean_bytes = 0;
-  int64_t dirty_bytes = 0;  // only those that a pass may clean
+  int64_t dirty_bytes = 0;  // counts only the bytes that a pass may clean
   int64_t overdue_ms = 0;   // by how much the oldest dirty record exceeds max.compaction.lag.ms
   double ratio() const {
     return dirty_bytes == 0 ? 0 : static_cast<double>(dirty_bytes) / static_cast<double>(clean_bytes + dirty_bytes);

@@ -11,10 +11,10 @@ namespace weir::storage {
 
 class Throttle {
  public:
-  // Takes effect at once, also for a caller that is waiting.
+  // Takes effect immediately, even for a caller that is already waiting.
   void set_rate(double bytes_per_second) { rate_ = bytes_per_second; }
 
-  // Counts `bytes` that were read or written, and waits until they fit the rate. Errors: kCancelled.
+  // Counts `bytes` that were read or written, and sleeps while the rate limit is exceeded. Errors: kCancelled.
   runtime::Task<Result<void>> maybe_throttle(runtime::Executor& executor, size_t bytes, runtime::StopToken stop) {
     excess_bytes_ += static_cast<double>(bytes);
     for (;;) {
