@@ -2,7 +2,7 @@
 //
 // Owner: GroupCoordinator.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - Each parked request has a unique token and is completed at most once.
@@ -29,7 +29,7 @@ class ClassicGroups {
   // Generates a member ID: the instance ID or client ID, followed by a random UUID.
   std::string new_member_id(const group::Join& event) const;
 
-  // These two do not use `entry` after they first suspend. If `stop` is requested they return kRequestTimedOut.
+  // join() and sync() do not use `entry` after they first suspend. If `stop` is requested, they return kRequestTimedOut.
   Task<group::JoinReply> join(GroupEntry& entry, group::Join event, runtime::StopToken stop);
   Task<group::SyncReply> sync(GroupEntry& entry, group::Sync event, runtime::StopToken stop);
   ErrorCode heartbeat(GroupEntry& entry, const group::Identity& identity, int32_t generation);
@@ -38,7 +38,7 @@ class ClassicGroups {
 
   // Handles expired deadlines and arms the group's timer again.
   void tick(GroupEntry& entry);
-  // The write `id` was committed (`error` is kNone) or has failed.
+  // Called when the write `id` was committed (`error` is kNone) or has failed.
   void on_group_write(GroupEntry& entry, uint64_t id, ErrorCode error);
   // Marks the group as dead and completes its parked requests with `error`.
   void mark_dead(GroupEntry& entry, ErrorCode error);

@@ -3,7 +3,7 @@
 //
 // Owner: GroupCoordinator.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - A group changes only through records, which are applied when they are queued.
@@ -26,13 +26,13 @@ class ConsumerGroups {
   ConsumerGroups(GroupServices services, GroupStore& store, ClassicGroups& classic)
       : services_(services), store_(store), classic_(classic) {}
 
-  // Errors, in the response: kGroupIdNotFound and those of consumer::heartbeat().
+  // Errors, in the response: kGroupIdNotFound, or any error from consumer::heartbeat().
   Task<consumer::HeartbeatResponse> heartbeat(std::string group, consumer::Heartbeat event);
   // The result must not be kept across an await. Errors: kGroupIdNotFound.
   Result<const consumer::ConsumerGroup*> find(const std::string& group) const;
   std::string new_member_id() const { return services_.environment.random.uuid().text(); }
 
-  // Requests of the classic protocol. `entry` must hold a consumer group, and is not used after a task first suspends.
+  // Handlers for the classic protocol. `entry` must hold a consumer group, and is not used after a task first suspends.
   Task<group::JoinReply> classic_join(GroupEntry& entry, group::Join event);
   Task<group::SyncReply> classic_sync(GroupEntry& entry, group::Sync event);
   ErrorCode classic_heartbeat(GroupEntry& entry, const group::Identity& identity, int32_t generation);

@@ -1,6 +1,6 @@
 // The group coordinator: serves the groups whose partition of __consumer_offsets this broker leads.
 //
-// This class looks up groups, deletes them, and routes timers and classic protocol requests by group type. Its parts do the rest:
+// This class looks up groups, deletes them, and routes timers and classic protocol requests by group type. It delegates to:
 // - GroupStore: the partitions, their groups and their writes
 // - ClassicGroups, ConsumerGroups, ShareGroups, StreamsGroups: membership and assignment
 // - OffsetManager: committed offsets
@@ -10,11 +10,11 @@
 //
 // Owner: the node. Subscribes to the metadata service after the PartitionManager.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Format: docs/formats/consumer-offsets.md
 //
-// Errors: any request, including those of the parts, can fail with kNotCoordinator (another broker is the leader, or this one is
+// Errors: any request to this class or its parts can fail with kNotCoordinator (another broker is the leader, or this one is
 // stopping), kCoordinatorLoadInProgress or kCoordinatorNotAvailable (not committed within offsets.commit.timeout.ms).
 #pragma once
 
@@ -53,14 +53,14 @@ class GroupCoordinator final : public metadata::MetadataSubscriber, GroupListene
 
   Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
-  // These three forward to CoordinatorRuntime for __consumer_offsets.
+  // The next three functions forward to the CoordinatorRuntime of __consumer_offsets.
   Task<void> ensure_topic() { return store_.coordinator_runtime().ensure_topic(); }
   void delegate_topic_creation(Peers& peers) { store_.coordinator_runtime().delegate_topic_creation(peers); }
   Task<Result<BrokerId>> coordinator_of(std::string group) {
     return store_.coordinator_runtime().coordinator_of(std::move(group));
   }
 
-  // Requests of the classic protocol, for classic groups and for classic members of consumer groups.
+  // Handlers for the classic protocol. They serve classic groups and classic members of consumer groups.
   Task<group::JoinReply> join(std::string group, group::Join event, runtime::StopToken stop);
   Task<group::SyncReply> sync(std::string group, group::Sync event, runtime::StopToken stop);
   ErrorCode heartbeat(std::string_view group, const group::Identity& identity, int32_t generation);

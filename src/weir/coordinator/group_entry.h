@@ -2,7 +2,7 @@
 //
 // Owner: GroupPartition.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - `state.id` is the group ID for every type of group.

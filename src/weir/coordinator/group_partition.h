@@ -3,7 +3,7 @@
 //
 // Owner: the CoordinatorRuntime of GroupStore.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - Nothing is appended until the partition is loaded, and writes are committed in offset order.
@@ -49,11 +49,11 @@ class GroupListener {
   // Creates an empty group to replay records into.
   virtual std::unique_ptr<modern::ModernGroup> create_group(modern::Kind kind, const std::string& group) = 0;
   virtual void on_timer(GroupEntry& entry) = 0;
-  // The write of a classic group was committed (`error` is kNone) or has failed.
+  // Called when the write of a classic group was committed (`error` is kNone) or has failed.
   virtual void on_group_write(GroupEntry& entry, uint64_t id, ErrorCode error) = 0;
   // Called after loading, for each topic that was deleted during the load.
   virtual void on_topic_deleted(GroupPartition& partition, const DeletedTopic& topic) = 0;
-  // The group's partition is being closed.
+  // Called when the group's partition is being closed.
   virtual void on_unload(GroupEntry& entry) = 0;
 
  protected:
@@ -72,7 +72,7 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
 
   bool is_loaded() const { return load_ == nullptr; }
   bool is_closed() const { return is_closed_; }
-  // Remembers a topic deletion until the partition is loaded.
+  // Defers a topic deletion until the partition is loaded.
   void defer_topic_deletion(DeletedTopic topic);
 
   const Groups& groups() const { return groups_; }
@@ -87,9 +87,9 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
   void on_timer(GroupEntry& entry);
 
   OffsetsBatch new_batch() const { return OffsetsBatch(services_.environment.clock.wall_ms(), services_.options.compression); }
-  // Queues `batch`; `write` is applied when it is committed. Errors: those of PartitionWriter::append().
+  // Queues `batch`; `write` is applied when it is committed. Propagates errors from PartitionWriter::append().
   Result<void> append(OffsetsBatch batch, GroupWrite write, const storage::AppendInfo& info = {});
-  // Queues a transaction marker. Errors: those of PartitionWriter::append().
+  // Queues a transaction marker. Propagates errors from PartitionWriter::append().
   Result<std::shared_ptr<WriteOutcome>> append_marker(const record::MarkerBatch& marker, int8_t transaction_version);
   // Queues the tombstones of an empty group that is about to change its type. Its offsets are not affected.
   Result<void> append_tombstones(const GroupEntry& entry);
@@ -103,15 +103,15 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
 
   // The groups that have uncommitted writes.
   std::set<std::string, std::less<>> busy_groups() const;
-  // The partitions for which `group` has an offset, including uncommitted and transactional offsets: a deletion must write a
-  // tombstone for each. With `only`, just the offsets of that topic.
+  // Returns the partitions for which `group` has an offset, including uncommitted and transactional offsets, because a deletion
+  // must write a tombstone for each. If `only` is set, the result is limited to that topic.
   std::set<OffsetPlace> partitions_with_offsets(const GroupEntry& group, const DeletedTopic* only = nullptr) const;
 
  private:
   struct Load {
     MonoTime began;
     GroupEntry* last = nullptr;  // saves a lookup: the records of a group are usually consecutive
-    size_t unknown = 0;          // records of unknown types
+    size_t unknown = 0;          // number of records of unknown types
     std::vector<DeletedTopic> deleted_topics;
   };
 

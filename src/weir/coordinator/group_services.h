@@ -2,7 +2,7 @@
 //
 // Owner: copied into each part. The referenced objects outlive all parts.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 #pragma once
 
 #include "weir/codec/compression.h"

@@ -2,7 +2,7 @@
 //
 // Owner: GroupCoordinator.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants: lookups return only partitions that are loaded and not closed. A partition can be unloaded at any suspension point,
 // so pointers to partitions and groups must not be kept across an await.
@@ -23,12 +23,12 @@ class GroupStore {
  public:
   GroupStore(RuntimeServices runtime_services, GroupServices services, GroupListener& listener);
 
-  // Creates the topic, and loads and unloads its partitions.
+  // Returns the runtime, which creates the topic and loads and unloads its partitions.
   CoordinatorRuntime& coordinator_runtime() { return runtime_; }
 
   // Errors: kNotCoordinator, kCoordinatorLoadInProgress.
   Result<GroupPartition*> partition_for(std::string_view group) const;
-  // Returns null if the group does not exist; a dead group is returned. Errors: those of partition_for().
+  // Returns null if the group does not exist; a dead group is returned. Propagates errors from partition_for().
   Result<GroupEntry*> find(std::string_view group) const;
   // Returns null if this broker does not lead the partition or is still loading it.
   GroupPartition* loaded_partition(PartitionIndex index) const {
@@ -49,9 +49,9 @@ class GroupStore {
 
   // Waits until a write is committed and applied. Errors: kCoordinatorNotAvailable (timed out), kNotCoordinator.
   Task<Result<void>> wait(std::shared_ptr<WriteOutcome> outcome) const;
-  // Waits until the current state of a modern group is committed. Errors: those of partition_for() and wait().
+  // Waits until the current state of a modern group is committed. Propagates errors from partition_for() and wait().
   Task<Result<void>> wait_committed(std::string group) const;
-  // The same for a group that was already looked up. `entry` is not used after the task first suspends.
+  // Overload for a group that was already looked up. `entry` is not used after the task first suspends.
   Task<Result<void>> wait_committed(const GroupEntry& entry) const;
 
  private:

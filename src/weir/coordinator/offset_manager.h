@@ -2,7 +2,7 @@
 //
 // Owner: GroupCoordinator.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - An offset is visible only after its record is committed; a transactional offset only after its commit marker.
@@ -28,10 +28,10 @@ namespace weir::coordinator {
 struct Commit {
   std::string group;
   group::Identity identity;
-  int32_t generation = -1;  // or member epoch
+  int32_t generation = -1;  // the generation (classic protocol) or the member epoch
   std::vector<OffsetChange> changes;
   std::optional<InTransaction> transaction;  // if set, the offsets take effect when the transaction commits
-  bool has_member_epoch = false;             // OffsetCommit 9+
+  bool has_member_epoch = false;             // true for OffsetCommit version 9 and later
   // Receives the partitions that are rejected individually, while the others are committed. If null, one rejected partition fails
   // the whole commit.
   std::map<OffsetPlace, ErrorCode>* rejected = nullptr;
@@ -54,11 +54,11 @@ class OffsetManager {
   // Validates the member of an OffsetFetch request. A request without a member is always allowed. `group` may be null.
   static ErrorCode check_fetch(const GroupEntry* group, const std::optional<std::string>& member_id, int32_t member_epoch);
 
-  // Queues a transaction marker in a partition of __consumer_offsets. Errors: kNotCoordinator and those of
+  // Queues a transaction marker in a partition of __consumer_offsets. Errors: kNotCoordinator, or any error from
   // PartitionWriter::append().
   Result<std::shared_ptr<WriteOutcome>> end_transaction(PartitionIndex index, const record::MarkerBatch& marker,
                                                         int8_t transaction_version);
-  // Waits until the effect of that marker is visible to OffsetFetch.
+  // Waits until the effect of a marker from end_transaction() is visible to OffsetFetch.
   Task<Result<void>> wait_visible(std::shared_ptr<WriteOutcome> outcome) const { return store_.wait(std::move(outcome)); }
 
   // Writes tombstones for the offsets of a deleted topic: now if the partition is loaded, otherwise after the load.

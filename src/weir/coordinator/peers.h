@@ -3,7 +3,7 @@
 //
 // Owner: the node.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants: a request to this broker calls the handler directly. Requests to other brokers use separate connections per API, so
 // that a slow request does not block other APIs.
@@ -17,8 +17,8 @@ class Peers {
  public:
   virtual ~Peers() = default;
 
-  // Makes one attempt; retries are up to the caller. Errors: those of rpc::Connection::call, and kUnavailable (the broker is
-  // unknown or unreachable).
+  // Sends the request once; the caller is responsible for retries. Errors: kUnavailable (the broker is unknown or unreachable),
+  // or any error from rpc::Connection::call().
   template <protocol::WireMessage Request>
   runtime::Task<Result<typename Request::Response>> send_request(BrokerId broker, Request request, rpc::Patience patience) {
     Result<typename Request::Response> response;

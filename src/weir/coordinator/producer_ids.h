@@ -2,7 +2,7 @@
 //
 // Owner: the node.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Format: ProducerIdsRecord in the metadata log (KIP-730).
 #pragma once
@@ -19,7 +19,7 @@ class ProducerIds {
   ProducerIds(runtime::Environment& environment, metadata::MetadataService& metadata, BrokerId self)
       : environment_(environment), metadata_(metadata), self_(self) {}
 
-  // Errors: kRequestTimedOut (also on cancellation) and those returned by the controller.
+  // Returns an unused producer ID. Errors: kRequestTimedOut (on timeout or cancellation), or any error from the controller.
   runtime::Task<Result<ProducerId>> next(rpc::Patience patience);
 
  private:

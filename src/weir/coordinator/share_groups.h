@@ -2,7 +2,7 @@
 //
 // Owner: GroupCoordinator.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - A partition is assigned only after its share state is initialized.
@@ -33,14 +33,14 @@ class ShareGroups {
   // Cancels pending requests to the share coordinator.
   void resign() { stop_.request_stop(); }
 
-  // Errors, in the response: kGroupIdNotFound and those of share::heartbeat().
+  // Errors, in the response: kGroupIdNotFound, or any error from share::heartbeat().
   Task<share::HeartbeatResponse> heartbeat(std::string group, share::Heartbeat event);
   // The result must not be kept across an await. Errors: kGroupIdNotFound.
   Result<const share::ShareGroup*> find(const std::string& group) const;
   // Records that `partitions` have share state and that the topics in `deleted` no longer do. Creates the group if necessary.
   Task<Result<void>> record_initialized(std::string group, modern::Partitions partitions, std::vector<Uuid> deleted);
   // Deletes the group's share state for `topic`, or for all topics. Does nothing unless the group is a share group without
-  // members. Errors: kNonEmptyGroup (a member is joining) and those of Persister.
+  // members. Errors: kNonEmptyGroup (a member is joining), or any error from Persister.
   Task<Result<void>> delete_state(std::string group, std::optional<Uuid> topic);
 
  private:

@@ -2,7 +2,7 @@
 //
 // Owner: GroupCoordinator.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - A group changes only through records, which are applied when they are queued.
@@ -23,7 +23,7 @@ class StreamsGroups {
   StreamsGroups(GroupServices services, GroupStore& store, ClassicGroups& classic)
       : services_(services), store_(store), classic_(classic) {}
 
-  // The request that `event` refers to must outlive the task. Errors, in the response: kGroupIdNotFound and those of
+  // The request that `event` refers to must outlive the task. Errors, in the response: kGroupIdNotFound, or any error from
   // streams::heartbeat().
   Task<streams::Decision> heartbeat(streams::Heartbeat event);
   // The result must not be kept across an await. Errors: kGroupIdNotFound.

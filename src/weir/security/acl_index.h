@@ -4,7 +4,7 @@
 //
 // Owner: Authorizer.
 //
-// Shard: the owner's shard.
+// Shard: runs on the Authorizer's shard.
 //
 // Invariants: after any additions and removals, the index is equivalent to one built from the remaining ACLs.
 #pragma once
@@ -66,7 +66,7 @@ class AclIndex {
     ByText<Grants> literal;
     ByText<Grants> prefixed;
     std::vector<std::pair<size_t, size_t>> prefix_lengths;  // (length, number of prefixes), ascending
-    size_t wildcards = 0;                                   // ACLs for "*"; zero saves a lookup
+    size_t wildcards = 0;                                   // number of ACLs for "*"; if zero, the lookup is skipped
 
     void collect(std::string_view name, Permissions& into) const;
   };

@@ -20,8 +20,8 @@
 namespace weir::security {
 
 struct AuditLink {
-  uint64_t number = 0;  // of the last record
-  std::string hash;     // of its value; empty before the first record
+  uint64_t number = 0;  // sequence number of the last record
+  std::string hash;     // hash of the last record's value; empty before the first record
 };
 
 std::string audit_hash(std::string_view value);
@@ -41,7 +41,7 @@ class AuditChain {
 
 struct AuditRecord {
   AuditEntry entry;
-  std::string at;  // as stored
+  std::string at;  // the timestamp text from the record
   int64_t node = 0;
   uint64_t number = 0;
   std::string previous_hash;

@@ -4,7 +4,7 @@
 //
 // Owner: the node.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Bounds: kQueuedMax queued entries and kAggregatesMax aggregated ones. Further entries are dropped and counted.
 #pragma once

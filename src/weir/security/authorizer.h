@@ -3,7 +3,7 @@
 //
 // Owner: the node.
 //
-// Shard: the broker shard. It subscribes to the metadata image.
+// Shard: runs on the broker shard. It subscribes to the metadata image.
 #pragma once
 
 #include <set>

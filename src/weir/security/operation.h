@@ -25,7 +25,7 @@ enum class Operation : int8_t {
   kDescribeTokens = 14,
   kTwoPhaseCommit = 15,
 };
-inline constexpr int8_t kOperationMin = 2;  // the lowest that an ACL can contain
+inline constexpr int8_t kOperationMin = 2;  // the lowest operation that an ACL can contain
 inline constexpr int8_t kOperationMax = 15;
 
 enum class ResourceType : int8_t {
@@ -44,7 +44,7 @@ enum class PatternType : int8_t { kAny = 1, kMatch = 2, kLiteral = 3, kPrefixed 
 enum class Permission : int8_t { kAny = 1, kDeny = 2, kAllow = 3 };
 
 inline constexpr std::string_view kClusterName = "kafka-cluster";
-inline constexpr std::string_view kWildcard = "*";  // as a literal resource name or a host
+inline constexpr std::string_view kWildcard = "*";  // matches any literal resource name or any host
 inline constexpr std::string_view kWildcardPrincipal = "User:*";
 
 struct Resource {
@@ -59,7 +59,7 @@ inline constexpr Resource kCluster{ResourceType::kCluster, kClusterName};
 // The names that kafka-acls.sh prints, such as "DescribeConfigs" and "TransactionalId". Empty for an unknown value.
 std::string_view name_of(Operation operation);
 std::string_view name_of(ResourceType type);
-// Ignores case, "_" and "-".
+// Parse the names returned by name_of(), ignoring case, "_" and "-".
 std::optional<Operation> parse_operation(std::string_view name);
 std::optional<ResourceType> parse_resource_type(std::string_view name);
 

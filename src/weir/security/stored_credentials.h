@@ -30,7 +30,7 @@ class ImageCredentials final : public auth::Credentials {
 //
 // Owner: the node.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 class StoredCredentials final : public auth::Credentials {
  public:
   // `secret` must be unknown to users and stable across restarts.

@@ -8,7 +8,8 @@
 
 namespace weir::server {
 
-// Null if the error has only a code, as in Kafka: Java clients would show an empty string instead of their default message.
+// Returns null if the error has only a code, as Kafka does. Otherwise Java clients would show an empty string instead of their
+// default message.
 inline std::optional<std::string> error_message_of(const Error& error) {
   return error.message().empty() ? std::nullopt : std::optional(error.message());
 }

@@ -1,5 +1,5 @@
 // Authorization of group descriptions, which reveal topic names. As in Kafka, a group is returned as an error without members if
-// the caller lacks DESCRIBE on one of its topics.
+// the caller does not have DESCRIBE on one of its topics.
 #pragma once
 
 #include <algorithm>

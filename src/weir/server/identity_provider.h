@@ -3,7 +3,7 @@
 //
 // Owner: the node.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Bounds: kFetchTimeout and the limits of oauth::Provider. A token with an unknown key triggers a fetch, at most once per
 // kRefetchIntervalMin.
@@ -28,11 +28,11 @@ class IdentityProvider final : public auth::BearerTokenValidator {
  public:
   static constexpr Duration kFetchTimeout = 5s;
   static constexpr Duration kRefetchIntervalMin = 10s;
-  static constexpr Duration kInitialRetryInterval = 2s;  // while no keys are loaded
+  static constexpr Duration kInitialRetryInterval = 2s;  // applies while no keys are loaded
 
   IdentityProvider(const runtime::Environment& environment, std::shared_ptr<const auth::BearerRules> rules);
 
-  // Errors: an invalid URL; for https, failure to load the trusted CAs.
+  // Fails if the URL is invalid or, for https, if the trusted CAs cannot be loaded.
   runtime::Task<Result<void>> open();
   // Loads the keys, then refreshes them every keys_refresh until `stop`.
   runtime::Task<void> watch(runtime::StopToken stop);
@@ -50,7 +50,7 @@ class IdentityProvider final : public auth::BearerTokenValidator {
   std::shared_ptr<const auth::BearerRules> rules_;
   oauth::Provider provider_;
   std::vector<security::SigningKey> keys_;
-  std::string last_error_;  // of the last fetch; logged only when it changes
+  std::string last_error_;  // error from the last fetch; logged only when it changes
   std::optional<MonoTime> last_fetch_;
   bool is_fetching_ = false;
   runtime::WaitQueue fetched_;

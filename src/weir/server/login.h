@@ -8,7 +8,7 @@
 //
 // Owner: Session.
 //
-// Shard: the connection's shard.
+// Shard: runs on the connection's shard.
 //
 // Invariants:
 // - After a failure, no further authentication attempt is allowed.
@@ -62,9 +62,9 @@ class ListenerCredentials final : public auth::Credentials {
 class Login {
  public:
   static constexpr Duration kTimeout = 30s;            // from connecting to the end of the exchange
-  static constexpr size_t kFrameBytesMax = 16 * 1024;  // before authentication
-  static constexpr size_t kTokenBytesMax = 64 * 1024;  // for OAUTHBEARER, whose tokens are larger
-  static constexpr Duration kReauthIntervalMin = 1s;   // between re-authentications
+  static constexpr size_t kFrameBytesMax = 16 * 1024;  // maximum frame size before authentication
+  static constexpr size_t kTokenBytesMax = 64 * 1024;  // the same limit for OAUTHBEARER, whose tokens are larger
+  static constexpr Duration kReauthIntervalMin = 1s;   // minimum time between re-authentications
 
   // The arguments must outlive this object. `address` is the client's address.
   Login(const ListenerOptions& listener, const auth::Credentials& credentials, LoginLimits& limits, std::string_view address)
@@ -72,7 +72,7 @@ class Login {
 
   // False if the request is not allowed in the current state. The connection is then closed without a response, as in Kafka.
   bool allows(const RequestInfo& request, MonoTime now);
-  // Also true during re-authentication.
+  // Whether the client has authenticated. Remains true during re-authentication.
   bool is_authenticated() const { return principal_.has_value(); }
   bool has_failed() const { return phase_ == Phase::kFailed; }
   bool is_in_progress() const { return phase_ == Phase::kExchange; }
@@ -88,7 +88,7 @@ class Login {
   struct Reply {
     Bytes message;
     std::optional<auth::Principal> principal = {};  // set when the exchange is complete
-    Duration lifetime{0};                           // until re-authentication is required; 0: unlimited
+    Duration lifetime{0};                           // time until re-authentication is required; 0 means unlimited
   };
   // Processes one SASL message. Errors: kSaslAuthenticationFailed, after a delay that slows down guessing; kIllegalSaslState.
   // `pause` is the delay for a first failure.

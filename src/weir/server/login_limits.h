@@ -2,7 +2,7 @@
 //
 // Owner: BrokerServer.
 //
-// Shard: the connections' shard.
+// Shard: runs on the connections' shard.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,7 @@ class FailedLogins {
  public:
   static constexpr Duration kWaitMax = 5s;
   static constexpr Duration kRetention = 1min;  // failures count for this long, and at most twice as long
-  static constexpr size_t kNamesMax = 10'000;   // above it, the older half is discarded
+  static constexpr size_t kNamesMax = 10'000;   // when exceeded, the older half is discarded
 
   // Counts a failure and returns its delay, which is `first` for a first failure.
   Duration count(std::string_view address, std::string_view user, Duration initial_delay, MonoTime now);
@@ -46,7 +46,7 @@ class FailedLogins {
 };
 
 struct LoginLimits {
-  static constexpr int64_t kHashingMax = 8;  // each occupies an offload thread for milliseconds
+  static constexpr int64_t kHashingMax = 8;  // concurrent hashes; each occupies an offload thread for milliseconds
 
   FailedLogins failures;
   runtime::Semaphore hashing{kHashingMax};

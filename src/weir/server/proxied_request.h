@@ -2,7 +2,7 @@
 // the user's ACLs, sends the request with its own identity, and filters the response. The other broker therefore needs no
 // knowledge of the user, and may be an Apache Kafka broker.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 #pragma once
 
 #include "weir/rpc/connection.h"
@@ -23,7 +23,8 @@ struct RemoteBroker {
 // APIs itself.
 bool is_node_specific(protocol::ApiKey api);
 
-// `call` must be of a node-specific API; `session` is the user's. Errors: those of rpc::Connection::call.
+// `call` must use a node-specific API. `session` identifies the authenticated user. Propagates errors from
+// rpc::Connection::call().
 runtime::Task<Result<void>> proxied_request(Services& services, Session& session, rpc::Call call, RemoteBroker remote);
 
 }  // namespace weir::server

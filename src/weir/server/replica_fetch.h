@@ -15,15 +15,15 @@ namespace weir::server {
 
 struct FetchingReplica {
   BrokerId id;
-  BrokerEpoch epoch = kNoBrokerEpoch;  // of its registration; sent from Fetch version 15
+  BrokerEpoch epoch = kNoBrokerEpoch;  // epoch of the follower's registration; sent in Fetch version 15 and later
 };
 
 // Returns nullopt for a consumer.
 std::optional<FetchingReplica> fetching_replica(const protocol::FetchRequest& request, int16_t version);
 
 // Records the follower's position in `partition`. Call it once per request, not again while the request waits. Returns the
-// diverging epoch, or nullopt if the logs agree. Errors: those of Partition::follower_fetched(), and kNotLeaderOrFollower for a
-// stale broker epoch.
+// diverging epoch, or nullopt if the logs agree. Errors: kNotLeaderOrFollower for a stale broker epoch, or any error from the
+// partition.
 Result<std::optional<storage::EpochEnd>> record_follower_fetch(const HandlerContext& context, const FetchingReplica& replica,
                                                                replication::Partition& partition, const FetchWish& position);
 

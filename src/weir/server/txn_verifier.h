@@ -4,7 +4,7 @@
 //
 // Owner: the node.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - Only the partition leader waits; the coordinator responds immediately.
@@ -29,8 +29,8 @@ struct TransactionClient {
   std::string transactional_id;
   ProducerId producer_id;
   ProducerEpoch producer_epoch;
-  bool adds_partitions = false;     // its requests add partitions implicitly
-  bool supports_abortable = false;  // TRANSACTION_ABORTABLE; older clients get INVALID_TXN_STATE
+  bool adds_partitions = false;     // true if its requests add partitions implicitly
+  bool supports_abortable = false;  // supports TRANSACTION_ABORTABLE; older clients get INVALID_TXN_STATE
 };
 
 // A partition that a transactional request writes to.
@@ -43,7 +43,7 @@ struct VerifiedPartition {
 
 class TxnVerifier {
  public:
-  // The wait for the markers of the producer's previous transaction; the same as in Kafka.
+  // The maximum wait for the markers of the producer's previous transaction. Kafka uses the same value.
   static constexpr Duration kMarkersWaitMax = std::chrono::milliseconds(100);
 
   TxnVerifier(runtime::Environment& environment, metadata::MetadataService& metadata)
@@ -53,10 +53,10 @@ class TxnVerifier {
 
   // Sets the guard and error of each partition. It does not suspend if the transaction is already open in all of them.
   //
-  // Errors of the transaction: kInvalidTxnState, kTransactionAbortable, kInvalidProducerEpoch, kInvalidProducerIdMapping,
-  // kConcurrentTransactions (the previous one still lacks markers), kUnknownTopicOrPartition, kOperationNotAttempted (another
-  // partition failed). Errors of the coordinator: kNetworkException, kNotCoordinator, kCoordinatorLoadInProgress,
-  // kCoordinatorNotAvailable.
+  // Transaction errors: kInvalidTxnState, kTransactionAbortable, kInvalidProducerEpoch, kInvalidProducerIdMapping,
+  // kConcurrentTransactions (the previous transaction's markers are not yet written), kUnknownTopicOrPartition,
+  // kOperationNotAttempted (another partition failed). Coordinator errors: kNetworkException, kNotCoordinator,
+  // kCoordinatorLoadInProgress, kCoordinatorNotAvailable.
   Task<void> verify(TransactionClient client, std::vector<VerifiedPartition>* partitions, rpc::Patience patience);
 
   // Reports that markers of `producer` were committed on this broker, so its next transaction may be able to begin.

@@ -2,7 +2,7 @@
 //
 // Owner: GroupEntry.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants: holds at most kRebalancesMax entries. The history is not persisted; it starts when this broker becomes the
 // coordinator.

@@ -1,4 +1,4 @@
-// Tells which topics a member is authorized to see. Subscription patterns match only these topics.
+// Determines which topics a member is authorized to see. Subscription patterns match only these topics.
 //
 // Owner: the request handler. Borrowed for one state machine call.
 #pragma once

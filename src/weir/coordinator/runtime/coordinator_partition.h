@@ -2,7 +2,7 @@
 //
 // Owner: CoordinatorRuntime, which creates it when this broker becomes the leader. Tasks that serve requests share it.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - on_record() is called for each record in log order, then on_loaded(). on_unloaded() is called last, even if on_loaded() never
@@ -21,9 +21,9 @@ class CoordinatorPartition {
   // Called while loading. `record` is valid only during the call. Transactional records arrive in log order, before their
   // markers.
   virtual void on_record(const record::BatchView& batch, const record::Record& record) = 0;
-  // All records are loaded and committed. Starts timers and resumes unfinished work.
+  // Called when all records are loaded and committed. Starts timers and resumes unfinished work.
   virtual void on_loaded() = 0;
-  // The leadership has ended. Fails waiting requests with kNotCoordinator and stops writing.
+  // Called when the leadership has ended. Fails waiting requests with kNotCoordinator and stops writing.
   virtual void on_unloaded() = 0;
 };
 

@@ -3,7 +3,7 @@
 //
 // Owner: the coordinator of the topic.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - Each key maps to one partition, whose leader is the key's coordinator.
@@ -56,7 +56,7 @@ class CoordinatorRuntime {
   // Loads and unloads partitions. Call it from the coordinator's on_metadata().
   void on_metadata(const metadata::MetadataImage& image);
 
-  // A broker that is excluded from automatic replica placement has another broker create the topic, because that broker's
+  // Lets a broker that is excluded from automatic replica placement delegate the creation of the topic to another broker, whose
   // configuration has the cluster's partition count. Call this before the first request.
   void delegate_topic_creation(Peers& peers) { peers_ = &peers; }
 

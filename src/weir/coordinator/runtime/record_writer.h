@@ -3,7 +3,7 @@
 //
 // Owner: a CoordinatorPartition.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - A write() that fails has appended nothing.
@@ -27,8 +27,8 @@ class RecordWriter final : public PartitionWriter<RecordWrite>::Listener {
   RecordWriter(const RecordWriter&) = delete;
   RecordWriter& operator=(const RecordWriter&) = delete;
 
-  // Queues one batch and returns the offset of its last record. The caller must apply the batch before it suspends. Errors: those
-  // of PartitionWriter::append().
+  // Queues one batch and returns the offset of its last record. The caller must apply the batch before it suspends. Propagates
+  // errors from PartitionWriter::append().
   Result<Offset> write(SharedBytes batch);
   // Waits until the record at `offset` is committed. A response waits for the last write of its key even if the request wrote
   // nothing. Errors: kCoordinatorNotAvailable (timed out; the record may still be committed), kNotCoordinator, kCancelled.

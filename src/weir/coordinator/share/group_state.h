@@ -2,12 +2,12 @@
 //
 // Owner: ShareGroup.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Format: docs/formats/consumer-offsets.md (records 10 to 15)
 //
 // Invariants:
-// - Those of modern::Group. A partition can be assigned to any number of members.
+// - The invariants of modern::Group apply. A partition can be assigned to any number of members.
 // - Only partitions in `initialized` are assigned.
 #pragma once
 

@@ -54,7 +54,7 @@ HeartbeatDecision heartbeat(const GroupState& group, VolatileState& volatile_sta
 GroupRecords remove_members(const GroupState& group, VolatileState& volatile_state, const HeartbeatContext& context,
                             const std::vector<std::string>& members);
 
-// The partitions of `topics` and of the group's subscriptions that have no share state yet.
+// Returns the partitions of `topics` and of the group's subscriptions that have no share state yet.
 modern::Partitions uninitialized_partitions(const GroupState& group, const std::vector<std::string>& topics,
                                             const metadata::MetadataImage& image);
 // Returns the records that mark `partitions` as initialized and the topics in `deleted` as uninitialized.

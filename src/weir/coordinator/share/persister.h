@@ -2,10 +2,10 @@
 //
 // Owner: the node.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
-// Errors: those of the share coordinator (share_state_partition.h), and kCoordinatorNotAvailable if no attempt succeeded before
-// the deadline. In that case the request may still have taken effect.
+// Errors: propagates errors from the share coordinator (share_state_partition.h). Returns kCoordinatorNotAvailable if no attempt
+// succeeded before the deadline; the request may still have taken effect.
 #pragma once
 
 #include "weir/coordinator/peers.h"
@@ -18,13 +18,13 @@ class Persister {
   Persister(runtime::Environment& environment, ShareCoordinator& states, Peers& peers)
       : environment_(environment), states_(states), peers_(peers) {}
 
-  // `start` is kNoOffset if no leader has read the partition yet or its state is not initialized.
+  // Returns the saved state. Its `start` is kNoOffset if no leader has read the partition yet or the state is not initialized.
   Task<Result<SavedState>> read(ShareKey key, LeaderEpoch leader_epoch, rpc::Patience patience);
   Task<Result<void>> write(ShareKey key, int32_t state_epoch, LeaderEpoch leader_epoch, StateUpdate update,
                            rpc::Patience patience);
   Task<Result<void>> initialize(ShareKey key, int32_t state_epoch, Offset start, rpc::Patience patience);
   Task<Result<void>> remove(ShareKey key, rpc::Patience patience);
-  // Returns the state without its batches. `start` is as for read().
+  // Like read(), but returns the state without its batches.
   Task<Result<SavedState>> summary(ShareKey key, rpc::Patience patience);
 
  private:

@@ -11,7 +11,7 @@ namespace weir::coordinator::share {
 
 struct SavedState {
   int32_t state_epoch = 0;                    // bumped when an administrator sets the start offset
-  LeaderEpoch leader_epoch = kNoLeaderEpoch;  // of the leader that last read or wrote the state
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;  // epoch of the leader that last read or wrote the state
   Offset start = kNoOffset;                   // kNoOffset until the partition is first read
   int32_t settled = -1;                       // settled records after `start`; -1 if unknown
   std::vector<StateBatch> batches;

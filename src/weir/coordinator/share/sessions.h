@@ -5,7 +5,7 @@
 //
 // Owner: SharePartitionManager.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - A member has at most one session, which ends with its connection.
@@ -63,7 +63,7 @@ class Sessions {
  public:
   class Owner {
    public:
-    // The session's connection has closed. The owner must close the session.
+    // Called when the session's connection has closed. The owner must close the session.
     virtual void on_lost(SessionRef session) = 0;
 
    protected:

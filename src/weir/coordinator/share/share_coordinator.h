@@ -3,9 +3,9 @@
 //
 // Owner: the node. Subscribes to the metadata service after the PartitionManager.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
-// Errors: partition_for() and coordinator_of() return those of CoordinatorRuntime.
+// Errors: partition_for() and coordinator_of() propagate errors from CoordinatorRuntime.
 #pragma once
 
 #include "weir/coordinator/runtime/coordinator_runtime.h"
@@ -28,7 +28,7 @@ class ShareCoordinator final : public metadata::MetadataSubscriber {
 
   Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
-  // `key` is a ShareKey::text().
+  // Returns the coordinator of `key`, which must come from ShareKey::text().
   Task<Result<BrokerId>> coordinator_of(std::string key) { return runtime_.coordinator_of(std::move(key)); }
   Result<std::shared_ptr<ShareStatePartition>> partition_for(const ShareKey& key) const;
 

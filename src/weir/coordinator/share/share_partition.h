@@ -1,18 +1,18 @@
 // The delivery state of one partition's records for one share group: holders, acquisition locks, delivery counts and unsaved
 // changes. No I/O. A record is settled when it is acknowledged or archived.
 //
-//   read, acquire()          acknowledge(), saved             saved, first in line
+//   read, acquire()          acknowledge(), saved             saved, lowest offset
 //   ------> acquired ------------------------------> settled ----------------------> below start()
 //              |   ^
 //   released,  |   |  acquire(), up to Limits::deliveries times
-//   lock ended v   |
+//  lock expiry v   |
 //            available
 //
 // Implements KIP-932, KIP-1206 (strict record limits), KIP-1222 (lock renewal) and KIP-1226 (the count of settled records).
 //
 // Owner: SharePartitionDriver.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - The runs cover start() to end() without gaps or overlaps. A record that is neither acquired nor settled can be acquired.

@@ -3,7 +3,7 @@
 //
 // Owner: SharePartitionManager. Tasks and requests share it.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - At most one log read is in progress, since a second one would find the same records.
@@ -11,7 +11,8 @@
 // - After a failed save, the acknowledged records stay acquired until their locks expire.
 // - The driver is closed when the leadership ends, or when another leader or an administrator has changed the state.
 //
-// Errors: any request can return those of the partition (such as kNotLeaderOrFollower or kUnknownTopicId) and of Persister.
+// Errors: any request can fail with a partition error (such as kNotLeaderOrFollower or kUnknownTopicId) or an error from
+// Persister.
 #pragma once
 
 #include <memory>
@@ -71,7 +72,7 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
     runtime::Event done;
     ErrorCode error = ErrorCode::kNone;
   };
-  // Returns the save to wait for, or null if there is none. Errors: those of SharePartition::acknowledge().
+  // Returns the save to wait for, or null if there is none. Propagates errors from SharePartition::acknowledge().
   Result<std::shared_ptr<Save>> acknowledge(Holder holder, std::span<const Acknowledgement> batches);
   void release(Holder holder);
   // Whether no record is acquired and all changes are saved.

@@ -2,7 +2,7 @@
 //
 // Owner: the node.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - A share partition stays in memory while its group has a session here or, for a limited time, unsaved changes. Otherwise it is
@@ -15,7 +15,7 @@
 
 namespace weir::coordinator::share {
 
-// Records by acknowledgement type since startup.
+// The number of records acknowledged since startup, by acknowledgement type.
 struct AckCounts {
   int64_t accepted = 0;
   int64_t released = 0;
@@ -37,7 +37,7 @@ class SharePartitionManager final : Sessions::Owner {
   void release_records(const Session& session);
 
   using Ref = std::shared_ptr<SharePartitionDriver>;
-  // Errors: those of the partition if this broker is not its leader.
+  // Returns the driver of a share partition. Fails with a partition error if this broker is not the leader.
   Result<Ref> find(const ShareKey& key);
 
   size_t sessions() const { return sessions_.size(); }

@@ -2,7 +2,7 @@
 //
 // Owner: the CoordinatorRuntime of ShareCoordinator.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Format: docs/formats/share-state.md
 //
@@ -36,7 +36,8 @@ class ShareStatePartition final : public CoordinatorPartition {
   // `on_lost` must close the partition (CoordinatorRuntime::unload).
   ShareStatePartition(WriterPlace place, codec::Codecs& codecs, int32_t updates_per_snapshot, UnloadPartition on_lost);
 
-  // Each returns the offset that must be committed before the response is sent. Errors: those of RecordWriter::write(), and
+  // Each mutator returns the offset that must be committed before the response is sent. Errors, besides any from
+  // RecordWriter::write():
   // - kFencedStateEpoch: the state has a different epoch (for initialize(): a later one)
   // - kFencedLeaderEpoch: a later leader has accessed the state
   // - kInvalidRequest: the state is not initialized
@@ -68,7 +69,7 @@ class ShareStatePartition final : public CoordinatorPartition {
   struct Entry {
     SavedState state;
     int32_t snapshot_epoch = 0;
-    int32_t updates = 0;  // since the snapshot
+    int32_t updates = 0;  // number of updates since the snapshot
     TimestampMs created = kNoTimestamp;
     Offset snapshot;
     Offset written;  // offset of the state's last record

@@ -6,12 +6,13 @@
 //
 // Owner: the node. Subscribes to the metadata service after the PartitionManager.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Format: docs/formats/transaction-state.md
 //
-// Errors: besides those of machine.h, any request can fail with kNotCoordinator (another broker is the leader, or this one is
-// stopping), kCoordinatorLoadInProgress or kCoordinatorNotAvailable (not committed in time, or no producer ID is available).
+// Errors: in addition to the errors listed in machine.h, any request can fail with kNotCoordinator (another broker is the leader,
+// or this one is stopping), kCoordinatorLoadInProgress or kCoordinatorNotAvailable (not committed in time, or no producer ID is
+// available).
 #pragma once
 
 #include "weir/coordinator/peers.h"
@@ -41,12 +42,12 @@ class Coordinator final : public metadata::MetadataSubscriber {
   // Returns the coordinator of `id`, creating __transaction_state if necessary. Errors: kCoordinatorNotAvailable.
   Task<Result<BrokerId>> coordinator_of(std::string id) { return runtime_.coordinator_of(std::move(id)); }
 
-  // Returns the new producer ID and epoch. Errors: also kInvalidTransactionTimeout.
+  // Returns the new producer ID and epoch. Can also fail with kInvalidTransactionTimeout.
   Task<Result<Producer>> init(std::string id, Init request);
   Task<Result<void>> add(std::string id, Add request);
   // Returns one code per partition: kNone if it is in the open transaction of `producer` and that record is committed.
   Task<Result<std::vector<ErrorCode>>> verify(std::string id, Producer producer, std::vector<TopicPartition> partitions);
-  // In transaction version 2, returns the producer ID and epoch for the next transaction.
+  // Commits or aborts the transaction. In transaction version 2, returns the producer ID and epoch for the next transaction.
   Task<Result<Producer>> end(std::string id, End request);
 
   // Returns null if the ID is unknown. The result must not be kept across an await.

@@ -27,11 +27,11 @@ struct Now {
 struct Decision {
   bool needs_id = false;  // nothing was decided; call again with a fresh ID
   ErrorCode error = ErrorCode::kNone;
-  Producer producer;             // for the response
+  Producer producer;             // the producer ID and epoch to return to the client
   std::optional<TxnState> next;  // the state to write; the response waits until it is committed
 };
 
-// InitProducerId. `expected` is set if the producer is recovering from an error.
+// An InitProducerId request. `expected` is set if the producer is recovering from an error.
 struct Init {
   int32_t timeout_ms = 0;
   std::optional<Producer> expected;
@@ -67,7 +67,7 @@ bool is_timed_out(const TxnState& state, TimestampMs time);
 // Aborts the open transaction and bumps the producer epoch.
 Decision fence(const TxnState& state, TxnVersion txn_version, const Now& now);
 
-// The state after all markers are written.
+// Returns the state after all markers are written.
 TxnState completed(const TxnState& state, TimestampMs time);
 // Whether the ID has no transaction and has been unused for `retention_ms`.
 bool is_expired(const TxnState& state, TimestampMs time, int64_t retention_ms);

@@ -2,7 +2,7 @@
 //
 // Owner: Coordinator.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - At most kRequestsMax requests per broker are in flight, each with at most kMarkersMax markers.
@@ -29,7 +29,7 @@ struct Marker {
   Producer producer;
   bool commit = false;
   TxnVersion txn_version = TxnVersion::kVersion1;
-  LeaderEpoch coordinator_epoch;  // of the __transaction_state partition; fences older coordinators
+  LeaderEpoch coordinator_epoch;  // leader epoch of the __transaction_state partition; fences older coordinators
   std::vector<TopicPartition> partitions;
 };
 

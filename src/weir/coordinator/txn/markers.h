@@ -19,9 +19,9 @@ struct MarkerRound {
 MarkerRound next_round(const std::set<TopicPartition>& missing, const metadata::MetadataImage& image);
 
 enum class MarkerOutcome : uint8_t {
-  kWritten,  // or not needed
+  kWritten,  // the marker was written or is not needed
   kRetry,    // retry with the current leader
-  kFenced,   // a newer producer or coordinator has already ended the transaction there
+  kFenced,   // a newer producer or coordinator has already ended the transaction in the partition
 };
 MarkerOutcome outcome_of(ErrorCode code);
 

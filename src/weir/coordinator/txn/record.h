@@ -24,7 +24,7 @@ struct TxnRecord {
 Result<std::optional<TxnRecord>> read_record(const record::Record& record);
 
 // Returns a batch with one record. `level` is the finalized transaction.version; from level 1 on the value has version 1, which
-// brokers at level 0 cannot read. Errors: those of protocol::encode.
+// brokers at level 0 cannot read. Propagates errors from protocol::encode().
 Result<SharedBytes> write_record(const TxnRecord& record, int16_t level, TimestampMs time, codec::Codecs& codecs);
 
 }  // namespace weir::coordinator::txn

@@ -46,8 +46,8 @@ struct TxnState {
   ProducerEpoch previous_epoch = kNoProducerEpoch;  // accepted in retries; not persisted
   int32_t timeout_ms = 0;
   Status status = Status::kEmpty;
-  TxnVersion txn_version = TxnVersion::kVersion1;  // of the last transition
-  std::set<TopicPartition> partitions;             // of the open or ending transaction
+  TxnVersion txn_version = TxnVersion::kVersion1;  // transaction version of the last transition
+  std::set<TopicPartition> partitions;             // partitions in the open or ending transaction
   TimestampMs started = kNoTimestamp;              // when the first partition was added
   TimestampMs updated = kNoTimestamp;
 

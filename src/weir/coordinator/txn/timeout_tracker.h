@@ -1,7 +1,7 @@
 // Detects open transactions that have exceeded their timeout. No I/O; the caller passes the time.
 //
-// Two clocks are checked: the wall clock, which works across restarts, and the monotonic time for which this coordinator has seen
-// the transaction open. Without the second, setting the wall clock back would block consumers for as long.
+// Two clocks are checked: the wall clock, which works across restarts, and the monotonic time since this coordinator first saw
+// the transaction open. Without the monotonic clock, setting the wall clock back would delay the abort and block consumers.
 //
 // Owner: Coordinator.
 #pragma once

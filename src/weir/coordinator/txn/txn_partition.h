@@ -2,7 +2,7 @@
 //
 // Owner: CoordinatorRuntime. Tasks that serve requests or wait for markers share it.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - A state takes effect when its record is queued; a response waits until the record is committed.
@@ -45,7 +45,7 @@ class TxnPartition final : public CoordinatorPartition, public std::enable_share
   }
 
   // Queues `next`, if given, and starts writing markers if it ends a transaction. Returns the offset that a response about `id`
-  // must wait for. Errors: those of RecordWriter::write(); nothing changes on error.
+  // must wait for. Propagates errors from RecordWriter::write(); nothing changes on error.
   Result<Offset> write(const std::string& id, std::optional<TxnState> next);
   Task<Result<void>> wait_committed(Offset offset) { return writer_.wait_committed(offset, stop_.token()); }
 
@@ -55,7 +55,7 @@ class TxnPartition final : public CoordinatorPartition, public std::enable_share
  private:
   struct Entry {
     TxnState state;
-    Offset last = kNoOffset;  // its last record; kNoOffset if it was loaded
+    Offset last = kNoOffset;  // offset of the ID's last record; kNoOffset if it was loaded from the log
   };
 
   Result<Offset> append(const TxnRecord& record);

@@ -12,7 +12,7 @@
 
 namespace weir::server::audit {
 
-// For example "CreateTopics".
+// Returns the name of the API, for example "CreateTopics".
 template <typename Request>
 std::string_view name_of_api() {
   constexpr std::string_view kSuffix = "Request";
@@ -49,7 +49,7 @@ Task<bool> record_intent(HandlerContext& context, const Request& request, typena
   co_return false;
 }
 
-// Returns the response of `make`, or POLICY_VIOLATION without calling it if the intent cannot be stored.
+// Returns the response of `handler`, or POLICY_VIOLATION without calling it if the intent cannot be stored.
 template <typename Request>
 Task<typename Request::Response> audited(HandlerContext& context, const Request& request,
                                          Task<typename Request::Response> (*handler)(HandlerContext&, const Request&)) {

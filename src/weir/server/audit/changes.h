@@ -15,7 +15,7 @@ namespace weir::server::audit {
 // Writes the entries of one request to the audit trail.
 class AuditEntries {
  public:
-  static constexpr size_t kResourcesMax = 1'000;  // per request; one further entry counts the rest
+  static constexpr size_t kResourcesMax = 1'000;  // per request; one additional entry reports the number of omitted resources
 
   // A non-empty `outcome` replaces the outcome of every entry.
   AuditEntries(const HandlerContext& context, std::string_view action, std::string_view outcome = {})
@@ -69,7 +69,7 @@ concept Audited = requires(AuditEntries& entries, const Request& request, const 
   add_entries(entries, request, response);
 };
 
-// False for a request that only validates, and for the creation of the audit topic, which precedes the log.
+// Returns false for a validate-only request, and for the creation of the audit topic, which cannot be logged in advance.
 bool is_change(const protocol::CreateTopicsRequest& request);
 template <typename Request>
 bool is_change(const Request& request) {

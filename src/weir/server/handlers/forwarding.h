@@ -7,7 +7,7 @@
 
 namespace weir::server {
 
-// The response, or a response that carries the error.
+// Returns the response on success, or a new response that carries the error.
 template <typename Response>
 Response response_or_error(Result<Response> response) {
   if (response) return std::move(*response);
@@ -23,7 +23,7 @@ Task<typename Request::Response> forward_to_controller(HandlerContext& context, 
   co_return response_or_error(std::move(response));
 }
 
-// Handled by this node's replica of the quorum. If it is not the leader, the response names the leader.
+// Passes the request to this node's replica of the quorum. If that replica is not the leader, the response names the leader.
 template <typename Request>
 Task<typename Request::Response> forward_to_quorum(HandlerContext& context, const Request& request) {
   Result<typename Request::Response> response =
@@ -31,7 +31,7 @@ Task<typename Request::Response> forward_to_quorum(HandlerContext& context, cons
   co_return response_or_error(std::move(response));
 }
 
-// Administrative requests that any node accepts and the quorum's leader handles.
+// Forwards an administrative request, which any node accepts, to the quorum's leader.
 template <typename Request>
 Task<typename Request::Response> forward_to_quorum_leader(HandlerContext& context, const Request& request) {
   if (context.on_controller() || context.services().metadata.quorum().leads())

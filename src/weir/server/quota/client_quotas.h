@@ -6,7 +6,7 @@
 //
 // Owner: the node.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Bounds: kAccountsMax accounts. If all of them were used within the last window, further clients share one account per quota.
 #pragma once
@@ -27,8 +27,8 @@ namespace weir::server {
 
 // The resources used by one request.
 struct Usage {
-  size_t produced_bytes = 0;  // of a Produce request
-  size_t fetched_bytes = 0;   // of the response to a consumer's Fetch
+  size_t produced_bytes = 0;  // size of a Produce request
+  size_t fetched_bytes = 0;   // size of the response to a consumer's Fetch
   Duration busy{0};           // CPU time on the broker's thread
 };
 
@@ -41,7 +41,7 @@ struct QuotaAccount {
 
 // The accounts that a connection's client is charged to; null for a quota that does not apply.
 struct QuotaAccounts {
-  uint64_t version = 0;  // of the quotas at the time of the lookup
+  uint64_t version = 0;  // version of the quotas at the time of the lookup
   std::string client_id;
   std::array<std::shared_ptr<QuotaAccount>, metadata::kQuotaCount> by_quota;
 };
@@ -74,7 +74,7 @@ class ClientQuotas {
   Duration charge_mutations(const metadata::QuotaTable& quotas, const RequestInfo& request, double partitions, bool may_overdraw,
                             MonoTime now);
 
-  // Zero if a connection from `address` may be accepted now; otherwise the throttle time.
+  // Returns zero if a connection from `address` may be accepted now, and otherwise the throttle time.
   Duration admit_connection(const metadata::QuotaTable& quotas, const std::string& address, MonoTime now);
 
   Duration busy_time() const { return options_.busy_clock == nullptr ? 0ns : options_.busy_clock(); }
@@ -100,7 +100,7 @@ class ClientQuotas {
   std::unordered_map<std::string, AccountPtr> accounts_;  // by quota and sharing key
   size_t sweep_at_ = 1024;
   MonoTime next_sweep_;
-  std::array<ThrottleCounters, metadata::kQuotaCount + 1> throttled_;  // by quota; last: connections
+  std::array<ThrottleCounters, metadata::kQuotaCount + 1> throttled_;  // indexed by quota; the last element is for connections
 };
 
 }  // namespace weir::server

@@ -17,13 +17,13 @@ class MutationQuota {
  public:
   MutationQuota(HandlerContext& context, int16_t strict_since);
 
-  // False if nothing is charged.
+  // Whether the quota applies to this request. If not, nothing is charged.
   bool applies() const { return applies_; }
   // Charges a topic and returns whether it may be forwarded. Call it once per topic.
   bool try_charge(const std::string& topic, int32_t partitions);
-  // Reports the outcome of a topic's change.
+  // Refunds the charge for `topic` if `outcome` is an error.
   void refund_if_failed(const std::string& topic, ErrorCode outcome);
-  // For the response.
+  // The throttle time to report in the response.
   int32_t throttle_time_ms() const { return static_cast<int32_t>(throttle_time_ / 1ms); }
   static Error exceeded_error() {
     return {ErrorCode::kThrottlingQuotaExceeded, "The controller mutation quota has been exceeded."};

@@ -4,7 +4,7 @@
 // Owner: a quota account. Time is passed as an argument and must not decrease.
 //
 // Invariants:
-// - It holds at most one more sample than the shape specifies.
+// - The window holds at most WindowConfig::samples + 1 samples.
 // - A sample that was not updated for a whole window is ignored.
 #pragma once
 
@@ -15,7 +15,7 @@
 
 namespace weir::server {
 
-// quota.window.num and quota.window.size.seconds.
+// The number and length of samples (quota.window.num and quota.window.size.seconds).
 struct WindowConfig {
   int32_t samples = 11;
   Duration length = 1s;
@@ -26,16 +26,16 @@ class SampleWindow {
  public:
   static constexpr Duration kThrottleMax = std::chrono::milliseconds(INT32_MAX);
 
-  // A negative `amount` undoes an earlier one.
+  // Adds `amount` to the current sample. A negative amount undoes an earlier one.
   void record(double amount, MonoTime now, const WindowConfig& config);
-  // Zero while the rate is at most `limit` per second. Rounded to milliseconds.
+  // Returns the throttle time, rounded to milliseconds. It is zero while the rate is at most `limit` per second.
   Duration throttle_time(double limit, MonoTime now, const WindowConfig& config);
 
  private:
   struct Sample {
     double amount = 0;
     MonoTime began;
-    MonoTime last;  // of the last update
+    MonoTime last;  // time of the last update
   };
   std::vector<Sample> samples_;
   size_t current_ = 0;

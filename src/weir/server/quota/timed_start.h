@@ -1,7 +1,7 @@
 // `co_await timed_start(task(), quotas, busy)` awaits the task and adds its CPU time up to the first suspension to `*busy`. For
 // most requests that is all of their work. If `busy` is null, nothing is measured.
 //
-// Shard: the awaiting coroutine's shard.
+// Shard: runs on the awaiting coroutine's shard.
 #pragma once
 
 #include "weir/runtime/task.h"

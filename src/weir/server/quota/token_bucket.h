@@ -13,7 +13,7 @@ namespace weir::server {
 
 class TokenBucket {
  public:
-  // A new bucket is full: it holds the tokens of one whole window.
+  // Removes `tokens` from the bucket. A new bucket is full: it holds the tokens of one whole window.
   void take(double tokens, double rate, MonoTime now, const WindowConfig& config) {
     fill(rate, now, config);
     tokens_ = std::min(tokens_ - tokens, capacity(rate, config));

@@ -3,7 +3,7 @@
 //
 // Owner: the node.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Format: a series is named kafka_client_ plus the metric name. Its labels are the client ID, the instance ID and the attributes.
 //
@@ -75,7 +75,7 @@ class ClientTelemetry {
     std::string labels;  // common to all its series
     metadata::MetricsClient identity;
     Subscription subscribed;
-    uint64_t version = 0;  // of the subscriptions
+    uint64_t version = 0;  // the value of `version_` when `subscribed` was computed
     std::optional<MonoTime> last_subscription_request;
     std::optional<MonoTime> last_pushed;
     MonoTime expires;

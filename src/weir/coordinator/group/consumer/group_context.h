@@ -2,7 +2,7 @@
 //
 // Owner: GroupCoordinator.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 #pragma once
 
 #include "weir/coordinator/group/consumer/assignors.h"

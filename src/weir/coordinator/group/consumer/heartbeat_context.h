@@ -37,14 +37,14 @@ struct HeartbeatContext {
   Offset topics_changed;  // metadata offset of the last change to topics, partitions or replicas
   GroupConfig config;
   group::Now now;
-  const group::TopicVisibility* visibility = nullptr;  // of the requesting member; null means all topics
+  const group::TopicVisibility* visibility = nullptr;  // topics visible to the requesting member; null means all topics
 };
 
 // Group state that is not stored in the log.
 struct VolatileState {
   modern::Deadlines deadlines;
   Offset topics_seen = kNoOffset;  // the last `topics_changed` that the group epoch reflects
-  group::Cause cause;              // of the last epoch bump
+  group::Cause cause;              // cause of the last epoch bump
 };
 
 }  // namespace weir::coordinator::consumer

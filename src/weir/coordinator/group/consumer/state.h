@@ -2,7 +2,7 @@
 //
 // Owner: ConsumerGroup.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Format: docs/formats/consumer-offsets.md (records 3 to 8 and 16)
 //
@@ -83,7 +83,7 @@ using Record = std::variant<
     modern::Change<protocol::ConsumerGroupRegularExpressionKey, protocol::ConsumerGroupRegularExpressionValue>>;
 using Records = std::vector<Record>;
 
-// The only function that changes a group.
+// Applies a record. No other function modifies a group.
 void apply(State& group, const Record& record);
 
 // Record builders.

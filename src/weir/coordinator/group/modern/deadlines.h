@@ -2,7 +2,7 @@
 //
 // Owner: a ModernGroup, whose timer fires at next().
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants: next() is no later than any deadline. It may be earlier, in which case due() returns nothing.
 #pragma once
@@ -22,7 +22,7 @@ namespace weir::coordinator::modern {
 enum class DeadlineKind : uint8_t {
   kHeartbeat,  // the session timeout
   kRevoke,     // partitions must be revoked within the rebalance timeout
-  kJoin,       // a classic member that was told of a rebalance must rejoin
+  kJoin,       // a classic member that was notified of a rebalance must rejoin
   kSync,       // a classic member that has joined must send SyncGroup
 };
 inline constexpr size_t kDeadlineKinds = 4;

@@ -16,7 +16,7 @@
 //
 // Owner: the group type's ModernGroup.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - The state changes only by applying records, when they are queued or replayed.
@@ -41,9 +41,9 @@ template <typename Member, typename Target = Partitions>
 struct Group {
   std::string id;
   int32_t epoch = kFirstEpoch;         // bumped when a new target is needed
-  int64_t metadata_hash = 0;           // of the subscribed topics at that bump (metadata_hash.h)
+  int64_t metadata_hash = 0;           // hash of the subscribed topics at the last epoch bump (metadata_hash.h)
   int32_t target_epoch = kFirstEpoch;  // the group epoch for which the target was computed
-  TimestampMs target_time = 0;         // when it was computed; 0 if unknown
+  TimestampMs target_time = 0;         // when the target was computed; 0 if unknown
   std::map<std::string, Member, std::less<>> members;
   std::map<std::string, Target, std::less<>> targets;              // by member ID
   std::map<std::string, int32_t, std::less<>> subscriber_counts;   // subscriber count by topic, excluding patterns
@@ -70,7 +70,8 @@ struct Group {
     return true;
   }
 
-  // For applying records. Creates a missing member, because after compaction its records can be replayed in any order.
+  // Returns the member to apply a record to. Creates it if it is missing, because after compaction its records can be replayed in
+  // any order.
   Member& at(const std::string& member_id) {
     if (members.find(member_id) == members.end()) {
       Member fresh;

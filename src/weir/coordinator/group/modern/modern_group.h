@@ -6,7 +6,7 @@
 //
 // Owner: GroupEntry.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - Only apply() changes persistent state, and it behaves the same on replay.
@@ -43,11 +43,11 @@ class ModernGroup {
   virtual bool is_subscribed_to(std::string_view topic) const = 0;  // offsets of subscribed topics do not expire
   virtual bool is_deleted() const = 0;
   virtual int32_t epoch() const = 0;                       // each rebalance has a new epoch
-  virtual group::Cause cause() const { return {"", ""}; }  // of the last rebalance
+  virtual group::Cause cause() const { return {"", ""}; }  // cause of the last rebalance
   // Whether every member has its target assignment.
   virtual bool is_stable() const { return state() == "Stable" || state() == "Empty"; }
 
-  // Errors: those of read(). The group is unchanged on error.
+  // Applies a record. Propagates errors from read(); the group is unchanged on error.
   virtual Result<void> apply(const Row& row) = 0;
   // Starts the members' sessions. Called after loading.
   virtual void on_loaded(group::Now now) = 0;

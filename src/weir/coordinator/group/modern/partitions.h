@@ -16,7 +16,7 @@ struct TopicPartition {
   friend constexpr auto operator<=>(const TopicPartition&, const TopicPartition&) = default;
 };
 
-// Sorted and unique.
+// A sorted list of partitions without duplicates.
 using Partitions = std::vector<TopicPartition>;
 
 inline bool contains(const Partitions& all, const TopicPartition& one) { return std::ranges::binary_search(all, one); }

@@ -1,9 +1,10 @@
 // Moves a member with an exclusive assignment toward its target: it first revokes what it must, then acquires what other members
 // have released.
 //
-//            target drops an owned unit              revocation confirmed
-//   kStable ---------------------------> kUnrevoked ------------------------------> kStable, in the target epoch
-//                                                   \-- units not yet released ---> kUnreleased --> kStable
+//   kStable                --- target drops an owned unit ------------> kUnrevokedPartitions
+//   kUnrevokedPartitions   --- revocation confirmed ------------------> kStable, in the target epoch
+//   kUnrevokedPartitions   --- revoked, new units not yet released ---> kUnreleasedPartitions
+//   kUnreleasedPartitions  --- other members release the units -------> kStable
 //
 // Unit is a partition in consumer groups and a task in streams groups. Share groups have no exclusive assignments; their members
 // get the target directly.

@@ -35,7 +35,7 @@ using Rows = std::vector<Row>;
 
 inline constexpr int16_t kValueVersion = 0;  // all record types currently have version 0
 
-// Errors: those of protocol::encode.
+// Encodes records as rows. Propagates errors from protocol::encode().
 template <typename... Changes>
 Result<Rows> write(const std::vector<std::variant<Changes...>>& records) {
   Rows rows;

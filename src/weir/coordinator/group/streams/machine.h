@@ -35,13 +35,13 @@ struct HeartbeatContext {
 // Group state that is not stored in the log.
 struct VolatileState {
   modern::Deadlines deadlines;
-  Offset topics_seen = kNoOffset;  // the last `topics_changed` that the plan and hash reflect
+  Offset topics_seen = kNoOffset;  // the last `topics_changed` that the configured topology and the hash reflect
   std::optional<ConfiguredTopology> configured_topology;
   int64_t metadata_hash = 0;
   MonoTime first_target_at{};
   std::string shutdown_requester;  // the member that requested an application shutdown, or empty
   int32_t endpoint_epoch = 0;      // bumped when the tasks of a member with an endpoint change
-  group::Cause cause;              // of the last epoch bump
+  group::Cause cause;              // cause of the last epoch bump
 };
 
 struct Heartbeat {

@@ -3,7 +3,7 @@
 //
 // Owner: StreamsGroup.
 //
-// Shard: the broker shard.
+// Shard: runs on the broker shard.
 //
 // Format: docs/formats/consumer-offsets.md (records 17 and 19 to 23)
 //
@@ -45,7 +45,7 @@ struct MemberMetadata : modern::Subscriber {
 };
 
 struct Member : MemberMetadata {
-  MemberAssignment assignment;  // record 22
+  MemberAssignment assignment;  // current epoch and tasks (record 22)
 };
 
 struct Holder {
@@ -55,7 +55,7 @@ struct Holder {
 };
 
 struct State : modern::Group<Member, AssignedTasks> {
-  std::optional<Topology> topology;                     // as sent by the first member
+  std::optional<Topology> topology;                     // the topology sent by the first member
   int32_t validated_epoch = -1;                         // the topology epoch if the topics match the topology, else -1
   std::map<std::string, std::string> assignor_options;  // the options used for the last target
   std::multimap<TaskId, Holder> holders;
@@ -74,7 +74,7 @@ using Record = std::variant<
     modern::Change<protocol::StreamsGroupTopologyKey, protocol::StreamsGroupTopologyValue>>;
 using Records = std::vector<Record>;
 
-// The only function that changes a group.
+// Applies a record. No other function modifies a group.
 void apply(State& group, const Record& record);
 
 struct EpochFields {

@@ -28,7 +28,7 @@ struct AssignedTask {
   friend auto operator<=>(const AssignedTask&, const AssignedTask&) = default;
 };
 
-// Sorted and unique.
+// A sorted list of tasks without duplicates.
 using AssignedTasks = std::vector<AssignedTask>;
 
 // Adds the {subtopology_id, partitions} rows of a message or record.
@@ -46,7 +46,7 @@ inline AssignedTasks sorted(AssignedTasks assigned_tasks) {
   return assigned_tasks;
 }
 
-// Converts the tasks with `role` to such rows, one per subtopology.
+// Converts the tasks with `role` to {subtopology_id, partitions} rows, one per subtopology.
 template <typename Row>
 std::vector<Row> by_subtopology(const AssignedTasks& assigned_tasks, Role role) {
   std::vector<Row> rows;

@@ -57,9 +57,9 @@ struct ConfiguredTopology {
 using PartitionsOf = FunctionRef<std::optional<int32_t>(const std::string& topic)>;
 
 ConfiguredTopology configure_topics(const Topology& topology, PartitionsOf partitions_of);
-// All source, repartition and changelog topics of the topology.
+// Returns all source, repartition and changelog topics of the topology.
 std::set<std::string> topics_of(const Topology& topology);
-// The ID of the subtopology that reads `topic`, or null.
+// Returns the ID of the subtopology that reads `topic`, or null.
 const std::string* find_subtopology(const Topology& topology, const std::string& topic);
 
 }  // namespace weir::coordinator::streams
