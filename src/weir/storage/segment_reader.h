@@ -8,7 +8,7 @@
 // - Reads stay within the written bytes of the .log file.
 // - Index files have no checksums, so an entry read from a file is verified against its batch before it is used. After a
 //   mismatch, reads scan from the start of the segment until the indexes are rebuilt.
-// - is_lent_beyond() accounts for every file range that is still in use.
+// - has_live_range_beyond() accounts for every file range that is still in use.
 #pragma once
 
 #include <cstddef>
