@@ -2,7 +2,7 @@
 //
 // Owner: the node, which implements it with the broker's ACLs.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,7 @@ class BearerTokenValidator;
 class AccessControl {
  public:
   virtual ~AccessControl() = default;
-  // If false, clients are not authenticated and everything is allowed.
+  // If this returns false, clients are not authenticated and everything is allowed.
   virtual bool requires_authentication() const = 0;
   virtual const Credentials& credentials() const = 0;
   // The validator for tokens of an identity provider, or null if tokens are not accepted.
@@ -42,7 +42,7 @@ class AccessControl {
   // `topic` may also name a view, table or alert. These are authorized like a topic of the same name.
   virtual bool is_allowed(const Caller& caller, Permission permission, std::string_view topic) const = 0;
   virtual bool is_allowed_on_cluster(const Caller& caller, Permission permission) const = 0;
-  // Record a login attempt over `protocol` ("SQL", "HTTP"), or a change, in the audit log. `error` is empty on success.
+  // These record a login attempt over `protocol` ("SQL", "HTTP"), or a change, in the audit log. `error` is empty on success.
   virtual void audit_login(const Caller& caller, std::string_view protocol, bool succeeded) const = 0;
   virtual void audit_change(const Caller& caller, std::string action, std::string target, std::string error) const = 0;
   // Call these around a change. With weir.audit.required, the request is stored in the audit log before the change, and its

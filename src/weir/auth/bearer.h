@@ -38,7 +38,7 @@ struct BearerRules {
 //
 // Owner: the node.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 class BearerTokenValidator {
  public:
   virtual ~BearerTokenValidator() = default;

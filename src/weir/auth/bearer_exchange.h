@@ -28,7 +28,7 @@ class BearerExchange final : public Exchange {
   const BearerTokenValidator& tokens_;
   Secret token_;
   std::string authorization_id_;
-  std::string error_;  // as sent to the client
+  std::string error_;  // the error message sent to the client
 };
 
 }  // namespace weir::auth

@@ -17,7 +17,7 @@ namespace weir::auth {
 struct Identity {
   std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER
   std::string user;
-  Secret password;                                // for OAUTHBEARER, the token
+  Secret password;                                // holds the token for OAUTHBEARER
   bool by_token = false;                          // user and password are a delegation token's ID and HMAC
   std::shared_ptr<TokenSource> tokens = nullptr;  // for OAUTHBEARER: provides the token of each login
   std::string extensions = {};                    // for OAUTHBEARER: a sequence of "NAME=VALUE^A"

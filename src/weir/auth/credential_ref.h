@@ -14,7 +14,7 @@ struct CredentialRef {
   std::string name = {};  // the user name or token ID
   Bytes stored_key = {};
 
-  // False once the user is deleted, the password is changed or the token is deleted.
+  // Returns false once the user is deleted, the password is changed or the token is deleted.
   bool is_still_valid(const Credentials& credentials) const;
 };
 

@@ -24,11 +24,12 @@ class Credentials {
   virtual ~Credentials() = default;
   // Returns nullopt if the user has no credential for this hash.
   virtual std::optional<ScramKeys> scram_keys(Hash hash, std::string_view user) const = 0;
-  // A cleartext password from the configuration, for PLAIN only.
+  // Returns the cleartext password from the configuration. Used only by PLAIN.
   virtual std::optional<Secret> plain_password(std::string_view user) const = 0;
-  // A stable secret from which the mock credentials of nonexistent users are derived.
+  // Returns a stable secret from which the mock credentials of nonexistent users are derived.
   virtual Bytes server_secret() const = 0;
-  // The parameters of the stored credential for this hash whose user name is `near` or the next one in order.
+  // Returns the SCRAM parameters of the first user at or after `near` in name order (wrapping around) for this hash. Mock
+  // credentials imitate them.
   virtual ScramParameters parameters_near(Hash /*hash*/, std::string_view /*near*/) const { return {}; }
   // Identifies a user across password changes. A user who is deleted and created again gets a new ID. Zero if the user has no ID,
   // like those in the configuration; nullopt if the user does not exist.

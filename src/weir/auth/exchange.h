@@ -6,7 +6,7 @@
 //
 // Owner: the connection's login.
 //
-// Shard: one. work() may run on another thread while nothing else uses the exchange.
+// Shard: confined to a single shard. work() may run on another thread while nothing else uses the exchange.
 //
 // Invariants: at every step, a nonexistent user gets the same kind of response as a user with a wrong password.
 #pragma once
@@ -45,9 +45,9 @@ class Exchange {
   virtual Result<ExchangeStep> step(ByteView from_client) = 0;
   // Takes milliseconds: call it through Offload.
   virtual void work() {}
-  // Continues after the wait that the last step requested. Errors: as for step().
+  // Continues after the wait that the last step requested. Returns the same errors as step().
   virtual Result<ExchangeStep> resume();
-  // The user name that the client has sent so far, not yet verified.
+  // Returns the unverified user name that the client has sent, if any.
   virtual std::string_view claimed_user() const { return {}; }
 };
 

@@ -33,7 +33,7 @@ struct Invitation {
 // `key` is known only to the nodes. `fingerprint` is the CA's.
 Invitation invite(ByteView key, ByteView fingerprint, TimestampMs expires_at);
 
-// Verifies the invitations of joining nodes. Shard: any, one at a time.
+// Verifies the invitations of joining nodes. Not thread-safe.
 class Invitations {
  public:
   // `shared` is sent to a node whose invitation is accepted.

@@ -15,7 +15,7 @@ struct JaasEntry {
   std::string module;  // the fully qualified class name
   std::map<std::string, Secret, std::less<>> options;
 
-  // Empty if the option is not set.
+  // Returns an empty string if the option is not set.
   std::string_view option(std::string_view name) const;
 };
 

@@ -25,7 +25,7 @@ inline constexpr int32_t kIterationsMax = 16384;
 inline constexpr size_t kSaltBytes = 20;
 inline constexpr size_t kNonceBytes = 18;
 
-// "SCRAM-SHA-256", "SCRAM-SHA-512".
+// Returns "SCRAM-SHA-256" or "SCRAM-SHA-512".
 std::string_view scram_name(Hash hash);
 std::optional<Hash> scram_hash(std::string_view mechanism);
 
@@ -48,7 +48,7 @@ struct ScramParameters {
   int32_t iterations = kIterationsMin;
 };
 ScramParameters parameters_of(const ScramKeys& keys);
-// Keys for a nonexistent user. They are stable like real ones, and no password matches them.
+// Returns keys for a nonexistent user. They are stable like real ones, and no password matches them.
 ScramKeys make_mock_keys(Hash hash, ByteView server_secret, std::string_view user, const ScramParameters& parameters = {});
 
 // The channel binding that the server offers or requires.
@@ -64,7 +64,7 @@ class ScramServer {
       : hash_(hash), binding_(std::move(binding)), nonce_(std::move(nonce)) {}
 
   struct ClientFirst {
-    std::string user;  // as sent; psql leaves it empty
+    std::string user;  // the name sent by the client; psql leaves it empty
     std::string authorization_id;
     bool by_token = false;  // tokenauth=true: `user` is a delegation token ID
   };

@@ -31,7 +31,7 @@ class Secret {
   }
   ~Secret() { wipe(); }
 
-  // For immediate use only. Never store, log or return the result.
+  // Returns the cleartext, for immediate use only. Never store, log or return the result.
   std::string_view reveal() const { return text_; }
   bool empty() const { return text_.empty(); }
 

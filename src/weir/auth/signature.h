@@ -20,7 +20,7 @@ class PublicKey {
   static Result<PublicKey> rsa(ByteView modulus, ByteView exponent);
   static Result<PublicKey> p256(ByteView x, ByteView y);
 
-  // "RS256" or "ES256".
+  // Returns "RS256" or "ES256".
   std::string_view algorithm() const { return algorithm_; }
   bool verify(ByteView message, ByteView signature) const;
 

@@ -12,8 +12,8 @@ namespace weir::auth {
 // The user name for token logins. The session's principal is the token's subject.
 inline constexpr std::string_view kTokenUser = "token";
 
-// Depends only on the name, so that it does not reveal which users exist. A real user named "token" still logs in with a
-// password.
+// Returns whether `user` selects token authentication. The result depends only on the name, so that it does not reveal which
+// users exist. A real user named "token" still logs in with a password.
 bool is_token_login(const AccessControl& access_control, std::string_view user);
 
 // Errors: kSaslAuthenticationFailed if the token is invalid or has expired.

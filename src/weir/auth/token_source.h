@@ -2,7 +2,7 @@
 //
 // Owner: auth::Identity.
 //
-// Shard: that of the environment that it is bound to.
+// Shard: runs on the shard of the environment to which it is bound.
 #pragma once
 
 #include <memory>

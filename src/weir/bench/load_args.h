@@ -45,7 +45,7 @@ struct LoadArgs {
   // Consumer settings.
   std::string from = "beginning";
   uint32_t fan_out = 1;
-  uint64_t fetch_bytes = 1 << 20;  // per partition and response
+  uint64_t fetch_bytes = 1 << 20;  // byte limit per partition in each response
   int64_t wait_ms = 500;
   uint64_t bytes_min = 1;
 };

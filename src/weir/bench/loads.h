@@ -17,7 +17,7 @@ struct LoadKind {
 };
 
 // Runs the benchmark and prints its summary. Errors: kInternal if records were lost or duplicated; the error of the first
-// rejected record; those of client::Cluster.
+// rejected record; any error from client::Cluster.
 Task<Result<void>> run_load(ClientContext& context, LoadArgs args, LoadKind kind);
 
 }  // namespace weir::bench

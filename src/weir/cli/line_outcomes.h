@@ -1,4 +1,4 @@
-// Tracks which input lines of `weir produce` were stored, so that the user can resume after a failure. Pure.
+// Tracks which input lines of `weir produce` were stored, so that the user can resume after a failure. Performs no I/O.
 #pragma once
 
 #include <cstdint>

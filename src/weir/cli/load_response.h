@@ -1,4 +1,4 @@
-// The response to POST /sql (docs/http.md), and what `weir sql load` prints for it. Pure.
+// The response to POST /sql (docs/http.md), and what `weir sql load` prints for it. Performs no I/O.
 #pragma once
 
 #include <string>
@@ -26,7 +26,7 @@ struct LoadResponse {
   bool is_dry_run = false;
 };
 
-// Errors: kMalformedFrame, or that of the JSON parser.
+// Errors: kMalformedFrame, or a JSON parse error.
 Result<LoadResponse> parse_load_response(std::string_view json);
 
 // Returns one line per statement or, for a dry run, per object.

@@ -2,7 +2,7 @@
 //
 // Owner: the command that sends the records.
 //
-// Shard: one.
+// Shard: confined to a single shard.
 #pragma once
 
 #include <map>
@@ -17,10 +17,10 @@ using command::ClientContext;
 using runtime::Task;
 
 // Returns a warning if the record is already older than `retention_ms`, or if its timestamp seems to be in another unit; in that
-// case it suggests a value. Pure.
+// case it suggests a value. Performs no I/O.
 std::optional<std::string> timestamp_warning(TimestampMs timestamp, TimestampMs now, std::optional<int64_t> retention_ms);
 
-// time_retention_ms returns a topic's retention by record timestamp, or nullopt if none applies. Pure.
+// time_retention_ms returns a topic's retention by record timestamp, or nullopt if none applies. Performs no I/O.
 using TopicOptions = std::map<std::string, std::string, std::less<>>;
 std::optional<int64_t> time_retention_ms(const TopicOptions& options);
 // Fetches the topic's configuration and returns time_retention_ms, or nullopt if the request fails.

@@ -1,7 +1,7 @@
 // Describes, creates and deletes the ACLs of a Weir or Kafka cluster.
 //
 // Errors: the broker's error with its message, such as kSecurityDisabled without an authorizer; kUnsupportedVersion if the broker
-// lacks the API; those of Cluster.
+// lacks the API; any error from Cluster.
 #pragma once
 
 #include <compare>

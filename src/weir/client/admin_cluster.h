@@ -1,6 +1,6 @@
 // Admin requests for the brokers, controller quorum and replica assignments of a Weir or Kafka cluster.
 //
-// Errors: the broker's error with its message; kUnsupportedVersion if the broker lacks the API; those of Cluster.
+// Errors: the broker's error with its message; kUnsupportedVersion if the broker lacks the API; any error from Cluster.
 #pragma once
 
 #include <string>
@@ -22,7 +22,7 @@ struct QuorumReplica {
   BrokerId id;
   Uuid directory_id;  // zero in a static quorum
   Offset log_end = kNoOffset;
-  TimestampMs last_caught_up = kNoTimestamp;  // as seen by the leader; kNoTimestamp if never or unknown
+  TimestampMs last_caught_up = kNoTimestamp;  // reported by the leader; kNoTimestamp if never or unknown
 };
 
 struct QuorumState {

@@ -1,6 +1,6 @@
 // Describes and alters the client quotas of a Weir or Kafka cluster.
 //
-// Errors: the broker's error with its message; kUnsupportedVersion if the broker lacks the API; those of Cluster.
+// Errors: the broker's error with its message; kUnsupportedVersion if the broker lacks the API; any error from Cluster.
 #pragma once
 
 #include <optional>

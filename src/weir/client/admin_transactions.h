@@ -2,9 +2,9 @@
 //
 // Owner: the caller. Borrows the cluster.
 //
-// Shard: one.
+// Shard: confined to a single shard.
 //
-// Errors: the brokers' errors; kUnsupportedVersion from brokers older than 3.0; those of Cluster.
+// Errors: the brokers' errors; kUnsupportedVersion from brokers older than 3.0; any error from Cluster.
 #pragma once
 
 #include <optional>
@@ -33,7 +33,7 @@ struct TransactionDescription {
   ProducerIdentity producer;
   Duration timeout{};
   TimestampMs started = kNoTimestamp;  // kNoTimestamp if no transaction is open
-  PartitionSet partitions;             // of the open transaction
+  PartitionSet partitions;             // partitions in the open transaction
   runtime::Endpoint coordinator;
 };
 

@@ -1,6 +1,6 @@
 // Manages the SCRAM credentials of a Weir or Kafka cluster.
 //
-// Errors: the broker's error with its message; kUnsupportedVersion if the broker lacks the API; those of Cluster.
+// Errors: the broker's error with its message; kUnsupportedVersion if the broker lacks the API; any error from Cluster.
 #pragma once
 
 #include <optional>
@@ -17,7 +17,7 @@ struct User {
   std::vector<std::string> mechanisms;  // the SCRAM mechanisms for which it has credentials
 };
 
-// Sorted by name.
+// The result is sorted by name.
 Task<Result<std::vector<User>>> list_users(Cluster& cluster, Patience patience);
 // Sets or replaces the user's credentials for every SCRAM mechanism. Only salted passwords are sent. `expire_tokens` also expires
 // the user's delegation tokens. Returns the number of remaining tokens, or nullopt from an Apache Kafka controller, which expires

@@ -2,7 +2,7 @@
 //
 // Owner: the caller. Borrows the cluster.
 //
-// Shard: one.
+// Shard: confined to a single shard.
 //
 // Errors: the coordinator's errors; kDeadlineExceeded with the last failure; kCancelled; kUnsupportedVersion.
 #pragma once

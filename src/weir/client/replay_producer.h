@@ -3,7 +3,7 @@
 //
 // Owner: the caller. Borrows the cluster, which outlives it.
 //
-// Shard: one.
+// Shard: confined to a single shard.
 //
 // Invariants:
 // - A batch keeps its producer ID, epoch and base sequence while it may be in a log, so a broker that has it returns

@@ -2,7 +2,7 @@
 //
 // Owner: the caller. Borrows the cluster, which outlives it. Call close() before destroying it.
 //
-// Shard: one. One poll or close at a time.
+// Shard: confined to a single shard. Calls to poll() and close() must not overlap.
 //
 // Invariants:
 // - The next poll or close accepts the records of the previous poll, except those released by release_from().
@@ -22,7 +22,7 @@ namespace weir::client {
 struct ShareOptions {
   std::string group;
   std::vector<std::string> topics;
-  int32_t records_max = 500;  // per request; may be exceeded by one batch
+  int32_t records_max = 500;  // record limit per request; may be exceeded by one batch
   int32_t bytes_max = 50 << 20;
   Duration wait_max = 500ms;
 };
@@ -68,8 +68,8 @@ class ShareConsumer {
   };
   // The share session with one partition leader.
   struct BrokerSession {
-    int32_t epoch = 0;                 // of the next request
-    std::set<PartitionId> partitions;  // currently in the session
+    int32_t epoch = 0;                 // session epoch of the next request
+    std::set<PartitionId> partitions;  // partitions currently in the session
     std::vector<Ack> acks;             // sent with the next request
     bool is_fetching = false;
     int buffered = 0;  // entries in `fetched_` from this broker
@@ -80,7 +80,7 @@ class ShareConsumer {
     PartitionId key;
     SharedBytes bytes;
     std::vector<Range> ranges;
-    size_t at = 0;  // of the next batch
+    size_t at = 0;  // position of the next batch in `bytes`
   };
 
   static Task<void> heartbeat_loop(ShareConsumer* self);

@@ -7,7 +7,7 @@
 //
 // Owner: the caller. Borrows the cluster, which outlives it. Call close() before destroying it.
 //
-// Shard: one. One begin, commit, abort or send_offsets at a time.
+// Shard: confined to a single shard. Calls to begin(), commit(), abort() and send_offsets() must not overlap.
 //
 // Invariants:
 // - After an error, no part of the open transaction can become visible. state() gives the required next call.
@@ -30,7 +30,7 @@ namespace weir::client {
 
 struct TransactionOptions {
   std::string id;  // transactional.id
-  // Counted from a transaction's first record; then the coordinator aborts it. At most transaction.max.timeout.ms.
+  // The coordinator aborts a transaction this long after its first record. Must not exceed transaction.max.timeout.ms.
   Duration timeout = 60s;
   ProducerOptions producer;
 };
@@ -43,7 +43,7 @@ enum class TransactionState : uint8_t {
   kFatal,      // call close(): the producer is fenced or the ID cannot be used
 };
 
-// Returns kFailed or kLost for an error in an open transaction. `by_coordinator` is false if a partition leader returned it.
+// Returns kFailed or kFatal for an error in an open transaction. `by_coordinator` is false if a partition leader returned it.
 TransactionState state_after(ErrorCode code, bool by_coordinator);
 
 class Transaction final : private Enrolment {
@@ -58,16 +58,16 @@ class Transaction final : private Enrolment {
   // Like Producer::send. A rejected record fails the transaction, because the others must not become visible without it. Returns
   // kCancelled if an earlier record failed.
   Task<Result<Delivery>> send(OutRecord record, Patience patience);
-  // Adds `offsets` to the transaction on behalf of `committer` (GroupConsumer::committer). Errors: also kIllegalGeneration,
-  // kUnknownMemberId and kFencedInstanceId, if the partitions were reassigned.
+  // Adds `offsets` to the transaction on behalf of `committer` (GroupConsumer::committer). Also fails with kIllegalGeneration,
+  // kUnknownMemberId or kFencedInstanceId if the partitions were reassigned.
   Task<Result<void>> send_offsets(Committer committer, CommittedOffsets offsets, Patience patience);
 
   // Waits until every record is stored. The records are not yet visible to read_committed consumers. Errors: the first failure.
   Task<Result<void>> flush(Patience patience);
-  // Flushes, then commits through the coordinator. Errors: those of flush(); kInvalidTxnState if the transaction timed out;
+  // Flushes, then commits through the coordinator. Errors: any error from flush(); kInvalidTxnState if the transaction timed out;
   // kDeadlineExceeded; kCancelled.
   Task<Result<void>> commit(Patience patience);
-  // Errors: kDeadlineExceeded; kCancelled; those that lead to kLost.
+  // Errors: kDeadlineExceeded; kCancelled; any error that makes the state kFatal.
   Task<Result<void>> abort(Patience patience);
 
   TransactionState state() const { return state_; }

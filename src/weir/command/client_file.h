@@ -16,8 +16,8 @@ struct ClientFile {
 };
 std::string text_of(const ClientFile& file);
 
-// Reads a password from the first line of `path`; "-" means standard input. Errors: those of read_text_file; kInvalidArgument if
-// the line is empty.
+// Reads a password from the first line of `path`; "-" means standard input. Errors: any error from read_text_file();
+// kInvalidArgument if the line is empty.
 Result<auth::Secret> read_password(const std::string& path);
 
 }  // namespace weir::command

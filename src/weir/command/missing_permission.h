@@ -1,4 +1,4 @@
-// Explains an authorization error: the missing permission, and the command that grants it. Pure.
+// Explains an authorization error: the missing permission, and the command that grants it. Performs no I/O.
 #pragma once
 
 #include <optional>

@@ -25,10 +25,10 @@ struct NodeClient {
   runtime::Environment& env;
   runtime::Endpoint http;
   std::string authorization = {};  // value of the Authorization header
-  Duration timeout = 60s;          // per request
+  Duration timeout = 60s;          // timeout of each request
 
   // Returns the response body. Errors: kSaslAuthenticationFailed for status 401 and kInvalidArgument for any other error status,
-  // with the node's message; those of http::fetch.
+  // with the node's message; any error from http::fetch().
   Task<Result<std::string>> call(std::string method, std::string target, std::string body, std::string content_type) const;
   Task<Result<codec::JsonValue>> get(std::string target) const;
 };
@@ -43,8 +43,8 @@ Result<NodeUrl> parse_node_url(const std::string& url);
 // Declares --url, --command-config and --data-dir.
 void add_node_options(OptionList& options, NodeArgs& into);
 
-// Sends one GET request, for a command that already runs an event loop. The network of `plain` must not use TLS. Errors: those of
-// NodeClient::get; kInvalidArgument if `args` identify no node or the credentials cannot be used.
+// Sends one GET request, for a command that already runs an event loop. The network of `plain` must not use TLS. Errors: any
+// error from NodeClient::get(); kInvalidArgument if `args` identify no node or the credentials cannot be used.
 Task<Result<codec::JsonValue>> get_from_node(runtime::Environment* plain, NodeArgs args, std::string target, Duration timeout);
 
 using NodeCommand = std::function<Task<Result<void>>(NodeClient&)>;

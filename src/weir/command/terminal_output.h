@@ -1,4 +1,4 @@
-// Record text on standard output: escaped for a terminal, byte for byte for a pipe or a file.
+// Prepares record data for standard output. It is escaped for a terminal, and unchanged for a pipe or a file.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@ namespace weir::command {
 
 bool is_output_terminal();
 
-// `text` as it may be written to standard output (base/terminal_text.h).
+// Returns `text` in a form that is safe to write to standard output (base/terminal_text.h).
 std::string text_for_output(std::string text);
 std::string json_for_output(std::string json);
 

@@ -36,7 +36,7 @@ class Child {
   pid_t pid_ = -1;
 };
 
-// Returns the first of `count` consecutive free loopback ports, searching upward from `wanted`.
+// Returns the first of `count` consecutive free loopback ports, searching upward from `preferred`.
 uint16_t find_free_ports(uint16_t preferred, int count);
 
 }  // namespace weir::demo

@@ -2,7 +2,7 @@
 //
 // Owner: the command.
 //
-// Shard: one.
+// Shard: confined to a single shard.
 #pragma once
 
 #include <optional>
@@ -32,7 +32,7 @@ class DemoNode {
   // Sends SIGKILL to the node's SQL process and waits for its replacement. Errors: kUnavailable.
   Task<Result<void>> kill_sql_process(runtime::StopToken stop);
 
-  // Posts SQL to the node and returns the response body. Errors: those of NodeClient::call.
+  // Posts SQL to the node and returns the response body. Propagates errors from NodeClient::call().
   Task<Result<std::string>> post(std::string target, std::string body);
   const runtime::Endpoint& http() const { return http_; }
   std::string url(std::string_view path) const;

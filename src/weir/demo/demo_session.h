@@ -3,7 +3,7 @@
 //
 // Owner: the command.
 //
-// Shard: one.
+// Shard: confined to a single shard.
 #pragma once
 
 #include <memory>

@@ -2,7 +2,7 @@
 //
 // Owner: the command.
 //
-// Shard: one.
+// Shard: confined to a single shard.
 //
 // Invariants: after flush() succeeds, the expected results cover exactly the stored records.
 #pragma once
@@ -21,17 +21,17 @@ class EventProducer {
  public:
   EventProducer(client::Cluster& cluster, std::string topic, Scenario scenario);
 
-  // Sends the next `count` events at full speed. Errors: those of Producer::send.
+  // Sends the next `count` events at full speed. Propagates errors from Producer::send().
   Task<Result<void>> send(uint64_t count, client::Patience patience);
   // Sends one event to each partition, `later_us` after the last, so that the watermark passes everything due by then.
   Task<Result<void>> advance_time(int32_t partitions, int64_t later_us, client::Patience patience);
-  // Waits until every sent event is stored. Errors: also kUnavailable if any was not.
+  // Waits until every sent event is stored. Fails with kUnavailable if an event was not stored.
   Task<Result<void>> flush(client::Patience patience);
   Task<void> close();
 
   const ExpectedResults& expected() const { return expected_; }
   uint64_t sent() const { return sent_; }
-  int64_t time_us() const { return time_us_; }  // of the last event
+  int64_t time_us() const { return time_us_; }  // timestamp of the last event
 
  private:
   Task<Result<void>> send_one(const ScenarioEvent& event, std::optional<PartitionIndex> partition, client::Patience patience);

@@ -1,4 +1,4 @@
-// Computes, event by event, the results that the views and the alert of demo/shop.sql must produce. Pure.
+// Computes, event by event, the results that the views and the alert of demo/shop.sql must produce. Performs no I/O.
 //
 // An alert is evaluated once per second of event time (docs/alerts.md), so it never sees a row that appears and disappears within
 // one second.

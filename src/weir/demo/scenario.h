@@ -1,10 +1,10 @@
 // Generates the shop's events. A thousand shoppers view products, fill carts and buy; occasionally a hesitant shopper views one
-// product repeatedly. Pure: no clock and no I/O.
+// product repeatedly. Performs no I/O and does not read the clock.
 //
 // Invariants:
 // - The stream depends only on the seed, the start time and the rate. Timestamps never decrease.
 // - Shoppers remove or buy only what is in their cart.
-// - Only hesitant shoppers view a product kHesitantLooks times without buying it. Some of them buy it within kBuysWithinUs; the
+// - Only hesitant shoppers view a product kHesitantViews times without buying it. Some of them buy it within kBuysWithinUs; the
 //   others never do.
 #pragma once
 
@@ -28,7 +28,7 @@ struct ScenarioEvent {
   int64_t user = 0;
   uint32_t product = 0;   // index into catalogue()
   uint32_t quantity = 0;  // added to or taken from the cart; 0 for views and clicks
-  int64_t at_us = 0;      // since 1970, UTC
+  int64_t at_us = 0;      // microseconds since the Unix epoch
 };
 
 struct Product {
@@ -40,7 +40,7 @@ std::span<const Product> catalogue();
 class Scenario {
  public:
   static constexpr uint32_t kHesitantViews = 5;
-  static constexpr int64_t kBuysWithinUs = 14'000'000;  // after the fifth view
+  static constexpr int64_t kBuysWithinUs = 14'000'000;  // measured from the fifth view
   static constexpr int64_t kHesitantEveryUs = 15'000'000;
 
   // `rate` is in events per second of event time.
@@ -49,14 +49,14 @@ class Scenario {
   uint64_t count() const { return count_; }
 
  private:
-  static constexpr size_t kShoppers = 1000;  // concurrently active
+  static constexpr size_t kShoppers = 1000;  // number of concurrently active shoppers
   static constexpr uint8_t kViewsMax = kHesitantViews - 1;
 
   struct Shopper {
     int64_t user = 0;
-    std::vector<uint8_t> views;         // by product
+    std::vector<uint8_t> views;         // view count per product
     std::map<uint32_t, uint32_t> cart;  // product -> quantity
-    uint32_t product = 0;               // last viewed
+    uint32_t product = 0;               // the product viewed last
   };
   void reset_shopper(Shopper& shopper);
   bool choose_product(Shopper& shopper);

@@ -36,7 +36,7 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
   void on_fire() override { stream_->close(); }
   runtime::Task<Result<std::string>> next() override;
   runtime::Task<void> serve_requests();
-  // Reads into buffer_. Every read must use it, because read_ahead() may have a read pending.
+  // Reads into buffer_. All reads must go through this function, because read_ahead() may have a read pending.
   runtime::Task<Result<size_t>> read_some();
   static runtime::Task<void> read_ahead(Connection* self, runtime::StopToken handled);
   runtime::Task<bool> receive();
@@ -56,7 +56,7 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
   std::optional<MonoTime> idle_since_;
   bool has_sent_continue_ = false;  // 100 Continue was sent for this request
   Bytes ahead_;                     // bytes from read_ahead(); never larger than buffer_
-  bool is_handling_ = false;        // a handler is running for a request that has `gone`
+  bool is_handling_ = false;        // a handler that watches Request::gone is running
   bool is_reading_ahead_ = false;
   runtime::StopSource disconnected_;
   runtime::TaskGroup reading_ahead_{executor_};

@@ -25,7 +25,7 @@ class CsrfGuard {
 
   // Errors: kPermissionDenied, with a message for the user.
   Result<void> check(const Request& request) const;
-  // Checks only the Host header. Errors: as for check().
+  // Checks only the Host header. Returns the same errors as check().
   Result<void> check_host(const Request& request) const;
 
  private:

@@ -4,7 +4,7 @@
 //
 // - A {name} matches one non-empty path segment and is available, decoded, in path_values. The first matching route wins, and
 //   HEAD matches GET routes.
-// - A path that exists only for other methods gets 405 with Allow. An unknown path goes to `otherwise`, or gets 404.
+// - A path that exists only for other methods gets 405 with Allow. An unknown path goes to `fallback`, or gets 404.
 // - Methods other than GET and HEAD must pass the CsrfGuard (403) and have one of the route's content types (415).
 // - A query string that cannot be decoded gets 400.
 //
@@ -44,9 +44,9 @@ class Router final : public Handler {
 
   runtime::Task<Response> handle(Request request) override;
   BodyRule body_rule(const Request& head) const override;
-  // True if a route, and not `otherwise`, handles the request.
+  // Returns true if a route, and not `fallback`, handles the request.
   bool has_route_for(const Request& head) const;
-  // All routes in the form "GET /views/{name}", for tests.
+  // Returns all routes in the form "GET /views/{name}", for tests.
   std::vector<std::string> routes() const;
 
  private:

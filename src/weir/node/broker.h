@@ -35,7 +35,7 @@ class Broker final : public Component, public metadata::RegistrationObserver {
   Task<Result<void>> serve() override;
   Task<Result<void>> stop() override;
 
-  // For the node's internal clients (loopback_transport.h). Valid after open().
+  // Returns the services used by the node's internal clients (loopback_transport.h). Valid after open().
   server::Services& services() const { return *services_; }
   const storage::Cleaner& cleaner() const { return *cleaner_; }
 

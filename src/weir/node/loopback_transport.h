@@ -1,9 +1,9 @@
 // Connects internal clients to the node's own broker by calling its handlers directly, without a socket or encoding. Requests run
 // as the node itself, or as a user who authenticated over another protocol, with that user's permissions.
 //
-// Owner: the owner of the client. The transport outlives the client and is destroyed before the broker stops.
+// Owner: the component that owns the client. The transport outlives the client and is destroyed before the broker stops.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 #pragma once
 
 #include "weir/auth/access_control.h"
@@ -26,7 +26,7 @@ class LoopbackTransport final : public rpc::Transport {
   client::ClientOptions client();
   // A broker session for the caller. It refers to members of the transport.
   std::unique_ptr<server::Session> begin_session() const;
-  // True if requests run as the node itself.
+  // Returns true if requests run as the node itself.
   bool is_node_owner() const { return caller_.is_owner; }
   bool reaches(const runtime::Endpoint& to) const override;
   runtime::Task<Result<rpc::ConnectionPtr>> connect(runtime::Endpoint to, rpc::Patience patience) override;
@@ -40,7 +40,7 @@ class LoopbackTransport final : public rpc::Transport {
   runtime::Endpoint advertised_;
   std::string client_id_;
   auth::Caller caller_;
-  runtime::Endpoint peer_;  // the caller's
+  runtime::Endpoint peer_;  // the caller's address
 };
 
 }  // namespace weir::node

@@ -13,7 +13,7 @@ class NodeCleanerConfig final : public storage::CleanerConfig {
   // Both arguments outlive the object.
   NodeCleanerConfig(const Controller& controller, const NodeOptions& options) : controller_(controller), options_(options) {}
 
-  // log.cleaner.enable
+  // Returns the value of log.cleaner.enable.
   bool is_enabled() const;
   storage::CleanerOptions options() const override;
   std::optional<storage::CleaningRules> rules_of(std::string_view topic) const override;

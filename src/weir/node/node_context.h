@@ -2,7 +2,7 @@
 //
 // Owner: Node. It outlives the components.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 #pragma once
 
 #include <optional>
@@ -22,13 +22,13 @@ struct NodeContext {
   NodeContext(runtime::Environment env, NodeOptions given)
       : environment(env), to_controllers(env), to_brokers(env), options(std::move(given)), incarnation(env.random.uuid()) {}
 
-  // The environment, with a logger named after `module`.
+  // Returns the environment with a logger named after `module`.
   runtime::Environment named(std::string_view module) const {
     runtime::Environment copy = environment;
     copy.log = copy.log.named(module);
     return copy;
   }
-  // The same, with `way` as its network.
+  // Like named(module), but uses `dialer` as the network.
   runtime::Environment named(std::string_view module, tls::Dialer& dialer) const {
     runtime::Environment copy = dialer.environment();
     copy.log = copy.log.named(module);
@@ -51,7 +51,7 @@ struct NodeContext {
   codec::Codecs codecs;
   runtime::Event ready;
   runtime::StopToken stop;           // requested when the node is asked to stop
-  runtime::StopSource abort_source;  // aborts a startup that cannot succeed, or not before shutdown must begin
+  runtime::StopSource abort_source;  // aborts startup after a fatal error, or when it delays shutdown
   std::optional<Error> failure;
   runtime::WaitQueue failure_waiters;  // notified when `failure` is set
 };

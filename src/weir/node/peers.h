@@ -2,7 +2,7 @@
 //
 // Owner: Broker. Call begin() before the first request and stop() after the last.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 //
 // Invariants: a request to this broker is a direct call of its handler, without a deadline. Requests to other brokers use
 // separate connections for each API, so that a slow request does not block other APIs.

@@ -1,7 +1,7 @@
 // Obtains a client's OAUTHBEARER tokens on demand and caches each for most of its lifetime, so that a connection can
 // re-authenticate with a new token before the old one expires.
 //
-// Shard: that of the environment. Concurrent callers share one request to the provider.
+// Shard: runs on the environment's shard. Concurrent callers share one request to the provider.
 #pragma once
 
 #include <memory>
@@ -22,10 +22,10 @@ struct TokenSettings {
   std::string assertion_file;  // used instead of the client secret
   std::string claims;
   Duration claims_lifetime = std::chrono::hours(1);
-  tls::Settings trust;             // for the provider's certificate
-  Duration request_timeout = 10s;  // for one request
+  tls::Settings trust;             // verifies the provider's certificate
+  Duration request_timeout = 10s;  // timeout of a single request
   Duration pause = 100ms;          // backoff after a failure; doubles each time
-  Duration retry_timeout = 10s;    // from the first request to the last
+  Duration retry_timeout = 10s;    // total time allowed for retries
 };
 
 class LoginTokens final : public auth::TokenSource {
@@ -55,7 +55,7 @@ class LoginTokens final : public auth::TokenSource {
   Token token_;                         // the most recent token
   TimestampMs renew_at_ = 0;            // when to renew token_
   bool is_refreshing_ = false;
-  std::optional<Error> failure_;  // of the last request
+  std::optional<Error> failure_;  // error from the last request
   runtime::WaitQueue refreshed_;
 };
 

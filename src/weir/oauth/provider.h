@@ -3,7 +3,7 @@
 //
 // Owner: the caller.
 //
-// Shard: that of the environment.
+// Shard: runs on the environment's shard.
 #pragma once
 
 #include <memory>
@@ -18,7 +18,7 @@
 
 namespace weir::oauth {
 
-// True if the URL has a supported scheme.
+// Returns true if the URL has a supported scheme.
 bool is_provider_url(std::string_view url);
 
 class Provider {
@@ -28,17 +28,17 @@ class Provider {
   explicit Provider(const runtime::Environment& environment) : environment_(environment) {}
 
   // Call once. `trust` holds the CAs for the provider's certificate; if empty, the system's CAs are used. Errors: kInvalidConfig
-  // if the URL has no host; for https, those of tls::CertificateReloader::open.
+  // if the URL has no host; for https, any error from tls::CertificateReloader::open().
   runtime::Task<Result<void>> open(std::string_view url, tls::Settings trust);
   bool is_file() const { return location_.host.host.empty(); }
-  const std::string& path() const { return location_.target; }  // for a file URL
-  // True for plain HTTP to another machine, which an attacker on the network could modify.
+  const std::string& path() const { return location_.target; }  // valid only for a file URL
+  // Returns true for plain HTTP to another machine, which an attacker on the network could modify.
   bool is_unprotected() const;
 
-  // Sends a GET request for the URL, or reads the file. Errors: kUnavailable for a status other than 200; those of http::fetch;
-  // disk errors.
+  // Sends a GET request for the URL, or reads the file. Errors: kUnavailable for a status other than 200; any error from
+  // http::fetch(); disk errors.
   runtime::Task<Result<std::string>> read(Deadline deadline);
-  // Sends `request` to the URL, which must not be a file. Errors: those of http::fetch.
+  // Sends `request` to the URL, which must not be a file. Propagates errors from http::fetch().
   runtime::Task<Result<http::Response>> send(http::Request request, Deadline deadline);
 
  private:

@@ -1,4 +1,4 @@
-// Builds client credentials token requests and parses their responses (RFC 6749, 7523). Pure.
+// Builds client credentials token requests and parses their responses (RFC 6749, 7523). Performs no I/O.
 #pragma once
 
 #include <optional>

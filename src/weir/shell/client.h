@@ -20,11 +20,11 @@ class Client {
   Client();
   ~Client();
 
-  // Enables TLS for later connections. Errors: those of loading the files in `settings`.
+  // Enables TLS for later connections. Fails if the files in `settings` cannot be loaded.
   Result<void> use_tls(const tls::Settings& settings);
   // Makes each later connection authenticate with a fresh token, if `identity` has a token source.
   void use_tokens(std::shared_ptr<const auth::Identity> identity) { identity_ = std::move(identity); }
-  // Errors: those of Connection::open, and of TokenSource::next.
+  // Propagates errors from Connection::open() and TokenSource::next().
   Result<void> connect(ServerAddress address, Duration timeout);
   // Like Connection::execute, but cancels the query after `timeout`. If the connection is lost, it reconnects and retries a
   // read-only query, unless part of the result was already delivered. Errors: kCancelled (Ctrl-C); kConnectionClosed.

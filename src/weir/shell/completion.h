@@ -1,4 +1,4 @@
-// Computes completions for the word at the cursor: relation and column names, functions and keywords. Pure.
+// Computes completions for the word at the cursor: relation and column names, functions and keywords. Performs no I/O.
 #pragma once
 
 #include <span>

@@ -1,6 +1,6 @@
 // The client side of PostgreSQL's protocol version 3, using simple queries and text results.
 //
-// Owner: the caller. One query at a time; cancel() may be called while it runs.
+// Owner: the caller. Only one query may run at a time; cancel() may be called while it runs.
 //
 // Format: "Frontend/Backend Protocol" in the PostgreSQL documentation.
 //
@@ -37,9 +37,9 @@ struct ServerAddress {
 
 class Connection {
  public:
-  // Errors: those of Network::connect; kSaslAuthenticationFailed if a password is required but not set; kUnsupportedFeature if
-  // the server lacks TLS or requires an unsupported authentication method; kMalformedFrame if it uses another protocol;
-  // kInvalidRequest, with the server's message, if it rejects the connection.
+  // Errors: any error from Network::connect(); kSaslAuthenticationFailed if a password is required but not set;
+  // kUnsupportedFeature if the server lacks TLS or requires an unsupported authentication method; kMalformedFrame if it uses
+  // another protocol; kInvalidRequest, with the server's message, if it rejects the connection.
   static Task<Result<std::unique_ptr<Connection>>> open(runtime::Environment* environment, ServerAddress address,
                                                         Deadline deadline);
 
@@ -81,7 +81,7 @@ class Connection {
   Bytes in_;
   size_t read_ = 0;  // bytes of in_ already consumed
   std::map<std::string, std::string, std::less<>> parameters_;
-  int32_t process_ = 0;  // with `secret_`, the key for cancel()
+  int32_t process_ = 0;  // backend process ID; cancel() sends it with `secret_`
   int32_t secret_ = 0;
   bool is_started_ = false;
   bool has_partial_result_ = false;

@@ -15,7 +15,7 @@ inline constexpr uint16_t kSqlPort = 5433;  // the default of weir.postgres.list
 // Accepts "db-1:5433", "db-1" and "[::1]:5433". Errors: kInvalidArgument.
 Result<runtime::Endpoint> parse_server(const std::string& text);
 
-// Returns the ports to try, most likely first. The default port is always included. Pure.
+// Returns the ports to try, most likely first. The default port is always included. Performs no I/O.
 std::vector<uint16_t> likely_ports(std::vector<runtime::ListeningPort> weir_ports);
 
 // Connects to a local node. Tries the owner socket of the node that uses `data_dir` (empty: the default), then the ports of the

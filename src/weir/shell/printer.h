@@ -15,7 +15,7 @@ enum class Format : uint8_t {
   kTable,
   kExpanded,  // one column per line
   kTabs,      // tab-separated, like COPY's text format
-  kCsv,       // with a header line
+  kCsv,       // comma-separated, with a header line
   kJson,      // one object per line
 };
 std::optional<Format> parse_format(std::string_view name);

@@ -32,7 +32,7 @@ class RowCollector final : public ResultHandler {
   std::string error;  // the server's formatted error
 };
 
-// Returns all relations. Errors: kInvalidRequest with the server's message; those of Client::execute.
+// Returns all relations. Errors: kInvalidRequest with the server's message; any error from Client::execute().
 Result<std::vector<Relation>> fetch_relations(Client& client);
 // Returns the columns of the relation `name`, given in SQL syntax.
 Result<std::vector<ColumnName>> fetch_columns(Client& client, const std::string& name);

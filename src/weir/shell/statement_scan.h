@@ -1,5 +1,5 @@
 // Finds the end of a statement in incrementally supplied text: a semicolon outside quotes and comments. A backslash outside them
-// starts a client command that extends to the end of the line. Quoting follows PostgreSQL, including $tag$. Pure.
+// starts a client command that extends to the end of the line. Quoting follows PostgreSQL, including $tag$. Performs no I/O.
 #pragma once
 
 #include <cstddef>

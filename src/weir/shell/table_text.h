@@ -1,5 +1,5 @@
 // Formats result rows as a table that fits the terminal. If the table is too wide, the widest text columns are truncated; if that
-// is not enough, it switches to expanded display. Numbers and single-column results are never truncated. Pure.
+// is not enough, it switches to expanded display. Numbers and single-column results are never truncated. Performs no I/O.
 //
 // Column widths are taken from the first rows, so a result of any length uses little memory and starts printing immediately.
 #pragma once

@@ -13,11 +13,11 @@ namespace weir::tls {
 // The subject of a DER certificate, such as Stream::peer_certificate(), formatted like X500Principal.getName():
 // "CN=carol,OU=Ops+OU=Data,O=Acme\, Inc.,C=DE". Errors: kInvalidArgument if the certificate is invalid.
 Result<std::string> subject_of(ByteView certificate);
-// The expiry time. Errors: as for subject_of().
+// Returns the certificate's expiry time. Returns the same errors as subject_of().
 Result<TimestampMs> certificate_expiry(ByteView certificate);
 
-// True if the subject marks a cluster node. This is meaningful only if the cluster CA is the only trusted CA, because other CAs
-// can issue any subject.
+// Returns true if the subject marks a cluster node. This is meaningful only if the cluster CA is the only trusted CA, because
+// other CAs can issue any subject.
 bool is_node_certificate(ByteView certificate);
 
 // The OU in the subject of a node certificate.

@@ -2,7 +2,7 @@
 //
 // Owner: the node.
 //
-// Shard: the node's.
+// Shard: runs on the node's shard.
 //
 // Format: two PEM files with mode 0600. Each is replaced atomically.
 // - authority.pem: the CA's P-256 key and certificate, valid for 10 years. Every node of a cluster has a copy and issues its own

@@ -25,7 +25,7 @@ struct CertificateInfo {
 // `certificate` is DER. Errors: kInvalidArgument if it is invalid.
 Result<CertificateInfo> certificate_info(ByteView certificate);
 
-// Converts DER to PEM. Errors: as for certificate_info().
+// Converts DER to PEM. Returns the same errors as certificate_info().
 Result<std::string> pem_of(ByteView certificate);
 
 // The certificates in a PEM, PKCS12 or DER file, as DER and in file order. Errors: kInvalidArgument, naming `file` and, if a

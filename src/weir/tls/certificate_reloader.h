@@ -5,7 +5,7 @@
 //
 // Owner: the node, or a client.
 //
-// Shard: the owner's.
+// Shard: runs on its owner's shard.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ class CertificateReloader {
  public:
   static constexpr Duration kCheckInterval = 10s;
 
-  // Errors: those of read_material and Context::make, with a message for the operator.
+  // Propagates errors from read_material() and Context::make(), with a message for the operator.
   static runtime::Task<Result<std::unique_ptr<CertificateReloader>>> open(runtime::Environment env, Side side, Settings settings);
   ~CertificateReloader();
 
@@ -35,8 +35,8 @@ class CertificateReloader {
   // Checks the files once.
   runtime::Task<void> check();
 
-  uint64_t reloads() const { return reloads_; }        // since startup
-  uint64_t rejections() const { return rejections_; }  // changes that were invalid
+  uint64_t reloads() const { return reloads_; }        // number of reloads since startup
+  uint64_t rejections() const { return rejections_; }  // number of invalid changes
   // Days until the presented certificate expires, rounded down and negative after expiry. Nullopt without a certificate.
   std::optional<int64_t> days_left() const;
 

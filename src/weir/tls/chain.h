@@ -13,8 +13,8 @@ namespace weir::tls {
 // DER certificates, leaf first. Each is signed by the next.
 using Chain = std::vector<Bytes>;
 
-// The chain that a server presents. It is not verified, and only handshake messages are sent. Errors: those of Network::connect;
-// kUnsupportedFeature if the server does not use TLS; kDeadlineExceeded.
+// The chain that a server presents. It is not verified, and only handshake messages are sent. Errors: any error from
+// Network::connect(); kUnsupportedFeature if the server does not use TLS; kDeadlineExceeded.
 runtime::Task<Result<Chain>> fetch_server_chain(runtime::Environment env, runtime::Endpoint server, Deadline deadline);
 
 struct VerifiedChain {

@@ -1,7 +1,7 @@
 // The keys, certificates and settings of one side of TLS, shared by any number of connections. It is immutable: a reload creates
 // a new Context, and open connections keep the old one.
 //
-// Shard: any. OpenSSL's reference counting is thread-safe.
+// Shard: may be used from any shard. OpenSSL's reference counting is thread-safe.
 #pragma once
 
 #include <memory>
@@ -33,7 +33,7 @@ class Context {
 
   Side side() const { return side_; }
   bool verifies_name() const { return verifies_name_; }
-  // True if an untrusted peer certificate is ignored instead of failing the handshake.
+  // Returns true if an untrusted peer certificate is ignored instead of failing the handshake.
   bool allows_untrusted_peer() const { return allows_untrusted_peer_; }
   const std::string& pinned() const { return pinned_; }
   // The expiry of this side's certificate, or kNoTimestamp if it has none.

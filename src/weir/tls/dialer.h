@@ -4,7 +4,7 @@
 //
 // Owner: the code that creates the clients. It outlives their connections.
 //
-// Shard: that of the environment.
+// Shard: runs on the environment's shard.
 #pragma once
 
 #include <memory>
@@ -21,7 +21,7 @@ class Dialer final : public runtime::Network {
  public:
   explicit Dialer(const runtime::Environment& underlying) : underlying_(underlying) {}
 
-  // Call once. Errors: those of CertificateReloader::open.
+  // Call once. Propagates errors from CertificateReloader::open().
   runtime::Task<Result<void>> secure(Settings settings);
   // Reloads changed certificates until `stop`. Returns at once without TLS.
   runtime::Task<void> watch(runtime::StopToken stop);

@@ -10,7 +10,7 @@ namespace weir::tls {
 
 class HandshakeFailureLog {
  public:
-  static constexpr int kLinesMax = 20;  // per kPeriod
+  static constexpr int kLinesMax = 20;  // maximum lines per kPeriod
   static constexpr Duration kPeriod = 60s;
 
   explicit HandshakeFailureLog(Logger log) : log_(log) {}

@@ -20,7 +20,7 @@ inline constexpr std::string_view kImportedFile = "imported.pem";
 // The CAs that clients should trust. Never use it to verify client certificates: an external CA can issue any subject.
 inline constexpr std::string_view kTrustedFile = "trusted.pem";
 
-// Returns the key and chain of `given` as PEM, for a node that clients reach as `host`. Errors: those of identity_of;
+// Returns the key and chain of `given` as PEM, for a node that clients reach as `host`. Errors: any error from identity_of();
 // kInvalidArgument if the certificate is not valid for `host` or for servers, or its chain has no root CA.
 runtime::Task<Result<std::string>> prepare_import(runtime::Environment env, Settings given, std::string host);
 

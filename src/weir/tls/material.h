@@ -32,7 +32,7 @@ struct Identity {
 // or chain, or a certificate that is not valid at `now`.
 Result<Identity> identity_of(const Settings& settings, const Material& material, TimestampMs now);
 
-// Returns at least one certificate. Errors: as for identity_of().
+// Returns at least one certificate. Returns the same errors as identity_of().
 Result<std::vector<CertificatePtr>> trusted_of(const Settings& settings, const Material& material);
 
 }  // namespace weir::tls

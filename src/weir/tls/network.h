@@ -6,10 +6,10 @@
 // A stream uses the Context that was current when the stream was created. The handshake runs on first use. If it fails, that call
 // returns an error that names the peer and the cause, and a server also logs it.
 //
-// Owner: the code that creates the servers and clients. It outlives its streams. The reloaders and the services of `below`
+// Owner: the code that creates the servers and clients. It outlives its streams. The reloaders and the services of `underlying`
 // outlive it.
 //
-// Shard: that of `below`.
+// Shard: runs on the shard of `underlying`.
 #pragma once
 
 #include <memory>

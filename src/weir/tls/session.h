@@ -2,7 +2,7 @@
 //
 // Owner: a Stream.
 //
-// Shard: one thread at a time. The handshake may run on a different thread than the other calls.
+// Shard: only one thread may use it at a time. The handshake may run on a different thread than the other calls.
 //
 // Invariants: OpenSSL never blocks on a write. All output is appended to `outgoing` at once, so a read that produces output, such
 // as a key update, cannot disturb a write.
@@ -27,9 +27,9 @@ class Session {
  public:
   enum class Step : uint8_t {
     kDone,
-    kNeedsBytes,  // from the peer
+    kNeedsBytes,  // more input from the peer is required
     kEnded,       // the peer sent close_notify
-    kFailed,      // fatal; why() gives the reason
+    kFailed,      // fatal; error() gives the reason
   };
 
   // `host` is the name or address that a client connects to. Certificates are verified as of `now`.
@@ -46,7 +46,8 @@ class Session {
   // Encrypts one record of at most kRecordBytes.
   Step seal(ByteView plain);
   void send_close_notify();
-  // True if a read can legitimately produce output, namely a TLS 1.3 key update. In TLS 1.2, such output rejects a renegotiation.
+  // Returns true if a read can legitimately produce output, namely a TLS 1.3 key update. In TLS 1.2, such output rejects a
+  // renegotiation.
   bool may_write_during_read() const;
 
   // A buffer of at least `bytes` for ciphertext from the peer. All earlier input must have been consumed.
@@ -62,7 +63,7 @@ class Session {
   const std::string& error() const { return error_; }
   // After the handshake: why the peer's certificate was ignored, or empty if it was not.
   const std::string& untrusted_reason() const;
-  // True if the server's CA does not match the client's pinned fingerprint.
+  // Returns true if the server's CA does not match the client's pinned fingerprint.
   bool has_ca_mismatch() const;
   // Both are valid after the handshake.
   Bytes peer_certificate() const;

@@ -14,7 +14,7 @@ inline constexpr uint64_t kStoreBytesMax = 4 << 20;
 struct Store {
   std::string file;
   std::string text;
-  std::string password;  // for PKCS12 or an encrypted key
+  std::string password;  // decrypts a PKCS12 file or an encrypted key
 
   bool empty() const { return file.empty() && text.empty(); }
 };
@@ -35,7 +35,7 @@ struct Settings {
   std::string override_certificate;
   bool is_node = false;  // the client identifies itself as a node, so that it is presented `certificate`
 
-  ClientCertificate client_certificate = ClientCertificate::kNone;  // for a server
+  ClientCertificate client_certificate = ClientCertificate::kNone;  // applies only to servers
   bool verifies_name = true;  // checks that the server's certificate is valid for the host name
   // A prefix of a CA's SHA-256 fingerprint, at least kPinBytes long. A client that does not have the CA yet trusts it by this
   // alone. A server with another CA causes kPermissionDenied.

@@ -25,7 +25,7 @@ struct RuleArgs {
 
 // Converts "alice" to "User:alice". A name that has a principal type is unchanged.
 std::string to_principal(const std::string& user);
-// The inverse of principal_named, for display.
+// The inverse of to_principal(), for display.
 std::string user_of(const std::string& principal);
 
 // The display fields of an ACL: "allow", "alice", "Read", "topic orders.*", "10.0.0.1" (empty for any host).
@@ -37,7 +37,7 @@ RuleFields fields_of(const client::AclBinding& rule);
 std::string text_of(const client::AclBinding& rule);
 std::string json_of(const client::AclBinding& rule);
 
-// Return the ACLs that let `user` read `topics` in `groups`, and write to `topics`.
+// These return the ACLs that let `user` read `topics` in `groups`, and write to `topics`.
 std::vector<client::AclBinding> consumer_acls(const std::string& user, const std::vector<std::string>& topics,
                                               const std::vector<std::string>& groups);
 std::vector<client::AclBinding> producer_acls(const std::string& user, const std::vector<std::string>& topics);

@@ -9,8 +9,8 @@
 
 namespace weir::cli {
 
-// Calls `take` with each record's value, from `start` to the end offset at the time of the call, or until Ctrl-C if `follows` is
-// set. Errors: kUnknownTopicOrPartition if the audit topic does not exist yet; those of client::Cluster.
+// Calls `on_record` with each record's value, from `start` to the end offset at the time of the call, or until Ctrl-C if `follow`
+// is set. Errors: kUnknownTopicOrPartition if the audit topic does not exist yet; any error from client::Cluster.
 runtime::Task<Result<void>> read_audit(command::ClientContext* context, client::Start start, bool follow,
                                        std::function<void(Offset, std::string_view)> on_record);
 

@@ -20,14 +20,14 @@ struct SystemStore {
 };
 // Returns this system's store, or null if it is not a supported one.
 const SystemStore* system_store();
-// Errors: kPermissionDenied, kDiskError; those of run_program.
+// Errors: kPermissionDenied, kDiskError; any error from run_program().
 Result<void> add_to(const SystemStore& store, const TrustedCa& ca);
 // Returns whether the store contained the CA.
 Result<bool> remove_from(const SystemStore& store, const TrustedCa& ca);
 
 // Returns the NSS database directories under `home`: Chromium's, and one per Firefox profile.
 std::vector<std::string> browser_stores(const std::string& home);
-// These functions run certutil. Errors: those of run_program.
+// These functions run certutil and propagate errors from run_program().
 Result<void> add_to_browser(const std::string& dir, const TrustedCa& ca);
 Result<bool> remove_from_browser(const std::string& dir, const TrustedCa& ca);
 

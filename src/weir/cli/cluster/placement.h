@@ -1,4 +1,4 @@
-// Plans replica assignments that balance replicas and leaders across nodes. Pure.
+// Plans replica assignments that balance replicas and leaders across nodes. Performs no I/O.
 //
 // Invariants:
 // - No partition gets two replicas on one node, or spans fewer racks than before.

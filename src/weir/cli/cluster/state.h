@@ -42,7 +42,7 @@ std::map<std::string, size_t> topics_below_default_replication(const ClusterStat
 // Returns a summary like "2 partitions under-replicated, voter 3 lags by 120 records", or "" if everything is in sync.
 std::string sync_problems(const ClusterState& state);
 
-// Shows progress until no reassignment is left. Errors: kCancelled, and those of the requests.
+// Shows progress until no reassignment is left. Errors: kCancelled, and errors from the admin requests.
 runtime::Task<Result<void>> await_reassignments(command::ClientContext& context);
 
 // Returns a list like "a, b, c and 4 more".

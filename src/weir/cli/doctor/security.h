@@ -1,4 +1,4 @@
-// The authentication and authorization checks of `weir doctor`. Pure.
+// The authentication and authorization checks of `weir doctor`. Performs no I/O.
 #pragma once
 
 #include <set>
@@ -13,7 +13,7 @@ void check_listeners(const std::string& subject, const Options& options, Finding
 // `expiry` is when the broker's certificate expires.
 void check_certificate(const std::string& subject, TimestampMs expiry, TimestampMs now, Findings& findings);
 // Checks whether a broker with weir.audit.required=true can currently write the audit log, and so accept changes. `log` is the
-// audit topic, or null if it does not exist yet. `full` are the brokers with full disks.
+// audit topic, or null if it does not exist yet.
 void check_audit(const std::string& subject, const Options& options, const client::Topic* log,
                  const std::set<BrokerId>& full_disk_brokers, Findings& findings);
 // Checks for ACLs that Kafka accepts but that can never match.

@@ -1,4 +1,4 @@
-// Inspects the certificate chain that a broker serves to clients. Its owner and other nodes may be served a different one.
+// Inspects the certificate chain that a broker serves to clients. The node's owner and other nodes may receive a different chain.
 #pragma once
 
 #include <optional>
@@ -13,7 +13,7 @@ namespace weir::cli {
 // it does not respond.
 runtime::Task<std::optional<TimestampMs>> served_certificate_expiry(runtime::Environment env, Options options);
 
-// Returns the address of the first advertised TLS listener. Pure.
+// Returns the address of the first advertised TLS listener. Performs no I/O.
 std::optional<runtime::Endpoint> encrypted_address(const Options& options);
 
 }  // namespace weir::cli

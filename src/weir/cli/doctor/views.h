@@ -14,13 +14,13 @@
 namespace weir::cli {
 
 // Returns the URLs at which the broker may serve HTTP, most likely first, or none if this machine cannot reach its HTTP listener.
-// A broker reports the default of weir.http.listener even if --port has moved it. Pure.
+// A broker reports the default of weir.http.listener even if --port has moved it. Performs no I/O.
 std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Options& options);
 
-// `list` is the response of GET /views. Pure.
+// `list` is the response of GET /views. Performs no I/O.
 void check_views(const std::string& subject, const codec::JsonValue& list, Findings& findings);
 
-// `typed` holds --url, --command-config and --data-dir.
+// `node_args` holds --url, --command-config and --data-dir.
 runtime::Task<Findings> check_cluster_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
                                             command::NodeArgs node_args);
 

@@ -27,7 +27,7 @@ struct PartitionTxnState {
   Offset end;
   std::vector<client::OpenTransaction> open;  // sorted by first offset; the first determines `stable`
   std::optional<client::TransactionDescription>
-      holder;  // the first, from its coordinator; nullopt if none is open or it is hanging
+      holder;  // the coordinator's view of open[0]; nullopt if none is open or it is hanging
 };
 runtime::Task<Result<PartitionTxnState>> fetch_txn_state(command::ClientContext& context, client::PartitionKey partition);
 

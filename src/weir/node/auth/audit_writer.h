@@ -31,7 +31,7 @@ class AuditWriter final : public Component {
  private:
   static Task<void> run(AuditWriter* self);
   Task<void> write_loop();
-  // Creates the topic if necessary and finds the end of this node's chain. Errors: those of the cluster.
+  // Creates the topic if necessary and finds the end of this node's chain. Propagates errors from the client.
   Task<Result<void>> prepare();
   Task<Result<void>> ensure_topic();
   Task<Result<security::AuditLink>> find_chain_end();
@@ -50,8 +50,8 @@ class AuditWriter final : public Component {
   std::unique_ptr<client::Cluster> cluster_;
   std::unique_ptr<client::Producer> producer_;
   std::optional<security::AuditChain> chain_;
-  Offset written_ = kNoOffset;  // of the last record
-  bool has_warned_ = false;     // that the topic is not writable
+  Offset written_ = kNoOffset;  // offset of the last record written
+  bool has_warned_ = false;     // a warning that the topic is not writable was logged
   runtime::StopSource stop_;    // stops waiting for new entries
   runtime::StopSource abort_;
   runtime::TaskGroup tasks_;

@@ -2,7 +2,7 @@
 //
 // Owner: Node. It opens after the broker and is usable after open().
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 #pragma once
 
 #include <optional>
@@ -15,7 +15,8 @@
 
 namespace weir::node {
 
-// The token validator for HTTP and SQL: that of a Kafka client listener that accepts only signed tokens, or null.
+// Returns the token validator for HTTP and SQL. It is taken from a Kafka client listener that accepts only signed tokens, and is
+// null if no such listener exists.
 auth::BearerTokenValidator* service_token_validator(const std::vector<server::ListenerOptions>& listeners);
 
 class BrokerAccessControl final : public Component, public auth::AccessControl {

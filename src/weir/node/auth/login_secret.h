@@ -7,7 +7,7 @@
 
 namespace weir::node {
 
-// In state_dir.
+// The name of the secret's file in state_dir.
 inline constexpr std::string_view kLoginSecretFile = "login.secret";
 
 // Reads the secret, or creates it. If it cannot be stored, a warning is logged and it lasts until the next restart.

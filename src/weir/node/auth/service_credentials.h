@@ -3,7 +3,7 @@
 //
 // Owner: BrokerAccessControl.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 #pragma once
 
 #include <map>

@@ -3,7 +3,7 @@
 //
 // Owner: the user's UserContext.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 #pragma once
 
 #include "weir/console/user_context.h"

@@ -10,7 +10,7 @@
 //
 // Owner: HttpService, between the AuthHandler and the UserContextCache.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 #pragma once
 
 #include "weir/console/login/auth_handler.h"
@@ -28,7 +28,7 @@ using runtime::Task;
 class HttpQuotas final : public console::AuthenticatedHandler {
  public:
   static constexpr Duration kWaitMax = std::chrono::seconds(5);           // shorter than typical client timeouts
-  static constexpr Duration kThrottleMax = std::chrono::seconds(30);      // within a body; limits how long a connection is held
+  static constexpr Duration kThrottleMax = std::chrono::seconds(30);      // maximum delay while a body is transferred
   static constexpr Duration kLiveThrottleMax = std::chrono::seconds(10);  // the web console reconnects after a long silence
 
   HttpQuotas(server::Services& services, console::AuthenticatedHandler& next_handler)

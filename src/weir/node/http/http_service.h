@@ -33,9 +33,10 @@ class HttpService {
  public:
   HttpService(runtime::Environment environment, const HttpServiceOptions& options);
 
-  // Errors: those of Network::listen.
+  // Propagates errors from Network::listen().
   Task<Result<void>> listen(HttpOptions options);
-  // Also listens on a Unix socket that only the node's owner can open, without authentication. Errors: as for listen().
+  // Also listens on a Unix socket that only the node's owner can open, without authentication. Returns the same errors as
+  // listen().
   Task<Result<void>> listen_for_owner(std::string file);
   const runtime::Endpoint& local() const { return server_.local(); }
   void serve();

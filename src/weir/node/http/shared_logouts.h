@@ -3,12 +3,12 @@
 //
 // Owner: Web. Call close() before the metadata service stops.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 //
-// Format: metadata/ended_logins.h.
+// Format: see metadata/revoked_logins.h.
 //
-// Invariants: at most kEndedMax entries, and kPerUserMax for one user. Beyond that, a user must change the password to end
-// sessions on all nodes.
+// Invariants: at most kEntriesMax entries are stored, and at most kPerUserMax per user. Beyond that, a user must change the
+// password to end sessions on all nodes.
 #pragma once
 
 #include <map>
@@ -41,7 +41,7 @@ class SharedLogouts final : public console::RevokedLogins {
 
   static runtime::Task<void> publish(SharedLogouts* self);
   const metadata::ConfigMap& known() const;
-  // True if another entry fits within the limits.
+  // Returns true if another entry fits within the limits.
   bool has_capacity_for(const std::string& login) const;
   bool is_expired(const std::string& value) const;
   // Adds the pending entries and deletes expired ones.
@@ -49,7 +49,7 @@ class SharedLogouts final : public console::RevokedLogins {
 
   runtime::Environment environment_;
   metadata::MetadataService& metadata_;
-  std::map<std::string, TimestampMs> pending_;  // not stored yet
+  std::map<std::string, TimestampMs> pending_;  // logouts that are not stored yet
   bool is_publishing_ = false;
   runtime::WaitQueue published_;
   runtime::StopSource stop_;

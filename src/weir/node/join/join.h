@@ -5,7 +5,7 @@
 //
 // Owner: node startup, before a new directory is formatted.
 //
-// Shard: any one.
+// Shard: confined to a single shard.
 #pragma once
 
 #include <map>
@@ -25,7 +25,7 @@ struct DiscoveredCluster {
   std::vector<runtime::Endpoint> controllers;  // the voters' endpoints, the leader's first; never empty
   std::set<BrokerId> brokers;                  // registered brokers, including fenced ones
   std::set<BrokerId> voters;
-  // Controllers do not report brokers that are down. If this is false, such a broker may have the ID that free_id() returns.
+  // Controllers do not report brokers that are down. If this is false, such a broker may have the ID that next_free_id() returns.
   bool is_broker_list_complete = false;
   std::optional<bool> is_weir;              // whether the active controller is Weir; empty if unknown
   std::map<std::string, int16_t> features;  // finalized feature levels, such as "metadata.version" = 30
@@ -53,8 +53,8 @@ runtime::Task<Result<DiscoveredCluster>> find_cluster(ClusterAccess access, std:
 runtime::Task<Result<DiscoveredCluster>> try_find_cluster(ClusterAccess access, std::vector<runtime::Endpoint> join,
                                                           rpc::Patience patience);
 
-// The lowest unused ID above those of all brokers. Two nodes that join concurrently get the same ID. The one whose registration
-// is rejected adds the ID to `brokers` and tries the next.
+// Returns the lowest unused ID that is greater than all broker IDs. Two nodes that join concurrently get the same ID. The one
+// whose registration is rejected adds the ID to `brokers` and tries the next.
 BrokerId next_free_id(const DiscoveredCluster& cluster);
 
 // Checks that the log directory `dir`, formatted for `cluster_id`, may join. Errors: kInconsistentClusterId, naming both IDs.

@@ -3,7 +3,7 @@
 //
 // Owner: SqlChild. Call close() after the engine has stopped.
 //
-// Shard: the engine's.
+// Shard: runs on the engine shard.
 #pragma once
 
 #include "weir/client/cluster.h"
@@ -32,7 +32,7 @@ class BrokerClient final : public rpc::Transport, public engine::Authorizer {
  private:
   static constexpr int kAttemptsMax = 100;
 
-  // Every connection leads to the broker.
+  // A Network that connects to the broker regardless of the address.
   struct LinkNetwork final : runtime::Network {
     explicit LinkNetwork(runtime::ProcessLink& link) : link(link) {}
     Task<Result<std::unique_ptr<runtime::Listener>>> listen(runtime::Endpoint at) override;
@@ -44,7 +44,7 @@ class BrokerClient final : public rpc::Transport, public engine::Authorizer {
   Task<Result<typename Call::Response>> call_with_retries(Call call);
 
   LinkNetwork network_;
-  runtime::Environment environment_;  // with `network_`
+  runtime::Environment environment_;  // uses `network_` as its network
   const runtime::Endpoint address_;
   CallPool calls_;
   runtime::TaskGroup connections_;

@@ -2,7 +2,7 @@
 //
 // Owner: SqlInstance.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 //
 // Invariants: every change that the process began gets an audit entry, with the outcome "unknown" if the process did not end it.
 #pragma once
@@ -20,7 +20,7 @@ using runtime::Task;
 
 class BrokerService {
  public:
-  // Both outlive the service.
+  // Both arguments must outlive the service.
   BrokerService(server::Services& services, const auth::AccessControl& access_control);
 
   // Serves requests until the stream ends or `stop` is requested.
@@ -42,7 +42,8 @@ class BrokerService {
 
   server::Services& services_;
   const auth::AccessControl& access_control_;
-  // Has the name of the inter-broker listener, so that metadata responses carry its addresses, but neither TLS nor a login.
+  // This listener has the name of the inter-broker listener, so that metadata responses carry its addresses, but it uses neither
+  // TLS nor authentication.
   const server::ListenerOptions listener_;
   server::RefusalLog rejection_log_;
   server::LoginLimits logins_;

@@ -1,6 +1,6 @@
 // Sends requests to the other process. Each request in progress has its own stream, and idle streams are reused.
 //
-// Shard: that of the link.
+// Shard: runs on the link's shard.
 //
 // Errors: kUnavailable with SQLSTATE 57P02 if the other process exited; kDeadlineExceeded; and the errors in responses.
 #pragma once
@@ -19,7 +19,7 @@ class CallPool {
  public:
   static constexpr size_t kIdleStreamsMax = 8;
 
-  // Both outlive the pool.
+  // Both arguments must outlive the pool.
   CallPool(runtime::Executor& executor, runtime::ProcessLink& link) : executor_(executor), link_(link) {}
 
   // `Request` is the variant that the other process reads, and `Call` one of its alternatives.
@@ -30,7 +30,7 @@ class CallPool {
     co_return response;
   }
 
-  // A stream with no request in progress.
+  // Returns an idle stream, or opens a new one.
   Task<Result<std::unique_ptr<runtime::Stream>>> take();
   // Returns a stream to the pool after its response has been read completely.
   void release(std::unique_ptr<runtime::Stream> stream);

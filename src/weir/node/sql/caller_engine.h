@@ -6,9 +6,9 @@
 //
 // Owner: a PostgreSQL session or an HTTP request. It is cheap enough to construct for each request.
 //
-// Shard: that of the EngineHost.
+// Shard: runs on the EngineHost's caller shard.
 //
-// Errors: kTopicAuthorizationFailed, and those of EngineAccess.
+// Errors: kTopicAuthorizationFailed, and the errors documented in EngineAccess.
 #pragma once
 
 #include <string>

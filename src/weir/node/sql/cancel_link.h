@@ -2,7 +2,7 @@
 //
 // Owner: the coroutine that waits for the statement.
 //
-// Shard: that of the sessions.
+// Shard: runs on the session shard.
 #pragma once
 
 #include "weir/engine/request.h"

@@ -2,7 +2,7 @@
 //
 // Owner: SqlChild.
 //
-// Shard: that of the sessions, which is not the engine's.
+// Shard: runs on the session shard, not on the engine shard.
 #pragma once
 
 #include "weir/node/sql/caller_engine.h"

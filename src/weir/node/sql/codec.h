@@ -2,7 +2,7 @@
 // versions and is never stored.
 //
 // A struct is encoded field by field, found by structured bindings: a new field needs no change here, and a field of an
-// unsupported type is a compile error. Decoding accepts any bytes.
+// unsupported type is a compile error. Decoding is safe on untrusted input.
 #pragma once
 
 #include <memory>
@@ -99,7 +99,7 @@ void visit_fields(T& value, const Visit& visit) {
   std::apply(visit, SentFields<std::remove_const_t<T>>::of(value));
 }
 
-// Keeps something of the sending process alive, such as a memory reservation. It arrives as null.
+// Holds a process-local resource, such as a memory reservation. It is not serialized and decodes as null.
 using LocalHandle = std::shared_ptr<const void>;
 
 struct ErrorFields {

@@ -1,4 +1,5 @@
-// Counts the crashes of the SQL process by what it was executing, and decides what the next process must not run. Pure.
+// Counts the crashes of the SQL process by what it was executing, and decides what the next process must not run. Performs no
+// I/O.
 //
 // Owner: SqlSupervisor. The counts last until the broker stops.
 //
@@ -26,12 +27,13 @@ class CrashHistory {
   static constexpr Duration kRejectionTime = 10min;
   static constexpr size_t kSuspectsMax = 1000;
 
-  // True if this crash pauses its object or rejects its statement.
+  // Records a crash. Returns true if its object must now be paused or its statement rejected.
   bool record(const runtime::ChildExit& exit, MonoTime now);
 
   // Maps each object's name to the reason for pausing it.
   std::map<std::string, std::string> objects_to_pause() const;
-  // The engine has stored these objects as paused. Their counts start again, so that a restart does not undo a RESUME.
+  // Call after the engine has stored these objects as paused. Resets their crash counts, so that a restart does not undo a
+  // RESUME.
   void reset_paused();
   std::vector<RejectedStatement> rejected_statements(MonoTime now) const;
 

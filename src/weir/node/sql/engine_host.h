@@ -2,7 +2,7 @@
 //
 // Owner: the SQL process of a node, or `weir sql run`.
 //
-// Shard: `here`. The engine and its clients are created, used and destroyed on `there`.
+// Shard: runs on `caller_shard`. The engine and its clients are created, used and destroyed on `engine_shard`.
 #pragma once
 
 #include <memory>
@@ -19,18 +19,18 @@ namespace weir::node {
 
 using runtime::Task;
 
-// A node is ready before its views are, so calls may arrive before start() completes. They wait for it. CallerEngine is the
-// caller.
+// A node is ready before its views are, so calls may arrive before start() completes. They wait for it. Calls are made through
+// CallerEngine.
 class EngineHost {
  public:
-  // The arguments outlive the host. `environment` belongs to `there`. start() waits up to `lock_wait` for another process to
-  // release the engine's directory.
+  // The arguments outlive the host. `environment` belongs to `engine_shard`. start() waits up to `lock_wait` for another process
+  // to release the engine's directory.
   EngineHost(runtime::Shard& caller_shard, runtime::Shard& engine_shard, runtime::Environment& environment,
              Duration lock_wait = 0s);
   ~EngineHost();
 
-  // Opens the engine on the cluster that `client` and `tls` describe. Errors: those of Engine::open and Dialer::secure. After an
-  // error, every call returns it.
+  // Opens the engine on the cluster that `client` and `tls` describe. Propagates errors from Engine::open() and Dialer::secure().
+  // After an error, every call returns it.
   Task<Result<void>> start(engine::EngineOptions options, client::ClientOptions client, std::optional<tls::Settings> tls = {});
   // Sets the nodes that are registered with the cluster (engine/cluster_membership.h). Makes a round trip to the engine's shard
   // even without an engine.
@@ -47,7 +47,7 @@ class EngineHost {
   auto call(Fn fn) {
     return runtime::call(caller_shard_, engine_shard_, std::move(fn));
   }
-  // The sessions connected to the engine. Unlike the engine, the registry belongs to `here`.
+  // The sessions connected to the engine. Unlike the engine, the registry belongs to `caller_shard`.
   engine::SessionRegistry& sessions() { return sessions_; }
   runtime::Shard& engine_shard() { return engine_shard_; }
   int64_t wall_ms() const { return environment_.clock.wall_ms(); }
@@ -56,7 +56,7 @@ class EngineHost {
 
  private:
   struct Running;
-  // These run on `there`.
+  // These run on `engine_shard`.
   Task<Result<void>> open(engine::EngineOptions options, client::ClientOptions client, std::optional<tls::Settings> tls);
   Task<void> close();
 

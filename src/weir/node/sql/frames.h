@@ -43,7 +43,8 @@ Task<Result<void>> send_response(runtime::Stream* stream, Result<T> response) {
   co_return co_await send_message(stream, Result<T>(fail(sent.error())));
 }
 
-// Accepts the next stream from the other process, waiting while no file descriptor is available. Null when the link is closed.
+// Accepts the next stream from the other process, waiting while no file descriptor is available. Returns null when the link is
+// closed.
 Task<std::unique_ptr<runtime::Stream>> accept_stream(runtime::Executor* executor, runtime::ProcessLink* link);
 
 // Calls target.close() when `stop` is requested, or at once if it already is. `target` outlives it.

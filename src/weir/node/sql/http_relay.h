@@ -2,7 +2,7 @@
 //
 // Owner: a user's UserContext.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 //
 // Errors: 503 if the process exits before the response begins. If it exits later, the body ends with a line {"error": ...}.
 #pragma once

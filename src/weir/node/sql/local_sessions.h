@@ -2,7 +2,7 @@
 //
 // Owner: ChildService, or `weir sql run`.
 //
-// Shard: that of the EngineHost.
+// Shard: runs on the EngineHost's caller shard.
 #pragma once
 
 #include "weir/node/sql/engine_host.h"

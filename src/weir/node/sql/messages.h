@@ -33,14 +33,14 @@ struct ChildStart {
   engine::ClusterMembership home;
   bool requires_login = false;
   runtime::Endpoint broker;          // this broker's inter-broker address, which the SQL process reaches through the link
-  std::optional<tls::Settings> tls;  // for connections to the other brokers
+  std::optional<tls::Settings> tls;  // TLS settings for connections to other brokers
   std::map<std::string, std::string> crashed;  // objects to pause, with the reason
   std::vector<RejectedStatement> rejected;
 };
 
 struct Heartbeat {
   using Response = ProcessStats;
-  std::set<BrokerId> nodes;  // registered with the cluster
+  std::set<BrokerId> nodes;  // the nodes registered with the cluster
 };
 
 // --- from the broker to the SQL process ---
@@ -66,7 +66,7 @@ struct AwaitChange {
   uint64_t change = 0;
   Duration within{0};
 };
-// The firings come without the bodies of their messages.
+// The response omits the message bodies.
 struct ListFirings {
   using Response = std::vector<alert::Firing>;
   auth::Caller caller;

@@ -2,7 +2,7 @@
 //
 // Owner: the component that subscribes it to the metadata.
 //
-// Shard: the metadata shard.
+// Shard: runs on the metadata shard.
 #pragma once
 
 #include <set>

@@ -2,9 +2,9 @@
 //
 // Owner: a user's UserContext.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 //
-// Errors: those of the engine; kUnavailable if the process exits during the call.
+// Errors: any error from the engine; kUnavailable if the process exits during the call.
 #pragma once
 
 #include "weir/console/engine_reader.h"
@@ -17,13 +17,13 @@ class SqlSupervisor;
 
 class RemoteEngine final : public console::EngineReader {
  public:
-  // `supervisor` outlives it.
+  // `supervisor` must outlive this object.
   RemoteEngine(SqlSupervisor& supervisor, auth::Caller caller) : supervisor_(supervisor), caller_(std::move(caller)) {}
 
   bool is_ready() const override;
   Task<Result<std::vector<engine::ObjectStatus>>> objects() override;
   Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override;
-  // The numbers keep growing across restarts of the process.
+  // Change numbers increase monotonically across restarts of the process.
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override;
   Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit) override;
   Task<Result<alert::Firing>> firing(uint64_t id) override;

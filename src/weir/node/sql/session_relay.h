@@ -1,4 +1,4 @@
-// A PostgreSQL session in the broker after its login: bytes are copied between the client and the SQL process through fixed
+// Relays an authenticated PostgreSQL session. The broker copies bytes between the client and the SQL process through fixed
 // buffers. Only message headers are read, to know where an error can be inserted.
 #pragma once
 
@@ -14,11 +14,11 @@ class SqlSupervisor;
 runtime::Task<void> relay_session(runtime::Executor* executor, SqlSupervisor* supervisor, pgwire::Connection* client,
                                   pgwire::SessionStart start);
 
-// Follows the message boundaries in one direction of a session. Pure.
+// Tracks the message boundaries in one direction of a session. Performs no I/O.
 class MessageBoundaries {
  public:
   void feed(ByteView bytes);
-  // True if the bytes so far are complete messages.
+  // Returns true if the bytes so far are complete messages.
   bool is_at_boundary() const { return header_bytes_ == 0 && body_left_ == 0; }
   // The type of the most recently started message, or 0 before the first.
   char last_type() const { return last_type_; }

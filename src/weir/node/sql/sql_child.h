@@ -13,11 +13,11 @@ namespace weir::node {
 // All pointers outlive the run.
 struct SqlChildOptions {
   engine::EngineOptions engine;
-  std::shared_ptr<const auth::Identity> identity;  // for the other brokers
-  int64_t disk_reserve_bytes = -1;                 // the broker's (state_disk.h)
+  std::shared_ptr<const auth::Identity> identity;  // authenticates to other brokers
+  int64_t disk_reserve_bytes = -1;                 // the broker's disk reserve (state_disk.h)
   EngineShards shards;
-  runtime::ProcessLink* link = nullptr;         // of the first shard
-  runtime::ProcessLink* engine_link = nullptr;  // of the engine's shard
+  runtime::ProcessLink* link = nullptr;         // the link used by the first shard
+  runtime::ProcessLink* engine_link = nullptr;  // the link used by the engine shard
   const Process* process = nullptr;             // null in a simulation
 };
 

@@ -2,7 +2,7 @@
 //
 // Owner: SqlSupervisor, shared with the requests and sessions that use it. Call start(), wait() and close() in that order.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 //
 // Invariants: after kMissedHeartbeatsMax missed heartbeats the process gets SIGABRT, and SIGKILL after kAbortHeartbeatsMax more.
 // Heartbeats are counted, not timed, so a suspended machine is not mistaken for a hang.
@@ -48,12 +48,12 @@ class SqlInstance {
   CallPool& calls() { return calls_; }
 
   int64_t pid() const { return process_->pid(); }
-  // Counts launches, from 1.
+  // Returns the launch number, starting at 1.
   uint64_t number() const { return number_; }
-  // The engine has recovered its objects.
+  // Returns true once the engine has recovered its objects.
   bool is_ready() const { return is_ready_; }
   bool is_responsive() const { return missed_heartbeats_ <= 2; }
-  // As of the last heartbeat.
+  // Returns the statistics from the last heartbeat.
   const ProcessStats& stats() const { return stats_; }
 
  private:

@@ -2,7 +2,7 @@
 //
 // A node is ready before its views are: their state is recovered while clients are served.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 #pragma once
 
 #include <memory>
@@ -39,7 +39,7 @@ class SqlService final : public Component, public pgwire::SessionRunner {
   // May be called twice.
   Task<Result<void>> stop() override;
 
-  // Both act with the permissions of `caller`. The service outlives the results.
+  // The returned objects act with the permissions of `caller`. The service must outlive them.
   std::unique_ptr<console::EngineReader> engine_for(const auth::Caller& caller);
   std::unique_ptr<console::SqlRoutes> routes_for(const auth::Caller& caller);
   Task<void> serve_session(pgwire::Connection* connection, pgwire::SessionStart start) override;
@@ -64,7 +64,7 @@ class SqlService final : public Component, public pgwire::SessionRunner {
   size_t waiting_requests_ = 0;
   size_t sessions_ = 0;
   runtime::WaitQueue session_ended_;
-  EngineMetrics engine_metrics_;  // of the last scrape
+  EngineMetrics engine_metrics_;  // metrics from the last scrape
   std::unique_ptr<SqlSupervisor> supervisor_;
 };
 

@@ -2,7 +2,7 @@
 //
 // Owner: SqlService.
 //
-// Shard: the broker's.
+// Shard: runs on the broker shard.
 //
 // Invariants:
 // - At most one process runs, and launches are at least kLaunchInterval apart.
@@ -32,18 +32,18 @@ class SqlSupervisor {
   // Completes when the process has exited. May be called twice.
   Task<void> stop();
 
-  // The running process, which is started if necessary. Its engine may still be recovering. Errors: kUnavailable.
+  // Returns the running process, starting it if necessary. Its engine may still be recovering. Errors: kUnavailable.
   Task<Result<std::shared_ptr<SqlInstance>>> acquire();
-  // The running process once its engine is ready, or null after `within`. Starts nothing.
+  // Returns the running process once its engine is ready, or null after `within`. Does not start the process.
   Task<std::shared_ptr<SqlInstance>> await_engine(Duration within);
-  // Null between a crash and the restart.
+  // Returns null between a crash and the restart.
   const std::shared_ptr<SqlInstance>& current() const { return current_; }
 
-  // SQL has not been used, so there are no objects.
+  // Returns true if SQL has never been used, in which case no objects exist.
   bool is_unused() const { return launcher_ != nullptr && !start_requested_.is_set(); }
   bool is_stopping() const { return stopping_.stop_requested(); }
   uint64_t restarts() const { return restarts_; }
-  // The total over all processes so far.
+  // Returns the total CPU time of the current and all previous processes.
   double cpu_seconds() const { return past_cpu_seconds_ + (current_ == nullptr ? 0 : current_->stats().cpu_seconds); }
 
  private:
@@ -57,7 +57,7 @@ class SqlSupervisor {
   ChildStart start_;
   CrashHistory crashes_;
   std::shared_ptr<SqlInstance> current_;
-  std::string launch_error_;  // of the last launch
+  std::string launch_error_;  // error from the last launch
   uint64_t launches_ = 0;
   uint64_t restarts_ = 0;
   double past_cpu_seconds_ = 0;

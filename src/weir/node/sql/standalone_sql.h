@@ -2,7 +2,7 @@
 //
 // Owner: `weir sql run`.
 //
-// Shard: the HTTP server's. The engine has its own (EngineShards).
+// Shard: runs on the HTTP server's shard. The engine has its own shard (EngineShards).
 #pragma once
 
 #include <string>
@@ -28,7 +28,7 @@ class StandaloneSql {
  public:
   StandaloneSql(runtime::Environment environment, StandaloneSqlOptions options);
 
-  // Serves until `stop`. Errors: those of Engine::open, of the SQL statements and of listening.
+  // Serves until `stop`. Fails if the engine cannot be opened, a SQL statement fails, or a port cannot be bound.
   Task<Result<void>> run(runtime::StopToken stop);
 
  private:

@@ -3,7 +3,7 @@
 //
 // Owner: SqlChild.
 //
-// Shard: the engine's.
+// Shard: runs on the engine shard.
 //
 // Invariants:
 // - Files in subdirectories of `dir` are written only while 1.5 times the broker's reserve remains free.
@@ -21,7 +21,8 @@ using runtime::Task;
 
 class StateDisk final : public runtime::Disk {
  public:
-  // `reserve_bytes` is storage::LogManagerOptions::disk_reserve_bytes. The services of `below` outlive the disk and its files.
+  // `reserve_bytes` is storage::LogManagerOptions::disk_reserve_bytes. The services of `underlying` outlive the disk and its
+  // files.
   StateDisk(const runtime::Environment& underlying, std::string dir, int64_t reserve_bytes)
       : executor_(underlying.executor), underlying_(underlying.disk), dir_(std::move(dir)), reserve_bytes_(reserve_bytes) {}
 
@@ -50,7 +51,7 @@ class StateDisk final : public runtime::Disk {
   runtime::Disk& underlying_;
   const std::string dir_;
   const int64_t reserve_bytes_;
-  int64_t available_bytes_ = 0;  // as last measured, less what was written since
+  int64_t available_bytes_ = 0;  // last measured free space, minus the bytes written since
   MonoTime measured_at_;
 };
 

@@ -3,7 +3,7 @@
 //
 // Owner: SqlChild.
 //
-// Shard: that of the sessions.
+// Shard: runs on the session shard.
 #pragma once
 
 #include <map>
@@ -27,7 +27,8 @@ class StatementGuard {
   bool requires_login() const { return requires_login_; }
   // Errors: SQLSTATE 54000 for a statement that is rejected after crashes.
   Result<void> admit(std::string_view sql) const;
-  // As in auth::AccessControl. If the process exits between the two calls, the broker records the outcome as unknown.
+  // These behave as in auth::AccessControl. If the process exits between the two calls, the broker records the outcome as
+  // unknown.
   runtime::Task<Result<void>> begin_change(auth::Caller caller, std::string statement);
   runtime::Task<void> end_change(auth::Caller caller, std::string statement, std::string outcome);
 
@@ -35,7 +36,7 @@ class StatementGuard {
   runtime::Executor& executor_;
   CallPool& broker_;
   const bool requires_login_;
-  std::map<uint64_t, MonoTime> rejected_until_;  // by the hash of the text
+  std::map<uint64_t, MonoTime> rejected_until_;  // keyed by the hash of the statement text
 };
 
 }  // namespace weir::node

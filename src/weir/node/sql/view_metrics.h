@@ -16,7 +16,7 @@ struct EngineMetrics {
 
 class EngineHost;
 
-// Empty while the engine is recovering: a scrape does not wait for it.
+// Returns empty metrics while the engine is recovering, because a scrape does not wait for it.
 runtime::Task<EngineMetrics> read_engine_metrics(EngineHost* host);
 
 void add_engine_metrics(std::string& text, EngineMetrics metrics);
