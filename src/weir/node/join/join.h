@@ -1,7 +1,7 @@
 // Discovers the cluster that a new node joins, through the client or controller address of any Weir or Apache Kafka node.
 //
 //   WEIR_CO_TRY(const DiscoveredCluster cluster, co_await find_cluster(environment, options.join, stop));
-//   const BrokerId id = options.has_node_id ? options.server.node_id : free_id(cluster);
+//   const BrokerId id = options.has_node_id ? options.server.node_id : next_free_id(cluster);
 //
 // Owner: node startup, before a new directory is formatted.
 //
