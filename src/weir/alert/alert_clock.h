@@ -1,6 +1,6 @@
 // The event time of an alert: the watermark of its sources, extended to cover the time that the process was down.
 //
-// Owner: AlertDataflow. Pure.
+// Owner: AlertDataflow. Performs no I/O.
 //
 // Invariants:
 // - Without records the watermark advances automatically, but that progress is not stored. The offset of event time from the wall
@@ -22,7 +22,7 @@ class AlertClock {
  public:
   static constexpr int64_t kIdleMinUs = 5'000'000;
 
-  // `notes` must outlive this object.
+  // `metadata` must outlive this object.
   explicit AlertClock(streams::Table& metadata) : metadata_(metadata) {}
 
   void restored();
@@ -34,17 +34,17 @@ class AlertClock {
 
   // Event time minus wall clock time; nullopt before the first watermark.
   std::optional<int64_t> offset_us() const { return offset_us_; }
-  // Continues as after a restart, at this offset if it is ahead.
+  // Resumes as if after a restart, using `offset_us` if it is ahead of the current offset.
   void resume_at(int64_t offset_us);
 
  private:
   void store(int64_t offset_us);
 
   streams::Table& metadata_;
-  std::optional<int64_t> offset_us_;  // as stored
+  std::optional<int64_t> offset_us_;  // the last stored offset
   TimestampUs watermark_ = streams::kNoTime;
   int64_t idle_us_ = 0;
-  bool has_records_ = false;  // in this epoch
+  bool has_records_ = false;  // whether records were read in this epoch
   bool is_resuming_ = false;
 };
 

@@ -2,7 +2,7 @@
 //
 // Owner: the job. A Dispatcher delivers its messages.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 //
 // Invariants:
 // - Rows are processed in event time order, one second at a time (tick.h). The same records give the same firings with the same
@@ -47,7 +47,7 @@ class AlertDataflow final : public streams::Dataflow {
   // has been removed permanently.
   void inherit(const AlertDataflow& predecessor);
 
-  // Newest first, without evidence and message bodies; firing() returns those.
+  // Returns the firings, newest first. Evidence and message bodies are omitted; use firing() to get them.
   std::vector<Firing> firings(size_t limit) const { return firings_.newest(limit); }
   std::optional<Firing> firing(uint64_t id) const;
   size_t unsent() const { return firings_.unsettled_count(); }
@@ -112,7 +112,7 @@ class AlertDataflow final : public streams::Dataflow {
   bool is_view_tick_live_ = false;              // the view changes are not the initial snapshot
   TimestampUs live_tick_ = streams::kNoTime;    // the last tick that live view changes joined
   TimestampUs timers_from_ = streams::kNoTime;  // in this epoch, no timer expires in an earlier tick
-  TimestampUs settled_at_ = 0;                  // wall clock
+  TimestampUs settled_at_ = 0;                  // the wall clock time of the last epoch
   bool is_settling_ = false;
 };
 

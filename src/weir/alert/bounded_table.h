@@ -1,7 +1,7 @@
 // A table that evicts its oldest rows to stay within bounds. It uses two tables: when the active one is full, the other is
-// cleared and becomes active. Once full, it therefore holds between half and all of its bounds.
+// cleared and becomes active. Once full, the table therefore stays between 50% and 100% of capacity.
 //
-// Owner: a component of AlertDataflow. Pure.
+// Owner: a component of AlertDataflow. Performs no I/O.
 #pragma once
 
 #include <optional>
@@ -18,12 +18,12 @@ class BoundedTable {
     size_t rows_max;
     size_t bytes_max;
   };
-  // `notes` records the active table under `name`. After a restart, it must be restored before the first call.
+  // `metadata` records the active table under `name`. After a restart, it must be restored before the first call.
   BoundedTable(std::string name, streams::Table::Order order, Bounds bounds, streams::Table& metadata);
 
   std::optional<std::string_view> find(std::string_view key) const;
   void put(std::string_view key, std::string_view row);
-  // One of the two tables. A key that was written again may be in both.
+  // Returns one of the two tables. A key that was written again may be in both.
   streams::Table& table(size_t which) { return tables_[which]; }
   const streams::Table& table(size_t which) const { return tables_[which]; }
 
@@ -33,7 +33,7 @@ class BoundedTable {
   bool is_full();
 
   std::string name_;
-  Bounds bounds_;  // per table
+  Bounds bounds_;  // the limits of each of the two tables
   streams::Table tables_[2];
   streams::Table& metadata_;
   mutable std::optional<size_t> active_;  // cached from `metadata_` on first use

@@ -24,7 +24,7 @@ struct Definition {
   std::vector<size_t> key;  // the columns of the plan that identify a firing
   int64_t delay_us = 0;
   int64_t cooldown_us = 0;
-  // For an alert that replaced another without AlertDataflow::inherit(): firings that were due earlier are kMissed.
+  // Firings due before this time are kMissed. Set when the alert replaced another without AlertDataflow::inherit().
   streams::TimestampUs sends_from_us = streams::kNoTime;
   std::vector<Notification> notifications;  // if empty, firings are only listed
   std::string text;                         // the statement as written

@@ -1,5 +1,5 @@
 // Schedules the delivery attempts of one alert: immediately at first, with backoff after a failure, and one at a time while a
-// server is unavailable. Pure.
+// server is unavailable. Performs no I/O.
 //
 // Owner: Dispatcher, one per alert.
 //
@@ -29,12 +29,12 @@ class DeliveryQueue {
  public:
   struct Attempt {
     Outbox::MessageRef ref;
-    uint32_t failures = 0;  // of this message only
+    uint32_t failures = 0;  // failed attempts of this message
   };
 
   void add(const Attempt& next) { ready_.push_back(next); }
   void add_later(const Attempt& next, MonoTime when) { later_.emplace(when, next); }
-  // An attempt that is due, if any.
+  // Removes and returns an attempt that is due, if any.
   std::optional<Attempt> next(MonoTime now);
   // The time at which the next attempt is due, unless the state changes.
   MonoTime next_at() const;
@@ -53,7 +53,7 @@ class DeliveryQueue {
 
  private:
   struct Server {
-    uint32_t failures = 0;  // consecutive; 0 if the server is available
+    uint32_t failures = 0;  // consecutive failures; 0 if the server is available
     MonoTime probe_at;
     bool is_probing = false;
     size_t in_flight = 0;
@@ -63,7 +63,7 @@ class DeliveryQueue {
   };
   std::deque<Attempt> ready_;
   std::multimap<MonoTime, Attempt> later_;
-  std::map<std::string, Server> servers_;  // those that are unavailable or have messages in flight or waiting
+  std::map<std::string, Server> servers_;  // servers that are unavailable or have messages in flight or waiting
 };
 
 }  // namespace weir::alert

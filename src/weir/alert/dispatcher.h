@@ -2,7 +2,7 @@
 //
 // Owner: the engine. Call remove() for every alert before destroying it.
 //
-// Shard: the engine's, which is also that of the jobs.
+// Shard: runs on the engine's shard, like the jobs.
 //
 // Invariants:
 // - A message is sent only after the epoch that created it is durable.

@@ -1,6 +1,6 @@
 // Stores the evidence for each key of an alert: the positions of the newest kEvidenceMax records that had the key (lineage.h).
 //
-// Owner: AlertDataflow. Pure.
+// Owner: AlertDataflow. Performs no I/O.
 //
 // Invariants: memory is bounded by kBounds. The keys that have had no record for the longest time are evicted.
 #pragma once
@@ -36,7 +36,7 @@ class EvidenceStore {
     Lineage lineage;
     size_t input;
     uint32_t topic;
-    std::string prefix;  // of its keys in the table
+    std::string prefix;  // the prefix of this origin's table keys
   };
   void add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick);
   void add(std::string_view key, const Evidence& record);
@@ -49,7 +49,7 @@ class EvidenceStore {
   BoundedTable records_;
 };
 
-// A compact encoding, since many firings store evidence. It omits the topics.
+// Encodes evidence compactly, because many firings store it. Topics are omitted.
 std::string bytes_of(const std::vector<Evidence>& records);
 std::vector<Evidence> parse_evidence(std::string_view bytes);
 

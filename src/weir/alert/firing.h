@@ -18,7 +18,7 @@ struct Evidence {
   TimestampUs time;    // event time
   uint32_t topic = 0;  // an index into Firing::topics
 };
-inline constexpr size_t kEvidenceMax = 50;  // the newest are kept
+inline constexpr size_t kEvidenceMax = 50;  // only the newest records are kept
 
 struct Message {
   std::string id;  // stable across attempts: the Message-ID of an e-mail, the Weir-Id header of a webhook
@@ -28,7 +28,7 @@ struct Message {
   std::string body;
   // A webhook's headers, as name and value. They may contain credentials, so they are never returned to readers of firings.
   std::vector<std::pair<std::string, std::string>> headers;
-  bool has_default_body = false;  // webhooks: Weir generated the body, so it contains no secret
+  bool has_default_body = false;  // Weir generated the webhook body, so it contains no secret
 };
 
 using Row = std::vector<std::pair<std::string, columnar::Value>>;
@@ -49,11 +49,11 @@ struct Firing {
   TimestampUs appeared = 0;  // event time
   TimestampUs due = 0;       // event time
   TimestampUs settled = 0;   // the wall clock time of the last state change
-  uint32_t attempts = 0;     // the maximum over its messages
+  uint32_t attempts = 0;     // the highest attempt count of any of its messages
   std::string last_error;
   std::vector<Message> messages;
   std::vector<Evidence> evidence;
-  std::vector<std::string> topics = {};  // of the evidence; a name is empty if the user may not read that topic
+  std::vector<std::string> topics = {};  // the topics of the evidence; a name is empty if the user may not read that topic
 };
 
 }  // namespace weir::alert

@@ -27,8 +27,8 @@ struct Delivery {
 };
 
 struct FiringRecord {
-  Firing firing;                     // without `alert` and `row`
-  std::string row;                   // columnar/row.h
+  Firing firing;                     // its `alert` and `row` fields are not set
+  std::string row;                   // encoded as in columnar/row.h
   columnar::SchemaPtr schema;        // the schema of `row` if an earlier definition with other columns created it; otherwise null
   std::vector<Delivery> deliveries;  // one per message
   bool is_live = false;              // caused by a live change of a view, so it is never overdue
@@ -41,7 +41,7 @@ struct FiringRecord {
 Row named_row(std::string_view bytes, const columnar::Schema& schema);
 
 std::string bytes_of(const FiringRecord& record);
-// `with_details` includes the evidence and the message bodies.
+// `with_details` selects whether the evidence and the message bodies are decoded.
 FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool with_details = true);
 
 }  // namespace weir::alert

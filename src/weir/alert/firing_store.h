@@ -1,6 +1,6 @@
 // Stores the firings of one alert in tables: waiting firings, firings with unsettled messages, and the history.
 //
-// Owner: AlertDataflow. Pure.
+// Owner: AlertDataflow. Performs no I/O.
 //
 // Invariants:
 // - Each firing is in the one table for its state. A firing with an unsettled message is never evicted.
@@ -21,7 +21,7 @@ class FiringStore {
   static constexpr BoundedTable::Bounds kHistory{.rows_max = 100'000, .bytes_max = size_t{64} << 20};
   static constexpr BoundedTable::Bounds kCancelled{.rows_max = 2'000, .bytes_max = size_t{8} << 20};
 
-  // `schema` is that of the alert's rows.
+  // `schema` describes the alert's rows.
   FiringStore(std::string alert, columnar::SchemaPtr schema, streams::Table& metadata);
 
   // Stores the record in the table for its state.
@@ -30,11 +30,11 @@ class FiringStore {
   void erase_waiting(const FiringKey& key);
   // Finds a firing that is waiting or has an unsettled message.
   std::optional<FiringRecord> find_open(const FiringKey& key) const;
-  // Firings with an unsettled message, oldest first.
+  // Returns the firings with an unsettled message, oldest first.
   std::vector<FiringKey> unsettled() const;
   size_t unsettled_count() const { return unsettled_.size(); }
 
-  // Omits evidence and message bodies, because lists are read often.
+  // Returns the newest firings. Evidence and message bodies are omitted, because lists are read often.
   std::vector<Firing> newest(size_t limit) const;
   std::optional<Firing> find(uint64_t id) const;
   // Converts a record for readers, without the headers.

@@ -3,7 +3,7 @@
 // The new definition reads its input again. Up to the time of the edit this is a replay: a row that the predecessor has notified
 // must not fire again, and a row that only the new definition matches must fire.
 //
-// Owner: AlertDataflow. Pure.
+// Owner: AlertDataflow. Performs no I/O.
 //
 // Invariants:
 // - An old and a new row have the same key if they agree in those new key columns that the old row has, matched by name. A column

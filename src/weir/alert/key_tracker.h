@@ -1,6 +1,6 @@
 // Tracks the rows and the timer of each key of an alert, and applies the state machine of rule.h to them.
 //
-// Owner: AlertDataflow. Pure.
+// Owner: AlertDataflow. Performs no I/O.
 //
 // Invariants:
 // - Each key has at most one timer.
@@ -45,7 +45,7 @@ class KeyTracker {
 
   // Whether the plan can retract rows.
   bool keeps_rows() const { return keeps_rows_; }
-  // A row of the key, or an empty string if it has none or is waiting to fire.
+  // Returns a row of the key, or an empty string if it has none or is waiting to fire.
   std::string notified_row(std::string_view key) const;
   void for_each_row(FunctionRef<void(std::string_view key_and_row)> visit) const;
   void for_each_cooldown(FunctionRef<void(std::string_view key, TimestampUs fired)> visit) const;
@@ -55,7 +55,7 @@ class KeyTracker {
  private:
   struct Change {
     int64_t rows = 0;       // the net change in the number of rows
-    std::string first_row;  // the least of the added rows; only if rows are not kept
+    std::string first_row;  // the smallest added row; set only if rows are not stored
   };
   KeyState state_of(std::string_view key) const;
   void set_state(const std::string& key, const KeyState& before, const KeyState& now);

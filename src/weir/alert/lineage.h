@@ -1,4 +1,4 @@
-// Traces the key columns of an alert through its plan, to find the source records that produced a row. Pure.
+// Traces the key columns of an alert through its plan, to find the source records that produced a row. Performs no I/O.
 //
 // Invariants:
 // - A source that contributes no key column provides evidence only if no source contributes one.
@@ -17,14 +17,14 @@ namespace weir::alert {
 struct Lineage {
   // Set if a key column is a window bound. The record's event time must then be in that window.
   struct Window {
-    size_t column;  // of the alert's row
+    size_t column;  // position in the alert's row
     bool is_end;
     int64_t size_us;
   };
   std::string source;
-  std::vector<size_t> columns;                      // of the alert's row
+  std::vector<size_t> columns;                      // position in the alert's row
   std::vector<columnar::ExpressionPtr> values;      // over the source's columns, one for each of `columns`
-  std::vector<columnar::ExpressionPtr> conditions;  // over the source's columns
+  std::vector<columnar::ExpressionPtr> conditions;  // expressions over the source's columns
   std::optional<Window> window;
 };
 

@@ -1,4 +1,4 @@
-// Builds an alert's e-mail (RFC 5322, MIME) and classifies the mail server's reply. Pure.
+// Builds an alert's e-mail (RFC 5322, MIME) and classifies the mail server's reply. Performs no I/O.
 //
 // Invariants:
 // - Lines have at most 78 bytes, all ASCII. Only the local part of an address may be non-ASCII, which requires SMTPUTF8.
@@ -16,13 +16,14 @@
 namespace weir::alert {
 
 struct Address {
-  std::string name;  // "Weir" of "Weir <alerts@shop.example>"
-  std::string mail;  // its domain is in ASCII
+  std::string name;  // the display name: "Weir" in "Weir <alerts@shop.example>"
+  std::string mail;  // the address, with its domain in ASCII
 };
 // Parses exactly one address. A list is rejected, so that a value cannot add recipients.
 std::optional<Address> parse_mail_address(std::string_view text);
 
-// A subject or a display name, unchanged or as folded encoded words (RFC 2047). `used` is the length of the line before it.
+// Encodes a subject or a display name, as folded encoded words (RFC 2047) if necessary. `used` is the length of the line before
+// it.
 std::string header_text(std::string_view text, size_t used);
 std::string quoted_printable(std::string_view text);
 

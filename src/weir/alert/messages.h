@@ -1,4 +1,4 @@
-// Builds the messages of a firing by filling its alert's notification templates with its row. Pure.
+// Builds the messages of a firing by filling its alert's notification templates with its row. Performs no I/O.
 #pragma once
 
 #include <optional>
@@ -18,10 +18,10 @@ struct Draft {
   Message message;
   std::optional<std::string> failure;  // why it cannot be sent
 };
-// One draft per webhook and per e-mail recipient. The message IDs are deterministic.
+// Returns one draft per webhook and per e-mail recipient. The message IDs are deterministic.
 std::vector<Draft> messages_of(const Definition& definition, const Firing& firing);
-// The ID, URL and headers of the firing's webhooks. The firing may be from an earlier definition, so a webhook that needs a
-// column missing from its row is skipped.
+// Returns the ID, URL and headers of the firing's webhooks. The firing may be from an earlier definition, so a webhook that needs
+// a column missing from its row is skipped.
 std::vector<Message> webhooks_of(const Definition& definition, const Firing& firing);
 
 // Rejects addresses, URLs, headers and JSON bodies that are invalid for every row. Call it only for CREATE ALERT, because a

@@ -1,4 +1,4 @@
-// Reads and writes named integers in an alert's "notes" table.
+// Reads and writes named integers in an alert's metadata table, which is stored under the name "notes".
 #pragma once
 
 #include <optional>

@@ -2,7 +2,7 @@
 //
 // Owner: AlertDataflow.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 //
 // Invariants:
 // - A message is released only after the epoch that created it is durable, and only once per start.
@@ -44,10 +44,10 @@ class Outbox {
   std::optional<MessageRef> next();
   // Notified when next() may return a message.
   runtime::WaitQueue& ready_signal() { return ready_signal_; }
-  // Uses the headers that the current definition has for the URL, so that a corrected API key applies immediately. Otherwise it
-  // uses the stored headers.
+  // Returns the message to send. Uses the headers that the current definition has for the URL, so that a corrected API key
+  // applies immediately. Otherwise it uses the stored headers.
   Message message(const MessageRef& ref) const;
-  // The same, for message `number` of `record`.
+  // Like the overload above, for message `number` of `record`.
   Message message(const FiringRecord& record, size_t number) const;
 
   // Whether the message has been pending for longer than kRetryTimeMaxUs.
@@ -70,7 +70,7 @@ class Outbox {
 
   const Definition& definition_;
   FiringStore& firings_;
-  std::deque<Uncommitted> uncommitted_;  // from epochs that are not durable yet
+  std::deque<Uncommitted> uncommitted_;  // firings from epochs that are not durable yet
   std::deque<MessageRef> ready_;
   runtime::WaitQueue ready_signal_;
   bool has_changed_ = false;

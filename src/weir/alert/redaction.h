@@ -1,4 +1,4 @@
-// Redacts a firing for a user who may read the alert but not its definition. Pure.
+// Redacts a firing for a user who may read the alert but not its definition. Performs no I/O.
 //
 // The URL, headers and body of a webhook may contain a secret, and the receiver may repeat any of them in its response.
 #pragma once

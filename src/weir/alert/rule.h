@@ -24,7 +24,7 @@ struct KeyState {
   Phase phase = Phase::kNone;
   TimestampUs ends = 0;         // when it fires (kWaiting) or the cooldown ends; unused in kNone
   TimestampUs quiet_until = 0;  // the end of a cooldown that was running when the row arrived, or streams::kNoTime
-  TimestampUs appeared = 0;     // of the waiting firing
+  TimestampUs appeared = 0;     // when the row of the waiting firing appeared
   friend bool operator==(const KeyState&, const KeyState&) = default;
 };
 
@@ -52,7 +52,7 @@ KeyStep step(const KeyState& state, KeyEvent event, TimestampUs at, const KeyTim
 // The history of a key under the alert's previous definition.
 struct KeyHistory {
   bool is_notified = false;                      // the row that appears now was already notified
-  TimestampUs fired = streams::kNoTime;          // the last firing
+  TimestampUs fired = streams::kNoTime;          // the time of the last firing
   TimestampUs waiting_since = streams::kNoTime;  // the row appeared earlier than the replay shows
 };
 // Adjusts `wait`, a step whose action is kWait, for the inherited history.

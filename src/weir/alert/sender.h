@@ -2,12 +2,12 @@
 //
 // Owner: the engine. The alerts of all jobs share one Sender.
 //
-// Shard: the engine's.
+// Shard: runs on the engine's shard.
 //
 // Invariants:
 // - At most kMailsMax e-mails are in flight, all to one server. Webhooks never wait for them or for each other.
 // - Without an SMTP server nothing is mailed: the message counts as sent and appears only in the inbox.
-// - No connection is made to an address that OutboundRules denies. This is checked when libcurl opens a socket, also after
+// - No connection is made to an address that OutboundRules denies. This is checked when libcurl opens a socket, including after
 //   redirects.
 // - A failure that the operator can fix, such as a password, a certificate or a rule, is retried and not treated as a rejection.
 #pragma once
@@ -29,7 +29,7 @@ struct SenderOptions {
   std::string smtp_password_file;  // weir.smtp.password.file
   std::string ca_file;             // a PEM file of CA certificates, used instead of the system's
   OutboundRules outbound;          // weir.outbound.allow
-  Duration timeout = 30s;          // per attempt
+  Duration timeout = 30s;          // the timeout of one attempt
 };
 
 struct SendOutcome {
@@ -38,7 +38,7 @@ struct SendOutcome {
   std::string reason;  // the server's reply or the network error
   Duration elapsed{0};
   std::optional<Duration> retry_after;  // a webhook's Retry-After
-  bool is_server_unavailable = false;   // kRetry, and other messages to this server would fail too
+  bool is_server_unavailable = false;   // set with kRetry if other messages to this server would fail too
 };
 
 class Sender {

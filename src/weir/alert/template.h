@@ -1,4 +1,4 @@
-// Notification templates: replaces each {{column}} with the column's value. Pure.
+// Notification templates: replaces each {{column}} with the column's value. Performs no I/O.
 //
 // Invariants: values are escaped for their context, so a value cannot add a header or a recipient to an e-mail, add a field to a
 // body, or change the path of a URL.
@@ -26,7 +26,8 @@ enum class EscapeMode : uint8_t {
   kMarkup,  // XML and HTML: values are escaped
 };
 
-// If the result would exceed `bytes_max`, the longest values are truncated and end in "…". The template's own text never is.
+// If the result would exceed `bytes_max`, the longest values are truncated and end in "…". The template's own text is never
+// truncated.
 std::string fill(std::string_view text, const Row& row, EscapeMode mode, size_t bytes_max = SIZE_MAX);
 // Errors: kInvalidArgument if a value would change the target: it makes a path segment empty, "." or "..", or appends labels to
 // the host name.

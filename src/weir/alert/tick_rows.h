@@ -1,6 +1,6 @@
 // Buffers the rows of an alert's sources and releases them tick by tick, once event time has passed them.
 //
-// Owner: AlertDataflow. Pure.
+// Owner: AlertDataflow. Performs no I/O.
 //
 // Invariants:
 // - Rows that event time has already passed in their own epoch never enter the table, so catching up is as fast as for a view.
@@ -33,7 +33,7 @@ class TickRows {
     size_t input;
     columnar::Batch rows;
   };
-  // A chunk of the rows of `tick`, which must be next(). Returns nullopt when none are left.
+  // Returns a chunk of the rows of `tick`, which must be next(). Returns nullopt when none are left.
   std::optional<Chunk> take(TimestampUs tick);
   void end();
 
@@ -53,8 +53,8 @@ class TickRows {
   std::optional<Chunk> take_deferred(TimestampUs tick);
 
   std::vector<streams::SourceDefinition> sources_;
-  std::vector<Chunk> batches_;    // of this epoch
-  std::vector<RowPosition> due_;  // their due rows, sorted by tick
+  std::vector<Chunk> batches_;    // the batches added in this epoch
+  std::vector<RowPosition> due_;  // the rows of batches_ that are due, sorted by tick
   size_t taken_ = 0;
   TimestampUs until_ = streams::kNoTime;
   streams::Table deferred_;  // time, input, partition, offset -> row

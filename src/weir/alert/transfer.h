@@ -40,7 +40,7 @@ struct TransferRequest {
 
 struct TransferResult {
   bool is_accepted = false;  // the server accepted the e-mail; for kPost, see `status`
-  int status = 0;            // of the last response; 0 if there was none
+  int status = 0;            // the status code of the last response; 0 if there was none
   std::string reply;         // the last response's status line and the start of its body
   std::string failure;       // why the transfer failed; empty if it completed
   bool is_rejected = false;  // this message was rejected, and a retry would be too
@@ -57,7 +57,7 @@ class Transfer {
   enum class Progress : uint8_t { kDone, kProgressed, kIdle };
   // Makes progress without blocking.
   Progress advance();
-  // Valid after kDone.
+  // Returns the result. Call it only after advance() has returned kDone.
   TransferResult result();
 
  private:

@@ -1,6 +1,6 @@
 // Buffers the changes of the views that an alert reads until its next tick.
 //
-// Owner: AlertDataflow. Pure.
+// Owner: AlertDataflow. Performs no I/O.
 //
 // Invariants:
 // - All buffered changes belong to one tick, so the alert sees only states that the views actually had.
@@ -22,7 +22,7 @@ class ViewRows {
 
   void add(size_t input, const columnar::Batch& delta) { batches_.push_back({input, delta}); }
   bool is_empty() const { return batches_.empty() && held_.size() == 0; }
-  // A chunk of the changes, oldest first. Returns nullopt when none are left.
+  // Returns a chunk of the changes, oldest first. Returns nullopt when none are left.
   std::optional<TickRows::Chunk> take();
   // Ends an epoch: stores the remaining changes in the table.
   void end();
@@ -33,7 +33,7 @@ class ViewRows {
   std::optional<TickRows::Chunk> take_held();
 
   std::vector<columnar::SchemaPtr> schemas_;
-  std::deque<TickRows::Chunk> batches_;  // of this epoch
+  std::deque<TickRows::Chunk> batches_;  // the changes added in this epoch
   streams::Table held_;                  // input, row -> net weight
 };
 

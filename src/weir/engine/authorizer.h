@@ -16,7 +16,7 @@ namespace weir::engine {
 
 struct RequiredPrivilege {
   auth::Permission permission;
-  std::string name;  // of a topic or an object
+  std::string name;  // the name of a topic or an object
   // The object that the user named, if `name` is reached only through it. Empty if the user named `name` itself.
   std::string through = {};
   friend bool operator==(const RequiredPrivilege&, const RequiredPrivilege&) = default;
@@ -33,7 +33,7 @@ class Authorizer {
   virtual runtime::Task<bool> may_alter_cluster(auth::Caller caller) = 0;
 };
 
-// The caller for this process and its owner, to which everything is allowed.
+// Returns the unrestricted caller that represents this process and its owner.
 inline auth::Caller internal_caller() { return {.principal = {}, .host = {}, .is_owner = true}; }
 
 }  // namespace weir::engine

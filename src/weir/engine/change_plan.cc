@@ -6,7 +6,7 @@
 namespace weir::engine {
 namespace {
 
-// The maximum size of an alert's plan with the views of its job inlined. A larger alert follows those views instead.
+// The maximum size of an alert's plan with the views of its job inlined. A larger alert subscribes to those views instead.
 constexpr size_t kInlinedStepsMax = 100'000;
 
 // The result signature that the current planner gives these statements, or that of `dataflow` if the planner rejects them.

@@ -18,7 +18,7 @@ bool is_dropped_by_name(const std::string& name, const std::vector<sql::Prepared
   });
 }
 
-// Empty unless the statement creates an alert that follows views of other jobs.
+// Empty unless the statement creates an alert that subscribes to views of other jobs.
 std::string followed_views_notice(const sql::Prepared& statement, const ChangePlan& plan) {
   const auto* const alert = std::get_if<sql::CreateAlert>(&statement.what);
   const DataflowDefinition* const dataflow = alert == nullptr ? nullptr : plan.next.dataflow(alert->object->name);

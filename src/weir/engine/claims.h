@@ -1,4 +1,4 @@
-// Tracks which node of a cluster owns each SQL object name, from the claim records that the nodes write. Pure.
+// Tracks which node of a cluster owns each SQL object name, from the claim records that the nodes write. Performs no I/O.
 //
 // Format: one record per node and name. The key is the node ID, a slash and the name: "2/orders_per_user". The value is JSON,
 // {"kind":"materialized view","address":"localhost:9195"}. A tombstone releases the claim.
@@ -50,17 +50,17 @@ class Claims {
   const Claim* find_remote(std::string_view name, BrokerId self, const std::set<BrokerId>& nodes) const;
   // The claim that prevents `self` from having an object of this name and kind, or null.
   const Claim* conflict(std::string_view name, std::string_view kind, BrokerId self, const std::set<BrokerId>& nodes) const;
-  // The names that only other nodes have, each with the message that redirects a client to that node.
+  // Returns the names owned only by other nodes, each with an error message naming the owning node.
   std::map<std::string, std::string, std::less<>> redirects(BrokerId self, const std::set<BrokerId>& nodes) const;
 
  private:
   std::map<std::string, std::map<BrokerId, Claim>, std::less<>> by_name_;
 };
 
-// `materialized view "sales" belongs to node 2; connect to that node at localhost:9195`
+// Formats a message such as `materialized view "sales" belongs to node 2; connect to that node at localhost:9195`
 std::string redirect_message(const Claim& claim);
 
-// If `error` reports an undefined relation that another node has, replaces its summary and hint with the redirect and keeps the
+// If `error` reports an undefined relation that another node owns, replaces its summary and hint with the redirect and keeps the
 // quoted line and caret. Returns any other error unchanged.
 Error with_redirect(const Error& error, const std::map<std::string, std::string, std::less<>>& redirects);
 

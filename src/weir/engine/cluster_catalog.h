@@ -2,16 +2,16 @@
 //
 // Owner: ClusterNames. The engine changes objects one statement at a time.
 //
-// Shard: the engine's.
+// Shard: runs on the engine's shard.
 //
 // Format: see claims.h. The records are in partition 0 of kClaimsTopic, which is created with the first object of a cluster that
 // has several nodes.
 //
 // Invariants:
 // - A single node neither creates nor reads the topic.
-// - The claims of other nodes are as of the last read of the topic; nothing follows it.
+// - The claims of other nodes are as of the last read of the topic; the topic is not consumed continuously.
 //
-// Errors: 42P07 if another node has the name; kUnavailable, with the cause, if the topic cannot be read or written in time.
+// Errors: 42P07 if another node owns the name; kUnavailable, with the cause, if the topic cannot be read or written in time.
 #pragma once
 
 #include <optional>
@@ -41,7 +41,7 @@ class ClusterCatalog {
 
   // Reads the current claims of all nodes.
   Task<Result<void>> refresh(client::Patience patience);
-  // Claims the names, and fails if another node has any of them.
+  // Claims the names, and fails if another node owns any of them.
   Task<Result<void>> claim(std::vector<ClaimedObject> objects, client::Patience patience);
   // Updates the topic so that the claims of this node are exactly `present`.
   Task<Result<void>> publish(std::vector<ClaimedObject> present, client::Patience patience);
@@ -49,7 +49,7 @@ class ClusterCatalog {
   bool is_published() const { return is_published_ || !has_other_nodes(); }
   void mark_stale() { is_published_ = false; }
 
-  // The names that only other nodes have, each with its redirect message.
+  // Returns the names owned only by other nodes, each with its redirect message.
   std::map<std::string, std::string, std::less<>> redirects() const;
   std::string address() const { return membership_ ? membership_->address : ""; }
 
@@ -68,7 +68,7 @@ class ClusterCatalog {
   client::Cluster& cluster_;
   std::optional<ClusterMembership> membership_;
   Claims claims_;
-  bool has_read_ = false;  // since the start, or since the set of nodes changed
+  bool has_read_ = false;  // whether the topic was read since startup or the last membership change
   bool is_published_ = false;
 };
 

@@ -1,6 +1,7 @@
-// Manages the object names that the nodes of a cluster share: claims them, announces them, and redirects callers to their node.
+// Manages the object names that the nodes of a cluster share: reserves them, publishes them, and redirects callers to the owning
+// node.
 //
-// Owner: Engine, on its shard. claim() and announce() are called under the DDL lock.
+// Owner: Engine, on its shard. reserve_names() and publish() are called under the DDL lock.
 #pragma once
 
 #include <map>
@@ -14,7 +15,7 @@ namespace weir::engine {
 
 class ClusterNames {
  public:
-  // Maps a name to the message that identifies the node that has it.
+  // Maps a name to an error message naming the owning node.
   using Redirects = std::map<std::string, std::string, std::less<>>;
 
   ClusterNames(EngineContext& context, const ObjectStore& store, Privileges& privileges)
@@ -26,14 +27,15 @@ class ClusterNames {
   void set_nodes(std::set<BrokerId> nodes) { cluster_catalog_.set_nodes(std::move(nodes)); }
   bool has_other_nodes() const { return cluster_catalog_.has_other_nodes(); }
 
-  // Calls sql::prepare. If that fails on a name that another node has, the error names that node.
+  // Calls sql::prepare. If that fails on a name that another node owns, the error names that node.
   Task<Result<std::vector<sql::Prepared>>> prepare(std::string_view sql, sql::Catalog* catalog, const auth::Caller* caller,
                                                    std::vector<columnar::Type>* parameters = nullptr,
                                                    columnar::TimestampUs now = 0);
-  // The names that only other nodes have and that the caller may describe. Empty if the cluster does not respond in time.
+  // Returns the names owned only by other nodes that the caller may describe. The result is empty if the cluster does not respond
+  // in time.
   Task<Redirects> redirects_for(const auth::Caller* caller);
 
-  // Claims the names that `next` adds to the current objects.
+  // Reserves the names that `next` adds to the current objects.
   Task<Result<void>> reserve_names(const ObjectsFile* next);
   void mark_stale() { cluster_catalog_.mark_stale(); }
   bool is_publish_due() const { return !cluster_catalog_.is_published() && context_.env.executor.now() >= next_publish_at_; }

@@ -3,7 +3,7 @@
 // Owner: QueryService, which runs query() in the background and calls end() with the outcome. Call fetch() until the result is
 // complete, and close() before destruction.
 //
-// Shard: the engine's.
+// Shard: runs on the engine's shard.
 #pragma once
 
 #include "weir/engine/found_rows.h"

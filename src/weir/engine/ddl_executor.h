@@ -23,8 +23,8 @@ class DdlExecutor {
       : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
 
   Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options, const auth::Caller* caller);
-  // Periodic work under the DDL lock: supervises jobs, announces names and checks the permissions of owners. Skipped while the
-  // lock is held.
+  // Performs periodic work under the DDL lock: supervises jobs, publishes names and checks the permissions of owners. Skipped
+  // while the lock is held.
   Task<void> maintain(runtime::StopToken stopping);
   // Waits for the current change and blocks all later ones.
   Task<void> close();
@@ -44,7 +44,7 @@ class DdlExecutor {
   // Removes the objects that the caller may not describe.
   Task<void> hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* caller);
   Task<void> restart_resumed(const std::vector<sql::Prepared>* prepared);
-  // The text of SHOW or EXPLAIN, after a comment if the object is paused.
+  // Returns the text of SHOW or EXPLAIN, preceded by a comment if the object is paused.
   Task<std::string> text_result(const sql::TextResult* result, const auth::Caller* caller);
   // Creates the missing topics of new tables and sinks.
   Task<Result<void>> create_topics(CheckedText* text);

@@ -1,4 +1,4 @@
-// The definitions of sources and dataflows, derived from prepared statements. Pure.
+// The definitions of sources and dataflows, derived from prepared statements. Performs no I/O.
 #pragma once
 
 #include <map>
@@ -21,16 +21,17 @@ struct DataflowDefinition {
   std::string name;
   std::variant<streams::ViewDefinition, alert::Definition, streams::SinkDefinition> definition;
   std::vector<streams::SourceDefinition> sources = {};  // the sources that the plan reads, sorted by name
-  std::vector<streams::ViewLayout> views = {};          // the views that the plan follows, sorted by name
+  std::vector<streams::ViewLayout> views = {};          // the views that the plan subscribes to, sorted by name
 
   const streams::PlanPtr& plan() const;
   bool is_alert() const { return std::holds_alternative<alert::Definition>(definition); }
   bool is_view() const { return std::holds_alternative<streams::ViewDefinition>(definition); }
 };
 
-// Equal for two dataflows if either can continue from the stored state of the other.
+// Returns a signature that is equal for two dataflows if either can continue from the stored state of the other.
 std::string state_signature(const DataflowDefinition& dataflow);
-// Equal for two dataflows that compute the same rows. Source columns that a dataflow does not read are ignored.
+// Returns a signature that is equal for two dataflows that compute the same rows. Source columns that a dataflow does not read
+// are ignored.
 std::string result_signature(const DataflowDefinition& dataflow);
 
 // The sources and dataflows that a list of statements defines.
@@ -45,7 +46,7 @@ class Definitions {
 
   // The number of steps of the plan that for_job() would return, up to `steps_max`: inlining can grow exponentially.
   size_t inlined_steps(std::string_view name, const std::vector<std::string>& not_inlined, size_t steps_max) const;
-  // `not_inlined`: as in PlanRecipe.
+  // Returns the definition that a job runs. See PlanRecipe for `not_inlined`.
   DataflowDefinition for_job(std::string_view name, const std::optional<std::vector<std::string>>& not_inlined) const;
 
  private:

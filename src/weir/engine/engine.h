@@ -9,7 +9,7 @@
 //
 // Owner: node, or `weir sql run`.
 //
-// Shard: its own. Other shards call in through runtime/shard.h and receive values.
+// Shard: runs on a dedicated shard. Other shards call in through runtime/shard.h and receive values.
 //
 // Format: the directory is created with the first object. It holds the file `objects` and one directory per job
 // (streams/job/job.h).
@@ -51,7 +51,7 @@ struct EngineOptions {
   // If set, object names are shared with the other nodes of the cluster (cluster_catalog.h).
   std::optional<ClusterMembership> membership = {};
   Authorizer* authorizer = nullptr;                 // outlives the engine; null allows everything
-  uint64_t budget_bytes = 0;                        // weir.sql.memory.budget, with its default resolved; 0: no limit
+  uint64_t budget_bytes = 0;                        // weir.sql.memory.budget, with its default resolved; 0 means no limit
   std::map<std::string, std::string> crashed = {};  // object -> reason; open() pauses them
 };
 
@@ -65,17 +65,17 @@ struct ViewRows {
 };
 
 struct ExecuteOptions {
-  std::string unit = {};                  // the text replaces the caller's objects of this unit; empty: none
-  std::string origin = {};                // the path of the unit's file on the client; empty: unknown
+  std::string unit = {};                  // the text replaces the caller's objects of this unit; empty for no unit
+  std::string origin = {};                // the path of the unit's file on the client; empty if unknown
   bool dry_run = false;                   // report what DDL would change, and change nothing
-  std::shared_ptr<Request> request = {};  // here and below, null: the statement belongs to no session
+  std::shared_ptr<Request> request = {};  // null if the statement has no session, as in Engine's methods
 };
 
 struct StatementResult {
   std::string tag;                    // "CREATE MATERIALIZED VIEW", "SELECT 3"
-  std::string text;                   // of EXPLAIN and SHOW
-  std::optional<ViewRows> rows = {};  // of SELECT
-  std::string warning = {};           // of a statement that returns no rows
+  std::string text;                   // the output of EXPLAIN or SHOW
+  std::optional<ViewRows> rows = {};  // the result of SELECT
+  std::string warning = {};           // set only for a statement that returns no rows
   // Set in the last result of a DDL text. A text that has no statements but drops objects has one result, with an empty tag.
   std::vector<ObjectChange> changes = {};
   std::string unit = {};
@@ -94,8 +94,8 @@ struct ObjectStatus {
   std::string name;
   std::string unit;
   std::string sql;
-  std::string owner = {};  // "User:alice", whose permissions apply; empty: unrestricted
-  uint64_t rows = 0;       // of a view
+  std::string owner = {};  // "User:alice", whose permissions apply; empty if unrestricted
+  uint64_t rows = 0;       // the row count of a view
   uint64_t unsent = 0;     // an alert's firings with an unsent message, or a sink's unsent records
   streams::JobStatus job;
   std::vector<std::string> warnings = {};  // why the result is incomplete, worded for the caller (view_warnings.h)
@@ -137,7 +137,8 @@ class Engine {
   Task<Result<void>> authorize(std::shared_ptr<Request> request);
   // Cancels the query and discards its remaining rows.
   Task<void> close_cursor(uint64_t cursor);
-  // Describes the result of the last statement of `sql` without executing it. `parameters`: the types of $1, $2 ..., or unknown.
+  // Describes the result of the last statement of `sql` without executing it. `parameters` holds the types of $1, $2 and so on,
+  // which may be unknown.
   Task<Result<StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
                                               auth::Caller caller = internal_caller(), std::shared_ptr<Request> request = {});
   std::vector<ObjectStatus> objects() const;
@@ -156,22 +157,22 @@ class Engine {
     std::vector<ReadOrder> order;
     size_t limit = 1000;
   };
-  // Errors: kNotFound for an unknown view, naming the node that has it or the closest name; kInvalidArgument for an unknown
-  // column or a value of the wrong type.
+  // Errors: kNotFound for an unknown view, naming the owning node or the closest name; kInvalidArgument for an unknown column or
+  // a value of the wrong type.
   Task<Result<ViewRows>> read(ReadQuery query, auth::Caller caller = internal_caller());
   // Reads all views in one step, so views of one unit are consistent with each other. Each read succeeds or fails separately.
   Task<std::vector<Result<ViewRows>>> read_all(std::vector<ReadQuery> queries, auth::Caller caller);
   // Resolves with the new change number once readers can see a change after `change`. Errors: kDeadlineExceeded, kCancelled.
   Task<Result<uint64_t>> changed(uint64_t change, Deadline deadline, runtime::StopToken stop = {});
 
-  // Newest first. If `alert` is empty, returns the firings of all alerts.
+  // Returns firings, newest first. If `alert` is empty, returns the firings of all alerts.
   Task<std::vector<alert::Firing>> firings(std::string alert, size_t limit, auth::Caller caller = internal_caller());
   // Errors: kNotFound.
   Task<Result<alert::Firing>> firing(uint64_t id, auth::Caller caller = internal_caller());
 
  private:
   struct State;
-  // `known`: the catalog as the reader may see it.
+  // `known` is the part of the catalog that is visible to the reader.
   Result<ViewRows> read_local(const ReadQuery& query, const sql::Catalog& known) const;
   std::unique_ptr<State> state_;
 };

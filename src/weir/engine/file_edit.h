@@ -1,4 +1,4 @@
-// Applies prepared DDL statements to the list of stored statements. Pure.
+// Applies prepared DDL statements to the list of stored statements. Performs no I/O.
 #pragma once
 
 #include <string>

@@ -72,7 +72,7 @@ void split_off_where(Objects& objects, Predicate is_chosen) {
   }
 }
 
-using JobEdges = std::map<uint64_t, std::set<uint64_t>>;  // job -> the jobs that it follows
+using JobEdges = std::map<uint64_t, std::set<uint64_t>>;  // job -> its upstream jobs
 
 bool follows_itself(const JobEdges& edges, uint64_t job) {
   std::set<uint64_t> seen;

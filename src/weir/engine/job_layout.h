@@ -1,9 +1,9 @@
-// Assigns dataflows to jobs, and derives what each job must run. Pure.
+// Assigns dataflows to jobs, and derives what each job must run. Performs no I/O.
 //
 // Invariants: after normalize_jobs(),
 // - a job either runs or is stopped as a whole: paused dataflows and their readers are in jobs of their own;
 // - invalid dataflows are in jobs of their own, so that no running job overwrites their state;
-// - jobs do not follow each other in a cycle, because each waits for the jobs that it follows before it stores an epoch.
+// - jobs do not subscribe to each other in a cycle, because each waits for its upstream jobs before it stores an epoch.
 #pragma once
 
 #include <map>
@@ -20,7 +20,7 @@ struct PauseReason {
   Error error;
   bool mentions_pause = true;  // the message itself says that the object is paused; the message of a memory limit does not
 };
-using PauseReasons = std::map<std::string, PauseReason, std::less<>>;  // by dataflow
+using PauseReasons = std::map<std::string, PauseReason, std::less<>>;  // keyed by dataflow name
 
 struct JobSpec {
   std::vector<DataflowDefinition> dataflows;  // in dependency order; empty if the job's dataflows are invalid
@@ -35,7 +35,7 @@ std::map<uint64_t, JobSpec> jobs_of(const Objects& objects);
 void split_off(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen);
 void normalize_jobs(Objects& objects);
 
-// Maps each job that `next` adds by a split to the job of `before` that has its state. `fresh`: the dataflows without state.
+// Maps each job that `next` adds by a split to the job of `before` that has its state. `fresh` names the dataflows without state.
 std::map<uint64_t, uint64_t> split_origins(const Objects& before, const Objects& next, const Names& fresh);
 
 }  // namespace weir::engine

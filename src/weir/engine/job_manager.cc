@@ -236,7 +236,7 @@ void JobManager::connect_inputs() {
   for (const auto& [id, job] : jobs_) {
     for (size_t input = 0; input < job->spec().inputs.size(); ++input) {
       const ObjectEntry* const view = objects.entry(job->spec().inputs[input].name);
-      // A replacement never follows a version that is itself being replaced: that version could read the replacement.
+      // A replacement never subscribes to a version that is itself being replaced: that version could read the replacement.
       const bool must_wait = view == nullptr || (view->previous && builds_replacement(objects, id));
       const auto upstream = must_wait ? jobs_.end() : jobs_.find(view->serving_job());
       job->subscribe(input, upstream == jobs_.end() || upstream->first == id ? nullptr : upstream->second.get());

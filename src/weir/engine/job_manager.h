@@ -37,7 +37,7 @@ class JobManager {
   Task<Result<void>> start_stored(Unauthorized unauthorized);
   Task<void> stop_all();
 
-  // Stores `next` and adjusts the jobs. `fresh`: the dataflows that start without state. After an error nothing has changed.
+  // Stores `next` and adjusts the jobs. `fresh` names the dataflows that start without state. After an error nothing has changed.
   Task<Result<void>> commit(Objects next, Names fresh = {});
   // Reopens the job from its last stored epoch.
   Task<void> restart(uint64_t id);
@@ -55,7 +55,7 @@ class JobManager {
   Task<void> reconcile();
   void destroy_job(uint64_t id);
   Task<void> open_job(uint64_t id, JobSpec spec);
-  // Points each job's inputs at the views that serve now.
+  // Connects each job's inputs to the views that currently serve reads.
   void connect_inputs();
 
   EngineContext& context_;

@@ -15,7 +15,7 @@ bool reads_topic(const DataflowDefinition& dataflow, std::string_view topic) {
   return std::ranges::find(dataflow.sources, topic, &streams::SourceDefinition::topic) != dataflow.sources.end();
 }
 
-// Whether `name` is the dataflow itself, or the job's copy of a view that the dataflow follows.
+// Whether `name` is the dataflow itself, or the job's copy of a view that the dataflow subscribes to.
 bool uses_memory_of(const DataflowDefinition& dataflow, const JobSpec& job, std::string_view name) {
   const auto has = [&](const std::vector<streams::ViewLayout>& views) {
     return std::ranges::find(views, name, &streams::ViewLayout::name) != views.end();

@@ -39,8 +39,8 @@ class JobSupervisor {
   const ObjectStore& store_;
   JobManager& jobs_;
   std::set<uint64_t> handled_failures_;                      // failed jobs that cannot be split further
-  std::map<std::string, Backoff, std::less<>> resumptions_;  // of objects that a memory limit stopped
-  MonoTime retry_at_;                                        // after a change could not be stored
+  std::map<std::string, Backoff, std::less<>> resumptions_;  // the backoff of each object that a memory limit stopped
+  MonoTime retry_at_;                                        // when to retry a change that could not be stored
 };
 
 }  // namespace weir::engine

@@ -22,14 +22,14 @@ class ObjectStore {
   // Locks the directory and loads the objects, pausing those of EngineOptions::crashed. Returns false if the directory does not
   // exist. Errors: kLocked, kDiskError, kMalformedFile.
   Task<Result<bool>> open();
-  // Creates the directory if necessary, and locks it. Errors: kLocked, those of the disk.
+  // Creates the directory if necessary, and locks it. Errors: kLocked. Also propagates disk errors.
   Task<Result<void>> lock_directory();
   // Errors: 54000 if the file would grow beyond its limit.
   Result<void> check_size(const ObjectsFile& next) const;
   // Stores `next` and makes it current. After an error the objects are unchanged.
   Task<Result<void>> commit(Objects next);
 
-  // References into it are valid until the next commit(): do not keep them across a co_await.
+  // References into the result are valid until the next commit(): do not keep them across a co_await.
   const Objects& objects() const { return objects_; }
 
  private:

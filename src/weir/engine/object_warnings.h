@@ -3,7 +3,7 @@
 //
 // Owner: any component of the engine; it has no state of its own.
 //
-// Shard: the engine's.
+// Shard: runs on the engine's shard.
 #pragma once
 
 #include <string>

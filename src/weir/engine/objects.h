@@ -1,4 +1,4 @@
-// The SQL objects of a node: their stored statements, and the catalog and plans that these produce. A pure value.
+// The SQL objects of a node: their stored statements, and the catalog and plans that these produce.
 //
 // Invariants:
 // - `file` is in dependency order: an object comes after everything that it reads.
@@ -18,10 +18,10 @@ namespace weir::engine {
 struct Objects {
   ObjectsFile file;
   sql::Catalog catalog;
-  Definitions definitions;  // of the current statements
+  Definitions definitions;  // derived from the current statements
   std::map<std::string, Error, std::less<>> invalid;
-  std::map<std::string, DataflowDefinition, std::less<>> dataflows;           // by ObjectEntry::recipe
-  std::map<std::string, DataflowDefinition, std::less<>> previous_dataflows;  // by ObjectEntry::previous
+  std::map<std::string, DataflowDefinition, std::less<>> dataflows;           // planned from ObjectEntry::recipe
+  std::map<std::string, DataflowDefinition, std::less<>> previous_dataflows;  // planned from ObjectEntry::previous
 
   // Plans the statements and the dataflows.
   static Objects of(ObjectsFile file);
@@ -37,7 +37,8 @@ struct Objects {
   std::vector<StoredStatement> statements_of(const ObjectEntry& entry) const;
 };
 
-// Plans the dataflow `name` from `recipe.statements`. Errors: those of sql::prepare; kMalformedFile if they do not define it.
+// Plans the dataflow `name` from `recipe.statements`. Errors: kMalformedFile if they do not define it. Also propagates errors
+// from sql::prepare.
 Result<DataflowDefinition> plan_recipe(std::string_view name, const PlanRecipe& recipe);
 
 }  // namespace weir::engine

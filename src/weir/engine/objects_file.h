@@ -23,9 +23,9 @@ struct StoredStatement {
 
 // The inputs needed to reproduce the plan that a stored state belongs to.
 struct PlanRecipe {
-  // The object's statement, after those of everything that it reads. Empty: the current statements give that plan.
+  // The statements of the object's dependencies, then its own. Empty if the current statements produce the same plan.
   std::vector<StoredStatement> statements = {};
-  // If set, the plan recomputes every materialized view that it reads except these. If not, it follows all of them.
+  // If set, the plan recomputes every materialized view that it reads except these. If not, it subscribes to all of them.
   std::optional<std::vector<std::string>> not_inlined = {};
 };
 
@@ -52,12 +52,12 @@ struct ObjectEntry {
   std::string name;
   std::string kind;
   std::string sql;
-  uint64_t job = 0;         // 0: none (sources, tables and plain views)
+  uint64_t job = 0;         // 0 for sources, tables and plain views, which have no job
   int64_t since_us = 0;     // when an alert replaced its predecessor; otherwise 0
-  std::string owner = {};   // the user who created or replaced it, "User:alice"; empty: this process or its owner
+  std::string owner = {};   // the user who created or replaced it, "User:alice"; empty for this process or its owner
   std::string host = {};    // the owner's address, for ACLs
   Uuid user = {};           // the owner's user id (auth/access_control.h)
-  std::string origin = {};  // the path of the unit's file on the client; empty: unknown
+  std::string origin = {};  // the path of the unit's file on the client; empty if unknown
   int planner = 1;
   PlanRecipe recipe = {};
   std::optional<PreviousVersion> previous = {};

@@ -25,11 +25,11 @@ struct NewOwner {
   std::vector<OldOwner> old_owners;
 };
 struct Owners {
-  Owner author;                      // of the objects that are created
+  Owner author;                      // the owner of newly created objects
   std::vector<NewOwner> new_owners;  // one for each sql::ChangeOwner, in order
 };
 
-// Whether the user id stored with an object is that of the current user of the same name.
+// Whether the user ID stored with an object matches the ID of the current user of the same name.
 bool is_same_user(Uuid stored, std::optional<Uuid> current);
 
 // Quotes `name` as an SQL identifier.

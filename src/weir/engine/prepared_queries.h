@@ -14,8 +14,8 @@ namespace weir::engine {
 struct PreparedQueries {
   std::vector<sql::Prepared> statements;           // SelectRows, InsertRows and TextResult; empty for DDL
   std::vector<streams::SourceDefinition> topics;   // the topics that the statements read as topics.NAME
-  std::shared_ptr<const sql::Catalog> known = {};  // the catalog that system tables show; null: the full catalog
-  std::string text = {};                           // as the client sent it
+  std::shared_ptr<const sql::Catalog> known = {};  // the catalog that system tables show; null for the full catalog
+  std::string text = {};                           // the SQL text as the client sent it
   auth::Caller caller = {};
   RequestPtr request = {};  // never null in the result of prepare_queries()
 };

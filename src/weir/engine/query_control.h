@@ -2,7 +2,7 @@
 //
 // Owner: QueryService for a text, or a Cursor.
 //
-// Shard: the engine's.
+// Shard: runs on the engine's shard.
 //
 // Invariants:
 // - Every loop of a query calls check() or pause() between two steps, and every wait takes token().

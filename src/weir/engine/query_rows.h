@@ -1,4 +1,4 @@
-// Buffers the result rows of a query and applies ORDER BY, OFFSET and LIMIT. Pure.
+// Buffers the result rows of a query and applies ORDER BY, OFFSET and LIMIT. Performs no I/O.
 //
 // - Without ORDER BY, up to kLogOrderRowsMax records of a topic are returned in log order. A larger result is returned in the
 //   order in which it is found.
@@ -71,8 +71,8 @@ class QueryRows {
   std::vector<columnar::Batch> batches_;
   std::vector<SortEntry> entries_;
   uint64_t collected_rows_ = 0;  // including duplicates
-  size_t collected_bytes_ = 0;   // of batches_ and the keys
-  size_t pruned_bytes_ = 0;      // the same after the last pruning
+  size_t collected_bytes_ = 0;   // the size of batches_ and the sort keys
+  size_t pruned_bytes_ = 0;      // collected_bytes_ after the last pruning
   size_t sorted_ = 0;            // the number of entries that are in a run
   std::vector<Run> runs_;        // a heap, with the run that has the smallest entry first
 

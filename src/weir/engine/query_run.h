@@ -3,9 +3,9 @@
 //
 // Owner: QueryService or a Cursor.
 //
-// Shard: the engine's.
+// Shard: runs on the engine's shard.
 //
-// Errors: kInvalidArgument if a row cannot be computed; those of QueryControl.
+// Errors: kInvalidArgument if a row cannot be computed. Also propagates errors from QueryControl.
 #pragma once
 
 #include <deque>
@@ -25,8 +25,8 @@ namespace weir::engine {
 using runtime::Task;
 
 struct QueryOptions {
-  size_t ready_max = 0;           // the query waits while more bytes than this are ready; 0: no limit
-  bool prefers_log_order = true;  // false: without ORDER BY, return rows as they are found
+  size_t ready_max = 0;           // the query waits while more bytes than this are ready; 0 means no limit
+  bool prefers_log_order = true;  // if false, unordered rows are returned as they are found
 };
 
 class QueryRun {
@@ -43,7 +43,7 @@ class QueryRun {
   // meanwhile.
   Result<void> add_snapshot(size_t input, const streams::View& view, const streams::ReadRequest& request);
   Task<Result<void>> feed_snapshots();
-  // Reads topics to their end offsets, or until there are enough rows. `sources`: the definitions of all inputs that are topics.
+  // Reads topics to their end offsets, or until there are enough rows. `sources` defines all inputs that are topics.
   Task<Result<void>> read(client::Cluster* cluster, std::vector<streams::SourceDefinition> sources);
   // Completes the query after all input has been fed.
   Task<Result<void>> finish();
@@ -75,7 +75,7 @@ class QueryRun {
 
   // Reports the query's memory to its QueryControl.
   void measure();
-  // One step of the graph.
+  // Runs one step of the graph.
   streams::Step change(size_t input, const columnar::Batch& rows);
   // Called between two steps. Waits until there is room for more rows.
   Task<Result<void>> pause();
@@ -87,7 +87,7 @@ class QueryRun {
   QueryControl& control_;
   QueryOptions options_;
   streams::Graph graph_;
-  std::vector<streams::Table*> tables_;  // of the graph
+  std::vector<streams::Table*> tables_;  // the tables of graph_
   std::deque<Snapshot> snapshots_;
   size_t snapshot_bytes_ = 0;
   QueryRows rows_;

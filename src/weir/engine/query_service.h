@@ -23,11 +23,13 @@ class QueryService final : private RowFinder {
                const JobManager& jobs)
       : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
 
-  // The result has no statements if the text is DDL. Errors: those of sql::prepare; 0A000 if the text mixes queries and DDL.
+  // The result has no statements if the text is DDL. Errors: 0A000 if the text mixes queries and DDL. Also propagates errors from
+  // sql::prepare.
   Task<Result<PreparedQueries>> prepare_queries(std::string sql, const auth::Caller* caller, RequestPtr request);
-  // `queries` was prepared from `sql`. Errors: 25006 if `sql` would change rows or objects; those of sql::prepare.
+  // `queries` was prepared from `sql`. Errors: 25006 if `sql` would change rows or objects. Also propagates errors from
+  // sql::prepare.
   Task<Result<void>> check_read_only(std::string_view sql, const PreparedQueries* queries);
-  // `cancel` ends the call with kCancelled, except while it writes rows. Other errors: those of QueryControl.
+  // `cancel` ends the call with kCancelled, except while it writes rows. Also propagates errors from QueryControl.
   Task<Result<std::vector<StatementResult>>> execute_all(const PreparedQueries* queries, runtime::StopToken cancel = {});
 
   // These five functions are described in engine.h.
@@ -61,7 +63,7 @@ class QueryService final : private RowFinder {
   // Checks the recorded effects, and waits for the time that pg_sleep requested.
   Task<Result<void>> finish_effects(sql::SessionContext* session, QueryControl* control);
   static Task<void> run_cursor(QueryService* self, Cursor* cursor);
-  // The serving view, once it has these columns. Read it before the next co_await. Errors: kUnavailable.
+  // Waits until the serving view has these columns, and returns it. Read it before the next co_await. Errors: kUnavailable.
   Task<Result<const streams::View*>> wait_for_view(std::string name, columnar::SchemaPtr columns, QueryControl* control);
 
   EngineContext& context_;

@@ -1,4 +1,4 @@
-// Derives the privileges that a prepared statement requires. Pure.
+// Derives the privileges that a prepared statement requires. Performs no I/O.
 //
 // - CREATE: CREATE on the name and READ on the inputs. OR REPLACE also requires DELETE.
 // - CREATE SINK: in addition, WRITE on the topic.
@@ -19,7 +19,7 @@
 
 namespace weir::engine {
 
-// For statements that were prepared together. `before`: the full catalog before those statements.
+// Returns the privileges required by statements that were prepared together. `before` is the full catalog before them.
 std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepared>& prepared, const sql::Catalog& before);
 // The privileges that an object's owner must have for as long as its job runs.
 std::vector<RequiredPrivilege> job_privileges(const sql::Object& object, const sql::Catalog& catalog);

@@ -27,15 +27,15 @@ namespace weir::engine {
 
 class RunningJob {
  public:
-  // `on_view_ready` is called when followable_view() may return one more view.
+  // `on_view_ready` is called when subscribable_view() may return one more view.
   RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, std::string dir, JobSpec spec, Callback<> on_view_ready);
   ~RunningJob();
 
-  // Restores the dataflows from the epoch log. Errors: those of Job::open; status() reports them too.
+  // Restores the dataflows from the epoch log. Propagates errors from Job::open, which status() also reports.
   Task<Result<void>> open();
   // Runs the job and its sinks in the background, unless it is paused or could not be opened.
   void start();
-  // When it resolves, all published epochs are durable.
+  // Stops the job. When the call resolves, all published epochs are durable.
   Task<void> stop();
   // Stops the job permanently, and reports these reasons.
   Task<void> pause(PauseReasons reasons);
@@ -52,9 +52,9 @@ class RunningJob {
   bool has_failed() const { return failure_.has_value(); }
   // The reason that the job is paused or has failed.
   std::optional<Error> stop_reason(std::string_view dataflow) const;
-  // PauseReason::names_state of a paused dataflow; false for any other.
+  // Returns PauseReason::mentions_pause for a paused dataflow, and false otherwise.
   bool reason_mentions_pause(std::string_view dataflow) const;
-  // Null if the job has no such dataflow, or is not open.
+  // These return null if the job has no such dataflow or is not open.
   const streams::View* view(std::string_view name) const;
   const alert::AlertDataflow* alert(std::string_view name) const;
   const streams::TopicSink* sink(std::string_view name) const;
@@ -63,18 +63,19 @@ class RunningJob {
 
   // Whether the view has reached the end of its inputs at some time since the start.
   bool has_caught_up(std::string_view view) const { return caught_up_.contains(view); }
-  // Connects input `input` of spec() to its view in `upstream`, once that view is complete. Null: disconnects it.
+  // Connects input `input` of spec() to its view in `upstream`, once that view is complete. A null `upstream` disconnects the
+  // input.
   void subscribe(size_t input, RunningJob* upstream);
   void unsubscribe(const RunningJob& upstream) { inputs_.detach(*upstream.job_); }
   void unsubscribe_all() { inputs_.close(); }
-  // Whether the job has taken changes that an upstream job has lost.
+  // Whether the job has consumed changes that an upstream job has lost.
   bool needs_reopen() const { return inputs_.needs_reopen(); }
 
  private:
   static Task<void> drive(RunningJob* self);
   static Task<void> notify_readers(RunningJob* self);
   void update_caught_up();
-  // Null while the view is backfilling, or shows rows that will never be stored.
+  // Returns null while the view is backfilling or contains rows that will never be stored.
   streams::View* subscribable_view(std::string_view name) const;
 
   EngineContext& context_;
@@ -87,7 +88,7 @@ class RunningJob {
   std::vector<alert::AlertDataflow*> alerts_;  // owned by job_
   std::vector<streams::TopicSink*> sinks_;     // owned by job_
   std::unique_ptr<streams::Job> job_;
-  std::vector<std::unique_ptr<streams::SinkWriter>> writers_;  // by sink
+  std::vector<std::unique_ptr<streams::SinkWriter>> writers_;  // indexed by sink
   std::optional<Error> failure_;                               // the error that ended the job
   Names caught_up_;
   bool is_open_ = false;

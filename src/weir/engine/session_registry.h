@@ -3,7 +3,7 @@
 //
 // Owner: node.
 //
-// Shard: that of the sessions, which is not the engine's. Queries get a snapshot.
+// Shard: runs on the sessions' shard, not on the engine's. Queries get a snapshot.
 //
 // Invariants: every open session has a distinct positive pid.
 #pragma once
@@ -26,13 +26,12 @@ class SignalTarget {
 
 class SessionRegistry {
  public:
-  static constexpr size_t kQueryBytesMax = 1024;  // of a statement in pg_stat_activity, as in PostgreSQL
+  static constexpr size_t kQueryBytesMax = 1024;  // the maximum query length in pg_stat_activity, as in PostgreSQL
 
   // Lists a session for as long as it exists. The registry outlives it.
   class Entry {
    public:
-    // `secret`: the key that a CancelRequest must present; none: no CancelRequest applies.
-    // `target` outlives the entry.
+    // `secret` is the key that a CancelRequest must present. Without it, CancelRequests are ignored. `target` outlives the entry.
     Entry(SessionRegistry& registry, sql::SessionActivity activity, std::optional<int32_t> secret, SignalTarget& target);
     Entry(const Entry&) = delete;
     Entry& operator=(const Entry&) = delete;
@@ -40,9 +39,9 @@ class SessionRegistry {
 
     int32_t secret() const { return secret_.value_or(0); }
     const sql::SessionActivity& activity() const { return *activity_; }
-    // `activity` has the same pid.
+    // Replaces the session's activity. The pid must not change.
     void update(sql::SessionActivity activity);
-    // The session is active from `now_us` on.
+    // Marks the session as active since `now_us`.
     void begin_statement(std::string_view sql, int64_t now_us);
     // Creates the request for a statement of this session, with a snapshot of all sessions.
     RequestPtr new_request() const;

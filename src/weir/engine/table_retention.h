@@ -22,7 +22,7 @@ class TableRetention {
  private:
   EngineContext& context_;
   const ObjectStore& store_;
-  std::set<std::string> checked_;  // topics
+  std::set<std::string> checked_;  // the topics that have been checked
   MonoTime next_check_;
 };
 

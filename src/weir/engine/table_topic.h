@@ -1,6 +1,6 @@
 // Creates the topic of a table or a sink, or validates it if it exists.
 //
-// Errors: kInvalidArgument, with the fix, if the topic is unsuitable; those of client::Admin.
+// Errors: kInvalidArgument, with the fix, if the topic is unsuitable. Also propagates errors from client::Admin.
 #pragma once
 
 #include <string>
@@ -18,12 +18,12 @@ struct RowTopic {
 
 runtime::Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic spec, client::Patience patience);
 
-// For a table's topic: a warning with the command that fixes it, if retention deletes rows. Empty if it does not, or if the
-// topic's configuration cannot be read.
+// If retention deletes rows from a table's topic, returns a warning with the command that fixes it. Returns an empty string
+// otherwise, or if the topic's configuration cannot be read.
 runtime::Task<std::string> retention_warning(client::Cluster* cluster, RowTopic topic, client::Patience patience);
 
-// Turns retention off for the topic of a table without a key, if the topic only inherits it from the broker's defaults. True if
-// the topic was changed.
+// Turns retention off for the topic of a table without a key, if the topic only inherits it from the broker's defaults. Returns
+// true if the topic was changed.
 runtime::Task<Result<bool>> disable_default_retention(client::Cluster* cluster, std::string topic, client::Patience patience);
 
 }  // namespace weir::engine

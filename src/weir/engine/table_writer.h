@@ -26,7 +26,7 @@ struct RowRecord {
 // Runs the query of a statement that writes rows.
 class RowFinder {
  public:
-  // Returns the memory that it retains for the rows.
+  // A callback that receives rows and returns the number of bytes that it retains for them.
   using Consumer = FunctionRef<Result<size_t>(const columnar::Batch& rows)>;
   // Passes all rows to `consume`, and returns the query's warning.
   virtual Task<Result<std::string>> find_rows(const sql::SelectRows* statement, const PreparedQueries* queries,

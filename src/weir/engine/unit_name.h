@@ -1,4 +1,4 @@
-// Chooses the unit that a loaded file replaces. Pure.
+// Chooses the unit that a loaded file replaces. Performs no I/O.
 //
 // A unit has the name of its file, "views.sql", and files in different directories can have the same name. In this order:
 //   1. the unit that was last loaded from the same path;
@@ -16,13 +16,13 @@ namespace weir::engine {
 
 struct UnitChoice {
   std::string name;
-  std::string warning = {};  // for the user, when the file name was in use
+  std::string warning = {};  // set if the file name was already in use
 };
 
 struct LoadedFile {
-  std::string owner;   // as ObjectEntry::owner; the units of other users count for the second rule only
+  std::string owner;   // see ObjectEntry::owner; only rule 2 considers the units of other users
   std::string unit;    // the file's name
-  std::string origin;  // its path; without one the result is `unit`
+  std::string origin;  // the file's path; if empty, `unit` is chosen
   std::string_view sql;
 };
 

@@ -1,5 +1,5 @@
 // Pushes the conditions, order and limit of a query down into the read of a view. A condition on the key becomes a lookup, and
-// the first rows of an order come from the view's cache. Pure.
+// the first rows of an order come from the view's cache. Performs no I/O.
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,4 @@
-// Formats the warnings that explain why the result of a view, sink or alert is incomplete. Pure.
+// Formats the warnings that explain why the result of a view, sink or alert is incomplete. Performs no I/O.
 #pragma once
 
 #include <string>
@@ -12,16 +12,17 @@ namespace weir::engine {
 struct WarningSubject {
   std::string kind;  // as in ObjectStatus
   std::string name;
-  streams::JobStatus status;  // for this object
+  streams::JobStatus status;  // the status of this object only
   bool is_paused = false;
   bool failure_mentions_pause = false;  // the message of status.failure already says "paused"
 };
 
-// One line each, in valid UTF-8 without control characters; none if the result is complete. Without `shows_details` they contain
-// only counts: no record text, offsets, topics or names of other objects.
+// Returns one line per warning, in valid UTF-8 without control characters, or none if the result is complete. Without
+// `shows_details` they contain only counts: no record text, offsets, topics or names of other objects.
 std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details);
 
-// `text` with control characters and invalid UTF-8 escaped. Reasons quote records, and may have been cut inside a character.
+// Returns `text` with control characters and invalid UTF-8 escaped. Reasons quote records, and may have been cut inside a
+// character.
 std::string warning_line(std::string_view text);
 
 // Appends `lines` to a warning, which has one per line.

@@ -1,4 +1,4 @@
-// The part of the catalog that one user may see. Pure.
+// The part of the catalog that one user may see. Performs no I/O.
 #pragma once
 
 #include <set>

@@ -19,7 +19,7 @@ struct Position {
   Uuid topic;
   PartitionIndex partition;
   Offset next = kNoOffset;
-  LeaderEpoch epoch = kNoLeaderEpoch;  // of the record before `next`
+  LeaderEpoch epoch = kNoLeaderEpoch;  // the leader epoch of the record before `next`
   friend bool operator==(const Position&, const Position&) = default;
 };
 

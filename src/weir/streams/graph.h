@@ -1,4 +1,4 @@
-// The executable form of a plan: its operators in order, with their tables. Pure.
+// The executable form of a plan: its operators in order, with their tables. Performs no I/O.
 //
 // Owner: a dataflow (job/dataflow.h) or an ad hoc query.
 #pragma once

@@ -1,4 +1,4 @@
-// Counts of the rows that a plan could not process, with the origin of the last one. Pure values.
+// Counts of the rows that a plan could not process, with the origin of the last one.
 #pragma once
 
 #include <cstdint>
@@ -18,13 +18,13 @@ struct RecordPosition {
 // The record that a row came from, or nullopt if the batch no longer has the columns _partition and _offset.
 std::optional<RecordPosition> record_position_of(const columnar::Batch& batch, uint32_t row);
 
-// "topic \"sales\", partition 0, offset 73"
+// Formats a location such as "topic \"sales\", partition 0, offset 73"
 std::string location_of(std::string_view topic, RecordPosition record);
 
 struct LostRows {
   int64_t count = 0;
-  std::string reason = {};                    // of the last row
-  std::optional<RecordPosition> record = {};  // of the last row
+  std::string reason = {};                    // describes the most recent lost row
+  std::optional<RecordPosition> record = {};  // describes the most recent lost row
 };
 
 struct RowLosses {

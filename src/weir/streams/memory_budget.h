@@ -2,12 +2,12 @@
 //
 // Owner: the engine owns the budget, which outlives its accounts.
 //
-// Shard: the engine's.
+// Shard: runs on the engine's shard.
 //
 // Invariants:
 // - An account that exceeds its own limit is overrun, permanently.
 // - An account that grows beyond the budget is overrun, unless stopping another account frees more than it holds; then the other
-//   account is overrun. All queries count as one consumer, and the largest query is overrun for them.
+//   account is overrun. All queries count as one consumer, of which the largest query is stopped.
 // - A view keeps its rows when it stops. An object therefore grows only while an eighth of its size stays free, so that the
 //   largest one stops while there is still room for the others.
 // - An overrun account counts only with the memory that it retains, because its owner is about to free the rest.
@@ -32,16 +32,16 @@ namespace weir::streams {
 class MemoryAccount;
 
 struct MemoryUsage {
-  uint64_t budget_bytes = 0;  // 0: no limit
-  uint64_t object_bytes = 0;  // of views, sinks and alerts
+  uint64_t budget_bytes = 0;  // 0 means no limit
+  uint64_t object_bytes = 0;  // memory used by views, sinks and alerts
   uint64_t query_bytes = 0;
-  uint64_t object_overruns = 0;  // since the start
+  uint64_t object_overruns = 0;  // total since startup
   uint64_t query_overruns = 0;
 };
 
 class MemoryBudget {
  public:
-  // 0: no limit.
+  // A `bytes_max` of 0 means no limit.
   explicit MemoryBudget(uint64_t bytes_max);
   MemoryBudget(const MemoryBudget&) = delete;
   MemoryBudget& operator=(const MemoryBudget&) = delete;
@@ -82,7 +82,7 @@ Activity largest_memory_account();
 struct MemoryOverrun {
   uint64_t bytes = 0;  // the size that the account held or requested
   uint64_t limit = 0;
-  bool is_budget_limit = false;  // false: the account's own limit was exceeded
+  bool is_budget_limit = false;  // if false, the account's own limit was exceeded
 
   // A message with the size, the limit and the option that sets the limit.
   std::string describe() const;
@@ -91,8 +91,8 @@ struct MemoryOverrun {
 };
 
 struct MemoryLimits {
-  uint64_t account_max = 0;        // 0: no limit
-  MemoryBudget* budget = nullptr;  // null: none
+  uint64_t account_max = 0;        // 0 means no limit
+  MemoryBudget* budget = nullptr;  // null if there is no shared budget
 
   // The most that one account can ever hold. UINT64_MAX without limits.
   uint64_t effective() const;
@@ -134,9 +134,9 @@ class MemoryAccount final : public MemoryLimit {
   Callback<> on_overrun_;
   Callback<uint64_t> retained_;
   uint64_t peak_ = 0;
-  uint64_t measured_ = 0;  // as of the last update
+  uint64_t measured_ = 0;  // the size at the last update
   uint64_t counted_ = 0;   // the size in the budget, including the charges of the current step
-  size_t index_ = 0;       // in the budget's list
+  size_t index_ = 0;       // the position in MemoryBudget::accounts_
   bool is_idle_ = false;
   std::optional<MemoryOverrun> overrun_;
 };
@@ -154,7 +154,7 @@ class StepScope {
   columnar::ValueLimitScope values_;
 };
 
-// "977 kB", "512 MB"
+// Formats a size, such as "977 kB" or "512 MB".
 std::string memory_text(uint64_t bytes);
 
 }  // namespace weir::streams

@@ -1,4 +1,4 @@
-// The plan of a view or a query, as a tree of steps. The sql module builds plans and Graph runs them. Pure values.
+// The plan of a view or a query, as a tree of steps. The sql module builds plans and Graph runs them.
 //
 // Invariants:
 // - The expressions of a node refer to the schemas of its inputs.
@@ -37,9 +37,9 @@ struct SourceDefinition {
   size_t declared = 0;                  // the number of columns that are decoded from the record
   bool is_plain = false;                // the value is not JSON: it is the only declared column, a string
   columnar::EpochUnit time_unit{};      // the unit of timestamps that are written as numbers
-  std::optional<size_t> time_column;    // the event time; nullopt: the record's timestamp
+  std::optional<size_t> time_column;    // the event time; nullopt for the record's timestamp
   int64_t delay_us = 0;                 // how far out of order the records of one partition may be
-  bool fails_on_missing_topic = false;  // false: wait for the topic
+  bool fails_on_missing_topic = false;  // if false, waits for the topic to be created
   ScanRange range = {};                 // for ad hoc queries
   // The columns that are read from the record's key (row_record.h) instead of its value. If there are any, a tombstone becomes a
   // row of weight -1 that has only these columns, and deletes the row with that key.
@@ -145,7 +145,7 @@ std::optional<int64_t> window_of(const PlanNode& group);
 struct ViewDefinition {
   std::string name;
   PlanPtr plan;
-  std::vector<size_t> key;  // the columns that identify a row; empty: all columns
+  std::vector<size_t> key;  // the columns that identify a row; empty for all columns
 };
 
 }  // namespace weir::streams

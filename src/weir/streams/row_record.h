@@ -1,4 +1,4 @@
-// Converts between rows and the records of a topic. Pure.
+// Converts between rows and the records of a topic. Performs no I/O.
 //
 // Format: the value is a JSON object with every column. A key of one column is the bare value (17, Ann, 2026-03-29), as other
 // producers write keys. A composite key, or of one column that is NULL, is a JSON object in key order:

@@ -5,7 +5,7 @@
 //
 // Owner: the job.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 #pragma once
 
 #include <optional>
@@ -62,8 +62,8 @@ class Dataflow {
   virtual bool needs_epoch(TimestampUs now) const { return false; }
   // Running totals, such as Graph::losses. The job stores their increases, so they may begin at zero after a restart.
   virtual RowLosses losses() const { return {}; }
-  // For a dataflow without inputs that mirrors a view of another job: the status of that view as of the mirrored changes. Readers
-  // of the mirror take their watermark and warnings from it. Null for every other dataflow.
+  // If this dataflow is the local copy of another job's view, returns that view's status as of the copied changes. Readers of the
+  // copy take their watermark and warnings from it. Returns null for every other dataflow.
   virtual const DataflowStatus* upstream_status() const { return nullptr; }
 };
 

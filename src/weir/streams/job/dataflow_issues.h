@@ -1,4 +1,4 @@
-// Counts the skipped, late and failed rows of one dataflow, in a table that the epoch log stores with its state. Pure.
+// Counts the skipped, late and failed rows of one dataflow, in a table that the epoch log stores with its state. Performs no I/O.
 //
 // Owner: DataflowProgress.
 //
@@ -26,7 +26,7 @@ class DataflowIssues {
   bool has_new(const RowLosses& losses) const {
     return losses.late.count > late_seen_ || losses.untimed.count > untimed_seen_ || losses.failed.count > failed_seen_;
   }
-  // `losses`: the dataflow's running totals. Their increase since the last call is added.
+  // `losses` holds the dataflow's running totals. Their increase since the last call is added.
   void publish(const RowLosses& losses, std::string late_location, std::string untimed_location, std::string failed_location);
 
   // The issues with a nonzero count.
@@ -37,7 +37,7 @@ class DataflowIssues {
   void add(const RowIssue& more);
 
   Table table_{"row issues", Table::Order::kHashed};
-  RowIssue skipped_;  // not published yet
+  RowIssue skipped_;  // skipped records that are not published yet
   int64_t late_seen_ = 0;
   int64_t untimed_seen_ = 0;
   int64_t failed_seen_ = 0;

@@ -2,7 +2,7 @@
 //
 // Owner: JobDataflows.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 #pragma once
 
 #include <optional>

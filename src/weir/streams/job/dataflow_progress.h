@@ -1,6 +1,7 @@
-// Derives the watermark and the row issues of each dataflow of a job from its own upstream sources and dataflows only. Pure.
+// Derives the watermark and the row issues of each dataflow of a job from its own upstream sources and dataflows only. Performs
+// no I/O.
 //
-// The calls of an epoch are, in order: note_read() and issues().add_skipped() any number of times, set_watermark() for each
+// The calls of an epoch are, in order: record_read() and issues().add_skipped() any number of times, set_watermark() for each
 // source, prepare() for each dataflow in order, publish() for each dataflow, and end_epoch(). Stopped dataflows are skipped.
 //
 // Owner: JobDataflows.
@@ -36,7 +37,8 @@ class DataflowProgress {
   void publish(size_t dataflow);
   void end_epoch();
 
-  // `of_sources` has the lag and failure of sources_below(). Adds the watermark, the issues, and the status of mirrored views.
+  // `of_sources` has the lag and failure of upstream_sources(). Adds the watermark, the issues, and the status of upstream views
+  // in other jobs.
   DataflowStatus status(size_t dataflow, DataflowStatus of_sources) const;
 
  private:
@@ -48,8 +50,8 @@ class DataflowProgress {
     const Dataflow* dataflow = nullptr;
     std::vector<Input> inputs;
     std::vector<size_t> upstream_sources;
-    std::vector<size_t> upstream_dataflows;  // ascending
-    Watermark watermark;                     // of the current epoch
+    std::vector<size_t> upstream_dataflows;  // in ascending order
+    Watermark watermark;                     // the watermark in the current epoch
     Watermark published = Watermark::unknown();
     DataflowIssues issues;
   };
@@ -62,8 +64,8 @@ class DataflowProgress {
 
   const std::vector<SourceDefinition>& sources_;
   std::deque<Member> members_;
-  std::vector<Watermark> watermarks_;                        // by source
-  std::vector<std::map<PartitionIndex, OffsetRange>> read_;  // in the current epoch, by source
+  std::vector<Watermark> watermarks_;                        // indexed by source
+  std::vector<std::map<PartitionIndex, OffsetRange>> read_;  // the offsets read in this epoch, indexed by source
 };
 
 }  // namespace weir::streams

@@ -1,4 +1,4 @@
-// The completeness of one dataflow's result: its progress, and the rows that it lacks. Pure values.
+// The completeness of one dataflow's result: its progress, and the rows that it omits.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +20,14 @@ struct RowIssue {
   };
   Kind kind = Kind::kSkipped;
   int64_t count = 0;
-  std::string reason = {};    // of the last row; may quote the record
-  std::string location = {};  // of the last row: "topic \"sales\", partition 0, offset 73"; empty if unknown
+  std::string reason = {};    // why the last row was omitted; may quote the record
+  std::string location = {};  // the last row's origin: "topic \"sales\", partition 0, offset 73"; empty if unknown
   std::string view = {};      // the upstream view that it is inherited from; empty for the dataflow itself
 };
 
 struct DataflowStatus {
   Watermark watermark = Watermark::unknown();
-  std::vector<RowIssue> issues = {};  // since the dataflow was created; only nonzero counts
+  std::vector<RowIssue> issues = {};  // the nonzero counts since the dataflow was created
   int64_t behind_records = -1;        // the lag on its own topics; -1 if not known yet
   bool is_catching_up = true;         // the result has not reached the end offsets of a few seconds ago
   std::optional<Error> failure = {};  // why it does not advance

@@ -1,6 +1,6 @@
-// Tracks the last durable epoch of a job, for the jobs that follow its views.
+// Tracks the last durable epoch of a job, for its downstream jobs.
 //
-// Owner: shared by the job and its followers, on one shard. It may outlive the job.
+// Owner: shared by the job and its downstream jobs, on one shard. It may outlive the job.
 //
 // Invariants: after close(), epochs beyond durable() are lost. The job's successor computes them again, possibly differently.
 #pragma once
@@ -14,7 +14,7 @@ namespace weir::streams {
 
 class Durability {
  public:
-  // `on_request` asks the job to store and sync up to wanted().
+  // `on_request` asks the job to store and sync up to requested().
   explicit Durability(Callback<> on_request) : on_request_(on_request) {}
 
   uint64_t durable() const { return durable_; }

@@ -3,7 +3,7 @@
 //
 // Owner: the engine, or a test.
 //
-// Shard: the engine's, so that a heavy query cannot stall a broker.
+// Shard: runs on the engine's shard, so that a heavy query cannot stall a broker.
 //
 // Format: the directory is described in docs/formats/epoch-log.md. A lock file in it ensures a single writer.
 //
@@ -41,13 +41,13 @@ class Durability;
 class JobInputs;
 
 struct JobOptions {
-  std::string dir;               // empty: no state is stored, and every start begins from scratch
-  uint64_t memory_max = 0;       // per dataflow; 0: no limit
+  std::string dir;               // if empty, no state is stored, and every start begins from scratch
+  uint64_t memory_max = 0;       // per dataflow; 0 means no limit
   Duration idle_partition = 1s;  // a partition without records for this long does not hold back the watermark
   Duration sync_interval = 1s;   // for epochs without pending output; also the minimum interval between stores while catching up
   std::string client_id = "weir-sql";
   MemoryBudget* budget = nullptr;  // shared by all jobs and queries; outlives the job; may be null
-  JobInputs* inputs = nullptr;     // the followed views of other jobs; outlives the job; may be null
+  JobInputs* inputs = nullptr;     // the upstream views in other jobs; outlives the job; may be null
 
   // Deliberate bugs that the simulator must detect. No configuration can set them.
   bool planted_position_before_state = false;
@@ -65,13 +65,13 @@ struct OverLimit {
   std::string dataflow;
   std::string reason;            // a message for the user, from MemoryOverrun::describe()
   uint64_t bytes = 0;            // the minimum that it needs to continue
-  bool is_budget_limit = false;  // false: the limit was JobOptions::memory_max
+  bool is_budget_limit = false;  // if false, the limit was JobOptions::memory_max
 };
 
 struct JobStatus {
-  Frontier frontier;  // of the last published epoch
+  Frontier frontier;  // the frontier of the last published epoch
   uint64_t durable_epoch = 0;
-  uint64_t records = 0;         // since the start
+  uint64_t records = 0;         // total since startup
   uint64_t late_rows = 0;       // skipped because their windows had closed
   uint64_t tombstones = 0;      // records without a value
   uint64_t bad_records = 0;     // skipped because they could not be decoded
@@ -83,7 +83,7 @@ struct JobStatus {
   std::optional<OverLimit> over_limit;  // published rows stay readable; a new Job continues from the last stored epoch
   std::string failed_topic = {};        // the topic that ended run(), because it was recreated or lost unread records
   bool is_catching_up = false;          // as in DataflowStatus
-  std::vector<RowIssue> issues = {};    // only in the status of one dataflow
+  std::vector<RowIssue> issues = {};    // set only by status(dataflow)
 };
 
 class Job {
@@ -102,8 +102,8 @@ class Job {
   // Reads until `stop`, then makes everything durable. Transient errors of a topic are retried and reported in status(). An epoch
   // that is still being computed kStopGrace after `stop` is abandoned.
   Task<Result<void>> run(runtime::StopToken stop);
-  // For a job that will not run again: frees the state of its operators, and counts the rest against the budget. Published rows
-  // stay readable, and nothing changes on disk.
+  // Frees the operator state of a job that will not run again, and counts the rest against the budget. Published rows stay
+  // readable, and nothing changes on disk.
   void release_state();
 
   JobStatus status() const;
@@ -112,13 +112,14 @@ class Job {
   // The status of one dataflow: lag, failure, watermark and row counts refer to its own inputs, and its counts of skipped and
   // late rows survive restarts. For an unknown name, returns the status of the job.
   JobStatus status(std::string_view dataflow) const;
-  // The status as of the last published epoch. For an unknown name, that of a dataflow that has read nothing.
+  // Returns the status as of the last published epoch. For an unknown name, returns the status of a dataflow that has read
+  // nothing.
   DataflowStatus dataflow_status(std::string_view dataflow) const;
   // An estimate of the memory that prefetched records occupy once the job has not read for a while.
   uint64_t read_ahead_bytes() const;
   // Resolves when an epoch after `epoch` is published. Errors: kDeadlineExceeded, kCancelled.
   Task<Result<void>> published(uint64_t epoch, Deadline deadline, runtime::StopToken stop = {});
-  // For the jobs that follow its views.
+  // Returns the tracker through which downstream jobs wait for durable epochs.
   const std::shared_ptr<Durability>& durability() const;
   // Requests an epoch although no record has arrived, because a dataflow has something to store.
   void wake();

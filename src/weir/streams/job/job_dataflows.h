@@ -64,7 +64,7 @@ class JobDataflows {
   bool needs_store() const;
   // Whether reading should pause until a sink has drained its backlog. May abandon the epoch.
   bool waits_for_backlog();
-  // For a job that no longer runs.
+  // Frees operator state. Call it only after the job has stopped.
   void release_state();
   void set_idle();
 
@@ -101,7 +101,7 @@ class JobDataflows {
   std::optional<MonoTime> stop_seen_at_;
   bool is_past_grace_ = false;
   std::vector<Member> members_;
-  std::vector<std::vector<Reader>> source_readers_;  // by source
+  std::vector<std::vector<Reader>> source_readers_;  // indexed by source
   std::unique_ptr<DataflowProgress> progress_;
 };
 

@@ -1,11 +1,11 @@
-// The views of other jobs that a job follows. Each is mirrored by a dataflow that stores a copy of the view's rows. In each epoch
-// the mirror emits the difference between its copy and the view.
+// The views of other jobs that a job subscribes to. For each view, an input dataflow stores a local copy of its rows. In each
+// epoch that dataflow emits the difference between its copy and the view.
 //
-// Owner: the owner of the job; the job owns the mirror dataflows. All jobs involved are on one shard.
+// Owner: the object that owns the job. The job owns the input dataflows. All jobs involved are on one shard.
 //
 // Invariants:
 // - An epoch reads all attached views at one instant, so the views of one upstream job are consistent with each other.
-// - A follower never slows a view down. If it lags, it skips intermediate states.
+// - A downstream job never slows a view down. If it lags, it skips intermediate states.
 // - The job stores an epoch only after wait_until_durable(), so recovery never moves it backwards.
 // - A view is detached before it is destroyed.
 #pragma once
@@ -27,14 +27,14 @@ class Job;
 class View;
 
 struct UpstreamView {
-  View* view = nullptr;  // null if there is no view to follow
+  View* view = nullptr;  // null if there is no view to subscribe to
   const Job* job = nullptr;
   std::optional<Error> stopped = {};  // why its job is not running
 };
 
 class JobInputs {
  public:
-  // How long a stopping job waits for the jobs that it follows.
+  // How long a stopping job waits for its upstream jobs.
   static constexpr Duration kSyncWaitAtStop = 5s;
   // Longer waits fail the job. This resolves the cycles that the previous versions of replaced views can form.
   static constexpr Duration kSyncWaitMax = 60s;
@@ -44,20 +44,20 @@ class JobInputs {
   JobInputs(const JobInputs&) = delete;
   JobInputs& operator=(const JobInputs&) = delete;
 
-  // Returns the mirror for the next input. It must precede its readers in the job, and be destroyed before this object.
+  // Returns the dataflow for the next input. It must precede its readers in the job, and be destroyed before this object.
   std::unique_ptr<Dataflow> add(ViewLayout layout);
   bool is_empty() const { return inputs_.empty(); }
 
-  // Follows a view, unless its layout differs from that of the input.
+  // Subscribes to a view, unless its layout differs from that of the input.
   void attach(size_t input, UpstreamView upstream);
-  // Stops following the views of `job`.
+  // Unsubscribes from the views of `job`.
   void detach(const Job& job);
-  // Stops following all views, once the job has ended.
+  // Unsubscribes from all views, once the job has ended.
   void close();
   // False while an input has neither stored rows nor a view, because the job would mistake it for an empty view.
   bool can_start() const;
 
-  // Resolves when the changes taken so far are durable upstream. Errors: kUnavailable; the job must then be reopened.
+  // Resolves when the changes consumed so far are durable upstream. Errors: kUnavailable; the job must then be reopened.
   runtime::Task<Result<void>> wait_until_durable(runtime::Environment* env, runtime::StopToken stop);
   bool needs_reopen() const { return needs_reopen_; }
 
@@ -65,9 +65,9 @@ class JobInputs {
   class Input;
   enum class Stage : uint8_t { kIdle, kComparing, kConsumed };
 
-  // One step of taking the inputs for this epoch.
+  // Performs one step of reading the inputs for this epoch.
   Step read_changes();
-  // Called before an input switches views, because a half-compared copy is a state that the view never had.
+  // Called before an input switches views, because a partially applied diff is inconsistent.
   void finish_comparison();
 
   Callback<> wake_;

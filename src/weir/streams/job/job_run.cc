@@ -180,7 +180,7 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
 bool Job::State::can_defer_store(const runtime::StopToken& stop) const {
   if (is_last_epoch || stop.stop_requested() || dataflows.needs_store() || now() >= stored_at + options.sync_interval)
     return false;
-  // Each store of a follower forces its upstream jobs to sync.
+  // Each store of a downstream job forces its upstream jobs to sync.
   return is_catching_up() || (options.inputs != nullptr && !dataflows.has_unsynced_output());
 }
 

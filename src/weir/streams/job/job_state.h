@@ -45,7 +45,7 @@ struct Job::State {
   void log_bad_records();
   // Calls durable() on the dataflows. This happens only between two epochs.
   void notify_durable();
-  // Called when a follower waits for an epoch to become durable.
+  // Called when a downstream job waits for an epoch to become durable.
   void on_sync_request();
   static Task<void> sync_loop(State* self);
   Task<void> end();
@@ -59,18 +59,18 @@ struct Job::State {
   runtime::Environment& env;
   const std::vector<SourceDefinition> sources;
   const JobOptions options;
-  std::vector<SourceWatermark> watermarks;  // by source
+  std::vector<SourceWatermark> watermarks;  // indexed by source
   JobDataflows dataflows;
   SourceFeed feed;
-  std::deque<SourceRows> rows;  // by source
-  std::vector<Table*> tables;   // of all dataflows, in order
+  std::deque<SourceRows> rows;  // indexed by source
+  std::vector<Table*> tables;   // the tables of all dataflows, in order
 
   Frontier frontier;
   std::vector<StoredPosition> stored_positions;
-  uint64_t records = 0;             // of published epochs
+  uint64_t records = 0;             // records in published epochs
   uint64_t epoch_records = 0;       // records of the current epoch
-  std::optional<Error> failure;     // fatal
-  std::optional<Error> disk_error;  // transient
+  std::optional<Error> failure;     // the fatal error that ended the job
+  std::optional<Error> disk_error;  // a transient error that is being retried
   runtime::WaitQueue publications;
   runtime::WaitQueue interruptions;
 

@@ -38,7 +38,7 @@ struct GroupedRows {
 
 class Accumulator {
  public:
-  // `offset`: the position of its bytes in a group's row.
+  // `offset` is the position of its bytes in a group's row.
   explicit Accumulator(size_t offset) : offset_(offset) {}
   virtual ~Accumulator() = default;
 
@@ -84,14 +84,14 @@ struct AccumulatorLayout {
 };
 AccumulatorPtr make_accumulator(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
 
-// The factories that make_accumulator chooses from. sum and avg:
+// The functions below are the factories that make_accumulator chooses from. This one implements sum and avg.
 AccumulatorPtr make_sum(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
-// min and max; the second is for append-only input:
+// These implement min and max. The second requires append-only input.
 AccumulatorPtr make_min_max(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
 AccumulatorPtr make_append_only_min_max(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
-// array_agg:
+// Implements array_agg.
 AccumulatorPtr make_array_agg(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
-// Applies `inner` to each distinct value once:
+// Applies `inner` to each distinct value once.
 AccumulatorPtr make_distinct(AccumulatorPtr inner, const AccumulatorLayout& layout);
 
 }  // namespace weir::streams

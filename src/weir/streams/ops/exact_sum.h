@@ -54,7 +54,7 @@ class FloatSum {
   static constexpr int kWords = 34;
 
   uint64_t words_[kWords] = {};  // two's complement; bit 0 is 2^-1074, the smallest double
-  int64_t infinities_[2] = {};   // +, -
+  int64_t infinities_[2] = {};   // the counts of positive and negative infinities
   int64_t nans_ = 0;
 };
 

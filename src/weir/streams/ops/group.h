@@ -22,7 +22,7 @@ namespace weir::streams {
 
 class Group final : public Operator {
  public:
-  // `plan` is of kind kGroup. The tables are named after `name`. `is_append_only`: the input has no retractions.
+  // `plan` is of kind kGroup. The tables are named after `name`. `is_append_only` means that the input has no retractions.
   Group(const PlanNode& plan, const std::string& name, bool is_append_only);
   ~Group() override;
   Step change(size_t input, const Batch& delta, Output& out) override;
@@ -63,11 +63,11 @@ class Group final : public Operator {
 
   // Per-epoch state.
   GroupNumbers numbers_;
-  std::vector<std::string_view> state_keys_;  // by group number
+  std::vector<std::string_view> state_keys_;  // indexed by group number
   std::vector<char*> state_rows_;
   std::vector<std::unique_ptr<Touched>> touched_;
   size_t emitted_ = 0;
-  size_t number_bytes_ = 0;  // of numbers_, state_keys_ and state_rows_
+  size_t number_bytes_ = 0;  // the size of numbers_, state_keys_ and state_rows_
   size_t touched_bytes_ = 0;
   // Per-batch state.
   std::vector<std::string_view> new_forms_;  // the stored form_keys_ values of the new groups

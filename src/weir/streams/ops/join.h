@@ -4,7 +4,7 @@
 // Invariants:
 // - On a preserved side of an outer join, a row without a match is emitted with NULL for the other side's columns. Such rows
 //   change only in settle().
-// - A key that contains NULL has no match, unless JoinKey::is_null_a_value is set.
+// - A key that contains NULL has no match, unless JoinKey::nulls_equal is set.
 #pragma once
 
 #include <array>
@@ -43,7 +43,7 @@ class Join final : public Operator {
   class Pairs;
   struct DeltaKeys {
     std::vector<columnar::ColumnPtr> columns;
-    std::vector<char> has_failed;  // by row
+    std::vector<char> has_failed;  // indexed by row
   };
 
   DeltaKeys evaluate_keys(size_t input, const Batch& delta, Output& out) const;

@@ -1,4 +1,4 @@
-// Evaluates window functions over the rows of one partition. Pure.
+// Evaluates window functions over the rows of one partition. Performs no I/O.
 #pragma once
 
 #include <vector>

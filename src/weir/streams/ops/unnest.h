@@ -26,7 +26,7 @@ class Unnest final : public Operator {
     std::vector<columnar::ColumnPtr> arrays;
     std::vector<uint32_t> rows;
     size_t next_row = 0;
-    std::vector<columnar::ColumnPtr> elements;  // of row next_row
+    std::vector<columnar::ColumnPtr> elements;  // the elements of row next_row
     uint32_t next_element = 0;
   };
   Open begin(const Batch& delta, Output& out) const;

@@ -46,7 +46,7 @@ class Upsert final : public Operator {
   std::vector<size_t> key_;
   size_t partition_column_;  // _partition, followed by _offset and _timestamp
   Table rows_;
-  Table tombstones_;  // of keys that have no row
+  Table tombstones_;  // the versions of deleted keys
   size_t sweep_at_ = kTombstonesBeforeSweep;
   std::map<std::string, std::optional<std::string>> before_;  // rows as they were before this epoch, by key
   size_t before_bytes_ = 0;

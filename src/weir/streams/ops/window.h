@@ -37,7 +37,7 @@ class Window final : public Operator {
   Table closed_;      // one row: windows that end at or before this time are closed
   // The point at which change() resumes after kFull.
   int64_t next_back_ = 0;
-  std::vector<char> is_late_;  // by row
+  std::vector<char> is_late_;  // indexed by row
 };
 
 }  // namespace weir::streams

@@ -3,7 +3,7 @@
 //
 // Owner: TopicSink. An IdempotentSinkWriter sends the batches and reports the results, which take effect in the next epoch.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 //
 // Invariants:
 // - A batch is released only when the epoch that created it is durable, and never changes while the topic may contain it.
@@ -13,7 +13,8 @@
 // Format: three tables.
 // - waiting: the record's key, or a sequence number if records have no key -> timestamp, '+' or '-', value.
 // - batches: batch number -> partition, batch.
-// - notes: "topic" -> the topic ID; 'p' and the partition -> the offset before which no batch of this sink is in doubt.
+// - notes (metadata): "topic" -> the topic ID; 'p' and the partition -> the offset before which no batch of this sink is in
+//   doubt.
 #pragma once
 
 #include <deque>
@@ -34,7 +35,7 @@ class BatchOutbox final : public Outbox {
  public:
   static constexpr size_t kInFlightBytesMax = 8 << 20;
 
-  // `has_keys`: records have keys, and a record replaces an earlier one with the same key.
+  // If `has_keys` is true, records have keys, and a record replaces an earlier one with the same key.
   explicit BatchOutbox(bool has_keys);
 
   void begin(uint64_t epoch) override;
@@ -111,7 +112,7 @@ class BatchOutbox final : public Outbox {
   Table batches_{"batches", Table::Order::kSorted};
   Table metadata_{"notes", Table::Order::kHashed};
 
-  std::deque<PendingRecord> fresh_;  // of this epoch
+  std::deque<PendingRecord> fresh_;  // the records added in this epoch
   size_t fresh_bytes_ = 0;
   std::string cursor_;  // the next key to take from `waiting`, so that no key starves
   uint64_t next_record_ = 0;
@@ -131,7 +132,7 @@ class BatchOutbox final : public Outbox {
 
   std::deque<UnsyncedBatch> unsynced_;                    // batches of epochs that are not durable yet
   std::map<PartitionIndex, std::deque<uint64_t>> ready_;  // durable batches, oldest first
-  std::vector<Acknowledgement> acknowledged_;             // since the last epoch
+  std::vector<Acknowledgement> acknowledged_;             // acknowledgements received since the last epoch
   std::optional<Writer> next_writer_;
   bool has_writer_update_ = false;
   runtime::WaitQueue wakeups_;

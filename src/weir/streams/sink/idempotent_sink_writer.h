@@ -3,14 +3,14 @@
 // After a start, the batches that were in flight are handled first, under their original producer ID. The writer reads the topic
 // to find which of them it contains, and sends the others. Then it continues with a new producer ID.
 //
-// Owner: the owner of the job.
+// Owner: the object that owns the job.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 //
 // Errors: all are reported by transient_error(), and stall only this sink.
 // - Retriable errors (no broker, no leader) are retried with backoff.
 // - A batch that a broker rejects is retried every kRejectedRetryDelay.
-// - A recreated topic lacks the records that were already sent, so nothing more is sent to it.
+// - A recreated topic does not contain the records that were already sent, so nothing more is sent to it.
 #pragma once
 
 #include <optional>

@@ -3,7 +3,7 @@
 //
 // Owner: TopicSink. A SinkWriter sends the records, and its results take effect in the next epoch.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Tracks the keys that have a value in a sink's topic, so that a replacement sink can delete the keys that it does not write.
-// Pure.
+// Performs no I/O.
 //
 // Owner: TopicSink.
 //
@@ -7,7 +7,8 @@
 // - keys: a record's key -> empty if this sink wrote it, "stale" if only a replaced sink did.
 // - key notes: "tracked" -> empty, present if `keys` has every key that this sink has written.
 //
-// Invariants: a sink that was stored without the note never tracks its keys, because it does not know the earlier ones.
+// Invariants: a sink that was stored without the "tracked" entry never tracks its keys, because it does not know the earlier
+// ones.
 #pragma once
 
 #include <string_view>

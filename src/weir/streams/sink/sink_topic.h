@@ -8,7 +8,7 @@
 
 namespace weir::streams {
 
-// `known`: the topic ID when the sink first wrote to it. Errors: kInvalidArgument, with the fix, if the ID has changed.
+// `known` is the topic ID when the sink first wrote to it. Errors: kInvalidArgument, with the fix, if the ID has changed.
 runtime::Task<Result<client::TopicPtr>> topic_of_sink(client::Cluster& cluster, const SinkDefinition& sink,
                                                       std::optional<Uuid> known, client::Patience patience);
 

@@ -1,8 +1,8 @@
 // The interface of the background task that sends a sink's records to its topic and retries errors.
 //
-// Owner: the owner of the job.
+// Owner: the object that owns the job.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 #pragma once
 
 #include <optional>

@@ -7,7 +7,7 @@
 //
 // Owner: the job. A SinkWriter sends its records.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 //
 // Format: see streams/row_record.h. The timestamp of a record is the wall-clock time at the end of its epoch.
 #pragma once
@@ -39,7 +39,7 @@ class TopicSink final : public Dataflow {
   TxnOutbox* txn_outbox() { return txn_outbox_; }
 
   // Takes over the keys that `replaced` has written, or had yet to write, to the same topic. Call it before the first epoch,
-  // while the job of `replaced` is not running. The result is that of can_inherit().
+  // while the job of `replaced` is not running. Returns the same value as can_inherit().
   bool inherit(const TopicSink& replaced);
   // False if rows of `replaced` may stay in the topic although the new query does not return them.
   bool can_inherit(const TopicSink& replaced) const;
@@ -68,13 +68,13 @@ class TopicSink final : public Dataflow {
 
  private:
   enum class Stage : uint8_t { kBegin, kGraph, kKeys, kStaleKeys, kRecords };
-  // One step of kGraph.
+  // Performs one step of stage kGraph.
   Step settle_graph(const Frontier& at);
   void add_changes(const Batch& delta);
-  // One step of kKeys.
+  // Performs one step of stage kKeys.
   Step emit_keyed_changes();
   bool deletes_stale_keys() const { return has_caught_up_ && keys_.stale() > 0 && !backlog_progress(); }
-  // One step of kStaleKeys.
+  // Performs one step of stage kStaleKeys.
   Step delete_stale_keys();
   // Whether the sink has ever produced a record or opened its topic.
   bool has_begun() const;

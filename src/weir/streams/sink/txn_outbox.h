@@ -3,7 +3,7 @@
 //
 // Owner: TopicSink. A TxnSinkWriter sends the transactions.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 //
 // Invariants:
 // - A transaction is released only when the epoch that created it is durable, and never changes.
@@ -12,7 +12,7 @@
 // Format: three tables.
 // - waiting: the record's key, or a sequence number if records have no key -> timestamp, '+' or '-', value.
 // - load (the current transaction): the record's index -> key size (4 bytes), key, and the row from `waiting`.
-// - notes: "load" -> the number of the last transaction; "writer" -> Writer.
+// - notes (metadata): "load" -> the number of the last transaction; "writer" -> Writer.
 #pragma once
 
 #include <deque>
@@ -25,7 +25,7 @@ namespace weir::streams {
 
 class TxnOutbox final : public Outbox {
  public:
-  // `has_keys`: records have keys, and a record replaces an earlier one with the same key.
+  // If `has_keys` is true, records have keys, and a record replaces an earlier one with the same key.
   explicit TxnOutbox(bool has_keys) : has_keys_(has_keys) {}
 
   void begin(uint64_t epoch) override;
@@ -61,7 +61,7 @@ class TxnOutbox final : public Outbox {
     std::optional<std::string> value;
     TimestampMs time;
   };
-  // Some records of that transaction, starting at index `from`. Empty after the last record.
+  // Returns the next records of that transaction, starting at index `from`. Empty after the last record.
   std::vector<Record> records(uint64_t from) const;
   // Records that the transaction is committed.
   void acknowledge();
@@ -76,11 +76,11 @@ class TxnOutbox final : public Outbox {
   Table transaction_{"load", Table::Order::kSorted};
   Table metadata_{"notes", Table::Order::kHashed};
 
-  std::deque<std::pair<std::string, std::optional<std::string>>> fresh_;  // of this epoch
+  std::deque<std::pair<std::string, std::optional<std::string>>> fresh_;  // the records added in this epoch
   size_t fresh_bytes_ = 0;
   uint64_t acknowledgements_ = 0;
   uint64_t next_record_ = 0;
-  uint64_t number_ = 0;  // of the last transaction
+  uint64_t number_ = 0;  // the number of the last transaction
   uint64_t epoch_ = 0;
   bool is_building_transaction_ = false;    // this epoch creates a transaction
   std::optional<uint64_t> unsynced_epoch_;  // the epoch that created the transaction, until it is durable

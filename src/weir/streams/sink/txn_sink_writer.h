@@ -8,14 +8,14 @@
 // storing its acknowledgement, and restarts only after the expiry, sends that transaction twice. A transaction that takes longer
 // than kTimeout never commits.
 //
-// Owner: the owner of the job.
+// Owner: the object that owns the job.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 //
 // Errors: all are reported by transient_error(), and stall only this sink.
 // - Retriable errors are retried with backoff.
 // - A transaction that a broker rejects is retried every kRejectedRetryDelay.
-// - A recreated topic lacks the records that were already sent, so nothing more is sent to it.
+// - A recreated topic does not contain the records that were already sent, so nothing more is sent to it.
 #pragma once
 
 #include "weir/client/transaction.h"
@@ -29,7 +29,7 @@ class Job;
 class TxnSinkWriter final : public SinkWriter {
  public:
   static constexpr Duration kRejectedRetryDelay = 60s;
-  static constexpr Duration kTimeout = 15min;  // of a transaction: the default of transaction.max.timeout.ms
+  static constexpr Duration kTimeout = 15min;  // the transaction timeout; the default of transaction.max.timeout.ms
 
   // The arguments outlive this object.
   TxnSinkWriter(runtime::Environment& env, client::Cluster& cluster, TopicSink& sink, Job& job);

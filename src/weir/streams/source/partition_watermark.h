@@ -1,4 +1,4 @@
-// Tracks the watermark of each partition of a source, and combines them into the watermark of the source. Pure.
+// Tracks the watermark of each partition of a source, and combines them into the watermark of the source. Performs no I/O.
 //
 // - The watermark of a partition is its newest event time minus the delay that the source allows.
 // - A row is late if it is older than the watermark of its own partition. That depends only on the log, not on the speed or the

@@ -1,7 +1,7 @@
 // A batch of decoded records of one source, and its builder. The builder does the work that is the same for every record format:
 // tombstones, hidden columns, and the accounting of records and fields that cannot be decoded.
 //
-// Owner: SourceRows. A RowDecoder borrows the builder for one call. Pure.
+// Owner: SourceRows. A RowDecoder borrows the builder for one call. Performs no I/O.
 //
 // Invariants: between two calls, all columns of the builder have the same number of rows.
 #pragma once
@@ -36,7 +36,7 @@ struct SourceBatch {
 
 class SourceBatchBuilder {
  public:
-  // `wanted`: the columns that some dataflow reads, in ascending order.
+  // `used_columns` lists the columns that any dataflow reads, in ascending order.
   SourceBatchBuilder(const SourceDefinition& source, std::span<const size_t> used_columns);
 
   // Sets the partition of the records that are added next.
@@ -80,8 +80,8 @@ class SourceBatchBuilder {
   bool wants_headers_;
   PartitionIndex partition_;
   columnar::BatchBuilder rows_;
-  SourceBatch next_;                                // without its rows, which are still in rows_
-  std::vector<columnar::FieldError> field_errors_;  // of the current record
+  SourceBatch next_;                                // the batch being built; its rows are still in rows_
+  std::vector<columnar::FieldError> field_errors_;  // the errors in the current record
   uint64_t tombstones_ = 0;
 };
 

@@ -118,12 +118,12 @@ class SourceFeed {
   void end(const std::string& topic, ErrorCode code, std::string reason);
   void end_topic_recreated(const std::string& topic);
   Topic& topic(const std::string& name);
-  // Null for a source that is not read.
+  // Returns null for a source that is not read.
   const Topic* topic_of(size_t source) const;
   bool has_buffered_records(const Topic& topic, PartitionIndex partition) const;
   // The offset of the next record that next() returns.
   Offset next_offset(const Topic& topic, PartitionIndex partition, const PartitionState& state) const;
-  // kNoOffset if not known yet.
+  // Returns kNoOffset if the end offset is not known yet.
   Offset end_offset(const Topic& topic, PartitionIndex partition, const PartitionState& state) const;
   int64_t topic_lag(const Topic& topic) const;
   bool has_reached_target(const Topic& topic) const;

@@ -1,4 +1,5 @@
-// Turns the records of one source into batches of rows through a RowDecoder, and advances the source's watermark. Pure.
+// Turns the records of one source into batches of rows through a RowDecoder, and advances the source's watermark. Performs no
+// I/O.
 //
 // - A tombstone produces no row. If the source has a key, it produces a row of weight -1 with the key's columns.
 // - A record whose event time is more than kEventTimeAheadMaxUs after its timestamp is skipped and does not advance the
@@ -36,7 +37,7 @@ struct SourceCounts {
 
 class SourceRows {
  public:
-  // `wanted`: the columns that some dataflow reads, in ascending order.
+  // `used_columns` lists the columns that any dataflow reads, in ascending order.
   SourceRows(SourceDefinition definition, std::vector<size_t> used_columns);
 
   const SourceDefinition& definition() const { return definition_; }

@@ -7,7 +7,7 @@
 
 namespace weir::streams {
 
-// No job may write to `from` meanwhile. `to` is an empty directory; the copy is durable afterwards. Errors: those of the disk.
+// No job may write to `from` during the copy. `to` is an empty directory; the copy is durable afterwards. Propagates disk errors.
 runtime::Task<Result<void>> copy_epoch_log(runtime::Disk* disk, std::string from, std::string to);
 
 }  // namespace weir::streams

@@ -2,14 +2,14 @@
 //
 // Owner: the job. One task calls prepare() and write(); another may call sync() concurrently.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 //
 // Format: docs/formats/epoch-log.md.
 //
 // Invariants:
 // - A record has the changes of every table together with the source positions that they correspond to.
-// - The key ranges are checkpointed in turn: the image of a range is written once the log has grown by the size of a range. The
-//   bytes written are therefore at most twice the bytes changed, whatever the size of the state.
+// - The key ranges are checkpointed in turn: the image (snapshot) of a range is written once the log has grown by the size of a
+//   range. The bytes written are therefore at most twice the bytes changed, whatever the size of the state.
 // - A new file begins when every range has an image. Once a complete file is durable, the files before it are deleted.
 // - A lock file ensures a single writer.
 //
@@ -34,7 +34,7 @@ class EpochLog {
   EpochLog(runtime::Environment& env, std::string dir, size_t image_bytes_min = kImageBytesMin)
       : env_(env), dir_(std::move(dir)), image_bytes_min_(image_bytes_min) {}
 
-  // Locks the directory and recovers `tables`, which are those of `catalog`, in its order.
+  // Locks the directory and recovers `tables`, which must be in the order of `catalog`.
   runtime::Task<Result<Recovered>> open(LogCatalog catalog, std::vector<Table*> tables);
 
   // Encodes the record of an epoch from the changes of the tables. `head` has all positions and all stopped dataflows.
@@ -66,11 +66,11 @@ class EpochLog {
   std::vector<Table*> tables_;
 
   std::deque<std::shared_ptr<LogFile>> files_;  // the last file is the active one
-  uint64_t size_bytes_ = 0;                     // of the active file
+  uint64_t size_bytes_ = 0;                     // the size of the active file
   bool begins_file_ = false;                    // the prepared record starts a new file
 
   bool needs_catalog_ = true;              // the next record is preceded by the catalog and has every position
-  std::vector<StoredPosition> positions_;  // as stored
+  std::vector<StoredPosition> positions_;  // the last stored positions
   size_t stopped_ = 0;                     // the number of stopped dataflows, as stored
   size_t next_range_ = 0;
   int64_t credit_bytes_ = 0;  // the bytes that may be spent on images

@@ -1,4 +1,4 @@
-// Encodes and decodes the frames of the epoch log. Pure.
+// Encodes and decodes the frames of the epoch log. Performs no I/O.
 //
 // Format: docs/formats/epoch-log.md.
 //
@@ -55,15 +55,16 @@ struct EpochHeader {
   uint64_t epoch = 0;
   uint64_t durable = 0;  // the last durable epoch when the record was prepared
   TimestampUs now = 0;
-  TimestampUs watermark = kNoTime;                  // of the job, and of each source that has no entry in `source_watermarks`
-  std::vector<StoredPosition> positions;            // those that changed since the previous record
+  TimestampUs watermark = kNoTime;                  // the job's watermark; the default for `source_watermarks`
+  std::vector<StoredPosition> positions;            // the positions that changed since the previous record
   std::vector<StoppedDataflow> stopped;             // all stopped dataflows, if that set has changed
-  std::vector<TimestampUs> source_watermarks = {};  // by source; format 1 has none
+  std::vector<TimestampUs> source_watermarks = {};  // indexed by source; empty in format 1
 };
 
 Bytes encode(const LogCatalog& catalog);
 
-// Encodes the record of an epoch incrementally: the header, the changed rows table by table, then images of key ranges.
+// Encodes the record of an epoch incrementally: the header, the changed rows table by table, then images (snapshots) of key
+// ranges.
 class EpochWriter {
  public:
   explicit EpochWriter(const EpochHeader& head);
@@ -97,7 +98,7 @@ class FrameVisitor {
 
 // The body of the frame at the start of `bytes`, or nullopt if the frame is truncated or invalid.
 std::optional<ByteView> frame_body(ByteView bytes);
-// Errors: those of the visitor; kMalformedFile for a malformed body.
+// Errors: kMalformedFile for a malformed body. Also propagates errors from the visitor.
 Result<void> read_frame(ByteView body, FrameVisitor& visitor);
 struct EpochNumbers {
   uint64_t epoch = 0;
@@ -107,7 +108,7 @@ struct EpochNumbers {
 // epoch's.
 inline constexpr size_t kNumbersBytesMax = 21;
 std::optional<EpochNumbers> numbers_of(ByteView body);
-// LogCatalog::epoch of a catalog frame; nullopt for any other frame.
+// Returns LogCatalog::epoch for a catalog frame, and nullopt for any other frame.
 std::optional<uint64_t> epoch_before(ByteView body);
 
 }  // namespace weir::streams

@@ -6,7 +6,7 @@
 // Format: docs/formats/epoch-log.md.
 //
 // Errors: kMalformedFile for corruption or missing files; kInvalidArgument for a dataflow whose stored state is missing or
-// belongs to a different plan; kUnsupportedFeature for a log of a later release; those of Disk.
+// belongs to a different plan; kUnsupportedFeature for a log of a later release. Also propagates errors from Disk.
 #pragma once
 
 #include <string>
@@ -19,21 +19,21 @@
 namespace weir::streams {
 
 struct Recovered {
-  uint64_t epoch = 0;  // 0: nothing was stored
+  uint64_t epoch = 0;  // 0 if nothing was stored
   TimestampUs watermark = kNoTime;
   TimestampUs now = 0;                              // the wall clock at the end of the epoch
-  std::vector<StoredPosition> positions;            // sources are numbered as in the requested catalog
-  std::vector<StoppedDataflow> stopped;             // and so are dataflows
-  std::vector<TimestampUs> source_watermarks = {};  // by source
+  std::vector<StoredPosition> positions;            // sources are indexed as in the expected catalog
+  std::vector<StoppedDataflow> stopped;             // dataflows are indexed as in the expected catalog
+  std::vector<TimestampUs> source_watermarks = {};  // indexed by source
   // The point at which the log continues.
   std::vector<uint64_t> files;  // consecutive file numbers, ascending
-  uint64_t size_bytes = 0;      // of the last file
-  size_t images = 0;            // the number of range images in the last file
+  uint64_t size_bytes = 0;      // the size of the last file
+  size_t images = 0;            // the number of key-range snapshots in the last file
 };
 
 std::string epoch_file_name(uint64_t number);
 
-// `tables` are those of `expected`, in its order, and empty.
+// `tables` must be empty and in the order of `expected`.
 runtime::Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const LogCatalog* expected,
                                          const std::vector<Table*>* tables);
 

@@ -1,4 +1,4 @@
-// Applies the frames of an epoch log to tables. Pure.
+// Applies the frames of an epoch log to tables. Performs no I/O.
 #pragma once
 
 #include <map>
@@ -13,7 +13,7 @@ namespace weir::streams {
 
 class Replay final : public FrameVisitor {
  public:
-  // `tables` are those of `expected`, in its order.
+  // `tables` must be in the order of `expected`.
   Replay(const LogCatalog& expected, const std::vector<Table*>& tables) : expected_(expected), tables_(tables) {}
 
   Result<void> apply(ByteView body);
@@ -23,11 +23,11 @@ class Replay final : public FrameVisitor {
   uint64_t epoch() const { return epoch_; }
   TimestampUs watermark() const { return watermark_; }
   TimestampUs now() const { return now_; }
-  size_t images() const { return images_; }  // in this file
-  // Numbered as in `expected`. Sources and dataflows that `expected` lacks are omitted.
+  size_t images() const { return images_; }  // the key-range snapshots in the current file
+  // The results are indexed as in `expected`. Sources and dataflows that are not in `expected` are omitted.
   std::vector<StoredPosition> positions() const;
   std::vector<StoppedDataflow> stopped() const;
-  // One for each source of `expected`; kNoTime for a source that the log does not have.
+  // Returns one watermark for each source of `expected`; kNoTime for a source that the log does not have.
   std::vector<TimestampUs> source_watermarks() const;
   // Errors: kInvalidArgument if the last stored catalog is incompatible with `expected`.
   Result<void> check() const;
@@ -42,8 +42,8 @@ class Replay final : public FrameVisitor {
   const LogCatalog& expected_;
   const std::vector<Table*>& tables_;
   std::optional<LogCatalog> pending_catalog_;  // takes effect with the next epoch, and is ignored if none follows
-  LogCatalog catalog_;                         // of the last epoch
-  std::vector<Table*> numbered_;               // by the table numbers of catalog_; null for a table that is not wanted
+  LogCatalog catalog_;                         // the catalog of the last epoch
+  std::vector<Table*> numbered_;               // indexed as in catalog_; null for a table that is not in expected_
   uint64_t epoch_ = 0;
   TimestampUs watermark_ = kNoTime;
   std::vector<TimestampUs> source_watermarks_;  // numbered as in catalog_

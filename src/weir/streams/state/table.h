@@ -3,7 +3,7 @@
 //
 // Owner: an operator or a dataflow.
 //
-// Shard: the job's.
+// Shard: runs on the job's shard.
 //
 // Invariants:
 // - Keys are unique. A sorted table iterates in bytewise key order.

@@ -1,10 +1,10 @@
-// A copy of the rows of a view, which computes the changes that bring it up to date. Pure.
+// A copy of the rows of a view, which computes the changes that bring it up to date. Performs no I/O.
 //
-// Format: that of PublishedRows, so that a view's stored rows can become a copy when a job is split.
+// Format: the same as PublishedRows, so that a view's stored rows can become a copy when a job is split.
 //
 // Invariants:
 // - The batches that take_changes() has returned add up to the rows of the copy.
-// - Every key whose row differs from the view's is in a noted batch, or in a range that is still to be compared.
+// - Every key whose row differs from the view's is in a dirty batch, or in a range that is still to be compared.
 #pragma once
 
 #include <optional>
@@ -18,7 +18,7 @@ namespace weir::streams {
 
 class RowCopy {
  public:
-  // Beyond this size, noted changes are dropped in favor of a full comparison.
+  // Beyond this size, dirty batches are dropped in favor of a full comparison.
   static constexpr size_t kDirtyBytesMax = size_t{16} << 20;
 
   explicit RowCopy(ViewLayout layout);
@@ -29,14 +29,14 @@ class RowCopy {
 
   // Schedules a full comparison, because any row may differ.
   void mark_all_dirty();
-  // Notes changes that the view has applied.
+  // Marks the keys of changes that the view has applied as dirty.
   void mark_dirty(const std::vector<Batch>& changes);
   bool needs_comparison() const { return next_range_ < kRanges; }
   bool is_current() const { return !needs_comparison() && dirty_.empty(); }
 
-  // One step of the full comparison with the view's table.
+  // Performs one step of the full comparison with the view's table.
   void compare_range(const Table& view);
-  // Updates the rows of the noted changes. Without a comparison pending, the copy then equals the view.
+  // Updates the rows of the dirty keys. Without a comparison pending, the copy then equals the view.
   void compare_dirty(const Table& view);
   std::vector<Batch> take_changes();
   size_t pending_bytes() const { return dirty_bytes_ + change_bytes_; }

@@ -2,7 +2,7 @@
 //
 // Owner: the job.
 //
-// Shard: the job's. Readers on other shards must call into it.
+// Shard: runs on the job's shard. Readers on other shards must call into it.
 #pragma once
 
 #include <optional>
@@ -20,14 +20,14 @@ struct ReadRequest {
     bool descending = false;
     friend bool operator==(const Order&, const Order&) = default;
   };
-  std::vector<Order> order;  // ties are ordered by key; empty: by key
+  std::vector<Order> order;  // ties are ordered by key; if empty, rows are in key order
   size_t limit = 1000;
 };
 
 // Rows that are missing from a view because they, or their group, cannot be computed.
 struct MissingRows {
   int64_t count = 0;
-  std::string reason;  // of the last row: "division by zero in view \"shares\""
+  std::string reason;  // the most recent error: "division by zero in view \"shares\""
 };
 
 // Receives the changes of a view after they have been applied to its rows.

@@ -1,4 +1,4 @@
-// The columns and key of a materialized view, which are all that its followers depend on.
+// The columns and key of a materialized view, which are all that downstream jobs depend on.
 #pragma once
 
 #include <string>
