@@ -50,8 +50,12 @@ TimestampUs SourceWatermark::advance(bool all_known) {
       least = std::min(least, partition.time());
     }
   }
-  if (!all_idle) {
+  if (!all_idle && running_from_) {
     running_from_.reset();
+    for (PartitionWatermark& partition : partitions_) partition.end_since_.reset();
+    return advance(all_known);
+  }
+  if (!all_idle) {
     if (all_known && !partitions_.empty()) watermark_ = std::max(watermark_, least);
     return watermark_;
   }

@@ -9,6 +9,7 @@
 // - A partition is idle once brokers have confirmed for `idle_after` that it has no further records. A partition that is unread,
 //   paused or unreachable is not idle.
 // - When all partitions are idle, the watermark advances with the time between fetch responses, by at most kStepMax per response.
+// - When one of them resumes, all count as active again, because the rest of a burst may still be on its way to the others.
 //
 // Owner: the job.
 #pragma once

@@ -105,6 +105,26 @@ TEST(SourceWatermark, advances_when_all_partitions_are_idle) {
   EXPECT_LE(closed, 6500ms);
 }
 
+// Property: after all partitions were idle, the one that receives a burst first does not make the rows of the others late. Fails
+// if the result depends on the order in which brokers flush the partitions of one request.
+TEST(SourceWatermark, waits_for_all_partitions_when_a_source_resumes) {
+  SourceWatermark watermarks(1s);
+  watermarks.add(0, 100 * kSecond);
+  watermarks.add(0, 100 * kSecond);
+  const auto confirm_end = [&](size_t partition, Duration from) {
+    watermarks[partition].set_at_end(at(from));
+    watermarks[partition].set_at_end(at(from + 1s));
+  };
+  confirm_end(0, 0s);
+  confirm_end(1, 0s);
+  EXPECT_EQ(watermarks.advance(), 100 * kSecond);
+  watermarks[0].record_read();
+  watermarks[0].observe(900 * kSecond);
+  EXPECT_EQ(watermarks.advance(), 100 * kSecond);
+  confirm_end(1, 2s);
+  EXPECT_EQ(watermarks.advance(), 900 * kSecond) << "the second partition has stayed idle";
+}
+
 // Property: the watermark stalls while a leader is unavailable, and advances by at most a second when it returns. Fails if a
 // network outage is mistaken for an idle source.
 TEST(SourceWatermark, stalls_while_a_leader_is_unavailable) {
