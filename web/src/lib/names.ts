@@ -1,6 +1,6 @@
 // Quoting of SQL identifiers.
 
-// Reserved words, which must be quoted when used as identifiers (src/weir/sql/parser/keywords.h).
+// Reserved words, which must be quoted when used as identifiers (src/weir/columnar/keywords.h).
 const kWords = new Set(
   (
     'all analyse analyze and any array as asc asymmetric authorization binary both case cast check collate collation column ' +

@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/prng.h"
-#include "weir/sql/parser/keywords.h"
+#include "weir/columnar/keywords.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
 
@@ -205,13 +205,13 @@ TEST(SqlOracle, keywords_match_postgresql) {
         "value",   "values",  "varchar",   "varying", "verbose",  "when",     "where",    "window",    "with",      "within",
         "without", "year",    "zone"}) {
     const auto allows = [](const std::string& query) { return !oracle_tree(query).starts_with("error"); };
-    const KeywordCategory kind = keyword_category(word);
+    const columnar::KeywordCategory kind = columnar::keyword_category(word);
     EXPECT_EQ(allows(fmt::format("SELECT a FROM {}", word)),
-              kind == KeywordCategory::kUnreserved || kind == KeywordCategory::kColumnName)
+              kind == columnar::KeywordCategory::kUnreserved || kind == columnar::KeywordCategory::kColumnName)
         << word;
-    EXPECT_EQ(allows(fmt::format("SELECT 1 {}", word)), !needs_as(word)) << word;
-    const bool is_type = kind == KeywordCategory::kUnreserved || kind == KeywordCategory::kFunctionName;
-    if (kind != KeywordCategory::kColumnName)
+    EXPECT_EQ(allows(fmt::format("SELECT 1 {}", word)), !columnar::needs_as(word)) << word;
+    const bool is_type = kind == columnar::KeywordCategory::kUnreserved || kind == columnar::KeywordCategory::kFunctionName;
+    if (kind != columnar::KeywordCategory::kColumnName)
       EXPECT_EQ(allows(fmt::format("CREATE FUNCTION {}() RETURNS int LANGUAGE sql AS ''", word)), is_type) << word;
   }
 }

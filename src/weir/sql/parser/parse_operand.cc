@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/columnar/keywords.h"
 #include "weir/sql/parser/grammar.h"
-#include "weir/sql/parser/keywords.h"
 #include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
@@ -281,7 +281,8 @@ Result<ExprPtr> parse_cast(TokenStream& in, ParseState& state) {
 
 bool is_at_typed_literal(const TokenStream& in) {
   const Token& first = in.peek();
-  if (first.kind != TokenKind::kName || keyword_category(first.text) == KeywordCategory::kReserved) return false;
+  if (first.kind != TokenKind::kName || columnar::keyword_category(first.text) == columnar::KeywordCategory::kReserved)
+    return false;
   const Token& next = in.peek(1);
   return next.kind == TokenKind::kString || (first.text == "timestamp" && (next.is_word("with") || next.is_word("without"))) ||
          (first.text == "double" && next.is_word("precision"));
@@ -400,9 +401,11 @@ Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state) {
   if (here.is_word("cast")) return parse_cast(in, state);
   if (is_at_typed_literal(in)) return parse_typed_literal(in);
   if (here.kind == TokenKind::kName || here.kind == TokenKind::kQuotedName) {
-    const KeywordCategory kind = here.kind == TokenKind::kName ? keyword_category(here.text) : KeywordCategory::kUnreserved;
-    if (in.peek(1).is_symbol("(") && kind != KeywordCategory::kReserved) return parse_call(in, state);
-    if (kind == KeywordCategory::kUnreserved || kind == KeywordCategory::kColumnName) return parse_column_reference(in, state);
+    const columnar::KeywordCategory kind =
+        here.kind == TokenKind::kName ? columnar::keyword_category(here.text) : columnar::KeywordCategory::kUnreserved;
+    if (in.peek(1).is_symbol("(") && kind != columnar::KeywordCategory::kReserved) return parse_call(in, state);
+    if (kind == columnar::KeywordCategory::kUnreserved || kind == columnar::KeywordCategory::kColumnName)
+      return parse_column_reference(in, state);
   }
   if (in.previous() != nullptr && in.previous()->is_symbol(",") && here.kind != TokenKind::kError) {
     return in.error_at(
@@ -418,7 +421,7 @@ Result<TypeName> parse_type_name(TokenStream& in) {
   if (in.is_at("pg_catalog") && in.peek(1).is_symbol(".")) in.skip(2);
   const Token& first = in.peek();
   if (first.kind != TokenKind::kName && first.kind != TokenKind::kQuotedName) return in.unexpected("a type");
-  if (first.kind == TokenKind::kName && keyword_category(first.text) == KeywordCategory::kReserved)
+  if (first.kind == TokenKind::kName && columnar::keyword_category(first.text) == columnar::KeywordCategory::kReserved)
     return in.unexpected("a type");
   type.name = in.take().text;
   if (type.name == "double" && in.take_words("precision")) type.name = "double precision";

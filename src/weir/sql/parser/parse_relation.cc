@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
+#include "weir/columnar/keywords.h"
 #include "weir/sql/parser/grammar.h"
-#include "weir/sql/parser/keywords.h"
 #include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
@@ -222,9 +222,10 @@ Result<std::optional<Identifier>> parse_alias(TokenStream& in) {
   }
   const Token& next = in.peek();
   if (next.kind == TokenKind::kQuotedName) return identifier_of(in.take());
-  if (next.kind != TokenKind::kName || begins_clause(next.text) || unsupported_clause(in.rest()) != nullptr) return std::nullopt;
-  if (const KeywordCategory kind = keyword_category(next.text);
-      kind != KeywordCategory::kUnreserved && kind != KeywordCategory::kColumnName)
+  if (next.kind != TokenKind::kName || columnar::begins_clause(next.text) || unsupported_clause(in.rest()) != nullptr)
+    return std::nullopt;
+  if (const columnar::KeywordCategory kind = columnar::keyword_category(next.text);
+      kind != columnar::KeywordCategory::kUnreserved && kind != columnar::KeywordCategory::kColumnName)
     return std::nullopt;
   in.mark_bare_alias();
   return identifier_of(in.take());

@@ -1,8 +1,8 @@
 // Parses queries: WITH, SELECT, VALUES, set operations, ORDER BY and LIMIT.
 #include <fmt/format.h>
 
+#include "weir/columnar/keywords.h"
 #include "weir/sql/parser/grammar.h"
-#include "weir/sql/parser/keywords.h"
 #include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
@@ -65,7 +65,7 @@ Result<SelectItem> parse_select_item(TokenStream& in, ParseState& state) {
   }
   const Token& next = in.peek();
   if (next.kind == TokenKind::kQuotedName ||
-      (next.kind == TokenKind::kName && !needs_as(next.text) && !begins_clause(next.text))) {
+      (next.kind == TokenKind::kName && !columnar::needs_as(next.text) && !columnar::begins_clause(next.text))) {
     if (next.kind == TokenKind::kName) in.mark_bare_alias();
     item.name = identifier_of(in.take());
   }

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/parser/keywords.h"
+#include "weir/columnar/keywords.h"
 
 namespace weir::sql {
 
@@ -37,7 +37,8 @@ std::string print_type(const TypeName& type) {
     const size_t word = std::min(type.name.find(' '), type.name.size());
     return type.name.substr(0, word) + parameters + type.name.substr(word);
   }
-  return (keyword_category(type.name) == KeywordCategory::kUnreserved && type.name.find(' ') == std::string::npos
+  return (columnar::keyword_category(type.name) == columnar::KeywordCategory::kUnreserved &&
+                  type.name.find(' ') == std::string::npos
               ? print_name(type.name)
               : type.name) +
          parameters;
@@ -116,9 +117,9 @@ std::string print_call(const Expr& expr) {
     const std::string last = expr.operands.size() > 2 ? ":" + print(*expr.operands[2]) : "";
     return fmt::format("({})[{}{}]", print(*expr.operands[0]), print(*expr.operands[1]), last);
   }
-  if (keyword_category(name) == KeywordCategory::kReserved && expr.operands.empty() && !expr.has_first)
+  if (columnar::keyword_category(name) == columnar::KeywordCategory::kReserved && expr.operands.empty() && !expr.has_first)
     return name;  // current_user
-  std::string out = (keyword_category(name) == KeywordCategory::kUnreserved ? print_name(name) : name) + "(";
+  std::string out = (columnar::keyword_category(name) == columnar::KeywordCategory::kUnreserved ? print_name(name) : name) + "(";
   if (expr.has_first) out += "*";
   if (expr.is_distinct) out += "DISTINCT ";
   out += print_list(expr.operands);
@@ -158,7 +159,8 @@ std::string print(const std::vector<OrderItem>& order) { return print_order(orde
 std::string print_name(std::string_view name) {
   const bool is_plain =
       !name.empty() && std::isdigit(static_cast<unsigned char>(name[0])) == 0 &&
-      keyword_category(name) == KeywordCategory::kUnreserved && !begins_clause(name) && !needs_as(name) &&
+      columnar::keyword_category(name) == columnar::KeywordCategory::kUnreserved && !columnar::begins_clause(name) &&
+      !columnar::needs_as(name) &&
       std::ranges::all_of(name, [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_'; });
   return is_plain ? std::string(name) : print_quoted_name(name);
 }

@@ -6,7 +6,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/text.h"
-#include "weir/sql/parser/keywords.h"
+#include "weir/columnar/keywords.h"
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/parser/unsupported_syntax.h"
 
@@ -100,8 +100,9 @@ Result<Identifier> TokenStream::expect_name(std::string_view expected) {
   const Token& here = peek();
   if (here.kind == TokenKind::kQuotedName) return identifier_of(take());
   if (here.kind != TokenKind::kName) return unexpected(expected);
-  const KeywordCategory kind = keyword_category(here.text);
-  if (kind == KeywordCategory::kUnreserved || kind == KeywordCategory::kColumnName) return identifier_of(take());
+  const columnar::KeywordCategory kind = columnar::keyword_category(here.text);
+  if (kind == columnar::KeywordCategory::kUnreserved || kind == columnar::KeywordCategory::kColumnName)
+    return identifier_of(take());
   if (unsupported_clause(rest()) != nullptr) return unexpected(expected);
   return error_at(here, SqlState::kSyntaxError, fmt::format("syntax error at or near \"{}\"", text_.at(here.at)),
                   fmt::format("expected {}; to use a reserved word as a name, quote it: \"{}\"", expected, here.text));

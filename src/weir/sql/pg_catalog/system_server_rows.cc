@@ -1,7 +1,7 @@
 // Rows for schemas, roles, the database and other server-wide objects.
 #include <algorithm>
 
-#include "weir/sql/parser/keywords.h"
+#include "weir/columnar/keywords.h"
 #include "weir/sql/pg_catalog/system_rows.h"
 
 namespace weir::sql {
@@ -73,16 +73,16 @@ void fill_timezone_names(const OidMap&, SystemRows& rows) {
 
 // Lists the restricted keywords only. PostgreSQL also lists the unreserved ones.
 void fill_keywords(const OidMap&, SystemRows& rows) {
-  const auto add = [&](KeywordCategory kind, char letter, std::string_view description) {
-    for (const std::string_view word : keywords_in(kind)) {
-      const bool is_bare = !needs_as(word);
+  const auto add = [&](columnar::KeywordCategory kind, char letter, std::string_view description) {
+    for (const std::string_view word : columnar::keywords_in(kind)) {
+      const bool is_bare = !columnar::needs_as(word);
       rows.add().set("word", word).set("catcode", letter).set("barelabel", is_bare).set("catdesc", description);
       rows.set("baredesc", is_bare ? "can be bare label" : "requires AS");
     }
   };
-  add(KeywordCategory::kColumnName, 'C', "unreserved (cannot be function or type name)");
-  add(KeywordCategory::kFunctionName, 'T', "reserved (can be function or type name)");
-  add(KeywordCategory::kReserved, 'R', "reserved");
+  add(columnar::KeywordCategory::kColumnName, 'C', "unreserved (cannot be function or type name)");
+  add(columnar::KeywordCategory::kFunctionName, 'T', "reserved (can be function or type name)");
+  add(columnar::KeywordCategory::kReserved, 'R', "reserved");
 }
 
 constexpr SystemTableFiller kServerTables[] = {

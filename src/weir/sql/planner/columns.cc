@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "weir/sql/parser/keywords.h"
+#include "weir/columnar/keywords.h"
 #include "weir/sql/parser/print.h"
 
 namespace weir::sql {
@@ -11,7 +11,8 @@ namespace {
 
 std::string column_text(std::string_view name) {
   const bool is_word =
-      !name.empty() && !(name[0] >= '0' && name[0] <= '9') && keyword_category(name) != KeywordCategory::kReserved &&
+      !name.empty() && !(name[0] >= '0' && name[0] <= '9') &&
+      columnar::keyword_category(name) != columnar::KeywordCategory::kReserved &&
       std::ranges::all_of(name, [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_'; });
   return is_word ? std::string(name) : print_quoted_name(name);
 }

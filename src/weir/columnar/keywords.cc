@@ -1,10 +1,10 @@
-#include "weir/sql/parser/keywords.h"
+#include "weir/columnar/keywords.h"
 
 #include <algorithm>
 
 #include "weir/base/assert.h"
 
-namespace weir::sql {
+namespace weir::columnar {
 
 namespace {
 
@@ -97,4 +97,4 @@ std::span<const std::string_view> keywords_in(KeywordCategory kind) {
 bool needs_as(std::string_view word) { return is_in(kAsWords, word); }
 bool begins_clause(std::string_view word) { return is_in(kClauseWords, word); }
 
-}  // namespace weir::sql
+}  // namespace weir::columnar

@@ -1,11 +1,11 @@
-// Keywords and where they may be used as names: PostgreSQL 15's lists, which oracle_test.cc checks, and Weir's own.
+// Keywords and where they may be used as names: PostgreSQL 15's lists, which the parser's oracle test checks, and Weir's own.
 #pragma once
 
 #include <cstdint>
 #include <span>
 #include <string_view>
 
-namespace weir::sql {
+namespace weir::columnar {
 
 enum class KeywordCategory : uint8_t {
   kUnreserved,    // valid as any name
@@ -21,4 +21,4 @@ bool needs_as(std::string_view word);
 // Whether the word starts a clause of Weir's, such as KEY, DELAY, NOTIFY or EMIT. Such a word is an alias only after AS.
 bool begins_clause(std::string_view word);
 
-}  // namespace weir::sql
+}  // namespace weir::columnar
