@@ -29,6 +29,15 @@ std::string json_with_zone(const Value& value) {
   return json;
 }
 
+// Booleans and times are spelled as in JSON values.
+std::string key_text(const Value& value) {
+  const TypeKind kind = value.type.kind;
+  if (kind == kBoolean) return json_of(value);
+  if (kind != kTimestamp && kind != kTimestamptz) return text_of(value);
+  const std::string quoted = json_with_zone(value);
+  return quoted.substr(1, quoted.size() - 2);
+}
+
 std::string json_at(const ArrayRow& row, size_t argument) {
   return row.is_null(argument) ? "null" : json_with_zone(row.value(argument)->value(0));
 }
@@ -59,7 +68,7 @@ void json_object(const ArrayRow& row) {
       return row.fail(SqlState::kInvalidParameterValue, fmt::format("argument {}: key must not be null", i + 1));
     if (const TypeKind kind = row.arguments[i].column().type.kind; kind == kArray || kind == kJsonb)
       return row.fail(SqlState::kInvalidParameterValue, "key value must be scalar, not array, composite, or json");
-    json.key(text_of(row.value(i)->value(0))).raw(json_at(row, i + 1));
+    json.key(key_text(row.value(i)->value(0))).raw(json_at(row, i + 1));
   }
   add_json(row, json.end_object().take());
 }
@@ -73,7 +82,7 @@ void json_object_of_arrays(const ArrayRow& row) {
   json.begin_object();
   for (uint32_t i = 0; i < names->rows; ++i) {
     if (names->is_null(i)) return row.fail(SqlState::kInvalidParameterValue, "field name must not be null");
-    json.key(text_of(names->value(i))).raw(json_with_zone(values->value(i)));
+    json.key(key_text(names->value(i))).raw(json_with_zone(values->value(i)));
   }
   add_json(row, json.end_object().take());
 }

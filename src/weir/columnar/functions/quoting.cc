@@ -11,6 +11,7 @@
 #include "weir/columnar/functions/characters.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
+#include "weir/columnar/keywords.h"
 #include "weir/columnar/power_of_ten.h"
 
 namespace weir::columnar {
@@ -32,7 +33,7 @@ bool is_plain_name(std::string_view name) {
   return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz_0123456789$") == std::string_view::npos;
 }
 void quote_name(std::string_view name, std::string& out) {
-  if (is_plain_name(name))
+  if (is_plain_name(name) && keyword_category(name) == KeywordCategory::kUnreserved)
     out += name;
   else
     append_doubled(out, name, '"');

@@ -133,8 +133,14 @@ Result<ExpressionPtr> Binder::bind_node(const Expr& expr) {
     case Kind::kDistinct: break;
   }
   // The sign belongs to the number: -2147483648 is an integer.
-  const bool is_negative = expr.kind == Kind::kPrefix && expr.words[0].text == "-" && expr.operands[0]->kind == Kind::kNumber;
-  if (is_negative && !is_planner_v1()) return locate_error(expr, expr.at, number("-" + expr.operands[0]->words[0].text));
+  const Expr* unsigned_part = &expr;
+  bool is_negative = false;
+  while (unsigned_part->kind == Kind::kPrefix && unsigned_part->words[0].text == "-") {
+    unsigned_part = &*unsigned_part->operands[0];
+    is_negative = !is_negative;
+  }
+  if (unsigned_part->kind == Kind::kNumber && !is_planner_v1())
+    return locate_error(expr, expr.at, number((is_negative ? "-" : "") + unsigned_part->words[0].text));
   WEIR_TRY(std::vector<ExpressionPtr> operands, bind_all(expr.operands));
   if (expr.kind == Kind::kPrefix) {
     const std::string& sign = expr.words[0].text;
