@@ -10,29 +10,29 @@ namespace weir::cli {
 
 using command::counted;
 
-void LineOutcomes::stored(LinePosition at) {
-  if (lost_.empty()) ++stored_before_;
+void LineOutcomes::on_stored(LinePosition at) {
+  if (failed_.empty()) ++stored_before_;
   ++stored_;
   last_ = at;
-  is_last_lost_ = false;
+  is_last_failed_ = false;
 }
 
-void LineOutcomes::lost(LinePosition at, const Error& why) {
-  if (is_last_lost_ && lost_.back().last.input == at.input)
-    lost_.back().last = at;
+void LineOutcomes::on_failed(LinePosition at, const Error& reason) {
+  if (is_last_failed_ && failed_.back().last.input == at.input)
+    failed_.back().last = at;
   else
-    lost_.push_back({at, at});
+    failed_.push_back({at, at});
   last_ = at;
-  is_last_lost_ = true;
-  if (why.code() == ErrorCode::kCancelled) return;
+  is_last_failed_ = true;
+  if (reason.code() == ErrorCode::kCancelled) return;
   // The records of a batch are rejected together.
-  if (error_ && error_->message() == why.message() && rejected_.last.input == at.input) rejected_.last = at;
+  if (error_ && error_->message() == reason.message() && rejected_.last.input == at.input) rejected_.last = at;
   if (error_) return;
-  error_ = why;
+  error_ = reason;
   rejected_ = {at, at};
 }
 
-std::string LineOutcomes::place(const LineRange& range) const {
+std::string LineOutcomes::range_text(const LineRange& range) const {
   const std::string& input = inputs_.at(range.first.input);
   if (!has_lines_) return input;
   if (range.first.line == range.last.line) return fmt::format("line {} of {}", range.first.line, input);
@@ -44,35 +44,35 @@ std::string LineOutcomes::stored_summary() const {
   if (stored_ == stored_before_) {
     const std::string before =
         fmt::format("{} before it {} stored, and none after it", counted(stored_, "record"), stored_ == 1 ? "was" : "were");
-    const LineRange& first = lost_.front();
+    const LineRange& first = failed_.front();
     if (!has_lines_) return before;
     const std::string& input = inputs_.at(first.first.input);
     return fmt::format("{}; the remaining input is: tail -n +{}{}", before, first.first.line,
                        input == kStandardInput ? "" : " " + input);
   }
   if (!has_lines_)
-    return fmt::format("stored: {}; not stored: {} and {}", counted(stored_, "record"), place(lost_.front()),
-                       counted(lost_.size() - 1, "other"));
+    return fmt::format("stored: {}; not stored: {} and {}", counted(stored_, "record"), range_text(failed_.front()),
+                       counted(failed_.size() - 1, "other"));
   // "lines 11, 15-40 of a.txt, lines 7 of b.txt"
   std::string text;
-  for (size_t i = 0; i < std::min(lost_.size(), kRangesShownMax); ++i) {
-    const auto& [first, last] = lost_[i];
-    const bool is_same_input = i > 0 && lost_[i - 1].first.input == first.input;
-    if (i > 0) text += is_same_input ? ", " : fmt::format(" of {}, ", inputs_.at(lost_[i - 1].first.input));
+  for (size_t i = 0; i < std::min(failed_.size(), kRangesShownMax); ++i) {
+    const auto& [first, last] = failed_[i];
+    const bool is_same_input = i > 0 && failed_[i - 1].first.input == first.input;
+    if (i > 0) text += is_same_input ? ", " : fmt::format(" of {}, ", inputs_.at(failed_[i - 1].first.input));
     if (!is_same_input) text += "lines ";
     text += first.line == last.line ? fmt::to_string(first.line) : fmt::format("{}-{}", first.line, last.line);
   }
-  const bool is_cut = lost_.size() > kRangesShownMax;
+  const bool is_cut = failed_.size() > kRangesShownMax;
   text += fmt::format("{} of {}", is_cut ? " and others" : "",
-                      inputs_.at(lost_[std::min(lost_.size(), kRangesShownMax) - 1].first.input));
-  if (has_more_) text += fmt::format(", and everything after line {} of {}", last_.line, inputs_.at(last_.input));
+                      inputs_.at(failed_[std::min(failed_.size(), kRangesShownMax) - 1].first.input));
+  if (has_unread_input_) text += fmt::format(", and everything after line {} of {}", last_.line, inputs_.at(last_.input));
   return fmt::format("stored: {}; not stored: {}", counted(stored_, "record"), text);
 }
 
 std::optional<Error> LineOutcomes::first_failure() const {
   if (!error_) return std::nullopt;
-  const std::string why = error_->message().empty() ? std::string(name_of(error_->code())) : error_->message();
-  return Error(error_->code(), fmt::format("{}: {}\n{}", place(rejected_), why, stored_summary()));
+  const std::string reason = error_->message().empty() ? std::string(name_of(error_->code())) : error_->message();
+  return Error(error_->code(), fmt::format("{}: {}\n{}", range_text(rejected_), reason, stored_summary()));
 }
 
 }  // namespace weir::cli

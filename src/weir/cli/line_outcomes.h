@@ -25,12 +25,12 @@ class LineOutcomes {
   // `inputs` are the names shown in messages. `has_lines` is false if each input is one record.
   LineOutcomes(std::vector<std::string> inputs, bool has_lines) : inputs_(std::move(inputs)), has_lines_(has_lines) {}
 
-  // Call stored() and lost() in input order.
-  void stored(LinePosition at);
+  // Call on_stored() and on_failed() in input order.
+  void on_stored(LinePosition at);
   // kCancelled means that the record was not sent because another one was rejected.
-  void lost(LinePosition at, const Error& why);
+  void on_failed(LinePosition at, const Error& reason);
   // Records that some input may be unread.
-  void stopped_reading() { has_more_ = true; }
+  void on_input_abandoned() { has_unread_input_ = true; }
 
   uint64_t stored_count() const { return stored_; }
   // Returns the first error with a summary of what was stored, or nullopt if no record was rejected.
@@ -42,17 +42,17 @@ class LineOutcomes {
     LinePosition first;
     LinePosition last;
   };
-  std::string place(const LineRange& range) const;
+  std::string range_text(const LineRange& range) const;
   std::string stored_summary() const;
 
   std::vector<std::string> inputs_;
   bool has_lines_;
   uint64_t stored_ = 0;
   uint64_t stored_before_ = 0;  // records stored before the first lost one
-  std::vector<LineRange> lost_;
+  std::vector<LineRange> failed_;
   LinePosition last_;
-  bool is_last_lost_ = false;
-  bool has_more_ = false;
+  bool is_last_failed_ = false;
+  bool has_unread_input_ = false;
   std::optional<Error> error_;
   LineRange rejected_;
 };

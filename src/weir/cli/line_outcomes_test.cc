@@ -12,35 +12,35 @@ const Error kNotSent(ErrorCode::kCancelled);
 // unreported, so that resuming would duplicate them.
 TEST(LineOutcomes, reports_a_stored_prefix_or_the_gaps) {
   LineOutcomes whole({"a.txt"}, true);
-  whole.stored({0, 1});
+  whole.on_stored({0, 1});
   EXPECT_FALSE(whole.first_failure());
 
   LineOutcomes beginning({"a.txt"}, true);
-  beginning.stored({0, 1});
-  beginning.stored({0, 3});
-  beginning.lost({0, 4}, kTooLarge);
-  beginning.lost({0, 5}, kNotSent);
+  beginning.on_stored({0, 1});
+  beginning.on_stored({0, 3});
+  beginning.on_failed({0, 4}, kTooLarge);
+  beginning.on_failed({0, 5}, kNotSent);
   EXPECT_EQ(beginning.first_failure()->code(), ErrorCode::kMessageTooLarge);
   EXPECT_EQ(
       beginning.first_failure()->message(),
       "line 4 of a.txt: too large\n2 records before it were stored, and none after it; the remaining input is: tail -n +4 a.txt");
 
   LineOutcomes holes({"a.txt", "b.txt"}, true);
-  holes.stored({0, 1});
-  holes.lost({0, 2}, kNotSent);  // to another partition
-  holes.lost({0, 3}, kTooLarge);
-  holes.lost({0, 4}, kTooLarge);
-  holes.stored({0, 5});
-  holes.lost({1, 1}, kNotSent);
-  holes.stored({1, 2});
-  holes.stopped_reading();
+  holes.on_stored({0, 1});
+  holes.on_failed({0, 2}, kNotSent);  // to another partition
+  holes.on_failed({0, 3}, kTooLarge);
+  holes.on_failed({0, 4}, kTooLarge);
+  holes.on_stored({0, 5});
+  holes.on_failed({1, 1}, kNotSent);
+  holes.on_stored({1, 2});
+  holes.on_input_abandoned();
   EXPECT_EQ(holes.first_failure()->message(),
             "lines 3 to 4 of a.txt: too large\nstored: 3 records; not stored: lines 2-4 of a.txt, lines 1 of b.txt, and "
             "everything after "
             "line 2 of b.txt");
 
   LineOutcomes nothing({std::string(kStandardInput)}, true);
-  nothing.lost({0, 1}, kTooLarge);
+  nothing.on_failed({0, 1}, kTooLarge);
   EXPECT_EQ(nothing.first_failure()->message(), "line 1 of standard input: too large\nnothing was stored");
 }
 

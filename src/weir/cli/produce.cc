@@ -111,7 +111,7 @@ class LineProducer {
   using Headers = std::vector<std::pair<std::string, std::string>>;
 
   LineProducer(ClientContext& context, ProduceArgs args, client::ProducerOptions options, Headers headers)
-      : context_(context), args_(std::move(args)), lines_(context.env, args_.files, args_.whole), fates_(lines_.names(), !args_.whole), committed_(fates_), pairs_(std::move(headers)) {
+      : context_(context), args_(std::move(args)), lines_(context.env, args_.files, args_.whole), outcomes_(lines_.names(), !args_.whole), committed_(outcomes_), pairs_(std::move(headers)) {
     if (args_.transactional_id) {
       transaction_.emplace(context.cluster, client::TransactionOptions{*args_.transactional_id, args_.transaction_timeout_ms * 1ms, options});
     } else {
@@ -143,9 +143,9 @@ class LineProducer {
     else co_await transaction_->close();
     progress_.finish();
     // Why a line was not taken: the broker said so, or it is no record.
-    if (!read && read.error().code() != ErrorCode::kCancelled) fates_.lost(lines_.place(), read.error());
-    if (!read) fates_.stopped_reading();
-    if (const std::optional<Error> refusal = fates_.first_failure()) {
+    if (!read && read.error().code() != ErrorCode::kCancelled) outcomes_.on_failed(lines_.place(), read.error());
+    if (!read) outcomes_.on_input_abandoned();
+    if (const std::optional<Error> refusal = outcomes_.first_failure()) {
       const bool lacks_right = refusal->code() == ErrorCode::kTopicAuthorizationFailed || refusal->code() == ErrorCode::kClusterAuthorizationFailed;
       co_return fail(lacks_right ? refusal->within(fmt::format("topic \"{}\"", args_.topic)) : *refusal);
     }
@@ -209,7 +209,7 @@ class LineProducer {
   Task<Result<void>> commit(client::Patience patience) {
     WEIR_CO_CHECK(co_await transaction_->commit(patience));
     (void)co_await settle_all();
-    committed_ = fates_;
+    committed_ = outcomes_;
     if (in_transaction_ > 0) ++transactions_;
     in_transaction_ = 0;
     co_return Result<void>();
@@ -227,18 +227,18 @@ class LineProducer {
     // Where this fails, the cluster does it after the timeout.
     if (transaction_->state() != client::TransactionState::kFatal) (void)co_await transaction_->abort(after_interrupt());
     co_await take_back();
-    if (fates_.first_failure()) co_return fail(ErrorCode::kCancelled);
+    if (outcomes_.first_failure()) co_return fail(ErrorCode::kCancelled);
     co_return read;
   }
 
   // The lines of the open transaction are not stored, and the reason is the first record that was refused.
   Task<void> take_back() {
-    fates_ = committed_;
-    if (in_transaction_ > 0) fates_.lost(first_, Error(ErrorCode::kCancelled));
+    outcomes_ = committed_;
+    if (in_transaction_ > 0) outcomes_.on_failed(first_, Error(ErrorCode::kCancelled));
     for (Sent& one : deliveries_) {
       if (!one.delivery.is_done()) continue;
       const auto stored = co_await one.delivery.wait(context_.env.executor, {});
-      fates_.lost(one.place, stored ? Error(ErrorCode::kCancelled) : stored.error());
+      outcomes_.on_failed(one.place, stored ? Error(ErrorCode::kCancelled) : stored.error());
     }
     deliveries_.clear();
   }
@@ -259,7 +259,7 @@ class LineProducer {
     while (deliveries_.size() > left) {
       const auto stored = co_await deliveries_.front().delivery.wait(context_.env.executor, {Deadline::never(), context_.stop});
       if (!stored) co_return fail(ErrorCode::kCancelled);
-      fates_.stored(deliveries_.front().place);
+      outcomes_.on_stored(deliveries_.front().place);
       deliveries_.pop_front();
     }
     co_return Result<void>();
@@ -274,8 +274,8 @@ class LineProducer {
         continue;
       }
       const auto stored = co_await one.delivery.wait(context_.env.executor, {});
-      if (stored) fates_.stored(one.place);
-      else fates_.lost(one.place, stored.error());
+      if (stored) outcomes_.on_stored(one.place);
+      else outcomes_.on_failed(one.place, stored.error());
     }
     deliveries_.clear();
     co_return unknown;
@@ -289,7 +289,7 @@ class LineProducer {
 
   void report_result(Duration took) {
     const double seconds = static_cast<double>(took.count()) / 1e9;
-    const uint64_t stored = fates_.stored_count();
+    const uint64_t stored = outcomes_.stored_count();
     if (args_.cluster.json) {
       const std::string transactions = transaction_ ? fmt::format(",\"transactions\":{}", transactions_) : "";
       fmt::print("{{\"topic\":{},\"records\":{}{},\"seconds\":{:.3f}}}\n", json_string(args_.topic), stored, transactions, seconds);
@@ -305,7 +305,7 @@ class LineProducer {
   LineRules rules_;
   std::optional<client::Producer> producer_;        // one of these two
   std::optional<client::Transaction> transaction_;
-  LineOutcomes fates_;
+  LineOutcomes outcomes_;
   LineOutcomes committed_;          // before the open transaction
   LinePosition first_;              // of the open transaction
   int64_t in_transaction_ = 0;   // records

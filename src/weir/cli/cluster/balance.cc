@@ -105,7 +105,7 @@ Task<Result<std::vector<std::string>>> find_pairs(ClientContext& context, Cluste
 }
 
 Task<Result<BalancePlan>> make_plan(ClientContext& context, ClusterState state, std::optional<int16_t> replica_count) {
-  const std::vector<PlacementNode> nodes = co_await without_cordoned(context, state.serving());
+  const std::vector<PlacementNode> nodes = co_await exclude_cordoned(context, state.unfenced_nodes());
   BalancePlan plan;
   plan.replica_count =
       replica_count ? static_cast<size_t>(*replica_count) : std::min(state.default_replication_factor, nodes.size());
@@ -135,7 +135,7 @@ void show_plan(const BalancePlan& plan) {
 Task<Result<void>> execute_balance(ClientContext& context, BalancePlan plan) {
   client::ClusterAdmin admin(context.cluster);
   WEIR_CO_CHECK(co_await admin.reassign(std::move(plan.placement.reassignments), context.patience()));
-  WEIR_CO_CHECK(co_await await_reassignments(context));
+  WEIR_CO_CHECK(co_await wait_for_reassignments(context));
   for (const std::string& topic : plan.pairs) {
     std::vector<client::ConfigChange> change{{std::string(kMinInSync), std::nullopt}};
     const client::Resource resource{client::ResourceType::kTopic, topic};

@@ -142,7 +142,7 @@ Task<Result<void>> await_empty(ClientContext& context, BrokerId id) {
 Task<Result<void>> execute_removal(ClientContext& context, PlacementPlan plan, BrokerId id, bool is_broker, bool is_voter) {
   client::ClusterAdmin admin(context.cluster);
   WEIR_CO_CHECK(co_await admin.reassign(std::move(plan.reassignments), context.patience()));
-  WEIR_CO_CHECK(co_await await_reassignments(context));
+  WEIR_CO_CHECK(co_await wait_for_reassignments(context));
   WEIR_CO_CHECK(co_await await_empty(context, id));
   if (is_voter) WEIR_CO_CHECK(co_await remove_vote(context, id));
   if (is_broker) WEIR_CO_CHECK(co_await admin.unregister(id, context.patience()));
@@ -155,7 +155,7 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
   WEIR_CO_TRY(const ClusterState state, co_await fetch_cluster_state(context, context.patience()));
   WEIR_CO_CHECK(check_member(state, id));
   WEIR_CO_CHECK(check_vote(state, id));
-  const std::vector<PlacementNode> others = co_await without_cordoned(context, state.serving(id));
+  const std::vector<PlacementNode> others = co_await exclude_cordoned(context, state.unfenced_nodes(id));
   const PlacementPlan plan = plan_removal(others, state.placements(), id);
   WEIR_CO_CHECK(check_replicas(state, plan, id));
   const bool is_voter = state.quorum.voter(id) != nullptr;

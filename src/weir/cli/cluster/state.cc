@@ -36,7 +36,7 @@ Task<Result<std::vector<client::ConfigEntry>>> options_of_a_broker(ClientContext
 
 // Weir's default grows with the number of brokers; Kafka's is fixed.
 Task<Result<size_t>> fetch_default_replication_factor(ClientContext& context, const ClusterState& state, Patience patience) {
-  const std::vector<PlacementNode> serving = state.serving();
+  const std::vector<PlacementNode> serving = state.unfenced_nodes();
   WEIR_CO_TRY(const auto options, co_await options_of_a_broker(context, serving, patience));
   const auto named = [&](std::string_view name) { return std::ranges::find(options, name, &client::ConfigEntry::name); };
   const auto factor = named("default.replication.factor");
@@ -56,10 +56,10 @@ const client::RegisteredBroker* ClusterState::broker(BrokerId id) const {
   return found == brokers.end() ? nullptr : &*found;
 }
 
-std::vector<PlacementNode> ClusterState::serving(BrokerId leaving) const {
+std::vector<PlacementNode> ClusterState::unfenced_nodes(BrokerId excluded) const {
   std::vector<PlacementNode> nodes;
   for (const client::RegisteredBroker& broker : brokers) {
-    if (!broker.is_fenced && broker.id != leaving) nodes.push_back({broker.id, broker.rack.value_or("")});
+    if (!broker.is_fenced && broker.id != excluded) nodes.push_back({broker.id, broker.rack.value_or("")});
   }
   return nodes;
 }
@@ -87,7 +87,7 @@ Task<Result<ClusterState>> fetch_cluster_state(ClientContext& context, Patience 
   co_return state;
 }
 
-Task<std::vector<PlacementNode>> without_cordoned(ClientContext& context, std::vector<PlacementNode> nodes) {
+Task<std::vector<PlacementNode>> exclude_cordoned(ClientContext& context, std::vector<PlacementNode> nodes) {
   std::vector<PlacementNode> open;
   for (const PlacementNode& node : nodes) {
     const Patience once = context.cluster.one_attempt(context.patience());
@@ -139,7 +139,7 @@ std::string sync_problems(const ClusterState& state) {
   return text;
 }
 
-Task<Result<void>> await_reassignments(ClientContext& context) {
+Task<Result<void>> wait_for_reassignments(ClientContext& context) {
   client::ClusterAdmin admin(context.cluster);
   command::Progress progress;
   for (;;) {

@@ -19,15 +19,15 @@ struct ClusterState {
   size_t default_replication_factor = 1;
 
   const client::RegisteredBroker* broker(BrokerId id) const;
-  // Returns the unfenced brokers except `leaving`.
-  std::vector<PlacementNode> serving(BrokerId leaving = kNoBroker) const;
+  // Returns the unfenced brokers except `excluded`.
+  std::vector<PlacementNode> unfenced_nodes(BrokerId excluded = kNoBroker) const;
   std::vector<client::Placement> placements() const;
 };
 
 runtime::Task<Result<ClusterState>> fetch_cluster_state(command::ClientContext& context, client::Patience patience);
 
 // Removes the brokers whose log directories are all cordoned, such as Weir nodes in an Apache Kafka cluster.
-runtime::Task<std::vector<PlacementNode>> without_cordoned(command::ClientContext& context, std::vector<PlacementNode> nodes);
+runtime::Task<std::vector<PlacementNode>> exclude_cordoned(command::ClientContext& context, std::vector<PlacementNode> nodes);
 
 // A partition that has no leader or has replicas outside the ISR.
 struct UnderReplicatedPartition {
@@ -43,7 +43,7 @@ std::map<std::string, size_t> topics_below_default_replication(const ClusterStat
 std::string sync_problems(const ClusterState& state);
 
 // Shows progress until no reassignment is left. Errors: kCancelled, and errors from the admin requests.
-runtime::Task<Result<void>> await_reassignments(command::ClientContext& context);
+runtime::Task<Result<void>> wait_for_reassignments(command::ClientContext& context);
 
 // Returns a list like "a, b, c and 4 more".
 std::string abbreviated_list(const std::vector<std::string>& names);

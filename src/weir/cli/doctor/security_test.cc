@@ -107,7 +107,7 @@ TEST(DoctorSecurity, acls_that_never_match) {
 // Unix socket, is not warned of its expiry.
 TEST(DoctorSecurity, finds_the_tls_client_listener) {
   const auto address = [](std::string listeners, std::string protocols) {
-    const auto found = encrypted_address(
+    const auto found = tls_listener_address(
         {{"advertised.listeners", std::move(listeners)}, {"listener.security.protocol.map", std::move(protocols)}});
     return found ? found->text() : "none";
   };

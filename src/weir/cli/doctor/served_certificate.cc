@@ -28,7 +28,7 @@ std::string protocol_of_listener(std::string_view name, std::string_view protoco
 
 }  // namespace
 
-std::optional<runtime::Endpoint> encrypted_address(const Options& options) {
+std::optional<runtime::Endpoint> tls_listener_address(const Options& options) {
   const std::string_view protocols = value_in(options, "listener.security.protocol.map");
   for (std::string_view rest = value_in(options, "advertised.listeners"); !rest.empty();) {
     const std::string_view one = rest.substr(0, rest.find(','));
@@ -41,7 +41,7 @@ std::optional<runtime::Endpoint> encrypted_address(const Options& options) {
 }
 
 runtime::Task<std::optional<TimestampMs>> served_certificate_expiry(runtime::Environment env, Options options) {
-  const std::optional<runtime::Endpoint> address = encrypted_address(options);
+  const std::optional<runtime::Endpoint> address = tls_listener_address(options);
   if (!address) co_return std::nullopt;
   const auto chain = co_await tls::fetch_server_chain(env, *address, Deadline::at(env.executor.now() + kHandshakeTimeout));
   if (!chain) co_return std::nullopt;

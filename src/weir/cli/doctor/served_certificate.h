@@ -14,6 +14,6 @@ namespace weir::cli {
 runtime::Task<std::optional<TimestampMs>> served_certificate_expiry(runtime::Environment env, Options options);
 
 // Returns the address of the first advertised TLS listener. Performs no I/O.
-std::optional<runtime::Endpoint> encrypted_address(const Options& options);
+std::optional<runtime::Endpoint> tls_listener_address(const Options& options);
 
 }  // namespace weir::cli

@@ -51,7 +51,7 @@ std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Opt
   const auto option = options.find(kHttpListenerOption);
   if (option == options.end() || option->second.empty()) return {};
   const bool is_local = is_loopback_name(broker.host);
-  const bool has_tls = encrypted_address(options).has_value();
+  const bool has_tls = tls_listener_address(options).has_value();
   const auto url = [&](std::string_view scheme, int port) {
     return fmt::format("{}{}", scheme, runtime::Endpoint{broker.host, static_cast<uint16_t>(port)}.text());
   };

@@ -128,7 +128,8 @@ Task<Result<void>> abort_transaction(ClientContext& context, TxnAbortArgs args) 
   WEIR_CO_TRY(PartitionTxnState state, co_await fetch_txn_state(context, key));
   if (state.open.empty())
     co_return fail(ErrorCode::kInvalidTxnState, fmt::format("{}-{} has no open transaction", key.topic, key.index));
-  if (state.holder) co_return co_await abort_by_id(context, std::move(*state.holder), args.cluster.json);
+  if (state.blocking_transaction)
+    co_return co_await abort_by_id(context, std::move(*state.blocking_transaction), args.cluster.json);
   co_return co_await abort_orphan(context, key, state.open.front(), args.cluster.json);
 }
 

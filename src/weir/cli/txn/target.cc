@@ -70,14 +70,14 @@ Task<Result<PartitionTxnState>> fetch_txn_state(ClientContext& context, Partitio
   WEIR_CO_TRY(state.open, co_await admin.open_transactions(partition, context.patience()));
   WEIR_CO_TRY(const auto stable, co_await offset(client::Isolation::kReadCommitted));
   WEIR_CO_TRY(const auto end, co_await offset(client::Isolation::kReadUncommitted));
-  state.stable = stable.front().offset;
+  state.last_stable_offset = stable.front().offset;
   state.end = end.front().offset;
   if (state.open.empty()) co_return state;
   WEIR_CO_TRY(const auto known, co_await admin.list(state.open.front().producer.id, context.patience()));
   for (const client::ListedTransaction& one : known) {
     WEIR_CO_TRY(TransactionDescription holder, co_await admin.describe(one.id, context.patience()));
     // If the transaction has ended in the meantime, the coordinator no longer lists the partition.
-    if (holder.partitions.contains(partition)) state.holder = std::move(holder);
+    if (holder.partitions.contains(partition)) state.blocking_transaction = std::move(holder);
   }
   co_return state;
 }

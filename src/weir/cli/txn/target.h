@@ -23,11 +23,11 @@ runtime::Task<Result<TxnTarget>> find_txn_target(command::ClientContext& context
 
 // The open transactions that block read_committed consumers of a partition.
 struct PartitionTxnState {
-  Offset stable;  // last stable offset
+  Offset last_stable_offset;
   Offset end;
-  std::vector<client::OpenTransaction> open;  // sorted by first offset; the first determines `stable`
+  std::vector<client::OpenTransaction> open;  // sorted by first offset; the first determines `last_stable_offset`
   std::optional<client::TransactionDescription>
-      holder;  // the coordinator's view of open[0]; nullopt if none is open or it is hanging
+      blocking_transaction;  // the coordinator's view of open[0]; nullopt if none is open or it is hanging
 };
 runtime::Task<Result<PartitionTxnState>> fetch_txn_state(command::ClientContext& context, client::PartitionKey partition);
 

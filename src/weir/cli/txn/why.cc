@@ -59,7 +59,7 @@ std::string end_text(const TransactionDescription& one, TimestampMs now) {
 }
 
 std::string holder_name(const PartitionTxnState& state) {
-  if (state.holder) return printable(state.holder->id);
+  if (state.blocking_transaction) return printable(state.blocking_transaction->id);
   return state.open.empty() ? "-" : fmt::format("producer {}", state.open.front().producer.id);
 }
 
@@ -70,10 +70,12 @@ void print_partition(const PartitionKey& key, const PartitionTxnState& state, Ti
     return;
   }
   const client::OpenTransaction& oldest = state.open.front();
-  fmt::print("{}: read_committed consumers are blocked at offset {}; the log ends at {}\n", name, state.stable, state.end);
-  if (state.holder) {
-    fmt::print("held by transactional id {}, producer {} epoch {}\nopen since {}\n{}\n", printable(state.holder->id),
-               oldest.producer.id, oldest.producer.epoch, since_text(state.holder->started, now), end_text(*state.holder, now));
+  fmt::print("{}: read_committed consumers are blocked at offset {}; the log ends at {}\n", name, state.last_stable_offset,
+             state.end);
+  if (state.blocking_transaction) {
+    fmt::print("held by transactional id {}, producer {} epoch {}\nopen since {}\n{}\n",
+               printable(state.blocking_transaction->id), oldest.producer.id, oldest.producer.epoch,
+               since_text(state.blocking_transaction->started, now), end_text(*state.blocking_transaction, now));
   } else {
     fmt::print("held by producer {} epoch {}: a hanging transaction, which no coordinator knows\nlast written {}\n",
                oldest.producer.id, oldest.producer.epoch, since_text(oldest.last_written, now));
@@ -81,18 +83,19 @@ void print_partition(const PartitionKey& key, const PartitionTxnState& state, Ti
   if (state.open.size() > 1)
     fmt::print("{} also open\n", state.open.size() == 2 ? "1 later transaction is"
                                                         : fmt::format("{} later transactions are", state.open.size() - 1));
-  fmt::print("to abort it now, run: weir txn abort {}\n", state.holder ? printable(state.holder->id) : name);
+  fmt::print("to abort it now, run: weir txn abort {}\n",
+             state.blocking_transaction ? printable(state.blocking_transaction->id) : name);
 }
 
 void write_partition_state(codec::JsonWriter& json, const PartitionKey& key, const PartitionTxnState& state) {
   json.begin_object().field("topic", key.topic).field("partition", key.index);
-  json.field("stable", state.stable).field("end", state.end).field("open", state.open.size()).key("held_by");
+  json.field("stable", state.last_stable_offset).field("end", state.end).field("open", state.open.size()).key("held_by");
   if (state.open.empty()) {
     json.null().end_object();
     return;
   }
   const client::OpenTransaction& oldest = state.open.front();
-  const std::optional<TransactionDescription>& holder = state.holder;
+  const std::optional<TransactionDescription>& holder = state.blocking_transaction;
   json.begin_object().field("id", holder.transform([](const auto& one) { return one.id; }));
   json.field("producer", oldest.producer.id).field("epoch", oldest.producer.epoch).field("last_written", oldest.last_written);
   json.field("started", holder.transform([](const auto& one) { return one.started; }));
@@ -123,8 +126,8 @@ Task<Result<void>> explain_id(ClientContext& context, TransactionDescription one
   if (states.empty()) co_return Result<void>();
   Table table({"TOPIC", ">PARTITION", ">LSO", ">END", "HELD BY"});
   for (const auto& [key, state] : states) {
-    table.add({printable(key.topic), fmt::to_string(key.index), fmt::to_string(state.stable), fmt::to_string(state.end),
-               holder_name(state)});
+    table.add({printable(key.topic), fmt::to_string(key.index), fmt::to_string(state.last_stable_offset),
+               fmt::to_string(state.end), holder_name(state)});
   }
   fmt::print("\n");
   table.print();
