@@ -28,10 +28,10 @@ int run_words(std::span<const Command> commands, std::vector<const char*> words,
   try {
     tree.root().parse(static_cast<int>(words.size()), words.data());
   } catch (const CLI::CallForHelp&) {
-    std::fputs(innermost(tree.root()).help().c_str(), stdout);
+    std::fputs(selected_command(tree.root()).help().c_str(), stdout);
     return kDone;
   } catch (const CLI::ParseError& error) {
-    report(usage_error(innermost(tree.root()), error));
+    report(usage_error(selected_command(tree.root()), error));
     return kUsage;
   }
   return tree.run();

@@ -39,7 +39,8 @@ void CommandTree::add(const Command& command, int64_t started_ns) {
 
 int CommandTree::run() const {
   // A command with subcommands may also have its own action.
-  const auto typed = std::ranges::find(actions_, &innermost(root_), &std::pair<const CLI::App*, std::function<int()>>::first);
+  const auto typed =
+      std::ranges::find(actions_, &selected_command(root_), &std::pair<const CLI::App*, std::function<int()>>::first);
   return typed == actions_.end() ? kUsage : typed->second();
 }
 
@@ -49,9 +50,9 @@ std::string command_path(const CLI::App* app) {
   return path;
 }
 
-const CLI::App& innermost(const CLI::App& app) {
+const CLI::App& selected_command(const CLI::App& app) {
   const std::vector<CLI::App*> chosen = app.get_subcommands();
-  return chosen.empty() ? app : innermost(*chosen.front());
+  return chosen.empty() ? app : selected_command(*chosen.front());
 }
 
 std::vector<std::string> command_names(const CLI::App& app) {

@@ -32,7 +32,7 @@ class CommandTree {
 // Returns the full command name, such as "weir topic list".
 std::string command_path(const CLI::App* app);
 // Returns the deepest subcommand that was parsed.
-const CLI::App& innermost(const CLI::App& app);
+const CLI::App& selected_command(const CLI::App& app);
 // These return the names of the subcommands, and of the options with their dashes.
 std::vector<std::string> command_names(const CLI::App& app);
 std::vector<std::string> option_names(const CLI::App& app);

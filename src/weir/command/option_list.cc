@@ -62,7 +62,7 @@ Option Option::excludes(const Option& other) {
 Option OptionList::text(const char* name, std::string& into) { return Option(app_.add_option(name, into)); }
 Option OptionList::text(const char* name, std::optional<std::string>& into) { return Option(app_.add_option(name, into)); }
 
-Option OptionList::only(const char* name, std::string& into) {
+Option OptionList::single_argument(const char* name, std::string& into) {
   const auto take = [&into](const std::vector<std::string>& names) { into = names.front(); };
   return Option(app_.add_option_function<std::vector<std::string>>(name, take)->required()->expected(1));
 }
@@ -88,14 +88,14 @@ Option OptionList::flag(const char* name) { return Option(app_.add_flag(name)); 
 
 template <typename Number>
 Option OptionList::number(const char* name, Number& into) {
-  const NumberRange<typename NumberIn<Number>::Type> all;
+  const NumberRange<typename RemoveOptional<Number>::Type> all;
   return number(name, into, all.min, all.max);
 }
 
 template <typename Number>
-Option OptionList::number(const char* name, Number& into, typename NumberIn<Number>::Type min,
-                          typename NumberIn<Number>::Type max) {
-  using Plain = typename NumberIn<Number>::Type;
+Option OptionList::number(const char* name, Number& into, typename RemoveOptional<Number>::Type min,
+                          typename RemoveOptional<Number>::Type max) {
+  using Plain = typename RemoveOptional<Number>::Type;
   return Option(app_.add_option_function<std::string>(name, [&into, name, min, max](const std::string& text) {
     const Result<Plain> number = parse_number<Plain>(text, {min, max});
     if (!number) throw CLI::ValidationError(fmt::format("invalid value for {}: {}", typed_name(name), number.error().message()));
@@ -103,10 +103,10 @@ Option OptionList::number(const char* name, Number& into, typename NumberIn<Numb
   }));
 }
 
-#define WEIR_NUMBER(Number)                                                                         \
-  template Option OptionList::number<Number>(const char*, Number&);                                 \
-  template Option OptionList::number<Number>(const char*, Number&, typename NumberIn<Number>::Type, \
-                                             typename NumberIn<Number>::Type)
+#define WEIR_NUMBER(Number)                                                                               \
+  template Option OptionList::number<Number>(const char*, Number&);                                       \
+  template Option OptionList::number<Number>(const char*, Number&, typename RemoveOptional<Number>::Type, \
+                                             typename RemoveOptional<Number>::Type)
 WEIR_NUMBER(uint64_t);
 WEIR_NUMBER(uint32_t);
 WEIR_NUMBER(uint16_t);

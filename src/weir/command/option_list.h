@@ -22,11 +22,11 @@ struct ClusterArgs;
 
 // The numeric type, with any std::optional removed.
 template <typename Number>
-struct NumberIn {
+struct RemoveOptional {
   using Type = Number;
 };
 template <typename Number>
-struct NumberIn<std::optional<Number>> {
+struct RemoveOptional<std::optional<Number>> {
   using Type = Number;
 };
 
@@ -51,7 +51,7 @@ class OptionList {
   Option text(const char* name, std::string& into);
   Option text(const char* name, std::optional<std::string>& into);
   // A required positional argument. Giving a second value is an error with its own message.
-  Option only(const char* name, std::string& into);
+  Option single_argument(const char* name, std::string& into);
   // A repeatable option, or all remaining positional arguments.
   Option texts(const char* name, std::vector<std::string>& into);
   Option one_of(const char* name, std::string& into, std::vector<std::string> choices);
@@ -66,7 +66,8 @@ class OptionList {
   template <typename Number>
   Option number(const char* name, Number& into);
   template <typename Number>
-  Option number(const char* name, Number& into, typename NumberIn<Number>::Type min, typename NumberIn<Number>::Type max);
+  Option number(const char* name, Number& into, typename RemoveOptional<Number>::Type min,
+                typename RemoveOptional<Number>::Type max);
   // A size like 4096, 16k, 1m or 2g (units.h). Sizes sent in Kafka requests are limited to INT32_MAX.
   Option bytes(const char* name, uint64_t& into, uint64_t max = INT32_MAX);
   // A duration like 500ms, 10s, 5m or 2h (units.h); a bare number means seconds. Pass INT32_MAX as `max_ms` for values sent in

@@ -106,7 +106,7 @@ Task<int> run_issue(runtime::Environment& env, const CertIssueArgs* args) {
 
 std::function<int()> declare_cert_issue(OptionList& options) {
   const auto args = std::make_shared<CertIssueArgs>();
-  options.only("name", args->name);
+  options.single_argument("name", args->name);
   options.texts("--host", args->hosts);
   options.number("--days", args->days, 1, tls::CertificateAuthority::kDays);
   options.text("--data-dir", args->data_dir);

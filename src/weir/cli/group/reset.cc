@@ -206,7 +206,7 @@ Task<Result<void>> reset_group(ClientContext& context, GroupResetArgs args) {
 std::function<int()> declare_group_reset(OptionList& options) {
   const auto args = std::make_shared<GroupResetArgs>();
   options.cluster(args->cluster);
-  options.only("name", args->name);
+  options.single_argument("name", args->name);
   options.texts("--topic", args->topics);
   options.flag("--to-earliest", args->to_earliest);
   options.flag("--to-latest", args->to_latest);

@@ -193,7 +193,7 @@ int login(const LoginArgs& args) {
 
 std::function<int()> declare_login(OptionList& options) {
   const auto args = std::make_shared<LoginArgs>();
-  options.only("server", args->servers);
+  options.single_argument("server", args->servers);
   options.text("--user", args->user);
   options.text("--password-file", args->password_file);
   const auto fingerprint = options.text("--fingerprint", args->fingerprint);

@@ -81,7 +81,7 @@ Task<Result<void>> alter_topic(ClientContext& context, TopicAlterArgs args) {
 std::function<int()> declare_topic_alter(OptionList& options) {
   const auto args = std::make_shared<TopicAlterArgs>();
   options.cluster(args->cluster);
-  options.only("name", args->name);
+  options.single_argument("name", args->name);
   options.number("--partitions", args->partitions, 1, 1'000'000);
   options.texts("--config", args->configs);
   options.texts("--reset", args->resets);

@@ -131,7 +131,7 @@ Task<Result<void>> delete_records(ClientContext& context, DeleteRecordsArgs args
 std::function<int()> declare_delete_records(OptionList& options) {
   const auto args = std::make_shared<DeleteRecordsArgs>();
   options.cluster(args->cluster);
-  options.only("name", args->name);
+  options.single_argument("name", args->name);
   options.text("--before", args->before).required();
   options.texts("--partition,-p", args->partitions);
   options.flag("--dry-run", args->dry_run);

@@ -136,7 +136,7 @@ Task<Result<void>> abort_transaction(ClientContext& context, TxnAbortArgs args) 
 std::function<int()> declare_txn_abort(OptionList& options) {
   const auto args = std::make_shared<TxnAbortArgs>();
   options.cluster(args->cluster);
-  options.only("subject", args->target);
+  options.single_argument("subject", args->target);
   return [args] { return run_client(*args, args->cluster, &abort_transaction); };
 }
 

@@ -152,7 +152,7 @@ Task<Result<void>> explain_wait(ClientContext& context, TxnWhyArgs args) {
 std::function<int()> declare_txn_why(OptionList& options) {
   const auto args = std::make_shared<TxnWhyArgs>();
   options.cluster(args->cluster);
-  options.only("subject", args->target);
+  options.single_argument("subject", args->target);
   return [args] { return run_client(*args, args->cluster, &explain_wait); };
 }
 

@@ -163,7 +163,7 @@ Task<Result<void>> add_user(ClientContext& context, UserAddArgs args) {
 
 std::function<int()> declare_user_add(OptionList& options) {
   const auto args = std::make_shared<UserAddArgs>();
-  options.only("name", args->name);
+  options.single_argument("name", args->name);
   options.text("--password-file", args->password_file);
   options.texts("--read", args->reads);
   options.texts("--write", args->writes);

@@ -57,7 +57,7 @@ Task<Result<void>> remove_user(ClientContext& context, UserRemoveArgs args) {
 
 std::function<int()> declare_user_remove(OptionList& options) {
   const auto args = std::make_shared<UserRemoveArgs>();
-  options.only("name", args->name);
+  options.single_argument("name", args->name);
   options.cluster(args->cluster);
   return [args] { return run_client(*args, args->cluster, &remove_user); };
 }
