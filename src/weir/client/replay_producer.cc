@@ -20,7 +20,7 @@ bool is_sequence_before(int32_t a, int32_t b) {
 }  // namespace
 
 void LogTail::add(ProducerId id, ProducerEpoch epoch, int32_t last_sequence, Offset next) {
-  const auto [known, is_new] = last_.try_emplace({id, epoch}, Last{last_sequence, next});
+  const auto [known, is_new] = last_.try_emplace({id, epoch}, LastBatch{last_sequence, next});
   if (!is_new && is_sequence_before(known->second.sequence, last_sequence)) known->second = {last_sequence, next};
 }
 
@@ -69,57 +69,57 @@ Task<Result<std::map<PartitionIndex, LogTail>>> ReplayProducer::read_tails(std::
   co_return tails;
 }
 
-struct ReplayProducer::Round {
+struct ReplayProducer::SendState {
   TopicPtr topic;
   std::vector<ReadyBatch> batches;
   std::vector<BatchResult> results;
   Patience patience;
 };
 
-Task<void> ReplayProducer::send_to(ReplayProducer* self, Round* round, BrokerId leader, std::vector<size_t> which) {
+Task<void> ReplayProducer::send_to(ReplayProducer* self, SendState* state, BrokerId leader, std::vector<size_t> indexes) {
   const auto fail_all = [&](const Error& error) {
-    for (const size_t i : which) round->results[i] = {error.code(), error.message()};
+    for (const size_t i : indexes) state->results[i] = {error.code(), error.message()};
   };
-  const Patience once = self->cluster_.one_attempt(round->patience);
+  const Patience once = self->cluster_.one_attempt(state->patience);
   const Result<ConnectionPtr> connection = co_await self->cluster_.broker(leader, rpc::Lane::kQuick, once);
   if (!connection) co_return fail_all(connection.error());
   std::vector<ReadyBatch> batches;
-  for (const size_t i : which) batches.push_back(round->batches[i]);
+  for (const size_t i : indexes) batches.push_back(state->batches[i]);
   const Result<std::vector<ProducedPartition>> produced =
-      co_await produce(*connection, round->topic, std::move(batches), -1, once);
+      co_await produce(*connection, state->topic, std::move(batches), -1, once);
   if (!produced) co_return fail_all(produced.error());
-  for (size_t i = 0; i < which.size(); ++i) {
+  for (size_t i = 0; i < indexes.size(); ++i) {
     const ProducedPartition& result = (*produced)[i];
-    BatchResult& into = round->results[which[i]];
+    BatchResult& into = state->results[indexes[i]];
     into = {result.error_code, result.error_message.value_or("")};
-    const record::BatchHeader header = record::BatchHeader::unchecked(round->batches[which[i]].bytes);
+    const record::BatchHeader header = record::BatchHeader::unchecked(state->batches[indexes[i]].bytes);
     if (result.base_offset >= Offset(0)) into.next = result.base_offset + header.last_offset_delta() + 1;
   }
 }
 
 Task<std::vector<ReplayProducer::BatchResult>> ReplayProducer::send(std::vector<ReadyBatch> batches, Patience patience) {
-  Round round{.topic = nullptr, .batches = std::move(batches), .results = {}, .patience = patience};
-  round.results.resize(round.batches.size(), {ErrorCode::kLeaderNotAvailable});
+  SendState state{.topic = nullptr, .batches = std::move(batches), .results = {}, .patience = patience};
+  state.results.resize(state.batches.size(), {ErrorCode::kLeaderNotAvailable});
   const Result<TopicPtr> topic = co_await cluster_.topic(topic_, cluster_.one_attempt(patience));
   if (!topic) {
-    std::ranges::fill(round.results, BatchResult{topic.error().code(), topic.error().message()});
-    co_return std::move(round.results);
+    std::ranges::fill(state.results, BatchResult{topic.error().code(), topic.error().message()});
+    co_return std::move(state.results);
   }
-  round.topic = *topic;
+  state.topic = *topic;
   std::map<BrokerId, std::vector<size_t>> by_leader;
-  for (size_t i = 0; i < round.batches.size(); ++i) {
-    const Partition* const partition = round.topic->partition(round.batches[i].partition);
+  for (size_t i = 0; i < state.batches.size(); ++i) {
+    const Partition* const partition = state.topic->partition(state.batches[i].partition);
     if (partition != nullptr && partition->leader != kNoBroker) by_leader[partition->leader].push_back(i);
   }
   runtime::TaskGroup sending(cluster_.environment().executor);
-  for (auto& [leader, which] : by_leader) sending.spawn(&ReplayProducer::send_to, this, &round, leader, std::move(which));
+  for (auto& [leader, indexes] : by_leader) sending.spawn(&ReplayProducer::send_to, this, &state, leader, std::move(indexes));
   (void)co_await sending.join();
   // Stale metadata may be the cause.
   const auto is_stale = [](const BatchResult& result) {
     return result.code != ErrorCode::kNone && reaction_to(result.code) == Reaction::kRefresh;
   };
-  if (std::ranges::any_of(round.results, is_stale)) cluster_.forget(topic_);
-  co_return std::move(round.results);
+  if (std::ranges::any_of(state.results, is_stale)) cluster_.forget(topic_);
+  co_return std::move(state.results);
 }
 
 }  // namespace weir::client

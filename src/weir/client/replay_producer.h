@@ -29,11 +29,11 @@ class LogTail {
   std::optional<Offset> offset_after(ByteView batch) const;
 
  private:
-  struct Last {
+  struct LastBatch {
     int32_t sequence;
     Offset next;
   };
-  std::map<std::pair<ProducerId, ProducerEpoch>, Last> last_;
+  std::map<std::pair<ProducerId, ProducerEpoch>, LastBatch> last_;
 };
 
 class ReplayProducer {
@@ -55,8 +55,8 @@ class ReplayProducer {
   Task<std::vector<BatchResult>> send(std::vector<ReadyBatch> batches, Patience patience);
 
  private:
-  struct Round;
-  static Task<void> send_to(ReplayProducer* self, Round* round, BrokerId leader, std::vector<size_t> which);
+  struct SendState;
+  static Task<void> send_to(ReplayProducer* self, SendState* state, BrokerId leader, std::vector<size_t> indexes);
 
   Cluster& cluster_;
   std::string topic_;

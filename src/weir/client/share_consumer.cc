@@ -197,7 +197,7 @@ Task<Result<void>> ShareConsumer::fetch_once(BrokerId broker, BrokerSession& ses
 
 void ShareConsumer::acknowledge(const Ack& ack) {
   if (ack.last < ack.first) return;
-  std::vector<Ack>& acks = sessions_[last_from_].acks;
+  std::vector<Ack>& acks = sessions_[last_poll_broker_].acks;
   const bool is_contiguous =
       !acks.empty() && acks.back().key == ack.key && acks.back().last.next() == ack.first && acks.back().type == ack.type;
   if (is_contiguous)
@@ -206,8 +206,8 @@ void ShareConsumer::acknowledge(const Ack& ack) {
     acks.push_back(ack);
 }
 
-void ShareConsumer::acknowledge_last() {
-  for (const Ack& one : std::exchange(last_, {})) {
+void ShareConsumer::acknowledge_last_poll() {
+  for (const Ack& one : std::exchange(last_poll_acks_, {})) {
     acknowledge({one.key, one.first, std::min(one.last, release_from_.prev()), kAccept});
     acknowledge({one.key, std::max(one.first, release_from_), one.last, kRelease});
   }
@@ -235,12 +235,12 @@ Result<std::optional<SharedRecords>> ShareConsumer::next_records() {
     for (const Range& range : buffered.ranges) {
       const Offset first = std::max(range.first, batch.base_offset());
       const Offset last = std::min(range.last, batch.last_offset());
-      if (first <= last) last_.push_back({buffered.key, first, last});
+      if (first <= last) last_poll_acks_.push_back({buffered.key, first, last});
     }
-    last_from_ = buffered.from;
+    last_poll_broker_ = buffered.from;
     // Apache Kafka also delivers transaction markers.
     if (batch.is_control()) {
-      acknowledge_last();
+      acknowledge_last_poll();
       continue;
     }
     WEIR_TRY(record::Records records, record::Records::open(batch, codecs_, kSharedBatchBytesMax, found.batch.scratch));
@@ -254,13 +254,13 @@ Result<std::optional<SharedRecords>> ShareConsumer::next_records() {
       found.batch.records.push_back(*one);
     }
     if (!found.batch.records.empty()) return found;
-    acknowledge_last();
+    acknowledge_last_poll();
   }
   return std::nullopt;
 }
 
 Task<Result<std::optional<SharedRecords>>> ShareConsumer::poll(Patience patience) {
-  acknowledge_last();
+  acknowledge_last_poll();
   for (;;) {
     if (fatal_) co_return fail(*fatal_);
     Result<std::optional<SharedRecords>> found = next_records();
@@ -276,7 +276,7 @@ Task<Result<std::optional<SharedRecords>>> ShareConsumer::poll(Patience patience
 }
 
 Task<Result<void>> ShareConsumer::close(Patience patience) {
-  acknowledge_last();
+  acknowledge_last_poll();
   stop_.request_stop();
   (void)co_await tasks_.join();
   Result<void> done;

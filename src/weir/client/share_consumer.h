@@ -92,7 +92,7 @@ class ShareConsumer {
   bool has_leaderless_partition() const;
   std::set<PartitionId> partitions_led_by(BrokerId broker) const;
   Result<std::optional<SharedRecords>> next_records();
-  void acknowledge_last();
+  void acknowledge_last_poll();
   void acknowledge(const Ack& ack);
 
   Cluster& cluster_;
@@ -105,8 +105,8 @@ class ShareConsumer {
   std::set<PartitionId> assigned_;
   std::map<BrokerId, BrokerSession> sessions_;
   std::deque<FetchedRecords> fetched_;
-  std::vector<Ack> last_;  // the records of the last poll
-  BrokerId last_from_ = kNoBroker;
+  std::vector<Ack> last_poll_acks_;  // the records of the last poll
+  BrokerId last_poll_broker_ = kNoBroker;
   Offset release_from_{INT64_MAX};
   std::optional<Error> fatal_;
   rpc::Lane lane_;

@@ -97,7 +97,7 @@ Transaction::Transaction(Cluster& cluster, TransactionOptions options)
 
 Transaction::~Transaction() = default;
 
-std::unexpected<Error> Transaction::failed(Error error, bool by_coordinator) {
+std::unexpected<Error> Transaction::on_error(Error error, bool by_coordinator) {
   state_ = state_after(error.code(), by_coordinator);
   return fail(std::move(error));
 }
@@ -194,8 +194,8 @@ Task<Result<void>> Transaction::send_offsets(Committer committer, CommittedOffse
                                              .group_id = committer.group};
     const auto response =
         co_await coordinator_.call(std::move(request), &code_of_all<protocol::AddOffsetsToTxnResponse>, patience);
-    if (!response) co_return failed(response.error(), true);
-    if (response->error_code != ErrorCode::kNone) co_return failed(transaction_error(options_.id, response->error_code), true);
+    if (!response) co_return on_error(response.error(), true);
+    if (response->error_code != ErrorCode::kNone) co_return on_error(transaction_error(options_.id, response->error_code), true);
     enrolled_groups_.insert(committer.group);
   }
   protocol::TxnOffsetCommitRequest request;
@@ -213,17 +213,17 @@ Task<Result<void>> Transaction::send_offsets(Committer committer, CommittedOffse
   CoordinatorLink& group = groups_.try_emplace(committer.group, cluster_, committer.group, Coordinated::kGroup).first->second;
   const auto response =
       co_await group.call(std::move(request), &code_of_offsets, patience, is_version_2_ ? INT16_MAX : kTxnOffsetCommitOneMax);
-  if (!response) co_return failed(response.error(), false);
+  if (!response) co_return on_error(response.error(), false);
   const ErrorCode code = code_of_offsets(*response);
   if (code == ErrorCode::kNone) co_return Result<void>();
-  co_return failed(
+  co_return on_error(
       Error(code, fmt::format("cannot add the offsets of group \"{}\" to the transaction: {}", committer.group, name_of(code))),
       false);
 }
 
 Task<Result<void>> Transaction::flush(Patience patience) {
   WEIR_CO_CHECK(co_await producer_.flush(patience));
-  if (producer_.failure()) co_return failed(*producer_.failure(), false);
+  if (producer_.failure()) co_return on_error(*producer_.failure(), false);
   co_return Result<void>();
 }
 
@@ -259,12 +259,12 @@ Task<Result<void>> Transaction::end(bool is_commit, Patience patience) {
                                                    is_version_2_ ? INT16_MAX : kEndTxnOneMax);
   if (!response) {
     if (is_local_interruption(response.error().code())) co_return fail(response.error());
-    co_return failed(response.error(), true);
+    co_return on_error(response.error(), true);
   }
-  co_return ended(is_commit, *response);
+  co_return on_end_txn_response(is_commit, *response);
 }
 
-Result<void> Transaction::ended(bool is_commit, const protocol::EndTxnResponse& response) {
+Result<void> Transaction::on_end_txn_response(bool is_commit, const protocol::EndTxnResponse& response) {
   const ErrorCode code = response.error_code;
   if (code == ErrorCode::kNone) {
     if (is_version_2_ && response.producer_id != kNoProducerId) identity_ = {response.producer_id, response.producer_epoch};
@@ -279,7 +279,7 @@ Result<void> Transaction::ended(bool is_commit, const protocol::EndTxnResponse& 
     state_ = TransactionState::kNone;
     return {};
   }
-  return failed(why, true);
+  return on_error(why, true);
 }
 
 }  // namespace weir::client

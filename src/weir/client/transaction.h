@@ -80,9 +80,9 @@ class Transaction final : private Enrolment {
   Task<Result<void>> enrol(PartitionSet partitions, Patience patience) override;
   Task<Result<void>> init_producer_id(Patience patience);
   Task<Result<void>> end(bool is_commit, Patience patience);
-  Result<void> ended(bool is_commit, const protocol::EndTxnResponse& response);
+  Result<void> on_end_txn_response(bool is_commit, const protocol::EndTxnResponse& response);
   // Updates the state for `error` and returns the error.
-  std::unexpected<Error> failed(Error error, bool by_coordinator);
+  std::unexpected<Error> on_error(Error error, bool by_coordinator);
   std::unexpected<Error> invalid_state(std::string_view operation) const;
 
   Cluster& cluster_;
