@@ -67,9 +67,9 @@ Result<Child> Child::start(const std::vector<std::string>& arguments, const std:
   return Child(pid);
 }
 
-Child::~Child() { end(SIGKILL); }
+Child::~Child() { terminate(SIGKILL); }
 
-std::optional<pid_t> Child::find_own_child() const {
+std::optional<pid_t> Child::find_child_pid() const {
   std::error_code error;
   for (std::filesystem::directory_iterator entry("/proc", error), end; entry != end && !error; entry.increment(error)) {
     const auto pid = static_cast<pid_t>(std::strtol(entry->path().filename().c_str(), nullptr, 10));
@@ -84,7 +84,7 @@ bool Child::has_exited() {
   return pid_ <= 0;
 }
 
-void Child::end(int signal) {
+void Child::terminate(int signal) {
   if (pid_ <= 0) return;
   ::kill(pid_, signal);
   while (::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {

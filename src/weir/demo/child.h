@@ -26,10 +26,10 @@ class Child {
 
   pid_t pid() const { return pid_; }
   // Returns a running child of the process, such as a node's SQL process.
-  std::optional<pid_t> find_own_child() const;
+  std::optional<pid_t> find_child_pid() const;
   bool has_exited();
   // Sends `signal` and waits for the process to exit.
-  void end(int signal);
+  void terminate(int signal);
 
  private:
   explicit Child(pid_t pid) : pid_(pid) {}

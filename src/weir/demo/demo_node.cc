@@ -41,22 +41,22 @@ Task<Result<Duration>> DemoNode::start(runtime::StopToken stop) {
   }
 }
 
-void DemoNode::end(int signal) {
-  if (child_) child_->end(signal);
+void DemoNode::terminate(int signal) {
+  if (child_) child_->terminate(signal);
 }
 
 Task<Result<void>> DemoNode::kill_sql_process(runtime::StopToken stop) {
-  WEIR_CO_TRY(const pid_t pid, co_await await_sql_process(0, stop));
+  WEIR_CO_TRY(const pid_t pid, co_await wait_for_sql_process(0, stop));
   ::kill(pid, SIGKILL);
-  WEIR_CO_CHECK(co_await await_sql_process(pid, stop));
+  WEIR_CO_CHECK(co_await wait_for_sql_process(pid, stop));
   co_return Result<void>();
 }
 
-Task<Result<pid_t>> DemoNode::await_sql_process(pid_t old, runtime::StopToken stop) {
+Task<Result<pid_t>> DemoNode::wait_for_sql_process(pid_t old, runtime::StopToken stop) {
   runtime::Executor& executor = env_.executor;
   const MonoTime give_up = executor.now() + kStartMax;
   while (child_ && !child_->has_exited() && executor.now() < give_up) {
-    const std::optional<pid_t> pid = child_->find_own_child();
+    const std::optional<pid_t> pid = child_->find_child_pid();
     if (pid && *pid != old) co_return *pid;
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kProcessPollInterval, stop));
   }

@@ -27,8 +27,8 @@ class DemoNode {
   // not ready within a minute.
   Task<Result<Duration>> start(runtime::StopToken stop);
   // Sends SIGKILL.
-  void kill() { end(9); }
-  void end(int signal);
+  void kill() { terminate(9); }
+  void terminate(int signal);
   // Sends SIGKILL to the node's SQL process and waits for its replacement. Errors: kUnavailable.
   Task<Result<void>> kill_sql_process(runtime::StopToken stop);
 
@@ -39,7 +39,7 @@ class DemoNode {
 
  private:
   // Waits for a SQL process other than `old`.
-  Task<Result<pid_t>> await_sql_process(pid_t old, runtime::StopToken stop);
+  Task<Result<pid_t>> wait_for_sql_process(pid_t old, runtime::StopToken stop);
   std::string log_tail() const;
 
   runtime::Environment& env_;

@@ -110,7 +110,7 @@ Task<void> DemoSession::close() {
     (void)co_await client::Admin(*cluster_).delete_topic(topic_, patience);
   }
   if (cluster_ != nullptr) co_await cluster_->shut_down();
-  if (node_ != nullptr) node_->end(SIGTERM);
+  if (node_ != nullptr) node_->terminate(SIGTERM);
   if (!dir_.empty() && !options_.keep) (void)co_await env_.disk.remove_all(dir_);
 }
 

@@ -33,8 +33,8 @@ class DemoSession {
   Task<Result<Duration>> open(runtime::StopToken stop);
   // Kills and restarts the node. Returns its startup time.
   Task<Result<Duration>> kill_and_restart(runtime::StopToken stop);
-  // Waits up to `patience` for the views and the alert to match the expected results, and returns the last comparison.
-  Task<Result<Verification>> compare(EventProducer& producer, Duration patience, runtime::StopToken stop);
+  // Waits up to `timeout` for the views and the alert to match the expected results, and returns the last comparison.
+  Task<Result<Verification>> compare(EventProducer& producer, Duration timeout, runtime::StopToken stop);
   // Stops the node and deletes what open() created.
   Task<void> close();
 
