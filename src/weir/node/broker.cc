@@ -59,8 +59,8 @@ Broker::Broker(NodeContext& context, Directories& directories, const Controller&
       coordinator_environment_(context.named("coordinator")),
       server_environment_(context.named("server")),
       cleaner_environment_(context.named("cleaner")),
-      bytes_{.requests = server::ByteBudget(context.options.server.request_bytes_max),
-             .answers = server::ByteBudget(context.options.server.answer_bytes_max)},
+      byte_budgets_{.requests = server::ByteBudget(context.options.server.request_bytes_max),
+                    .answers = server::ByteBudget(context.options.server.answer_bytes_max)},
       cleaner_config_(controller, context.options),
       background_(context.environment.executor) {
   WEIR_ASSERT(context.options.advertised.size() == context.options.server.listeners.size());
@@ -98,7 +98,7 @@ Task<Result<void>> Broker::open() {
   metadata::MetadataService& metadata = controller_.metadata();
   storage::LogManager& logs = directories_.logs();
   replication::PartitionManager& partitions = directories_.partitions();
-  WEIR_CO_CHECK(co_await open_logins());  // first: stop() expects all of the following members, or none
+  WEIR_CO_CHECK(co_await init_authentication());  // first: stop() expects all of the following members, or none
   fetch_sessions_ =
       std::make_unique<server::FetchSessionCache>(options.server.fetch_session_slots, context_.environment.random.word());
   peers_ = std::make_unique<NodePeers>(context_, metadata);
@@ -113,7 +113,7 @@ Task<Result<void>> Broker::open() {
   transactions_ = std::make_unique<coordinator::txn::Coordinator>(place, *peers_, *producer_ids_, transaction_options);
   txn_verifier_ = std::make_unique<server::TxnVerifier>(server_environment_, metadata);
   txn_verifier_->set_peers(*peers_);
-  open_shares();
+  init_share_groups();
   authorizer_ = std::make_unique<security::Authorizer>(security::authorizer_options_of(options.static_config));
   const metadata::ConfigContext configured{*metadata.image(), options.static_config, self};
   const bool is_audit_required = metadata::effective_broker_number(configured, "weir.audit.required") != 0;
@@ -129,7 +129,7 @@ Task<Result<void>> Broker::open() {
       .metadata = metadata,
       .partitions = partitions,
       .logs = logs,
-      .bytes = bytes_,
+      .bytes = byte_budgets_,
       .fetch_sessions = *fetch_sessions_,
       .producer_ids = *producer_ids_,
       .groups = *groups_,
@@ -150,13 +150,13 @@ Task<Result<void>> Broker::open() {
       .audit = *audit_,
       .owner = {.listener = "OWNER", .host = fmt::format("{}/{}", options.state_dir, kOwnerSocket)},
   });
-  peers_->begin(*services_);
+  peers_->start(*services_);
   server_ = std::make_unique<server::BrokerServer>(*services_);
   cleaner_ = std::make_unique<storage::Cleaner>(cleaner_environment_, logs, cleaner_config_);
   co_return co_await server_->listen();
 }
 
-Task<Result<void>> Broker::open_logins() {
+Task<Result<void>> Broker::init_authentication() {
   NodeOptions& options = context_.options;
   credentials_ = std::make_unique<security::StoredCredentials>(controller_.metadata(), co_await login_secret(context_),
                                                                std::string(metadata::token_key(options.static_config)));
@@ -171,7 +171,7 @@ Task<Result<void>> Broker::open_logins() {
   co_return Result<void>();
 }
 
-void Broker::open_shares() {
+void Broker::init_share_groups() {
   const NodeOptions& options = context_.options;
   const BrokerId self = options.server.node_id;
   metadata::MetadataService& metadata = controller_.metadata();

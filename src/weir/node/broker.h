@@ -41,8 +41,8 @@ class Broker final : public Component, public metadata::RegistrationObserver {
 
  private:
   protocol::BrokerRegistrationRequest registration() const;
-  void open_shares();
-  Task<Result<void>> open_logins();
+  void init_share_groups();
+  Task<Result<void>> init_authentication();
   void cordon();
   void report_directories();
   Task<Result<void>> join_cluster();
@@ -62,7 +62,7 @@ class Broker final : public Component, public metadata::RegistrationObserver {
   std::unique_ptr<metadata::Membership> membership_;
   bool is_cordoned_ = false;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
-  server::ByteBudgets bytes_;
+  server::ByteBudgets byte_budgets_;
   std::unique_ptr<server::FetchSessionCache> fetch_sessions_;
   std::unique_ptr<NodePeers> peers_;
   std::unique_ptr<coordinator::ProducerIds> producer_ids_;

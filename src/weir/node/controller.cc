@@ -8,7 +8,7 @@
 namespace weir::node {
 
 // A node that stopped before it contacted the cluster that it was joining must not bootstrap a cluster of its own.
-Task<Result<void>> Controller::check_origin() const {
+Task<Result<void>> Controller::check_can_bootstrap() const {
   const NodeOptions& options = context_.options;
   if (!options.quorum.bootstrap.empty()) co_return Result<void>();
   const std::string& dir = options.logs.dirs.front();
@@ -25,7 +25,7 @@ Task<Result<void>> Controller::check_origin() const {
 
 Task<Result<void>> Controller::open() {
   const NodeOptions& options = context_.options;
-  WEIR_CO_CHECK(co_await check_origin());
+  WEIR_CO_CHECK(co_await check_can_bootstrap());
   metadata::ServiceOptions service;
   service.quorum = options.quorum;
   service.quorum.dir = options.logs.dirs.front();

@@ -19,7 +19,7 @@ class Controller final : public Component {
   metadata::MetadataService& metadata() const { return *metadata_; }
 
  private:
-  Task<Result<void>> check_origin() const;
+  Task<Result<void>> check_can_bootstrap() const;
 
   NodeContext& context_;
   const Directories& directories_;

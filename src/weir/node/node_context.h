@@ -19,8 +19,12 @@
 namespace weir::node {
 
 struct NodeContext {
-  NodeContext(runtime::Environment env, NodeOptions given)
-      : environment(env), to_controllers(env), to_brokers(env), options(std::move(given)), incarnation(env.random.uuid()) {}
+  NodeContext(runtime::Environment env, NodeOptions node_options)
+      : environment(env),
+        to_controllers(env),
+        to_brokers(env),
+        options(std::move(node_options)),
+        incarnation(env.random.uuid()) {}
 
   // Returns the environment with a logger named after `module`.
   runtime::Environment named(std::string_view module) const {
@@ -35,8 +39,8 @@ struct NodeContext {
     return copy;
   }
   // Reports a fatal error. The node stops, or aborts its startup, and Node::run returns the error.
-  void fail(Error why) {
-    failure = std::move(why);
+  void fail(Error error) {
+    failure = std::move(error);
     failure_waiters.notify_all();
     abort_source.request_stop();
   }

@@ -1,6 +1,6 @@
 // Sends the coordinators' requests to any broker of the cluster, including this one.
 //
-// Owner: Broker. Call begin() before the first request and stop() after the last.
+// Owner: Broker. Call start() before the first request and stop() after the last.
 //
 // Shard: runs on the broker shard.
 //
@@ -24,7 +24,7 @@ class NodePeers final : public coordinator::Peers {
  public:
   NodePeers(NodeContext& context, metadata::MetadataService& metadata);
 
-  void begin(server::Services& services) { services_ = &services; }
+  void start(server::Services& services) { services_ = &services; }
   Task<void> stop() { return pool_.shut_down(); }
 
  protected:

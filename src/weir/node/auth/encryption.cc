@@ -21,7 +21,7 @@ Encryption::Encryption(NodeContext& context)
 
 Task<Result<void>> Encryption::open() {
   NodeOptions& options = context_.options;
-  is_open_ = true;
+  owns_socket_ = true;
   co_await prepare_owner_socket();
   const bool is_node_certificate_for_brokers = uses_node_certificate(options.to_brokers);
   const bool uses_cluster_ca = uses_node_certificate(options.to_controllers) || is_node_certificate_for_brokers;
@@ -33,12 +33,13 @@ Task<Result<void>> Encryption::open() {
   for (server::ListenerOptions& listener : options.server.listeners) {
     const auto config = options.tls.find(listener.name);
     if (config == options.tls.end()) continue;
-    const Result<void> secured = co_await secure(listener, config->second);
+    const Result<void> secured = co_await enable_tls(listener, config->second);
     if (!secured) co_return fail(secured.error().within("listener " + listener.name));
   }
-  if (const Result<void> secured = co_await secure_services(); !secured) co_return fail(secured.error().within("HTTP and SQL"));
-  WEIR_CO_CHECK(co_await secure(context_.to_controllers, options.to_controllers));
-  WEIR_CO_CHECK(co_await secure(context_.to_brokers, options.to_brokers));
+  if (const Result<void> secured = co_await enable_service_tls(); !secured)
+    co_return fail(secured.error().within("HTTP and SQL"));
+  WEIR_CO_CHECK(co_await enable_tls(context_.to_controllers, options.to_controllers));
+  WEIR_CO_CHECK(co_await enable_tls(context_.to_brokers, options.to_brokers));
   co_await write_node_properties(is_node_certificate_for_brokers);
   for (const std::string_view file : {kAuthorityFile, tls::kTrustedFile}) {
     if (!is_presented_to_clients_) (void)co_await environment_.disk.remove(fmt::format("{}/{}", options.state_dir, file));
@@ -62,7 +63,7 @@ Task<void> Encryption::prepare_owner_socket() {
   listeners.erase(owner);
 }
 
-Task<Result<void>> Encryption::secure(tls::Dialer& dialer, WayToNodes& way) {
+Task<Result<void>> Encryption::enable_tls(tls::Dialer& dialer, WayToNodes& way) {
   way.identity = auth::bind_identity(environment_, std::move(way.identity));
   if (!way.tls) co_return Result<void>();
   if (uses_node_certificate(way)) {
@@ -114,7 +115,7 @@ Task<Result<void>> Encryption::enable_node_authentication(server::ListenerOption
   co_return Result<void>();
 }
 
-Task<Result<void>> Encryption::secure(server::ListenerOptions& listener, ListenerTls config) {
+Task<Result<void>> Encryption::enable_tls(server::ListenerOptions& listener, ListenerTls config) {
   is_presented_to_clients_ |= config.settings.certificate.empty() && !listener.serves_controller;
   if (config.settings.certificate.empty() && !listener.serves_controller) config.settings.override_certificate = imported_file();
   // Client certificates come from `weir cert issue`, unless other CAs are configured.
@@ -124,11 +125,11 @@ Task<Result<void>> Encryption::secure(server::ListenerOptions& listener, Listene
     WEIR_CO_CHECK(co_await enable_node_authentication(listener, config));
   WEIR_CO_TRY(const ListenerState* const state, co_await add_listener_state(listener.name, config));
   listener.network = state->network.get();
-  listener.names = state->names.get();
+  listener.names = state->principal_mapper.get();
   co_return Result<void>();
 }
 
-Task<Result<void>> Encryption::secure_services() {
+Task<Result<void>> Encryption::enable_service_tls() {
   const std::optional<ListenerTls>& config = context_.options.doors.tls;
   if (!config) co_return Result<void>();
   ListenerTls shown = *config;
@@ -148,7 +149,7 @@ Task<Result<Encryption::ListenerState*>> Encryption::add_listener_state(std::str
   auto state = std::make_unique<ListenerState>();
   WEIR_CO_TRY(state->reloader, co_await tls::CertificateReloader::open(environment_, tls::Side::kServer, std::move(settings)));
   WEIR_CO_TRY(tls::PrincipalMapper names, tls::PrincipalMapper::parse(config.name_rules));
-  state->names = std::make_unique<tls::PrincipalMapper>(std::move(names));
+  state->principal_mapper = std::make_unique<tls::PrincipalMapper>(std::move(names));
   state->network = std::make_unique<tls::Network>(environment_, state->reloader.get(), nullptr);
   register_metrics(std::string(name), *state->reloader);
   tasks_.spawn(&Encryption::watch, state->reloader.get(), stop_.token());
@@ -187,7 +188,7 @@ Task<Result<void>> Encryption::stop() {
   stop_.request_stop();
   (void)co_await tasks_.join();
   // If startup failed before open(), the directory may belong to a running node, and so does the socket.
-  if (is_open_) (void)co_await environment_.disk.remove(fmt::format("{}/{}", context_.options.state_dir, kOwnerSocket));
+  if (owns_socket_) (void)co_await environment_.disk.remove(fmt::format("{}/{}", context_.options.state_dir, kOwnerSocket));
   co_return Result<void>();
 }
 

@@ -35,16 +35,16 @@ class Encryption final : public Component {
  private:
   struct ListenerState {
     std::unique_ptr<tls::CertificateReloader> reloader;
-    std::unique_ptr<tls::PrincipalMapper> names;
+    std::unique_ptr<tls::PrincipalMapper> principal_mapper;
     std::unique_ptr<tls::Network> network;
   };
   static Task<void> watch(tls::CertificateReloader* reloader, runtime::StopToken stop) {
     co_await reloader->watch(std::move(stop));
   }
   Task<void> prepare_owner_socket();
-  Task<Result<void>> secure(server::ListenerOptions& listener, ListenerTls config);
-  Task<Result<void>> secure(tls::Dialer& dialer, WayToNodes& way);
-  Task<Result<void>> secure_services();
+  Task<Result<void>> enable_tls(server::ListenerOptions& listener, ListenerTls config);
+  Task<Result<void>> enable_tls(tls::Dialer& dialer, WayToNodes& way);
+  Task<Result<void>> enable_service_tls();
   // Creates the TLS state of the listener `name`.
   Task<Result<ListenerState*>> add_listener_state(std::string_view name, const ListenerTls& config);
   // Issues a certificate from the cluster CA, for listeners that have none configured. Errors: disk errors, unreadable CA files.
@@ -66,7 +66,7 @@ class Encryption final : public Component {
   std::unique_ptr<tls::CertificateAuthority> ca_;  // set if a listener has no configured certificate
   std::unique_ptr<auth::Invitations> invitations_;
   bool is_presented_to_clients_ = false;  // clients see a certificate issued by ca_
-  bool is_open_ = false;                  // this process owns the owner's socket
+  bool owns_socket_ = false;              // this process owns the owner's socket
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

@@ -15,17 +15,17 @@ std::optional<StartGate> start_gate_for(const HttpServiceOptions& options, http:
 
 HttpService::HttpService(runtime::Environment environment, const HttpServiceOptions& options)
     : environment_(environment),
-      listening_{environment.executor, environment.clock,
-                 environment.random,   options.secure == nullptr ? environment.network : *options.secure,
-                 environment.disk,     environment.offload,
-                 environment.log},
+      listener_environment_{environment.executor, environment.clock,
+                            environment.random,   options.tls_network == nullptr ? environment.network : *options.tls_network,
+                            environment.disk,     environment.offload,
+                            environment.log},
       sampler_(environment_, options.facts),
-      users_({environment_, options.access_control, options.backends, sampler_, options.plain, options.names}),
+      users_({environment_, options.access_control, options.backends, sampler_, options.fallback, options.names}),
       auth_handler_(environment_, options.access_control, http::CsrfGuard(options.names), authenticated_handler(options.quotas),
-                    options.plain, options.provider, options.revoked_logins),
+                    options.fallback, options.provider, options.revoked_logins),
       start_gate_(start_gate_for(options, auth_handler_)),
       owner_start_gate_(start_gate_for(options, owner_handler_)),
-      server_(listening_, start_gate_ ? static_cast<http::Handler&>(*start_gate_) : auth_handler_),
+      server_(listener_environment_, start_gate_ ? static_cast<http::Handler&>(*start_gate_) : auth_handler_),
       serving_(environment.executor) {}
 
 console::AuthenticatedHandler& HttpService::authenticated_handler(server::Services* quotas) {

@@ -20,13 +20,13 @@ struct HttpServiceOptions {
   const auth::AccessControl& access_control;
   console::UserBackendFactory& backends;
   const console::NodeFactsSource& facts;
-  http::Handler& plain;  // serves paths that the console does not, and / for non-browser clients
+  http::Handler& fallback;  // serves paths that the console does not, and / for non-browser clients
   console::HostNames names = {};
   const runtime::Event* ready = nullptr;             // until it is set, only health checks and metrics are served
   auth::BearerTokenValidator* provider = nullptr;    // validates the tokens of an identity provider
   console::RevokedLogins* revoked_logins = nullptr;  // logouts, shared by all nodes
   server::Services* quotas = nullptr;                // provides the client quotas
-  runtime::Network* secure = nullptr;                // the TLS network to listen on; null: the environment's network
+  runtime::Network* tls_network = nullptr;           // the TLS network to listen on; null: the environment's network
 };
 
 class HttpService {
@@ -56,7 +56,7 @@ class HttpService {
   console::AuthenticatedHandler& authenticated_handler(server::Services* quotas);
 
   runtime::Environment environment_;
-  runtime::Environment listening_;
+  runtime::Environment listener_environment_;
   console::NodeSampler sampler_;
   console::UserContextCache users_;
   std::optional<HttpQuotas> quotas_;

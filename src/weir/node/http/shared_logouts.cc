@@ -24,12 +24,12 @@ TimestampMs expiry_of(const std::string& value) {
 
 }  // namespace
 
-const metadata::ConfigMap& SharedLogouts::known() const {
+const metadata::ConfigMap& SharedLogouts::stored_entries() const {
   return metadata_.image()->config({metadata::ConfigResourceType::kBroker, ""});
 }
 
 bool SharedLogouts::has(std::string_view login) const {
-  return known().contains(fmt::format("{}{}", metadata::kRevokedLoginPrefix, login));
+  return stored_entries().contains(fmt::format("{}{}", metadata::kRevokedLoginPrefix, login));
 }
 
 Task<Result<void>> SharedLogouts::add(std::string login, TimestampMs until) {
@@ -58,7 +58,7 @@ bool SharedLogouts::has_capacity_for(const std::string& login) const {
   const std::string user_prefix = fmt::format("{}{}", metadata::kRevokedLoginPrefix, login.substr(0, login.find('.') + 1));
   size_t all = pending_.size();
   size_t user_count = 0;
-  for (const auto& [name, value] : known()) {
+  for (const auto& [name, value] : stored_entries()) {
     if (!name.starts_with(metadata::kRevokedLoginPrefix) || is_expired(value)) continue;
     ++all;
     if (name.starts_with(user_prefix)) ++user_count;
@@ -74,7 +74,7 @@ SharedLogouts::Changes SharedLogouts::next_changes() const {
     if (all_brokers.configs.size() == kBatchMax) break;
     all_brokers.configs.push_back({fmt::format("{}{}", metadata::kRevokedLoginPrefix, login), kSet, fmt::format("{}", until)});
   }
-  for (const auto& [name, value] : known()) {
+  for (const auto& [name, value] : stored_entries()) {
     if (all_brokers.configs.size() == 2 * kBatchMax) break;
     if (name.starts_with(metadata::kRevokedLoginPrefix) && is_expired(value))
       all_brokers.configs.push_back({name, kDelete, std::nullopt});
@@ -97,7 +97,7 @@ Task<void> SharedLogouts::publish(SharedLogouts* self) {
       if (self->pending_.empty()) break;  // remaining expired entries are deleted with the next logout
       continue;
     }
-    (void)co_await runtime::sleep_until(executor, executor.now() + kRetryPause, self->stop_.token());
+    (void)co_await runtime::sleep_until(executor, executor.now() + kRetryBackoff, self->stop_.token());
   }
   self->is_publishing_ = false;
 }

@@ -27,7 +27,7 @@ class SharedLogouts final : public console::RevokedLogins {
   static constexpr size_t kPerUserMax = 1'000;
   static constexpr size_t kBatchMax = 1'000;
   static constexpr Duration kPublishTimeout = 5s;  // how long a logout waits; publishing continues afterwards
-  static constexpr Duration kRetryPause = 1s;
+  static constexpr Duration kRetryBackoff = 1s;
 
   SharedLogouts(runtime::Environment environment, metadata::MetadataService& metadata)
       : environment_(environment), metadata_(metadata), tasks_(environment.executor) {}
@@ -40,7 +40,7 @@ class SharedLogouts final : public console::RevokedLogins {
   using Changes = protocol::IncrementalAlterConfigsRequest;
 
   static runtime::Task<void> publish(SharedLogouts* self);
-  const metadata::ConfigMap& known() const;
+  const metadata::ConfigMap& stored_entries() const;
   // Returns true if another entry fits within the limits.
   bool has_capacity_for(const std::string& login) const;
   bool is_expired(const std::string& value) const;

@@ -43,13 +43,13 @@ Task<Result<void>> Web::open() {
       HttpServiceOptions{.access_control = security_.access_control,
                          .backends = *this,
                          .facts = *this,
-                         .plain = *pages_,
+                         .fallback = *pages_,
                          .names = names(),
                          .ready = &context_.ready,
                          .provider = security_.access_control.provider(),
                          .revoked_logins = logouts_.get(),
                          .quotas = &broker_.services(),
-                         .secure = options.http->is_encrypted ? security_.encryption.service_network() : nullptr});
+                         .tls_network = options.http->is_encrypted ? security_.encryption.service_network() : nullptr});
   WEIR_CO_CHECK(co_await http_service_->listen(*options.http));
   if (security_.access_control.requires_authentication()) co_await listen_for_owner();
   http_service_->serve();

@@ -1,4 +1,4 @@
-// Logs why a joining node is still waiting, at most once every kPause.
+// Logs why a joining node is still waiting, at most once every kLogInterval.
 #pragma once
 
 #include <optional>
@@ -10,15 +10,15 @@ namespace weir::node {
 
 class JoinWaitLog {
  public:
-  static constexpr Duration kPause = 5s;
+  static constexpr Duration kLogInterval = 5s;
 
   explicit JoinWaitLog(const runtime::Environment& environment) : environment_(environment) {}
 
-  void report(const Error& why) {
+  void report(const Error& reason) {
     const MonoTime now = environment_.executor.now();
-    if (last_ && now - *last_ < kPause) return;
+    if (last_ && now - *last_ < kLogInterval) return;
     last_ = now;
-    environment_.log.info("waiting for a cluster to join: {}", why.message().empty() ? why.describe() : why.message());
+    environment_.log.info("waiting for a cluster to join: {}", reason.message().empty() ? reason.describe() : reason.message());
   }
 
  private:

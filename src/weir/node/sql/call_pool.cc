@@ -10,7 +10,7 @@ Error sql_process_lost() {
       .with(SqlState::kCrashShutdown);
 }
 
-Task<Result<std::unique_ptr<runtime::Stream>>> CallPool::take() {
+Task<Result<std::unique_ptr<runtime::Stream>>> CallPool::acquire() {
   if (idle_.empty()) {
     Result<std::unique_ptr<runtime::Stream>> opened = co_await link_.connect();
     if (!opened && opened.error().code() != ErrorCode::kUnavailable) co_return fail(sql_process_lost());
@@ -26,7 +26,7 @@ void CallPool::release(std::unique_ptr<runtime::Stream> stream) {
 }
 
 Task<Result<std::string>> CallPool::exchange(Bytes request, Deadline deadline) {
-  WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await take());
+  WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await acquire());
   runtime::CloseTimer timeout(*stream);
   if (deadline.when != kFarFuture) executor_.arm(timeout, deadline.when);
   const Result<void> sent = co_await send_frame(stream.get(), request);

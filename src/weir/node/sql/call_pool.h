@@ -31,7 +31,7 @@ class CallPool {
   }
 
   // Returns an idle stream, or opens a new one.
-  Task<Result<std::unique_ptr<runtime::Stream>>> take();
+  Task<Result<std::unique_ptr<runtime::Stream>>> acquire();
   // Returns a stream to the pool after its response has been read completely.
   void release(std::unique_ptr<runtime::Stream> stream);
   void close_idle() { idle_.clear(); }

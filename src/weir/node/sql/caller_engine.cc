@@ -43,8 +43,8 @@ std::unique_ptr<console::RegisteredStatement> CallerEngine::register_statement(s
 }
 
 Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::string sql, engine::ExecuteOptions options) {
-  WEIR_CO_CHECK(admit(sql));
-  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
+  WEIR_CO_CHECK(check_statement(sql));
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
   if (!requires_login())
     co_return co_await host_.call([&] { return engine->execute(std::move(sql), std::move(options), caller_); });
   // SQL with a unit replaces the unit's objects, even if it defines none.
@@ -63,54 +63,54 @@ Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::st
 
 Task<Result<engine::FetchedRows>> CallerEngine::open_cursor(std::string sql, bool prefers_log_order, Duration max_wait,
                                                             engine::RequestPtr request) {
-  WEIR_CO_CHECK(admit(sql));
-  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
+  WEIR_CO_CHECK(check_statement(sql));
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
   co_return co_await host_.call(
       [&] { return engine->open_cursor(std::move(sql), prefers_log_order, max_wait, caller_, std::move(request)); });
 }
 
 Task<Result<engine::FetchedRows>> CallerEngine::fetch(uint64_t cursor, Duration max_wait) {
-  WEIR_CO_TRY(engine::Engine* const engine, host_.now());
+  WEIR_CO_TRY(engine::Engine* const engine, host_.current_engine());
   co_return co_await host_.call([&] { return engine->fetch(cursor, max_wait); });
 }
 
 Task<void> CallerEngine::close_cursor(uint64_t cursor) {
-  const Result<engine::Engine*> engine = host_.now();
+  const Result<engine::Engine*> engine = host_.current_engine();
   if (!engine) co_return;  // a stopped engine has closed all cursors
   co_await host_.call([&] { return (*engine)->close_cursor(cursor); });
 }
 
 Task<Result<engine::StatementDescription>> CallerEngine::describe(std::string sql, std::vector<columnar::Type> parameters,
                                                                   engine::RequestPtr request) {
-  WEIR_CO_CHECK(admit(sql));
-  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
+  WEIR_CO_CHECK(check_statement(sql));
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
   co_return co_await host_.call(
       [&] { return engine->describe(std::move(sql), std::move(parameters), caller_, std::move(request)); });
 }
 
 Task<Result<std::vector<engine::ObjectStatus>>> CallerEngine::objects() {
-  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
   co_return co_await host_.call([&] { return engine->objects_for(caller_); });
 }
 
 Task<std::vector<Result<engine::ViewRows>>> CallerEngine::read(std::vector<engine::Engine::ReadQuery> queries) {
-  const Result<engine::Engine*> engine = co_await host_.started();
+  const Result<engine::Engine*> engine = co_await host_.wait_for_engine();
   if (!engine) co_return std::vector<Result<engine::ViewRows>>(queries.size(), fail(engine.error()));
   co_return co_await host_.call([&] { return (*engine)->read_all(std::move(queries), caller_); });
 }
 
 Task<Result<uint64_t>> CallerEngine::changed(uint64_t change, Duration within) {
-  WEIR_CO_TRY(engine::Engine* const engine, host_.now());
+  WEIR_CO_TRY(engine::Engine* const engine, host_.current_engine());
   co_return co_await host_.call([&] { return engine->changed(change, host_.deadline_in(within)); });
 }
 
 Task<Result<std::vector<alert::Firing>>> CallerEngine::firings(std::string alert, size_t limit) {
-  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
   co_return co_await host_.call([&] { return engine->firings(alert, limit, caller_); });
 }
 
 Task<Result<alert::Firing>> CallerEngine::firing(uint64_t id) {
-  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.started());
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
   co_return co_await host_.call([&] { return engine->firing(id, caller_); });
 }
 

@@ -47,7 +47,9 @@ class CallerEngine final : public console::EngineAccess {
 
  private:
   bool requires_login() const { return guard_ != nullptr && guard_->requires_login(); }
-  Result<void> admit(std::string_view sql) const { return guard_ == nullptr ? Result<void>() : guard_->admit(sql); }
+  Result<void> check_statement(std::string_view sql) const {
+    return guard_ == nullptr ? Result<void>() : guard_->check_statement(sql);
+  }
 
   EngineHost& host_;
   StatementGuard* guard_ = nullptr;

@@ -105,9 +105,9 @@ Task<Result<void>> ChildService::respond_to(Exchange exchange, RelayHttp call) {
   co_return sent;
 }
 
-Task<Result<void>> ChildService::handle(AwaitEngine /*call*/) {
+Task<Result<void>> ChildService::handle(WaitForEngine /*call*/) {
   (void)co_await engine_started_.wait(environment_.executor);
-  WEIR_CO_CHECK(host_.now());
+  WEIR_CO_CHECK(host_.current_engine());
   co_return Result<void>();
 }
 
@@ -130,7 +130,7 @@ Task<Result<ReadViews::Response>> ChildService::handle(ReadViews call) {
   co_return views;
 }
 
-Task<Result<AwaitChange::Response>> ChildService::handle(AwaitChange call) {
+Task<Result<WaitForChange::Response>> ChildService::handle(WaitForChange call) {
   CallerEngine engine(host_);
   co_return co_await engine.changed(call.change, call.within);
 }

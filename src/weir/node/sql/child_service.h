@@ -39,11 +39,11 @@ class ChildService {
   template <typename Call>
   Task<Result<void>> respond_to(Exchange exchange, Call call);
 
-  Task<Result<void>> handle(AwaitEngine call);
+  Task<Result<void>> handle(WaitForEngine call);
   Task<Result<ListObjects::Response>> handle(ListObjects call);
   Task<Result<GetMetrics::Response>> handle(GetMetrics call);
   Task<Result<ReadViews::Response>> handle(ReadViews call);
-  Task<Result<AwaitChange::Response>> handle(AwaitChange call);
+  Task<Result<WaitForChange::Response>> handle(WaitForChange call);
   Task<Result<ListFirings::Response>> handle(ListFirings call);
   Task<Result<GetFiring::Response>> handle(GetFiring call);
   Task<Result<void>> handle(CancelSession call);

@@ -53,14 +53,14 @@ Task<Result<void>> EngineHost::start(engine::EngineOptions options, client::Clie
   co_return opened;
 }
 
-Task<Result<engine::Engine*>> EngineHost::started(runtime::StopToken stop) {
+Task<Result<engine::Engine*>> EngineHost::wait_for_engine(runtime::StopToken stop) {
   (void)co_await has_started_.wait(caller_shard_.executor(), Deadline::at(caller_shard_.executor().now() + kStartMax), stop);
   if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
   if (engine_ == nullptr) co_return fail(unavailable_);
   co_return engine_;
 }
 
-Result<engine::Engine*> EngineHost::now() const {
+Result<engine::Engine*> EngineHost::current_engine() const {
   if (engine_ == nullptr) return fail(unavailable_);
   return engine_;
 }

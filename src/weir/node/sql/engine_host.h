@@ -39,9 +39,10 @@ class EngineHost {
   Task<void> stop();
 
   bool is_ready() const { return engine_ != nullptr; }
-  // started() waits for the engine to start; now() does not. Errors: the reason that the engine is unavailable; kCancelled.
-  Task<Result<engine::Engine*>> started(runtime::StopToken stop = {});
-  Result<engine::Engine*> now() const;
+  // wait_for_engine() waits for the engine to start; current_engine() does not. Errors: the reason that the engine is
+  // unavailable; kCancelled.
+  Task<Result<engine::Engine*>> wait_for_engine(runtime::StopToken stop = {});
+  Result<engine::Engine*> current_engine() const;
   // Runs `fn`, which may use the engine, on its shard.
   template <typename Fn>
   auto call(Fn fn) {

@@ -91,7 +91,7 @@ Task<Result<http::Response>> HttpRelay::exchange(http::Request request) {
   WEIR_CO_TRY(std::shared_ptr<SqlInstance> instance, co_await supervisor_.acquire());
   if (waiting_ > kStalledRequestsMax && !instance->is_responsive())
     co_return fail(ErrorCode::kUnavailable, "the SQL process is not responding");
-  WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await instance->calls().take());
+  WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await instance->calls().acquire());
   WEIR_CO_TRY(HttpResponseHead head, co_await request_head(stream.get(), caller_, std::move(request)));
   http::Response response{.status = head.status,
                           .content_type = std::move(head.content_type),

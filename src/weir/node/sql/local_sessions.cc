@@ -13,17 +13,17 @@ class EngineBackend final : public pgwire::Backend {
   EngineBackend(EngineHost& host, CallerEngine engine) : host_(host), engine_(std::move(engine)) {}
 
   Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, pgwire::Submission submission) override {
-    WEIR_CO_CHECK(co_await host_.started(submission.stop));
+    WEIR_CO_CHECK(co_await host_.wait_for_engine(submission.stop));
     CancelLink link(host_.engine_shard(), submission.request, submission.stop);
     co_return co_await engine_.execute(std::move(sql), {.request = submission.request});
   }
   Task<Result<engine::FetchedRows>> query(std::string sql, Duration max_wait, pgwire::Submission submission) override {
-    WEIR_CO_CHECK(co_await host_.started(submission.stop));
+    WEIR_CO_CHECK(co_await host_.wait_for_engine(submission.stop));
     CancelLink link(host_.engine_shard(), submission.request, submission.stop);
     co_return co_await engine_.open_cursor(std::move(sql), true, max_wait, submission.request);
   }
   Task<Result<void>> authorize(engine::RequestPtr request) override {
-    WEIR_CO_TRY(engine::Engine* const engine, host_.now());
+    WEIR_CO_TRY(engine::Engine* const engine, host_.current_engine());
     co_return co_await host_.call([&] { return engine->authorize(std::move(request)); });
   }
   Task<Result<engine::FetchedRows>> fetch(uint64_t cursor) override { co_return co_await engine_.fetch(cursor, Duration::max()); }

@@ -30,7 +30,7 @@ struct SentFields<streams::Frontier> {
 
 // Startup parameters that the SQL process cannot read from the configuration.
 struct ChildStart {
-  engine::ClusterMembership home;
+  engine::ClusterMembership membership;
   bool requires_login = false;
   runtime::Endpoint broker;          // this broker's inter-broker address, which the SQL process reaches through the link
   std::optional<tls::Settings> tls;  // TLS settings for connections to other brokers
@@ -46,7 +46,7 @@ struct Heartbeat {
 // --- from the broker to the SQL process ---
 
 // Responds when the engine has recovered its objects, or has failed to.
-struct AwaitEngine {
+struct WaitForEngine {
   using Response = void;
 };
 struct ListObjects {
@@ -61,7 +61,7 @@ struct ReadViews {
   auth::Caller caller;
   std::vector<engine::Engine::ReadQuery> queries;
 };
-struct AwaitChange {
+struct WaitForChange {
   using Response = uint64_t;
   uint64_t change = 0;
   Duration within{0};
@@ -106,7 +106,7 @@ struct OpenSession {
   pgwire::SessionStart start;
 };
 
-using ChildRequest = std::variant<AwaitEngine, ListObjects, GetMetrics, ReadViews, AwaitChange, ListFirings, GetFiring,
+using ChildRequest = std::variant<WaitForEngine, ListObjects, GetMetrics, ReadViews, WaitForChange, ListFirings, GetFiring,
                                   CancelSession, RelayHttp, OpenSession>;
 
 // --- from the SQL process to the broker ---

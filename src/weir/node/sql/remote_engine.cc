@@ -35,10 +35,10 @@ Task<std::vector<Result<engine::ViewRows>>> RemoteEngine::read(std::vector<engin
 }
 
 Task<Result<uint64_t>> RemoteEngine::changed(uint64_t change, Duration within) {
-  const std::shared_ptr<SqlInstance> instance = co_await supervisor_.await_engine(within);
+  const std::shared_ptr<SqlInstance> instance = co_await supervisor_.wait_for_engine(within);
   if (instance == nullptr) co_return fail(supervisor_.is_unused() ? ErrorCode::kDeadlineExceeded : ErrorCode::kUnavailable);
   const uint64_t base = instance->number() << kChangeNumberBits;
-  WEIR_CO_TRY(const uint64_t number, co_await instance->call(AwaitChange{change < base ? 0 : change - base, within}));
+  WEIR_CO_TRY(const uint64_t number, co_await instance->call(WaitForChange{change < base ? 0 : change - base, within}));
   co_return base + number;
 }
 

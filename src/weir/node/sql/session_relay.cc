@@ -63,7 +63,7 @@ Error session_lost(bool is_node_stopping) {
 
 Task<Result<std::unique_ptr<runtime::Stream>>> open_relayed_session(SqlSupervisor* supervisor, pgwire::SessionStart start) {
   WEIR_CO_TRY(const std::shared_ptr<SqlInstance> instance, co_await supervisor->acquire());
-  WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await instance->calls().take());
+  WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await instance->calls().acquire());
   const Result<void> sent = co_await send_message(stream.get(), ChildRequest(OpenSession{std::move(start)}));
   if (!sent) co_return fail(sql_process_lost());
   co_return stream;

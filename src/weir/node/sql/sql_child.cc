@@ -49,7 +49,7 @@ class SqlChild {
  private:
   static Task<void> start_engine(SqlChild* self) {
     engine::EngineOptions options = self->options_.engine;
-    options.membership = self->start_.home;
+    options.membership = self->start_.membership;
     options.crashed = self->start_.crashed;
     if (self->start_.requires_login) options.authorizer = &self->broker_;
     client::ClientOptions client = self->broker_.client_options();

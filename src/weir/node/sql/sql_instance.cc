@@ -23,7 +23,7 @@ Task<void> SqlInstance::start(ChildStart start) {
   tasks_.spawn(&SqlInstance::send_heartbeats, this, std::move(start));
   tasks_.spawn(&SqlInstance::watch_heartbeats, this);
   tasks_.spawn(&SqlInstance::accept_streams, this);
-  tasks_.spawn(&SqlInstance::await_engine, this);
+  tasks_.spawn(&SqlInstance::wait_for_engine, this);
 }
 
 void SqlInstance::request_stop() {
@@ -85,8 +85,8 @@ Task<void> SqlInstance::accept_streams(SqlInstance* self) {
   }
 }
 
-Task<void> SqlInstance::await_engine(SqlInstance* self) {
-  const Result<void> opened = co_await self->call(AwaitEngine());
+Task<void> SqlInstance::wait_for_engine(SqlInstance* self) {
+  const Result<void> opened = co_await self->call(WaitForEngine());
   self->is_ready_ = opened.has_value();
   self->context_.state_changed.notify_all();
 }

@@ -60,7 +60,7 @@ class SqlInstance {
   static Task<void> send_heartbeats(SqlInstance* self, ChildStart start);
   static Task<void> watch_heartbeats(SqlInstance* self);
   static Task<void> accept_streams(SqlInstance* self);
-  static Task<void> await_engine(SqlInstance* self);
+  static Task<void> wait_for_engine(SqlInstance* self);
 
   const SqlInstanceContext context_;
   const std::unique_ptr<runtime::ChildProcess> process_;

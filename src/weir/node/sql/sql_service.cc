@@ -40,7 +40,7 @@ Task<Result<void>> SqlService::serve() {
   co_await broker_.services().metadata.subscribe(nodes_);
   is_serving_ = true;
   supervisor_->start(broker_.services(), access_control_, nodes_,
-                     {.home = {.node = options.server.node_id, .address = address()},
+                     {.membership = {.node = options.server.node_id, .address = address()},
                       .requires_login = access_control_.requires_authentication(),
                       .broker = inter_broker_address(options),
                       .tls = options.to_brokers.tls});

@@ -48,7 +48,7 @@ Task<Result<std::shared_ptr<SqlInstance>>> SqlSupervisor::acquire() {
   co_return sql_unavailable(launch_error_.empty() ? "the SQL process is restarting" : "SQL is unavailable: " + launch_error_);
 }
 
-Task<std::shared_ptr<SqlInstance>> SqlSupervisor::await_engine(Duration within) {
+Task<std::shared_ptr<SqlInstance>> SqlSupervisor::wait_for_engine(Duration within) {
   const Deadline deadline = Deadline::at(environment_.executor.now() + within);
   while (current_ == nullptr || !current_->is_ready()) {
     const Result<void> woken = co_await state_changed_.wait(environment_.executor, deadline, stopping_.token());
@@ -78,7 +78,7 @@ Task<void> SqlSupervisor::run_process() {
   launch_error_.clear();
   const auto instance = std::make_shared<SqlInstance>(*context_, std::move(*process), ++launches_);
   environment_.log.info("started the SQL process (pid {})", instance->pid());
-  start_.home.nodes = context_->nodes.take();
+  start_.membership.nodes = context_->nodes.take();
   start_.crashed = crashes_.objects_to_pause();
   start_.rejected = crashes_.rejected_statements(environment_.executor.now());
   co_await instance->start(start_);

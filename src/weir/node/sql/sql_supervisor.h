@@ -35,7 +35,7 @@ class SqlSupervisor {
   // Returns the running process, starting it if necessary. Its engine may still be recovering. Errors: kUnavailable.
   Task<Result<std::shared_ptr<SqlInstance>>> acquire();
   // Returns the running process once its engine is ready, or null after `within`. Does not start the process.
-  Task<std::shared_ptr<SqlInstance>> await_engine(Duration within);
+  Task<std::shared_ptr<SqlInstance>> wait_for_engine(Duration within);
   // Returns null between a crash and the restart.
   const std::shared_ptr<SqlInstance>& current() const { return current_; }
 

@@ -13,7 +13,7 @@ StatementGuard::StatementGuard(runtime::Executor& executor, CallPool& broker, co
     rejected_until_[statement.hash] = executor.now() + statement.remaining;
 }
 
-Result<void> StatementGuard::admit(std::string_view sql) const {
+Result<void> StatementGuard::check_statement(std::string_view sql) const {
   if (rejected_until_.empty()) return {};
   const auto found = rejected_until_.find(runtime::activity_hash(sql));
   if (found == rejected_until_.end() || found->second <= executor_.now()) return {};

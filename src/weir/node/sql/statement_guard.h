@@ -26,7 +26,7 @@ class StatementGuard {
   // If false, every caller has all permissions and nothing is audited.
   bool requires_login() const { return requires_login_; }
   // Errors: SQLSTATE 54000 for a statement that is rejected after crashes.
-  Result<void> admit(std::string_view sql) const;
+  Result<void> check_statement(std::string_view sql) const;
   // These behave as in auth::AccessControl. If the process exits between the two calls, the broker records the outcome as
   // unknown.
   runtime::Task<Result<void>> begin_change(auth::Caller caller, std::string statement);

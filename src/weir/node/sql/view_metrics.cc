@@ -75,7 +75,7 @@ void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objec
 }  // namespace
 
 Task<EngineMetrics> read_engine_metrics(EngineHost* host) {
-  const Result<engine::Engine*> engine = host->now();
+  const Result<engine::Engine*> engine = host->current_engine();
   if (!engine) co_return EngineMetrics();
   co_return co_await host->call([&] { return EngineMetrics{(*engine)->objects(), (*engine)->memory_usage()}; });
 }
