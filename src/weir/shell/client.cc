@@ -90,7 +90,7 @@ Result<void> Client::use_tls(const tls::Settings& settings) {
           co_return 0;
         }
         self->reloader_ = std::move(*opened);
-        self->secure_ = std::make_unique<tls::Network>(environment, nullptr, self->reloader_.get());
+        self->tls_network_ = std::make_unique<tls::Network>(environment, nullptr, self->reloader_.get());
         co_return 0;
       },
       &settings, this, &done);
@@ -98,7 +98,7 @@ Result<void> Client::use_tls(const tls::Settings& settings) {
 }
 
 Result<void> Client::connect(ServerAddress address, Duration timeout) {
-  address.secure = secure_.get();
+  address.tls_network = tls_network_.get();
   // While connecting, Ctrl-C terminates the program, because no query is running.
   const sigset_t interrupt = set_of({SIGINT});
   pthread_sigmask(SIG_UNBLOCK, &interrupt, nullptr);

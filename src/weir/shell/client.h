@@ -41,7 +41,7 @@ class Client {
 
   runtime::RealProcess process_;
   std::unique_ptr<tls::CertificateReloader> reloader_;
-  std::unique_ptr<tls::Network> secure_;
+  std::unique_ptr<tls::Network> tls_network_;
   std::shared_ptr<const auth::Identity> identity_;
   ServerAddress address_;
   std::unique_ptr<Connection> connection_;

@@ -100,7 +100,7 @@ class CompletionBuilder {
     std::ranges::sort(found_);
     const auto repeated = std::ranges::unique(found_);
     found_.erase(repeated.begin(), repeated.end());
-    return {.replaced = typed_.size(), .words = std::move(found_)};
+    return {.prefix_length = typed_.size(), .words = std::move(found_)};
   }
 
  private:
@@ -114,9 +114,9 @@ size_t word_begin(std::string_view before) {
   StatementScan scan;
   scan.advance(before);
   size_t begin = before.size();
-  if (scan.open() == '"')
+  if (scan.open_delimiter() == '"')
     begin = before.rfind('"');
-  else if (scan.open() != '-')
+  else if (scan.open_delimiter() != '-')
     return std::string_view::npos;
   bool is_quoted = false;
   while (begin > 0 && (is_quoted || is_of_word(before[begin - 1]))) {
@@ -129,7 +129,7 @@ size_t word_begin(std::string_view before) {
 Completions command_completions(std::string_view line, std::span<const Relation> relations) {
   const size_t blank = line.find(' ');
   if (blank == std::string_view::npos) {
-    Completions completions{.replaced = line.size(), .words = {}};
+    Completions completions{.prefix_length = line.size(), .words = {}};
     for (const CommandRow& row : command_rows()) {
       if (std::string_view(row.name).starts_with(line)) completions.words.emplace_back(row.name);
     }

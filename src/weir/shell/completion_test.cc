@@ -57,8 +57,8 @@ TEST(Completion, not_in_strings_or_comments) {
 
 // Property: a completion replaces the typed word, including its quotes.
 TEST(Completion, replaces_the_word) {
-  EXPECT_EQ(completions_at("SELECT * FROM topics.\"my-t", "", kRelations).replaced, 12u);
-  EXPECT_EQ(completions_at("SELECT * FROM ", "", kRelations).replaced, 0u);
+  EXPECT_EQ(completions_at("SELECT * FROM topics.\"my-t", "", kRelations).prefix_length, 12u);
+  EXPECT_EQ(completions_at("SELECT * FROM ", "", kRelations).prefix_length, 0u);
 }
 
 }  // namespace

@@ -106,7 +106,7 @@ Task<Result<void>> Connection::start_up() {
       co_return fail(ErrorCode::kInvalidRequest, fmt::format("{}: {}", address_.at.text(), format_message(refused, "")));
     }
     if (message.type == 'K') {
-      process_ = reader.i32();
+      backend_pid_ = reader.i32();
       secret_ = reader.i32();
     }
     if (message.type == 'R') WEIR_CO_CHECK(co_await authenticate(message.fields));
@@ -204,7 +204,7 @@ Result<void> Connection::dispatch(const Message& message, ResultHandler& handler
       }
       if (reader.failed()) return protocol_violation();
       row_.resize(columns.size());
-      handler.columns(std::move(columns));
+      handler.on_columns(std::move(columns));
       return {};
     }
     case 'D': {
@@ -215,16 +215,16 @@ Result<void> Connection::dispatch(const Message& message, ResultHandler& handler
         cell = size < 0 ? std::nullopt : Cell(as_text(reader.bytes(static_cast<size_t>(size))));
       }
       if (reader.failed()) return protocol_violation();
-      handler.row(row_);
+      handler.on_row(row_);
       return {};
     }
     case 'C':
       // Do not report a result set whose rows were discarded.
-      if (!is_cancelled_ || row_.empty()) handler.done(read_cstring(reader));
+      if (!is_cancelled_ || row_.empty()) handler.on_command_complete(read_cstring(reader));
       row_.clear();
       return {};
     case 'E':
-    case 'N': handler.message(message_of(message.fields)); return {};
+    case 'N': handler.on_message(message_of(message.fields)); return {};
     case 'S': store_parameter(message.fields); return {};
     // Ignore EmptyQueryResponse, notifications and COPY TO STDOUT data.
     case 'I':
@@ -244,7 +244,7 @@ Task<void> Connection::cancel() {
   Writer out;
   out.i32(16);
   out.i32(kCancelCode);
-  out.i32(process_);
+  out.i32(backend_pid_);
   out.i32(secret_);
   const Bytes bytes = std::move(out).take();
   const ByteView part(bytes);

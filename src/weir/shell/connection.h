@@ -31,8 +31,8 @@ struct ServerAddress {
   std::string user = "weir";
   std::string database = "weir";
   auth::Secret password = {};
-  bool is_token_login = false;     // `password` is a token, sent as a cleartext password
-  tls::Network* secure = nullptr;  // null: no TLS; must outlive the connection
+  bool is_token_login = false;          // `password` is a token, sent as a cleartext password
+  tls::Network* tls_network = nullptr;  // null: no TLS; must outlive the connection
 };
 
 class Connection {
@@ -81,7 +81,7 @@ class Connection {
   Bytes in_;
   size_t read_ = 0;  // bytes of in_ already consumed
   std::map<std::string, std::string, std::less<>> parameters_;
-  int32_t process_ = 0;  // backend process ID; cancel() sends it with `secret_`
+  int32_t backend_pid_ = 0;  // backend process ID; cancel() sends it with `secret_`
   int32_t secret_ = 0;
   bool is_started_ = false;
   bool has_partial_result_ = false;

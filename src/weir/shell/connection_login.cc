@@ -46,7 +46,7 @@ Bytes clear_password(const auth::Secret& password) {
 }  // namespace
 
 Task<Result<void>> Connection::begin_tls() {
-  if (address_.secure == nullptr) co_return Result<void>();
+  if (address_.tls_network == nullptr) co_return Result<void>();
   Writer out;
   out.i32(8);
   out.i32(kTlsRequest);
@@ -56,7 +56,7 @@ Task<Result<void>> Connection::begin_tls() {
   if (count == 0 || static_cast<char>(received) != 'S')
     co_return fail(ErrorCode::kUnsupportedFeature,
                    fmt::format("{} does not support TLS; the password was not sent", address_.at.text()));
-  stream_ = address_.secure->dial(std::move(stream_), address_.at.host);
+  stream_ = address_.tls_network->dial(std::move(stream_), address_.at.host);
   co_return Result<void>();
 }
 
@@ -72,7 +72,8 @@ Task<Result<void>> Connection::authenticate(ByteView request) {
                                address_.at.text()));
   }
   const std::string& host = address_.at.host;
-  const bool is_confidential = address_.secure != nullptr || host == "localhost" || host == "::1" || host.starts_with("127.");
+  const bool is_confidential =
+      address_.tls_network != nullptr || host == "localhost" || host == "::1" || host.starts_with("127.");
   if (kind == kClearPassword && address_.is_token_login && is_confidential) {
     Bytes password = clear_password(address_.password);
     co_return co_await send(std::move(password));

@@ -71,14 +71,14 @@ Task<void> serve(Environment env, Script* script) {
 // Records every callback in one string.
 class RecordingHandler final : public ResultHandler {
  public:
-  void columns(std::vector<Column> columns) override {
+  void on_columns(std::vector<Column> columns) override {
     for (const Column& column : columns) text += column.name + ":" + std::to_string(column.type) + " ";
   }
-  void row(std::span<const Cell> row) override {
+  void on_row(std::span<const Cell> row) override {
     for (const Cell& cell : row) text += std::string(cell.value_or("NULL")) + " ";
   }
-  void done(std::string_view tag) override { text += std::string(tag) + ";"; }
-  void message(const ServerMessage& message) override { text += message.severity + " " + message.text + ";"; }
+  void on_command_complete(std::string_view tag) override { text += std::string(tag) + ";"; }
+  void on_message(const ServerMessage& message) override { text += message.severity + " " + message.text + ";"; }
   std::string text;
 };
 

@@ -109,7 +109,7 @@ struct LineEditor::Library {
     }
     const Completions completions = of(line).complete(before, after);
     if (completions.words.empty()) return CC_ERROR;
-    const std::string_view typed = before.substr(before.size() - completions.replaced);
+    const std::string_view typed = before.substr(before.size() - completions.prefix_length);
     const std::string common = common_beginning(completions.words);
     const bool is_only = completions.words.size() == 1;
     if (is_only || common.size() > typed.size()) {
@@ -174,7 +174,7 @@ LineEditor::Line LineEditor::read(const std::string& prompt) {
   const char* const typed = el_gets(library_->line, &count);
   if (library_->is_interrupted || typed == nullptr || count <= 0) {
     std::fputc('\n', stdout);
-    return {.end = library_->is_interrupted ? End::kInterrupt : End::kEnd, .text = {}};
+    return {.end = library_->is_interrupted ? End::kInterrupt : End::kEndOfFile, .text = {}};
   }
   std::string text(typed);
   while (text.ends_with('\n') || text.ends_with('\r')) text.pop_back();

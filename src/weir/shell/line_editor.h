@@ -15,7 +15,7 @@ namespace weir::shell {
 
 // Candidates to replace the word before the cursor.
 struct Completions {
-  size_t replaced = 0;  // bytes before the cursor
+  size_t prefix_length = 0;  // bytes before the cursor
   std::vector<std::string> words;
 };
 // Receives the line before and after the cursor.
@@ -29,7 +29,7 @@ class LineEditor {
   LineEditor(std::string history_file, Completer complete);
   ~LineEditor();
 
-  enum class End : uint8_t { kLine, kInterrupt, kEnd };  // Enter; Ctrl-C; Ctrl-D or a closed terminal
+  enum class End : uint8_t { kLine, kInterrupt, kEndOfFile };  // Enter; Ctrl-C; Ctrl-D or a closed terminal
   struct Line {
     End end = End::kLine;
     std::string text;  // without the final newline; a history entry may span lines

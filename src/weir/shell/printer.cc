@@ -101,7 +101,7 @@ void Printer::begin(std::string_view sql) {
   table_.reset();
 }
 
-void Printer::columns(std::vector<Column> columns) {
+void Printer::on_columns(std::vector<Column> columns) {
   columns_ = std::move(columns);
   if (!is_human_readable()) return print(command::text_for_output(heading_text(format_, columns_)));
   const TableStyle style{.width = command::terminal_width(),
@@ -110,13 +110,13 @@ void Printer::columns(std::vector<Column> columns) {
   table_.emplace(columns_, style);
 }
 
-void Printer::row(std::span<const Cell> row) {
+void Printer::on_row(std::span<const Cell> row) {
   if (table_) return print(table_->add(row));
   std::string text = row_text(format_, columns_, row);
   print(format_ == Format::kJson ? command::json_for_output(std::move(text)) : command::text_for_output(std::move(text)));
 }
 
-void Printer::done(std::string_view tag) {
+void Printer::on_command_complete(std::string_view tag) {
   if (table_) print(table_->end());
   // Machine-readable formats omit command tags like "CREATE VIEW".
   else if (columns_.empty() && is_human_readable())
@@ -125,7 +125,7 @@ void Printer::done(std::string_view tag) {
   columns_.clear();
 }
 
-void Printer::message(const ServerMessage& message) {
+void Printer::on_message(const ServerMessage& message) {
   std::fflush(stdout);
   const std::string text = format_message(message, sql_);
   if (message.severity == "WARNING") return command::report_warning(text);

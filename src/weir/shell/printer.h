@@ -37,10 +37,10 @@ class Printer final : public ResultHandler {
   Format format() const { return format_; }
   void set_error_prefix(std::string prefix) { error_prefix_ = std::move(prefix); }
 
-  void columns(std::vector<Column> columns) override;
-  void row(std::span<const Cell> row) override;
-  void done(std::string_view tag) override;
-  void message(const ServerMessage& message) override;
+  void on_columns(std::vector<Column> columns) override;
+  void on_row(std::span<const Cell> row) override;
+  void on_command_complete(std::string_view tag) override;
+  void on_message(const ServerMessage& message) override;
 
  private:
   bool is_human_readable() const { return format_ == Format::kTable || format_ == Format::kExpanded; }

@@ -69,13 +69,13 @@ Result<std::vector<Relation>> relations_by_show(Client& client) {
 
 }  // namespace
 
-void RowCollector::row(std::span<const Cell> row) {
+void RowCollector::on_row(std::span<const Cell> row) {
   std::vector<std::string> texts;
   for (const Cell& cell : row) texts.emplace_back(cell.value_or(""));
   rows.push_back(std::move(texts));
 }
 
-void RowCollector::message(const ServerMessage& message) {
+void RowCollector::on_message(const ServerMessage& message) {
   if (message.is_error()) error = format_message(message, "");
 }
 

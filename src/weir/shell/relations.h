@@ -23,10 +23,10 @@ struct Relation {
 // Collects a result as strings. NULL becomes "".
 class RowCollector final : public ResultHandler {
  public:
-  void columns(std::vector<Column> /*columns*/) override {}
-  void row(std::span<const Cell> row) override;
-  void done(std::string_view /*tag*/) override {}
-  void message(const ServerMessage& message) override;
+  void on_columns(std::vector<Column> /*columns*/) override {}
+  void on_row(std::span<const Cell> row) override;
+  void on_command_complete(std::string_view /*tag*/) override {}
+  void on_message(const ServerMessage& message) override;
 
   std::vector<std::vector<std::string>> rows;
   std::string error;  // the server's formatted error

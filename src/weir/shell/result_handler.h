@@ -40,10 +40,10 @@ class ResultHandler {
  public:
   virtual ~ResultHandler() = default;
   // Starts a result set. Calls of row() and then done() follow.
-  virtual void columns(std::vector<Column> columns) = 0;
-  virtual void row(std::span<const Cell> row) = 0;
-  virtual void done(std::string_view tag) = 0;
-  virtual void message(const ServerMessage& message) = 0;
+  virtual void on_columns(std::vector<Column> columns) = 0;
+  virtual void on_row(std::span<const Cell> row) = 0;
+  virtual void on_command_complete(std::string_view tag) = 0;
+  virtual void on_message(const ServerMessage& message) = 0;
 };
 
 }  // namespace weir::shell

@@ -40,7 +40,7 @@ Shell::Outcome Shell::run_script(std::string text, const std::string& name) {
   ++script_depth_;
   // The last statement needs no semicolon.
   Input input{.text = std::move(text) + "\n;\n", .name = name, .is_script = true};
-  Outcome outcome = run_complete(input);
+  Outcome outcome = run_complete_statements(input);
   // Let the server report an unterminated quote.
   if (outcome == Outcome::kDone && input.scan.has_content()) outcome = run_up_to(input, input.text.size());
   --script_depth_;
@@ -49,7 +49,7 @@ Shell::Outcome Shell::run_script(std::string text, const std::string& name) {
   return is_inside && outcome == Outcome::kQuit ? Outcome::kDone : outcome;
 }
 
-Shell::Outcome Shell::run_complete(Input& input) {
+Shell::Outcome Shell::run_complete_statements(Input& input) {
   for (;;) {
     const StatementScan::Stop stop = input.scan.advance(std::string_view(input.text).substr(input.begin));
     if (stop == StatementScan::Stop::kSemicolon) {
@@ -64,7 +64,7 @@ Shell::Outcome Shell::run_complete(Input& input) {
       input.scan = scan;
     }
     if (stop == StatementScan::Stop::kText) return Outcome::kDone;
-    const size_t at = input.begin + input.scan.at();
+    const size_t at = input.begin + input.scan.position();
     const size_t end = std::min(input.text.find_first_of("\n\r", at), input.text.size());
     std::string line = input.text.substr(at, end - at);
     input.text.erase(at, end - at);
@@ -78,7 +78,7 @@ Shell::Outcome Shell::run_complete(Input& input) {
 
 // Called at a statement's semicolon.
 Shell::Outcome Shell::end_statement(Input& input) {
-  const size_t end = input.begin + input.scan.at();
+  const size_t end = input.begin + input.scan.position();
   const std::string_view statement = std::string_view(input.text).substr(input.begin, end - input.begin);
   const bool has_content = input.scan.has_content();
   const bool waits = input.is_script && (!has_content || is_one_of(first_word(statement), {"create", "drop"}));

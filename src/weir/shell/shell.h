@@ -43,7 +43,7 @@ class Shell {
     StatementScan scan = {};  // scans the text from `begin`
   };
 
-  Outcome run_complete(Input& input);
+  Outcome run_complete_statements(Input& input);
   Outcome end_statement(Input& input);
   // Runs and consumes the text from `pending` to `end`.
   Outcome run_up_to(Input& input, size_t end);

@@ -11,7 +11,7 @@
 namespace weir::shell {
 
 Shell::Outcome Shell::run_command(Input& input, const std::string& name, const std::string& argument) {
-  const size_t end = input.begin + input.scan.at();  // end of the preceding statement
+  const size_t end = input.begin + input.scan.position();  // end of the preceding statement
   if (name == "\\q") return Outcome::kQuit;
   if (name == "\\r") {
     discard_up_to(input, end);
@@ -57,16 +57,16 @@ Shell::Outcome Shell::list_relations(std::string_view command) {
   const Result<std::vector<Relation>> relations = fetch_relations(client_);
   if (!relations) return report_error(relations.error().message());
   printer_.begin("");
-  printer_.columns({{.name = "name"}, {.name = "type"}});
+  printer_.on_columns({{.name = "name"}, {.name = "type"}});
   for (const Relation& relation : *relations) {
     const bool is_view = relation.kind.find("view") != std::string::npos;
     const bool is_table = relation.kind.find("table") != std::string::npos || relation.kind == "source";
     if ((command == "\\dv" && !is_view) || (command == "\\dt" && !is_table)) continue;
     const std::string name = qualified_name(relation);
     const Cell cells[] = {name, relation.kind};
-    printer_.row(cells);
+    printer_.on_row(cells);
   }
-  printer_.done("SHOW");
+  printer_.on_command_complete("SHOW");
   return Outcome::kDone;
 }
 
@@ -74,12 +74,12 @@ Shell::Outcome Shell::list_columns(const std::string& name) {
   const Result<std::vector<ColumnName>> columns = fetch_columns(client_, name);
   if (!columns) return report_error(columns.error().message());
   printer_.begin("");
-  printer_.columns({{.name = "column"}, {.name = "type"}});
+  printer_.on_columns({{.name = "column"}, {.name = "type"}});
   for (const ColumnName& column : *columns) {
     const Cell cells[] = {column.name, column.type};
-    printer_.row(cells);
+    printer_.on_row(cells);
   }
-  printer_.done("DESCRIBE");
+  printer_.on_command_complete("DESCRIBE");
   return Outcome::kDone;
 }
 

@@ -18,7 +18,7 @@ bool is_of_name(char c) { return is_letter(c) || (c >= '0' && c <= '9') || c == 
 StatementScan::Stop StatementScan::advance(std::string_view text) {
   while (at_ < text.size()) {
     if (open_ != '-') {
-      step_open(text);
+      step_in_delimiter(text);
       continue;
     }
     if (text[at_] == ';') return Stop::kSemicolon;
@@ -38,7 +38,7 @@ void StatementScan::step(std::string_view text) {
   }
   if (rest.starts_with("/*")) {
     open_ = '*';
-    comments_ = 1;
+    comment_depth_ = 1;
     at_ += 2;
     return;
   }
@@ -67,15 +67,15 @@ size_t StatementScan::dollar_tag(std::string_view text) const {
   return is_tag ? end + 1 - at_ : 0;
 }
 
-void StatementScan::step_open(std::string_view text) {
+void StatementScan::step_in_delimiter(std::string_view text) {
   const std::string_view rest = text.substr(at_);
   if (open_ == '*') {
     const bool begins = rest.starts_with("/*");
     const bool ends = rest.starts_with("*/");
-    comments_ += begins ? 1 : 0;
-    comments_ -= ends ? 1 : 0;
+    comment_depth_ += begins ? 1 : 0;
+    comment_depth_ -= ends ? 1 : 0;
     at_ += begins || ends ? 2 : 1;
-    if (comments_ == 0) open_ = '-';
+    if (comment_depth_ == 0) open_ = '-';
   } else if (open_ == '$') {
     const size_t end = text.find(tag_, at_);
     at_ = end == std::string_view::npos ? text.size() : end + tag_.size();
@@ -94,7 +94,7 @@ std::string first_word(std::string_view statement) {
   StatementScan scan;
   scan.advance(statement);
   std::string word;
-  for (size_t i = scan.begin(); i < statement.size() && is_letter(statement[i]); ++i) word += ascii_lower(statement[i]);
+  for (size_t i = scan.content_start(); i < statement.size() && is_letter(statement[i]); ++i) word += ascii_lower(statement[i]);
   return word;
 }
 

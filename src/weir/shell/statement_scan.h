@@ -14,30 +14,30 @@ class StatementScan {
  public:
   enum class Stop : uint8_t {
     kText,       // the end of the text; the statement continues
-    kSemicolon,  // at() is its position
-    kBackslash,  // at() is its position
+    kSemicolon,  // position() is its position
+    kBackslash,  // position() is its position
   };
 
   // Resumes scanning. `text` is the text of the previous call, possibly extended by whole lines.
   Stop advance(std::string_view text);
-  size_t at() const { return at_; }
+  size_t position() const { return at_; }
 
   // Returns the open quote (', " or $), '*' in a comment, or '-' if nothing is open.
-  char open() const { return open_; }
+  char open_delimiter() const { return open_; }
   // Whether the text contains more than whitespace and comments, and where that content begins.
   bool has_content() const { return begin_ != std::string_view::npos; }
-  size_t begin() const { return begin_; }
+  size_t content_start() const { return begin_; }
 
  private:
   void step(std::string_view text);
-  void step_open(std::string_view text);
+  void step_in_delimiter(std::string_view text);
   size_t dollar_tag(std::string_view text) const;
 
   size_t at_ = 0;
   size_t begin_ = std::string_view::npos;
   char open_ = '-';
   bool has_escapes_ = false;  // in E'...', a backslash escapes the next character
-  size_t comments_ = 0;       // nesting depth
+  size_t comment_depth_ = 0;  // nesting depth
   std::string tag_;           // "$tag$"
 };
 

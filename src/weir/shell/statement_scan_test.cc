@@ -20,8 +20,8 @@ std::vector<std::string> cut(const std::string& text) {
     typed += text.substr(at, end - at);
     at = end;
     while (scan.advance(typed) == Stop::kSemicolon) {
-      statements.push_back(typed.substr(0, scan.at()));
-      typed.erase(0, scan.at() + 1);
+      statements.push_back(typed.substr(0, scan.position()));
+      typed.erase(0, scan.position() + 1);
       scan = StatementScan();
     }
   }
@@ -69,7 +69,7 @@ TEST(StatementScan, reports_the_open_quote) {
   for (const auto& [text, open] : cases) {
     StatementScan scan;
     EXPECT_EQ(scan.advance(text), Stop::kText) << text;
-    EXPECT_EQ(scan.open(), open) << text;
+    EXPECT_EQ(scan.open_delimiter(), open) << text;
     EXPECT_EQ(scan.has_content(), text.starts_with("SELECT")) << text;
   }
 }
@@ -78,7 +78,7 @@ TEST(StatementScan, reports_the_open_quote) {
 TEST(StatementScan, backslashes) {
   StatementScan scan;
   EXPECT_EQ(scan.advance("SELECT '\\d'\n\\x\n"), Stop::kBackslash);
-  EXPECT_EQ(scan.at(), 12u);
+  EXPECT_EQ(scan.position(), 12u);
 }
 
 // Property: the first word is found after comments, in any case.

@@ -23,12 +23,12 @@ std::string dashes(size_t count) { return std::string(count, '-'); }
 
 TableText::TableText(std::vector<Column> columns, TableStyle style) : style_(style) {
   for (const Column& column : columns) {
-    headings_.push_back(shown(column.name));
+    headings_.push_back(display_cell(column.name));
     is_number_.push_back(kind_of(column) == ColumnKind::kNumber);
   }
 }
 
-TableText::DisplayCell TableText::shown(const Cell& cell) {
+TableText::DisplayCell TableText::display_cell(const Cell& cell) {
   if (!cell) return {.text = std::string(kNull), .columns = kNull.size(), .is_null = true};
   DisplayCell one{.text = command::printable(*cell)};
   one.columns = columns_of(one.text);
@@ -39,7 +39,7 @@ std::string TableText::add(std::span<const Cell> row) {
   ++rows_;
   std::vector<DisplayCell> cells;
   for (const Cell& cell : row) {
-    cells.push_back(shown(cell));
+    cells.push_back(display_cell(cell));
     bytes_measured_ += cells.back().text.size();
   }
   if (has_begun_) return text_of(cells);

@@ -35,7 +35,7 @@ class TableText {
     size_t columns = 0;
     bool is_null = false;
   };
-  static DisplayCell shown(const Cell& cell);
+  static DisplayCell display_cell(const Cell& cell);
 
   std::string begin();
   void choose_widths();

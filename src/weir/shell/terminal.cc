@@ -39,9 +39,9 @@ void Shell::run_terminal(std::string history_file) {
   std::string typed;  // input since the last complete statement
   for (Outcome outcome = Outcome::kDone; outcome != Outcome::kQuit;) {
     (void)Client::take_interrupt();  // discard a Ctrl-C that arrived after its query finished
-    const bool is_new = !input.scan.has_content() && input.scan.open() == '-';
-    const LineEditor::Line line = editor.read(is_new ? "weir=> " : fmt::format("weir{}> ", input.scan.open()));
-    if (line.end == LineEditor::End::kEnd) return;
+    const bool is_new = !input.scan.has_content() && input.scan.open_delimiter() == '-';
+    const LineEditor::Line line = editor.read(is_new ? "weir=> " : fmt::format("weir{}> ", input.scan.open_delimiter()));
+    if (line.end == LineEditor::End::kEndOfFile) return;
     if (line.end == LineEditor::End::kInterrupt) {
       input = Input();
       typed.clear();
@@ -49,11 +49,11 @@ void Shell::run_terminal(std::string history_file) {
     }
     typed += (typed.empty() ? "" : "\n") + line.text;
     input.text += line.text + "\n";
-    outcome = run_complete(input);
+    outcome = run_complete_statements(input);
     input.text.erase(0, input.begin);
     input.begin = 0;
     input.pending = 0;
-    if (input.scan.has_content() || input.scan.open() != '-') continue;
+    if (input.scan.has_content() || input.scan.open_delimiter() != '-') continue;
     editor.add_to_history(typed);
     typed.clear();
     input = Input();
