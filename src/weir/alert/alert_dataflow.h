@@ -41,10 +41,10 @@ class AlertDataflow final : public streams::Dataflow {
   // `sources` includes at least those that the plan reads. Its other inputs are views, whose snapshots arrive in the first epoch.
   AlertDataflow(Definition definition, const std::vector<streams::SourceDefinition>& sources);
 
-  // Takes over the history, pending messages and cooldowns of the alert that this one replaces, and records which rows that alert
-  // has notified (inheritance.h). All of this is stored in tables(). Call it before the first epoch, while the predecessor's job
-  // is stopped. The pending messages are in outbox() immediately, so do not add this alert to a Dispatcher until the predecessor
-  // has been removed permanently.
+  // Takes over the history, pending messages and cooldowns of the alert that this one replaces, and records the rows for which
+  // that alert has sent notifications (inheritance.h). This state is stored in tables(). Must be called before the first epoch,
+  // while the predecessor's job is stopped. The pending messages appear in outbox() immediately, so do not add this alert to a
+  // Dispatcher until the predecessor has been removed permanently.
   void inherit(const AlertDataflow& predecessor);
 
   // Returns the firings, newest first. Evidence and message bodies are omitted; use firing() to get them.

@@ -20,7 +20,7 @@ struct Notification {
 
 struct Definition {
   std::string name;
-  streams::PlanPtr plan;    // a result row that persists for the delay fires
+  streams::PlanPtr plan;    // a result row fires once it has existed for `delay_us`
   std::vector<size_t> key;  // the columns of the plan that identify a firing
   int64_t delay_us = 0;
   int64_t cooldown_us = 0;

@@ -36,7 +36,7 @@ class DeliveryQueue {
   void add_later(const Attempt& next, MonoTime when) { later_.emplace(when, next); }
   // Removes and returns an attempt that is due, if any.
   std::optional<Attempt> next(MonoTime now);
-  // The time at which the next attempt is due, unless the state changes.
+  // The time at which the next attempt is due, given the current state of the queue.
   MonoTime next_at() const;
 
   // Call this before sending, and mark_available() or mark_unavailable() afterwards. Returns false, and queues the attempt, if
@@ -45,7 +45,7 @@ class DeliveryQueue {
   void wait_for(const std::string& server, const Attempt& next) { servers_[server].waiting.push_back(next); }
   // Records that the server responded.
   void mark_available(const std::string& server);
-  // Returns true if the server was available until now.
+  // Records that the server could not be reached. Returns true if it was previously considered available.
   bool mark_unavailable(const std::string& server, MonoTime now, Duration backoff_min, uint64_t random);
   // The attempt that has waited longest for `server`, or null.
   const Attempt* first_waiting(const std::string& server) const;

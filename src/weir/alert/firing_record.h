@@ -22,7 +22,7 @@ struct FiringKey {
 
 struct Delivery {
   bool is_settled = false;   // sent or failed permanently
-  bool has_headers = false;  // the message's headers are stored with it, until it is settled
+  bool has_headers = false;  // the message's headers are stored until its delivery is complete
   uint32_t attempts = 0;
 };
 
@@ -31,7 +31,7 @@ struct FiringRecord {
   std::string row;                   // encoded as in columnar/row.h
   columnar::SchemaPtr schema;        // the schema of `row` if an earlier definition with other columns created it; otherwise null
   std::vector<Delivery> deliveries;  // one per message
-  bool is_live = false;              // caused by a live change of a view, so it is never overdue
+  bool is_live = false;              // caused by a change of a view after its initial snapshot; such a firing is never missed
 
   FiringKey key() const { return {firing.appeared, firing.id}; }
   bool is_open() const { return !std::ranges::all_of(deliveries, &Delivery::is_settled); }

@@ -1,9 +1,9 @@
-// Stores the firings of one alert in tables: waiting firings, firings with unsettled messages, and the history.
+// Stores the firings of one alert in tables: waiting firings, firings with pending messages, and the history.
 //
 // Owner: AlertDataflow. Performs no I/O.
 //
 // Invariants:
-// - Each firing is in the one table for its state. A firing with an unsettled message is never evicted.
+// - Each firing is in the one table for its state. A firing with a pending message is never evicted.
 // - The history is bounded by kHistory. Canceled firings can be numerous and are bounded separately, by kCancelled.
 #pragma once
 
@@ -28,16 +28,16 @@ class FiringStore {
   void put(const FiringRecord& record);
   // Deletes a waiting firing.
   void erase_waiting(const FiringKey& key);
-  // Finds a firing that is waiting or has an unsettled message.
+  // Finds a firing that is waiting or has a pending message.
   std::optional<FiringRecord> find_open(const FiringKey& key) const;
-  // Returns the firings with an unsettled message, oldest first.
+  // Returns the firings with a pending message, oldest first.
   std::vector<FiringKey> unsettled() const;
   size_t unsettled_count() const { return unsettled_.size(); }
 
   // Returns the newest firings. Evidence and message bodies are omitted, because lists are read often.
   std::vector<Firing> newest(size_t limit) const;
   std::optional<Firing> find(uint64_t id) const;
-  // Converts a record for readers, without the headers.
+  // Converts a stored record to the form that is returned to readers, omitting webhook headers.
   Firing to_firing(FiringRecord record) const;
   // Visits all firings with their details, oldest first.
   void for_each(FunctionRef<void(const FiringRecord&)> visit) const;

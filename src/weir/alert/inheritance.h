@@ -31,8 +31,8 @@ class Inheritance {
     const Inheritance& inheritance;
     const KeyTracker& tracker;
     const FiringStore& firings;
-    TimestampUs time;                        // the event time that it has reached
-    std::optional<int64_t> clock_offset_us;  // see alert_clock.h; nullopt unless both have the same event time
+    TimestampUs time;                        // the event time that the predecessor has reached
+    std::optional<int64_t> clock_offset_us;  // see alert_clock.h; nullopt unless both alerts use the same event time
   };
   // With `awaits_snapshot`, the replay lasts until end_replay() regardless of time.
   void inherit(const Predecessor& predecessor, bool awaits_snapshot);
@@ -59,7 +59,7 @@ class Inheritance {
     TimestampUs fired = streams::kNoTime;
     TimestampUs waiting_since = streams::kNoTime;
   };
-  // The key columns of a row as text, in key order; nullopt where the row lacks the column.
+  // The key columns of a row as text, in key order. An element is nullopt if the row does not have that column.
   using Identity = std::vector<std::optional<std::string>>;
   class Importer;
 

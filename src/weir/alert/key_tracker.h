@@ -31,7 +31,7 @@ class KeyTracker {
     TimestampUs due;
     std::string row;  // the current row (columnar/row.h); empty if unchanged
   };
-  // Adds changes of the plan's result. All belong to one tick.
+  // Adds changes to the plan's result. All changes must belong to the same tick.
   void change(const columnar::Batch& delta);
   // Processes the changes of at most `keys_max` keys. Call it until has_changes() is false.
   using HistoryOf = FunctionRef<std::optional<KeyHistory>(std::string_view key, std::string_view row)>;

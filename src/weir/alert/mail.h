@@ -22,8 +22,8 @@ struct Address {
 // Parses exactly one address. A list is rejected, so that a value cannot add recipients.
 std::optional<Address> parse_mail_address(std::string_view text);
 
-// Encodes a subject or a display name, as folded encoded words (RFC 2047) if necessary. `used` is the length of the line before
-// it.
+// Encodes a subject or a display name, as folded encoded words (RFC 2047) if necessary. `used` is the number of bytes already on
+// the header line.
 std::string header_text(std::string_view text, size_t used);
 std::string quoted_printable(std::string_view text);
 

@@ -16,7 +16,7 @@ inline constexpr size_t kRecipientsMax = 100;  // per notification
 
 struct Draft {
   Message message;
-  std::optional<std::string> failure;  // why it cannot be sent
+  std::optional<std::string> failure;  // the reason why the message cannot be sent
 };
 // Returns one draft per webhook and per e-mail recipient. The message IDs are deterministic.
 std::vector<Draft> messages_of(const Definition& definition, const Firing& firing);
@@ -25,7 +25,7 @@ std::vector<Draft> messages_of(const Definition& definition, const Firing& firin
 std::vector<Message> webhooks_of(const Definition& definition, const Firing& firing);
 
 // Rejects addresses, URLs, headers and JSON bodies that are invalid for every row. Call it only for CREATE ALERT, because a
-// stored alert must load despite them. Errors: SqlState::kInvalidParameterValue.
+// stored alert must load even if it fails this check. Errors: SqlState::kInvalidParameterValue.
 Result<void> check_notifications(const Definition& definition);
 
 bool is_content_type(std::string_view header_name);

@@ -4,8 +4,8 @@
 // public,private, plus loopback while the node listens only on loopback.
 //
 // Invariants:
-// - The addresses of cloud metadata services are denied unless they are listed as ADDRESS:PORT. A host name that resolves to one
-//   does not allow it.
+// - The addresses of cloud metadata services are denied unless they are listed as ADDRESS:PORT. Listing a host name that resolves
+//   to such an address is not sufficient.
 // - An IPv4 address embedded in IPv6 (mapped, NAT64, 6to4) is checked as IPv4.
 #pragma once
 

@@ -5,7 +5,7 @@
 // Shard: runs on the job's shard.
 //
 // Invariants:
-// - A message is released only after the epoch that created it is durable, and only once per start.
+// - A message is released only after the epoch that created it is durable, and only once until the next restart.
 // - Until a message is sent or fails permanently, its firing stays in the store's table, which the epoch log persists.
 #pragma once
 
@@ -52,11 +52,11 @@ class Outbox {
 
   // Whether the message has been pending for longer than kRetryTimeMaxUs.
   bool is_expired(const MessageRef& ref, TimestampUs now) const;
-  // Returns true if the message is settled, and false if it must be retried. `now` is the wall clock time.
+  // Returns true if the message was sent or failed permanently, and false if it must be retried. `now` is the wall clock time.
   bool record_attempt(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now);
   // Fails an expired message without another attempt. `reason` is why its server is unavailable.
   void fail_expired(const MessageRef& ref, const std::string& reason, TimestampUs now);
-  // Whether there is a change that no epoch has stored.
+  // Whether the outbox has changed since it was last stored.
   bool has_changed() const { return has_changed_; }
   void mark_stored() { has_changed_ = false; }
 

@@ -1,10 +1,11 @@
 // The state machine of one key of an alert: a pure function from a state and an event to the next state and an action.
 //
-//            row                     due                 cooldown over
-//   (none) ------> waiting(DELAY) --------> fired ------------------------> (none)
-//     ^               |    ^                  | gone
-//     |          gone |    | row              v
-//     +---------------+    +--------------- quiet  --- cooldown over ---> (none)
+//   kNone            --row added------> kWaiting
+//   kWaiting         --delay elapsed--> kFired
+//   kWaiting         --rows removed---> kNone, or kCooldown if a cooldown is still running
+//   kFired           --rows removed---> kCooldown
+//   kCooldown        --row added------> kWaiting
+//   kFired/kCooldown --cooldown ends--> kNone
 //
 // All times are event time. Every state has an expiry time, so no state is kept forever.
 // A row that returns during the cooldown and still exists at its end fires then, so a persistent problem is reported. Further
@@ -22,7 +23,7 @@ using columnar::TimestampUs;
 struct KeyState {
   enum class Phase : uint8_t { kNone, kWaiting, kFired, kQuiet };
   Phase phase = Phase::kNone;
-  TimestampUs ends = 0;         // when it fires (kWaiting) or the cooldown ends; unused in kNone
+  TimestampUs ends = 0;         // the end of the delay (kWaiting) or of the cooldown; unused in kNone
   TimestampUs quiet_until = 0;  // the end of a cooldown that was running when the row arrived, or streams::kNoTime
   TimestampUs appeared = 0;     // when the row of the waiting firing appeared
   friend bool operator==(const KeyState&, const KeyState&) = default;
@@ -46,14 +47,15 @@ struct KeyTimes {
   int64_t cooldown_us = 0;
 };
 
-// For kRow and kGone, `at` may be after `state.ends`, because the alert postpones its timers until it has caught up.
+// For kRowAdded and kRowsRemoved, `at` may be after `state.expires_at`, because the alert postpones its timers until it has
+// caught up.
 KeyStep step(const KeyState& state, KeyEvent event, TimestampUs at, const KeyTimes& times);
 
 // The history of a key under the alert's previous definition.
 struct KeyHistory {
-  bool is_notified = false;                      // the row that appears now was already notified
+  bool is_notified = false;                      // a notification was already sent for this row
   TimestampUs fired = streams::kNoTime;          // the time of the last firing
-  TimestampUs waiting_since = streams::kNoTime;  // the row appeared earlier than the replay shows
+  TimestampUs waiting_since = streams::kNoTime;  // when the row first appeared, if that was before the replay
 };
 // Adjusts `wait`, a step whose action is kWait, for the inherited history.
 KeyStep with_history(const KeyStep& wait, const KeyHistory& history, const KeyTimes& times);

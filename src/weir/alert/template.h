@@ -15,9 +15,9 @@ namespace weir::alert {
 
 inline constexpr size_t kSubjectBytesMax = 500;     // a longer subject is truncated
 inline constexpr size_t kLineBytesMax = 8 << 10;    // a longer address, URL or header fails the message
-inline constexpr size_t kBodyBytesMax = 256 << 10;  // the longest values of a longer body are truncated
+inline constexpr size_t kBodyBytesMax = 256 << 10;  // a longer body is shortened by truncating its longest values
 
-// The context that a template is filled for.
+// Selects how values are escaped when a template is filled.
 enum class EscapeMode : uint8_t {
   kText,    // no escaping
   kLine,    // control characters become spaces

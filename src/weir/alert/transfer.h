@@ -43,7 +43,7 @@ struct TransferResult {
   int status = 0;            // the status code of the last response; 0 if there was none
   std::string reply;         // the last response's status line and the start of its body
   std::string failure;       // why the transfer failed; empty if it completed
-  bool is_rejected = false;  // this message was rejected, and a retry would be too
+  bool is_rejected = false;  // the message was rejected permanently
   int64_t retry_after_s = 0;
   std::string location;  // the absolute URL of a redirect, which Transfer does not follow
 };

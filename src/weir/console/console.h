@@ -8,7 +8,7 @@
 // Owner: UserContext. There is one per caller, and `cluster` and `engine` enforce that caller's permissions. All constructor
 // arguments must outlive it.
 //
-// Shard: runs on the HTTP server's shard, as `cluster` must.
+// Shard: runs on the HTTP server's shard. `cluster` must belong to the same shard.
 #pragma once
 
 #include "weir/console/console_user.h"

@@ -27,7 +27,7 @@ class RegisteredStatement {
 
 class EngineAccess : public EngineReader {
  public:
-  // Registers a statement in pg_stat_activity. It is cancelled when `gone` signals a client disconnect, or by another session.
+  // Registers a statement in pg_stat_activity. The statement is canceled when `disconnected` is triggered, or by another session.
   virtual std::unique_ptr<RegisteredStatement> register_statement(std::string_view sql, const runtime::Endpoint& client,
                                                                   const runtime::StopToken& gone) = 0;
   virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) = 0;

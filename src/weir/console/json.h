@@ -12,7 +12,7 @@
 
 namespace weir::console {
 
-// A smaller lag is not reported, because some records are always in flight.
+// The minimum lag that is reported. A smaller lag is normal, because some records are always in flight.
 inline constexpr int64_t kLagMin = 10'000;  // records
 
 // For JsonWriter: an empty string is written as null.

@@ -30,7 +30,7 @@ class JsonList : public http::BodySource {
   bool is_finished_ = false;
 };
 
-// Sends a short list in one piece, which keeps the connection reusable, and streams a long one.
+// Sends a short list as a single buffer, which keeps the connection reusable, and streams a long one.
 http::Response list_response(std::unique_ptr<JsonList> list, size_t items);
 
 }  // namespace weir::console

@@ -1,4 +1,4 @@
-// The response to POST /sql. A large one is formatted piece by piece as it is sent, so its text is never held as a whole.
+// Builds the response to POST /sql. A large response is formatted incrementally as it is sent, so it is never fully buffered.
 #pragma once
 
 #include <vector>

@@ -1,8 +1,8 @@
 // The web console and HTTP ingestion of one user. Their Kafka client and SQL engine act as that user, so the user's permissions
 // apply to every route.
 //
-// Owner: UserContextCache. Everything passed to it outlives it, except the UserBackends, which it owns. Call close() before
-// destruction, with no request in progress.
+// Owner: UserContextCache. The context owns its UserBackends; all other constructor arguments must outlive it. Call close()
+// before destruction, with no request in progress.
 #pragma once
 
 #include <memory>

@@ -4,8 +4,8 @@
 //
 // Shard: runs on the HTTP server's shard.
 //
-// Invariants: at most kContextsMax contexts exist besides the owner's. At the limit, the least recently used idle context is
-// evicted. One is always idle, because the server accepts no more connections than that.
+// Invariants: at most kContextsMax contexts exist besides the node owner's. At the limit, the least recently used idle context is
+// evicted. An idle context always exists, because the server accepts at most kContextsMax connections.
 #pragma once
 
 #include <map>

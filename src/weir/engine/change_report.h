@@ -1,4 +1,4 @@
-// Reports the effects of a DDL text beyond its command tags: the list of changes, and warnings. Performs no I/O.
+// Reports the effects of a DDL script in addition to its command tags: the list of changes, and warnings. Performs no I/O.
 #pragma once
 
 #include <vector>

@@ -45,7 +45,7 @@ class ClusterCatalog {
   Task<Result<void>> claim(std::vector<ClaimedObject> objects, client::Patience patience);
   // Updates the topic so that the claims of this node are exactly `present`.
   Task<Result<void>> publish(std::vector<ClaimedObject> present, client::Patience patience);
-  // False if the topic may be out of date: after a start, after a change, and after the set of nodes has changed.
+  // False if the topic may be out of date: after startup, after a DDL change, or after the set of nodes has changed.
   bool is_published() const { return is_published_ || !has_other_nodes(); }
   void mark_stale() { is_published_ = false; }
 

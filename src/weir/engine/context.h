@@ -7,7 +7,7 @@
 namespace weir::engine {
 
 struct EngineContext {
-  // A deadline `time_max` from now that also ends when the engine stops.
+  // Returns a deadline `time_max` from now, with a stop token that is triggered when the engine stops.
   client::Patience patience(Duration time_max) const { return {Deadline::at(env.executor.now() + time_max), stop.token()}; }
 
   runtime::Environment& env;

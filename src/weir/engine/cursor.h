@@ -25,7 +25,7 @@ class Cursor {
   bool is_first_fetch() const { return fetches_ <= 1; }
   // Records the outcome of the query.
   void end(Result<void> ended);
-  // Resolves as soon as rows are ready, the query has ended, or `patience` has passed.
+  // Completes as soon as rows are ready, the query has ended, or `max_wait` has elapsed.
   Task<Result<FoundRows>> fetch(Duration patience);
   Task<void> close();
 

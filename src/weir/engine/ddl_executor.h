@@ -36,7 +36,7 @@ class DdlExecutor {
   };
 
   Task<Result<std::vector<StatementResult>>> execute_locked(std::string sql, ExecuteOptions options, const auth::Caller* caller);
-  // Prepares the text against `rest`, whose catalog it updates, and checks the caller's permissions.
+  // Prepares the SQL text against `rest`, updates `rest->catalog`, and checks the caller's permissions.
   Task<Result<CheckedText>> check_text(const std::string* sql, Remainder* rest, const auth::Caller* caller);
   Task<Result<std::vector<sql::Prepared>>> check_change(const std::string* sql, const Remainder* rest,
                                                         const auth::Caller* caller);

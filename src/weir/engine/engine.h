@@ -60,8 +60,8 @@ struct ViewRows {
   std::vector<size_t> key;
   std::vector<std::vector<columnar::Value>> rows;
   streams::Frontier frontier;
-  std::string warning = {};                 // why the rows are incomplete; one warning per line
-  std::shared_ptr<const void> memory = {};  // the rows count against the budget while this lives
+  std::string warning = {};                 // why the result is incomplete; one warning per line
+  std::shared_ptr<const void> memory = {};  // charges the rows to the memory budget until it is released
 };
 
 struct ExecuteOptions {
@@ -76,7 +76,7 @@ struct StatementResult {
   std::string text;                   // the output of EXPLAIN or SHOW
   std::optional<ViewRows> rows = {};  // the result of SELECT
   std::string warning = {};           // set only for a statement that returns no rows
-  // Set in the last result of a DDL text. A text that has no statements but drops objects has one result, with an empty tag.
+  // Set in the last result of a DDL script. A script that has no statements but drops objects has one result, with an empty tag.
   std::vector<ObjectChange> changes = {};
   std::string unit = {};
 };
@@ -120,7 +120,7 @@ class Engine {
   Task<Result<void>> open();
   Task<Result<void>> run(runtime::StopToken stop);
 
-  // Executes a text of DDL statements, or a text of queries and writes. The two cannot be mixed.
+  // Executes a script of DDL statements, or a script of queries and writes. The two kinds cannot be mixed.
   Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options,
                                                      auth::Caller caller = internal_caller());
   Task<Result<std::vector<StatementResult>>> execute(std::string sql, std::string unit, auth::Caller caller = internal_caller()) {
@@ -172,7 +172,7 @@ class Engine {
 
  private:
   struct State;
-  // `known` is the part of the catalog that is visible to the reader.
+  // `catalog` contains only the objects that are visible to the reader.
   Result<ViewRows> read_local(const ReadQuery& query, const sql::Catalog& known) const;
   std::unique_ptr<State> state_;
 };

@@ -15,7 +15,7 @@ namespace weir::engine {
 struct Remainder {
   ObjectsFile file;
   sql::Catalog catalog;
-  size_t insert_at = 0;  // the index in the file at which the unit's objects were
+  size_t insert_at = 0;  // the index in `file` from which the unit's objects were removed
   std::vector<ObjectEntry> removed;
 };
 

@@ -15,14 +15,14 @@ struct QueryProgress {
   int64_t behind = -1;  // records left up to the end offsets; -1 if not known yet
 };
 
-// The rows found since the previous fetch.
+// The rows that a query has produced since the previous fetch.
 struct FoundRows {
   columnar::SchemaPtr columns;
   std::vector<columnar::Batch> batches;
   bool is_over = false;  // these are the last rows
   std::string warning;
   QueryProgress progress;
-  std::shared_ptr<const void> memory = {};  // the batches count against the budget while this lives
+  std::shared_ptr<const void> memory = {};  // charges the batches to the memory budget until it is released
 };
 
 struct FetchedRows : FoundRows {

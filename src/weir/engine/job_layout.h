@@ -18,7 +18,7 @@ namespace weir::engine {
 
 struct PauseReason {
   Error error;
-  bool mentions_pause = true;  // the message itself says that the object is paused; the message of a memory limit does not
+  bool mentions_pause = true;  // whether the error message already says "paused"; false for memory limit errors
 };
 using PauseReasons = std::map<std::string, PauseReason, std::less<>>;  // keyed by dataflow name
 

@@ -1,4 +1,4 @@
-// Keeps the running jobs in line with the stored objects.
+// Reconciles the running jobs with the stored objects.
 //
 // Owner: Engine, on its shard. All non-const functions are called under the DDL lock.
 //
@@ -28,9 +28,9 @@ class JobManager {
 
   ~JobManager();
 
-  // The job that serves reads of an object. Null if it has none, or while it starts. Not valid after a co_await.
+  // The job that serves reads of an object, or null if there is none or it is still starting. A co_await invalidates the pointer.
   const RunningJob* serving(std::string_view name) const;
-  // The status of an object. Its failure also reports an invalid object, and a replacement that has stopped.
+  // The status of an object. The `failure` field is also set if the object is invalid or its new definition has stopped.
   streams::JobStatus status(std::string_view name) const;
   const std::map<uint64_t, std::unique_ptr<RunningJob>>& jobs() const { return jobs_; }
 

@@ -10,15 +10,15 @@ namespace weir::engine {
 struct ObjectChange {
   enum class Action : uint8_t {
     kCreated,
-    kReplaced,  // its statement changed; its state, if it has any, is kept
-    kRebuilt,   // its state is computed again
+    kReplaced,  // the object's statement changed; any state is retained
+    kRebuilt,   // the object's state is recomputed
     kDropped,
     kKept,
   };
   std::string name;
   std::string kind;
   Action action = Action::kKept;
-  bool loses_records = false;  // kRebuilt: a topic that it reads no longer has all of its records
+  bool loses_records = false;  // kRebuilt: records have been deleted from an input topic
 };
 
 inline std::string_view name_of(ObjectChange::Action action) {

@@ -17,7 +17,7 @@ namespace weir::engine {
 
 struct StoredStatement {
   std::string sql;
-  int planner = 1;  // sql::kPlannerVersion when it was executed
+  int planner = 1;  // the value of sql::kPlannerVersion when the statement was executed
   friend bool operator==(const StoredStatement&, const StoredStatement&) = default;
 };
 
@@ -39,8 +39,8 @@ struct Pause {
   enum class Cause : uint8_t {
     kUser,         // ALTER ... PAUSE
     kMemory,       // resumes automatically when the limits allow `bytes`
-    kCrash,        // it was executing in two crashes
-    kCrashOnLoad,  // it crashed the process although it was paused: it is neither planned nor opened
+    kCrash,        // the object was executing during two crashes
+    kCrashOnLoad,  // the object crashed the process even while paused, so it is neither planned nor opened
   };
   Cause cause = Cause::kUser;
   std::string reason;

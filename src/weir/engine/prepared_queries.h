@@ -1,4 +1,4 @@
-// The prepared statements of a text of ad hoc queries and writes.
+// The prepared statements of a script of ad hoc queries and writes.
 #pragma once
 
 #include <memory>

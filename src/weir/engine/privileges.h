@@ -20,7 +20,7 @@ class Privileges {
   Privileges(EngineContext& context, const ObjectStore& store) : context_(context), store_(store) {}
 
   bool is_restricted(const auth::Caller& caller) const { return context_.options.authorizer != nullptr && !caller.is_owner; }
-  // The subset of `names` on which the caller has `right`.
+  // The subset of `names` on which the caller has `permission`.
   Task<Names> allowed(const auth::Caller* caller, auth::Permission permission, std::vector<std::string> names);
   // Errors: kTopicAuthorizationFailed, for the first permission that is missing.
   Task<Result<void>> require(const auth::Caller* caller, std::vector<RequiredPrivilege> required);

@@ -1,11 +1,11 @@
 // The memory account and the cancellation of the queries of one SQL text.
 //
-// Owner: QueryService for a text, or a Cursor.
+// Owner: Cursor, or QueryService for queries that run without a cursor.
 //
 // Shard: runs on the engine's shard.
 //
 // Invariants:
-// - Every loop of a query calls check() or pause() between two steps, and every wait takes token().
+// - Every loop of a query calls check() or yield_and_check() between two steps, and every wait takes token().
 // - After a failed check, the output of the last step is discarded.
 //
 // Errors: kOutputTooLarge (53200) if a memory limit was exceeded; kCancelled (57014).
@@ -46,11 +46,13 @@ class QueryControl {
   // The memory of the results that were built from the taken rows.
   uint64_t result_bytes() const { return result_bytes_; }
   void set_result_bytes(uint64_t bytes);
-  // Records fetched ahead. They count against the budget only: their size does not depend on the query.
+  // Sets the size of prefetched records. They count only against the global budget, because their size does not depend on the
+  // query.
   void set_read_ahead_bytes(uint64_t bytes) { read_ahead_.update(bytes); }
-  // Exempts the query from being stopped by the budget until its memory next changes. Used once it has begun to write.
+  // Prevents the memory budget from canceling the query until its memory usage next changes. Called once the query has begun to
+  // write.
   void protect() { account_.set_idle(account_.bytes()); }
-  // Counts `bytes` of rows that leave the engine, for as long as the returned pointer lives.
+  // Charges `bytes` of result rows to the memory budget until the returned pointer is released.
   Result<std::shared_ptr<const void>> reserve_result(uint64_t bytes);
 
   uint64_t bytes_max() const { return account_.limits().effective(); }

@@ -1,7 +1,7 @@
 // Buffers the result rows of a query and applies ORDER BY, OFFSET and LIMIT. Performs no I/O.
 //
 // - Without ORDER BY, up to kLogOrderRowsMax records of a topic are returned in log order. A larger result is returned in the
-//   order in which it is found.
+//   order in which the rows are produced.
 // - A row with a weight is stored once, and repeated only when it is taken.
 //
 // Owner: QueryRun.
@@ -31,7 +31,7 @@ class QueryRows {
   bool is_limit_reached() const;
   // Performs one step of sorting after the last row. Call again on kFull.
   streams::Step finish();
-  // The next final rows, with the requested columns and without weights.
+  // Removes and returns the next output rows, with the requested columns and without weights.
   std::optional<columnar::Batch> take();
   bool has_ready() const { return !ready_.empty(); }
   // Frees all rows.

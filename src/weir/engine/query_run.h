@@ -39,8 +39,8 @@ class QueryRun {
   const std::vector<std::string>& inputs() const { return graph_.inputs(); }
   // Feeds rows of one input.
   Task<Result<void>> feed(size_t input, const columnar::Batch* rows);
-  // Copies the requested rows of a view as they are now; feed_snapshots() feeds them. The job may change the view, or end,
-  // meanwhile.
+  // Takes a snapshot of the requested rows of a view, for feed_snapshots(). The snapshot stays valid if the view changes or its
+  // job ends.
   Result<void> add_snapshot(size_t input, const streams::View& view, const streams::ReadRequest& request);
   Task<Result<void>> feed_snapshots();
   // Reads topics to their end offsets, or until there are enough rows. `sources` defines all inputs that are topics.
@@ -48,7 +48,7 @@ class QueryRun {
   // Completes the query after all input has been fed.
   Task<Result<void>> finish();
 
-  // Frees everything, after the query has failed or was stopped.
+  // Frees all query state. Called after the query has failed or was stopped.
   void discard();
 
   const QueryRows& rows() const { return rows_; }

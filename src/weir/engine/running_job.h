@@ -27,7 +27,7 @@ namespace weir::engine {
 
 class RunningJob {
  public:
-  // `on_view_ready` is called when subscribable_view() may return one more view.
+  // `on_view_ready` is called when a view may have become available through subscribable_view().
   RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, std::string dir, JobSpec spec, Callback<> on_view_ready);
   ~RunningJob();
 

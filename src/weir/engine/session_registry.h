@@ -49,12 +49,12 @@ class SessionRegistry {
    private:
     friend class SessionRegistry;
     SessionRegistry& registry_;
-    std::shared_ptr<const sql::SessionActivity> activity_;  // replaced, never changed: snapshots share it
+    std::shared_ptr<const sql::SessionActivity> activity_;  // immutable, because snapshots share it; updates replace the pointer
     const std::optional<int32_t> secret_;
     SignalTarget& target_;
   };
 
-  // Handles a CancelRequest. Does nothing unless both numbers match.
+  // Handles a CancelRequest. Does nothing unless `pid` and `secret` match a session.
   void cancel(int32_t pid, int32_t secret);
   // Sends the signals of a statement that has succeeded, to the sessions that still exist.
   void deliver(const sql::SessionEffects& effects);

@@ -1,6 +1,6 @@
 // Creates the topic of a table or a sink, or validates it if it exists.
 //
-// Errors: kInvalidArgument, with the fix, if the topic is unsuitable. Also propagates errors from client::Admin.
+// Errors: kInvalidArgument, with a hint, if the topic is unsuitable. Also propagates errors from client::Admin.
 #pragma once
 
 #include <string>

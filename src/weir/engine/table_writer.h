@@ -48,7 +48,8 @@ class TableWriter {
  private:
   static constexpr int64_t kInsertsMax = 1000;  // concurrent INSERT statements
 
-  // The columns of the table's primary key. Errors: kNotFound if the table is no longer the one that was planned for.
+  // The columns of the table's primary key. Errors: kNotFound if the table was dropped or replaced after the statement was
+  // planned.
   Result<std::vector<size_t>> key_of(const sql::InsertRows& insert) const;
   // `warning` receives the warning of the statement's query.
   Task<Result<uint64_t>> write_rows_now(const sql::InsertRows* insert, const PreparedQueries* queries, QueryControl* control,

@@ -4,7 +4,7 @@
 //
 // Invariants: an inferred schema is cached for kCacheTime, so that a driver receives the columns that were described to it.
 //
-// Errors: kUnknownTopicOrPartition, with the closest name; any error of reading the records.
+// Errors: kUnknownTopicOrPartition, suggesting the closest name. Also propagates errors from reading the records.
 #pragma once
 
 #include <map>

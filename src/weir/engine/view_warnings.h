@@ -21,11 +21,11 @@ struct WarningSubject {
 // `shows_details` they contain only counts: no record text, offsets, topics or names of other objects.
 std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details);
 
-// Returns `text` with control characters and invalid UTF-8 escaped. Reasons quote records, and may have been cut inside a
-// character.
+// Returns `text` with control characters and invalid UTF-8 escaped. This is needed because error messages quote records, which
+// may have been truncated in the middle of a character.
 std::string warning_line(std::string_view text);
 
-// Appends `lines` to a warning, which has one per line.
+// Appends `lines` to `warning`, which contains one warning per line.
 void append_warning(std::string& warning, std::string_view lines);
 
 }  // namespace weir::engine

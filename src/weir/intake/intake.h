@@ -2,7 +2,7 @@
 //
 // Owner: UserContext, which calls close() after the HTTP server has stopped.
 //
-// Shard: runs on the HTTP server's shard, as `cluster` must. `cluster` must outlive it.
+// Shard: runs on the HTTP server's shard. `cluster` must belong to the same shard and outlive this object.
 //
 // Invariants:
 // - A record is acknowledged when all in-sync replicas have it.

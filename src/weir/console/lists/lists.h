@@ -17,8 +17,8 @@ struct ListKind {
   std::string_view name;
   // The polling interval while the list has subscribers. If 0, it is read only after Live::list_changed.
   Duration period;
-  bool depends_on_engine;  // changes only when the engine does
-  bool is_read_per_panel;  // is read per panel instead of in full
+  bool depends_on_engine;  // the list changes only when the engine's state changes
+  bool is_read_per_panel;  // the list is queried separately for each panel instead of once in full
 };
 
 class Lists {

@@ -15,7 +15,7 @@ class NodeHistory {
  public:
   static constexpr size_t kSeconds = 20 * 60;
 
-  // `now` is wall-clock time. The newest second is still in progress.
+  // Records a sample. `now` is the wall clock time. The latest one-second bucket is incomplete.
   void tick(const NodeFacts& facts, const runtime::DiskSpace& disk, TimestampMs now);
 
   engine::ViewRows flow() const;

@@ -4,7 +4,7 @@
 //
 // Invariants:
 // - Revisions are Live's logical clock. A change is sent to every browser that last saw an earlier revision.
-// - The last kGoneMax deletions are remembered. A browser whose revision is older than those gets a reset.
+// - The last kDeletionsMax deletions are remembered. A browser whose revision is older than those gets a reset.
 #pragma once
 
 #include <cstdint>

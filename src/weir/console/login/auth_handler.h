@@ -16,7 +16,7 @@
 //
 // Invariants:
 // - Passwords, tokens and cookies are accepted only over TLS or loopback.
-// - A streamed response ends soon after its caller's session does.
+// - A streamed response ends soon after the caller's session ends.
 #pragma once
 
 #include <map>

@@ -1,6 +1,6 @@
 // Stateless session credentials, issued after a successful login. No I/O.
 //
-// A session has two parts, and neither is valid alone:
+// A session has two parts, and both are required:
 // - The ticket. A browser keeps it in an HttpOnly cookie, but sends that to every port of the host.
 // - The key. Only pages of this origin have it, and they send it as a header.
 //

@@ -17,7 +17,7 @@ namespace weir::console {
 
 class QueryLines {
  public:
-  // Adds the next rows of a query. `found.is_over` ends the result.
+  // Adds the next rows of a query. If `chunk.is_last` is set, also ends the result.
   void add(engine::FoundRows found);
   // Adds the complete result of a statement.
   void add(engine::StatementResult result);
