@@ -14,7 +14,7 @@ constexpr TimestampUs kClockTimeMax = INT64_MAX / 4;
 
 }  // namespace
 
-void AlertClock::restored() {
+void AlertClock::on_restored() {
   offset_us_ = find_metadata(metadata_, kOffsetKey);
   is_resuming_ = offset_us_.has_value();
 }

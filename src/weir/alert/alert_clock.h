@@ -25,8 +25,8 @@ class AlertClock {
   // `metadata` must outlive this object.
   explicit AlertClock(streams::Table& metadata) : metadata_(metadata) {}
 
-  void restored();
-  void records_read() { has_records_ = true; }
+  void on_restored();
+  void on_records_read() { has_records_ = true; }
   // Called once per epoch. Returns event time, or streams::kNoTime. The result may be earlier than in the previous epoch.
   TimestampUs advance(TimestampUs watermark, TimestampUs now);
   // Whether the watermark has advanced without records for kIdleMinUs, which means that all records have been read.

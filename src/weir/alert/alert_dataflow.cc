@@ -97,7 +97,7 @@ AlertDataflow::AlertDataflow(Definition definition, const std::vector<streams::S
       outbox_(definition_, firings_) {}
 
 void AlertDataflow::inherit(const AlertDataflow& predecessor) {
-  WEIR_ASSERT(tick_ == streams::kNoTime && !predecessor.is_settling_, definition_.name);
+  WEIR_ASSERT(tick_ == streams::kNoTime && !predecessor.is_finishing_epoch_, definition_.name);
   const columnar::SchemaPtr& old_schema = predecessor.definition_.plan->schema;
   predecessor.firings_.for_each([&](const FiringRecord& old) {
     if (old.firing.state == Firing::State::kWaiting) return;  // the replay finds it again if it still matches
@@ -105,7 +105,7 @@ void AlertDataflow::inherit(const AlertDataflow& predecessor) {
     if (record.schema == nullptr && *old_schema != *definition_.plan->schema) record.schema = old_schema;
     if (record.firing.topics.empty() && !record.firing.evidence.empty()) record.firing.topics = predecessor.evidence_.topics();
     for (size_t i = 0; i < record.deliveries.size(); ++i) {
-      if (record.deliveries[i].is_settled) continue;
+      if (record.deliveries[i].is_complete) continue;
       record.firing.messages[i] = predecessor.outbox_.message(old, i);
       record.deliveries[i].has_headers = true;
     }
@@ -118,7 +118,7 @@ void AlertDataflow::inherit(const AlertDataflow& predecessor) {
                         .time = predecessor.until_,
                         .clock_offset_us = predecessor.clock_offset_for(*this)},
                        !has_event_time_);
-  outbox_.restored();
+  outbox_.on_restored();
 }
 
 std::optional<int64_t> AlertDataflow::clock_offset_for(const AlertDataflow& successor) const {
@@ -152,14 +152,14 @@ std::vector<streams::Table*> AlertDataflow::tables() {
 
 void AlertDataflow::restored() {
   if (const auto tick = find_metadata(metadata_, kTickKey)) tick_ = until_ = *tick;
-  clock_.restored();
-  inheritance_.restored();
-  outbox_.restored();
+  clock_.on_restored();
+  inheritance_.on_restored();
+  outbox_.on_restored();
 }
 
 bool AlertDataflow::needs_epoch(TimestampUs now) const {
   const bool waits_for_time = rows_.has_deferred() || !view_rows_.is_empty() || tracker_.next_timer();
-  return outbox_.has_changed() || (waits_for_time && now >= settled_at_ + kTickUs);
+  return outbox_.has_changed() || (waits_for_time && now >= last_epoch_at_ + kTickUs);
 }
 
 bool AlertDataflow::reads_column(size_t input, size_t column) const {
@@ -167,7 +167,7 @@ bool AlertDataflow::reads_column(size_t input, size_t column) const {
 }
 
 Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
-  if (delta.rows > 0 && !is_view(input)) clock_.records_read();
+  if (delta.rows > 0 && !is_view(input)) clock_.on_records_read();
   const streams::Batch rows = filter_.apply(delta);
   if (rows.rows == 0) return Step::kDone;
   if (is_view(input)) {
@@ -179,29 +179,29 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
 }
 
 Step AlertDataflow::settle(const Frontier& at) {
-  if (!is_settling_) begin_epoch(at);
+  if (!is_finishing_epoch_) begin_epoch(at);
   // Each call performs one step of one tick, so that other dataflows are not starved.
   switch (stage_) {
     case Stage::kBegin:
       if (begin_tick()) return Step::kFull;
       break;
     case Stage::kRows: feed_rows(); return Step::kFull;
-    case Stage::kGraph: settle_graph(at); return Step::kFull;
-    case Stage::kKeys: settle_keys(at); return Step::kFull;
-    case Stage::kTimers: end_timers(at); return Step::kFull;
+    case Stage::kGraph: finish_graph_epoch(at); return Step::kFull;
+    case Stage::kKeys: apply_key_changes(at); return Step::kFull;
+    case Stage::kTimers: fire_due_timers(at); return Step::kFull;
   }
   rows_.end();
   view_rows_.end();
   if (!has_event_time_) inheritance_.end_replay(until_);
   inheritance_.expire(until_);
   outbox_.mark_stored();
-  settled_at_ = at.now;
-  is_settling_ = false;
+  last_epoch_at_ = at.now;
+  is_finishing_epoch_ = false;
   return Step::kDone;
 }
 
 void AlertDataflow::begin_epoch(const Frontier& at) {
-  is_settling_ = true;
+  is_finishing_epoch_ = true;
   const TimestampUs done = until_;
   view_tick_.reset();
   if (has_event_time_) {
@@ -210,7 +210,7 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
     if (until_ > done) view_tick_ = done == streams::kNoTime ? rows_.next().value_or(until_) : until_;
     is_view_tick_live_ = done != streams::kNoTime;
     // In a replay, only the rows that still exist at its end fire.
-    timers_from_ = tracker_.keeps_rows() ? inheritance_.replay_end() : streams::kNoTime;
+    timers_from_ = tracker_.stores_rows() ? inheritance_.replay_end() : streams::kNoTime;
   } else {
     until_ = std::max(at.now, done + 1);
     view_tick_ = until_;
@@ -264,7 +264,7 @@ void AlertDataflow::feed_rows() {
   }
 }
 
-void AlertDataflow::settle_graph(const Frontier& at) {
+void AlertDataflow::finish_graph_epoch(const Frontier& at) {
   const Frontier tick{.epoch = at.epoch, .positions = {}, .watermark = has_event_time_ ? tick_ : at.watermark, .now = at.now};
   streams::Output out;
   const Step step = graph_.settle(tick, out);
@@ -272,14 +272,14 @@ void AlertDataflow::settle_graph(const Frontier& at) {
   if (step == Step::kDone) stage_ = Stage::kKeys;
 }
 
-void AlertDataflow::settle_keys(const Frontier& at) {
+void AlertDataflow::apply_key_changes(const Frontier& at) {
   const auto history_of = [&](std::string_view key, std::string_view row) { return inheritance_.history_of(key, row, tick_); };
   for (KeyTracker::Transition& transition : tracker_.transitions(tick_, kTransitionsMax, history_of))
     apply_transition(std::move(transition), at);
   if (!tracker_.has_changes()) stage_ = Stage::kTimers;
 }
 
-void AlertDataflow::end_timers(const Frontier& at) {
+void AlertDataflow::fire_due_timers(const Frontier& at) {
   const std::optional<TimestampUs> end = tracker_.next_timer();
   if (!end || *end > tick_ || tick_ < timers_from_) {
     stage_ = Stage::kBegin;
@@ -303,10 +303,10 @@ void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Fr
   firing.due = transition.due;
   const std::string_view missed = transition.action == KeyAction::kFire ? missed_reason(*record, at.now) : std::string_view();
   // A replay adds no history; the inherited history covers that period.
-  const bool is_historical = transition.action == KeyAction::kCancel || (!missed.empty() && !tracker_.keeps_rows());
+  const bool is_historical = transition.action == KeyAction::kCancel || (!missed.empty() && !tracker_.stores_rows());
   if (is_historical && tick_ <= inheritance_.replay_end()) return firings_.erase_waiting(key);
 
-  firing.settled = at.now;
+  firing.updated_at = at.now;
   if (transition.action == KeyAction::kCancel) {
     firing.state = Firing::State::kCancelled;
   } else {
@@ -328,10 +328,10 @@ void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Fr
 std::string_view AlertDataflow::missed_reason(const FiringRecord& record, TimestampUs now) const {
   const Firing& firing = record.firing;
   if (definition_.notifications.empty() || record.is_live) return {};
-  if (inheritance_.generation() == 0 && firing.due < definition_.sends_from_us)
+  if (inheritance_.generation() == 0 && firing.due < definition_.notify_from_us)
     return "was due before this alert replaced its previous definition";
   // On an idle source, event time may lag the wall clock. That lag does not make a row late if it was detected in time.
-  const TimestampUs noticed = clock_.is_idle() ? std::max(firing.settled, until_) : now;
+  const TimestampUs noticed = clock_.is_idle() ? std::max(firing.updated_at, until_) : now;
   if (std::min(noticed, now) - kLateMaxUs > firing.due) return "detected more than an hour after it was due";
   return {};
 }
@@ -343,7 +343,7 @@ void AlertDataflow::create_messages(FiringRecord& record, TimestampUs now) const
   record.deliveries.assign(drafts.size(), {.has_headers = true});
   for (size_t i = 0; i < drafts.size(); ++i) {
     firing.messages.push_back(std::move(drafts[i].message));
-    if (drafts[i].failure) settle_message(record, i, drafts[i].failure, now);
+    if (drafts[i].failure) complete_message(record, i, drafts[i].failure, now);
   }
 }
 

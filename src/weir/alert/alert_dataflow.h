@@ -50,7 +50,7 @@ class AlertDataflow final : public streams::Dataflow {
   // Returns the firings, newest first. Evidence and message bodies are omitted; use firing() to get them.
   std::vector<Firing> firings(size_t limit) const { return firings_.newest(limit); }
   std::optional<Firing> firing(uint64_t id) const;
-  size_t unsent() const { return firings_.unsettled_count(); }
+  size_t unsent() const { return firings_.pending_count(); }
   Outbox& outbox() { return outbox_; }
 
   const std::string& name() const override { return definition_.name; }
@@ -66,8 +66,8 @@ class AlertDataflow final : public streams::Dataflow {
   size_t pending_bytes() const override { return graph_.pending_bytes(); }
   void release_state() override { graph_.release_state(); }
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
-  bool has_unsynced_output() const override { return outbox_.waits_for_sync(); }
-  void durable(uint64_t epoch) override { outbox_.durable(epoch); }
+  bool has_unsynced_output() const override { return outbox_.has_uncommitted(); }
+  void durable(uint64_t epoch) override { outbox_.on_durable(epoch); }
   bool needs_epoch(TimestampUs now) const override;
   streams::RowLosses losses() const override { return graph_.losses(); }
 
@@ -81,9 +81,9 @@ class AlertDataflow final : public streams::Dataflow {
   void advance_event_time(const streams::Frontier& at);
   bool begin_tick();
   void feed_rows();
-  void settle_graph(const streams::Frontier& at);
-  void settle_keys(const streams::Frontier& at);
-  void end_timers(const streams::Frontier& at);
+  void finish_graph_epoch(const streams::Frontier& at);
+  void apply_key_changes(const streams::Frontier& at);
+  void fire_due_timers(const streams::Frontier& at);
   void apply_transition(KeyTracker::Transition transition, const streams::Frontier& at);
   std::string_view missed_reason(const FiringRecord& record, TimestampUs now) const;
   void create_messages(FiringRecord& record, TimestampUs now) const;
@@ -112,8 +112,8 @@ class AlertDataflow final : public streams::Dataflow {
   bool is_view_tick_live_ = false;              // the view changes are not the initial snapshot
   TimestampUs live_tick_ = streams::kNoTime;    // the last tick that live view changes joined
   TimestampUs timers_from_ = streams::kNoTime;  // in this epoch, no timer expires in an earlier tick
-  TimestampUs settled_at_ = 0;                  // the wall clock time of the last epoch
-  bool is_settling_ = false;
+  TimestampUs last_epoch_at_ = 0;               // the wall clock time of the last epoch
+  bool is_finishing_epoch_ = false;
 };
 
 }  // namespace weir::alert

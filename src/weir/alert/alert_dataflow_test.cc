@@ -88,7 +88,7 @@ TEST(AlertDataflow, replays_send_nothing) {
   EXPECT_FALSE(late.has_unsynced_output());
 
   Definition successor = hesitant_shopper();
-  successor.sends_from_us = after(24);
+  successor.notify_from_us = after(24);
   AlertDataflow next(successor, {shop_source()});
   next.change(0, shop_batch(kThreeLooks));
   settle(next, after(30), after(31));
@@ -248,7 +248,7 @@ TEST(AlertDataflow, reads_records_without_extension) {
   EXPECT_EQ(record.firing.state, State::kPending);
   EXPECT_EQ(record.firing.attempts, 2u);
   ASSERT_THAT(record.deliveries, SizeIs(2));
-  EXPECT_TRUE(record.deliveries[0].is_settled && record.is_open());
+  EXPECT_TRUE(record.deliveries[0].is_complete && record.is_open());
   EXPECT_EQ(parse_record({}, bytes_of(record)).firing.messages[1].body, "{}");
 }
 

@@ -63,7 +63,7 @@ TEST(AlertJob, fires_on_an_idle_source) {
   shop.at.world.run_for(6s);
   const Firing firing = shop.alert->firings(10).front();
   EXPECT_EQ(firing.state, State::kSent);
-  EXPECT_LT(firing.settled - firing.due, 5 * kSecondUs);
+  EXPECT_LT(firing.updated_at - firing.due, 5 * kSecondUs);
   EXPECT_EQ(shop.alert->firing(firing.id)->evidence.size(), 3u);
 }
 

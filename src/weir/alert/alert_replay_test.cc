@@ -53,7 +53,7 @@ std::set<Notified> expected(const Log& log, const Definition& definition, Timest
   std::set<Notified> notified;
   for (const auto& [user, ticks] : users) {
     int64_t looks = 0, buys = 0;
-    TimestampUs since = 0, due = 0, quiet_until = 0;
+    TimestampUs since = 0, due = 0, cooldown_until = 0;
     bool was_present = false;
     for (TimestampUs now = kFirst; now <= until; now += kSecondUs) {
       if (const auto kinds = ticks.find(now); kinds != ticks.end()) {
@@ -65,13 +65,13 @@ std::set<Notified> expected(const Log& log, const Definition& definition, Timest
       const bool is_present = looks >= 3 && buys == 0;
       if (is_present && !was_present) {
         since = now;
-        due = std::max(now + definition.delay_us, quiet_until);
+        due = std::max(now + definition.delay_us, cooldown_until);
       }
       if (!is_present) due = 0;
       was_present = is_present;
       if (due != now) continue;
       notified.insert({user, since, due});
-      quiet_until = now + definition.cooldown_us;
+      cooldown_until = now + definition.cooldown_us;
       due = 0;
     }
   }

@@ -25,7 +25,7 @@ struct Definition {
   int64_t delay_us = 0;
   int64_t cooldown_us = 0;
   // Firings due before this time are kMissed. Set when the alert replaced another without AlertDataflow::inherit().
-  streams::TimestampUs sends_from_us = streams::kNoTime;
+  streams::TimestampUs notify_from_us = streams::kNoTime;
   std::vector<Notification> notifications;  // if empty, firings are only listed
   std::string text;                         // the statement as written
 };

@@ -11,19 +11,19 @@ Duration retry_backoff(uint32_t failures, uint64_t random) {
   return backoff - backoff / 5 * static_cast<int64_t>(random % 1000) / 1000;
 }
 
-MonoTime DeliveryQueue::Server::free_at() const {
+MonoTime DeliveryQueue::Server::next_start_at() const {
   if (is_probing || in_flight >= kServerSendsMax) return kFarFuture;
   return failures == 0 ? MonoTime{} : probe_at;
 }
 
 std::optional<DeliveryQueue::Attempt> DeliveryQueue::next(MonoTime now) {
   for (auto& [name, server] : servers_) {
-    if (server.waiting.empty() || server.free_at() > now) continue;
+    if (server.waiting.empty() || server.next_start_at() > now) continue;
     const Attempt next = server.waiting.front();
     server.waiting.pop_front();
     return next;
   }
-  if (!later_.empty() && later_.begin()->first <= now) return later_.extract(later_.begin()).mapped();
+  if (!delayed_.empty() && delayed_.begin()->first <= now) return delayed_.extract(delayed_.begin()).mapped();
   if (ready_.empty()) return std::nullopt;
   const Attempt next = ready_.front();
   ready_.pop_front();
@@ -32,16 +32,16 @@ std::optional<DeliveryQueue::Attempt> DeliveryQueue::next(MonoTime now) {
 
 MonoTime DeliveryQueue::next_at() const {
   if (!ready_.empty()) return MonoTime{};
-  MonoTime at = later_.empty() ? kFarFuture : later_.begin()->first;
+  MonoTime at = delayed_.empty() ? kFarFuture : delayed_.begin()->first;
   for (const auto& [name, server] : servers_) {
-    if (!server.waiting.empty()) at = std::min(at, server.free_at());
+    if (!server.waiting.empty()) at = std::min(at, server.next_start_at());
   }
   return at;
 }
 
 bool DeliveryQueue::try_start(const std::string& name, const Attempt& next, MonoTime now) {
   Server& server = servers_[name];
-  if (server.free_at() > now) {
+  if (server.next_start_at() > now) {
     server.waiting.push_back(next);
     return false;
   }

@@ -33,7 +33,7 @@ class DeliveryQueue {
   };
 
   void add(const Attempt& next) { ready_.push_back(next); }
-  void add_later(const Attempt& next, MonoTime when) { later_.emplace(when, next); }
+  void add_delayed(const Attempt& next, MonoTime when) { delayed_.emplace(when, next); }
   // Removes and returns an attempt that is due, if any.
   std::optional<Attempt> next(MonoTime now);
   // The time at which the next attempt is due, given the current state of the queue.
@@ -59,10 +59,10 @@ class DeliveryQueue {
     size_t in_flight = 0;
     std::deque<Attempt> waiting;
     // The time at which another attempt may start, or kFarFuture if one in flight must finish first.
-    MonoTime free_at() const;
+    MonoTime next_start_at() const;
   };
   std::deque<Attempt> ready_;
-  std::multimap<MonoTime, Attempt> later_;
+  std::multimap<MonoTime, Attempt> delayed_;
   std::map<std::string, Server> servers_;  // servers that are unavailable or have messages in flight or waiting
 };
 

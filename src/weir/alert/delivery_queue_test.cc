@@ -83,7 +83,7 @@ TEST(DeliveryQueue, honors_retry_after) {
 // Property: a message that failed individually delays no other.
 TEST(DeliveryQueue, a_failed_message_delays_no_other) {
   DeliveryQueue queue;
-  queue.add_later(ref(1), at(5));
+  queue.add_delayed(ref(1), at(5));
   queue.add(ref(2));
   EXPECT_EQ(queue.next(at(0))->ref.firing.id, 2u);
   EXPECT_FALSE(queue.next(at(4)));

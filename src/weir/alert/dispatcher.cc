@@ -94,12 +94,12 @@ void Dispatcher::record_outcome(Worker& worker, const std::string& server, const
   Outbox& outbox = worker.alert.outbox();
   const MonoTime now = env_.executor.now();
   const TimestampUs wall = env_.clock.wall_ms() * 1000;
-  const bool is_settled = outbox.record_attempt(attempt.ref, outcome, wall);
+  const bool is_complete = outbox.record_attempt(attempt.ref, outcome, wall);
   if (outcome.is_server_unavailable) {
     if (worker.queue.mark_unavailable(server, now, outcome.retry_after.value_or(Duration(0)), env_.random.word())) {
       env_.log.warning("alert {}: {} is unavailable: {}", worker.alert.name(), server, without_response(outcome.reason));
     }
-    if (!is_settled) worker.queue.wait_for(server, attempt);
+    if (!is_complete) worker.queue.wait_for(server, attempt);
     for (size_t i = 0; i < kExpiredMax; ++i) {
       const DeliveryQueue::Attempt* const waiting = worker.queue.first_waiting(server);
       if (waiting == nullptr || !outbox.is_expired(waiting->ref, wall)) break;
@@ -109,8 +109,8 @@ void Dispatcher::record_outcome(Worker& worker, const std::string& server, const
   } else {
     worker.queue.mark_available(server);
     ++attempt.failures;
-    if (!is_settled) worker.queue.add_later(attempt, now + retry_backoff(attempt.failures, env_.random.word()));
-    if (is_settled && outcome.kind != Kind::kSent) {
+    if (!is_complete) worker.queue.add_delayed(attempt, now + retry_backoff(attempt.failures, env_.random.word()));
+    if (is_complete && outcome.kind != Kind::kSent) {
       env_.log.warning("alert {}: delivery to {} failed permanently: {}", worker.alert.name(), server,
                        without_response(outcome.reason));
     }

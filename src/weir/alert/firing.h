@@ -46,10 +46,10 @@ struct Firing {
   std::string alert;
   Row row;  // the row when it appeared; replaced when it fires
   State state = State::kWaiting;
-  TimestampUs appeared = 0;  // event time
-  TimestampUs due = 0;       // event time
-  TimestampUs settled = 0;   // the wall clock time of the last state change
-  uint32_t attempts = 0;     // the highest attempt count of any of its messages
+  TimestampUs appeared = 0;    // event time
+  TimestampUs due = 0;         // event time
+  TimestampUs updated_at = 0;  // the wall clock time of the last state change
+  uint32_t attempts = 0;       // the highest attempt count of any of its messages
   std::string last_error;
   std::vector<Message> messages;
   std::vector<Evidence> evidence;

@@ -10,7 +10,7 @@ namespace weir::alert {
 namespace {
 
 constexpr uint8_t kIsEmail = 1;
-constexpr uint8_t kIsSettled = 2;
+constexpr uint8_t kIsComplete = 2;
 constexpr uint8_t kHasHeaders = 4;
 constexpr uint8_t kHasDefaultBody = 8;
 
@@ -96,7 +96,7 @@ void spread_attempts(FiringRecord& record) {
 
 }  // namespace
 
-Row named_row(std::string_view bytes, const columnar::Schema& schema) {
+Row decode_named_row(std::string_view bytes, const columnar::Schema& schema) {
   Result<std::vector<columnar::Value>> values = columnar::read_row(bytes, schema);
   WEIR_ASSERT(values, values.error().message());  // the epoch log verifies what it stores
   Row row;
@@ -109,7 +109,7 @@ std::string bytes_of(const FiringRecord& record) {
   Writer writer;
   writer.i8(static_cast<int8_t>(firing.state));
   writer.i64(firing.due);
-  writer.i64(firing.settled);
+  writer.i64(firing.updated_at);
   writer.u32(firing.attempts);
   add_text(writer, firing.last_error);
   add_text(writer, record.row);
@@ -118,7 +118,7 @@ std::string bytes_of(const FiringRecord& record) {
   for (size_t i = 0; i < firing.messages.size(); ++i) {
     const Message& message = firing.messages[i];
     const Delivery& delivery = record.deliveries[i];
-    writer.integer(static_cast<uint8_t>((message.is_email ? kIsEmail : 0) | (delivery.is_settled ? kIsSettled : 0) |
+    writer.integer(static_cast<uint8_t>((message.is_email ? kIsEmail : 0) | (delivery.is_complete ? kIsComplete : 0) |
                                         (delivery.has_headers ? kHasHeaders : 0) |
                                         (message.has_default_body ? kHasDefaultBody : 0)));
     for (const std::string* text : {&message.id, &message.to, &message.subject, &message.body}) add_text(writer, *text);
@@ -135,7 +135,7 @@ FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool wit
   firing.appeared = key.appeared;
   firing.state = static_cast<Firing::State>(reader.i8());
   firing.due = reader.i64();
-  firing.settled = reader.i64();
+  firing.updated_at = reader.i64();
   firing.attempts = reader.u32();
   firing.last_error = take_text(reader);
   record.row = take_text(reader);
@@ -146,7 +146,7 @@ FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool wit
     Message& message = firing.messages.emplace_back();
     message.is_email = (flags & kIsEmail) != 0;
     message.has_default_body = (flags & kHasDefaultBody) != 0;
-    record.deliveries.push_back({.is_settled = (flags & kIsSettled) != 0, .has_headers = (flags & kHasHeaders) != 0});
+    record.deliveries.push_back({.is_complete = (flags & kIsComplete) != 0, .has_headers = (flags & kHasHeaders) != 0});
     for (std::string* text : {&message.id, &message.to, &message.subject}) *text = take_text(reader);
     const std::string_view body = take_text(reader);
     if (with_details) message.body = body;

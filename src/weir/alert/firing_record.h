@@ -21,7 +21,7 @@ struct FiringKey {
 };
 
 struct Delivery {
-  bool is_settled = false;   // sent or failed permanently
+  bool is_complete = false;  // sent or failed permanently
   bool has_headers = false;  // the message's headers are stored until its delivery is complete
   uint32_t attempts = 0;
 };
@@ -34,11 +34,11 @@ struct FiringRecord {
   bool is_live = false;              // caused by a change of a view after its initial snapshot; such a firing is never missed
 
   FiringKey key() const { return {firing.appeared, firing.id}; }
-  bool is_open() const { return !std::ranges::all_of(deliveries, &Delivery::is_settled); }
+  bool is_open() const { return !std::ranges::all_of(deliveries, &Delivery::is_complete); }
 };
 
 // Decodes a stored row.
-Row named_row(std::string_view bytes, const columnar::Schema& schema);
+Row decode_named_row(std::string_view bytes, const columnar::Schema& schema);
 
 std::string bytes_of(const FiringRecord& record);
 // `with_details` selects whether the evidence and the message bodies are decoded.

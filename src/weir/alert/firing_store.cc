@@ -25,7 +25,7 @@ FiringStore::FiringStore(std::string alert, columnar::SchemaPtr schema, Table& m
     : alert_(std::move(alert)),
       schema_(std::move(schema)),
       waiting_("waiting", Table::Order::kSorted),
-      unsettled_("outbox", Table::Order::kSorted),
+      pending_("outbox", Table::Order::kSorted),
       history_("history", Table::Order::kSorted, kHistory, metadata),
       cancelled_("cancelled", Table::Order::kSorted, kCancelled, metadata) {}
 
@@ -34,11 +34,11 @@ void FiringStore::put(const FiringRecord& record) {
   const std::string bytes = bytes_of(record);
   const bool is_waiting = record.firing.state == Firing::State::kWaiting;
   if (!is_waiting) waiting_.erase(storage_key);
-  if (!record.is_open()) unsettled_.erase(storage_key);
+  if (!record.is_open()) pending_.erase(storage_key);
   if (is_waiting) {
     waiting_.put(storage_key, bytes);
   } else if (record.is_open()) {
-    unsettled_.put(storage_key, bytes);
+    pending_.put(storage_key, bytes);
   } else if (record.firing.state == Firing::State::kCancelled) {
     cancelled_.put(storage_key, bytes);
   } else {
@@ -51,14 +51,14 @@ void FiringStore::erase_waiting(const FiringKey& key) { waiting_.erase(storage_k
 std::optional<FiringRecord> FiringStore::find_open(const FiringKey& key) const {
   const std::string storage_key = storage_key_of(key);
   auto bytes = waiting_.find(storage_key);
-  if (!bytes) bytes = unsettled_.find(storage_key);
+  if (!bytes) bytes = pending_.find(storage_key);
   if (!bytes) return std::nullopt;
   return parse_record(key, *bytes);
 }
 
-std::vector<FiringKey> FiringStore::unsettled() const {
+std::vector<FiringKey> FiringStore::pending_keys() const {
   std::vector<FiringKey> keys;
-  unsettled_.scan_all([&](std::string_view storage_key, std::string_view) {
+  pending_.scan_all([&](std::string_view storage_key, std::string_view) {
     keys.push_back(key_at(storage_key));
     return true;
   });
@@ -67,7 +67,7 @@ std::vector<FiringKey> FiringStore::unsettled() const {
 }
 
 std::vector<const Table*> FiringStore::all_tables() const {
-  return {&waiting_, &unsettled_, &history_.table(0), &history_.table(1), &cancelled_.table(0), &cancelled_.table(1)};
+  return {&waiting_, &pending_, &history_.table(0), &history_.table(1), &cancelled_.table(0), &cancelled_.table(1)};
 }
 
 std::vector<Firing> FiringStore::newest(size_t limit) const {
@@ -107,7 +107,7 @@ Firing FiringStore::to_firing(FiringRecord record) const {
   Firing firing = std::move(record.firing);
   firing.alert = alert_;
   for (Message& message : firing.messages) message.headers.clear();
-  firing.row = named_row(record.row, record.schema ? *record.schema : *schema_);
+  firing.row = decode_named_row(record.row, record.schema ? *record.schema : *schema_);
   return firing;
 }
 
@@ -136,7 +136,7 @@ std::optional<TimestampUs> FiringStore::evicted_before() const {
 }
 
 std::vector<Table*> FiringStore::tables() {
-  return {&waiting_, &unsettled_, &history_.table(0), &history_.table(1), &cancelled_.table(0), &cancelled_.table(1)};
+  return {&waiting_, &pending_, &history_.table(0), &history_.table(1), &cancelled_.table(0), &cancelled_.table(1)};
 }
 
 }  // namespace weir::alert

@@ -31,8 +31,8 @@ class FiringStore {
   // Finds a firing that is waiting or has a pending message.
   std::optional<FiringRecord> find_open(const FiringKey& key) const;
   // Returns the firings with a pending message, oldest first.
-  std::vector<FiringKey> unsettled() const;
-  size_t unsettled_count() const { return unsettled_.size(); }
+  std::vector<FiringKey> pending_keys() const;
+  size_t pending_count() const { return pending_.size(); }
 
   // Returns the newest firings. Evidence and message bodies are omitted, because lists are read often.
   std::vector<Firing> newest(size_t limit) const;
@@ -53,7 +53,7 @@ class FiringStore {
   columnar::SchemaPtr schema_;
   // Each table is sorted newest first.
   streams::Table waiting_;
-  streams::Table unsettled_;
+  streams::Table pending_;
   BoundedTable history_;
   BoundedTable cancelled_;
 };

@@ -93,7 +93,7 @@ class Inheritance::Importer {
   void add_firing(const FiringRecord& record) {
     const Firing& firing = record.firing;
     if (firing.state == Firing::State::kCancelled) return;
-    const Row row = named_row(record.row, record.schema ? *record.schema : *old_.definition.plan->schema);
+    const Row row = decode_named_row(record.row, record.schema ? *record.schema : *old_.definition.plan->schema);
     if (firing.state == Firing::State::kWaiting) return add(identity_of(row), {.waiting_since = firing.appeared});
     Mark mark{.notified_until = firing.due, .fired = firing.due};
     // Rows that arrived during the cooldown count as notified. If they now come from a view, they are all in its snapshot.
@@ -103,7 +103,8 @@ class Inheritance::Importer {
     const std::optional<std::string> key = old_key_of(row);
     const std::string present = key ? old_.tracker.notified_row(*key) : std::string();
     if (!present.empty())
-      add(identity_of(named_row(present, *old_.definition.plan->schema)), {.notified_until = kForever, .fired = firing.due});
+      add(identity_of(decode_named_row(present, *old_.definition.plan->schema)),
+          {.notified_until = kForever, .fired = firing.due});
   }
 
   // The history is bounded, but the cooldowns and current rows are complete.
@@ -190,7 +191,7 @@ void Inheritance::inherit(const Predecessor& predecessor, bool awaits_snapshot) 
   if (predecessor.clock_offset_us) put_metadata(metadata_, kInheritedOffsetKey, *predecessor.clock_offset_us);
 }
 
-void Inheritance::restored() {
+void Inheritance::on_restored() {
   generation_ = find_metadata(metadata_, kGenerationKey).value_or(0);
   replay_end_ = find_metadata(metadata_, kReplayEndKey).value_or(kNoTime);
 }
@@ -215,7 +216,7 @@ void Inheritance::expire(TimestampUs time) {
 
 std::optional<KeyHistory> Inheritance::history_of(std::string_view key, std::string_view row, TimestampUs tick) const {
   if (replay_end_ == kNoTime) return std::nullopt;
-  const Row values = named_row(row, *definition_.plan->schema);
+  const Row values = decode_named_row(row, *definition_.plan->schema);
   Identity identity;
   for (const size_t column : definition_.key) identity.emplace_back(identity_text(values[column].second));
   Mark known = mark_at(kByKey + std::string(key));

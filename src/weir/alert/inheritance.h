@@ -36,7 +36,7 @@ class Inheritance {
   };
   // With `awaits_snapshot`, the replay lasts until end_replay() regardless of time.
   void inherit(const Predecessor& predecessor, bool awaits_snapshot);
-  void restored();
+  void on_restored();
 
   // The number of edits so far.
   int64_t generation() const { return generation_; }

@@ -20,8 +20,8 @@ std::string timer_key(TimestampUs end, std::string_view key) {
 
 std::string bytes_of(const KeyState& state) {
   std::string bytes(1, static_cast<char>(state.phase));
-  append_time(bytes, state.ends);
-  append_time(bytes, state.quiet_until);
+  append_time(bytes, state.expires_at);
+  append_time(bytes, state.cooldown_until);
   append_time(bytes, state.appeared);
   return bytes;
 }
@@ -31,7 +31,7 @@ std::string bytes_of(const KeyState& state) {
 KeyTracker::KeyTracker(const Definition& definition)
     : key_(definition.key),
       times_{round_up_to_ticks(definition.delay_us), round_up_to_ticks(definition.cooldown_us)},
-      keeps_rows_(!streams::is_append_only(*definition.plan)),
+      stores_rows_(!streams::is_append_only(*definition.plan)),
       states_("keys", Table::Order::kHashed),
       timers_("ends", Table::Order::kSorted),
       rows_("rows", Table::Order::kSorted) {}
@@ -45,7 +45,7 @@ void KeyTracker::change(const columnar::Batch& delta) {
     append_row(row, delta, i);
     Change& change = changes_[key];
     change.rows += delta.weight(i);
-    if (!keeps_rows_) {
+    if (!stores_rows_) {
       if (change.first_row.empty() || row < change.first_row) change.first_row = row;
       continue;
     }
@@ -63,7 +63,7 @@ std::vector<KeyTracker::Transition> KeyTracker::transitions(TimestampUs tick, si
   std::vector<Transition> transitions;
   for (size_t i = 0; i < keys_max && !changes_.empty(); ++i) {
     const auto node = changes_.extract(changes_.begin());
-    std::string row = keeps_rows_ ? row_of(node.key()) : node.mapped().first_row;
+    std::string row = stores_rows_ ? row_of(node.key()) : node.mapped().first_row;
     const bool is_present = !row.empty();
     if (is_present && node.mapped().rows <= 0) continue;
     const KeyState before = state_of(node.key());
@@ -96,7 +96,7 @@ std::vector<KeyTracker::Transition> KeyTracker::expire_timers(TimestampUs tick, 
   for (const std::string& key : keys) {
     const KeyState before = state_of(key);
     if (auto transition = apply_step(key, before, step(before, KeyEvent::kTimerExpired, tick, times_),
-                                     keeps_rows_ ? row_of(key) : std::string()))
+                                     stores_rows_ ? row_of(key) : std::string()))
       transitions.push_back(*std::move(transition));
   }
   return transitions;
@@ -116,7 +116,7 @@ void KeyTracker::for_each_row(FunctionRef<void(std::string_view)> visit) const {
 void KeyTracker::for_each_cooldown(FunctionRef<void(std::string_view, TimestampUs)> visit) const {
   states_.scan_all([&](std::string_view key, std::string_view) {
     const KeyState state = state_of(key);
-    const TimestampUs until = state.phase == KeyState::Phase::kWaiting ? state.quiet_until : state.ends;
+    const TimestampUs until = state.phase == KeyState::Phase::kWaiting ? state.cooldown_until : state.expires_at;
     if (until != streams::kNoTime) visit(key, until - times_.cooldown_us);
     return true;
   });
@@ -127,9 +127,9 @@ std::optional<KeyTracker::Transition> KeyTracker::apply_step(const std::string& 
   set_state(key, before, next.state);
   switch (next.action) {
     case KeyAction::kNothing: return std::nullopt;
-    case KeyAction::kWait: return Transition{next.action, key, next.state.appeared, next.state.ends, std::move(row)};
+    case KeyAction::kWait: return Transition{next.action, key, next.state.appeared, next.state.expires_at, std::move(row)};
     case KeyAction::kCancel:
-    case KeyAction::kFire: return Transition{next.action, key, before.appeared, before.ends, std::move(row)};
+    case KeyAction::kFire: return Transition{next.action, key, before.appeared, before.expires_at, std::move(row)};
   }
   WEIR_UNREACHABLE();
 }
@@ -138,19 +138,19 @@ KeyState KeyTracker::state_of(std::string_view key) const {
   const auto bytes = states_.find(key);
   if (!bytes) return {};
   return {.phase = static_cast<KeyState::Phase>(bytes->front()),
-          .ends = time_of(bytes->substr(1)),
-          .quiet_until = time_of(bytes->substr(1 + kTimeBytes)),
+          .expires_at = time_of(bytes->substr(1)),
+          .cooldown_until = time_of(bytes->substr(1 + kTimeBytes)),
           .appeared = time_of(bytes->substr(1 + 2 * kTimeBytes))};
 }
 
 void KeyTracker::set_state(const std::string& key, const KeyState& before, const KeyState& now) {
   if (now == before) return;
-  if (before.phase != KeyState::Phase::kNone) timers_.erase(timer_key(before.ends, key));
+  if (before.phase != KeyState::Phase::kNone) timers_.erase(timer_key(before.expires_at, key));
   if (now.phase == KeyState::Phase::kNone) {
     states_.erase(key);
   } else {
     states_.put(key, bytes_of(now));
-    timers_.put(timer_key(now.ends, key), {});
+    timers_.put(timer_key(now.expires_at, key), {});
   }
 }
 

@@ -44,7 +44,7 @@ class KeyTracker {
   std::vector<Transition> expire_timers(TimestampUs tick, size_t keys_max);
 
   // Whether the plan can retract rows.
-  bool keeps_rows() const { return keeps_rows_; }
+  bool stores_rows() const { return stores_rows_; }
   // Returns a row of the key, or an empty string if it has none or is waiting to fire.
   std::string notified_row(std::string_view key) const;
   void for_each_row(FunctionRef<void(std::string_view key_and_row)> visit) const;
@@ -64,7 +64,7 @@ class KeyTracker {
 
   std::vector<size_t> key_;
   KeyTimes times_;
-  bool keeps_rows_;
+  bool stores_rows_;
   std::map<std::string, Change> changes_;
   streams::Table states_;  // key -> state
   streams::Table timers_;  // expiry time, key -> nothing

@@ -13,9 +13,9 @@ constexpr std::string_view kGivenUp = "delivery failed for 24 hours: ";
 
 }  // namespace
 
-void settle_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now) {
+void complete_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now) {
   Firing& firing = record.firing;
-  record.deliveries[number].is_settled = true;
+  record.deliveries[number].is_complete = true;
   record.deliveries[number].has_headers = false;
   // One failed message fails the firing, whatever the outcome of the others.
   if (failure) {
@@ -24,24 +24,24 @@ void settle_message(FiringRecord& record, size_t number, const std::optional<std
   }
   if (record.is_open()) return;
   if (firing.state == Firing::State::kPending) firing.state = Firing::State::kSent;
-  firing.settled = now;
+  firing.updated_at = now;
 }
 
-void Outbox::durable(uint64_t epoch) {
+void Outbox::on_durable(uint64_t epoch) {
   for (; !uncommitted_.empty() && uncommitted_.front().epoch <= epoch; uncommitted_.pop_front())
     release(uncommitted_.front().key);
 }
 
-void Outbox::restored() {
+void Outbox::on_restored() {
   ready_.clear();
-  for (const FiringKey& key : firings_.unsettled()) release(key);
+  for (const FiringKey& key : firings_.pending_keys()) release(key);
 }
 
 void Outbox::release(const FiringKey& key) {
   const auto record = firings_.find_open(key);
   WEIR_ASSERT(record, key.id);
   for (size_t i = 0; i < record->deliveries.size(); ++i) {
-    if (!record->deliveries[i].is_settled) ready_.push_back({key, i});
+    if (!record->deliveries[i].is_complete) ready_.push_back({key, i});
   }
   ready_signal_.notify_all();
 }
@@ -55,7 +55,7 @@ std::optional<Outbox::MessageRef> Outbox::next() {
 
 FiringRecord Outbox::open_record(const MessageRef& ref) const {
   std::optional<FiringRecord> record = firings_.find_open(ref.firing);
-  WEIR_ASSERT(record && !record->deliveries[ref.message].is_settled, ref.firing.id);
+  WEIR_ASSERT(record && !record->deliveries[ref.message].is_complete, ref.firing.id);
   return *std::move(record);
 }
 
@@ -85,7 +85,7 @@ Message Outbox::message(const FiringRecord& record, size_t number) const {
 
 bool Outbox::is_expired(const MessageRef& ref, TimestampUs now) const {
   const auto record = firings_.find_open(ref.firing);
-  return record && now - record->firing.settled > kRetryTimeMaxUs;
+  return record && now - record->firing.updated_at > kRetryTimeMaxUs;
 }
 
 bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) {
@@ -94,22 +94,22 @@ bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, T
   Delivery& delivery = record.deliveries[ref.message];
   firing.attempts = std::max(firing.attempts, ++delivery.attempts);
   if (outcome.kind == SendOutcome::Kind::kSent) {
-    settle_message(record, ref.message, std::nullopt, now);
+    complete_message(record, ref.message, std::nullopt, now);
   } else if (outcome.kind == SendOutcome::Kind::kRejected) {
-    settle_message(record, ref.message, outcome.reason, now);
-  } else if (now - firing.settled > kRetryTimeMaxUs) {
-    settle_message(record, ref.message, std::string(kGivenUp) + outcome.reason, now);
+    complete_message(record, ref.message, outcome.reason, now);
+  } else if (now - firing.updated_at > kRetryTimeMaxUs) {
+    complete_message(record, ref.message, std::string(kGivenUp) + outcome.reason, now);
   } else if (firing.state != Firing::State::kFailed) {
     firing.last_error = outcome.reason;
   }
   firings_.put(record);
   has_changed_ = true;
-  return delivery.is_settled;
+  return delivery.is_complete;
 }
 
 void Outbox::fail_expired(const MessageRef& ref, const std::string& reason, TimestampUs now) {
   FiringRecord record = open_record(ref);
-  settle_message(record, ref.message, std::string(kGivenUp) + reason, now);
+  complete_message(record, ref.message, std::string(kGivenUp) + reason, now);
   firings_.put(record);
   has_changed_ = true;
 }

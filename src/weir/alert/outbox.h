@@ -20,7 +20,7 @@
 namespace weir::alert {
 
 // Marks message `number` as sent, or as failed with the reason `failure`. `now` is the wall clock time.
-void settle_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now);
+void complete_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now);
 
 class Outbox {
  public:
@@ -32,9 +32,9 @@ class Outbox {
 
   // Records that `epoch` created messages for the firing `key`.
   void add(const FiringKey& key, uint64_t epoch) { uncommitted_.push_back({epoch, key}); }
-  bool waits_for_sync() const { return !uncommitted_.empty(); }
-  void durable(uint64_t epoch);
-  void restored();
+  bool has_uncommitted() const { return !uncommitted_.empty(); }
+  void on_durable(uint64_t epoch);
+  void on_restored();
 
   struct MessageRef {
     FiringKey firing;

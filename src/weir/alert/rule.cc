@@ -9,20 +9,22 @@ namespace {
 
 using Phase = KeyState::Phase;
 
-KeyState waiting(TimestampUs at, TimestampUs quiet_until, const KeyTimes& times) {
-  return {
-      .phase = Phase::kWaiting, .ends = std::max(at + times.delay_us, quiet_until), .quiet_until = quiet_until, .appeared = at};
+KeyState waiting(TimestampUs at, TimestampUs cooldown_until, const KeyTimes& times) {
+  return {.phase = Phase::kWaiting,
+          .expires_at = std::max(at + times.delay_us, cooldown_until),
+          .cooldown_until = cooldown_until,
+          .appeared = at};
 }
 
-KeyState quiet(TimestampUs at, TimestampUs until) {
+KeyState cooldown_state(TimestampUs at, TimestampUs until) {
   if (until <= at) return {};
-  return {.phase = Phase::kQuiet, .ends = until};
+  return {.phase = Phase::kCooldown, .expires_at = until};
 }
 
 KeyStep on_row_added(const KeyState& state, TimestampUs at, const KeyTimes& times) {
   switch (state.phase) {
     case Phase::kNone: return {waiting(at, streams::kNoTime, times), KeyAction::kWait};
-    case Phase::kQuiet: return {waiting(at, state.ends, times), KeyAction::kWait};
+    case Phase::kCooldown: return {waiting(at, state.expires_at, times), KeyAction::kWait};
     case Phase::kWaiting:
     case Phase::kFired: return {state};
   }
@@ -31,10 +33,10 @@ KeyStep on_row_added(const KeyState& state, TimestampUs at, const KeyTimes& time
 
 KeyStep on_row_removed(const KeyState& state, TimestampUs at) {
   switch (state.phase) {
-    case Phase::kWaiting: return {quiet(at, state.quiet_until), KeyAction::kCancel};
-    case Phase::kFired: return {quiet(at, state.ends)};
+    case Phase::kWaiting: return {cooldown_state(at, state.cooldown_until), KeyAction::kCancel};
+    case Phase::kFired: return {cooldown_state(at, state.expires_at)};
     case Phase::kNone:  // the cooldown ended while the row existed
-    case Phase::kQuiet: return {state};
+    case Phase::kCooldown: return {state};
   }
   WEIR_UNREACHABLE();
 }
@@ -42,18 +44,18 @@ KeyStep on_row_removed(const KeyState& state, TimestampUs at) {
 KeyStep ended(const KeyState& state, TimestampUs at, const KeyTimes& times) {
   if (state.phase != Phase::kWaiting) return {};
   if (times.cooldown_us == 0) return {{}, KeyAction::kFire};
-  return {{.phase = Phase::kFired, .ends = at + times.cooldown_us}, KeyAction::kFire};
+  return {{.phase = Phase::kFired, .expires_at = at + times.cooldown_us}, KeyAction::kFire};
 }
 
 }  // namespace
 
 KeyStep step(const KeyState& state, KeyEvent event, TimestampUs at, const KeyTimes& times) {
-  const bool is_cooldown_over = state.phase != Phase::kWaiting && at > state.ends;
+  const bool is_cooldown_over = state.phase != Phase::kWaiting && at > state.expires_at;
   switch (event) {
     case KeyEvent::kRowAdded: return on_row_added(is_cooldown_over ? KeyState() : state, at, times);
     case KeyEvent::kRowsRemoved: return on_row_removed(state, at);
     case KeyEvent::kTimerExpired:
-      WEIR_ASSERT(state.phase != Phase::kNone && at == state.ends, at, state.ends);
+      WEIR_ASSERT(state.phase != Phase::kNone && at == state.expires_at, at, state.expires_at);
       return ended(state, at, times);
   }
   WEIR_UNREACHABLE();
@@ -64,14 +66,14 @@ KeyStep with_history(const KeyStep& wait, const KeyHistory& history, const KeyTi
   const TimestampUs at = wait.state.appeared;
   const bool has_fired = history.fired != streams::kNoTime;
   if (history.is_notified) {
-    const TimestampUs quiet_until = (has_fired ? history.fired : wait.state.ends) + times.cooldown_us;
-    if (times.cooldown_us == 0 || quiet_until <= at) return {};
-    return {{.phase = Phase::kFired, .ends = quiet_until}};
+    const TimestampUs cooldown_until = (has_fired ? history.fired : wait.state.expires_at) + times.cooldown_us;
+    if (times.cooldown_us == 0 || cooldown_until <= at) return {};
+    return {{.phase = Phase::kFired, .expires_at = cooldown_until}};
   }
-  TimestampUs quiet_until = wait.state.quiet_until;
-  if (has_fired && times.cooldown_us > 0) quiet_until = std::max(quiet_until, history.fired + times.cooldown_us);
+  TimestampUs cooldown_until = wait.state.cooldown_until;
+  if (has_fired && times.cooldown_us > 0) cooldown_until = std::max(cooldown_until, history.fired + times.cooldown_us);
   const TimestampUs since = history.waiting_since == streams::kNoTime ? at : std::min(at, history.waiting_since);
-  return {waiting(since, quiet_until, times), KeyAction::kWait};
+  return {waiting(since, cooldown_until, times), KeyAction::kWait};
 }
 
 }  // namespace weir::alert

@@ -21,11 +21,11 @@ namespace weir::alert {
 using columnar::TimestampUs;
 
 struct KeyState {
-  enum class Phase : uint8_t { kNone, kWaiting, kFired, kQuiet };
+  enum class Phase : uint8_t { kNone, kWaiting, kFired, kCooldown };
   Phase phase = Phase::kNone;
-  TimestampUs ends = 0;         // the end of the delay (kWaiting) or of the cooldown; unused in kNone
-  TimestampUs quiet_until = 0;  // the end of a cooldown that was running when the row arrived, or streams::kNoTime
-  TimestampUs appeared = 0;     // when the row of the waiting firing appeared
+  TimestampUs expires_at = 0;      // the end of the delay (kWaiting) or of the cooldown; unused in kNone
+  TimestampUs cooldown_until = 0;  // the end of a cooldown that was running when the row arrived, or streams::kNoTime
+  TimestampUs appeared = 0;        // when the row of the waiting firing appeared
   friend bool operator==(const KeyState&, const KeyState&) = default;
 };
 

@@ -23,9 +23,9 @@ struct Key {
     return next.action;
   }
   void run_until(TimestampUs now) {
-    while (state.phase != Phase::kNone && state.ends <= now) {
-      const KeyStep next = step(state, KeyEvent::kTimerExpired, state.ends, kTimes);
-      if (next.action == KeyAction::kFire) fired.push_back(state.ends);
+    while (state.phase != Phase::kNone && state.expires_at <= now) {
+      const KeyStep next = step(state, KeyEvent::kTimerExpired, state.expires_at, kTimes);
+      if (next.action == KeyAction::kFire) fired.push_back(state.expires_at);
       state = next.state;
     }
   }

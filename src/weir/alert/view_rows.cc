@@ -9,21 +9,21 @@
 namespace weir::alert {
 
 ViewRows::ViewRows(std::vector<columnar::SchemaPtr> schemas)
-    : schemas_(std::move(schemas)), held_("view changes", streams::Table::Order::kSorted) {}
+    : schemas_(std::move(schemas)), buffered_("view changes", streams::Table::Order::kSorted) {}
 
 std::optional<TickRows::Chunk> ViewRows::take() {
-  if (held_.size() > 0) return take_held();
+  if (buffered_.size() > 0) return take_buffered();
   if (batches_.empty()) return std::nullopt;
   TickRows::Chunk chunk = std::move(batches_.front());
   batches_.pop_front();
   return chunk;
 }
 
-std::optional<TickRows::Chunk> ViewRows::take_held() {
+std::optional<TickRows::Chunk> ViewRows::take_buffered() {
   std::vector<std::string> keys;
   std::optional<columnar::BatchBuilder> builder;
   size_t input = 0;
-  held_.scan({}, [&](std::string_view key, std::string_view weight) {
+  buffered_.scan({}, [&](std::string_view key, std::string_view weight) {
     const auto from = static_cast<size_t>(time_of(key));
     if (builder && (builder->is_full() || from != input)) return false;
     input = from;
@@ -34,7 +34,7 @@ std::optional<TickRows::Chunk> ViewRows::take_held() {
     return true;
   });
   if (!builder) return std::nullopt;
-  for (const std::string& key : keys) held_.erase(key);
+  for (const std::string& key : keys) buffered_.erase(key);
   return TickRows::Chunk{input, builder->finish()};
 }
 
@@ -45,11 +45,11 @@ void ViewRows::end() {
       key.clear();
       append_time(key, static_cast<int64_t>(chunk.input));
       append_row(key, chunk.rows, row);
-      const int64_t weight = find_metadata(held_, key).value_or(0) + chunk.rows.weight(row);
+      const int64_t weight = find_metadata(buffered_, key).value_or(0) + chunk.rows.weight(row);
       if (weight == 0) {
-        held_.erase(key);
+        buffered_.erase(key);
       } else {
-        put_metadata(held_, key, weight);
+        put_metadata(buffered_, key, weight);
       }
     }
   }

@@ -21,20 +21,20 @@ class ViewRows {
   explicit ViewRows(std::vector<columnar::SchemaPtr> schemas);
 
   void add(size_t input, const columnar::Batch& delta) { batches_.push_back({input, delta}); }
-  bool is_empty() const { return batches_.empty() && held_.size() == 0; }
+  bool is_empty() const { return batches_.empty() && buffered_.size() == 0; }
   // Returns a chunk of the changes, oldest first. Returns nullopt when none are left.
   std::optional<TickRows::Chunk> take();
   // Ends an epoch: stores the remaining changes in the table.
   void end();
 
-  streams::Table& table() { return held_; }
+  streams::Table& table() { return buffered_; }
 
  private:
-  std::optional<TickRows::Chunk> take_held();
+  std::optional<TickRows::Chunk> take_buffered();
 
   std::vector<columnar::SchemaPtr> schemas_;
   std::deque<TickRows::Chunk> batches_;  // the changes added in this epoch
-  streams::Table held_;                  // input, row -> net weight
+  streams::Table buffered_;              // input, row -> net weight
 };
 
 }  // namespace weir::alert

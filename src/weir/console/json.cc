@@ -79,7 +79,7 @@ engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings) {
         .text(firing.alert)
         .json(json_of_row(firing.row))
         .text(std::string(name_of(firing.state)));
-    rows.time(firing.appeared).time(firing.due).time(firing.settled).integer(firing.attempts).text_or_null(firing.last_error);
+    rows.time(firing.appeared).time(firing.due).time(firing.updated_at).integer(firing.attempts).text_or_null(firing.last_error);
     rows.text_or_null(first == nullptr ? "" : first->to).text_or_null(first == nullptr ? "" : first->subject);
   }
   return std::move(rows).take();

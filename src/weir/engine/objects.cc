@@ -44,7 +44,7 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
     dataflow = std::move(pinned);
   }
   if (auto* const alert = std::get_if<alert::Definition>(&dataflow.definition); alert != nullptr && entry.since_us > 0)
-    alert->sends_from_us = entry.since_us;
+    alert->notify_from_us = entry.since_us;
   return dataflow;
 }
 

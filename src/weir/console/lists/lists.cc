@@ -68,7 +68,7 @@ Task<Result<engine::ViewRows>> Lists::alerts() {
   for (const alert::Firing& firing : firings) {
     using enum alert::Firing::State;
     FiringCounts& of_alert = counts[firing.alert];
-    of_alert.today += firing.state == kSent && firing.settled >= midnight ? 1 : 0;
+    of_alert.today += firing.state == kSent && firing.updated_at >= midnight ? 1 : 0;
     of_alert.waiting += firing.state == kPending ? 1 : 0;
     of_alert.failed += firing.state == kFailed ? 1 : 0;
   }
