@@ -60,13 +60,13 @@ class FakeEngine final : public EngineAccess {
     }
     engine::FetchedRows rows;
     if (!found.empty()) {
-      static_cast<engine::FoundRows&>(rows) = std::move(found.front());
+      static_cast<engine::ResultChunk&>(rows) = std::move(found.front());
       found.pop_front();
     } else if (!query_failure.empty()) {
       open_cursor_id = 0;
       co_return fail(SqlState::kDivisionByZero, query_failure);
     }
-    if (rows.is_over) open_cursor_id = 0;
+    if (rows.is_last) open_cursor_id = 0;
     rows.cursor = open_cursor_id;
     co_return rows;
   }
@@ -134,7 +134,7 @@ class FakeEngine final : public EngineAccess {
   std::string failure;
   std::vector<alert::Firing> fired;
   // The chunks that the next query returns. It waits for more until a chunk is the last, or `query_failure` is set.
-  std::deque<engine::FoundRows> found;
+  std::deque<engine::ResultChunk> found;
   std::string query_failure;
   uint64_t last_cursor = 0;
   uint64_t open_cursor_id = 0;  // 0 if none is open

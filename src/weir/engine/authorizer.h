@@ -18,7 +18,7 @@ struct RequiredPrivilege {
   auth::Permission permission;
   std::string name;  // the name of a topic or an object
   // The object that the user named, if `name` is reached only through it. Empty if the user named `name` itself.
-  std::string through = {};
+  std::string via_object = {};
   friend bool operator==(const RequiredPrivilege&, const RequiredPrivilege&) = default;
 };
 

@@ -80,7 +80,7 @@ class ChangePlanner {
 
   bool reads_rebuilt_view_of_own_job(const ObjectEntry& old) const {
     return std::ranges::any_of(before_.dataflow(old.name)->views, [&](const streams::ViewLayout& view) {
-      return plan_.fresh.contains(view.name) && before_.entry(view.name)->job == old.job;
+      return plan_.new_dataflows.contains(view.name) && before_.entry(view.name)->job == old.job;
     });
   }
 
@@ -100,7 +100,7 @@ class ChangePlanner {
     entry.since_us = old == nullptr ? 0 : now_us_;
     entry.previous.reset();
     entry.pause.reset();
-    plan_.fresh.insert(entry.name);
+    plan_.new_dataflows.insert(entry.name);
     if (old != nullptr && old->pause && old->pause->cause == Pause::Cause::kUser) entry.pause = old->pause;
     const DataflowDefinition* const running = old == nullptr ? nullptr : before_.dataflow(old->name);
     if (running != nullptr && running->is_view())
@@ -117,7 +117,7 @@ class ChangePlanner {
   void mark_stale(const ObjectEntry& entry) {
     using Action = ObjectChange::Action;
     const ObjectEntry* const old = old_entry(entry);
-    const bool is_fresh = plan_.fresh.contains(entry.name);
+    const bool is_fresh = plan_.new_dataflows.contains(entry.name);
     if (!is_fresh && !defined_.contains(entry.name)) return;
     const Action action = old == nullptr          ? Action::kCreated
                           : is_fresh              ? Action::kRebuilt

@@ -16,7 +16,7 @@ namespace weir::engine {
 
 struct ChangePlan {
   Objects next;
-  Names fresh;                        // dataflows that start without state
+  Names new_dataflows;                // dataflows that start without state
   std::vector<ObjectChange> changes;  // one for each object that the text names or affects
 };
 

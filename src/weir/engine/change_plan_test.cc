@@ -16,7 +16,7 @@ class ChangePlanTest : public testing::Test {
  protected:
   // Returns the dataflows that start without state. The objects are serialized and parsed again, as in a restart.
   Names execute(const std::string& sql, const std::string& unit = "", const std::string& user = "") {
-    Remainder rest = without_unit(objects_, unit, user, sql::outline_of(sql).creates);
+    RemainingObjects rest = without_unit(objects_, unit, user, sql::outline_of(sql).creates);
     const auto prepared = sql::prepare(sql, rest.catalog);
     EXPECT_TRUE(prepared) << prepared.error().message();
     const Owners owners{.author = {.name = user, .host = "", .user = {}}, .new_owners = {}};
@@ -24,10 +24,10 @@ class ChangePlanTest : public testing::Test {
     ChangePlan plan = plan_change(objects_, std::move(rest.file), defined, 1).value();
     apply_pauses(*prepared, plan.next.file);
     normalize_jobs(plan.next);
-    origins_ = split_origins(objects_, plan.next, plan.fresh);
+    origins_ = split_origins(objects_, plan.next, plan.new_dataflows);
     objects_ = Objects::of(parse_objects_file(text_of(plan.next.file)).value());
     EXPECT_THAT(objects_.invalid, IsEmpty());
-    return plan.fresh;
+    return plan.new_dataflows;
   }
   uint64_t job(std::string_view name) const { return objects_.entry(name)->job; }
 

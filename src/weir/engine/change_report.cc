@@ -22,7 +22,7 @@ bool is_dropped_by_name(const std::string& name, const std::vector<sql::Prepared
 std::string followed_views_notice(const sql::Prepared& statement, const ChangePlan& plan) {
   const auto* const alert = std::get_if<sql::CreateAlert>(&statement.what);
   const DataflowDefinition* const dataflow = alert == nullptr ? nullptr : plan.next.dataflow(alert->object->name);
-  if (dataflow == nullptr || dataflow->views.empty() || !plan.fresh.contains(dataflow->name)) return "";
+  if (dataflow == nullptr || dataflow->views.empty() || !plan.new_dataflows.contains(dataflow->name)) return "";
   return fmt::format(
       "alert \"{}\" reads an existing view: it starts from the view's current rows and sees its successive states, not each "
       "record. To evaluate each record, create the alert and the view together, or read the source",

@@ -45,17 +45,18 @@ Task<void> Cursor::close() {
   (void)co_await has_ended_.wait(env_.executor);
 }
 
-Task<Result<FoundRows>> Cursor::fetch(Duration patience) {
-  const Deadline deadline = patience == Duration::max() ? Deadline::never() : Deadline::at(env_.executor.now() + patience);
+Task<Result<ResultChunk>> Cursor::fetch(Duration max_wait) {
+  const Deadline deadline = max_wait == Duration::max() ? Deadline::never() : Deadline::at(env_.executor.now() + max_wait);
   ++fetches_;
-  while (withholds_rows() || (!has_ended_.is_set() && !run_.rows().has_ready())) {
-    if (!co_await run_.changed(deadline)) break;
+  while (defers_rows() || (!has_ended_.is_set() && !run_.rows().has_ready())) {
+    if (!co_await run_.wait_for_change(deadline)) break;
   }
   if (!ended_) co_return fail(ended_.error());
-  FoundRows found{.columns = run_.rows().schema(), .batches = {}, .warning = {}, .progress = {run_.records(), run_.behind()}};
+  ResultChunk found{
+      .columns = run_.rows().schema(), .batches = {}, .warning = {}, .progress = {run_.records(), run_.remaining_records()}};
   size_t bytes = 0;
   // Rows without columns use no memory here, but do once they are formatted.
-  for (size_t rows = 0; !withholds_rows() && bytes + rows < kFetchedBytesMax;) {
+  for (size_t rows = 0; !defers_rows() && bytes + rows < kFetchedBytesMax;) {
     std::optional<columnar::Batch> batch = run_.take();
     if (!batch) break;
     bytes += streams::memory_bytes(*batch);
@@ -65,8 +66,8 @@ Task<Result<FoundRows>> Cursor::fetch(Duration patience) {
   WEIR_CO_CHECK(control_.check());
   WEIR_CO_TRY(found.memory, control_.reserve_result(bytes));
   run_.notify();
-  found.is_over = has_ended_.is_set() && !run_.rows().has_ready();
-  if (found.is_over) found.warning = run_.warning();
+  found.is_last = has_ended_.is_set() && !run_.rows().has_ready();
+  if (found.is_last) found.warning = run_.warning();
   co_return found;
 }
 

@@ -26,13 +26,13 @@ class Cursor {
   // Records the outcome of the query.
   void end(Result<void> ended);
   // Completes as soon as rows are ready, the query has ended, or `max_wait` has elapsed.
-  Task<Result<FoundRows>> fetch(Duration patience);
+  Task<Result<ResultChunk>> fetch(Duration max_wait);
   Task<void> close();
 
  private:
   void on_stop();
   // A query with effects, such as pg_sleep, returns its rows only when it has ended.
-  bool withholds_rows() const { return queries_.request->session.has_effect_call() && !has_ended_.is_set(); }
+  bool defers_rows() const { return queries_.request->session.has_effect_call() && !has_ended_.is_set(); }
 
   runtime::Environment& env_;
   PreparedQueries queries_;

@@ -100,7 +100,7 @@ Task<Result<void>> DdlExecutor::create_topics(CheckedText* text) {
 }
 
 // Prepares and authorizes the text against the catalog that the caller may see, so that no error reveals a hidden object.
-Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::string* sql, const Remainder* rest,
+Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::string* sql, const RemainingObjects* rest,
                                                                    const auth::Caller* caller) {
   sql::Catalog known = co_await privileges_.catalog_for(caller);
   for (const ObjectEntry& entry : rest->removed) known.remove(entry.name);
@@ -115,7 +115,7 @@ Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::st
   co_return prepared;
 }
 
-Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string* sql, Remainder* rest,
+Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string* sql, RemainingObjects* rest,
                                                                const auth::Caller* caller) {
   const bool is_restricted = privileges_.is_restricted(*caller);
   std::vector<sql::Prepared> seen;
@@ -151,7 +151,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   const UnitChoice unit = choose_unit(store_.objects().file.objects, {owner, options.unit, options.origin, sql});
   options.unit = unit.name;
   const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;
-  Remainder rest = without_unit(store_.objects(), options.unit, owner, creates);
+  RemainingObjects rest = without_unit(store_.objects(), options.unit, owner, creates);
   WEIR_CO_TRY(CheckedText text, co_await check_text(&sql, &rest, caller));
   const auto is_text_only = [](const sql::Prepared& one) { return std::holds_alternative<sql::TextResult>(one.what); };
   if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);
@@ -177,7 +177,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   names_.mark_stale();
   WEIR_CO_CHECK(co_await store_.lock_directory());
   WEIR_CO_CHECK(co_await create_topics(&text));
-  WEIR_CO_CHECK(co_await jobs_.commit(std::move(plan->next), std::move(plan->fresh)));
+  WEIR_CO_CHECK(co_await jobs_.commit(std::move(plan->next), std::move(plan->new_dataflows)));
   co_await restart_resumed(&text.prepared);
   co_return std::move(text.results);
 }

@@ -37,8 +37,8 @@ class DdlExecutor {
 
   Task<Result<std::vector<StatementResult>>> execute_locked(std::string sql, ExecuteOptions options, const auth::Caller* caller);
   // Prepares the SQL text against `rest`, updates `rest->catalog`, and checks the caller's permissions.
-  Task<Result<CheckedText>> check_text(const std::string* sql, Remainder* rest, const auth::Caller* caller);
-  Task<Result<std::vector<sql::Prepared>>> check_change(const std::string* sql, const Remainder* rest,
+  Task<Result<CheckedText>> check_text(const std::string* sql, RemainingObjects* rest, const auth::Caller* caller);
+  Task<Result<std::vector<sql::Prepared>>> check_change(const std::string* sql, const RemainingObjects* rest,
                                                         const auth::Caller* caller);
   Task<void> mark_lost_records(ChangePlan* plan);
   // Removes the objects that the caller may not describe.

@@ -79,11 +79,11 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
   co_return co_await state_->ddl.execute(std::move(sql), std::move(options), &caller);
 }
 
-Task<Result<FetchedRows>> Engine::open_cursor(std::string sql, bool prefers_log_order, Duration patience, auth::Caller caller,
+Task<Result<FetchedRows>> Engine::open_cursor(std::string sql, bool prefers_log_order, Duration max_wait, auth::Caller caller,
                                               RequestPtr request) {
-  return state_->queries.open_cursor(std::move(sql), prefers_log_order, patience, std::move(caller), std::move(request));
+  return state_->queries.open_cursor(std::move(sql), prefers_log_order, max_wait, std::move(caller), std::move(request));
 }
-Task<Result<FetchedRows>> Engine::fetch(uint64_t cursor, Duration patience) { return state_->queries.fetch(cursor, patience); }
+Task<Result<FetchedRows>> Engine::fetch(uint64_t cursor, Duration max_wait) { return state_->queries.fetch(cursor, max_wait); }
 Task<Result<void>> Engine::authorize(RequestPtr request) { return state_->queries.authorize(std::move(request)); }
 Task<void> Engine::close_cursor(uint64_t cursor) { return state_->queries.close_cursor(cursor); }
 
@@ -123,7 +123,7 @@ Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
     subjects.push_back(state.warnings.subject(one.name));
     one.sql = filtered.find(one.name)->text;
     if (!visible.can_see_dependencies(*state.store.objects().catalog.find(one.name), state.store.objects().catalog))
-      one.hide_sources();
+      one.redact_sources();
   }
   std::vector<std::vector<std::string>> warnings = co_await state.warnings.lines(std::move(subjects), &caller);
   for (size_t i = 0; i < found.size(); ++i) found[i].warnings = std::move(warnings[i]);
@@ -172,10 +172,10 @@ Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> quer
   co_return found;
 }
 
-Result<ViewRows> Engine::read_local(const ReadQuery& query, const sql::Catalog& known) const {
-  const sql::ObjectPtr object = known.find(query.view);
+Result<ViewRows> Engine::read_local(const ReadQuery& query, const sql::Catalog& catalog) const {
+  const sql::ObjectPtr object = catalog.find(query.view);
   if (object == nullptr) {
-    const std::string nearest = known.nearest(query.view);
+    const std::string nearest = catalog.nearest(query.view);
     return fail(ErrorCode::kNotFound, fmt::format("view \"{}\" does not exist{}", query.view,
                                                   nearest.empty() ? "" : fmt::format("; did you mean \"{}\"?", nearest)));
   }

@@ -101,7 +101,7 @@ struct ObjectStatus {
   std::vector<std::string> warnings = {};  // why the result is incomplete, worded for the caller (view_warnings.h)
 
   // Redacts the status for a user who may not see the object's inputs.
-  void hide_sources() {
+  void redact_sources() {
     job.last_bad_record.clear();
     job.failed_topic.clear();
     job.issues.clear();
@@ -128,11 +128,11 @@ class Engine {
   }
   // Starts a query and returns its first rows. With `prefers_log_order`, a small result without ORDER BY is returned in log
   // order; otherwise rows are returned as soon as they are found. Errors: kInvalidArgument if `sql` is not a single query.
-  Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration patience = Duration::max(),
+  Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait = Duration::max(),
                                         auth::Caller caller = internal_caller(), std::shared_ptr<Request> request = {});
   // Returns the next rows as soon as some are ready, or none after `patience`. Errors: kNotFound after the last rows;
   // kTopicAuthorizationFailed, which ends the query, once a permission has been revoked.
-  Task<Result<FetchedRows>> fetch(uint64_t cursor, Duration patience = Duration::max());
+  Task<Result<FetchedRows>> fetch(uint64_t cursor, Duration max_wait = Duration::max());
   // Whether the caller still has the permissions that the query of `request` needs. Errors: kTopicAuthorizationFailed.
   Task<Result<void>> authorize(std::shared_ptr<Request> request);
   // Cancels the query and discards its remaining rows.
@@ -173,7 +173,7 @@ class Engine {
  private:
   struct State;
   // `catalog` contains only the objects that are visible to the reader.
-  Result<ViewRows> read_local(const ReadQuery& query, const sql::Catalog& known) const;
+  Result<ViewRows> read_local(const ReadQuery& query, const sql::Catalog& catalog) const;
   std::unique_ptr<State> state_;
 };
 

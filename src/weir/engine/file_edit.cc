@@ -34,7 +34,7 @@ void change_owners(const sql::ChangeOwner& change, const NewOwner& new_owner, Ob
   }
 }
 
-void drop_entry(const std::string& name, Remainder& rest) {
+void drop_entry(const std::string& name, RemainingObjects& rest) {
   const auto found = std::ranges::find(rest.file.objects, name, &ObjectEntry::name);
   if (found == rest.file.objects.end()) return;
   if (static_cast<size_t>(found - rest.file.objects.begin()) < rest.insert_at) --rest.insert_at;
@@ -72,9 +72,10 @@ std::string resume_statement(const ObjectEntry& entry) {
 
 }  // namespace
 
-Remainder without_unit(const Objects& objects, const std::string& unit, const std::string& owner,
-                       const std::vector<std::string>& creates) {
-  Remainder rest{.file = objects.file, .catalog = objects.catalog, .insert_at = objects.file.objects.size(), .removed = {}};
+RemainingObjects without_unit(const Objects& objects, const std::string& unit, const std::string& owner,
+                              const std::vector<std::string>& creates) {
+  RemainingObjects rest{
+      .file = objects.file, .catalog = objects.catalog, .insert_at = objects.file.objects.size(), .removed = {}};
   for (size_t i = unit.empty() ? 0 : rest.file.objects.size(); i-- > 0;) {
     const auto entry = rest.file.objects.begin() + static_cast<ptrdiff_t>(i);
     if (entry->unit != unit || (entry->owner != owner && std::ranges::find(creates, entry->name) == creates.end())) continue;
@@ -87,7 +88,7 @@ Remainder without_unit(const Objects& objects, const std::string& unit, const st
 }
 
 Names apply_statements(const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options, const Owners& owners,
-                       Remainder& rest) {
+                       RemainingObjects& rest) {
   Names defined;
   std::vector<ObjectEntry>& entries = rest.file.objects;
   auto new_owner = owners.new_owners.begin();

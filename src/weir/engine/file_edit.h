@@ -12,7 +12,7 @@
 namespace weir::engine {
 
 // The objects that remain after removing the unit that a text replaces. A reloaded unit must define all of its objects again.
-struct Remainder {
+struct RemainingObjects {
   ObjectsFile file;
   sql::Catalog catalog;
   size_t insert_at = 0;  // the index in `file` from which the unit's objects were removed
@@ -21,12 +21,12 @@ struct Remainder {
 
 // Removes the objects of `unit` that belong to `owner`. Another user's objects in a unit of the same name stay, unless the text
 // creates them again, that is, unless they are in `creates`.
-Remainder without_unit(const Objects& objects, const std::string& unit, const std::string& owner,
-                       const std::vector<std::string>& creates);
+RemainingObjects without_unit(const Objects& objects, const std::string& unit, const std::string& owner,
+                              const std::vector<std::string>& creates);
 
 // `rest.catalog` is the catalog after the statements. Returns the objects that they create or replace.
 Names apply_statements(const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options, const Owners& owners,
-                       Remainder& rest);
+                       RemainingObjects& rest);
 void apply_pauses(const std::vector<sql::Prepared>& prepared, ObjectsFile& file);
 // Pauses the objects of EngineOptions::crashed. Returns false if none of them exists.
 bool apply_crashes(const std::map<std::string, std::string>& crashed, ObjectsFile& file);

@@ -12,20 +12,20 @@ namespace weir::engine {
 // The progress of a query through its topics.
 struct QueryProgress {
   uint64_t records = 0;
-  int64_t behind = -1;  // records left up to the end offsets; -1 if not known yet
+  int64_t remaining_records = -1;  // records left up to the end offsets; -1 if not known yet
 };
 
 // The rows that a query has produced since the previous fetch.
-struct FoundRows {
+struct ResultChunk {
   columnar::SchemaPtr columns;
   std::vector<columnar::Batch> batches;
-  bool is_over = false;  // these are the last rows
+  bool is_last = false;  // these are the last rows
   std::string warning;
   QueryProgress progress;
   std::shared_ptr<const void> memory = {};  // charges the batches to the memory budget until it is released
 };
 
-struct FetchedRows : FoundRows {
+struct FetchedRows : ResultChunk {
   uint64_t cursor = 0;  // the ID for the next fetch; 0 after the last rows
 };
 

@@ -150,7 +150,7 @@ std::map<uint64_t, JobSpec> jobs_of(const Objects& objects) {
   return jobs;
 }
 
-void split_off(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen) {
+void move_to_new_job(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen) {
   split_off_where(
       objects, [&](const JobMember& member) { return member.dataflow != nullptr && is_chosen(member.job(), *member.dataflow); });
 }
@@ -163,11 +163,11 @@ void normalize_jobs(Objects& objects) {
   split_off_where(objects, [](const JobMember& member) { return member.is_paused(); });
 }
 
-std::map<uint64_t, uint64_t> split_origins(const Objects& before, const Objects& next, const Names& fresh) {
+std::map<uint64_t, uint64_t> split_origins(const Objects& before, const Objects& next, const Names& new_dataflows) {
   std::map<uint64_t, uint64_t> origins;
   for (const auto& [id, members] : members_by_job(next)) {
     const JobMember& member = members.front();
-    if (id < before.file.next_job || (!member.is_previous && fresh.contains(member.entry->name))) continue;
+    if (id < before.file.next_job || (!member.is_previous && new_dataflows.contains(member.entry->name))) continue;
     const ObjectEntry* const old = before.entry(member.entry->name);
     origins[id] = member.is_previous ? old->serving_job() : old->job;
   }

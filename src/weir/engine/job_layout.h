@@ -32,10 +32,10 @@ struct JobSpec {
 std::map<uint64_t, JobSpec> jobs_of(const Objects& objects);
 
 // Moves the chosen dataflows, and their readers in the same job, to a new job. Does nothing if that would move the whole job.
-void split_off(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen);
+void move_to_new_job(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen);
 void normalize_jobs(Objects& objects);
 
 // Maps each job that `next` adds by a split to the job of `before` that has its state. `fresh` names the dataflows without state.
-std::map<uint64_t, uint64_t> split_origins(const Objects& before, const Objects& next, const Names& fresh);
+std::map<uint64_t, uint64_t> split_origins(const Objects& before, const Objects& next, const Names& new_dataflows);
 
 }  // namespace weir::engine

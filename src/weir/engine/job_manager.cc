@@ -82,7 +82,7 @@ Task<Result<void>> JobManager::start_stored(Unauthorized unauthorized) {
   // Objects may have been paused, or become invalid, since their jobs were stored.
   Objects next = store_.objects();
   unauthorized_ = std::move(unauthorized);
-  split_off(next, [&](uint64_t, const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
+  move_to_new_job(next, [&](uint64_t, const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
   normalize_jobs(next);
   if (next.file.next_job == store_.objects().file.next_job) {
     co_await reconcile();
@@ -128,15 +128,15 @@ Task<Result<void>> JobManager::set_unauthorized(Unauthorized unauthorized) {
   }
   unauthorized_ = std::move(unauthorized);
   Objects next = store_.objects();
-  split_off(next, [&](uint64_t, const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
+  move_to_new_job(next, [&](uint64_t, const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
   if (next.file.next_job != store_.objects().file.next_job) co_return co_await commit(std::move(next));
   co_await reconcile();
   co_return Result<void>();
 }
 
-Task<Result<void>> JobManager::commit(Objects next, Names fresh) {
+Task<Result<void>> JobManager::commit(Objects next, Names new_dataflows) {
   normalize_jobs(next);
-  Result<void> done = co_await write_new_jobs(&next, &fresh);
+  Result<void> done = co_await write_new_jobs(&next, &new_dataflows);
   if (done) {
     // If this fails, the file may still have been replaced, so the new directories stay until the next start.
     done = co_await store_.commit(std::move(next));
@@ -147,8 +147,8 @@ Task<Result<void>> JobManager::commit(Objects next, Names fresh) {
   co_return done;
 }
 
-Task<Result<void>> JobManager::write_new_jobs(const Objects* next, const Names* fresh) {
-  const std::map<uint64_t, uint64_t> origins = split_origins(store_.objects(), *next, *fresh);
+Task<Result<void>> JobManager::write_new_jobs(const Objects* next, const Names* new_dataflows) {
+  const std::map<uint64_t, uint64_t> origins = split_origins(store_.objects(), *next, *new_dataflows);
   for (auto& [id, spec] : jobs_of(*next)) {
     if (id < store_.objects().file.next_job) continue;
     WEIR_CO_CHECK(co_await context_.env.disk.remove_all(job_dir(id)));

@@ -38,7 +38,7 @@ class JobManager {
   Task<void> stop_all();
 
   // Stores `next` and adjusts the jobs. `fresh` names the dataflows that start without state. After an error nothing has changed.
-  Task<Result<void>> commit(Objects next, Names fresh = {});
+  Task<Result<void>> commit(Objects next, Names new_dataflows = {});
   // Reopens the job from its last stored epoch.
   Task<void> restart(uint64_t id);
   // Pauses these objects and their readers in the same job, and resumes all others.
@@ -49,7 +49,7 @@ class JobManager {
   std::unique_ptr<RunningJob> make_job(uint64_t id, JobSpec spec);
   std::map<uint64_t, JobSpec> desired_jobs() const;
   Task<Result<void>> remove_unused_directories();
-  Task<Result<void>> write_new_jobs(const Objects* next, const Names* fresh);
+  Task<Result<void>> write_new_jobs(const Objects* next, const Names* new_dataflows);
   Task<Result<void>> write_inherited_state(uint64_t id, JobSpec spec);
   Task<void> stop_job(uint64_t id);
   Task<void> reconcile();

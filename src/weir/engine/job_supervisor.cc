@@ -56,7 +56,7 @@ std::optional<Objects> JobSupervisor::next_objects() {
     if (can_resume(entry)) {
       context_.env.log.info("{} \"{}\" resumed: enough memory is available", entry.kind, entry.name);
       changed().entry(entry.name)->pause.reset();
-    } else if (waits_for_budget(entry) && resumptions_.try_emplace(entry.name).second) {
+    } else if (is_waiting_for_budget(entry) && resumptions_.try_emplace(entry.name).second) {
       // It stopped before this start, possibly at another limit.
       changed().entry(entry.name)->pause->reason =
           fmt::format("it needs at least {}, more than is available in weir.sql.memory.budget. Raise it, or drop other objects",
@@ -74,7 +74,7 @@ void JobSupervisor::isolate_failure(uint64_t id, const RunningJob& job, Objects&
   if (status.over_limit) return pause_for_memory(id, job, *status.over_limit, next);
   const uint64_t jobs_before = next.file.next_job;
   if (!status.failed_topic.empty())
-    split_off(next, [&](uint64_t of, const DataflowDefinition& dataflow) {
+    move_to_new_job(next, [&](uint64_t of, const DataflowDefinition& dataflow) {
       return of == id && reads_topic(dataflow, status.failed_topic);
     });
   if (next.file.next_job != jobs_before) return;
@@ -100,13 +100,13 @@ void JobSupervisor::pause_for_memory(uint64_t id, const RunningJob& job, const s
   }
 }
 
-bool JobSupervisor::waits_for_budget(const ObjectEntry& entry) const {
+bool JobSupervisor::is_waiting_for_budget(const ObjectEntry& entry) const {
   const uint64_t own_limit = context_.options.memory_max;
   return entry.pause && entry.pause->cause == Pause::Cause::kMemory && (own_limit == 0 || entry.pause->bytes < own_limit);
 }
 
 bool JobSupervisor::can_resume(const ObjectEntry& entry) const {
-  if (!waits_for_budget(entry)) return false;
+  if (!is_waiting_for_budget(entry)) return false;
   const auto backoff = resumptions_.find(entry.name);
   if (backoff != resumptions_.end() && context_.env.executor.now() < backoff->second.next) return false;
   // Require a margin, or the object would stop again at once.

@@ -31,7 +31,7 @@ class JobSupervisor {
   void isolate_failure(uint64_t id, const RunningJob& job, Objects& next);
   void pause_for_memory(uint64_t id, const RunningJob& job, const streams::OverLimit& over, Objects& next);
   // Whether a memory limit stopped the object and the per-object limit now allows it to run.
-  bool waits_for_budget(const ObjectEntry& entry) const;
+  bool is_waiting_for_budget(const ObjectEntry& entry) const;
   bool can_resume(const ObjectEntry& entry) const;
   bool is_replacement_ready(uint64_t id) const;
 

@@ -24,7 +24,7 @@ Task<std::vector<std::vector<std::string>>> ObjectWarnings::lines(std::vector<Wa
     co_return found;
   // Owning an object is not enough: it may inherit warnings from a view whose source the owner may not read.
   VisibleObjects readable;
-  readable.known = co_await privileges_.allowed(caller, auth::Permission::kRead, names_in(store_.objects().catalog));
+  readable.describable = co_await privileges_.allowed(caller, auth::Permission::kRead, names_in(store_.objects().catalog));
   const sql::Catalog& catalog = store_.objects().catalog;
   for (size_t i = 0; i < subjects.size(); ++i) {
     if (found[i].empty()) continue;

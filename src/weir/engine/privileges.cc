@@ -79,7 +79,7 @@ Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {
     if (entry.kind == "alert") alerts.push_back(entry.name);
   }
   visible.alterable_alerts = co_await allowed(caller, auth::Permission::kAlter, std::move(alerts));
-  visible.known = co_await allowed(caller, auth::Permission::kDescribe, names_in(store_.objects().catalog));
+  visible.describable = co_await allowed(caller, auth::Permission::kDescribe, names_in(store_.objects().catalog));
   co_return visible;
 }
 

@@ -47,7 +47,7 @@ Result<void> QueryControl::check() const {
                           "Close unused cursors, select fewer rows or columns, or raise weir.sql.memory.budget."));
 }
 
-runtime::Task<Result<void>> QueryControl::pause() {
+runtime::Task<Result<void>> QueryControl::yield_and_check() {
   co_await runtime::yield(env_.executor);
   co_return check();
 }

@@ -33,7 +33,7 @@ class QueryControl {
   bool is_stopped() const { return stop_.stop_requested(); }
   Result<void> check() const;
   // Yields to the shard, then checks.
-  runtime::Task<Result<void>> pause();
+  runtime::Task<Result<void>> yield_and_check();
 
   // Runs synchronous work under the limits.
   template <typename Call>
@@ -51,7 +51,7 @@ class QueryControl {
   void set_read_ahead_bytes(uint64_t bytes) { read_ahead_.update(bytes); }
   // Prevents the memory budget from canceling the query until its memory usage next changes. Called once the query has begun to
   // write.
-  void protect() { account_.set_idle(account_.bytes()); }
+  void exempt_from_budget() { account_.set_idle(account_.bytes()); }
   // Charges `bytes` of result rows to the memory budget until the returned pointer is released.
   Result<std::shared_ptr<const void>> reserve_result(uint64_t bytes);
 

@@ -45,12 +45,12 @@ class TestCursors {
 // Fetches the first column, an integer, of at least `count` rows or of all rows.
 Task<Result<std::vector<int32_t>>> fetch_integers(Cursor* cursor, size_t count = SIZE_MAX) {
   std::vector<int32_t> values;
-  for (bool is_over = false; !is_over && values.size() < count;) {
-    WEIR_CO_TRY(const FoundRows found, co_await cursor->fetch(Duration::max()));
+  for (bool is_last = false; !is_last && values.size() < count;) {
+    WEIR_CO_TRY(const ResultChunk found, co_await cursor->fetch(Duration::max()));
     for (const columnar::Batch& batch : found.batches) {
       for (uint32_t row = 0; row < batch.rows; ++row) values.push_back(batch.columns[0]->get<int32_t>(row));
     }
-    is_over = found.is_over;
+    is_last = found.is_last;
   }
   co_return values;
 }
@@ -146,10 +146,10 @@ TEST(QueryLimits, an_endless_query_can_be_closed) {
     Cursor* const cursor = cursors.open(
         "SELECT a FROM generate_series(1, 9000) AS a, generate_series(1, 9000) AS b, generate_series(1, 9000) AS c WHERE a + b + "
         "c = 0");
-    const Result<FoundRows> none = co_await cursor->fetch(1ms);
-    EXPECT_TRUE(none && !none->is_over);
+    const Result<ResultChunk> none = co_await cursor->fetch(1ms);
+    EXPECT_TRUE(none && !none->is_last);
     co_await cursors.close();
-    const Result<FoundRows> closed = co_await cursor->fetch(1ms);
+    const Result<ResultChunk> closed = co_await cursor->fetch(1ms);
     EXPECT_TRUE(!closed && closed.error().code() == ErrorCode::kCancelled);
     co_return 0;
   });

@@ -46,10 +46,10 @@ bool QueryRows::is_limit_reached() const {
   return !is_ordered_ && collected_rows_ >= add_row_counts(remaining_offset_, *remaining_limit_);
 }
 
-void QueryRows::add(const Batch& found) {
-  if (found.rows == 0 || (remaining_limit_ && *remaining_limit_ == 0)) return;
-  if (order_.empty()) return emit(found);
-  collect(found);
+void QueryRows::add(const Batch& input) {
+  if (input.rows == 0 || (remaining_limit_ && *remaining_limit_ == 0)) return;
+  if (order_.empty()) return emit(input);
+  collect(input);
   const uint64_t wanted = add_row_counts(remaining_limit_.value_or(0), remaining_offset_);
   if (!is_ordered_ && (collected_rows_ > std::max<uint64_t>(kLogOrderRowsMax, wanted) || bytes() > log_order_bytes_max_)) {
     order_.clear();
@@ -61,21 +61,21 @@ void QueryRows::add(const Batch& found) {
   if (entries_.size() > 2 * wanted + kSpareRows || collected_bytes_ > 2 * pruned_bytes_ + kStepBytesMax) prune(wanted);
 }
 
-void QueryRows::collect(const Batch& found) {
+void QueryRows::collect(const Batch& input) {
   const auto batch = static_cast<uint32_t>(batches_.size());
-  for (uint32_t row = 0; row < found.rows; ++row) {
-    const int64_t weight = found.weight(row);
+  for (uint32_t row = 0; row < input.rows; ++row) {
+    const int64_t weight = input.weight(row);
     WEIR_ASSERT(weight > 0, weight);
     std::string key;
-    for (const sql::SelectRows::Order& by : order_) append_ordered_key(key, *found.columns[by.column], row, by.order);
+    for (const sql::SelectRows::Order& by : order_) append_ordered_key(key, *input.columns[by.column], row, by.order);
     collected_bytes_ += heap_bytes_of_key(key);
     collected_rows_ = add_row_counts(collected_rows_, static_cast<uint64_t>(weight));
     const bool is_allowed = charge_memory(key.size());  // a wide column may appear in ORDER BY many times
     entries_.push_back({std::move(key), batch, row});
     if (!is_allowed) break;
   }
-  collected_bytes_ += memory_bytes(found);
-  batches_.push_back(found);
+  collected_bytes_ += memory_bytes(input);
+  batches_.push_back(input);
 }
 
 // Each entry stands for at least one row, so the first `keep_count` entries contain all wanted rows.

@@ -26,7 +26,7 @@ class QueryRows {
   QueryRows(const sql::SelectRows& statement, size_t log_order_bytes_max);
 
   // `found` has the plan's schema and contains only insertions.
-  void add(const columnar::Batch& found);
+  void add(const columnar::Batch& input);
   // Whether further rows cannot change the result.
   bool is_limit_reached() const;
   // Performs one step of sorting after the last row. Call again on kFull.
@@ -53,7 +53,7 @@ class QueryRows {
     size_t next;
     size_t end;
   };
-  void collect(const columnar::Batch& found);
+  void collect(const columnar::Batch& input);
   // Discards the rows that sort after the first `keep_count`.
   void prune(size_t keep_count);
   void drop_collected();

@@ -29,9 +29,9 @@ size_t reads_of_topics(const streams::PlanNode& plan) {
 }  // namespace
 
 // Feeds the graph without settling it: all records of the query form one epoch, which ends when they have been read.
-class QueryRun::Reading final : public streams::Dataflow {
+class QueryRun::TopicInput final : public streams::Dataflow {
  public:
-  Reading(QueryRun& run, std::vector<std::string> sources) : run_(run), sources_(std::move(sources)) {
+  TopicInput(QueryRun& run, std::vector<std::string> sources) : run_(run), sources_(std::move(sources)) {
     for (const std::string& source : sources_) {
       const auto& inputs = run_.inputs();
       inputs_.push_back(static_cast<size_t>(std::ranges::find(inputs, source) - inputs.begin()));
@@ -53,7 +53,7 @@ class QueryRun::Reading final : public streams::Dataflow {
   std::vector<streams::Table*> tables() override { return run_.graph_.tables(); }
 
  private:
-  bool is_wanted() const { return !run_.is_abandoned_ && !run_.control_.is_stopped() && !run_.rows_.is_limit_reached(); }
+  bool is_wanted() const { return !run_.discards_input_ && !run_.control_.is_stopped() && !run_.rows_.is_limit_reached(); }
 
   QueryRun& run_;
   std::string name_ = "the query";
@@ -76,11 +76,11 @@ QueryRun::~QueryRun() { control_.set_working_bytes(0); }
 
 void QueryRun::warn(std::string_view lines) { append_warning(warning_, lines); }
 
-Task<Result<void>> QueryRun::changed(Deadline deadline) {
+Task<Result<void>> QueryRun::wait_for_change(Deadline deadline) {
   co_return co_await changed_.wait(env_.executor, deadline, control_.token());
 }
 
-void QueryRun::measure() {
+void QueryRun::update_memory_usage() {
   uint64_t bytes = rows_.bytes() + graph_.pending_bytes() + snapshot_bytes_;
   for (const streams::Table* const table : tables_) bytes += table->bytes();
   control_.set_working_bytes(bytes);
@@ -96,12 +96,12 @@ void QueryRun::release_graph() {
 void QueryRun::discard() {
   release_graph();
   rows_.discard();
-  measure();
+  update_memory_usage();
 }
 
 std::optional<Batch> QueryRun::take() {
   std::optional<Batch> rows = rows_.take();
-  measure();
+  update_memory_usage();
   return rows;
 }
 
@@ -111,20 +111,20 @@ Step QueryRun::change(size_t input, const Batch& rows) {
     for (const Batch& found : graph_.take_result()) rows_.add(found);
     return result;
   });
-  measure();
+  update_memory_usage();
   if (rows_.has_ready()) notify();
   return step;
 }
 
-Task<Result<void>> QueryRun::pause() {
-  while (is_backpressured() && !control_.is_stopped()) (void)co_await changed(Deadline::never());
-  co_return co_await control_.pause();
+Task<Result<void>> QueryRun::wait_for_capacity() {
+  while (is_backpressured() && !control_.is_stopped()) (void)co_await wait_for_change(Deadline::never());
+  co_return co_await control_.yield_and_check();
 }
 
 Task<Result<void>> QueryRun::feed(size_t input, const Batch* rows) {
   for (Step step = Step::kFull; step == Step::kFull && !rows_.is_limit_reached();) {
     step = change(input, *rows);
-    WEIR_CO_CHECK(co_await pause());
+    WEIR_CO_CHECK(co_await wait_for_capacity());
   }
   co_return Result<void>();
 }
@@ -134,7 +134,7 @@ Result<void> QueryRun::add_snapshot(size_t input, const streams::View& view, con
     snapshot_bytes_ += streams::memory_bytes(rows);
     snapshots_.push_back({input, std::move(rows)});
   }
-  measure();
+  update_memory_usage();
   return control_.check();
 }
 
@@ -155,20 +155,20 @@ Task<Result<void>> QueryRun::finish() {
       step = graph_.settle({.epoch = 1, .positions = {}, .watermark = streams::kNoTime, .now = 0}, output);
       for (const Batch& found : std::exchange(output.batches, {})) rows_.add(found);
     });
-    measure();
+    update_memory_usage();
     WEIR_CO_CHECK(control_.check());
     // A row that cannot be computed fails the query, as in PostgreSQL.
     if (!output.faults.empty()) co_return fail(output.faults.front().state, output.faults.front().reason);
     if (rows_.has_ready()) notify();
-    WEIR_CO_CHECK(co_await pause());
+    WEIR_CO_CHECK(co_await wait_for_capacity());
   }
   release_graph();
   for (;;) {
     const Step step = control_.step([&] { return rows_.finish(); });
-    measure();
+    update_memory_usage();
     if (step == Step::kDone) co_return control_.check();
     if (rows_.has_ready()) notify();
-    WEIR_CO_CHECK(co_await pause());
+    WEIR_CO_CHECK(co_await wait_for_capacity());
   }
 }
 
@@ -183,7 +183,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
     source.range.stops_at_log_end = true;
   }
   std::vector<std::unique_ptr<streams::Dataflow>> dataflows;
-  dataflows.push_back(std::make_unique<Reading>(*this, std::move(names)));
+  dataflows.push_back(std::make_unique<TopicInput>(*this, std::move(names)));
   streams::Job job(env_, *cluster, std::move(sources), std::move(dataflows), {.dir = ""});
   WEIR_CO_CHECK(co_await job.open());
   runtime::StopSource enough;
@@ -196,18 +196,18 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
   while (reading.size() > 0) {
     const streams::JobStatus status = job.status();
     records_ = status.records;
-    behind_ = status.behind_records;
+    remaining_records_ = status.behind_records;
     // Each partition has a fixed end (ScanRange::stops_at_log_end). The job's last epoch delivers the records already taken.
     has_all = status.behind_records == 0;
     if (status.failure || has_all || rows_.is_limit_reached() || control_.is_stopped()) break;
     control_.set_read_ahead_bytes(is_backpressured() ? job.read_ahead_bytes() : 0);
     if (is_backpressured())
-      (void)co_await changed(Deadline::at(env_.executor.now() + kBackpressurePollInterval));
+      (void)co_await wait_for_change(Deadline::at(env_.executor.now() + kBackpressurePollInterval));
     else
       (void)co_await runtime::sleep_until(env_.executor, env_.executor.now() + kProgressPollInterval);
   }
   const std::optional<Error> failure = job.status().failure;
-  is_abandoned_ = !has_all;
+  discards_input_ = !has_all;
   enough.request_stop();
   notify();
   (void)co_await reading.join();

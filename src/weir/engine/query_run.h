@@ -55,18 +55,18 @@ class QueryRun {
   // See QueryRows::take.
   std::optional<columnar::Batch> take();
   // Resolves when more rows may be ready, or on notify().
-  Task<Result<void>> changed(Deadline deadline);
+  Task<Result<void>> wait_for_change(Deadline deadline);
   // Wakes waiters after rows were taken or the query has ended.
   void notify() { changed_.notify_all(); }
   // The number of records read from topics so far, and the number left (-1 if unknown).
   uint64_t records() const { return records_; }
-  int64_t behind() const { return behind_; }
+  int64_t remaining_records() const { return remaining_records_; }
   // Warnings that the result is incomplete, for example because records were skipped.
   const std::string& warning() const { return warning_; }
   void warn(std::string_view lines);
 
  private:
-  class Reading;  // the dataflow of the job that reads the topics
+  class TopicInput;  // the dataflow of the job that reads the topics
 
   struct Snapshot {
     size_t input;
@@ -74,11 +74,11 @@ class QueryRun {
   };
 
   // Reports the query's memory to its QueryControl.
-  void measure();
+  void update_memory_usage();
   // Runs one step of the graph.
   streams::Step change(size_t input, const columnar::Batch& rows);
   // Called between two steps. Waits until there is room for more rows.
-  Task<Result<void>> pause();
+  Task<Result<void>> wait_for_capacity();
   void release_graph();
   bool is_backpressured() const { return options_.ready_max > 0 && rows_.ready_bytes() > options_.ready_max; }
 
@@ -93,8 +93,8 @@ class QueryRun {
   QueryRows rows_;
   runtime::WaitQueue changed_;
   uint64_t records_ = 0;
-  int64_t behind_ = -1;
-  bool is_abandoned_ = false;  // further records are discarded
+  int64_t remaining_records_ = -1;
+  bool discards_input_ = false;  // further records are discarded
   std::string warning_;
 };
 

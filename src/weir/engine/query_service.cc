@@ -161,7 +161,7 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, con
            std::holds_alternative<sql::TextResult>(one.what);
   };
   if (privileges_.is_restricted(*caller) || !caller->principal.is_anonymous())
-    queries.known = std::make_shared<const sql::Catalog>(std::move(catalog));
+    queries.visible_catalog = std::make_shared<const sql::Catalog>(std::move(catalog));
   if (std::ranges::all_of(queries.statements, is_query)) co_return queries;
   co_return fail(SqlState::kFeatureNotSupported, "cannot mix DDL with statements that read or write rows; send them separately");
 }
@@ -215,8 +215,8 @@ Task<Result<std::vector<StatementResult>>> QueryService::execute_all(const Prepa
   co_return results;
 }
 
-Task<Result<std::string>> QueryService::find_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
-                                                  QueryControl* control, Consumer consume) {
+Task<Result<std::string>> QueryService::stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
+                                                    QueryControl* control, Consumer consume) {
   QueryRun query(context_.env, *statement, *control, {});
   WEIR_CO_CHECK(co_await run(&query, statement, queries, control));
   while (const std::optional<columnar::Batch> batch = query.take()) {
@@ -224,7 +224,7 @@ Task<Result<std::string>> QueryService::find_rows(const sql::SelectRows* stateme
     WEIR_CO_CHECK(control->check());
     if (!bytes) co_return fail(bytes.error());
     control->set_result_bytes(control->result_bytes() + *bytes);
-    WEIR_CO_CHECK(co_await control->pause());
+    WEIR_CO_CHECK(co_await control->yield_and_check());
   }
   co_return query.warning();
 }
@@ -233,7 +233,7 @@ Task<Result<ViewRows>> QueryService::run_select(const sql::SelectRows* statement
                                                 QueryControl* control) {
   ViewRows found{.schema = columns_of(*statement), .key = {}, .rows = {}, .frontier = {}};
   const auto append = [&](const columnar::Batch& batch) -> Result<size_t> { return append_value_rows(batch, found.rows); };
-  WEIR_CO_TRY(found.warning, co_await find_rows(statement, queries, control, append));
+  WEIR_CO_TRY(found.warning, co_await stream_rows(statement, queries, control, append));
   co_return found;
 }
 
@@ -266,7 +266,7 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
   const std::string warning = co_await warnings_.text(std::move(views), &queries->caller);
   query->warn(warning);
   for (const size_t input : system_tables) {
-    sql::Catalog catalog = queries->known ? *queries->known : store_.objects().catalog;
+    sql::Catalog catalog = queries->visible_catalog ? *queries->visible_catalog : store_.objects().catalog;
     catalog.set_session(session_of(queries->request));
     for (const columnar::Batch& rows : sql::rows_of_system_table(query->inputs()[input], catalog))
       WEIR_CO_CHECK(co_await query->feed(input, &rows));
@@ -322,20 +322,20 @@ Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
                                  &cursor->control()));
 }
 
-Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration patience) {
+Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration max_wait) {
   const auto found = cursors_.find(id);
   if (found == cursors_.end())
     co_return fail(Error(ErrorCode::kNotFound, "cursor does not exist; the query has ended").with(SqlState::kInvalidCursorName));
   const std::shared_ptr<Cursor> cursor = found->second;
-  Result<FoundRows> rows = co_await cursor->fetch(patience);
+  Result<ResultChunk> rows = co_await cursor->fetch(max_wait);
   if (rows && !cursor->is_first_fetch()) {
     const Result<void> allowed = co_await authorize(cursor->queries().request);
     if (!allowed) rows = fail(allowed.error());
   }
-  const bool is_over = !rows || rows->is_over;
-  if (is_over) co_await close_cursor(id);
+  const bool is_last = !rows || rows->is_last;
+  if (is_last) co_await close_cursor(id);
   if (!rows) co_return fail(rows.error());
-  co_return FetchedRows{std::move(*rows), is_over ? 0 : id};
+  co_return FetchedRows{std::move(*rows), is_last ? 0 : id};
 }
 
 Task<void> QueryService::close_cursor(uint64_t id) {
@@ -346,7 +346,7 @@ Task<void> QueryService::close_cursor(uint64_t id) {
   co_await cursor->close();
 }
 
-Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefers_log_order, Duration patience,
+Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefers_log_order, Duration max_wait,
                                                     auth::Caller caller, RequestPtr request) {
   constexpr size_t kCursorsMax = 10'000;
   if (cursors_.size() >= kCursorsMax)
@@ -366,7 +366,7 @@ Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefer
       cursors_.emplace(id, std::make_shared<Cursor>(context_.env, std::move(queries), limits(), prefers_log_order))
           .first->second.get();
   tasks_.spawn(&QueryService::run_cursor, this, cursor);
-  co_return co_await fetch(id, patience);
+  co_return co_await fetch(id, max_wait);
 }
 
 Task<void> QueryService::close() {

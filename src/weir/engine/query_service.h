@@ -17,7 +17,7 @@
 
 namespace weir::engine {
 
-class QueryService final : private RowFinder {
+class QueryService final : private SelectRunner {
  public:
   QueryService(EngineContext& context, const ObjectStore& store, Privileges& privileges, ClusterNames& names,
                const JobManager& jobs)
@@ -35,9 +35,9 @@ class QueryService final : private RowFinder {
   // These five functions are described in engine.h.
   Task<Result<StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
                                               RequestPtr request);
-  Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration patience, auth::Caller caller,
+  Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait, auth::Caller caller,
                                         RequestPtr request);
-  Task<Result<FetchedRows>> fetch(uint64_t id, Duration patience);
+  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait);
   Task<Result<void>> authorize(RequestPtr request);
   Task<void> close_cursor(uint64_t id);
 
@@ -51,8 +51,8 @@ class QueryService final : private RowFinder {
   Task<Result<void>> check_topic(std::string topic, const auth::Caller* caller);
   // The error suggests the closest name that the caller may describe.
   Task<Error> no_such_topic(std::string topic, const auth::Caller* caller);
-  Task<Result<std::string>> find_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
-                                      Consumer consume) override;
+  Task<Result<std::string>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
+                                        Consumer consume) override;
   Task<Result<ViewRows>> run_select(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control);
   streams::MemoryLimits limits() const { return {context_.options.memory_max, &context_.budget}; }
   // Feeds `query` all inputs of `statement`, which is one of `queries`.

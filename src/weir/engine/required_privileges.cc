@@ -43,12 +43,12 @@ class PrivilegeList {
  public:
   explicit PrivilegeList(const sql::Catalog& catalog) : catalog_(catalog) {}
 
-  void add(Permission permission, const std::string& name, const std::string& through = {}) {
-    const RequiredPrivilege privilege{permission, name, through == name ? std::string() : through};
+  void add(Permission permission, const std::string& name, const std::string& via_object = {}) {
+    const RequiredPrivilege privilege{permission, name, via_object == name ? std::string() : via_object};
     if (std::ranges::find(required_, privilege) == required_.end()) required_.push_back(privilege);
   }
 
-  void read(const std::vector<std::string>& names, const std::string& through = {}) {
+  void read(const std::vector<std::string>& names, const std::string& via_object = {}) {
     for (const std::string& name : names) {
       const sql::ObjectPtr object = catalog_.find(name);
       if (object == nullptr || object->kind == ObjectKind::kSystemTable) continue;
@@ -56,7 +56,7 @@ class PrivilegeList {
         add(Permission::kRead, object->topic);
         continue;
       }
-      const std::string& from = through.empty() ? name : through;
+      const std::string& from = via_object.empty() ? name : via_object;
       add(Permission::kRead, name, from);
       if (is_topic_name(*object)) add(Permission::kRead, object->topic, from);
       // Each plain view is expanded only once.
@@ -135,10 +135,10 @@ std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql:
 
 Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& privilege) {
   const std::string principal = caller.principal.text();
-  if (!privilege.through.empty()) {
+  if (!privilege.via_object.empty()) {
     return {ErrorCode::kTopicAuthorizationFailed,
             fmt::format("permission denied for \"{}\": {} is not authorized to {} an underlying topic or object",
-                        privilege.through, principal, verb_of(privilege.permission))};
+                        privilege.via_object, principal, verb_of(privilege.permission))};
   }
   return {ErrorCode::kTopicAuthorizationFailed,
           fmt::format("permission denied for \"{}\": {} is not authorized to {} it{}", privilege.name, principal,

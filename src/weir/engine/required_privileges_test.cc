@@ -33,7 +33,7 @@ sql::Catalog catalog_of(std::string_view text) {
 std::string text_of(const RequiredPrivilege& privilege) {
   constexpr std::string_view kNames[] = {"describe", "read", "write", "create", "delete", "alter"};
   return fmt::format("{} {}{}{}", kNames[static_cast<size_t>(privilege.permission)], privilege.name,
-                     privilege.through.empty() ? "" : " by ", privilege.through);
+                     privilege.via_object.empty() ? "" : " by ", privilege.via_object);
 }
 
 std::vector<std::string> privileges_for(std::string_view text) {
@@ -96,7 +96,7 @@ TEST(RequiredPrivileges, each_statement_requires_its_privileges) {
 // table, a hint or an error can reveal such a name.
 TEST(RequiredPrivileges, hidden_objects_leave_no_trace) {
   const sql::Catalog all = catalog_of(kObjects);
-  const VisibleObjects visible{.known = {"total", "both_of_them", "notes"}};
+  const VisibleObjects visible{.describable = {"total", "both_of_them", "notes"}};
   sql::Catalog filtered = visible.filter(all);
   EXPECT_EQ(filtered.all().size(), 3U);
   for (const auto& [name, object] : filtered.all()) {
@@ -109,8 +109,8 @@ TEST(RequiredPrivileges, hidden_objects_leave_no_trace) {
   const auto asked = sql::prepare("SELECT * FROM paids", filtered);
   ASSERT_FALSE(asked);
   EXPECT_EQ(asked.error().message().find("\"paid\""), std::string::npos) << asked.error().message();
-  EXPECT_FALSE((VisibleObjects{.known = {"total", "paid"}}.can_see_dependencies(*all.find("total"), all)));
-  EXPECT_TRUE((VisibleObjects{.known = {"total", "paid", "shop.payments"}}.can_see_dependencies(*all.find("total"), all)));
+  EXPECT_FALSE((VisibleObjects{.describable = {"total", "paid"}}.can_see_dependencies(*all.find("total"), all)));
+  EXPECT_TRUE((VisibleObjects{.describable = {"total", "paid", "shop.payments"}}.can_see_dependencies(*all.find("total"), all)));
 }
 
 // Property: the definition of an alert, which may contain API keys, is visible only to its owner and to users who may alter it.
@@ -119,9 +119,10 @@ TEST(RequiredPrivileges, alert_definitions_are_hidden) {
   const sql::Catalog all = catalog_of(std::string(kObjects) + R"(
     CREATE ALERT calls AS SELECT n FROM total WHERE n > 5 NOTIFY webhook(url => 'https://crm.example', header_x_api_key => 'key');)");
   const Names known{"calls", "total", "paid", "shop.payments"};
-  EXPECT_EQ((VisibleObjects{.known = known}.filter(all).find("calls")->text.find("key")), std::string::npos);
-  EXPECT_NE((VisibleObjects{.known = known, .own = {"calls"}}.filter(all).find("calls")->text.find("'key'")), std::string::npos);
-  EXPECT_NE((VisibleObjects{.known = known, .alterable_alerts = {"calls"}}.filter(all).find("calls")->text.find("'key'")),
+  EXPECT_EQ((VisibleObjects{.describable = known}.filter(all).find("calls")->text.find("key")), std::string::npos);
+  EXPECT_NE((VisibleObjects{.describable = known, .own = {"calls"}}.filter(all).find("calls")->text.find("'key'")),
+            std::string::npos);
+  EXPECT_NE((VisibleObjects{.describable = known, .alterable_alerts = {"calls"}}.filter(all).find("calls")->text.find("'key'")),
             std::string::npos);
 }
 

@@ -62,7 +62,7 @@ void RunningJob::start() {
   if (!is_open_ || is_paused()) return;
   is_started_ = true;
   for (alert::AlertDataflow* const alert : alerts_) dispatcher_.add(*alert, *job_);
-  tasks_.spawn(&RunningJob::drive, this);
+  tasks_.spawn(&RunningJob::run_job, this);
   tasks_.spawn(&RunningJob::notify_readers, this);
   for (streams::TopicSink* const sink : sinks_) {
     if (sink->definition().is_transactional)
@@ -74,7 +74,7 @@ void RunningJob::start() {
   }
 }
 
-Task<void> RunningJob::drive(RunningJob* self) {
+Task<void> RunningJob::run_job(RunningJob* self) {
   const runtime::StopToken stop = self->stop_.token();
   while (!self->inputs_.can_start()) {
     const Result<void> woken = co_await self->input_changes_.wait(self->context_.env.executor, Deadline::never(), stop);

@@ -72,7 +72,7 @@ class RunningJob {
   bool needs_reopen() const { return inputs_.needs_reopen(); }
 
  private:
-  static Task<void> drive(RunningJob* self);
+  static Task<void> run_job(RunningJob* self);
   static Task<void> notify_readers(RunningJob* self);
   void update_caught_up();
   // Returns null while the view is backfilling or contains rows that will never be stored.

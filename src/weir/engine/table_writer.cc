@@ -120,7 +120,7 @@ Task<Result<StatementResult>> TableWriter::write_rows(const sql::InsertRows* ins
     co_return fail(acquired.error());
   }
   std::string warning;
-  const Result<uint64_t> written = co_await write_rows_now(insert, queries, control, &warning);
+  const Result<uint64_t> written = co_await write_rows_locked(insert, queries, control, &warning);
   writing_.release(share);
   if (!written) co_return fail(written.error());
   const std::string_view tag = insert->kind == Kind::kInsert ? "INSERT 0" : insert->kind == Kind::kUpdate ? "UPDATE" : "DELETE";
@@ -134,14 +134,14 @@ Result<std::vector<size_t>> TableWriter::key_of(const sql::InsertRows& insert) c
                   .with(SqlState::kUndefinedTable));
 }
 
-Task<Result<uint64_t>> TableWriter::write_rows_now(const sql::InsertRows* insert, const PreparedQueries* queries,
-                                                   QueryControl* control, std::string* warning) {
+Task<Result<uint64_t>> TableWriter::write_rows_locked(const sql::InsertRows* insert, const PreparedQueries* queries,
+                                                      QueryControl* control, std::string* warning) {
   WEIR_CO_TRY(const std::vector<size_t> key, key_of(*insert));
   const uint64_t earlier_bytes = control->result_bytes();
   std::vector<RowRecord> records;
   if (insert->query) {
     const auto append = [&](const columnar::Batch& found) { return append_row_records(*insert, key, found, records); };
-    WEIR_CO_TRY(*warning, co_await finder_.find_rows(&*insert->query, queries, control, append));
+    WEIR_CO_TRY(*warning, co_await select_runner_.stream_rows(&*insert->query, queries, control, append));
     // Another session may have dropped or replaced the table meanwhile.
     WEIR_CO_TRY(const std::vector<size_t> key_now, key_of(*insert));
     if (key_now != key)
@@ -151,7 +151,7 @@ Task<Result<uint64_t>> TableWriter::write_rows_now(const sql::InsertRows* insert
     for (const Row& row : insert->rows) records.push_back(record_of_row(*insert, key, row));
   }
   WEIR_CO_CHECK(control->check());
-  control->protect();
+  control->exempt_from_budget();
   const size_t count = records.size();
   WEIR_CO_CHECK(co_await write_records(insert->table->topic, std::move(records)));
   control->set_result_bytes(earlier_bytes);

@@ -24,22 +24,22 @@ struct RowRecord {
 };
 
 // Runs the query of a statement that writes rows.
-class RowFinder {
+class SelectRunner {
  public:
   // A callback that receives rows and returns the number of bytes that it retains for them.
   using Consumer = FunctionRef<Result<size_t>(const columnar::Batch& rows)>;
   // Passes all rows to `consume`, and returns the query's warning.
-  virtual Task<Result<std::string>> find_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
-                                              QueryControl* control, Consumer consume) = 0;
+  virtual Task<Result<std::string>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
+                                                QueryControl* control, Consumer consume) = 0;
 
  protected:
-  ~RowFinder() = default;
+  ~SelectRunner() = default;
 };
 
 class TableWriter {
  public:
-  TableWriter(EngineContext& context, const ObjectStore& store, RowFinder& finder)
-      : context_(context), store_(store), finder_(finder) {}
+  TableWriter(EngineContext& context, const ObjectStore& store, SelectRunner& select_runner)
+      : context_(context), store_(store), select_runner_(select_runner) {}
 
   // UPDATE and DELETE run exclusively, so only other producers can change a row between their read and their write.
   Task<Result<StatementResult>> write_rows(const sql::InsertRows* insert, const PreparedQueries* queries, QueryControl* control);
@@ -52,14 +52,14 @@ class TableWriter {
   // planned.
   Result<std::vector<size_t>> key_of(const sql::InsertRows& insert) const;
   // `warning` receives the warning of the statement's query.
-  Task<Result<uint64_t>> write_rows_now(const sql::InsertRows* insert, const PreparedQueries* queries, QueryControl* control,
-                                        std::string* warning);
+  Task<Result<uint64_t>> write_rows_locked(const sql::InsertRows* insert, const PreparedQueries* queries, QueryControl* control,
+                                           std::string* warning);
   // Resolves when all records are stored. Errors: the broker's error for the first failed record, with the number stored.
   Task<Result<void>> write_records(std::string topic, std::vector<RowRecord> records);
 
   EngineContext& context_;
   const ObjectStore& store_;
-  RowFinder& finder_;
+  SelectRunner& select_runner_;
   std::unique_ptr<client::Producer> producer_;  // created with the first row
   runtime::Semaphore writing_{kInsertsMax};
 };

@@ -12,7 +12,7 @@ namespace weir::engine {
 using Names = std::set<std::string, std::less<>>;
 
 struct VisibleObjects {
-  Names known;                  // objects and topics that the user may describe
+  Names describable;            // objects and topics that the user may describe
   Names own = {};               // the user's own objects, whose definitions are always visible
   Names alterable_alerts = {};  // alerts that the user may alter; their definitions may contain API keys
 

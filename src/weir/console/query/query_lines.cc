@@ -47,7 +47,7 @@ void QueryLines::add_end(std::string_view tag, std::string_view text, std::strin
   rows_ = 0;
 }
 
-void QueryLines::add(engine::FoundRows found) {
+void QueryLines::add(engine::ResultChunk found) {
   if (!has_columns_ && found.columns != nullptr) add_columns(*found.columns);
   for (columnar::Batch& batch : found.batches) {
     rows_ += batch.rows;
@@ -56,9 +56,9 @@ void QueryLines::add(engine::FoundRows found) {
   const engine::QueryProgress& progress = found.progress;
   codec::JsonWriter json;
   json.begin_object().key("progress").begin_object().field("read", progress.records);
-  json.field("left", progress.behind < 0 ? std::nullopt : std::optional(progress.behind));
+  json.field("left", progress.remaining_records < 0 ? std::nullopt : std::optional(progress.remaining_records));
   parts_.emplace_back(json.end_object().end_object().take_line());
-  if (found.is_over) add_end(fmt::format("SELECT {}", rows_), "", found.warning);
+  if (found.is_last) add_end(fmt::format("SELECT {}", rows_), "", found.warning);
 }
 
 void QueryLines::add(engine::StatementResult result) {

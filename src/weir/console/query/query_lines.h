@@ -18,7 +18,7 @@ namespace weir::console {
 class QueryLines {
  public:
   // Adds the next rows of a query. If `chunk.is_last` is set, also ends the result.
-  void add(engine::FoundRows found);
+  void add(engine::ResultChunk found);
   // Adds the complete result of a statement.
   void add(engine::StatementResult result);
   void add(const Error& error);

@@ -27,8 +27,8 @@ columnar::Batch cells(int64_t first, int64_t count, const std::string& name = "<
   return rows.finish();
 }
 
-engine::FoundRows piece(std::vector<columnar::Batch> batches, bool is_over, engine::QueryProgress progress = {}) {
-  return {.columns = cells_schema(), .batches = std::move(batches), .is_over = is_over, .warning = "", .progress = progress};
+engine::ResultChunk piece(std::vector<columnar::Batch> batches, bool is_last, engine::QueryProgress progress = {}) {
+  return {.columns = cells_schema(), .batches = std::move(batches), .is_last = is_last, .warning = "", .progress = progress};
 }
 
 struct QueryRoutesTest : ConsoleTest {
@@ -63,7 +63,7 @@ struct QueryRoutesTest : ConsoleTest {
 // Property: a query returns its columns, rows of string cells, and an end line. Fails if a browser would round a 64-bit number,
 // or if NULL is a string.
 TEST_F(QueryRoutesTest, rows_as_lines) {
-  engine.found.push_back(piece({cells(9'007'199'254'740'993, 1)}, true, {.records = 7, .behind = 0}));
+  engine.found.push_back(piece({cells(9'007'199'254'740'993, 1)}, true, {.records = 7, .remaining_records = 0}));
   const http::Response response = post("/api/query", "SELECT id FROM x;");
   EXPECT_EQ(response.status, 200);
   EXPECT_EQ(response.body,
@@ -77,7 +77,7 @@ TEST_F(QueryRoutesTest, rows_as_lines) {
 // Property: rows are sent as they are produced, with progress lines between them. Fails if the response waits for the end of the
 // query.
 TEST_F(QueryRoutesTest, streams_rows_incrementally) {
-  engine.found.push_back(piece({cells(1, 1)}, false, {.records = 10, .behind = 90}));
+  engine.found.push_back(piece({cells(1, 1)}, false, {.records = 10, .remaining_records = 90}));
   open("SELECT id FROM x");
   world.run_for(100ms);
   EXPECT_THAT(read, HasSubstr("{\"rows\":[[\"1\","));
