@@ -22,7 +22,7 @@ void Console::add_routes(http::Router& router) {
   firing_routes_.add_routes(router);
   topic_routes_.add_routes(router);
   live_.add_routes(router);
-  router.add("GET", "/api/about", *this, &Console::about);
+  router.add("GET", "/api/about", *this, &Console::get_node_info);
 }
 
 Task<void> Console::close() {
@@ -32,9 +32,9 @@ Task<void> Console::close() {
   co_await live_.close();
 }
 
-Task<http::Response> Console::about(http::Request /*request*/) {
+Task<http::Response> Console::get_node_info(http::Request /*request*/) {
   co_await sampler_.sample();
-  co_return http::json_response(sampler_.history().about_json(user_.can_describe_cluster()));
+  co_return http::json_response(sampler_.history().info_json(user_.can_describe_cluster()));
 }
 
 Task<void> Console::publish_samples(Console* self) {

@@ -29,7 +29,7 @@ class Console {
   Task<void> close();
 
  private:
-  Task<http::Response> about(http::Request request);
+  Task<http::Response> get_node_info(http::Request request);
   static Task<void> publish_samples(Console* self);
 
   NodeSampler& sampler_;

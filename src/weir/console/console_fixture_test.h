@@ -16,10 +16,10 @@
 
 namespace weir::console {
 
-class FixedFacts final : public NodeFactsSource {
+class FixedNodeInfo final : public NodeInfoSource {
  public:
-  NodeFacts facts() const override { return now; }
-  NodeFacts now{.version = "1.2", .node = 1, .cluster = "c", .kafka = "broker:9092", .started = 5};
+  NodeInfo node_info() const override { return now; }
+  NodeInfo now{.version = "1.2", .node = 1, .cluster = "c", .kafka = "broker:9092", .started = 5};
 };
 
 class PlainFront final : public http::Handler {
@@ -128,10 +128,10 @@ struct ConsoleTest : testing::Test {
   runtime::Environment client_environment = client_node.environment();
   FakeEngine engine{environment.executor};
   client::Cluster cluster{environment, {.bootstrap = {{"nowhere", 9092}}}};
-  FixedFacts facts;
+  FixedNodeInfo node_info;
   PlainFront plain;
   FakeAccessControl access_control;
-  NodeSampler sampler{environment, facts};
+  NodeSampler sampler{environment, node_info};
   LocalSqlRoutes sql_routes{environment, engine};
   Console console{environment, cluster, engine, sql_routes, sampler, {access_control, {}}};
   http::Router router{http::CsrfGuard({"server"}), &plain};

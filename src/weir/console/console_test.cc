@@ -115,7 +115,7 @@ TEST_F(ConsoleTest, firings) {
 
 // Property: /api/about reports the usage of the data directory's disk.
 TEST_F(ConsoleTest, reports_disk_usage) {
-  facts.now.directories = {"/"};
+  node_info.now.directories = {"/"};
   EXPECT_THAT(get("/api/about").body, HasSubstr("\"disk_used\":0,\"disk_total\":1099511627776}"));
 }
 

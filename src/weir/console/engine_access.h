@@ -29,7 +29,7 @@ class EngineAccess : public EngineReader {
  public:
   // Registers a statement in pg_stat_activity. The statement is canceled when `disconnected` is triggered, or by another session.
   virtual std::unique_ptr<RegisteredStatement> register_statement(std::string_view sql, const runtime::Endpoint& client,
-                                                                  const runtime::StopToken& gone) = 0;
+                                                                  const runtime::StopToken& disconnected) = 0;
   virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) = 0;
   // These forward to engine::Engine.
   virtual Task<Result<engine::FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait,

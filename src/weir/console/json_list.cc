@@ -24,7 +24,7 @@ void JsonList::fill(size_t bytes) {
   }
 }
 
-runtime::Task<std::string> JsonList::next(runtime::StopToken gone) {
+runtime::Task<std::string> JsonList::next(runtime::StopToken disconnected) {
   fill(kPieceBytes);
   co_return std::exchange(text_, {});
 }

@@ -13,7 +13,7 @@ class JsonList : public http::BodySource {
   // `begin` and `end` surround the items, including the brackets: `{"rows":[` and `]}`.
   JsonList(std::string begin, std::string end) : text_(std::move(begin)), end_(std::move(end)) {}
 
-  runtime::Task<std::string> next(runtime::StopToken gone) final;
+  runtime::Task<std::string> next(runtime::StopToken disconnected) final;
   // Generates the entire response at once.
   std::string read_all();
 

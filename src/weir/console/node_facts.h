@@ -9,7 +9,7 @@
 
 namespace weir::console {
 
-struct NodeFacts {
+struct NodeInfo {
   std::string version;
   int32_t node = 0;
   std::string cluster;
@@ -25,11 +25,11 @@ struct NodeFacts {
 };
 
 // Implemented by the node.
-class NodeFactsSource {
+class NodeInfoSource {
  public:
-  virtual ~NodeFactsSource() = default;
+  virtual ~NodeInfoSource() = default;
   // Called once per second, so it must be cheap.
-  virtual NodeFacts facts() const = 0;
+  virtual NodeInfo node_info() const = 0;
 };
 
 }  // namespace weir::console

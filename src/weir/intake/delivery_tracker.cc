@@ -10,7 +10,7 @@
 
 namespace weir::intake {
 
-runtime::Task<void> DeliveryTracker::await_oldest(runtime::Executor& executor) {
+runtime::Task<void> DeliveryTracker::wait_for_oldest(runtime::Executor& executor) {
   client::Delivery delivery = std::move(in_flight_.front());
   in_flight_.pop_front();
   // Bounded by the producer's delivery_timeout.

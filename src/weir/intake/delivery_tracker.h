@@ -21,7 +21,7 @@ class DeliveryTracker {
   void add_in_flight(client::Delivery delivery) { in_flight_.push_back(std::move(delivery)); }
   size_t in_flight_count() const { return in_flight_.size(); }
   // Waits for the oldest record in flight.
-  runtime::Task<void> await_oldest(runtime::Executor& executor);
+  runtime::Task<void> wait_for_oldest(runtime::Executor& executor);
   // Rejects the next record, which ends the request. `line` is its line in the body, if known.
   void reject_next(Error error, std::optional<size_t> line = std::nullopt);
   bool has_failed() const { return failure_.has_value(); }

@@ -82,7 +82,7 @@ struct IngestRequest {
         co_return false;
       }
       co_await send(*record);
-      while (deliveries.in_flight_count() >= Intake::kInFlightMax) co_await deliveries.await_oldest(executor);
+      while (deliveries.in_flight_count() >= Intake::kInFlightMax) co_await deliveries.wait_for_oldest(executor);
     }
   }
 
@@ -115,7 +115,7 @@ Intake::Intake(client::Cluster& cluster)
       closing_(cluster.environment().executor) {}
 
 void Intake::add_routes(http::Router& router) {
-  router.add("POST", "/topics/{name}", *this, &Intake::store,
+  router.add("POST", "/topics/{name}", *this, &Intake::produce,
              {.content_types = kTypes, .body_bytes_max = kBodyBytesMax, .streams_body = true});
 }
 
@@ -124,10 +124,10 @@ Task<void> Intake::close() {
   (void)co_await closing_.join();
 }
 
-void Intake::replace(const ProducerPtr& ended) {
-  if (producer_ != ended) return;  // another request already replaced it
+void Intake::replace_producer(const ProducerPtr& failed) {
+  if (producer_ != failed) return;  // another request already replaced it
   producer_ = std::make_shared<client::Producer>(cluster_, producer_options());
-  closing_.spawn([](ProducerPtr ended) -> Task<void> { co_await ended->close(); }, ended);
+  closing_.spawn([](ProducerPtr failed) -> Task<void> { co_await failed->close(); }, failed);
 }
 
 // Creates the topic if it does not exist and the brokers allow automatic creation.
@@ -149,7 +149,7 @@ Task<Result<void>> Intake::find_topic(std::string name) {
                   name));
 }
 
-Task<http::Response> Intake::store(http::Request request) {
+Task<http::Response> Intake::produce(http::Request request) {
   const Result<RecordRules> rules = rules_of(request);
   if (!rules) co_return http::json_error(rules.error());
   const std::string topic = request.path_value("name");
@@ -179,10 +179,10 @@ Task<http::Response> Intake::store(http::Request request) {
   if (ingest.splitter.is_blank() && !ingest.deliveries.has_failed()) {
     co_return http::json_error(400, "the request body is empty; send a JSON value, an array of values, or one value per line");
   }
-  while (ingest.deliveries.in_flight_count() > 0) co_await ingest.deliveries.await_oldest(executor);
+  while (ingest.deliveries.in_flight_count() > 0) co_await ingest.deliveries.wait_for_oldest(executor);
   // A user without any write permission is denied a producer id, which is fatal for the producer. The permission may be granted
   // later.
-  if (ingest.deliveries.failure() == ErrorCode::kClusterAuthorizationFailed) replace(producer);
+  if (ingest.deliveries.failure() == ErrorCode::kClusterAuthorizationFailed) replace_producer(producer);
   co_return ingest.deliveries.response();
 }
 

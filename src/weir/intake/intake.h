@@ -29,13 +29,13 @@ class Intake {
   void add_routes(http::Router& router);
   runtime::Task<void> close();
 
-  runtime::Task<http::Response> store(http::Request request);
+  runtime::Task<http::Response> produce(http::Request request);
 
  private:
   using ProducerPtr = std::shared_ptr<client::Producer>;
   runtime::Task<Result<void>> find_topic(std::string name);
   // Replaces a producer that has failed permanently.
-  void replace(const ProducerPtr& ended);
+  void replace_producer(const ProducerPtr& failed);
 
   client::Cluster& cluster_;
   ProducerPtr producer_;

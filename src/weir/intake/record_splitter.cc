@@ -12,16 +12,16 @@ bool is_space(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; 
 
 }  // namespace
 
-void RecordSplitter::add(std::string_view piece) {
-  buffer_.erase(0, at_);
-  scan_ -= at_;
-  at_ = 0;
-  buffer_.append(piece);
+void RecordSplitter::add(std::string_view chunk) {
+  buffer_.erase(0, position_);
+  scan_ -= position_;
+  position_ = 0;
+  buffer_.append(chunk);
 }
 
 void RecordSplitter::skip_space() {
-  for (; at_ < buffer_.size() && is_space(buffer_[at_]); ++at_) line_ += buffer_[at_] == '\n' ? 1 : 0;
-  scan_ = at_;
+  for (; position_ < buffer_.size() && is_space(buffer_[position_]); ++position_) line_ += buffer_[position_] == '\n' ? 1 : 0;
+  scan_ = position_;
 }
 
 // Returns false until enough bytes have arrived to detect a byte order mark.
@@ -32,23 +32,23 @@ Result<bool> RecordSplitter::skip_byte_order_mark() {
   is_bom_skipped_ = true;
   const Result<std::string_view> text = text_of_first_piece(buffer_);
   if (!text) return fail(ErrorCode::kInvalidArgument, text.error().message());
-  at_ = scan_ = buffer_.size() - text->size();
+  position_ = scan_ = buffer_.size() - text->size();
   return true;
 }
 
 Result<bool> RecordSplitter::skip_to_value() {
   WEIR_TRY(const bool is_passed, skip_byte_order_mark());
   if (!is_passed) return false;
-  if (scan_ > at_) return true;  // inside a value
+  if (scan_ > position_) return true;  // inside a value
   line_ += std::exchange(lines_in_value_, 0);
   for (;;) {
     skip_space();
-    if (at_ == buffer_.size()) {
+    if (position_ == buffer_.size()) {
       const bool is_whole = state_ == State::kStart || state_ == State::kValues || state_ == State::kAfterArray;
       if (is_ended_ && !is_whole) return fail(ErrorCode::kInvalidArgument, "unterminated array: expected \"]\"");
       return false;
     }
-    const char c = buffer_[at_];
+    const char c = buffer_[position_];
     if (state_ == State::kStart) {
       state_ = c == '[' ? State::kFirstItem : State::kValues;
       if (c != '[') return true;
@@ -63,7 +63,7 @@ Result<bool> RecordSplitter::skip_to_value() {
     } else {
       return true;
     }
-    ++at_;
+    ++position_;
   }
 }
 
@@ -85,11 +85,11 @@ bool RecordSplitter::scan_to_value_end() {
     } else if (c == '}' || c == ']') {
       if (depth_ > 0) --depth_;
       // An unmatched bracket ends the scalar before it. On its own it becomes an invalid record.
-      else if (scan_ > at_)
+      else if (scan_ > position_)
         return true;
       if (depth_ == 0) return ++scan_, true;
     } else if (depth_ == 0 && (is_space(c) || c == ',')) {
-      if (scan_ == at_) ++scan_;
+      if (scan_ == position_) ++scan_;
       return true;
     }
     if (c == '\n') ++lines_in_value_;
@@ -101,14 +101,14 @@ Result<std::optional<std::string_view>> RecordSplitter::next() {
   WEIR_TRY(const bool is_at_value, skip_to_value());
   if (!is_at_value) return std::nullopt;
   const bool is_whole = scan_to_value_end();
-  const std::string_view value = std::string_view(buffer_).substr(at_, scan_ - at_);
+  const std::string_view value = std::string_view(buffer_).substr(position_, scan_ - position_);
   if (!is_whole && value.size() <= record_bytes_max_ && !is_ended_) return std::nullopt;
   // A missing bracket or quote swallows the rest of the body. Report where the syntax first went wrong.
   if (!is_whole && (is_ended_ || !is_json_prefix(value))) WEIR_CHECK(check_json(value));
   if (value.size() > record_bytes_max_) {
     return fail(ErrorCode::kMessageTooLarge, fmt::format("the record is larger than {} bytes", record_bytes_max_));
   }
-  at_ = scan_;
+  position_ = scan_;
   depth_ = 0;
   in_string_ = is_escaped_ = false;
   if (state_ != State::kValues) state_ = State::kAfterItem;

@@ -24,7 +24,7 @@ class RecordSplitter {
   explicit RecordSplitter(bool splits_arrays, size_t record_bytes_max = kRecordBytesMax)
       : record_bytes_max_(record_bytes_max), state_(splits_arrays ? State::kStart : State::kValues) {}
 
-  void add(std::string_view piece);
+  void add(std::string_view chunk);
   void end() { is_ended_ = true; }
   // The next record, valid until add(). Returns nullopt if no complete record is buffered, or after end() if none remain. Errors:
   // kInvalidArgument, kMessageTooLarge.
@@ -40,14 +40,14 @@ class RecordSplitter {
   void skip_space();
   // Consumes the separators before the next value. Returns false if no value starts yet.
   Result<bool> skip_to_value();
-  // Advances scan_ to the end of the value at at_. Returns false if the value is incomplete.
+  // Advances scan_ to the end of the value at position_. Returns false if the value is incomplete.
   bool scan_to_value_end();
 
   const size_t record_bytes_max_;
   std::string buffer_;
-  size_t at_ = 0;    // the start of the unreturned input
-  size_t scan_ = 0;  // how far the value at at_ has been scanned
-  int depth_ = 0;    // the bracket depth at scan_
+  size_t position_ = 0;  // the start of the unreturned input
+  size_t scan_ = 0;      // how far the value at position_ has been scanned
+  int depth_ = 0;        // the bracket depth at scan_
   bool in_string_ = false;
   bool is_escaped_ = false;
   State state_;

@@ -99,9 +99,9 @@ Task<void> ClusterLists::refresh_retention(const std::vector<TopicPtr>* topics) 
   const MonoTime now = cluster_.environment().executor.now();
   protocol::DescribeConfigsRequest request;
   for (const TopicPtr& topic : *topics) {
-    const auto known = topic_states_.find(topic->name);
-    if (known != topic_states_.end() && known->second.config_read_at != MonoTime() &&
-        now - known->second.config_read_at < kRetentionAge)
+    const auto state = topic_states_.find(topic->name);
+    if (state != topic_states_.end() && state->second.config_read_at != MonoTime() &&
+        now - state->second.config_read_at < kRetentionAge)
       continue;
     request.resources.push_back({.resource_type = static_cast<int8_t>(client::ResourceType::kTopic),
                                  .resource_name = topic->name,
@@ -111,20 +111,20 @@ Task<void> ClusterLists::refresh_retention(const std::vector<TopicPtr>* topics) 
   const auto response = co_await cluster_.call_any(std::move(request), patience());
   if (!response) co_return;  // keep the cached values
   for (const auto& topic : response->results) {
-    TopicState& known = topic_states_[topic.resource_name];
+    TopicState& state = topic_states_[topic.resource_name];
     if (topic.error_code != ErrorCode::kNone)
-      known.retention_ms.reset();
+      state.retention_ms.reset();
     else
-      known.retention_ms = is_deleted_by_age(topic) ? config_number(topic, "retention.ms", -1) : -1;
-    known.config_read_at = now;
+      state.retention_ms = is_deleted_by_age(topic) ? config_number(topic, "retention.ms", -1) : -1;
+    state.config_read_at = now;
   }
 }
 
 // Records per second since the previous sample; negative for the first sample.
-double ClusterLists::rate_of(TopicState& known, int64_t written) const {
+double ClusterLists::rate_of(TopicState& state, int64_t written) const {
   const MonoTime now = cluster_.environment().executor.now();
-  const double seconds = std::chrono::duration<double>(now - std::exchange(known.sampled_at, now)).count();
-  const int64_t before = std::exchange(known.written, written);
+  const double seconds = std::chrono::duration<double>(now - std::exchange(state.sampled_at, now)).count();
+  const int64_t before = std::exchange(state.written, written);
   if (before < 0 || seconds <= 0) return -1;
   return std::round(static_cast<double>(std::max<int64_t>(written - before, 0)) / seconds * 10) / 10;
 }
@@ -150,8 +150,8 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
       written += end->second.value();
       records += end->second.value() - begin->second.value();
     }
-    TopicState& known = topic_states_[topic->name];
-    const double rate = rate_of(known, written);
+    TopicState& state = topic_states_[topic->name];
+    const double rate = rate_of(state, written);
     const auto size = bytes.find(topic->name);
     rows.text(topic->name)
         .integer(static_cast<int64_t>(topic->partitions.size()))
@@ -161,8 +161,8 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
       rows.integer_or_null(-1);
     else
       rows.real(rate);
-    if (known.retention_ms)
-      rows.integer(*known.retention_ms);
+    if (state.retention_ms)
+      rows.integer(*state.retention_ms);
     else
       rows.integer_or_null(-1);
   }

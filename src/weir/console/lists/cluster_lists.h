@@ -48,7 +48,7 @@ class ClusterLists {
   Task<Result<Offsets>> offsets(const std::vector<client::TopicPtr>* topics, int64_t mark);
   Task<Result<std::map<std::string, int64_t>>> sizes();
   Task<void> refresh_retention(const std::vector<client::TopicPtr>* topics);
-  double rate_of(TopicState& known, int64_t written) const;
+  double rate_of(TopicState& state, int64_t written) const;
   void record_end_offsets(const Offsets& ends);
   int64_t lag_ms(const client::PartitionKey& partition, Offset committed) const;
 

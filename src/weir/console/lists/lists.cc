@@ -33,9 +33,9 @@ std::span<const ListKind> Lists::kinds() { return kListKinds; }
 Task<Result<engine::ViewRows>> Lists::read(engine::Engine::ReadQuery query) {
   Result<engine::ViewRows> all = fail(ErrorCode::kNotFound, fmt::format("list \"{}\" does not exist", query.view));
   if (query.view == "~about")
-    all = history_.about(user_.can_describe_cluster());
+    all = history_.info_rows(user_.can_describe_cluster());
   else if (query.view == "~flow")
-    all = user_.can_describe_cluster() ? history_.flow() : NodeHistory().flow();
+    all = user_.can_describe_cluster() ? history_.ingest_rates() : NodeHistory().ingest_rates();
   else if (query.view == "~topics")
     all = co_await cluster_lists_.topics();
   else if (query.view == "~groups")

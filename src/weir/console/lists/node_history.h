@@ -16,12 +16,12 @@ class NodeHistory {
   static constexpr size_t kSeconds = 20 * 60;
 
   // Records a sample. `now` is the wall clock time. The latest one-second bucket is incomplete.
-  void tick(const NodeFacts& facts, const runtime::DiskSpace& disk, TimestampMs now);
+  void tick(const NodeInfo& node_info, const runtime::DiskSpace& disk, TimestampMs now);
 
-  engine::ViewRows flow() const;
-  // `with_state` adds the mail server, the start time, and CPU, memory and disk usage.
-  engine::ViewRows about(bool with_state) const;
-  std::string about_json(bool with_state) const;
+  engine::ViewRows ingest_rates() const;
+  // `include_details` adds the mail server, the start time, and CPU, memory and disk usage.
+  engine::ViewRows info_rows(bool include_details) const;
+  std::string info_json(bool include_details) const;
 
  private:
   struct Second {
@@ -30,7 +30,7 @@ class NodeHistory {
     uint64_t bytes = 0;
   };
   std::deque<Second> seconds_;
-  NodeFacts facts_;
+  NodeInfo node_info_;
   runtime::DiskSpace disk_;
   TimestampMs last_tick_ms_ = 0;
   double cpu_ = 0;  // 0 to 1

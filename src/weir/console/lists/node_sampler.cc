@@ -7,7 +7,7 @@ namespace weir::console {
 
 using runtime::Task;
 
-NodeSampler::NodeSampler(runtime::Environment& env, const NodeFactsSource& node) : env_(env), node_(node), tasks_(env.executor) {
+NodeSampler::NodeSampler(runtime::Environment& env, const NodeInfoSource& node) : env_(env), node_(node), tasks_(env.executor) {
   sample_node();
   tasks_.spawn(&NodeSampler::sample_every_second, this);
 }
@@ -27,7 +27,7 @@ Task<void> NodeSampler::close() {
 }
 
 void NodeSampler::sample_node() {
-  history_.tick(node_.facts(), disk_, env_.clock.wall_ms());
+  history_.tick(node_.node_info(), disk_, env_.clock.wall_ms());
   sampled_.notify_all();
 }
 
@@ -36,7 +36,7 @@ Task<void> NodeSampler::sample_disk() {
     return static_cast<double>(space.usable_bytes) / static_cast<double>(std::max<uint64_t>(space.total_bytes, 1));
   };
   std::optional<runtime::DiskSpace> fullest;
-  const std::vector<std::string> directories = node_.facts().directories;
+  const std::vector<std::string> directories = node_.node_info().directories;
   for (const std::string& directory : directories) {
     const Result<runtime::DiskSpace> space = co_await env_.disk.space(directory);
     if (space && (!fullest || left(*space) < left(*fullest))) fullest = *space;

@@ -13,7 +13,7 @@ namespace weir::console {
 
 class NodeSampler {
  public:
-  NodeSampler(runtime::Environment& env, const NodeFactsSource& node);
+  NodeSampler(runtime::Environment& env, const NodeInfoSource& node);
 
   const NodeHistory& history() const { return history_; }
   // Takes a sample immediately.
@@ -28,7 +28,7 @@ class NodeSampler {
   static runtime::Task<void> sample_every_second(NodeSampler* self);
 
   runtime::Environment& env_;
-  const NodeFactsSource& node_;
+  const NodeInfoSource& node_;
   NodeHistory history_;
   runtime::DiskSpace disk_;  // the fullest of the node's disks
   runtime::WaitQueue sampled_;

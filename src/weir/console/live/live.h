@@ -82,7 +82,7 @@ class Live {
   std::vector<SubscriptionPtr> subscriptions_of(std::string_view list) const;
   std::vector<SubscriptionPtr> views_to_read() const;
   bool is_stale(const Subscription& subscription) const;
-  void update_panel(Subscription& subscription, const Result<engine::ViewRows>& found, uint64_t change);
+  void update_panel(Subscription& subscription, const Result<engine::ViewRows>& result, uint64_t change);
 
   runtime::Environment& env_;
   EngineReader& engine_;

@@ -109,14 +109,14 @@ Task<void> Live::read_views_once(std::vector<SubscriptionPtr> subscriptions) {
   updated_.notify_all();
 }
 
-void Live::update_panel(Subscription& subscription, const Result<engine::ViewRows>& found, uint64_t change) {
+void Live::update_panel(Subscription& subscription, const Result<engine::ViewRows>& result, uint64_t change) {
   subscription.change = change;
   subscription.read = env_.executor.now();
-  const ErrorCode code = found ? ErrorCode::kNone : found.error().code();
-  if (found) subscription.panel.update(*found, revision_);
+  const ErrorCode code = result ? ErrorCode::kNone : result.error().code();
+  if (result) subscription.panel.update(*result, revision_);
   // A view that does not exist yet is omitted; one that was dropped is emptied.
   else if (code != ErrorCode::kUnavailable && (code != ErrorCode::kNotFound || subscription.panel.is_loaded())) {
-    subscription.panel.set_error(found.error().message(), revision_);
+    subscription.panel.set_error(result.error().message(), revision_);
   }
 }
 

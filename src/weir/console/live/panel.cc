@@ -19,7 +19,7 @@ std::string key_text(const std::vector<size_t>& key, const std::vector<columnar:
 
 }  // namespace
 
-bool Panel::update(const engine::ViewRows& found, uint64_t revision) {
+bool Panel::update(const engine::ViewRows& result, uint64_t revision) {
   const bool is_first = history_start_ == 0 || !error_.empty();
   if (is_first) {
     rows_.clear();
@@ -27,15 +27,15 @@ bool Panel::update(const engine::ViewRows& found, uint64_t revision) {
     error_.clear();
     history_start_ = changed_ = revision;
   }
-  frontier_ = found.frontier;
-  const RowWriter writer(found.schema);
+  frontier_ = result.frontier;
+  const RowWriter writer(result.schema);
   size_t index = 0;
-  for (const std::vector<columnar::Value>& values : found.rows) {
+  for (const std::vector<columnar::Value>& values : result.rows) {
     std::string json;
     writer.add(json, values);
     // Without a key, duplicate rows are distinguished by a suffix.
-    std::string key = found.key.empty() && found.rows.size() > 1 ? json : key_text(found.key, values);
-    while (found.key.empty() && rows_.contains(key) && rows_[key].seen == revision) key += '+';
+    std::string key = result.key.empty() && result.rows.size() > 1 ? json : key_text(result.key, values);
+    while (result.key.empty() && rows_.contains(key) && rows_[key].seen == revision) key += '+';
     Row& row = rows_[std::move(key)];
     row.seen = revision;
     row.index = index++;

@@ -22,7 +22,7 @@ class Panel {
   static constexpr size_t kDeletionsMax = 10'000;
 
   // Replaces the rows as of `revision`. Returns false if nothing changed.
-  bool update(const engine::ViewRows& found, uint64_t revision);
+  bool update(const engine::ViewRows& result, uint64_t revision);
   // Replaces the rows with an error message.
   bool set_error(std::string message, uint64_t revision);
   // The changes after revision `seen`, such as {"reset":true,"rows":[["412",{...}]],"gone":[]}. Empty if there are none.

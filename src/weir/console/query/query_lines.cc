@@ -47,18 +47,18 @@ void QueryLines::add_end(std::string_view tag, std::string_view text, std::strin
   rows_ = 0;
 }
 
-void QueryLines::add(engine::ResultChunk found) {
-  if (!has_columns_ && found.columns != nullptr) add_columns(*found.columns);
-  for (columnar::Batch& batch : found.batches) {
+void QueryLines::add(engine::ResultChunk chunk) {
+  if (!has_columns_ && chunk.columns != nullptr) add_columns(*chunk.columns);
+  for (columnar::Batch& batch : chunk.batches) {
     rows_ += batch.rows;
     parts_.emplace_back(std::move(batch));
   }
-  const engine::QueryProgress& progress = found.progress;
+  const engine::QueryProgress& progress = chunk.progress;
   codec::JsonWriter json;
   json.begin_object().key("progress").begin_object().field("read", progress.records);
   json.field("left", progress.remaining_records < 0 ? std::nullopt : std::optional(progress.remaining_records));
   parts_.emplace_back(json.end_object().end_object().take_line());
-  if (found.is_last) add_end(fmt::format("SELECT {}", rows_), "", found.warning);
+  if (chunk.is_last) add_end(fmt::format("SELECT {}", rows_), "", chunk.warning);
 }
 
 void QueryLines::add(engine::StatementResult result) {
@@ -80,7 +80,7 @@ void QueryLines::add(const Error& error) {
 
 void QueryLines::take_rows(std::string& out, const columnar::Batch& batch) {
   out += "{\"rows\":[";
-  for (const char* between = ""; row_ < batch.rows && out.size() < kPieceBytes; between = ",") {
+  for (const char* between = ""; row_ < batch.rows && out.size() < kChunkBytes; between = ",") {
     out.append(between).append("[");
     for (size_t column = 0; column < batch.columns.size(); ++column) {
       if (column > 0) out += ',';
@@ -94,7 +94,7 @@ void QueryLines::take_rows(std::string& out, const columnar::Batch& batch) {
 
 std::string QueryLines::take() {
   std::string out;
-  while (!parts_.empty() && out.size() < kPieceBytes) {
+  while (!parts_.empty() && out.size() < kChunkBytes) {
     if (const auto* const line = std::get_if<std::string>(&parts_.front())) {
       out += *line;
     } else {

@@ -18,7 +18,7 @@ namespace weir::console {
 class QueryLines {
  public:
   // Adds the next rows of a query. If `chunk.is_last` is set, also ends the result.
-  void add(engine::ResultChunk found);
+  void add(engine::ResultChunk chunk);
   // Adds the complete result of a statement.
   void add(engine::StatementResult result);
   void add(const Error& error);
@@ -27,7 +27,7 @@ class QueryLines {
   std::string take();
 
  private:
-  static constexpr size_t kPieceBytes = 64 << 10;
+  static constexpr size_t kChunkBytes = 64 << 10;
 
   void add_columns(const columnar::Schema& schema);
   void add_end(std::string_view tag, std::string_view text, std::string_view warning);

@@ -19,7 +19,7 @@ HttpService::HttpService(runtime::Environment environment, const HttpServiceOpti
                             environment.random,   options.tls_network == nullptr ? environment.network : *options.tls_network,
                             environment.disk,     environment.offload,
                             environment.log},
-      sampler_(environment_, options.facts),
+      sampler_(environment_, options.node_info),
       users_({environment_, options.access_control, options.backends, sampler_, options.fallback, options.names}),
       auth_handler_(environment_, options.access_control, http::CsrfGuard(options.names), authenticated_handler(options.quotas),
                     options.fallback, options.provider, options.revoked_logins),

@@ -19,7 +19,7 @@ namespace weir::node {
 struct HttpServiceOptions {
   const auth::AccessControl& access_control;
   console::UserBackendFactory& backends;
-  const console::NodeFactsSource& facts;
+  const console::NodeInfoSource& node_info;
   http::Handler& fallback;  // serves paths that the console does not, and / for non-browser clients
   console::HostNames names = {};
   const runtime::Event* ready = nullptr;             // until it is set, only health checks and metrics are served

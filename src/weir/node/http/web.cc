@@ -42,7 +42,7 @@ Task<Result<void>> Web::open() {
       context_.named("http", context_.to_brokers),
       HttpServiceOptions{.access_control = security_.access_control,
                          .backends = *this,
-                         .facts = *this,
+                         .node_info = *this,
                          .fallback = *pages_,
                          .names = names(),
                          .ready = &context_.ready,
@@ -100,25 +100,25 @@ Task<Result<void>> Web::stop() {
   co_return Result<void>();
 }
 
-console::NodeFacts Web::facts() const {
+console::NodeInfo Web::node_info() const {
   const NodeOptions& options = context_.options;
   const replication::PartitionTraffic traffic = directories_.partitions().traffic();
-  console::NodeFacts facts{.version = std::string(kVersion),
-                           .node = options.server.node_id.value(),
-                           .cluster = options.server.cluster_id,
-                           .kafka = kafka_addresses(options),
-                           .mail = options.engine.sender.smtp_url,
-                           .records_in = traffic.records_in,
-                           .bytes_in = traffic.bytes_in,
-                           .directories = options.logs.dirs};
-  if (options.process == nullptr) return facts;
+  console::NodeInfo node_info{.version = std::string(kVersion),
+                              .node = options.server.node_id.value(),
+                              .cluster = options.server.cluster_id,
+                              .kafka = kafka_addresses(options),
+                              .mail = options.engine.sender.smtp_url,
+                              .records_in = traffic.records_in,
+                              .bytes_in = traffic.bytes_in,
+                              .directories = options.logs.dirs};
+  if (options.process == nullptr) return node_info;
   const ProcessStats stats = options.process->stats();
-  facts.started = TimestampMs(stats.start_unix_seconds * 1000);
-  facts.cpu_seconds = stats.cpu_seconds;
-  facts.cores = stats.cores;
-  facts.memory_bytes = stats.resident_bytes;
-  sql_.add_usage(facts);
-  return facts;
+  node_info.started = TimestampMs(stats.start_unix_seconds * 1000);
+  node_info.cpu_seconds = stats.cpu_seconds;
+  node_info.cores = stats.cores;
+  node_info.memory_bytes = stats.resident_bytes;
+  sql_.add_usage(node_info);
+  return node_info;
 }
 
 std::optional<runtime::Endpoint> Web::endpoint() const {

@@ -17,7 +17,7 @@ namespace weir::node {
 // The owner's HTTP socket, in the node's state_dir.
 inline constexpr std::string_view kWebSocket = "web.sock";
 
-class Web final : public Component, public console::NodeFactsSource, console::UserBackendFactory {
+class Web final : public Component, public console::NodeInfoSource, console::UserBackendFactory {
  public:
   Web(NodeContext& context, const Directories& directories, const Controller& controller, const Broker& broker, SqlService& sql,
       const ServiceSecurity& security);
@@ -25,7 +25,7 @@ class Web final : public Component, public console::NodeFactsSource, console::Us
   Task<Result<void>> check() override;
   Task<Result<void>> open() override;
   Task<Result<void>> stop() override;
-  console::NodeFacts facts() const override;
+  console::NodeInfo node_info() const override;
 
   // The listening address. Valid after open().
   std::optional<runtime::Endpoint> endpoint() const;

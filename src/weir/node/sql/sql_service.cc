@@ -115,9 +115,9 @@ Task<void> SqlService::add_metrics(std::string* text) {
   add_engine_metrics(*text, engine_metrics_);
 }
 
-void SqlService::add_usage(console::NodeFacts& facts) const {
-  facts.cpu_seconds += supervisor_->cpu_seconds();
-  if (supervisor_->current() != nullptr) facts.memory_bytes += supervisor_->current()->stats().resident_bytes;
+void SqlService::add_usage(console::NodeInfo& node_info) const {
+  node_info.cpu_seconds += supervisor_->cpu_seconds();
+  if (supervisor_->current() != nullptr) node_info.memory_bytes += supervisor_->current()->stats().resident_bytes;
 }
 
 }  // namespace weir::node

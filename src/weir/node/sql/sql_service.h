@@ -49,7 +49,7 @@ class SqlService final : public Component, public pgwire::SessionRunner {
   // reported as down.
   Task<void> add_metrics(std::string* text);
   // Adds the CPU time and memory of the process.
-  void add_usage(console::NodeFacts& facts) const;
+  void add_usage(console::NodeInfo& node_info) const;
 
  private:
   std::string address() const;

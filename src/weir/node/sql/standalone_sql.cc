@@ -18,7 +18,7 @@ namespace weir::node {
 namespace {
 
 // Serves metrics and health checks, and provides the console with process information and its backends.
-class SqlPages final : public http::Handler, public console::NodeFactsSource, public console::UserBackendFactory {
+class SqlPages final : public http::Handler, public console::NodeInfoSource, public console::UserBackendFactory {
  public:
   SqlPages(runtime::Environment& environment, const StandaloneSqlOptions& options, const runtime::Event& ready, EngineHost& host)
       : environment_(environment), options_(options), ready_(ready), host_(host), engine_(host) {}
@@ -53,18 +53,18 @@ class SqlPages final : public http::Handler, public console::NodeFactsSource, pu
             .sql = std::make_unique<console::LocalSqlRoutes>(environment_, engine_)};
   }
 
-  console::NodeFacts facts() const override {
-    console::NodeFacts facts{.version = std::string(kVersion),
-                             .kafka = kafka(),
-                             .mail = options_.engine.sender.smtp_url,
-                             .directories = {options_.engine.dir}};
-    if (options_.process == nullptr) return facts;
+  console::NodeInfo node_info() const override {
+    console::NodeInfo node_info{.version = std::string(kVersion),
+                                .kafka = kafka(),
+                                .mail = options_.engine.sender.smtp_url,
+                                .directories = {options_.engine.dir}};
+    if (options_.process == nullptr) return node_info;
     const ProcessStats stats = options_.process->stats();
-    facts.started = TimestampMs(stats.start_unix_seconds * 1000);
-    facts.cpu_seconds = stats.cpu_seconds;
-    facts.cores = stats.cores;
-    facts.memory_bytes = stats.resident_bytes;
-    return facts;
+    node_info.started = TimestampMs(stats.start_unix_seconds * 1000);
+    node_info.cpu_seconds = stats.cpu_seconds;
+    node_info.cores = stats.cores;
+    node_info.memory_bytes = stats.resident_bytes;
+    return node_info;
   }
 
  private:
@@ -94,7 +94,7 @@ Task<Result<void>> StandaloneSql::run(runtime::StopToken stop) {
   SqlPages pages(environment_, options_, ready, host);
   const AllowAll access_control;
   HttpService http_service(environment_,
-                           {.access_control = access_control, .backends = pages, .facts = pages, .fallback = pages});
+                           {.access_control = access_control, .backends = pages, .node_info = pages, .fallback = pages});
   LocalSessions sessions(environment_, host, nullptr);
   PgService pg_service(environment_, options_.postgres, sessions);
   Result<void> outcome = co_await http_service.listen(options_.http);

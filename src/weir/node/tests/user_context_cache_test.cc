@@ -26,7 +26,7 @@ class AuthenticatingAccessControl final : public auth::AccessControl {
 };
 
 // Stubs for everything that a user context needs.
-class StubServices final : public console::UserBackendFactory, public console::NodeFactsSource, public http::Handler {
+class StubServices final : public console::UserBackendFactory, public console::NodeInfoSource, public http::Handler {
  public:
   explicit StubServices(const runtime::Environment& environment) : no_sql_(environment, nullptr) {}
   console::UserBackends backends_for(const auth::Caller& caller) override {
@@ -35,7 +35,7 @@ class StubServices final : public console::UserBackendFactory, public console::N
             .engine = std::make_unique<RemoteEngine>(no_sql_, caller),
             .sql = std::make_unique<HttpRelay>(no_sql_, waiting_, caller)};
   }
-  console::NodeFacts facts() const override { return {}; }
+  console::NodeInfo node_info() const override { return {}; }
   Task<http::Response> handle(http::Request request) override {
     co_return http::Response{.fields = {}, .body = "plain " + request.target};
   }
