@@ -68,10 +68,10 @@ std::string setting(const Settings& settings, const std::string& name, std::stri
 
 void settle(alert::AlertDataflow& part, uint64_t epoch, columnar::TimestampUs now) {
   const streams::Frontier at{.epoch = epoch, .watermark = now, .now = now};
-  while (part.settle(at) == streams::Step::kFull) {
+  while (part.finish_epoch(at) == streams::Step::kMoreOutput) {
   }
   part.publish(at);
-  part.durable(epoch);
+  part.on_durable(epoch);
 }
 
 runtime::Task<int> deliver(runtime::Environment& env, Settings settings) {

@@ -68,7 +68,7 @@ class Teller final : public streams::Dataflow {
     total_ += rows.rows;
     return Step::kDone;
   }
-  Step settle(const Frontier& at) override {
+  Step finish_epoch(const Frontier& at) override {
     if (stored() == total_) return Step::kDone;
     table_.put(kTotal, {reinterpret_cast<const char*>(&total_), sizeof total_});
     waiting_.push_back({at.epoch, total_});
@@ -84,12 +84,12 @@ class Teller final : public streams::Dataflow {
     outside_.violate("half-epoch", fmt::format("epoch {}: {} records by writer, {} in all", at.epoch, seen, total_));
   }
   std::vector<streams::Table*> tables() override { return {&table_}; }
-  void restored() override {
+  void on_restored() override {
     total_ = stored();
     if (total_ > 0) outside_.reached("views: came back with state");
   }
   bool has_unsynced_output() const override { return !waiting_.empty(); }
-  void durable(uint64_t epoch) override {
+  void on_durable(uint64_t epoch) override {
     while (!waiting_.empty() && waiting_.front().epoch <= epoch) {
       outside_.told = std::max(outside_.told, waiting_.front().total);
       ++outside_.epochs_told;

@@ -31,7 +31,7 @@ void run_alert(benchmark::State& state, int64_t rate, int64_t count, int64_t beh
     for (const columnar::Batch& batch : batches) part.change(0, batch);
     settle(part, time - behind_us, time, ++epoch);
     for (streams::Table* table : part.tables()) table->take_changes([](std::string_view, std::optional<std::string_view>) {});
-    part.durable(epoch);
+    part.on_durable(epoch);
   }
   state.SetItemsProcessed(state.iterations() * count);
 }

@@ -150,7 +150,7 @@ std::vector<streams::Table*> AlertDataflow::tables() {
   return all;
 }
 
-void AlertDataflow::restored() {
+void AlertDataflow::on_restored() {
   if (const auto tick = find_metadata(metadata_, kTickKey)) tick_ = until_ = *tick;
   clock_.on_restored();
   inheritance_.on_restored();
@@ -178,17 +178,17 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
   return Step::kDone;
 }
 
-Step AlertDataflow::settle(const Frontier& at) {
+Step AlertDataflow::finish_epoch(const Frontier& at) {
   if (!is_finishing_epoch_) begin_epoch(at);
   // Each call performs one step of one tick, so that other dataflows are not starved.
   switch (stage_) {
     case Stage::kBegin:
-      if (begin_tick()) return Step::kFull;
+      if (begin_tick()) return Step::kMoreOutput;
       break;
-    case Stage::kRows: feed_rows(); return Step::kFull;
-    case Stage::kGraph: finish_graph_epoch(at); return Step::kFull;
-    case Stage::kKeys: apply_key_changes(at); return Step::kFull;
-    case Stage::kTimers: fire_due_timers(at); return Step::kFull;
+    case Stage::kRows: feed_rows(); return Step::kMoreOutput;
+    case Stage::kGraph: finish_graph_epoch(at); return Step::kMoreOutput;
+    case Stage::kKeys: apply_key_changes(at); return Step::kMoreOutput;
+    case Stage::kTimers: fire_due_timers(at); return Step::kMoreOutput;
   }
   rows_.end();
   view_rows_.end();
@@ -267,7 +267,7 @@ void AlertDataflow::feed_rows() {
 void AlertDataflow::finish_graph_epoch(const Frontier& at) {
   const Frontier tick{.epoch = at.epoch, .positions = {}, .watermark = has_event_time_ ? tick_ : at.watermark, .now = at.now};
   streams::Output out;
-  const Step step = graph_.settle(tick, out);
+  const Step step = graph_.finish_epoch(tick, out);
   for (const streams::Batch& delta : out.batches) tracker_.change(delta);
   if (step == Step::kDone) stage_ = Stage::kKeys;
 }

@@ -58,18 +58,18 @@ class AlertDataflow final : public streams::Dataflow {
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }
   bool reads_column(size_t input, size_t column) const override;
   streams::Step change(size_t input, const streams::Batch& delta) override;
-  streams::Step settle(const streams::Frontier& at) override;
+  streams::Step finish_epoch(const streams::Frontier& at) override;
   const std::vector<streams::Batch>& changes() const override { return no_changes_; }
   void publish(const streams::Frontier& at) override {}
   std::vector<streams::Table*> tables() override;
-  void restored() override;
+  void on_restored() override;
   size_t pending_bytes() const override { return graph_.pending_bytes(); }
   void release_state() override { graph_.release_state(); }
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
   bool has_unsynced_output() const override { return outbox_.has_uncommitted(); }
-  void durable(uint64_t epoch) override { outbox_.on_durable(epoch); }
+  void on_durable(uint64_t epoch) override { outbox_.on_durable(epoch); }
   bool needs_epoch(TimestampUs now) const override;
-  streams::RowLosses losses() const override { return graph_.losses(); }
+  streams::DroppedRowCounts dropped_rows() const override { return graph_.dropped_rows(); }
 
  private:
   // The stages of processing one tick.

@@ -38,9 +38,9 @@ TEST(AlertDataflow, sends_after_the_delay_once_durable) {
   EXPECT_EQ(state_of(part), State::kPending);
   EXPECT_TRUE(part.has_unsynced_output());
   EXPECT_FALSE(part.outbox().next());
-  part.durable(1);
+  part.on_durable(1);
   EXPECT_FALSE(part.outbox().next());
-  part.durable(2);
+  part.on_durable(2);
   EXPECT_FALSE(part.has_unsynced_output());
 
   const auto ref = part.outbox().next();
@@ -143,7 +143,7 @@ TEST(AlertDataflow, a_rejected_message_is_listed_with_its_reason) {
   AlertDataflow part(definition, {shop_source()});
   part.change(0, shop_batch(kThreeLooks));
   settle(part, after(30), after(31));
-  part.durable(1);
+  part.on_durable(1);
   const auto mail = part.outbox().next();
   const auto webhook = part.outbox().next();
   ASSERT_TRUE(mail && webhook);
@@ -164,7 +164,7 @@ TEST(AlertDataflow, gives_up_after_a_day) {
   AlertDataflow part(hesitant_shopper(), {shop_source()});
   part.change(0, shop_batch(kThreeLooks));
   settle(part, after(30), after(31));
-  part.durable(1);
+  part.on_durable(1);
   const auto ref = part.outbox().next();
   ASSERT_TRUE(ref);
   const SendOutcome away{.kind = SendOutcome::Kind::kRetry, .reason = "connection refused", .is_server_unavailable = true};

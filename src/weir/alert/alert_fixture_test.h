@@ -125,13 +125,13 @@ inline std::unique_ptr<AlertDataflow> restarted(AlertDataflow& part, const Defin
       return true;
     });
   }
-  next->restored();
+  next->on_restored();
   return next;
 }
 
 // Sends what is in the outbox; returns the recipients, sorted.
 inline std::vector<std::string> deliver_all(AlertDataflow& part) {
-  part.durable(UINT64_MAX);
+  part.on_durable(UINT64_MAX);
   std::vector<std::string> recipients;
   while (const auto ref = part.outbox().next()) {
     recipients.push_back(part.outbox().message(*ref).to);
@@ -147,7 +147,7 @@ inline TimestampUs second(double seconds) { return kShopOpens + static_cast<Time
 // Settles the epoch completely, as a job does.
 inline void settle(AlertDataflow& part, TimestampUs watermark, TimestampUs now, uint64_t epoch = 1) {
   const streams::Frontier at{.epoch = epoch, .watermark = watermark, .now = now};
-  while (part.settle(at) == streams::Step::kFull) {
+  while (part.finish_epoch(at) == streams::Step::kMoreOutput) {
   }
   part.publish(at);
 }

@@ -109,7 +109,7 @@ struct World {
       for (const auto& [key, row] : stored[i]) tables[i]->put(key, row);
       tables[i]->take_changes([](std::string_view, std::optional<std::string_view>) {});
     }
-    part->restored();
+    part->on_restored();
   }
 
   // Returns false after the last epoch.
@@ -156,7 +156,7 @@ struct World {
         else
           stored[change.table].erase(change.key);
       }
-      part->durable(one.number);
+      part->on_durable(one.number);
     }
   }
 

@@ -86,7 +86,7 @@ class FakeEngine final : public EngineAccess {
     for (const auto& [name, users] : views_) {
       engine::ObjectStatus& object = objects.emplace_back();
       object = {.kind = "materialized view", .name = name, .unit = "shop", .sql = "CREATE ...", .rows = users.size(), .job = {}};
-      object.job.behind_records = behind;
+      object.job.records_lag = behind;
       object.job.frontier = frontier();
       if (!failure.empty()) object.job.failure = Error(ErrorCode::kDiskError, failure);
     }

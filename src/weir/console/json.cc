@@ -62,7 +62,7 @@ std::string json_of_row(const std::vector<std::pair<std::string, columnar::Value
 
 std::string_view state_of(const engine::ObjectStatus& object) {
   if (object.job.failure) return "stopped";
-  const bool is_behind = object.job.is_catching_up || object.job.behind_records < 0 || object.job.behind_records >= kLagMin;
+  const bool is_behind = object.job.is_catching_up || object.job.records_lag < 0 || object.job.records_lag >= kLagMin;
   return object.has_job() && is_behind ? "catching up" : "up to date";
 }
 

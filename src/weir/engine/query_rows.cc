@@ -170,10 +170,10 @@ Step QueryRows::finish() {
     std::sort(entries_.begin() + static_cast<ptrdiff_t>(run.next), entries_.begin() + static_cast<ptrdiff_t>(run.end));
     runs_.push_back(run);
     sorted_ = run.end;
-    if (sorted_ < entries_.size()) return Step::kFull;
+    if (sorted_ < entries_.size()) return Step::kMoreOutput;
   }
   if (!runs_.empty()) emit_merged();
-  if (!runs_.empty() && remaining_limit_ != 0) return Step::kFull;
+  if (!runs_.empty() && remaining_limit_ != 0) return Step::kMoreOutput;
   drop_collected();
   return Step::kDone;
 }

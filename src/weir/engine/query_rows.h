@@ -29,7 +29,7 @@ class QueryRows {
   void add(const columnar::Batch& input);
   // Whether further rows cannot change the result.
   bool is_limit_reached() const;
-  // Performs one step of sorting after the last row. Call again on kFull.
+  // Performs one step of sorting after the last row. Call again on kMoreOutput.
   streams::Step finish();
   // Removes and returns the next output rows, with the requested columns and without weights.
   std::optional<columnar::Batch> take();

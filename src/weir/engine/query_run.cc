@@ -47,7 +47,7 @@ class QueryRun::TopicInput final : public streams::Dataflow {
     return is_wanted() ? run_.change(inputs_[input], delta) : Step::kDone;
   }
   runtime::WaitQueue* backpressure() override { return run_.is_backpressured() && is_wanted() ? &run_.changed_ : nullptr; }
-  Step settle(const streams::Frontier&) override { return Step::kDone; }
+  Step finish_epoch(const streams::Frontier&) override { return Step::kDone; }
   const std::vector<Batch>& changes() const override { return none_; }
   void publish(const streams::Frontier&) override {}
   std::vector<streams::Table*> tables() override { return run_.graph_.tables(); }
@@ -122,7 +122,7 @@ Task<Result<void>> QueryRun::wait_for_capacity() {
 }
 
 Task<Result<void>> QueryRun::feed(size_t input, const Batch* rows) {
-  for (Step step = Step::kFull; step == Step::kFull && !rows_.is_limit_reached();) {
+  for (Step step = Step::kMoreOutput; step == Step::kMoreOutput && !rows_.is_limit_reached();) {
     step = change(input, *rows);
     WEIR_CO_CHECK(co_await wait_for_capacity());
   }
@@ -149,16 +149,16 @@ Task<Result<void>> QueryRun::feed_snapshots() {
 }
 
 Task<Result<void>> QueryRun::finish() {
-  for (Step step = Step::kFull; step == Step::kFull && !rows_.is_limit_reached();) {
+  for (Step step = Step::kMoreOutput; step == Step::kMoreOutput && !rows_.is_limit_reached();) {
     streams::Output output;
     control_.step([&] {
-      step = graph_.settle({.epoch = 1, .positions = {}, .watermark = streams::kNoTime, .now = 0}, output);
+      step = graph_.finish_epoch({.epoch = 1, .positions = {}, .watermark = streams::kNoTime, .now = 0}, output);
       for (const Batch& found : std::exchange(output.batches, {})) rows_.add(found);
     });
     update_memory_usage();
     WEIR_CO_CHECK(control_.check());
     // A row that cannot be computed fails the query, as in PostgreSQL.
-    if (!output.faults.empty()) co_return fail(output.faults.front().state, output.faults.front().reason);
+    if (!output.failed_rows.empty()) co_return fail(output.failed_rows.front().state, output.failed_rows.front().reason);
     if (rows_.has_ready()) notify();
     WEIR_CO_CHECK(co_await wait_for_capacity());
   }
@@ -196,9 +196,9 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
   while (reading.size() > 0) {
     const streams::JobStatus status = job.status();
     records_ = status.records;
-    remaining_records_ = status.behind_records;
+    remaining_records_ = status.records_lag;
     // Each partition has a fixed end (ScanRange::stops_at_log_end). The job's last epoch delivers the records already taken.
-    has_all = status.behind_records == 0;
+    has_all = status.records_lag == 0;
     if (status.failure || has_all || rows_.is_limit_reached() || control_.is_stopped()) break;
     control_.set_read_ahead_bytes(is_backpressured() ? job.read_ahead_bytes() : 0);
     if (is_backpressured())

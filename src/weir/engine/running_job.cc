@@ -91,7 +91,7 @@ Task<void> RunningJob::run_job(RunningJob* self) {
 Task<void> RunningJob::notify_readers(RunningJob* self) {
   const runtime::StopToken stop = self->stop_.token();
   uint64_t seen = self->job_->status().frontier.epoch;
-  while (co_await self->job_->published(seen, Deadline::never(), stop)) {
+  while (co_await self->job_->wait_published(seen, Deadline::never(), stop)) {
     seen = self->job_->status().frontier.epoch;
     self->update_caught_up();
     self->context_.notifier.notify();
@@ -104,7 +104,7 @@ void RunningJob::update_caught_up() {
   for (const DataflowDefinition& dataflow : spec_.dataflows) {
     if (caught_up_.contains(dataflow.name) || job_->dataflow_status(dataflow.name).is_catching_up) continue;
     caught_up_.insert(dataflow.name);
-    if (streams::TopicSink* const sink = dataflow_named(sinks_, dataflow.name)) sink->caught_up();
+    if (streams::TopicSink* const sink = dataflow_named(sinks_, dataflow.name)) sink->on_caught_up();
   }
   if (caught_up_.size() > before) on_view_ready_();
 }
@@ -138,7 +138,7 @@ Task<Result<void>> RunningJob::store_inherited_state() { return job_->store_init
 
 streams::View* RunningJob::subscribable_view(std::string_view name) const {
   streams::View* const view = is_open_ ? dataflow_named(views_, name) : nullptr;
-  if (view == nullptr || job_->durability()->is_lost(view->changed_epoch())) return nullptr;
+  if (view == nullptr || job_->durable_epoch_tracker()->is_lost(view->changed_epoch())) return nullptr;
   return has_caught_up(name) || is_paused() || has_failed() ? view : nullptr;
 }
 

@@ -63,8 +63,8 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
   };
   if (status.failure)
     add(failure_text(*status.failure, subject, shows_details));
-  else if (status.is_catching_up && status.behind_records > 0)
-    add(fmt::format("is catching up: {} behind", counted_noun(status.behind_records, "record")));
+  else if (status.is_catching_up && status.records_lag > 0)
+    add(fmt::format("is catching up: {} behind", counted_noun(status.records_lag, "record")));
   else if (status.is_catching_up)
     add("is catching up");
   for (const RowIssue& issue : status.issues) add(issue_text(issue, shows_details));

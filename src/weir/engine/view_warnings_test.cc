@@ -24,7 +24,7 @@ WarningSubject view_with_issues() {
 // even with some lag. Fails if a warning is dropped, or if a busy topic alone causes one.
 TEST(ViewWarnings, describe_each_cause_of_an_incomplete_result) {
   WarningSubject view = revenue_view();
-  view.status.behind_records = 50'000;
+  view.status.records_lag = 50'000;
   EXPECT_THAT(view_warnings(view, true), ElementsAre());
   view.status.is_catching_up = true;
   EXPECT_THAT(view_warnings(view, true), ElementsAre("materialized view \"revenue\" is catching up: 50000 records behind"));

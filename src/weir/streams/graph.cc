@@ -68,11 +68,11 @@ struct Graph::State {
   std::vector<Leaf> leaves;
   std::vector<Node> nodes;  // each node precedes its inputs
 
-  std::vector<Delivery> deliveries;                            // a stack; a delivery stays on it while its operator returns kFull
-  size_t settled = 0;                                          // the number of settled nodes, counted from the end
-  Output result;                                               // not yet taken
+  std::vector<Delivery> deliveries;  // a stack; a delivery stays on it while its operator returns kMoreOutput
+  size_t settled = 0;                // the number of settled nodes, counted from the end
+  Output result;                     // not yet taken
   std::map<std::pair<std::string, SqlState>, int64_t> faults;  // of this epoch
-  RowLosses losses;
+  DroppedRowCounts dropped;
   size_t delivery_bytes = 0;
   size_t result_bytes = 0;
   size_t fault_bytes = 0;
@@ -111,25 +111,25 @@ struct Graph::State {
     return step_rows >= kDeliveredRowsPerStep || delivery_bytes + result_bytes >= step_start_bytes + kStepBytesMax;
   }
 
-  // `input`: the batch that the operator processed; null for settle().
+  // `input`: the batch that the operator processed; null for finish_epoch().
   void note_losses(const Output& output, const Batch* input) {
     const auto record_of = [input](std::optional<uint32_t> row) {
       return input != nullptr && row ? record_position_of(*input, *row) : std::nullopt;
     };
     if (output.late_rows > 0) {
-      losses.late = {losses.late.count + static_cast<int64_t>(output.late_rows),
-                     "the watermark was more than a day past the end of its window", record_of(output.last_late_row)};
+      dropped.late = {dropped.late.count + static_cast<int64_t>(output.late_rows),
+                      "the watermark was more than a day past the end of its window", record_of(output.last_late_row)};
     }
     if (output.untimed_rows > 0) {
-      losses.untimed = {losses.untimed.count + static_cast<int64_t>(output.untimed_rows),
-                        "the time column of the window is NULL or out of range", record_of(output.last_untimed_row)};
+      dropped.untimed = {dropped.untimed.count + static_cast<int64_t>(output.untimed_rows),
+                         "the time column of the window is NULL or out of range", record_of(output.last_untimed_row)};
     }
-    const Fault* last = nullptr;
-    for (const Fault& fault : output.faults) {
-      losses.failed.count += fault.weight;
+    const FailedRow* last = nullptr;
+    for (const FailedRow& fault : output.failed_rows) {
+      dropped.failed.count += fault.weight;
       if (fault.weight > 0) last = &fault;
     }
-    if (last != nullptr) losses.failed = {losses.failed.count, last->reason, record_of(last->row)};
+    if (last != nullptr) dropped.failed = {dropped.failed.count, last->reason, record_of(last->row)};
   }
 
   void set_watermarks(const Frontier& at) {
@@ -156,7 +156,7 @@ struct Graph::State {
 
   void take(Output output, Edge edge) {
     for (size_t i = output.batches.size(); i-- > 0;) push(edge, std::move(output.batches[i]));
-    for (Fault& fault : output.faults) {
+    for (FailedRow& fault : output.failed_rows) {
       const auto [known, is_new] = faults.try_emplace({std::move(fault.reason), fault.state});
       known->second += fault.weight;
       if (is_new) fault_bytes += kMapEntryBytes + sizeof(*known) + known->first.first.size();
@@ -167,7 +167,7 @@ struct Graph::State {
   Step deliver() {
     while (!deliveries.empty()) {
       // After a denied charge an operator's output is a placeholder, which no other operator may see.
-      if (is_step_over() || is_memory_denied()) return Step::kFull;
+      if (is_step_over() || is_memory_denied()) return Step::kMoreOutput;
       Delivery next = std::move(deliveries.back());
       deliveries.pop_back();
       delivery_bytes -= next.bytes;
@@ -182,29 +182,30 @@ struct Graph::State {
       const Step step = node.op->change(next.edge.input, next.batch, output);
       note_losses(output, &next.batch);
       // The output so far is delivered before the operator continues.
-      if (step == Step::kFull) {
+      if (step == Step::kMoreOutput) {
         delivery_bytes += next.bytes;
         deliveries.push_back(std::move(next));
       }
       take(std::move(output), node.edge);
-      if (step == Step::kFull) return Step::kFull;
+      if (step == Step::kMoreOutput) return Step::kMoreOutput;
     }
     return Step::kDone;
   }
 
-  Step settle(const Frontier& at) {
+  Step finish_epoch(const Frontier& at) {
     if (settled == 0) set_watermarks(at);
     while (deliver() == Step::kDone && !is_memory_denied()) {
       if (settled == nodes.size()) return Step::kDone;
       const Node& node = nodes[nodes.size() - 1 - settled];
       Output output;
-      const Step step = node.op->settle({.epoch = at.epoch, .positions = {}, .watermark = node.watermark, .now = at.now}, output);
+      const Step step =
+          node.op->finish_epoch({.epoch = at.epoch, .positions = {}, .watermark = node.watermark, .now = at.now}, output);
       note_losses(output, nullptr);
       take(std::move(output), node.edge);
-      if (step == Step::kFull) break;
+      if (step == Step::kMoreOutput) break;
       ++settled;
     }
-    return Step::kFull;
+    return Step::kMoreOutput;
   }
 };
 
@@ -230,16 +231,16 @@ std::vector<Batch> Graph::take_result() {
   return std::exchange(state_->result.batches, {});
 }
 
-Step Graph::settle(const Frontier& at, Output& out) {
+Step Graph::finish_epoch(const Frontier& at, Output& out) {
   state_->begin_step();
-  const Step step = state_->settle(at);
+  const Step step = state_->finish_epoch(at);
   state_->result_bytes = 0;
   Output result = std::exchange(state_->result, {});
   std::ranges::move(result.batches, std::back_inserter(out.batches));
   out.late_rows += result.late_rows;
-  if (step == Step::kFull) return step;
+  if (step == Step::kMoreOutput) return step;
   for (auto& [fault, weight] : std::exchange(state_->faults, {})) {
-    if (weight != 0) out.faults.push_back({fault.first, weight, fault.second});
+    if (weight != 0) out.failed_rows.push_back({fault.first, weight, fault.second});
   }
   state_->fault_bytes = 0;
   state_->settled = 0;
@@ -252,7 +253,7 @@ std::vector<Table*> Graph::tables() {
   return all;
 }
 
-const RowLosses& Graph::losses() const { return state_->losses; }
+const DroppedRowCounts& Graph::dropped_rows() const { return state_->dropped; }
 
 size_t Graph::pending_bytes() const {
   size_t bytes = state_->delivery_bytes + state_->result_bytes + state_->fault_bytes;
@@ -271,7 +272,7 @@ size_t Graph::table_bytes() const {
 void Graph::release_state() {
   auto released = std::make_unique<State>();
   released->inputs = std::move(state_->inputs);
-  released->losses = std::move(state_->losses);
+  released->dropped = std::move(state_->dropped);
   state_ = std::move(released);
 }
 

@@ -73,7 +73,7 @@ void keep_up_to_date(benchmark::State& state, const PlanPtr& plan) {
   for (auto _ : state) {
     for (const Batch& batch : epochs[at.epoch % epochs.size()]) (void)view.change(0, batch);
     ++at.epoch;
-    while (view.settle(at) == Step::kFull) {
+    while (view.finish_epoch(at) == Step::kMoreOutput) {
     }
     view.publish(at);
     for (Table* table : view.tables()) {
@@ -117,7 +117,7 @@ void first_rows_of_many(benchmark::State& state) {
   Frontier at;
   const auto publish = [&] {
     (void)view.change(0, builder.finish());
-    while (view.settle(at) == Step::kFull) {
+    while (view.finish_epoch(at) == Step::kMoreOutput) {
     }
     view.publish(at);
   };

@@ -21,16 +21,16 @@ std::optional<RecordPosition> record_position_of(const columnar::Batch& batch, u
 // Formats a location such as "topic \"sales\", partition 0, offset 73"
 std::string location_of(std::string_view topic, RecordPosition record);
 
-struct LostRows {
+struct DroppedRows {
   int64_t count = 0;
   std::string reason = {};                    // describes the most recent lost row
   std::optional<RecordPosition> record = {};  // describes the most recent lost row
 };
 
-struct RowLosses {
-  LostRows late;
-  LostRows untimed;  // rows without a usable time for a window; reported as skipped
-  LostRows failed;   // the count decreases when such a row is retracted
+struct DroppedRowCounts {
+  DroppedRows late;
+  DroppedRows untimed;  // rows without a usable time for a window; reported as skipped
+  DroppedRows failed;   // the count decreases when such a row is retracted
 };
 
 }  // namespace weir::streams

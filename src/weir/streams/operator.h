@@ -1,10 +1,10 @@
 // The interface of one step of a running plan. Operators are pure: no I/O, no clock, no co_await.
 //
-// In each epoch change() is called any number of times, then settle() once, on inputs before their readers. An operator that
-// aggregates emits only in settle(), so a partially updated group is never visible.
+// In each epoch change() is called any number of times, then finish_epoch() once, on inputs before their readers. An operator
+// that aggregates emits only in finish_epoch(), so a partially updated group is never visible.
 //
-// Either call may return kFull, which means that it has more output. The caller forwards the output so far, yields, and calls
-// again with the same arguments. Nothing else enters the operator in between.
+// Either call may return kMoreOutput, which means that it has more output. The caller forwards the output so far, yields, and
+// calls again with the same arguments. Nothing else enters the operator in between.
 //
 // Memory is checked between two calls. A call therefore either produces at most about kStepBytesMax, or calls charge_memory()
 // first (base/memory_charge.h).
@@ -22,12 +22,12 @@ namespace weir::streams {
 
 using columnar::Batch;
 
-enum class Step : uint8_t { kDone, kFull };
+enum class Step : uint8_t { kDone, kMoreOutput };
 
 inline constexpr size_t kStepBytesMax = size_t{2} << 20;
 
 // A row that could not be computed.
-struct Fault {
+struct FailedRow {
   std::string reason;  // "division by zero in view \"shares\""
   int64_t weight = 1;
   SqlState state = SqlState::kDataException;
@@ -36,7 +36,7 @@ struct Fault {
 
 struct Output {
   std::vector<Batch> batches;
-  std::vector<Fault> faults;
+  std::vector<FailedRow> failed_rows;
   uint64_t untimed_rows = 0;  // in no window, because their time is NULL or infinite
   std::optional<uint32_t> last_untimed_row = {};
   uint64_t late_rows = 0;
@@ -47,7 +47,7 @@ class Operator {
  public:
   virtual ~Operator() = default;
   virtual Step change(size_t input, const Batch& delta, Output& out) = 0;
-  virtual Step settle(const Frontier& at, Output& out) { return Step::kDone; }
+  virtual Step finish_epoch(const Frontier& at, Output& out) { return Step::kDone; }
   virtual std::vector<Table*> tables() { return {}; }
   // Memory outside the tables that is held until the epoch is settled.
   virtual size_t pending_bytes() const { return 0; }

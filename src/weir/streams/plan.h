@@ -69,7 +69,7 @@ struct RankFunction {
     kCumeDist,  // cume_dist
     kNtile,     // `offset` is the number of buckets
     kLagLead,   // lag, lead: the row at distance `offset`, or column `otherwise`
-    kNth,       // first_value, last_value, nth_value: row `offset` of the frame, from 1, or backwards from -1
+    kNthValue,  // first_value, last_value, nth_value: row `offset` of the frame, from 1, or backwards from -1
     kAggregate,
   };
   // The window frame.

@@ -172,8 +172,8 @@ TEST(RandomPlans, views_equal_a_recomputation) {
     RunningView second(above);
     const auto run = [&](const std::vector<Batch>& deltas, const Frontier& at) {
       for (const Batch& delta : deltas) first.change(delta);
-      for (const Batch& delta : first.settle(at)) second.change(delta);
-      second.settle(at);
+      for (const Batch& delta : first.finish_epoch(at)) second.change(delta);
+      second.finish_epoch(at);
       first.publish(at, random.chance(60));
       second.publish(at, random.chance(60));
       const Recomputed wanted = recompute(*plan, changes.present());
@@ -195,8 +195,8 @@ TEST(RandomPlans, views_equal_a_recomputation) {
     run(changes.take_all(at), at);
     RunningView fresh(plan);
     RunningView fresh_above(above);
-    for (const Batch& delta : fresh.settle(at)) fresh_above.change(delta);
-    fresh_above.settle(at);
+    for (const Batch& delta : fresh.finish_epoch(at)) fresh_above.change(delta);
+    fresh_above.finish_epoch(at);
     fresh.publish(at);
     fresh_above.publish(at);
     EXPECT_EQ(first.state(), fresh.state());

@@ -54,7 +54,7 @@ Task<void> Live::read_health() {
   health_.clear();
   for (const engine::ObjectStatus& object : *objects) {
     if (!object.has_job()) continue;
-    const int64_t behind = object.job.behind_records;
+    const int64_t behind = object.job.records_lag;
     health_.push_back({object.name, behind < kLagMin ? 0 : behind, reason_of(object), object.job.frontier});
   }
   updated_.notify_all();

@@ -44,8 +44,8 @@ void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objec
              [](const Status& object) -> Value { return object.job.failure ? 0 : 1; });
   add_family(text, objects, "weir_view_lag_records", "gauge", "Records in the input topics that have not been processed yet.",
              [](const Status& object) -> Value {
-               if (object.job.behind_records < 0) return std::nullopt;
-               return static_cast<uint64_t>(object.job.behind_records);
+               if (object.job.records_lag < 0) return std::nullopt;
+               return static_cast<uint64_t>(object.job.records_lag);
              });
   add_family(text, objects, "weir_view_records_total", "counter", "Records read since startup.",
              [](const Status& object) -> Value { return object.job.records; });

@@ -31,9 +31,9 @@ constexpr WindowFunctionEntry kFunctions[] = {
     {"ntile", FunctionKind::kNtile, TypeKind::kInteger, 1, 1},
     {"lag", FunctionKind::kLagLead, TypeKind::kUnknown, 1, 3},
     {"lead", FunctionKind::kLagLead, TypeKind::kUnknown, 1, 3},
-    {"first_value", FunctionKind::kNth, TypeKind::kUnknown, 1, 1},
-    {"last_value", FunctionKind::kNth, TypeKind::kUnknown, 1, 1},
-    {"nth_value", FunctionKind::kNth, TypeKind::kUnknown, 2, 2},
+    {"first_value", FunctionKind::kNthValue, TypeKind::kUnknown, 1, 1},
+    {"last_value", FunctionKind::kNthValue, TypeKind::kUnknown, 1, 1},
+    {"nth_value", FunctionKind::kNthValue, TypeKind::kUnknown, 2, 2},
 };
 
 // Rewrites FILTER as CASE: the excluded rows get NULL, which aggregates ignore.

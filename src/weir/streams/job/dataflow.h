@@ -1,7 +1,7 @@
 // The interface between a job and one object that it maintains: a materialized view, an alert or a sink.
 //
-// In each epoch the job calls change() any number of times, then settle(), then publish(). It calls durable() once the epoch is
-// on disk. A crash before that may roll the epoch back, so external effects must wait for durable().
+// In each epoch the job calls change() any number of times, then finish_epoch(), then publish(). It calls on_durable() once the
+// epoch is on disk. A crash before that may roll the epoch back, so external effects must wait for on_durable().
 //
 // Owner: the job.
 //
@@ -34,15 +34,15 @@ class Dataflow {
   // If the consumer of the result is slower than the job, the queue that is notified when the job may continue; otherwise null.
   virtual runtime::WaitQueue* backpressure() { return nullptr; }
   // The watermarks in `at` are those of this dataflow's own inputs.
-  virtual Step settle(const Frontier& at) = 0;
-  // The changes of the result in this epoch, for dataflows that read it. Valid from settle() to publish().
+  virtual Step finish_epoch(const Frontier& at) = 0;
+  // The changes of the result in this epoch, for dataflows that read it. Valid from finish_epoch() to publish().
   virtual const std::vector<Batch>& changes() const = 0;
   // Makes the epoch visible to readers.
   virtual void publish(const Frontier& at) = 0;
 
-  // All state that the epoch log stores. After a restart the tables are filled, then restored() is called.
+  // All state that the epoch log stores. After a restart the tables are filled, then on_restored() is called.
   virtual std::vector<Table*> tables() = 0;
-  virtual void restored() {}
+  virtual void on_restored() {}
 
   // Memory outside the tables, plus what publishing this epoch will add to them.
   virtual size_t pending_bytes() const { return 0; }
@@ -57,11 +57,11 @@ class Dataflow {
 
   // True if output of this epoch is waiting to leave the process, so that the epoch is synced immediately.
   virtual bool has_unsynced_output() const { return false; }
-  virtual void durable(uint64_t epoch) {}
+  virtual void on_durable(uint64_t epoch) {}
   // True if an epoch is needed although no record has arrived, for example to store an acknowledgement or because a timer is due.
   virtual bool needs_epoch(TimestampUs now) const { return false; }
-  // Running totals, such as Graph::losses. The job stores their increases, so they may begin at zero after a restart.
-  virtual RowLosses losses() const { return {}; }
+  // Running totals, such as Graph::dropped_rows(). The job stores their increases, so they may begin at zero after a restart.
+  virtual DroppedRowCounts dropped_rows() const { return {}; }
   // If this dataflow is the local copy of another job's view, returns that view's status as of the copied changes. Readers of the
   // copy take their watermark and warnings from it. Returns null for every other dataflow.
   virtual const DataflowStatus* upstream_status() const { return nullptr; }

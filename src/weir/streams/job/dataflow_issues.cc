@@ -48,12 +48,12 @@ void DataflowIssues::add(const RowIssue& more) {
   table_.put(issue_key(more.kind), row);
 }
 
-void DataflowIssues::restored(const RowLosses& losses) {
-  late_seen_ = losses.late.count;
-  untimed_seen_ = losses.untimed.count;
-  failed_seen_ = losses.failed.count;
+void DataflowIssues::on_restored(const DroppedRowCounts& dropped) {
+  last_late_count_ = dropped.late.count;
+  last_untimed_count_ = dropped.untimed.count;
+  last_failed_count_ = dropped.failed.count;
   if (stored(RowIssue::Kind::kFailed).count == 0)
-    add({.kind = RowIssue::Kind::kFailed, .count = losses.failed.count, .reason = losses.failed.reason});
+    add({.kind = RowIssue::Kind::kFailed, .count = dropped.failed.count, .reason = dropped.failed.reason});
 }
 
 void DataflowIssues::add_skipped(const RowIssue& skipped) {
@@ -63,15 +63,15 @@ void DataflowIssues::add_skipped(const RowIssue& skipped) {
   skipped_.location = skipped.location;
 }
 
-void DataflowIssues::publish(const RowLosses& losses, std::string late_location, std::string untimed_location,
+void DataflowIssues::publish(const DroppedRowCounts& dropped, std::string late_location, std::string untimed_location,
                              std::string failed_location) {
   add(std::exchange(skipped_, {}));
-  const int64_t late = losses.late.count - std::exchange(late_seen_, losses.late.count);
-  const int64_t failed = losses.failed.count - std::exchange(failed_seen_, losses.failed.count);
-  const int64_t untimed = losses.untimed.count - std::exchange(untimed_seen_, losses.untimed.count);
-  add({RowIssue::Kind::kSkipped, untimed, losses.untimed.reason, std::move(untimed_location)});
-  if (late != 0) add({RowIssue::Kind::kLate, late, losses.late.reason, std::move(late_location)});
-  if (failed != 0) add({RowIssue::Kind::kFailed, failed, losses.failed.reason, std::move(failed_location)});
+  const int64_t late = dropped.late.count - std::exchange(last_late_count_, dropped.late.count);
+  const int64_t failed = dropped.failed.count - std::exchange(last_failed_count_, dropped.failed.count);
+  const int64_t untimed = dropped.untimed.count - std::exchange(last_untimed_count_, dropped.untimed.count);
+  add({RowIssue::Kind::kSkipped, untimed, dropped.untimed.reason, std::move(untimed_location)});
+  if (late != 0) add({RowIssue::Kind::kLate, late, dropped.late.reason, std::move(late_location)});
+  if (failed != 0) add({RowIssue::Kind::kFailed, failed, dropped.failed.reason, std::move(failed_location)});
 }
 
 std::vector<RowIssue> DataflowIssues::all() const {

@@ -17,17 +17,19 @@ namespace weir::streams {
 class DataflowIssues {
  public:
   Table& table() { return table_; }
-  // Called after recovery with the dataflow's `losses`. The dataflow's own stored count of failed rows may predate this table.
-  void restored(const RowLosses& losses);
+  // Called after recovery with the dataflow's `dropped`. The dataflow's own stored count of failed rows may predate this table.
+  void on_restored(const DroppedRowCounts& dropped);
 
   // Adds records that were skipped in the current epoch.
   void add_skipped(const RowIssue& skipped);
-  // Whether publish() would add to a count from `losses`, and therefore needs the locations.
-  bool has_new(const RowLosses& losses) const {
-    return losses.late.count > late_seen_ || losses.untimed.count > untimed_seen_ || losses.failed.count > failed_seen_;
+  // Whether publish() would add to a count from `dropped`, and therefore needs the locations.
+  bool has_new_issues(const DroppedRowCounts& dropped) const {
+    return dropped.late.count > last_late_count_ || dropped.untimed.count > last_untimed_count_ ||
+           dropped.failed.count > last_failed_count_;
   }
-  // `losses` holds the dataflow's running totals. Their increase since the last call is added.
-  void publish(const RowLosses& losses, std::string late_location, std::string untimed_location, std::string failed_location);
+  // `dropped` holds the dataflow's running totals. Their increase since the last call is added.
+  void publish(const DroppedRowCounts& dropped, std::string late_location, std::string untimed_location,
+               std::string failed_location);
 
   // The issues with a nonzero count.
   std::vector<RowIssue> all() const;
@@ -38,9 +40,9 @@ class DataflowIssues {
 
   Table table_{"row issues", Table::Order::kHashed};
   RowIssue skipped_;  // skipped records that are not published yet
-  int64_t late_seen_ = 0;
-  int64_t untimed_seen_ = 0;
-  int64_t failed_seen_ = 0;
+  int64_t last_late_count_ = 0;
+  int64_t last_untimed_count_ = 0;
+  int64_t last_failed_count_ = 0;
 };
 
 }  // namespace weir::streams

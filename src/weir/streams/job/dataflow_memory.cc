@@ -73,9 +73,9 @@ OverLimit DataflowMemory::over_limit() const {
 
 DataflowMemory::Backlog DataflowMemory::backlog(MonoTime now) {
   const std::optional<uint64_t> progress = dataflow_.backlog_progress();
-  if (std::exchange(backlog_progress_, progress) != progress) backlog_moved_at_ = now;
+  if (std::exchange(backlog_progress_, progress) != progress) backlog_progress_at_ = now;
   if (!progress) return Backlog::kNone;
-  return now < backlog_moved_at_ + kStalledAfter ? Backlog::kDraining : Backlog::kStalled;
+  return now < backlog_progress_at_ + kStallTimeout ? Backlog::kDraining : Backlog::kStalled;
 }
 
 }  // namespace weir::streams

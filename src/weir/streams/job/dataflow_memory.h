@@ -18,7 +18,7 @@ namespace weir::streams {
 class DataflowMemory {
  public:
   // A backlog without an acknowledgement for this long is stalled.
-  static constexpr Duration kStalledAfter = 5s;
+  static constexpr Duration kStallTimeout = 5s;
 
   // `dataflow` outlives this object. For `on_overrun`, see MemoryAccount.
   DataflowMemory(Dataflow& dataflow, MemoryLimits limits, Callback<> on_overrun);
@@ -62,7 +62,7 @@ class DataflowMemory {
   std::vector<Table*> tables_;
   MemoryAccount account_;
   std::optional<uint64_t> backlog_progress_;
-  MonoTime backlog_moved_at_;
+  MonoTime backlog_progress_at_;
 };
 
 }  // namespace weir::streams

@@ -22,8 +22,8 @@ void inherit_issues(std::vector<RowIssue> issues, const std::string& from, std::
 }
 
 void inherit_lag(const DataflowStatus& upstream_status, const std::string& from, DataflowStatus& into) {
-  const bool is_known = into.behind_records >= 0 && upstream_status.behind_records >= 0;
-  into.behind_records = is_known ? into.behind_records + upstream_status.behind_records : -1;
+  const bool is_known = into.records_lag >= 0 && upstream_status.records_lag >= 0;
+  into.records_lag = is_known ? into.records_lag + upstream_status.records_lag : -1;
   into.is_catching_up = into.is_catching_up || upstream_status.is_catching_up;
   // Omits the reason: the owner of this dataflow may not be allowed to see the inputs of that view.
   if (upstream_status.failure && !into.failure)
@@ -59,17 +59,17 @@ DataflowProgress::DataflowProgress(const std::vector<const Dataflow*>& dataflows
   }
 }
 
-void DataflowProgress::restored() {
+void DataflowProgress::on_restored() {
   Frontier unused;
   for (size_t dataflow = 0; dataflow < members_.size(); ++dataflow) {
     Member& member = members_[dataflow];
     prepare(dataflow, unused);
     member.published = member.watermark;
-    member.issues.restored(member.dataflow->losses());
+    member.issues.on_restored(member.dataflow->dropped_rows());
   }
 }
 
-void DataflowProgress::record_read(size_t source, PartitionIndex partition, Offset first, Offset last) {
+void DataflowProgress::on_records_read(size_t source, PartitionIndex partition, Offset first, Offset last) {
   read_[source].try_emplace(partition, OffsetRange{first, last}).first->second.last = last;
 }
 
@@ -89,7 +89,7 @@ void DataflowProgress::prepare(size_t dataflow, Frontier& at) {
 }
 
 // The location of the record itself if it is known, and otherwise the offset ranges that the epoch read.
-std::string DataflowProgress::location(const Member& member, const LostRows& rows) const {
+std::string DataflowProgress::location(const Member& member, const DroppedRows& rows) const {
   const bool has_one_topic =
       member.upstream_sources.size() == 1 && std::ranges::none_of(member.upstream_dataflows, [&](size_t below) {
         return members_[below].dataflow->upstream_status() != nullptr;
@@ -111,22 +111,22 @@ std::string DataflowProgress::location(const Member& member, const LostRows& row
 void DataflowProgress::publish(size_t dataflow) {
   Member& member = members_[dataflow];
   member.published = member.watermark;
-  const RowLosses losses = member.dataflow->losses();
-  if (member.issues.has_new(losses))
-    member.issues.publish(losses, location(member, losses.late), location(member, losses.untimed),
-                          location(member, losses.failed));
+  const DroppedRowCounts dropped = member.dataflow->dropped_rows();
+  if (member.issues.has_new_issues(dropped))
+    member.issues.publish(dropped, location(member, dropped.late), location(member, dropped.untimed),
+                          location(member, dropped.failed));
   else
-    member.issues.publish(losses, "", "", "");
+    member.issues.publish(dropped, "", "", "");
 }
 
 void DataflowProgress::end_epoch() {
   for (auto& ranges : read_) ranges.clear();
 }
 
-DataflowStatus DataflowProgress::status(size_t dataflow, DataflowStatus of_sources) const {
+DataflowStatus DataflowProgress::status(size_t dataflow, DataflowStatus source_status) const {
   const Member& member = members_[dataflow];
   if (const DataflowStatus* const upstream_status = member.dataflow->upstream_status()) return *upstream_status;
-  DataflowStatus status = std::move(of_sources);
+  DataflowStatus status = std::move(source_status);
   status.watermark = member.published;
   status.issues = member.issues.all();
   for (const size_t number : member.upstream_dataflows) {

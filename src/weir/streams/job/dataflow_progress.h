@@ -1,7 +1,7 @@
 // Derives the watermark and the row issues of each dataflow of a job from its own upstream sources and dataflows only. Performs
 // no I/O.
 //
-// The calls of an epoch are, in order: record_read() and issues().add_skipped() any number of times, set_watermark() for each
+// The calls of an epoch are, in order: on_records_read() and issues().add_skipped() any number of times, set_watermark() for each
 // source, prepare() for each dataflow in order, publish() for each dataflow, and end_epoch(). Stopped dataflows are skipped.
 //
 // Owner: JobDataflows.
@@ -28,18 +28,18 @@ class DataflowProgress {
   // The sources that a dataflow reads directly or indirectly, in ascending order.
   std::span<const size_t> upstream_sources(size_t dataflow) const { return members_[dataflow].upstream_sources; }
   // Called after recovery and set_watermark().
-  void restored();
+  void on_restored();
 
-  void record_read(size_t source, PartitionIndex partition, Offset first, Offset last);
+  void on_records_read(size_t source, PartitionIndex partition, Offset first, Offset last);
   void set_watermark(size_t source, Watermark watermark) { watermarks_[source] = watermark; }
   // Sets the watermarks in `at` to those of the dataflow, which settles next.
   void prepare(size_t dataflow, Frontier& at);
   void publish(size_t dataflow);
   void end_epoch();
 
-  // `of_sources` has the lag and failure of upstream_sources(). Adds the watermark, the issues, and the status of upstream views
-  // in other jobs.
-  DataflowStatus status(size_t dataflow, DataflowStatus of_sources) const;
+  // `source_status` has the lag and failure of upstream_sources(). Adds the watermark, the issues, and the status of upstream
+  // views in other jobs.
+  DataflowStatus status(size_t dataflow, DataflowStatus source_status) const;
 
  private:
   struct Input {
@@ -60,7 +60,7 @@ class DataflowProgress {
     Offset last;
   };
   Watermark watermark_of(Input input) const;
-  std::string location(const Member& member, const LostRows& rows) const;
+  std::string location(const Member& member, const DroppedRows& rows) const;
 
   const std::vector<SourceDefinition>& sources_;
   std::deque<Member> members_;

@@ -54,7 +54,7 @@ class MirrorStandIn final : public Dataflow {
   std::string plan_text() const override { return "mirror"; }
   const std::vector<std::string>& inputs() const override { return inputs_; }
   Step change(size_t, const Batch&) override { return Step::kDone; }
-  Step settle(const Frontier&) override { return Step::kDone; }
+  Step finish_epoch(const Frontier&) override { return Step::kDone; }
   const std::vector<Batch>& changes() const override { return changes_; }
   void publish(const Frontier&) override {}
   std::vector<Table*> tables() override { return {}; }
@@ -264,7 +264,7 @@ TEST_F(JobDataflowsTest, a_mirror_propagates_its_status) {
   EXPECT_TRUE(status("over").is_catching_up);
   mirror.status = {.watermark = Watermark({.time = 77}),
                    .issues = {{RowIssue::Kind::kLate, 3, "", "here"}},
-                   .behind_records = 0,
+                   .records_lag = 0,
                    .is_catching_up = false};
   at_.world.run_for(2s);
   EXPECT_FALSE(status("over").is_catching_up);

@@ -28,7 +28,7 @@ struct RowIssue {
 struct DataflowStatus {
   Watermark watermark = Watermark::unknown();
   std::vector<RowIssue> issues = {};  // the nonzero counts since the dataflow was created
-  int64_t behind_records = -1;        // the lag on its own topics; -1 if not known yet
+  int64_t records_lag = -1;           // the lag on its own topics; -1 if not known yet
   bool is_catching_up = true;         // the result has not reached the end offsets of a few seconds ago
   std::optional<Error> failure = {};  // why it does not advance
 };

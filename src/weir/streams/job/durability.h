@@ -2,7 +2,8 @@
 //
 // Owner: shared by the job and its downstream jobs, on one shard. It may outlive the job.
 //
-// Invariants: after close(), epochs beyond durable() are lost. The job's successor computes them again, possibly differently.
+// Invariants: after close(), epochs beyond durable_epoch() are lost. The job's successor computes them again, possibly
+// differently.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +13,13 @@
 
 namespace weir::streams {
 
-class Durability {
+class DurableEpochTracker {
  public:
-  // `on_request` asks the job to store and sync up to requested().
-  explicit Durability(Callback<> on_request) : on_request_(on_request) {}
+  // `on_request` asks the job to store and sync up to requested_epoch().
+  explicit DurableEpochTracker(Callback<> on_request) : on_request_(on_request) {}
 
-  uint64_t durable() const { return durable_; }
-  uint64_t requested() const { return requested_; }
+  uint64_t durable_epoch() const { return durable_; }
+  uint64_t requested_epoch() const { return requested_; }
   bool is_lost(uint64_t epoch) const { return is_closed_ && epoch > durable_; }
 
   void request(uint64_t epoch) {

@@ -54,9 +54,9 @@ Task<Result<void>> Job::State::open() {
   frontier = {recovered.epoch, {}, recovered.watermark, recovered.now};
   for (const StoredPosition& stored : recovered.positions) frontier.positions.push_back(stored.position);
   for (const StoppedDataflow& stopped : recovered.stopped) dataflows.stop(stopped.dataflow, stopped.reason);
-  dataflows.restored();
+  dataflows.on_restored();
   notified_durable_epoch = recovered.epoch;
-  durability->advance(recovered.epoch);
+  durable_epoch_tracker->advance(recovered.epoch);
   co_return Result<void>();
 }
 
@@ -72,7 +72,7 @@ JobStatus Job::State::status() const {
     status.bad_records += counts.bad_records;
     if (!counts.last_bad_record.empty()) status.last_bad_record = counts.last_bad_record;
   }
-  status.behind_records = feed.lag();
+  status.records_lag = feed.lag();
   status.state_bytes = dataflows.bytes();
   for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
     if (dataflows.stopped(dataflow)) status.stopped.push_back({dataflows[dataflow].name(), *dataflows.stopped(dataflow)});
@@ -98,7 +98,7 @@ std::optional<size_t> Job::State::find_dataflow(std::string_view name) const {
 
 DataflowStatus Job::State::dataflow_status(size_t dataflow) const {
   const std::span<const size_t> below = dataflows.progress().upstream_sources(dataflow);
-  DataflowStatus status{.behind_records = feed.lag(below), .is_catching_up = is_stale(below)};
+  DataflowStatus status{.records_lag = feed.lag(below), .is_catching_up = is_stale(below)};
   if (const std::optional<std::string>& reason = dataflows.stopped(dataflow))
     status.failure = Error(ErrorCode::kUnavailable, *reason);
   else
@@ -109,11 +109,11 @@ DataflowStatus Job::State::dataflow_status(size_t dataflow) const {
 Job::Job(runtime::Environment& env, client::Cluster& cluster, std::vector<SourceDefinition> sources,
          std::vector<std::unique_ptr<Dataflow>> dataflows, JobOptions options)
     : state_(std::make_unique<State>(env, cluster, std::move(sources), std::move(dataflows), std::move(options))) {}
-Job::~Job() { state_->durability->close(); }
+Job::~Job() { state_->durable_epoch_tracker->close(); }
 
 Task<Result<void>> Job::open() { return state_->open(); }
 Task<Result<void>> Job::run(runtime::StopToken stop) { return state_->run(std::move(stop)); }
-const std::shared_ptr<Durability>& Job::durability() const { return state_->durability; }
+const std::shared_ptr<DurableEpochTracker>& Job::durable_epoch_tracker() const { return state_->durable_epoch_tracker; }
 JobStatus Job::status() const { return state_->status(); }
 
 JobStatus Job::status(std::string_view dataflow) const {
@@ -122,7 +122,7 @@ JobStatus Job::status(std::string_view dataflow) const {
   if (!number) return status;
   DataflowStatus own = state_->dataflow_status(*number);
   status.frontier.watermark = own.watermark.for_alerts();
-  status.behind_records = own.behind_records;
+  status.records_lag = own.records_lag;
   status.is_catching_up = own.is_catching_up;
   status.failure = std::move(own.failure);
   status.issues = std::move(own.issues);
@@ -160,7 +160,7 @@ void Job::release_state() {
   state_->dataflows.set_idle();
 }
 
-Task<Result<void>> Job::published(uint64_t epoch, Deadline deadline, runtime::StopToken stop) {
+Task<Result<void>> Job::wait_published(uint64_t epoch, Deadline deadline, runtime::StopToken stop) {
   while (state_->frontier.epoch <= epoch) {
     const Result<void> woken = co_await state_->publications.wait(state_->env.executor, deadline, stop);
     if (!woken && state_->frontier.epoch <= epoch) co_return woken;

@@ -9,7 +9,7 @@
 //
 // Invariants:
 // - State and positions are stored in one record, so after a crash every source record counts exactly once.
-// - An epoch ends at kEpochRowsMax rows, kEpochBytesMax bytes or kEpochTimeMax, or after kEpochQuiet without a record.
+// - An epoch ends at kEpochRowsMax rows, kEpochBytesMax bytes or kEpochTimeMax, or after kEpochIdleTimeout without a record.
 // - If a dataflow exceeds a memory limit, the current epoch is neither published nor stored, and the job ends.
 //
 // Errors: open() returns kLocked, kDiskError, or kMalformedFile for corruption other than a torn tail. run() returns
@@ -32,12 +32,12 @@ using runtime::Task;
 inline constexpr size_t kEpochRowsMax = 65'536;
 inline constexpr size_t kEpochBytesMax = 8 << 20;
 inline constexpr Duration kEpochTimeMax = 50ms;
-inline constexpr Duration kEpochQuiet = 5ms;
+inline constexpr Duration kEpochIdleTimeout = 5ms;
 inline constexpr Duration kStopGrace = 2s;
 // A source with a WATERMARK clause that has had no records for this long no longer delays alerts that also read other sources.
 inline constexpr Duration kSourceIdleAfter = 10s;
 
-class Durability;
+class DurableEpochTracker;
 class JobInputs;
 
 struct JobOptions {
@@ -76,7 +76,7 @@ struct JobStatus {
   uint64_t tombstones = 0;      // records without a value
   uint64_t bad_records = 0;     // skipped because they could not be decoded
   std::string last_bad_record;  // "shop.events 3:4181020: " and the reason
-  int64_t behind_records = -1;  // the lag on all topics; -1 if not known yet
+  int64_t records_lag = -1;     // the lag on all topics; -1 if not known yet
   uint64_t state_bytes = 0;
   std::vector<StoppedDataflowStatus> stopped;
   std::optional<Error> failure;         // why the job does not advance
@@ -118,9 +118,9 @@ class Job {
   // An estimate of the memory that prefetched records occupy once the job has not read for a while.
   uint64_t read_ahead_bytes() const;
   // Resolves when an epoch after `epoch` is published. Errors: kDeadlineExceeded, kCancelled.
-  Task<Result<void>> published(uint64_t epoch, Deadline deadline, runtime::StopToken stop = {});
+  Task<Result<void>> wait_published(uint64_t epoch, Deadline deadline, runtime::StopToken stop = {});
   // Returns the tracker through which downstream jobs wait for durable epochs.
-  const std::shared_ptr<Durability>& durability() const;
+  const std::shared_ptr<DurableEpochTracker>& durable_epoch_tracker() const;
   // Requests an epoch although no record has arrived, because a dataflow has something to store.
   void wake();
 

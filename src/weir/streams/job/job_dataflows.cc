@@ -76,7 +76,7 @@ std::vector<size_t> JobDataflows::columns_read(size_t source) const {
 
 uint64_t JobDataflows::late_rows() const {
   uint64_t rows = 0;
-  for (const Member& member : members_) rows += static_cast<uint64_t>(member.dataflow->losses().late.count);
+  for (const Member& member : members_) rows += static_cast<uint64_t>(member.dataflow->dropped_rows().late.count);
   return rows;
 }
 
@@ -92,25 +92,25 @@ Task<void> JobDataflows::change(size_t source, SourceRows* from, const SourceBat
 
 Task<void> JobDataflows::change(const Reader* reader, const Batch* rows) {
   const Member& member = members_[reader->dataflow];
-  for (Step step = Step::kFull; step == Step::kFull && !member.stopped && !is_abandoned();) {
+  for (Step step = Step::kMoreOutput; step == Step::kMoreOutput && !member.stopped && !is_abandoned();) {
     if (runtime::WaitQueue* const room = member.dataflow->backpressure()) {
       co_await time_slice_.wait(room);
       continue;
     }
     member.memory->step([&] { step = member.dataflow->change(reader->input, *rows); });
-    if (time_slice_.is_over()) co_await yield_turn();
+    if (time_slice_.is_expired()) co_await yield_turn();
   }
 }
 
-Task<void> JobDataflows::settle(const Frontier* at) {
+Task<void> JobDataflows::finish_epoch(const Frontier* at) {
   Frontier own = *at;
   for (size_t dataflow = 0; dataflow < members_.size(); ++dataflow) {
     const Member& member = members_[dataflow];
     if (member.stopped) continue;
     progress_->prepare(dataflow, own);
-    for (Step step = Step::kFull; step == Step::kFull && !is_abandoned();) {
-      member.memory->step([&] { step = member.dataflow->settle(own); });
-      if (step == Step::kFull && time_slice_.is_over()) co_await yield_turn();
+    for (Step step = Step::kMoreOutput; step == Step::kMoreOutput && !is_abandoned();) {
+      member.memory->step([&] { step = member.dataflow->finish_epoch(own); });
+      if (step == Step::kMoreOutput && time_slice_.is_expired()) co_await yield_turn();
     }
     if (is_abandoned()) co_return;
     if (member.readers.empty()) continue;
@@ -123,8 +123,8 @@ Task<void> JobDataflows::settle(const Frontier* at) {
 Task<void> JobDataflows::yield_turn() {
   co_await time_slice_.yield_turn();
   if (!stop_.stop_requested()) co_return;
-  if (!stop_seen_at_) stop_seen_at_ = env_.executor.now();
-  is_past_grace_ = env_.executor.now() >= *stop_seen_at_ + kStopGrace;
+  if (!stop_requested_at_) stop_requested_at_ = env_.executor.now();
+  grace_period_expired_ = env_.executor.now() >= *stop_requested_at_ + kStopGrace;
 }
 
 // All dataflows publish, even if one exceeds its limit by doing so: the views of a job must be consistent at every read.
@@ -137,18 +137,18 @@ void JobDataflows::publish(const Frontier& at) {
   progress_->end_epoch();
 }
 
-void JobDataflows::durable(uint64_t epoch) {
+void JobDataflows::on_durable(uint64_t epoch) {
   for (const Member& member : members_) {
-    if (!member.stopped) member.memory->uninterruptible_step([&] { member.dataflow->durable(epoch); });
+    if (!member.stopped) member.memory->uninterruptible_step([&] { member.dataflow->on_durable(epoch); });
   }
 }
 
-void JobDataflows::restored() {
+void JobDataflows::on_restored() {
   for (const Member& member : members_) {
     const ActivityScope activity(Activity::Kind::kObject, member.dataflow->name());
-    member.dataflow->restored();
+    member.dataflow->on_restored();
   }
-  progress_->restored();
+  progress_->on_restored();
 }
 
 void JobDataflows::start(runtime::StopToken stop) {
@@ -175,7 +175,7 @@ bool JobDataflows::needs_store() const {
          });
 }
 
-bool JobDataflows::waits_for_backlog() {
+bool JobDataflows::check_backpressure() {
   bool waits = false;
   for (const Member& member : members_) {
     if (member.stopped) continue;

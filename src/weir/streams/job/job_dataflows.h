@@ -44,18 +44,18 @@ class JobDataflows {
   std::vector<size_t> columns_read(size_t source) const;
 
   // Called after recovery has filled the tables.
-  void restored();
+  void on_restored();
   // The dataflows count against the budget from now on. An epoch still running kStopGrace after `stop` is abandoned.
   void start(runtime::StopToken stop);
 
   // The phases of one epoch. The coroutines yield to the shard at the end of each time slice.
   runtime::Task<void> change(size_t source, SourceRows* from, const SourceBatch* batch);
-  runtime::Task<void> settle(const Frontier* at);
+  runtime::Task<void> finish_epoch(const Frontier* at);
   void publish(const Frontier& at);
-  void durable(uint64_t epoch);
+  void on_durable(uint64_t epoch);
 
   // The current epoch must be neither published nor stored.
-  bool is_abandoned() const { return over_limit_.has_value() || is_past_grace_; }
+  bool is_abandoned() const { return over_limit_.has_value() || grace_period_expired_; }
   const std::optional<OverLimit>& over_limit() const { return over_limit_; }
   // Whether the epoch should end, because its `record_bytes` of input or a dataflow's per-epoch state is large relative to the
   // memory limit.
@@ -63,7 +63,7 @@ class JobDataflows {
   // Whether the epoch must be stored now, because that frees memory or lets a sink send.
   bool needs_store() const;
   // Whether reading should pause until a sink has drained its backlog. May abandon the epoch.
-  bool waits_for_backlog();
+  bool check_backpressure();
   // Frees operator state. Call it only after the job has stopped.
   void release_state();
   void set_idle();
@@ -98,8 +98,8 @@ class JobDataflows {
   Callback<> on_over_limit_;
   std::optional<OverLimit> over_limit_;
   runtime::StopToken stop_;
-  std::optional<MonoTime> stop_seen_at_;
-  bool is_past_grace_ = false;
+  std::optional<MonoTime> stop_requested_at_;
+  bool grace_period_expired_ = false;
   std::vector<Member> members_;
   std::vector<std::vector<Reader>> source_readers_;  // indexed by source
   std::unique_ptr<DataflowProgress> progress_;

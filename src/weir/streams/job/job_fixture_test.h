@@ -47,12 +47,12 @@ class CountingDataflow final : public Dataflow {
     }
     return Step::kDone;
   }
-  Step settle(const Frontier& at) override { return Step::kDone; }
+  Step finish_epoch(const Frontier& at) override { return Step::kDone; }
   const std::vector<Batch>& changes() const override { return changes_; }
   void publish(const Frontier& at) override { published = at; }
   std::vector<Table*> tables() override { return {&table}; }
   bool has_unsynced_output() const override { return has_pending_output; }
-  void durable(uint64_t epoch) override { durable_epoch = epoch; }
+  void on_durable(uint64_t epoch) override { durable_epoch = epoch; }
 
   std::map<std::string, int> counts() const {
     std::map<std::string, int> counts;

@@ -43,7 +43,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
   std::string plan_text() const override { return ""; }
   const std::vector<std::string>& inputs() const override { return no_inputs_; }
   Step change(size_t input, const Batch& delta) override { return Step::kDone; }
-  Step settle(const Frontier& at) override { return inputs_.read_changes(); }
+  Step finish_epoch(const Frontier& at) override { return inputs_.read_changes(); }
   const std::vector<Batch>& changes() const override { return changes_; }
   void publish(const Frontier& at) override {
     changes_.clear();
@@ -58,7 +58,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
  private:
   void take_status() {
     if (view() == nullptr) {
-      status_.behind_records = -1;
+      status_.records_lag = -1;
       status_.is_catching_up = true;
       status_.failure.reset();
       return;
@@ -66,12 +66,12 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
     status_ = job()->dataflow_status(name());
     if (!upstream_.stopped) return;
     // The upstream job has stopped, so the copy has no lag.
-    status_.behind_records = 0;
+    status_.records_lag = 0;
     status_.is_catching_up = false;
     status_.failure = upstream_.stopped;
   }
 
-  void view_changed(const std::vector<Batch>& changes) override {
+  void on_view_changed(const std::vector<Batch>& changes) override {
     copy_.mark_dirty(changes);
     inputs_.wake_();
   }
@@ -123,12 +123,12 @@ Step JobInputs::read_changes() {
   for (Input* const input : inputs_) {
     if (input->view() == nullptr || !input->copy().needs_comparison()) continue;
     input->copy().compare_range(input->view()->row_table());
-    return Step::kFull;
+    return Step::kMoreOutput;
   }
   for (Input* const input : inputs_) {
     if (!input->read_changes()) continue;
-    const std::shared_ptr<Durability>& upstream = input->job()->durability();
-    uint64_t& epoch = needed_[upstream];
+    const std::shared_ptr<DurableEpochTracker>& upstream = input->job()->durable_epoch_tracker();
+    uint64_t& epoch = required_epochs_[upstream];
     epoch = std::max(epoch, input->view()->changed_epoch());
   }
   stage_ = Stage::kConsumed;
@@ -140,13 +140,13 @@ void JobInputs::finish_comparison() {
 }
 
 Task<Result<void>> JobInputs::wait_until_durable(runtime::Environment* env, runtime::StopToken stop) {
-  for (const auto& [upstream, epoch] : needed_) upstream->request(epoch);
+  for (const auto& [upstream, epoch] : required_epochs_) upstream->request(epoch);
   const MonoTime began = env->executor.now();
-  while (!needed_.empty()) {
-    const std::shared_ptr<Durability> upstream = needed_.begin()->first;
-    const uint64_t epoch = needed_.begin()->second;
-    if (upstream->durable() >= epoch) {
-      needed_.erase(upstream);
+  while (!required_epochs_.empty()) {
+    const std::shared_ptr<DurableEpochTracker> upstream = required_epochs_.begin()->first;
+    const uint64_t epoch = required_epochs_.begin()->second;
+    if (upstream->durable_epoch() >= epoch) {
+      required_epochs_.erase(upstream);
       continue;
     }
     const bool is_stopping = stop.stop_requested();

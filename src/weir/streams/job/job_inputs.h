@@ -73,7 +73,8 @@ class JobInputs {
   Callback<> wake_;
   std::vector<Input*> inputs_;
   Stage stage_ = Stage::kIdle;
-  std::map<std::shared_ptr<Durability>, uint64_t> needed_;  // the epoch that each upstream job must make durable
+  std::map<std::shared_ptr<DurableEpochTracker>, uint64_t>
+      required_epochs_;  // the epoch that each upstream job must make durable
   bool needs_reopen_ = false;
 };
 

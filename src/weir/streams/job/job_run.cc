@@ -44,7 +44,7 @@ Task<void> Job::State::end() {
   is_ending = true;
   sync_wakeups.notify_all();
   (void)co_await tasks.join();
-  durability->close();
+  durable_epoch_tracker->close();
   if (!dataflows.is_abandoned()) notify_durable();
 }
 
@@ -75,15 +75,15 @@ Task<Result<void>> Job::State::read_records(runtime::StopToken stop) {
   size_t bytes = 0;
   MonoTime first;
   while (!dataflows.is_abandoned()) {
-    MonoTime until = settled_at + kIdleEpochInterval;
+    MonoTime until = epoch_finished_at + kIdleEpochInterval;
     if (count > 0) {
       if (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= first + kEpochTimeMax || dataflows.is_epoch_full(bytes))
         break;
-      until = std::min(first + kEpochTimeMax, now() + kEpochQuiet);
+      until = std::min(first + kEpochTimeMax, now() + kEpochIdleTimeout);
     } else {
-      if (is_woken || dataflows.needs_epoch(wall_us())) until = std::min(until, settled_at + kEpochQuiet);
+      if (is_woken || dataflows.needs_epoch(wall_us())) until = std::min(until, epoch_finished_at + kEpochIdleTimeout);
       if (now() >= until || sync_failure) break;
-      if (dataflows.waits_for_backlog()) {
+      if (dataflows.check_backpressure()) {
         // Empty epochs continue, because they store the sink's next batches.
         (void)co_await interruptions.wait(env.executor, Deadline::at(until), stop);
         if (stop.stop_requested()) break;
@@ -111,9 +111,9 @@ Task<Result<void>> Job::State::read_records(runtime::StopToken stop) {
 Task<void> Job::State::decode_slice(const SourceFeed::Slice* slice) {
   for (const SourceFeed::Reader& reader : slice->readers) {
     SourceRows& into = rows[reader.source];
-    watermarks[reader.source][reader.watermark_index].record_read();
-    dataflows.progress().record_read(reader.source, slice->partition, slice->records.front().offset,
-                                     slice->records.back().offset);
+    watermarks[reader.source][reader.watermark_index].on_records_read();
+    dataflows.progress().on_records_read(reader.source, slice->partition, slice->records.front().offset,
+                                         slice->records.back().offset);
     into.begin(slice->partition, reader.watermark_index);
     for (std::span<const record::Record> left = slice->records; !left.empty();) {
       if (into.is_full()) co_await flush(reader.source);
@@ -135,7 +135,7 @@ Task<void> Job::State::flush_all() {
 TimestampUs Job::State::advance_watermarks() {
   Watermark all;
   for (const size_t source : dataflows.sources_read()) {
-    const bool is_known = feed.knows_partitions(source);
+    const bool is_known = feed.has_partition_metadata(source);
     const bool has_time_column = sources[source].time_column.has_value();
     SourceWatermark& own = watermarks[source];
     const TimestampUs time = own.advance(is_known);
@@ -159,19 +159,19 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   Frontier next{frontier.epoch + 1, {}, advance_watermarks(), wall_us()};
   for (const StoredPosition& stored : positions) next.positions.push_back(stored.position);
   is_woken = false;
-  co_await dataflows.settle(&next);
+  co_await dataflows.finish_epoch(&next);
   if (dataflows.is_abandoned()) co_return Result<void>();
   dataflows.publish(next);
   feed.mark_published();
   records += std::exchange(epoch_records, 0);
   frontier = std::move(next);
-  settled_at = now();
+  epoch_finished_at = now();
   publications.notify_all();
   log_bad_records();
   // An epoch in which only time has passed is not stored.
   Result<void> stored;
   const bool has_progress = positions != stored_positions || has_changes();
-  const bool is_awaited = durability->requested() > log.written_epoch();
+  const bool is_awaited = durable_epoch_tracker->requested_epoch() > log.written_epoch();
   if (is_awaited || (has_progress && !can_defer_store(stop))) stored = co_await store(std::move(positions), stop);
   if (options.planted_position_before_state) co_await flush_all();
   co_return stored;
@@ -185,7 +185,7 @@ bool Job::State::can_defer_store(const runtime::StopToken& stop) const {
 }
 
 void Job::State::on_sync_request() {
-  if (durability->requested() > log.written_epoch()) {
+  if (durable_epoch_tracker->requested_epoch() > log.written_epoch()) {
     is_woken = true;
     interrupt();
   } else {
@@ -207,7 +207,7 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
   stored_at = now();
   if (options.dir.empty()) {
     for (Table* table : tables) table->take_changes([](std::string_view, std::optional<std::string_view>) {});
-    dataflows.durable(frontier.epoch);
+    dataflows.on_durable(frontier.epoch);
     co_return Result<void>();
   }
   EpochHeader head{.epoch = frontier.epoch,
@@ -231,7 +231,8 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
     if (!slept) co_return Result<void>();  // the records will be read again
   }
   disk_error.reset();
-  sync_is_urgent = sync_is_urgent || dataflows.has_unsynced_output() || durability->requested() > log.durable_epoch();
+  sync_is_urgent =
+      sync_is_urgent || dataflows.has_unsynced_output() || durable_epoch_tracker->requested_epoch() > log.durable_epoch();
   sync_wakeups.notify_all();
   co_return Result<void>();
 }
@@ -254,8 +255,8 @@ Task<void> Job::State::sync_loop(State* self) {
       self->interrupt();
       co_return;
     }
-    self->durability->advance(self->log.durable_epoch());
-    self->interrupt();  // dataflows are waiting for durable()
+    self->durable_epoch_tracker->advance(self->log.durable_epoch());
+    self->interrupt();  // dataflows are waiting for on_durable()
   }
 }
 
@@ -263,7 +264,7 @@ void Job::State::notify_durable() {
   const uint64_t epoch = options.planted_send_before_sync ? log.written_epoch() : log.durable_epoch();
   if (epoch <= notified_durable_epoch) return;
   notified_durable_epoch = epoch;
-  dataflows.durable(epoch);
+  dataflows.on_durable(epoch);
 }
 
 void Job::State::log_bad_records() {

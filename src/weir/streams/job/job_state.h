@@ -43,7 +43,7 @@ struct Job::State {
   bool is_catching_up() const;
   bool has_changes() const;
   void log_bad_records();
-  // Calls durable() on the dataflows. This happens only between two epochs.
+  // Calls on_durable() on the dataflows. This happens only between two epochs.
   void notify_durable();
   // Called when a downstream job waits for an epoch to become durable.
   void on_sync_request();
@@ -74,7 +74,7 @@ struct Job::State {
   runtime::WaitQueue publications;
   runtime::WaitQueue interruptions;
 
-  MonoTime settled_at;
+  MonoTime epoch_finished_at;
   MonoTime stored_at;
   bool is_last_epoch = false;
   bool is_woken = false;
@@ -83,7 +83,8 @@ struct Job::State {
   MonoTime bad_records_logged_at;
 
   EpochLog log;
-  const std::shared_ptr<Durability> durability = std::make_shared<Durability>([this] { on_sync_request(); });
+  const std::shared_ptr<DurableEpochTracker> durable_epoch_tracker =
+      std::make_shared<DurableEpochTracker>([this] { on_sync_request(); });
   uint64_t notified_durable_epoch = 0;
   bool sync_is_urgent = false;
   bool is_ending = false;

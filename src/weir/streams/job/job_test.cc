@@ -62,14 +62,14 @@ TEST(Job, has_low_latency_and_backfills_without_pauses) {
   EXPECT_LT(at.world.now() - begin, 200ms);
   EXPECT_FALSE(dataflow->saw_note) << "an unread column was parsed";
   at.world.run_for(3s);
-  EXPECT_EQ(at.status().behind_records, 0);
+  EXPECT_EQ(at.status().records_lag, 0);
   for (int i = 0; i < 20; ++i) {
     at.world.run_for(Duration(i * 37) * 1'000'000);
     const uint64_t records = at.status().records;
     const MonoTime written = at.world.now();
     at.server.append("shop", 0, events(1));
     ASSERT_TRUE(at.wait([&] { return at.status().records > records; }));
-    EXPECT_LT(at.world.now() - written, kEpochQuiet + 10ms);
+    EXPECT_LT(at.world.now() - written, kEpochIdleTimeout + 10ms);
   }
 }
 
@@ -185,7 +185,7 @@ TEST(Job, reads_a_range_of_a_topic) {
     std::vector<std::unique_ptr<Dataflow>> dataflows;
     dataflows.push_back(std::move(counting));
     at.start({std::move(source)}, std::move(dataflows), {.dir = ""});
-    ASSERT_TRUE(at.wait([&] { return at.status().behind_records == 0; }));
+    ASSERT_TRUE(at.wait([&] { return at.status().records_lag == 0; }));
     at.world.run_for(200ms);
     EXPECT_EQ(counted.table.size(), range.offset == 9'998 ? 2U : 3U);
     ASSERT_TRUE(at.stop());

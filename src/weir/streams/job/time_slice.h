@@ -13,7 +13,7 @@ class TimeSlice {
   explicit TimeSlice(runtime::Environment& env) : env_(env) {}
 
   // Uses the wall clock, because the monotonic time of a shard does not advance within one turn of its event loop.
-  bool is_over() const {
+  bool is_expired() const {
     const int64_t worked_ms = env_.clock.wall_ms() - began_ms_;
     return worked_ms >= kWorkMaxMs || worked_ms < 0;
   }

@@ -30,7 +30,7 @@ class RunningExtreme final : public Accumulator {
 
   size_t size() const override { return sizeof(State); }
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
-    change_each<State>(rows, groups, [&](State& state, uint32_t row, int64_t weight) {
+    update_states<State>(rows, groups, [&](State& state, uint32_t row, int64_t weight) {
       WEIR_ASSERT(weight > 0, weight);
       const T value = values->get<T>(row);
       if (state.has_value && !(is_max_ ? is_below(state.value(), value) : is_below(value, state.value()))) return;

@@ -102,7 +102,7 @@ class SumOf final : public Accumulator {
 
   size_t size() const override { return sizeof(State); }
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
-    change_each<State>(rows, groups, [&](State& state, uint32_t row, int64_t weight) {
+    update_states<State>(rows, groups, [&](State& state, uint32_t row, int64_t weight) {
       state.count += weight;
       state.sum.add(values->get<T>(row), weight);
     });

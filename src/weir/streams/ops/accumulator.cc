@@ -16,7 +16,7 @@ class Count final : public Accumulator {
   using Accumulator::Accumulator;
   size_t size() const override { return sizeof(int64_t); }
   void add(const ColumnPtr&, const GroupedRows& rows, const GroupStates& groups) override {
-    change_each<int64_t>(rows, groups, [](int64_t& count, uint32_t, int64_t weight) { count += weight; });
+    update_states<int64_t>(rows, groups, [](int64_t& count, uint32_t, int64_t weight) { count += weight; });
   }
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
     for (const char* row : groups.rows) into.add(load<int64_t>(row));
@@ -29,7 +29,7 @@ class TruthCount final : public Accumulator {
   TruthCount(size_t offset, bool is_and) : Accumulator(offset), is_and_(is_and) {}
   size_t size() const override { return sizeof(State); }
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
-    change_each<State>(rows, groups, [&](State& state, uint32_t row, int64_t weight) {
+    update_states<State>(rows, groups, [&](State& state, uint32_t row, int64_t weight) {
       (values->get<bool>(row) ? state.are_true : state.are_false) += weight;
     });
   }

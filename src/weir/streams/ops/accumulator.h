@@ -63,7 +63,7 @@ class Accumulator {
   }
   // Calls change(state, row index, weight) with the state of each row's group.
   template <typename State, typename Change>
-  void change_each(const GroupedRows& rows, const GroupStates& groups, Change change) const {
+  void update_states(const GroupedRows& rows, const GroupStates& groups, Change change) const {
     for (size_t i = 0; i < rows.rows.size(); ++i) {
       char* row = groups.rows[rows.groups[i]];
       auto state = load<State>(row);

@@ -21,17 +21,17 @@ bool is_same(const ExpressionPtr& a, const ExpressionPtr& b) {
 size_t Arguments::add(const Aggregate& aggregate) {
   size_t filter = 0;
   while (filter < filters_.size() && !is_same(filters_[filter].condition, aggregate.filter)) ++filter;
-  if (filter == filters_.size()) filters_.push_back({.condition = aggregate.filter, .picked = {}, .rows = {}});
+  if (filter == filters_.size()) filters_.push_back({.condition = aggregate.filter, .selection = {}, .rows = {}});
   const auto found = std::ranges::find_if(arguments_, [&](const Argument& argument) {
     return argument.filter == filter && is_same(argument.expression, aggregate.argument);
   });
   if (found != arguments_.end()) return static_cast<size_t>(found - arguments_.begin());
-  arguments_.push_back({.filter = filter, .expression = aggregate.argument, .picked = {}, .evaluated = {}});
+  arguments_.push_back({.filter = filter, .expression = aggregate.argument, .selection = {}, .evaluated = {}});
   return arguments_.size() - 1;
 }
 
 template <typename Predicate>
-GroupedRows Arguments::Rows::pick(const GroupedRows& from, Predicate predicate) {
+GroupedRows Arguments::Rows::select(const GroupedRows& from, Predicate predicate) {
   // Branch-free, because the condition is often unpredictable.
   const size_t count = from.rows.size();
   rows.resize(count);
@@ -57,7 +57,7 @@ void Arguments::evaluate(const Batch& batch, const GroupedRows& rows, RowErrors&
     filter.rows = rows;
     if (filter.condition == nullptr) continue;
     const ColumnPtr passes = filter.condition->evaluate(batch, selection(rows), errors);
-    filter.rows = filter.picked.pick(rows, [&](uint32_t row) { return passes->get<bool>(row); });  // false where it is NULL
+    filter.rows = filter.selection.select(rows, [&](uint32_t row) { return passes->get<bool>(row); });  // false where it is NULL
   }
   columnar::HeldValues held;
   for (Argument& argument : arguments_) {
@@ -66,7 +66,7 @@ void Arguments::evaluate(const Batch& batch, const GroupedRows& rows, RowErrors&
     if (argument.expression == nullptr || wanted.rows.empty()) continue;
     argument.evaluated.values = held.hold(argument.expression->evaluate(batch, selection(wanted), errors));
     const columnar::Column& values = *argument.evaluated.values;
-    if (!values.valid.empty()) wanted = argument.picked.pick(wanted, [&](uint32_t row) { return !values.is_null(row); });
+    if (!values.valid.empty()) wanted = argument.selection.select(wanted, [&](uint32_t row) { return !values.is_null(row); });
   }
 }
 

@@ -25,7 +25,7 @@ class Arguments {
   struct Rows {
     // Selects the rows of `from` for which `predicate(row)` is true.
     template <typename Predicate>
-    GroupedRows pick(const GroupedRows& from, Predicate predicate);
+    GroupedRows select(const GroupedRows& from, Predicate predicate);
 
     std::vector<uint32_t> rows;
     std::vector<int64_t> weights;
@@ -33,13 +33,13 @@ class Arguments {
   };
   struct Filter {
     columnar::ExpressionPtr condition;  // null: all rows pass
-    Rows picked;
+    Rows selection;
     GroupedRows rows;
   };
   struct Argument {
     size_t filter = 0;
     columnar::ExpressionPtr expression;  // null for count(*)
-    Rows picked;
+    Rows selection;
     Evaluated evaluated;
   };
 

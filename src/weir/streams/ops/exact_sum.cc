@@ -93,7 +93,7 @@ std::optional<Numeric> DecimalSum::value(int64_t scale) const {
 
 std::optional<Numeric> RetractableDecimalSum::value() const {
   int64_t scale = columnar::kNumericScaleMax;
-  while (scale > 0 && with_scale_[scale] == 0) --scale;
+  while (scale > 0 && count_by_scale_[scale] == 0) --scale;
   return sum_.value(scale);
 }
 

@@ -34,13 +34,13 @@ class RetractableDecimalSum {
  public:
   void add(const columnar::Numeric& value, int64_t weight) {
     sum_.add(value, weight);
-    with_scale_[value.scale] += weight;
+    count_by_scale_[value.scale] += weight;
   }
   std::optional<columnar::Numeric> value() const;
 
  private:
   DecimalSum sum_;
-  int64_t with_scale_[columnar::kNumericScaleMax + 1] = {};  // the number of values of each scale
+  int64_t count_by_scale_[columnar::kNumericScaleMax + 1] = {};  // the number of values of each scale
 };
 
 // A sum of doubles in fixed point: one bit for every bit position of a double, and 64 more for carries.

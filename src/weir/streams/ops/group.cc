@@ -27,9 +27,9 @@ namespace {
 
 constexpr size_t kRowsOffset = 1;
 constexpr size_t kResultsOffset = kRowsOffset + sizeof(int64_t);
-// The number of batches of groups that one step of settle() emits.
+// The number of batches of groups that one step of finish_epoch() emits.
 constexpr size_t kEmittedPerStep = 4;
-// The number of rows that settle() scans for expired windows: a base amount, plus an amount per changed group.
+// The number of rows that finish_epoch() scans for expired windows: a base amount, plus an amount per changed group.
 constexpr size_t kSweptRows = 4096;
 constexpr size_t kSweptRowsPerGroup = 4;
 // The per-epoch memory of a changed group, apart from its key.
@@ -95,7 +95,7 @@ Group::Group(const PlanNode& plan, const std::string& name, bool is_append_only)
       keys_(plan.columns),
       key_order_(keys_.size()),
       groups_(name + ".groups", Table::Order::kHashed),
-      faults_(name + ".faults", Table::Order::kHashed),
+      failure_counts_(name + ".faults", Table::Order::kHashed),
       state_size_(kResultsOffset) {
   WEIR_ASSERT(plan.kind == PlanNode::Kind::kGroup && schema_->fields.size() == keys_.size() + plan.aggregates.size());
   std::iota(key_order_.begin(), key_order_.end(), 0);
@@ -107,10 +107,10 @@ Group::Group(const PlanNode& plan, const std::string& name, bool is_append_only)
   Schema forms;
   for (size_t i = 0; i < keys_.size(); ++i) {
     if (!has_multiple_forms(keys_[i]->type().kind)) continue;
-    form_keys_.push_back(i);
+    variant_keys_.push_back(i);
     forms.fields.push_back(schema_->fields[i]);
   }
-  form_schema_ = std::make_shared<const Schema>(std::move(forms));
+  variant_schema_ = std::make_shared<const Schema>(std::move(forms));
   for (const Aggregate& aggregate : plan.aggregates) add_result(aggregate, name, is_append_only);
 }
 
@@ -129,7 +129,7 @@ void Group::add_result(const Aggregate& aggregate, const std::string& name, bool
 }
 
 std::vector<Table*> Group::tables() {
-  std::vector<Table*> all = {&groups_, &faults_};
+  std::vector<Table*> all = {&groups_, &failure_counts_};
   for (const Result& result : results_) {
     for (Table* table : result.accumulator->tables()) all.push_back(table);
   }
@@ -158,7 +158,7 @@ Step Group::change(size_t, const Batch& delta, Output& out) {
   const GroupedRows grouped{rows_, weights_, numbers_.row_groups()};
   for (size_t i = 0; i < rows_.size(); ++i) {
     if (!add_to_count(state_rows_[grouped.groups[i]] + kRowsOffset, weights_[i]))
-      out.faults.push_back({"a group has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange});
+      out.failed_rows.push_back({"a group has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange});
   }
   arguments_.evaluate(delta, grouped, errors);
   for (const Result& result : results_) {
@@ -166,15 +166,15 @@ Step Group::change(size_t, const Batch& delta, Output& out) {
     const Arguments::Evaluated& argument = arguments_[*result.argument];
     if (!argument.rows.rows.empty()) result.accumulator->add(argument.values, argument.rows, states);
   }
-  record_faults(std::move(errors), delta, out);
+  record_failed_rows(std::move(errors), delta, out);
   return Step::kDone;
 }
 
 void Group::find_states(const std::vector<ColumnPtr>& keys) {
-  Batch forms{.schema = form_schema_, .columns = {}, .weights = {}, .rows = 0};
-  for (const size_t key : form_keys_) forms.columns.push_back(keys[key]);
+  Batch forms{.schema = variant_schema_, .columns = {}, .weights = {}, .rows = 0};
+  for (const size_t key : variant_keys_) forms.columns.push_back(keys[key]);
   std::string form;
-  new_forms_.clear();
+  new_variants_.clear();
   groups_.prefetch(numbers_.new_keys());
   for (size_t group = 0; group < numbers_.new_keys().size(); ++group) {
     form.clear();
@@ -185,12 +185,12 @@ void Group::find_states(const std::vector<ColumnPtr>& keys) {
     number_bytes_ += kNumberedGroupBytes + place.key.size();
     state_keys_.push_back(place.key);
     state_rows_.push_back(place.row.data());
-    new_forms_.emplace_back(kept.data(), kept.size());
+    new_variants_.emplace_back(kept.data(), kept.size());
   }
 }
 
 void Group::touch(const std::vector<ColumnPtr>& keys, Output& out) {
-  const size_t groups = new_forms_.size();
+  const size_t groups = new_variants_.size();
   const size_t first = state_keys_.size() - groups;
   for (size_t done = 0, count = 0; done < groups; done += count) {
     if (touched_.empty() || touched_.back()->before.is_full()) {
@@ -206,7 +206,7 @@ void Group::touch(const std::vector<ColumnPtr>& keys, Output& out) {
       results_[i].accumulator->finish(states, before.column(keys_.size() + i), errors);
     }
     // Retract the previous faults. emit() reports them again if they persist.
-    for (RowError& error : errors) out.faults.push_back({std::move(error.reason), -1, error.state});
+    for (RowError& error : errors) out.failed_rows.push_back({std::move(error.reason), -1, error.state});
     for (size_t i = 0; i < count; ++i) before.end_row();
     Touched& last = *touched_.back();
     touched_bytes_ -= std::exchange(last.bytes, last.measure());
@@ -219,42 +219,42 @@ void Group::add_keys(size_t begin, size_t count, const std::vector<ColumnPtr>& k
     if (has_multiple_forms(keys[key]->type.kind)) continue;
     for (const uint32_t row : numbers_.first_rows().subspan(begin, count)) into.column(key).add_from(*keys[key], row);
   }
-  if (form_keys_.empty()) return;
-  BatchBuilder builder(form_schema_);
-  for (const std::string_view form : std::span(new_forms_).subspan(begin, count)) {
+  if (variant_keys_.empty()) return;
+  BatchBuilder builder(variant_schema_);
+  for (const std::string_view form : std::span(new_variants_).subspan(begin, count)) {
     const auto is_read = read_row(form, builder);
     WEIR_ASSERT(is_read.has_value(), groups_.name());
   }
   const Batch forms = builder.finish();
-  for (size_t i = 0; i < form_keys_.size(); ++i) {
-    for (uint32_t row = 0; row < forms.rows; ++row) into.column(form_keys_[i]).add_from(*forms.columns[i], row);
+  for (size_t i = 0; i < variant_keys_.size(); ++i) {
+    for (uint32_t row = 0; row < forms.rows; ++row) into.column(variant_keys_[i]).add_from(*forms.columns[i], row);
   }
 }
 
-void Group::record_faults(RowErrors errors, const Batch& delta, Output& out) {
+void Group::record_failed_rows(RowErrors errors, const Batch& delta, Output& out) {
   for (RowError& error : errors) {
     const auto at = std::ranges::lower_bound(rows_, error.row) - rows_.begin();
     const std::string_view key = state_keys_[numbers_.row_groups()[static_cast<size_t>(at)]];
     const int64_t weight = delta.weight(error.row);
-    char* count = faults_.edit(key, sizeof(int64_t)).row.data();
+    char* count = failure_counts_.edit(key, sizeof(int64_t)).row.data();
     add_to_count(count, weight);
-    if (read_count(count) == 0) faults_.erase(key);
-    out.faults.push_back({std::move(error.reason), weight, error.state, error.row});
+    if (read_count(count) == 0) failure_counts_.erase(key);
+    out.failed_rows.push_back({std::move(error.reason), weight, error.state, error.row});
   }
 }
 
 bool Group::has_result(std::string_view key, const char* state) const {
-  return (keys_.empty() || read_count(state + kRowsOffset) > 0) && (faults_.size() == 0 || !faults_.find(key));
+  return (keys_.empty() || read_count(state + kRowsOffset) > 0) && (failure_counts_.size() == 0 || !failure_counts_.find(key));
 }
 
-Step Group::settle(const Frontier& at, Output& out) {
+Step Group::finish_epoch(const Frontier& at, Output& out) {
   if (keys_.empty() && groups_.size() == 0) {  // an aggregate without keys has a row even for no input
     numbers_.assign({}, std::vector<uint32_t>{0});
     find_states({});
     touch({}, out);
   }
   for (size_t step = 0; emitted_ < touched_.size(); ++step) {
-    if (step == kEmittedPerStep) return Step::kFull;
+    if (step == kEmittedPerStep) return Step::kMoreOutput;
     emit(*touched_[emitted_], out);
     touched_bytes_ -= touched_[emitted_]->bytes;
     touched_[emitted_++].reset();
@@ -288,7 +288,7 @@ void Group::emit(Touched& touched, Output& out) {
   std::vector<char> has_failed(before.rows);
   for (RowError& error : errors) {
     has_failed[error.row] = 1;
-    out.faults.push_back({std::move(error.reason), 1, error.state});
+    out.failed_rows.push_back({std::move(error.reason), 1, error.state});
   }
   std::vector<uint32_t> retracted;
   std::vector<uint32_t> inserted;

@@ -2,7 +2,7 @@
 // for no input.
 //
 // Invariants:
-// - Result rows change only in settle(), which retracts the old row and inserts the new one if they differ.
+// - Result rows change only in finish_epoch(), which retracts the old row and inserts the new one if they differ.
 // - A group is omitted while one of its rows, or its result, cannot be computed.
 // - An empty group leaves nothing in any table, except that the single group without keys keeps its row.
 // - The state of a window expires kWindowRetentionUs after the window. Its result rows stay.
@@ -26,7 +26,7 @@ class Group final : public Operator {
   Group(const PlanNode& plan, const std::string& name, bool is_append_only);
   ~Group() override;
   Step change(size_t input, const Batch& delta, Output& out) override;
-  Step settle(const Frontier& at, Output& out) override;
+  Step finish_epoch(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override;
   size_t pending_bytes() const override { return number_bytes_ + touched_bytes_; }
 
@@ -44,20 +44,20 @@ class Group final : public Operator {
   void touch(const std::vector<ColumnPtr>& keys, Output& out);
   // Appends the keys of `count` new groups, starting at `begin`.
   void add_keys(size_t begin, size_t count, const std::vector<ColumnPtr>& keys, columnar::BatchBuilder& into) const;
-  void record_faults(RowErrors errors, const Batch& delta, Output& out);
+  void record_failed_rows(RowErrors errors, const Batch& delta, Output& out);
   void emit(Touched& touched, Output& out);
   // Whether the group has rows, and none of them has failed.
   bool has_result(std::string_view key, const char* state) const;
 
   SchemaPtr schema_;
   std::vector<ExpressionPtr> keys_;
-  std::vector<size_t> key_order_;  // the order of the keys in the table key; a window key comes first
-  std::vector<size_t> form_keys_;  // keys whose equal values may print differently, such as 1.0 and 1.00
-  SchemaPtr form_schema_;
+  std::vector<size_t> key_order_;     // the order of the keys in the table key; a window key comes first
+  std::vector<size_t> variant_keys_;  // keys whose equal values may print differently, such as 1.0 and 1.00
+  SchemaPtr variant_schema_;
   std::vector<Result> results_;
   Arguments arguments_;
   Table groups_;
-  Table faults_;  // the number of failed rows of each group
+  Table failure_counts_;  // the number of failed rows of each group
   size_t state_size_;
   std::optional<WindowSweep> sweep_;
 
@@ -70,7 +70,7 @@ class Group final : public Operator {
   size_t number_bytes_ = 0;  // the size of numbers_, state_keys_ and state_rows_
   size_t touched_bytes_ = 0;
   // Per-batch state.
-  std::vector<std::string_view> new_forms_;  // the stored form_keys_ values of the new groups
+  std::vector<std::string_view> new_variants_;  // the stored variant_keys_ values of the new groups
   std::vector<uint32_t> rows_;
   std::vector<int64_t> weights_;
 };

@@ -27,7 +27,7 @@ int64_t weight_of(std::string_view row) {
 }
 
 // Duplicates are stored as counts, so a few cross joins reach this limit quickly.
-Fault too_many_join_rows() { return {"a join has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange}; }
+FailedRow too_many_join_rows() { return {"a join has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange}; }
 
 }  // namespace
 
@@ -134,7 +134,7 @@ Join::DeltaKeys Join::evaluate_keys(size_t input, const Batch& delta, Output& ou
     keys.columns.push_back(held.hold((input == 0 ? key.left : key.right)->evaluate(delta, nullptr, errors)));
   for (columnar::RowError& error : errors) {
     keys.has_failed[error.row] = 1;
-    out.faults.push_back({std::move(error.reason), delta.weight(error.row), error.state});
+    out.failed_rows.push_back({std::move(error.reason), delta.weight(error.row), error.state});
   }
   return keys;
 }
@@ -169,7 +169,7 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
       }
       int64_t pair_weight = 0;
       if (__builtin_mul_overflow(weight, weight_of(row), &pair_weight)) {
-        out.faults.push_back(too_many_join_rows());
+        out.failed_rows.push_back(too_many_join_rows());
         return false;
       }
       if (pair_weight == 0) return true;
@@ -178,13 +178,13 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
       pairs.end(pair_weight, place.size() + found.size());
       return true;
     });
-    if (is_full) return Step::kFull;
+    if (is_full) return Step::kMoreOutput;
     next_match_.clear();
     if (is_outer_) touch(key, input, std::string_view(place).substr(key.size()), weight);
     const std::span<char> count = own.rows.edit(place, sizeof(int64_t)).row;
     int64_t copies = 0;
     if (__builtin_add_overflow(weight_of({count.data(), count.size()}), weight, &copies))
-      out.faults.push_back(too_many_join_rows());
+      out.failed_rows.push_back(too_many_join_rows());
     std::memcpy(count.data(), &copies, sizeof copies);
     if (copies == 0) own.rows.erase(place);
   }
@@ -194,7 +194,7 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
 }
 
 // Emits the changes to the unmatched rows of one side, comparing the start of the epoch with its end.
-void Join::settle_side(size_t side, const std::string& key, const Touched& touched, Pairs& pairs) const {
+void Join::emit_unmatched_changes(size_t side, const std::string& key, const Touched& touched, Pairs& pairs) const {
   const bool had_match = touched.had_rows[1 - side];
   const bool has_match = has_rows(1 - side, key);
   if (had_match && has_match) return;
@@ -221,13 +221,13 @@ void Join::settle_side(size_t side, const std::string& key, const Touched& touch
   }
 }
 
-Step Join::settle(const Frontier&, Output& out) {
+Step Join::finish_epoch(const Frontier&, Output& out) {
   Pairs pairs(*this, out);
   while (!touched_.empty()) {
-    if (pairs.is_step_full()) return Step::kFull;
+    if (pairs.is_step_full()) return Step::kMoreOutput;
     const auto next = touched_.begin();
     for (size_t side = 0; side < sides_.size(); ++side) {
-      if (sides_[side].is_preserved) settle_side(side, next->first, next->second, pairs);
+      if (sides_[side].is_preserved) emit_unmatched_changes(side, next->first, next->second, pairs);
     }
     touched_bytes_ -= next->second.bytes;
     touched_.erase(next);

@@ -3,7 +3,7 @@
 //
 // Invariants:
 // - On a preserved side of an outer join, a row without a match is emitted with NULL for the other side's columns. Such rows
-//   change only in settle().
+//   change only in finish_epoch().
 // - A key that contains NULL has no match, unless JoinKey::nulls_equal is set.
 #pragma once
 
@@ -23,7 +23,7 @@ class Join final : public Operator {
   // `plan` is of kind kJoin. The tables are named after `name`.
   Join(const PlanNode& plan, const std::string& name);
   Step change(size_t input, const Batch& delta, Output& out) override;
-  Step settle(const Frontier& at, Output& out) override;
+  Step finish_epoch(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override { return {&sides_[0].rows, &sides_[1].rows}; }
   size_t pending_bytes() const override { return touched_bytes_; }
 
@@ -51,7 +51,7 @@ class Join final : public Operator {
   bool key_of(size_t input, const std::vector<columnar::ColumnPtr>& keys, uint32_t row, std::string& key) const;
   bool has_rows(size_t side, std::string_view key) const;
   void touch(const std::string& key, size_t side, std::string_view row, int64_t weight);
-  void settle_side(size_t side, const std::string& key, const Touched& touched, Pairs& pairs) const;
+  void emit_unmatched_changes(size_t side, const std::string& key, const Touched& touched, Pairs& pairs) const;
 
   SchemaPtr schema_;
   std::vector<JoinKey> keys_;
@@ -59,7 +59,7 @@ class Join final : public Operator {
   bool is_outer_;
   std::unordered_map<std::string, Touched> touched_;
   size_t touched_bytes_ = 0;
-  // The point at which change() resumes after kFull.
+  // The point at which change() resumes after kMoreOutput.
   std::optional<DeltaKeys> delta_keys_;
   uint32_t next_row_ = 0;
   std::string next_match_;

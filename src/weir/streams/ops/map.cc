@@ -36,7 +36,7 @@ void drop_failed_rows(RowErrors errors, const Batch& batch, std::vector<uint32_t
     first.try_emplace(row, std::move(error));
   }
   std::erase_if(rows, [&](uint32_t row) { return first.contains(row); });
-  for (auto& [row, error] : first) out.faults.push_back({std::move(error.reason), batch.weight(row), error.state, row});
+  for (auto& [row, error] : first) out.failed_rows.push_back({std::move(error.reason), batch.weight(row), error.state, row});
 }
 
 Map::Map(const PlanNode& plan) : schema_(plan.schema), condition_(plan.condition), columns_(plan.columns) {

@@ -50,8 +50,8 @@ Rank::Rank(const PlanNode& plan, const std::string& name)
       partition_by_(plan.columns),
       order_(plan.order),
       functions_(plan.ranks),
-      skipped_(plan.skipped),
-      first_(plan.first),
+      offset_(plan.skipped),
+      limit_(plan.first),
       rows_(name + ".rows", Table::Order::kSorted) {
   WEIR_ASSERT(plan.kind == PlanNode::Kind::kRank && schema_->fields.size() == input_schema_->fields.size() + functions_.size(),
               schema_->fields.size());
@@ -103,7 +103,7 @@ RankedPartition Rank::read(const std::string& partition) const {
     using Kind = RankFunction::Kind;
     return function.kind == Kind::kRowNumber || function.kind == Kind::kRank || function.kind == Kind::kDenseRank;
   });
-  const uint64_t wanted = looks_back && first_ ? skipped_ + *first_ : std::numeric_limits<uint64_t>::max();
+  const uint64_t wanted = looks_back && limit_ ? offset_ + *limit_ : std::numeric_limits<uint64_t>::max();
   rows_.scan(partition, [&](std::string_view key, std::string_view row) {
     if (!key.starts_with(partition) || found.rows() >= wanted) return false;
     const RowHead head = head_of(row);
@@ -130,12 +130,12 @@ RankedPartition Rank::read(const std::string& partition) const {
   return found;
 }
 
-std::vector<Batch> Rank::compute(const std::string& partition, int64_t fault_weight, Output& out) const {
+std::vector<Batch> Rank::compute(const std::string& partition, int64_t failure_weight, Output& out) const {
   RankedPartition rows = read(partition);
   RowErrors errors;
   std::vector<std::vector<ColumnPtr>> ranks;
   for (const RankFunction& function : functions_) ranks.push_back(values_of(function, rows, errors));
-  for (columnar::RowError& error : errors) out.faults.push_back({std::move(error.reason), fault_weight, error.state});
+  for (columnar::RowError& error : errors) out.failed_rows.push_back({std::move(error.reason), failure_weight, error.state});
   std::vector<Batch> batches;
   uint64_t begin = 0;
   for (size_t i = 0; i < rows.batches.size(); ++i) {
@@ -143,8 +143,8 @@ std::vector<Batch> Rank::compute(const std::string& partition, int64_t fault_wei
     batch.schema = schema_;
     for (const std::vector<ColumnPtr>& rank : ranks) batch.columns.push_back(rank[i]);
     const uint64_t end = begin + batch.rows;
-    const uint64_t from = std::clamp(skipped_, begin, end);
-    const uint64_t to = first_ && *first_ < end ? std::clamp(skipped_ + *first_, from, end) : end;
+    const uint64_t from = std::clamp(offset_, begin, end);
+    const uint64_t to = limit_ && *limit_ < end ? std::clamp(offset_ + *limit_, from, end) : end;
     std::vector<uint32_t> kept(to - from);
     std::iota(kept.begin(), kept.end(), static_cast<uint32_t>(from - begin));
     if (kept.size() == batch.rows)
@@ -186,11 +186,11 @@ void Rank::emit_difference(const Results& before, const Results& after, Output& 
   if (changed.rows() > 0) out.batches.push_back(changed.finish());
 }
 
-Step Rank::settle(const Frontier&, Output& out) {
+Step Rank::finish_epoch(const Frontier&, Output& out) {
   size_t rows = 0;
   size_t bytes = 0;
   while (!touched_.empty()) {
-    if (rows >= kRankedRowsPerStep || bytes >= kStepBytesMax) return Step::kFull;
+    if (rows >= kRankedRowsPerStep || bytes >= kStepBytesMax) return Step::kMoreOutput;
     const auto next = touched_.begin();
     const Results after = compute(next->first, 1, out);
     for (const Batch& batch : after) rows += batch.rows;

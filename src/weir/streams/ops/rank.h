@@ -3,7 +3,7 @@
 //
 // Invariants:
 // - The rows of a partition have a total order. Ties in ORDER BY are broken by the rows' bytes, so a restart changes nothing.
-// - Results change only in settle().
+// - Results change only in finish_epoch().
 #pragma once
 
 #include <string>
@@ -21,7 +21,7 @@ class Rank final : public Operator {
   // `plan` is of kind kRank. The table is named after `name`.
   Rank(const PlanNode& plan, const std::string& name);
   Step change(size_t input, const Batch& delta, Output& out) override;
-  Step settle(const Frontier& at, Output& out) override;
+  Step finish_epoch(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override { return {&rows_}; }
   size_t pending_bytes() const override { return touched_bytes_; }
 
@@ -29,7 +29,7 @@ class Rank final : public Operator {
   using Results = std::vector<Batch>;
 
   // Computes the result of the partition from its current rows.
-  Results compute(const std::string& partition, int64_t fault_weight, Output& out) const;
+  Results compute(const std::string& partition, int64_t failure_weight, Output& out) const;
   RankedPartition read(const std::string& partition) const;
   void emit_difference(const Results& before, const Results& after, Output& out) const;
 
@@ -38,8 +38,8 @@ class Rank final : public Operator {
   std::vector<ExpressionPtr> partition_by_;
   std::vector<columnar::SortKey> order_;
   std::vector<RankFunction> functions_;
-  uint64_t skipped_;
-  std::optional<uint64_t> first_;
+  uint64_t offset_;
+  std::optional<uint64_t> limit_;
   // Partition key, sort key, the row's bytes -> count, size of the sort key, the row.
   Table rows_;
   std::unordered_map<std::string, Results> touched_;  // the partitions changed in this epoch, with their previous results

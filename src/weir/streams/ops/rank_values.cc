@@ -163,7 +163,7 @@ std::vector<ColumnPtr> values_of(const RankFunction& function, const RankedParti
         case Kind::kCumeDist: into.add(static_cast<double>(partition.peers_end[row]) / static_cast<double>(rows)); break;
         case Kind::kNtile: into.add(static_cast<int32_t>(tile_of(row, rows, function.offset))); break;
         case Kind::kLagLead: add_lag_lead(function, locator, row, rows, into); break;
-        case Kind::kNth: add_nth(function, locator, frame_of(function.frame, partition, row), into); break;
+        case Kind::kNthValue: add_nth(function, locator, frame_of(function.frame, partition, row), into); break;
         case Kind::kAggregate:
           aggregate->move_to(frame_of(function.frame, partition, row));
           aggregate->finish(into, errors);

@@ -18,7 +18,7 @@ class SingleRow final : public Operator {
     WEIR_ASSERT(plan.inputs.empty() && schema_->fields.empty(), plan.name);
   }
   Step change(size_t, const Batch&, Output&) override { return Step::kDone; }
-  Step settle(const Frontier&, Output& out) override {
+  Step finish_epoch(const Frontier&, Output& out) override {
     if (emitted_.size() > 0) return Step::kDone;
     emitted_.put("row", "");
     out.batches.push_back({.schema = schema_, .columns = {}, .weights = {}, .rows = 1});

@@ -28,8 +28,8 @@ Unnest::Unnest(const PlanNode& plan)
               schema_->fields.size());
 }
 
-Unnest::Open Unnest::begin(const Batch& delta, Output& out) const {
-  Open open;
+Unnest::Cursor Unnest::begin(const Batch& delta, Output& out) const {
+  Cursor open;
   columnar::HeldValues held;
   RowErrors errors;
   for (const ExpressionPtr& array : arrays_) open.arrays.push_back(held.hold(array->evaluate(delta, nullptr, errors)));
@@ -42,57 +42,57 @@ Unnest::Open Unnest::begin(const Batch& delta, Output& out) const {
 // Appends `row` with its next element, or with NULL if it has none.
 void Unnest::add(const Batch& delta, uint32_t row, BatchBuilder& into) const {
   const size_t before = delta.columns.size();
-  const uint32_t element = open_->next_element;
+  const uint32_t element = cursor_->next_element;
   for (size_t i = 0; i < before; ++i) into.column(i).add_from(*delta.columns[i], row);
   bool has_any = false;
-  for (size_t i = 0; i < open_->elements.size(); ++i) {
-    const bool has_value = element < open_->elements[i]->rows;
-    has_value ? into.column(before + i).add_from(*open_->elements[i], element) : into.column(before + i).add_null();
+  for (size_t i = 0; i < cursor_->elements.size(); ++i) {
+    const bool has_value = element < cursor_->elements[i]->rows;
+    has_value ? into.column(before + i).add_from(*cursor_->elements[i], element) : into.column(before + i).add_null();
     has_any = has_any || has_value;
   }
   if (has_ordinal_) {
-    columnar::ColumnBuilder& ordinal = into.column(before + open_->elements.size());
+    columnar::ColumnBuilder& ordinal = into.column(before + cursor_->elements.size());
     has_any ? ordinal.add(int64_t{element} + 1) : ordinal.add_null();
   }
   into.end_row(delta.weight(row));
 }
 
 size_t Unnest::pending_bytes() const {
-  if (!open_) return 0;
+  if (!cursor_) return 0;
   size_t bytes = 0;
-  for (const ColumnPtr& array : open_->arrays) bytes += memory_bytes(*array);
-  for (const ColumnPtr& elements : open_->elements) bytes += memory_bytes(*elements);
+  for (const ColumnPtr& array : cursor_->arrays) bytes += memory_bytes(*array);
+  for (const ColumnPtr& elements : cursor_->elements) bytes += memory_bytes(*elements);
   return bytes;
 }
 
 Step Unnest::change(size_t, const Batch& delta, Output& out) {
-  if (!open_) open_ = begin(delta, out);
+  if (!cursor_) cursor_ = begin(delta, out);
   BatchBuilder expanded(schema_);
   size_t repeated_bytes = 0;  // the bytes of input rows, which are repeated for each element
-  for (; open_->next_row < open_->rows.size(); ++open_->next_row) {
-    const uint32_t row = open_->rows[open_->next_row];
-    if (open_->elements.empty()) {
-      for (const ColumnPtr& array : open_->arrays) {
+  for (; cursor_->next_row < cursor_->rows.size(); ++cursor_->next_row) {
+    const uint32_t row = cursor_->rows[cursor_->next_row];
+    if (cursor_->elements.empty()) {
+      for (const ColumnPtr& array : cursor_->arrays) {
         const std::string_view bytes = array->is_null(row) ? std::string_view() : array->text(row);
-        open_->elements.push_back(columnar::elements_of(bytes, array->type.element));
+        cursor_->elements.push_back(columnar::elements_of(bytes, array->type.element));
       }
     }
     uint32_t count = 0;
-    for (const ColumnPtr& elements : open_->elements) count = std::max(count, elements->rows);
+    for (const ColumnPtr& elements : cursor_->elements) count = std::max(count, elements->rows);
     if (count == 0 && keeps_empty_) count = 1;
     const size_t row_bytes = value_bytes(delta, row);
-    for (; open_->next_element < count; ++open_->next_element) {
+    for (; cursor_->next_element < count; ++cursor_->next_element) {
       if (expanded.is_full() || repeated_bytes >= kStepBytesMax) {
         out.batches.push_back(expanded.finish());
-        if (out.batches.size() >= kUnnestedBatchesPerStep || repeated_bytes >= kStepBytesMax) return Step::kFull;
+        if (out.batches.size() >= kUnnestedBatchesPerStep || repeated_bytes >= kStepBytesMax) return Step::kMoreOutput;
       }
       repeated_bytes += row_bytes;
       add(delta, row, expanded);
     }
-    open_->elements.clear();
-    open_->next_element = 0;
+    cursor_->elements.clear();
+    cursor_->next_element = 0;
   }
-  open_.reset();
+  cursor_.reset();
   if (expanded.rows() > 0) out.batches.push_back(expanded.finish());
   return Step::kDone;
 }

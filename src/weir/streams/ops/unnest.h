@@ -21,18 +21,18 @@ class Unnest final : public Operator {
   std::vector<ExpressionPtr> arrays_;
   bool has_ordinal_;
   bool keeps_empty_;
-  // The point at which change() resumes after kFull.
-  struct Open {
+  // The point at which change() resumes after kMoreOutput.
+  struct Cursor {
     std::vector<columnar::ColumnPtr> arrays;
     std::vector<uint32_t> rows;
     size_t next_row = 0;
     std::vector<columnar::ColumnPtr> elements;  // the elements of row next_row
     uint32_t next_element = 0;
   };
-  Open begin(const Batch& delta, Output& out) const;
+  Cursor begin(const Batch& delta, Output& out) const;
   void add(const Batch& delta, uint32_t row, columnar::BatchBuilder& into) const;
 
-  std::optional<Open> open_;
+  std::optional<Cursor> cursor_;
 };
 
 }  // namespace weir::streams

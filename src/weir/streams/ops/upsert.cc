@@ -94,7 +94,7 @@ Step Upsert::change(size_t, const Batch& delta, Output&) {
   return Step::kDone;
 }
 
-Step Upsert::settle(const Frontier& at, Output& out) {
+Step Upsert::finish_epoch(const Frontier& at, Output& out) {
   if (tombstones_.size() >= sweep_at_) sweep_tombstones(at.watermark);
   columnar::BatchBuilder changes(schema_);
   const auto add = [&](std::string_view bytes, int64_t weight) {
@@ -112,7 +112,7 @@ Step Upsert::settle(const Frontier& at, Output& out) {
     if (now) add(*now, 1);
   }
   if (changes.rows() > 0) out.batches.push_back(changes.finish());
-  return before_.empty() ? Step::kDone : Step::kFull;
+  return before_.empty() ? Step::kDone : Step::kMoreOutput;
 }
 
 }  // namespace weir::streams

@@ -3,7 +3,7 @@
 // Input: rows of a source that has a key (plan.h), with weight 1 for a row and -1 for a tombstone.
 //
 // Invariants:
-// - result rows change only in settle(), which retracts the old row and adds the new one
+// - result rows change only in finish_epoch(), which retracts the old row and adds the new one
 // - within a partition, offsets decide which record is newer. Across partitions, which a key spans after partitions were added to
 //   the topic, timestamps decide, and then partition numbers
 // - a tombstone is retained until the watermark passes it, because another partition may still hold an older row of its key
@@ -24,7 +24,7 @@ class Upsert final : public Operator {
   // `plan` is of kind kUpsert. The tables are named after `name`.
   Upsert(const PlanNode& plan, const std::string& name);
   Step change(size_t input, const Batch& delta, Output& out) override;
-  Step settle(const Frontier& at, Output& out) override;
+  Step finish_epoch(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override { return {&rows_, &tombstones_}; }
   size_t pending_bytes() const override { return before_bytes_; }
 

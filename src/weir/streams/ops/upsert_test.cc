@@ -63,7 +63,7 @@ TEST(Upsert, keeps_the_newest_row_of_each_key) {
     }
     Output out;
     EXPECT_EQ(upsert.change(0, builder.finish(), out), Step::kDone);
-    for (Step step = Step::kFull; step == Step::kFull;) step = upsert.settle({}, out);
+    for (Step step = Step::kMoreOutput; step == Step::kMoreOutput;) step = upsert.finish_epoch({}, out);
     for (const Batch& batch : out.batches) {
       for (uint32_t row = 0; row < batch.rows; ++row)
         shown[{batch.columns[0]->get<int64_t>(row), batch.columns[1]->get<int64_t>(row)}] += batch.weight(row);
@@ -104,7 +104,7 @@ TEST(Upsert, keys_that_move_between_partitions) {
     for (const auto& unread : partitions) watermark = std::min(watermark, unread.empty() ? kRecords : unread.front().timestamp);
     Output out;
     upsert.change(0, builder.finish(), out);
-    for (Step step = Step::kFull; step == Step::kFull;) step = upsert.settle({.watermark = watermark}, out);
+    for (Step step = Step::kMoreOutput; step == Step::kMoreOutput;) step = upsert.finish_epoch({.watermark = watermark}, out);
     for (const Batch& batch : out.batches) {
       for (uint32_t row = 0; row < batch.rows; ++row)
         weights[{batch.columns[0]->get<int64_t>(row), batch.columns[1]->get<int64_t>(row)}] += batch.weight(row);

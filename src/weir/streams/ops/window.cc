@@ -45,14 +45,14 @@ TimestampUs Window::closed_until() const {
 
 Step Window::change(size_t, const Batch& delta, Output& out) {
   const TimestampUs closed = closed_until();
-  if (next_back_ == 0) is_late_.assign(delta.rows, 0);
+  if (next_window_offset_ == 0) is_late_.assign(delta.rows, 0);
   const size_t delta_bytes = memory_bytes(delta);
   // The latest window of each row, then the earlier ones that still contain it.
-  for (size_t bytes = 0; next_back_ < size_us_; next_back_ += slide_us_, bytes += delta_bytes) {
-    if (bytes >= kStepBytesMax) return Step::kFull;
-    add_windows(delta, next_back_, closed, is_late_, out);
+  for (size_t bytes = 0; next_window_offset_ < size_us_; next_window_offset_ += slide_us_, bytes += delta_bytes) {
+    if (bytes >= kStepBytesMax) return Step::kMoreOutput;
+    add_windows(delta, next_window_offset_, closed, is_late_, out);
   }
-  next_back_ = 0;
+  next_window_offset_ = 0;
   for (uint32_t row = 0; row < delta.rows; ++row) {
     if (is_late_[row] == 0 || delta.weight(row) <= 0) continue;
     ++out.late_rows;
@@ -93,7 +93,7 @@ void Window::add_windows(const Batch& delta, int64_t back, TimestampUs closed, s
   out.batches.push_back(rows.size() < delta.rows ? pick(result, rows) : std::move(result));
 }
 
-Step Window::settle(const Frontier& at, Output&) {
+Step Window::finish_epoch(const Frontier& at, Output&) {
   if (at.watermark < kNoTime + kWindowRetentionUs + size_us_) return Step::kDone;
   // Round to a window boundary, so that the row rarely changes.
   const TimestampUs closed = window_start(at.watermark - kWindowRetentionUs, slide_us_);

@@ -22,7 +22,7 @@ class Window final : public Operator {
   // `plan` is of kind kWindow. `name` is the name of the table.
   Window(const PlanNode& plan, const std::string& name);
   Step change(size_t input, const Batch& delta, Output& out) override;
-  Step settle(const Frontier& at, Output& out) override;
+  Step finish_epoch(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override { return {&closed_}; }
 
  private:
@@ -35,8 +35,8 @@ class Window final : public Operator {
   int64_t size_us_;
   int64_t slide_us_;  // the distance between the starts of consecutive windows
   Table closed_;      // one row: windows that end at or before this time are closed
-  // The point at which change() resumes after kFull.
-  int64_t next_back_ = 0;
+  // The point at which change() resumes after kMoreOutput.
+  int64_t next_window_offset_ = 0;
   std::vector<char> is_late_;  // indexed by row
 };
 

@@ -30,8 +30,8 @@ BatchOutbox::BatchOutbox(bool has_keys) : has_keys_(has_keys) {}
 void BatchOutbox::limit_in_flight(size_t bytes) { in_flight_bytes_max_ = std::clamp<size_t>(bytes, 1, kInFlightBytesMax); }
 
 void BatchOutbox::add(std::string key, std::optional<std::string> value) {
-  fresh_.push_back({std::move(key), std::move(value)});
-  fresh_bytes_ += fresh_record_bytes(fresh_.back().key, fresh_.back().value);
+  new_records_.push_back({std::move(key), std::move(value)});
+  new_record_bytes_ += new_record_bytes(new_records_.back().key, new_records_.back().value);
 }
 
 void BatchOutbox::open(Writer writer) {
@@ -138,7 +138,7 @@ void BatchOutbox::finish(PartitionIndex partition) {
 }
 
 // Moves some waiting records into batches, continuing at cursor_.
-void BatchOutbox::take_waiting() {
+void BatchOutbox::drain_waiting() {
   std::vector<std::pair<std::string, std::string>> taken;
   size_t bytes = 0;
   waiting_.scan(cursor_, [&](std::string_view key, std::string_view row) {
@@ -160,25 +160,25 @@ void BatchOutbox::take_waiting() {
 }
 
 bool BatchOutbox::prepare_step(TimestampMs now) {
-  for (size_t i = 0; i < kRecordsPerStep && !fresh_.empty(); ++i) {
+  for (size_t i = 0; i < kRecordsPerStep && !new_records_.empty(); ++i) {
     // Waiting records are older, so a new record must not overtake them.
     if (writer_ && waiting_.size() == 0 && has_room())
-      append_to_batch(fresh_.front(), now);
+      append_to_batch(new_records_.front(), now);
     else
-      add_to_waiting(fresh_.front(), now);
-    fresh_bytes_ -= fresh_record_bytes(fresh_.front().key, fresh_.front().value);
-    fresh_.pop_front();
+      add_to_waiting(new_records_.front(), now);
+    new_record_bytes_ -= new_record_bytes(new_records_.front().key, new_records_.front().value);
+    new_records_.pop_front();
   }
-  if (!fresh_.empty()) return true;
+  if (!new_records_.empty()) return true;
   if (writer_ && waiting_.size() > 0 && has_room()) {
-    take_waiting();
+    drain_waiting();
     return true;
   }
   while (!builders_.empty()) finish(builders_.begin()->first);
   return false;
 }
 
-void BatchOutbox::durable(uint64_t epoch) {
+void BatchOutbox::on_durable(uint64_t epoch) {
   bool is_new = false;
   while (!unsynced_.empty() && unsynced_.front().epoch <= epoch) {
     ready_[unsynced_.front().partition].push_back(unsynced_.front().number);
@@ -188,7 +188,7 @@ void BatchOutbox::durable(uint64_t epoch) {
   if (is_new) wakeups_.notify_all();
 }
 
-void BatchOutbox::restored() {
+void BatchOutbox::on_restored() {
   batches_.scan({}, [&](std::string_view key, std::string_view row) {
     const auto number = from_big_endian<uint64_t>(key);
     ready_[partition_of(row)].push_back(number);
@@ -205,7 +205,7 @@ void BatchOutbox::restored() {
 }
 
 size_t BatchOutbox::unsent() const {
-  size_t records = fresh_.size() + waiting_.size() + records_in_flight_;
+  size_t records = new_records_.size() + waiting_.size() + records_in_flight_;
   for (const auto& [partition, builder] : builders_) records += static_cast<size_t>(builder.record_count());
   return records;
 }

@@ -42,13 +42,13 @@ class BatchOutbox final : public Outbox {
   void add(std::string key, std::optional<std::string> value) override;
   bool prepare_step(TimestampMs now) override;
   std::vector<Table*> tables() override { return {&waiting_, &batches_, &metadata_}; }
-  void restored() override;
-  bool waits_for_sync() const override { return !unsynced_.empty(); }
-  void durable(uint64_t epoch) override;
+  void on_restored() override;
+  bool needs_sync() const override { return !unsynced_.empty(); }
+  void on_durable(uint64_t epoch) override;
   bool needs_epoch() const override { return has_writer_update_ || (writer_ && waiting_.size() > 0 && has_room()); }
   size_t unsent() const override;
   void for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const override;
-  size_t pending_bytes() const override { return fresh_bytes_ + bytes_in_builders_; }
+  size_t pending_bytes() const override { return new_record_bytes_ + bytes_in_builders_; }
   void limit_in_flight(size_t bytes) override;
   size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes(); }
   uint64_t acknowledgements() const override { return acknowledgements_; }
@@ -100,7 +100,7 @@ class BatchOutbox final : public Outbox {
   bool has_room() const { return bytes_in_flight_ + bytes_in_builders_ < in_flight_bytes_max_; }
   void add_to_waiting(const PendingRecord& record, TimestampMs now);
   void append_to_batch(const PendingRecord& record, TimestampMs when);
-  void take_waiting();
+  void drain_waiting();
   void finish(PartitionIndex partition);
   void store(PartitionIndex partition, Bytes batch);
   void erase_batch(uint64_t number);
@@ -112,8 +112,8 @@ class BatchOutbox final : public Outbox {
   Table batches_{"batches", Table::Order::kSorted};
   Table metadata_{"notes", Table::Order::kHashed};
 
-  std::deque<PendingRecord> fresh_;  // the records added in this epoch
-  size_t fresh_bytes_ = 0;
+  std::deque<PendingRecord> new_records_;  // the records added in this epoch
+  size_t new_record_bytes_ = 0;
   std::string cursor_;  // the next key to take from `waiting`, so that no key starves
   uint64_t next_record_ = 0;
   uint64_t next_number_ = 1;

@@ -103,8 +103,8 @@ Result<void> IdempotentSinkWriter::handle_results(const PendingBatches& pending_
     if (batch_result.code == ErrorCode::kNone || batch_result.code == ErrorCode::kDuplicateSequenceNumber) {
       outbox_.acknowledge(pending_batches[i], batch_result.next);
     } else if (is_producer_state_lost(batch_result.code)) {
-      if (lost_.empty()) lost_up_to_ = outbox_.last_number();
-      lost_.insert(pending_batches[i].partition);
+      if (rejected_partitions_.empty()) last_uncertain_batch_ = outbox_.last_number();
+      rejected_partitions_.insert(pending_batches[i].partition);
     } else if (!worst || !batch_result.is_retriable()) {
       const std::string what = batch_result.message.empty() ? std::string(name_of(batch_result.code)) : batch_result.message;
       worst = Error(batch_result.code,
@@ -119,21 +119,21 @@ Result<void> IdempotentSinkWriter::handle_results(const PendingBatches& pending_
 // Returns only with an error.
 Task<Result<void>> IdempotentSinkWriter::send_all(runtime::StopToken stop) {
   const auto patience = [&] { return Patience{Deadline::at(env_.executor.now() + kSinkRequestTimeout), stop}; };
-  WEIR_CO_CHECK(co_await topic_of_sink(cluster_, sink_.definition(), outbox_.topic(), patience()));
+  WEIR_CO_CHECK(co_await lookup_sink_topic(cluster_, sink_.definition(), outbox_.topic(), patience()));
   if (!planted_blind_) WEIR_CO_CHECK(co_await acknowledge_stored(patience()));
   if (planted_blind_ && !outbox_.is_open()) WEIR_CO_CHECK(co_await open(patience()));
   for (;;) {
     PendingBatches pending_batches = outbox_.next();
-    if (!lost_.empty()) {
+    if (!rejected_partitions_.empty()) {
       std::erase_if(pending_batches, [&](const BatchOutbox::PendingBatch& one) {
-        return one.number > lost_up_to_ || lost_.contains(one.partition);
+        return one.number > last_uncertain_batch_ || rejected_partitions_.contains(one.partition);
       });
     }
     if (pending_batches.empty()) {
       // Batches that the topic lacks need a new producer: no broker accepts their old sequence numbers any more.
-      if (!lost_.empty()) WEIR_CO_CHECK(co_await acknowledge_stored(patience()));
-      if (!lost_.empty() || !outbox_.is_open()) WEIR_CO_CHECK(co_await open(patience()));
-      lost_.clear();
+      if (!rejected_partitions_.empty()) WEIR_CO_CHECK(co_await acknowledge_stored(patience()));
+      if (!rejected_partitions_.empty() || !outbox_.is_open()) WEIR_CO_CHECK(co_await open(patience()));
+      rejected_partitions_.clear();
       failures_ = 0;
       transient_error_.reset();
       WEIR_CO_CHECK(co_await outbox_.wakeups().wait(env_.executor, Deadline::never(), stop));

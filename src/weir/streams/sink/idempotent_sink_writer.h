@@ -56,8 +56,8 @@ class IdempotentSinkWriter final : public SinkWriter {
   client::ReplayProducer producer_;
   // The partitions that no longer accept the current producer, and the last batch that may have been sent before that was known.
   // Once the other partitions have all batches up to that one, a new producer takes over the rest.
-  std::set<PartitionIndex> lost_;
-  uint64_t lost_up_to_ = 0;
+  std::set<PartitionIndex> rejected_partitions_;
+  uint64_t last_uncertain_batch_ = 0;
   int failures_ = 0;
   std::optional<Error> transient_error_;
 };

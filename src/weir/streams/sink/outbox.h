@@ -28,9 +28,9 @@ class Outbox {
   virtual bool prepare_step(TimestampMs now) = 0;
 
   virtual std::vector<Table*> tables() = 0;
-  virtual void restored() = 0;
-  virtual bool waits_for_sync() const = 0;
-  virtual void durable(uint64_t epoch) = 0;
+  virtual void on_restored() = 0;
+  virtual bool needs_sync() const = 0;
+  virtual void on_durable(uint64_t epoch) = 0;
   // Whether the writer has reported a result, or there is room for waiting records.
   virtual bool needs_epoch() const = 0;
   // The number of records whose acknowledgement has not been applied yet.

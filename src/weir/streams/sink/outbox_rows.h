@@ -24,7 +24,7 @@ T from_big_endian(std::string_view bytes) {
 }
 
 // The memory of a record that is not in a table yet.
-inline size_t fresh_record_bytes(const std::string& key, const std::optional<std::string>& value) {
+inline size_t new_record_bytes(const std::string& key, const std::optional<std::string>& value) {
   return 2 * sizeof(std::string) + key.size() + (value ? value->capacity() : 0);
 }
 

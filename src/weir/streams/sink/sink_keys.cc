@@ -10,7 +10,7 @@ constexpr std::string_view kStaleKey = "stale";
 
 }  // namespace
 
-void SinkKeys::restored() {
+void SinkKeys::on_restored() {
   is_tracked_ = metadata_.find(kTrackedKey).has_value();
   stale_ = 0;
   keys_.scan_all([&](std::string_view, std::string_view row) {

@@ -23,7 +23,7 @@ class SinkKeys {
   using VisitKey = FunctionRef<void(std::string_view key)>;
 
   std::vector<Table*> tables() { return {&keys_, &metadata_}; }
-  void restored();
+  void on_restored();
 
   // Must be called before the sink's first record.
   void start_tracking();

@@ -9,7 +9,7 @@
 namespace weir::streams {
 
 // `known` is the topic ID when the sink first wrote to it. Errors: kInvalidArgument, with the fix, if the ID has changed.
-runtime::Task<Result<client::TopicPtr>> topic_of_sink(client::Cluster& cluster, const SinkDefinition& sink,
-                                                      std::optional<Uuid> known, client::Patience patience);
+runtime::Task<Result<client::TopicPtr>> lookup_sink_topic(client::Cluster& cluster, const SinkDefinition& sink,
+                                                          std::optional<Uuid> known, client::Patience patience);
 
 }  // namespace weir::streams

@@ -59,22 +59,23 @@ std::vector<Table*> TopicSink::tables() {
   return all;
 }
 
-void TopicSink::restored() {
-  outbox_->restored();
-  keys_.restored();
+void TopicSink::on_restored() {
+  outbox_->on_restored();
+  keys_.on_restored();
 }
 
-bool TopicSink::has_begun() const {
+bool TopicSink::has_started_writing() const {
   return std::ranges::any_of(outbox_->tables(), [](const Table* table) { return table->size() > 0; });
 }
 
 void TopicSink::initialize() {
-  if (!std::exchange(is_initialized_, true) && definition_.key && !has_begun() && !sweeps_windows(*definition_.plan))
+  if (!std::exchange(is_initialized_, true) && definition_.key && !has_started_writing() && !sweeps_windows(*definition_.plan))
     keys_.start_tracking();
 }
 
 bool TopicSink::can_inherit(const TopicSink& replaced) const {
-  if (!replaced.definition_.key || replaced.definition_.topic != definition_.topic || !replaced.has_begun()) return true;
+  if (!replaced.definition_.key || replaced.definition_.topic != definition_.topic || !replaced.has_started_writing())
+    return true;
   return definition_.key && replaced.keys_.is_tracked();
 }
 
@@ -139,10 +140,10 @@ void TopicSink::add_changes(const Batch& delta) {
   }
 }
 
-Step TopicSink::settle_graph(const Frontier& at) {
-  if (results_.empty() && !is_graph_settled_) {
+Step TopicSink::finish_graph_epoch(const Frontier& at) {
+  if (results_.empty() && !is_graph_finished_) {
     Output out;
-    is_graph_settled_ = graph_.settle(at, out) == Step::kDone;
+    is_graph_finished_ = graph_.finish_epoch(at, out) == Step::kDone;
     for (Batch& delta : out.batches) {
       result_bytes_ += memory_bytes(delta);
       results_.push_back(std::move(delta));
@@ -153,12 +154,12 @@ Step TopicSink::settle_graph(const Frontier& at) {
     result_bytes_ -= memory_bytes(results_.front());
     add_changes(results_.front());
   }
-  return results_.empty() && std::exchange(is_graph_settled_, false) ? Step::kDone : Step::kFull;
+  return results_.empty() && std::exchange(is_graph_finished_, false) ? Step::kDone : Step::kMoreOutput;
 }
 
 Step TopicSink::emit_keyed_changes() {
   for (size_t keys = 0; !changed_.empty(); ++keys) {
-    if (keys == kSinkKeysPerStep) return Step::kFull;
+    if (keys == kSinkKeysPerStep) return Step::kMoreOutput;
     auto change = changed_.extract(changed_.begin());
     auto& values = change.mapped();
     changed_bytes_ -= sink_change_bytes(change.key());
@@ -174,12 +175,12 @@ Step TopicSink::emit_keyed_changes() {
 
 // Each epoch deletes as many keys as fit into the backlog.
 Step TopicSink::delete_stale_keys() {
-  if (!deletes_stale_keys() || outbox_->pending_bytes() > backlog_max_bytes_) return Step::kDone;
+  if (!should_delete_stale_keys() || outbox_->pending_bytes() > backlog_max_bytes_) return Step::kDone;
   keys_.take_stale([&](std::string_view key) { outbox_->add(std::string(key), std::nullopt); });
-  return Step::kFull;
+  return Step::kMoreOutput;
 }
 
-Step TopicSink::settle(const Frontier& at) {
+Step TopicSink::finish_epoch(const Frontier& at) {
   constexpr int64_t kUsPerMs = 1000;
   switch (stage_) {
     case Stage::kBegin:
@@ -188,19 +189,19 @@ Step TopicSink::settle(const Frontier& at) {
       stage_ = Stage::kGraph;
       [[fallthrough]];
     case Stage::kGraph:
-      if (settle_graph(at) == Step::kFull || is_memory_denied()) return Step::kFull;
+      if (finish_graph_epoch(at) == Step::kMoreOutput || is_memory_denied()) return Step::kMoreOutput;
       stage_ = Stage::kKeys;
       [[fallthrough]];
     case Stage::kKeys:
-      if (emit_keyed_changes() == Step::kFull) return Step::kFull;
+      if (emit_keyed_changes() == Step::kMoreOutput) return Step::kMoreOutput;
       stage_ = Stage::kStaleKeys;
       [[fallthrough]];
     case Stage::kStaleKeys:
-      if (delete_stale_keys() == Step::kFull) return Step::kFull;
+      if (delete_stale_keys() == Step::kMoreOutput) return Step::kMoreOutput;
       stage_ = Stage::kRecords;
       [[fallthrough]];
     case Stage::kRecords:
-      if (outbox_->prepare_step(at.now / kUsPerMs)) return Step::kFull;
+      if (outbox_->prepare_step(at.now / kUsPerMs)) return Step::kMoreOutput;
       stage_ = Stage::kBegin;
   }
   return Step::kDone;

@@ -44,40 +44,40 @@ class TopicSink final : public Dataflow {
   // False if rows of `replaced` may stay in the topic although the new query does not return them.
   bool can_inherit(const TopicSink& replaced) const;
   // Called once the job has caught up. Inherited keys that the sink has not written by now get tombstones.
-  void caught_up() { has_caught_up_ = true; }
+  void on_caught_up() { has_caught_up_ = true; }
 
   const std::string& name() const override { return definition_.name; }
   std::string plan_text() const override;
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }
   bool reads_column(size_t input, size_t column) const override;
   Step change(size_t input, const Batch& delta) override { return graph_.change(input, delta); }
-  Step settle(const Frontier& at) override;
+  Step finish_epoch(const Frontier& at) override;
   const std::vector<Batch>& changes() const override { return no_changes_; }
   void publish(const Frontier& at) override {}
   std::vector<Table*> tables() override;
-  RowLosses losses() const override { return graph_.losses(); }
-  void restored() override;
+  DroppedRowCounts dropped_rows() const override { return graph_.dropped_rows(); }
+  void on_restored() override;
   size_t pending_bytes() const override;
   void limit_buffers(size_t bytes) override;
   void release_state() override;
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
   std::optional<uint64_t> backlog_progress() const override;
-  bool has_unsynced_output() const override { return outbox_->waits_for_sync(); }
-  void durable(uint64_t epoch) override { outbox_->durable(epoch); }
-  bool needs_epoch(TimestampUs now) const override { return outbox_->needs_epoch() || deletes_stale_keys(); }
+  bool has_unsynced_output() const override { return outbox_->needs_sync(); }
+  void on_durable(uint64_t epoch) override { outbox_->on_durable(epoch); }
+  bool needs_epoch(TimestampUs now) const override { return outbox_->needs_epoch() || should_delete_stale_keys(); }
 
  private:
   enum class Stage : uint8_t { kBegin, kGraph, kKeys, kStaleKeys, kRecords };
   // Performs one step of stage kGraph.
-  Step settle_graph(const Frontier& at);
+  Step finish_graph_epoch(const Frontier& at);
   void add_changes(const Batch& delta);
   // Performs one step of stage kKeys.
   Step emit_keyed_changes();
-  bool deletes_stale_keys() const { return has_caught_up_ && keys_.stale() > 0 && !backlog_progress(); }
+  bool should_delete_stale_keys() const { return has_caught_up_ && keys_.stale() > 0 && !backlog_progress(); }
   // Performs one step of stage kStaleKeys.
   Step delete_stale_keys();
   // Whether the sink has ever produced a record or opened its topic.
-  bool has_begun() const;
+  bool has_started_writing() const;
   void initialize();
 
   const SinkDefinition definition_;
@@ -92,7 +92,7 @@ class TopicSink final : public Dataflow {
   Stage stage_ = Stage::kBegin;
   std::deque<Batch> results_;  // output of the graph that is not converted to records yet
   size_t result_bytes_ = 0;
-  bool is_graph_settled_ = false;
+  bool is_graph_finished_ = false;
   size_t backlog_max_bytes_ = SIZE_MAX;
   // The changes of this epoch: for each key, the net weight of each value.
   std::map<std::string, std::vector<std::pair<std::string, int64_t>>> changed_;

@@ -34,12 +34,12 @@ class NumberSink {
       batch.end_row(weight);
     }
     const Batch delta = batch.finish();
-    while (sink_->change(0, delta) == Step::kFull) {
+    while (sink_->change(0, delta) == Step::kMoreOutput) {
     }
     const Frontier at{.epoch = ++epoch_, .positions = {}, .watermark = kNoTime, .now = 0};
-    while (sink_->settle(at) == Step::kFull) {
+    while (sink_->finish_epoch(at) == Step::kMoreOutput) {
     }
-    sink_->durable(epoch_);
+    sink_->on_durable(epoch_);
   }
 
   void send_all(TopicKeys& topic) {
@@ -78,7 +78,7 @@ class NumberSink {
       });
     }
     sink_ = std::move(next);
-    sink_->restored();
+    sink_->on_restored();
     open();
   }
 
@@ -125,7 +125,7 @@ TEST(TopicSink, deletes_the_keys_of_a_replaced_sink) {
 
     third.restart();
     third.run_epoch({{7, 1}});
-    third.sink().caught_up();
+    third.sink().on_caught_up();
     EXPECT_TRUE(third.sink().needs_epoch(0));
     third.run_epoch();
     third.send_all(topic);
@@ -140,7 +140,7 @@ TEST(TopicSink, reports_keys_that_it_cannot_delete) {
   old.run_epoch({{1, 1}});
   NumberSink elsewhere(0, false, "other");
   EXPECT_TRUE(elsewhere.sink().inherit(old.sink()));
-  elsewhere.sink().caught_up();
+  elsewhere.sink().on_caught_up();
   elsewhere.run_epoch();
   EXPECT_EQ(elsewhere.sink().outbox().unsent(), 0U);
 

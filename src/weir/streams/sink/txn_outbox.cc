@@ -15,8 +15,8 @@ constexpr std::string_view kWriterKey = "writer";
 }  // namespace
 
 void TxnOutbox::add(std::string key, std::optional<std::string> value) {
-  fresh_.emplace_back(std::move(key), std::move(value));
-  fresh_bytes_ += fresh_record_bytes(fresh_.back().first, fresh_.back().second);
+  new_records_.emplace_back(std::move(key), std::move(value));
+  new_record_bytes_ += new_record_bytes(new_records_.back().first, new_records_.back().second);
 }
 
 void TxnOutbox::open(Writer writer) {
@@ -45,15 +45,15 @@ void TxnOutbox::begin(uint64_t epoch) {
 }
 
 bool TxnOutbox::prepare_step(TimestampMs now) {
-  for (size_t i = 0; i < kTxnRecordsPerStep && !fresh_.empty(); ++i) {
-    auto& [key, value] = fresh_.front();
+  for (size_t i = 0; i < kTxnRecordsPerStep && !new_records_.empty(); ++i) {
+    auto& [key, value] = new_records_.front();
     waiting_.put(has_keys_ ? key : big_endian(next_record_++), pending_row(now, value));
-    fresh_bytes_ -= fresh_record_bytes(key, value);
-    fresh_.pop_front();
+    new_record_bytes_ -= new_record_bytes(key, value);
+    new_records_.pop_front();
   }
-  if (!fresh_.empty()) return true;
+  if (!new_records_.empty()) return true;
   if (!is_building_transaction_) return false;
-  take_waiting();
+  drain_waiting();
   if (waiting_.size() > 0) return true;
   is_building_transaction_ = false;
   if (transaction_.size() == 0) return false;
@@ -62,7 +62,7 @@ bool TxnOutbox::prepare_step(TimestampMs now) {
   return false;
 }
 
-void TxnOutbox::take_waiting() {
+void TxnOutbox::drain_waiting() {
   std::vector<std::pair<std::string, std::string>> taken;
   waiting_.scan({}, [&](std::string_view key, std::string_view row) {
     taken.emplace_back(key, row);
@@ -76,14 +76,14 @@ void TxnOutbox::take_waiting() {
   }
 }
 
-void TxnOutbox::durable(uint64_t epoch) {
+void TxnOutbox::on_durable(uint64_t epoch) {
   if (!unsynced_epoch_ || *unsynced_epoch_ > epoch) return;
   unsynced_epoch_.reset();
   is_ready_ = true;
   wakeups_.notify_all();
 }
 
-void TxnOutbox::restored() {
+void TxnOutbox::on_restored() {
   if (const auto note = metadata_.find(kTransactionKey)) number_ = from_big_endian<uint64_t>(*note);
   is_ready_ = transaction_.size() > 0;
   if (has_keys_) return;

@@ -32,15 +32,15 @@ class TxnOutbox final : public Outbox {
   void add(std::string key, std::optional<std::string> value) override;
   bool prepare_step(TimestampMs now) override;
   std::vector<Table*> tables() override { return {&waiting_, &transaction_, &metadata_}; }
-  void restored() override;
-  bool waits_for_sync() const override { return unsynced_epoch_.has_value(); }
-  void durable(uint64_t epoch) override;
+  void on_restored() override;
+  bool needs_sync() const override { return unsynced_epoch_.has_value(); }
+  void on_durable(uint64_t epoch) override;
   bool needs_epoch() const override {
     return has_writer_update_ || (writer() && transaction_.size() == 0 && waiting_.size() > 0);
   }
-  size_t unsent() const override { return fresh_.size() + waiting_.size() + (is_committed_ ? 0 : transaction_.size()); }
+  size_t unsent() const override { return new_records_.size() + waiting_.size() + (is_committed_ ? 0 : transaction_.size()); }
   void for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const override;
-  size_t pending_bytes() const override { return fresh_bytes_; }
+  size_t pending_bytes() const override { return new_record_bytes_; }
   size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes(); }
   uint64_t acknowledgements() const override { return acknowledgements_; }
 
@@ -69,15 +69,15 @@ class TxnOutbox final : public Outbox {
   runtime::WaitQueue& wakeups() { return wakeups_; }
 
  private:
-  void take_waiting();
+  void drain_waiting();
 
   const bool has_keys_;
   Table waiting_{"waiting", Table::Order::kSorted};
   Table transaction_{"load", Table::Order::kSorted};
   Table metadata_{"notes", Table::Order::kHashed};
 
-  std::deque<std::pair<std::string, std::optional<std::string>>> fresh_;  // the records added in this epoch
-  size_t fresh_bytes_ = 0;
+  std::deque<std::pair<std::string, std::optional<std::string>>> new_records_;  // the records added in this epoch
+  size_t new_record_bytes_ = 0;
   uint64_t acknowledgements_ = 0;
   uint64_t next_record_ = 0;
   uint64_t number_ = 0;  // the number of the last transaction

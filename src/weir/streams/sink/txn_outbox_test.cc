@@ -17,7 +17,7 @@ void run_epoch(TxnOutbox& outbox, uint64_t epoch, const std::vector<std::string>
   }
   while (outbox.prepare_step(TimestampMs(epoch))) {
   }
-  if (is_durable) outbox.durable(epoch);
+  if (is_durable) outbox.on_durable(epoch);
 }
 
 std::vector<std::string> texts_of(const TxnOutbox& outbox) {
@@ -36,8 +36,8 @@ TEST(TxnOutbox, each_transaction_ends_at_an_epoch_boundary) {
   EXPECT_TRUE(outbox.needs_epoch());
   run_epoch(outbox, 2, {"b=2"}, false);
   EXPECT_FALSE(outbox.ready());
-  EXPECT_TRUE(outbox.waits_for_sync());
-  outbox.durable(2);
+  EXPECT_TRUE(outbox.needs_sync());
+  outbox.on_durable(2);
   ASSERT_EQ(outbox.ready(), 1);
   EXPECT_THAT(texts_of(outbox), ElementsAre("a=1", "b=2"));
 
@@ -74,7 +74,7 @@ TEST(TxnOutbox, continues_after_a_restart) {
       return true;
     });
   }
-  after.restored();
+  after.on_restored();
   ASSERT_EQ(after.ready(), 2);
   EXPECT_THAT(texts_of(after), ElementsAre("=1", "=2"));
   EXPECT_EQ(after.writer()->id, (Uuid{1, 2}));

@@ -64,7 +64,7 @@ Task<Result<void>> TxnSinkWriter::open(runtime::StopToken stop) {
   const std::optional<TxnOutbox::Writer> writer = outbox_.writer();
   WEIR_CO_TRY(
       const client::TopicPtr topic,
-      co_await topic_of_sink(cluster_, sink_.definition(), writer ? std::optional(writer->topic) : std::nullopt, patience));
+      co_await lookup_sink_topic(cluster_, sink_.definition(), writer ? std::optional(writer->topic) : std::nullopt, patience));
   if (writer) co_return Result<void>();
   outbox_.open({.id = {env_.random.word(), env_.random.word()}, .topic = topic->id});
   job_.wake();

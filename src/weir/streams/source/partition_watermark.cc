@@ -12,15 +12,15 @@ void PartitionWatermark::advance(TimestampUs time) {
   late_before_ = time < kNoTime + delay_us_ ? kNoTime + 1 : std::max(time - delay_us_, kNoTime + 1);
 }
 
-void PartitionWatermark::observe_ahead(TimestampUs stamp) {
+void PartitionWatermark::observe_future_time(TimestampUs record_time) {
   // If there was no earlier row, the value 0 makes record timestamps count immediately.
-  if (ahead_since_ == kNoTime) ahead_since_ = newest_ == kNoTime ? 0 : stamp;
-  if (ahead_since_ == 0 || stamp - ahead_since_ > kAheadToleranceUs) observe(stamp);
+  if (future_times_since_ == kNoTime) future_times_since_ = newest_ == kNoTime ? 0 : record_time;
+  if (future_times_since_ == 0 || record_time - future_times_since_ > kAheadToleranceUs) observe(record_time);
 }
 
-void PartitionWatermark::set_at_end(std::optional<MonoTime> confirmed_at) {
-  if (!confirmed_at) return record_read();
-  if (!end_since_) end_since_ = confirmed_at;
+void PartitionWatermark::set_log_end_confirmed(std::optional<MonoTime> confirmed_at) {
+  if (!confirmed_at) return on_records_read();
+  if (!at_log_end_since_) at_log_end_since_ = confirmed_at;
   end_confirmed_at_ = *confirmed_at;
 }
 
@@ -50,9 +50,9 @@ TimestampUs SourceWatermark::advance(bool all_known) {
       least = std::min(least, partition.time());
     }
   }
-  if (!all_idle && running_from_) {
-    running_from_.reset();
-    for (PartitionWatermark& partition : partitions_) partition.end_since_.reset();
+  if (!all_idle && idle_confirmed_until_) {
+    idle_confirmed_until_.reset();
+    for (PartitionWatermark& partition : partitions_) partition.at_log_end_since_.reset();
     return advance(all_known);
   }
   if (!all_idle) {
@@ -62,11 +62,11 @@ TimestampUs SourceWatermark::advance(bool all_known) {
   // Use the newest partition, regardless of the order in which the partitions became idle.
   watermark_ = std::max(watermark_, newest);
   if (watermark_ == kNoTime) return watermark_;
-  if (running_from_ && confirmed_at > *running_from_) {
-    const Duration step = std::min(confirmed_at - *running_from_, kStepMax);
+  if (idle_confirmed_until_ && confirmed_at > *idle_confirmed_until_) {
+    const Duration step = std::min(confirmed_at - *idle_confirmed_until_, kStepMax);
     watermark_ += std::chrono::duration_cast<std::chrono::microseconds>(step).count();
   }
-  running_from_ = std::max(confirmed_at, running_from_.value_or(confirmed_at));
+  idle_confirmed_until_ = std::max(confirmed_at, idle_confirmed_until_.value_or(confirmed_at));
   return watermark_;
 }
 

@@ -35,16 +35,16 @@ class PartitionWatermark {
     if (time > newest_) advance(time);
     return false;
   }
-  // Like observe(), for a row whose record has the timestamp `stamp`, which is not negative.
-  void observe_with_timestamp(TimestampUs time, TimestampUs stamp) {
-    if (time > stamp + kAheadToleranceUs) return observe_ahead(stamp);
-    ahead_since_ = kNoTime;
+  // Like observe(), for a row whose record has the timestamp `record_time`, which is not negative.
+  void observe_with_timestamp(TimestampUs time, TimestampUs record_time) {
+    if (time > record_time + kAheadToleranceUs) return observe_future_time(record_time);
+    future_times_since_ = kNoTime;
     observe(time);
   }
   // Records when a broker confirmed that the partition is read to its end; nullopt if it is not, or that is unknown.
-  void set_at_end(std::optional<MonoTime> confirmed_at);
+  void set_log_end_confirmed(std::optional<MonoTime> confirmed_at);
   // Records that records were read, so the partition is not idle.
-  void record_read() { end_since_.reset(); }
+  void on_records_read() { at_log_end_since_.reset(); }
 
   TimestampUs newest() const { return newest_; }
   // The watermark: the newest event time minus the delay.
@@ -53,14 +53,14 @@ class PartitionWatermark {
  private:
   friend class SourceWatermark;
   void advance(TimestampUs time);
-  void observe_ahead(TimestampUs stamp);
-  bool is_idle(Duration after) const { return end_since_ && end_confirmed_at_ - *end_since_ >= after; }
+  void observe_future_time(TimestampUs record_time);
+  bool is_idle(Duration after) const { return at_log_end_since_ && end_confirmed_at_ - *at_log_end_since_ >= after; }
 
   int64_t delay_us_;
   TimestampUs newest_ = kNoTime;
   TimestampUs late_before_ = kNoTime;
-  TimestampUs ahead_since_ = kNoTime;  // all records from this timestamp on were ahead
-  std::optional<MonoTime> end_since_;
+  TimestampUs future_times_since_ = kNoTime;  // all records from this timestamp on were ahead
+  std::optional<MonoTime> at_log_end_since_;
   MonoTime end_confirmed_at_;
 };
 
@@ -87,7 +87,7 @@ class SourceWatermark {
   Duration idle_after_;
   std::vector<PartitionWatermark> partitions_;
   TimestampUs watermark_ = kNoTime;
-  std::optional<MonoTime> running_from_;  // while all partitions are idle, the time up to which that is confirmed
+  std::optional<MonoTime> idle_confirmed_until_;  // while all partitions are idle, the time up to which that is confirmed
 };
 
 }  // namespace weir::streams

@@ -98,7 +98,7 @@ TEST(SourceWatermark, advances_when_all_partitions_are_idle) {
   // The event at 100 s was read at time 0. Brokers return an empty fetch response every half second.
   Duration closed{0};
   for (Duration time = 0s; closed == 0s && time < 60s; time += 500ms) {
-    for (size_t partition = 0; partition < 3; ++partition) watermarks[partition].set_at_end(at(time));
+    for (size_t partition = 0; partition < 3; ++partition) watermarks[partition].set_log_end_confirmed(at(time));
     if (watermarks.advance() >= 100 * kSecond) closed = time;
   }
   EXPECT_GT(closed, 5s) << "the window closed before the delay";
@@ -112,13 +112,13 @@ TEST(SourceWatermark, waits_for_all_partitions_when_a_source_resumes) {
   watermarks.add(0, 100 * kSecond);
   watermarks.add(0, 100 * kSecond);
   const auto confirm_end = [&](size_t partition, Duration from) {
-    watermarks[partition].set_at_end(at(from));
-    watermarks[partition].set_at_end(at(from + 1s));
+    watermarks[partition].set_log_end_confirmed(at(from));
+    watermarks[partition].set_log_end_confirmed(at(from + 1s));
   };
   confirm_end(0, 0s);
   confirm_end(1, 0s);
   EXPECT_EQ(watermarks.advance(), 100 * kSecond);
-  watermarks[0].record_read();
+  watermarks[0].on_records_read();
   watermarks[0].observe(900 * kSecond);
   EXPECT_EQ(watermarks.advance(), 100 * kSecond);
   confirm_end(1, 2s);
@@ -135,7 +135,7 @@ TEST(SourceWatermark, stalls_while_a_leader_is_unavailable) {
   watermarks[1].observe(100 * kSecond);
   const auto hear = [&](size_t partition, Duration from, Duration to) {
     for (Duration time = from; time <= to; time += 500ms) {
-      watermarks[partition].set_at_end(at(time));
+      watermarks[partition].set_log_end_confirmed(at(time));
       watermarks.advance();
     }
   };
@@ -144,10 +144,10 @@ TEST(SourceWatermark, stalls_while_a_leader_is_unavailable) {
   const TimestampUs before = watermarks.watermark();
   hear(0, 2s, 30s);  // partition 1 has no leader
   EXPECT_EQ(watermarks.watermark(), before);
-  watermarks[1].set_at_end(at(30s));
+  watermarks[1].set_log_end_confirmed(at(30s));
   EXPECT_EQ(watermarks.advance(), before + kSecond);
   // A partition that resumes with older rows does not lower the watermark, and its rows are judged by its own watermark.
-  watermarks[1].record_read();
+  watermarks[1].on_records_read();
   EXPECT_FALSE(watermarks[1].observe(100 * kSecond));
   EXPECT_EQ(watermarks.advance(), before + kSecond);
 }

@@ -41,8 +41,8 @@ std::string headers_json(const record::Headers& headers) {
 SourceBatchBuilder::SourceBatchBuilder(const SourceDefinition& source, std::span<const size_t> used_columns)
     : declared_(source.declared),
       tombstones_are_rows_(!source.key.empty() && !source.skips_tombstones),
-      wants_key_(std::ranges::binary_search(used_columns, hidden(HiddenColumn::kKey))),
-      wants_headers_(std::ranges::binary_search(used_columns, hidden(HiddenColumn::kHeaders))),
+      reads_key_(std::ranges::binary_search(used_columns, hidden(HiddenColumn::kKey))),
+      reads_headers_(std::ranges::binary_search(used_columns, hidden(HiddenColumn::kHeaders))),
       rows_(source.schema) {
   WEIR_ASSERT(source.schema->fields.size() == declared_ + kHiddenColumns, declared_);
 }
@@ -56,7 +56,7 @@ void SourceBatchBuilder::end_row(const record::Record& record) {
   for (columnar::FieldError& error : field_errors_)
     next_.bad_fields.push_back({rows_.rows(), error.column, std::move(error.reason)});
   columnar::ColumnBuilder& key = rows_.column(hidden(HiddenColumn::kKey));
-  if (wants_key_ && record.key)
+  if (reads_key_ && record.key)
     key.add_text(as_text(*record.key));
   else
     key.add_null();
@@ -69,7 +69,7 @@ void SourceBatchBuilder::end_row(const record::Record& record) {
   else
     stamp.add_null();
   columnar::ColumnBuilder& headers = rows_.column(hidden(HiddenColumn::kHeaders));
-  const std::optional<std::string> json = wants_headers_ ? columnar::jsonb_text(headers_json(record.headers)) : std::nullopt;
+  const std::optional<std::string> json = reads_headers_ ? columnar::jsonb_text(headers_json(record.headers)) : std::nullopt;
   json ? headers.add_text(*json) : headers.add_null();
   rows_.end_row(record.value ? 1 : -1);
 }

@@ -30,7 +30,7 @@ struct SourceBatch {
   };
   columnar::Batch rows;
   std::vector<BadField> bad_fields;  // ordered by row
-  LostRows unreadable;               // records that produced no row
+  DroppedRows unreadable;            // records that produced no row
   uint32_t unreadable_at = 0;        // the number of rows before the last such record
 };
 
@@ -76,8 +76,8 @@ class SourceBatchBuilder {
 
   size_t declared_;
   bool tombstones_are_rows_;
-  bool wants_key_;
-  bool wants_headers_;
+  bool reads_key_;
+  bool reads_headers_;
   PartitionIndex partition_;
   columnar::BatchBuilder rows_;
   SourceBatch next_;                                // the batch being built; its rows are still in rows_

@@ -78,7 +78,7 @@ void SourceFeed::restore(const std::vector<StoredPosition>& positions) {
     of.id = stored.position.topic;
     at.next = stored.position.next;
     at.epoch = stored.position.epoch;
-    at.has_begun = true;
+    at.has_read_records = true;
     for (const Reader& reader : at.readers) {
       if (reader.source == stored.position.source && stored.newest != kNoTime)
         watermarks_[reader.source][reader.watermark_index].observe(stored.newest);
@@ -118,7 +118,7 @@ void SourceFeed::apply_metadata(const std::vector<client::TopicPtr>& found) {
   for (Topic& topic : topics_) {
     const auto match =
         std::ranges::find(found, topic.name, [](const client::TopicPtr& one) -> const std::string& { return one->name; });
-    topic.is_looked_up = true;
+    topic.has_metadata = true;
     topic.exists = match != found.end();
     if (topic.exists)
       apply_metadata(topic, **match);
@@ -129,7 +129,7 @@ void SourceFeed::apply_metadata(const std::vector<client::TopicPtr>& found) {
 
 void SourceFeed::apply_metadata(Topic& topic, const client::Topic& found) {
   if (!topic.id.is_zero() && !found.id.is_zero() && topic.id != found.id) {
-    return end_topic_recreated(topic.name);
+    return fail_topic_recreated(topic.name);
   }
   topic.id = found.id;
   for (const client::Partition& partition : found.partitions) {
@@ -160,18 +160,18 @@ bool SourceFeed::has_buffered_records(const Topic& topic, PartitionIndex partiti
 Task<Result<std::optional<SourceFeed::Slice>>> SourceFeed::next(size_t records_max, client::Patience patience) {
   WEIR_ASSERT(records_max > 0);
   for (;;) {
-    if (end_) co_return fail(*end_);
+    if (fatal_error_) co_return fail(*fatal_error_);
     if (batch_ && returned_ < batch_->records.size()) co_return next_slice(records_max);
     auto polled = co_await consumer_.poll(patience);
     if (polled) {
       batch_ = std::move(*polled);
       returned_ = 0;
-      if (!batch_ && !end_) co_return std::optional<Slice>();
+      if (!batch_ && !fatal_error_) co_return std::optional<Slice>();
       if (batch_) trim_batch_to_range();
     } else if (polled.error().code() == ErrorCode::kCancelled) {
       co_return fail(ErrorCode::kCancelled);
     } else {
-      partition_failed(polled.error());
+      on_partition_error(polled.error());
     }
   }
 }
@@ -194,7 +194,7 @@ SourceFeed::Slice SourceFeed::next_slice(size_t records_max) {
   const std::span<const record::Record> records = left.first(std::min(records_max, left.size()));
   returned_ += records.size();
   PartitionState& state = topic(batch_->topic).partitions.at(batch_->partition);
-  state.has_begun = true;
+  state.has_read_records = true;
   state.next = records.back().offset.next();
   state.epoch = batch_->leader_epoch;
   state.transient_error.reset();
@@ -202,12 +202,12 @@ SourceFeed::Slice SourceFeed::next_slice(size_t records_max) {
   return {batch_->partition, records, state.readers, bytes * records.size() / batch_->records.size()};
 }
 
-void SourceFeed::partition_failed(const Error& error) {
+void SourceFeed::on_partition_error(const Error& error) {
   const client::PartitionKey& key = *consumer_.failed();
   Topic& of = topic(key.topic);
   PartitionState& state = of.partitions.at(key.index);
-  if (error.code() == ErrorCode::kUnknownTopicId) return end_topic_recreated(key.topic);
-  if (error.code() == ErrorCode::kOffsetOutOfRange && state.has_begun) {
+  if (error.code() == ErrorCode::kUnknownTopicId) return fail_topic_recreated(key.topic);
+  if (error.code() == ErrorCode::kOffsetOutOfRange && state.has_read_records) {
     return end(key.topic, error.code(),
                fmt::format("{}: unread records were deleted, or the log was truncated; {}", error.message(), kRecreateHint));
   }
@@ -223,13 +223,13 @@ void SourceFeed::partition_failed(const Error& error) {
   refresh_wakeups_.notify_all();
 }
 
-void SourceFeed::end_topic_recreated(const std::string& topic) {
+void SourceFeed::fail_topic_recreated(const std::string& topic) {
   end(topic, ErrorCode::kUnknownTopicId, fmt::format("topic \"{}\" was deleted and recreated; {}", topic, kRecreateHint));
 }
 
 void SourceFeed::end(const std::string& topic, ErrorCode code, std::string reason) {
-  if (end_) return;
-  end_ = Error(code, std::move(reason));
+  if (fatal_error_) return;
+  fatal_error_ = Error(code, std::move(reason));
   failed_topic_ = topic;
   consumer_.interrupt();
 }
@@ -259,18 +259,19 @@ void SourceFeed::report_log_ends() {
     for (auto& [partition, state] : topic.partitions) {
       const std::optional<MonoTime> confirmed_at =
           has_buffered_records(topic, partition) ? std::nullopt : consumer_.end_heard(topic.name, partition);
-      for (const Reader& reader : state.readers) watermarks_[reader.source][reader.watermark_index].set_at_end(confirmed_at);
+      for (const Reader& reader : state.readers)
+        watermarks_[reader.source][reader.watermark_index].set_log_end_confirmed(confirmed_at);
       if (confirmed_at) state.transient_error.reset();
     }
   }
 }
 
-bool SourceFeed::knows_partitions(size_t source) const {
+bool SourceFeed::has_partition_metadata(size_t source) const {
   const Topic* const topic = topic_of(source);
-  return topic != nullptr && topic->is_looked_up;
+  return topic != nullptr && topic->has_metadata;
 }
 
-bool SourceFeed::Topic::is_among(const Sources& some) const {
+bool SourceFeed::Topic::has_any_source(const Sources& some) const {
   return !some || std::ranges::find_first_of(sources, *some) != sources.end();
 }
 
@@ -287,7 +288,7 @@ Offset SourceFeed::end_offset(const Topic& topic, PartitionIndex partition, cons
 }
 
 int64_t SourceFeed::topic_lag(const Topic& topic) const {
-  if (!topic.is_looked_up) return -1;
+  if (!topic.has_metadata) return -1;
   int64_t records = 0;
   for (const auto& [partition, state] : topic.partitions) {
     const Offset end = end_offset(topic, partition, state);
@@ -300,7 +301,7 @@ int64_t SourceFeed::topic_lag(const Topic& topic) const {
 int64_t SourceFeed::lag(Sources of) const {
   int64_t records = 0;
   for (const Topic& topic : topics_) {
-    const int64_t of_topic = topic.is_among(of) ? topic_lag(topic) : 0;
+    const int64_t of_topic = topic.has_any_source(of) ? topic_lag(topic) : 0;
     if (of_topic < 0) return -1;
     records += of_topic;
   }
@@ -323,15 +324,15 @@ void SourceFeed::mark_published() {
 
 bool SourceFeed::is_catching_up(Sources of) const {
   return std::ranges::any_of(topics_, [&](const Topic& topic) {
-    return topic.is_among(of) && (!topic.reached_at || env_.executor.now() - *topic.reached_at > kStaleAfter);
+    return topic.has_any_source(of) && (!topic.reached_at || env_.executor.now() - *topic.reached_at > kStaleAfter);
   });
 }
 
 std::optional<Error> SourceFeed::transient_error(Sources of) const {
-  if (end_) return end_;
+  if (fatal_error_) return fatal_error_;
   if (of && of->empty()) return std::nullopt;
   for (const Topic& topic : topics_) {
-    if (!topic.is_among(of)) continue;
+    if (!topic.has_any_source(of)) continue;
     for (const auto& [partition, state] : topic.partitions) {
       if (state.transient_error) return state.transient_error;
     }
@@ -344,7 +345,7 @@ std::optional<Error> SourceFeed::transient_error(Sources of) const {
   if (brokers && !(of && is_about_topic(brokers->code()))) return brokers;
   if (metadata_error_) return metadata_error_;
   for (const Topic& topic : topics_) {
-    if (topic.is_among(of) && topic.is_looked_up && !topic.exists) {
+    if (topic.has_any_source(of) && topic.has_metadata && !topic.exists) {
       return Error(ErrorCode::kUnknownTopicOrPartition,
                    fmt::format("topic \"{}\" does not exist; waiting for it to be created", topic.name));
     }

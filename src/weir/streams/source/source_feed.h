@@ -65,14 +65,14 @@ class SourceFeed {
   // Records that everything that next() has returned is now visible to readers.
   void mark_published();
   // Whether the source's topic was found, or is known not to exist.
-  bool knows_partitions(size_t source) const;
+  bool has_partition_metadata(size_t source) const;
 
   // The next three functions consider the topics of the given sources, or all topics.
   using Sources = std::optional<std::span<const size_t>>;
   // The total lag in records; -1 if an end offset is not known.
-  int64_t lag(Sources of = {}) const;
-  bool is_catching_up(Sources of = {}) const;
-  std::optional<Error> transient_error(Sources of = {}) const;
+  int64_t lag(Sources sources = {}) const;
+  bool is_catching_up(Sources sources = {}) const;
+  std::optional<Error> transient_error(Sources sources = {}) const;
   // The topic that made next() fail, or empty.
   const std::string& failed_topic() const { return failed_topic_; }
 
@@ -86,7 +86,7 @@ class SourceFeed {
     std::optional<Offset> end;  // the end of the scan range, exclusive
     Offset target = kNoOffset;  // the end offset at Topic::target_set_at
     bool is_assigned = false;
-    bool has_begun = false;            // records were read, so the position must not be reset to the beginning
+    bool has_read_records = false;     // records were read, so the position must not be reset to the beginning
     bool ignores_range_start = false;  // the start of the scan range is outside this log
     bool is_finished = false;          // the scan range has been read
     std::optional<Error> transient_error;
@@ -97,7 +97,7 @@ class SourceFeed {
     bool waits_if_missing = true;
     ScanRange range;
     Uuid id;
-    bool is_looked_up = false;
+    bool has_metadata = false;
     bool exists = false;
     std::map<PartitionIndex, PartitionState> partitions;
     // A busy topic is never read to its end. Its end offsets are therefore recorded as a target, and the next target is set when
@@ -105,18 +105,18 @@ class SourceFeed {
     std::optional<MonoTime> target_set_at;
     std::optional<MonoTime> reached_at;  // the target_set_at of the last target that was reached
 
-    bool is_among(const Sources& some) const;
+    bool has_any_source(const Sources& sources) const;
   };
   static runtime::Task<void> refresh_metadata(SourceFeed* self);
-  void apply_metadata(const std::vector<client::TopicPtr>& found);
-  void apply_metadata(Topic& topic, const client::Topic& found);
+  void apply_metadata(const std::vector<client::TopicPtr>& metadata);
+  void apply_metadata(Topic& topic, const client::Topic& metadata);
   void assign(const Topic& topic, PartitionIndex partition, PartitionState& state);
   PartitionState& state(Topic& topic, PartitionIndex partition);
   void trim_batch_to_range();
   Slice next_slice(size_t records_max);
-  void partition_failed(const Error& error);
+  void on_partition_error(const Error& error);
   void end(const std::string& topic, ErrorCode code, std::string reason);
-  void end_topic_recreated(const std::string& topic);
+  void fail_topic_recreated(const std::string& topic);
   Topic& topic(const std::string& name);
   // Returns null for a source that is not read.
   const Topic* topic_of(size_t source) const;
@@ -136,7 +136,7 @@ class SourceFeed {
   client::Consumer consumer_;
   std::optional<client::ConsumedBatch> batch_;
   size_t returned_ = 0;  // the records of batch_ that next() has returned
-  std::optional<Error> end_;
+  std::optional<Error> fatal_error_;
   std::string failed_topic_;
   std::optional<Error> metadata_error_;
   runtime::WaitQueue refresh_wakeups_;

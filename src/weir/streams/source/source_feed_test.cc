@@ -35,11 +35,11 @@ TEST(SourceFeed, a_query_reads_each_topic_to_a_fixed_end) {
   for (size_t i = 0; i < kLarge / 1000; ++i) at.server.append("large", 0, user_records(1000));
   const CountingDataflow* const dataflow = start_query(at, {"busy", "large"});
   ASSERT_TRUE(at.wait([&] { return dataflow->table.size() > 0; }));
-  for (int i = 0; i < 200 && at.status().behind_records != 0; ++i) {
+  for (int i = 0; i < 200 && at.status().records_lag != 0; ++i) {
     at.server.append("busy", 0, user_records(100));
     at.world.run_for(1ms);
   }
-  ASSERT_EQ(at.status().behind_records, 0);
+  ASSERT_EQ(at.status().records_lag, 0);
   at.life->stop.request_stop();
   ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
   EXPECT_EQ(dataflow->table.size(), kLarge + 10);
@@ -53,7 +53,7 @@ TEST(SourceFeed, an_open_transaction_is_not_lag) {
   at.server.topic("shop").partitions[0].open_from = 2;
   at.server.append("shop", 0, user_records(5));
   const CountingDataflow* const dataflow = at.start();
-  EXPECT_TRUE(at.wait([&] { return at.status().behind_records == 0 && dataflow->table.size() == 2; }, 5s));
+  EXPECT_TRUE(at.wait([&] { return at.status().records_lag == 0 && dataflow->table.size() == 2; }, 5s));
   at.server.topic("shop").partitions[0].open_from.reset();
   EXPECT_TRUE(at.wait([&] { return dataflow->table.size() == 7; }, 5s));
 }

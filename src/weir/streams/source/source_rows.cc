@@ -57,7 +57,7 @@ SourceBatch SourceRows::take(SourceWatermark& watermarks) {
   if (!runs_.empty()) runs_ = {{runs_.back().watermark_index, 0}};
   std::ranges::sort(batch.bad_fields, {}, [](const SourceBatch::BadField& field) { return std::pair(field.row, field.column); });
   std::vector<uint32_t> rows;
-  const LostRows skipped = skipped_for(batch, used_columns_, rows);
+  const DroppedRows skipped = skipped_for(batch, used_columns_, rows);
   counts_.bad_records += static_cast<uint64_t>(skipped.count);
   if (skipped.record) {
     counts_.last_bad_record = fmt::format("{} {}:{}: {}", definition_.topic, skipped.record->partition, skipped.record->offset,
@@ -88,7 +88,8 @@ void SourceRows::advance_watermark(SourceBatch& batch, uint32_t begin, uint32_t 
   }
 }
 
-LostRows SourceRows::skipped_for(const SourceBatch& batch, std::span<const size_t> columns, std::vector<uint32_t>& rows) const {
+DroppedRows SourceRows::skipped_for(const SourceBatch& batch, std::span<const size_t> columns,
+                                    std::vector<uint32_t>& rows) const {
   const SourceBatch::BadField* last = nullptr;
   for (const SourceBatch::BadField& field : batch.bad_fields) {
     if (last != nullptr && last->row == field.row) continue;
@@ -96,7 +97,7 @@ LostRows SourceRows::skipped_for(const SourceBatch& batch, std::span<const size_
     rows.push_back(field.row);
     last = &field;
   }
-  LostRows skipped = batch.unreadable;
+  DroppedRows skipped = batch.unreadable;
   if (last != nullptr && last->row >= batch.unreadable_at) {
     skipped.reason = last->reason;
     skipped.record = {PartitionIndex(batch.rows.columns[hidden(HiddenColumn::kPartition)]->get<int32_t>(last->row)),
@@ -125,7 +126,7 @@ Batch SourceRows::rows_for(const SourceBatch& batch, std::span<const size_t> col
     if (!is_always_read && !std::ranges::binary_search(columns, column)) rows.columns[column] = nulls(column, rows.rows);
   }
   std::vector<uint32_t> bad;
-  LostRows lost = skipped_for(batch, columns, bad);
+  DroppedRows lost = skipped_for(batch, columns, bad);
   skipped = {.kind = RowIssue::Kind::kSkipped, .count = lost.count, .reason = std::move(lost.reason)};
   if (lost.record) skipped.location = location_of(definition_.topic, *lost.record);
   if (bad.empty()) return rows;

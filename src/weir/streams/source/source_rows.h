@@ -65,7 +65,7 @@ class SourceRows {
   // Advances `watermark` by the rows in [begin, end), and adds implausible event times to the batch's bad fields.
   void advance_watermark(SourceBatch& batch, uint32_t begin, uint32_t end, PartitionWatermark& watermark) const;
   // The records that are skipped for a dataflow that reads `columns`. Appends their row indexes to `rows`, in ascending order.
-  LostRows skipped_for(const SourceBatch& batch, std::span<const size_t> columns, std::vector<uint32_t>& rows) const;
+  DroppedRows skipped_for(const SourceBatch& batch, std::span<const size_t> columns, std::vector<uint32_t>& rows) const;
   columnar::ColumnPtr nulls(size_t column, uint32_t rows);
 
   SourceDefinition definition_;

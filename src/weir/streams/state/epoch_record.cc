@@ -205,7 +205,7 @@ Result<void> read_frame(ByteView body, FrameVisitor& visitor) {
   return {};
 }
 
-std::optional<EpochNumbers> numbers_of(ByteView body) {
+std::optional<EpochNumbers> parse_epoch_numbers(ByteView body) {
   Reader in(body);
   if (!is_epoch(static_cast<FrameKind>(in.integer<uint8_t>()))) return std::nullopt;
   const int64_t epoch = in.varlong();
@@ -214,7 +214,7 @@ std::optional<EpochNumbers> numbers_of(ByteView body) {
   return EpochNumbers{static_cast<uint64_t>(epoch), static_cast<uint64_t>(epoch - behind)};
 }
 
-std::optional<uint64_t> epoch_before(ByteView body) {
+std::optional<uint64_t> parse_catalog_epoch(ByteView body) {
   Reader in(body);
   if (static_cast<FrameKind>(in.integer<uint8_t>()) != FrameKind::kCatalog) return std::nullopt;
   (void)in.integer<uint8_t>();  // the format version, which read_frame() checks

@@ -104,11 +104,11 @@ struct EpochNumbers {
   uint64_t epoch = 0;
   uint64_t durable = 0;
 };
-// numbers_of() parses the epoch numbers from the first kNumbersBytesMax bytes of a body. It returns nullopt if the body is not an
-// epoch's.
-inline constexpr size_t kNumbersBytesMax = 21;
-std::optional<EpochNumbers> numbers_of(ByteView body);
+// parse_epoch_numbers() parses the epoch numbers from the first kEpochNumbersBytesMax bytes of a body. It returns nullopt if the
+// body is not an epoch's.
+inline constexpr size_t kEpochNumbersBytesMax = 21;
+std::optional<EpochNumbers> parse_epoch_numbers(ByteView body);
 // Returns LogCatalog::epoch for a catalog frame, and nullopt for any other frame.
-std::optional<uint64_t> epoch_before(ByteView body);
+std::optional<uint64_t> parse_catalog_epoch(ByteView body);
 
 }  // namespace weir::streams

@@ -17,7 +17,7 @@ size_t find_later_epoch(ByteView bytes, uint64_t epoch) {
   for (size_t at = 0; at + kFrameHeaderBytes < bytes.size(); ++at) {
     if (bytes[at] != std::byte{0}) continue;  // no frame has 2^56 bytes
     const ByteView body = bytes.subspan(at + kFrameHeaderBytes);
-    const std::optional<EpochNumbers> numbers = numbers_of(body.first(std::min(body.size(), kNumbersBytesMax)));
+    const std::optional<EpochNumbers> numbers = parse_epoch_numbers(body.first(std::min(body.size(), kEpochNumbersBytesMax)));
     if (numbers && numbers->durable > epoch && numbers->durable < numbers->epoch) return at;
   }
   return bytes.size();
@@ -63,7 +63,7 @@ Task<Result<bool>> FrameReader::has_later_durable_epoch(uint64_t epoch) {
     position_ += at;
     if (at == some.size()) {
       // A frame may straddle the end of the searched bytes.
-      if (position_ < file_size) position_ -= kFrameHeaderBytes + kNumbersBytesMax;
+      if (position_ < file_size) position_ -= kFrameHeaderBytes + kEpochNumbersBytesMax;
       continue;
     }
     WEIR_CO_TRY(const std::optional<ByteView> body, co_await next());

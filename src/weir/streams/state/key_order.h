@@ -13,11 +13,11 @@ class KeyOrder {
  public:
   void insert(Entry* entry) { entries_.insert(Node{entry}); }
   void erase(Entry* entry) { entries_.erase(Node{entry}); }
-  // `now` must have the same key as `old`.
-  void replace(Entry* old, Entry* now) {
+  // `replacement` must have the same key as `old`.
+  void replace(Entry* old, Entry* replacement) {
     const auto at = entries_.find(Node{old});
     WEIR_ASSERT(at != entries_.end());
-    at->entry = now;
+    at->entry = replacement;
   }
   size_t bytes() const { return entries_.size() * kNodeBytes; }
 

@@ -98,7 +98,7 @@ class Recovery {
     for (;;) {
       WEIR_CO_TRY(const std::optional<ByteView> body, co_await frames->next());
       if (!body) break;
-      if (!before) before = epoch_before(*body);
+      if (!before) before = parse_catalog_epoch(*body);
       if (!before) co_return fail(ErrorCode::kMalformedFile, "file does not begin with a catalog frame");
       WEIR_CO_CHECK(replay_.apply(*body));
       if (time_slice_.is_over()) co_await time_slice_.yield_turn();

@@ -77,7 +77,7 @@ PublishedRows::PublishedRows(SchemaPtr schema, std::vector<size_t> key)
   std::iota(key_.begin(), key_.end(), 0);
 }
 
-void PublishedRows::restored() {
+void PublishedRows::on_restored() {
   cached_orders_.clear();
   size_ = static_cast<int64_t>(table_.size());
   if (!is_counted_) return;
@@ -223,7 +223,7 @@ void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t cha
 
 RankedRows& PublishedRows::ranked(const RowOrder& order, size_t limit) {
   auto found = std::ranges::find(cached_orders_, order, &CachedOrder::order);
-  if (found != cached_orders_.end() && found->rows.has_first(limit)) {
+  if (found != cached_orders_.end() && found->rows.covers_limit(limit)) {
     found->unread = 0;
     return found->rows;
   }

@@ -31,7 +31,7 @@ class PublishedRows {
 
   Table& table() { return table_; }
   // Called after recovery has filled the table.
-  void restored();
+  void on_restored();
   void apply(const std::vector<Batch>& changes);
   std::vector<std::vector<columnar::Value>> read(const ReadRequest& request);
   // See View::snapshot.

@@ -29,7 +29,7 @@ class RankedRows {
   }
 
   // Whether the first `count` rows are present. If not, the caller must rebuild the set from all rows.
-  bool has_first(size_t count) const { return is_complete_ || sort_keys_.size() >= count; }
+  bool covers_limit(size_t count) const { return is_complete_ || sort_keys_.size() >= count; }
   // Calls `visit` for the keys, in order, until it returns false.
   template <typename Visit>
   void for_each_key(Visit visit) const {

@@ -27,7 +27,7 @@ TEST(RankedRows, has_the_first_rows_or_reports_a_gap) {
         ranked.remove(place);
       }
       const size_t wanted = random.below(8);
-      if (!ranked.has_first(wanted)) continue;
+      if (!ranked.covers_limit(wanted)) continue;
       ++answered;
       std::vector<std::string> keys;
       if (wanted > 0) {

@@ -24,12 +24,12 @@ class RunningView {
   View& view() { return *view_; }
 
   void change(const Batch& delta) {
-    while (view_->change(0, delta) == Step::kFull) {
+    while (view_->change(0, delta) == Step::kMoreOutput) {
     }
   }
   // Returns the changes that downstream views receive.
-  std::vector<Batch> settle(const Frontier& at) {
-    while (view_->settle(at) == Step::kFull) {
+  std::vector<Batch> finish_epoch(const Frontier& at) {
+    while (view_->finish_epoch(at) == Step::kMoreOutput) {
     }
     return view_->changes();
   }
@@ -52,7 +52,7 @@ class RunningView {
   }
   void run(std::span<const Batch> deltas, const Frontier& at) {
     for (const Batch& delta : deltas) change(delta);
-    settle(at);
+    finish_epoch(at);
     publish(at);
   }
 
@@ -65,7 +65,7 @@ class RunningView {
       for (const auto& [key, row] : stored_[table->name()]) table->put(key, row);
       table->take_changes([](std::string_view, std::optional<std::string_view>) {});
     }
-    next->restored();
+    next->on_restored();
     view_ = std::move(next);
   }
 

@@ -39,7 +39,7 @@ struct View::State {
         published(definition.plan->schema, definition.key),
         missing("missing", Table::Order::kHashed) {}
 
-  void note(const std::vector<Fault>& faults);
+  void note(const std::vector<FailedRow>& faults);
   void add_change(Batch batch);
   std::vector<Batch> take_changes();
 
@@ -50,13 +50,13 @@ struct View::State {
   std::vector<Batch> changes;
   size_t change_bytes = 0;
   int64_t growth_bytes = 0;  // an estimate of what `changes` will add to the published rows
-  std::vector<Fault> faults;
+  std::vector<FailedRow> failed_rows;
   std::vector<ViewObserver*> observers;
   uint64_t changed_epoch = 0;
 };
 
-void View::State::note(const std::vector<Fault>& faults) {
-  for (const Fault& fault : faults) {
+void View::State::note(const std::vector<FailedRow>& faults) {
+  for (const FailedRow& fault : faults) {
     const auto known = missing.find(kMissingKey);
     const int64_t count = (known ? read_number(*known) : 0) + fault.weight;
     if (count == 0) {
@@ -103,13 +103,13 @@ MissingRows View::missing() const {
   return {read_number(*row), fmt::format("{} in view \"{}\"", row->substr(sizeof(int64_t)), name())};
 }
 
-RowLosses View::losses() const {
-  RowLosses losses = state_->graph.losses();
+DroppedRowCounts View::dropped_rows() const {
+  DroppedRowCounts dropped = state_->graph.dropped_rows();
   // The stored count includes the rows from before a restart.
   const auto row = state_->missing.find(kMissingKey);
-  losses.failed.count = row ? read_number(*row) : 0;
-  if (row && losses.failed.reason.empty()) losses.failed.reason = row->substr(sizeof(int64_t));
-  return losses;
+  dropped.failed.count = row ? read_number(*row) : 0;
+  if (row && dropped.failed.reason.empty()) dropped.failed.reason = row->substr(sizeof(int64_t));
+  return dropped;
 }
 
 std::string View::plan_text() const {
@@ -120,11 +120,11 @@ std::string View::plan_text() const {
 
 Step View::change(size_t input, const Batch& delta) { return state_->graph.change(input, delta); }
 
-Step View::settle(const Frontier& at) {
+Step View::finish_epoch(const Frontier& at) {
   Output out;
-  const Step step = state_->graph.settle(at, out);
+  const Step step = state_->graph.finish_epoch(at, out);
   for (Batch& batch : out.batches) state_->add_change(std::move(batch));
-  std::ranges::move(out.faults, std::back_inserter(state_->faults));
+  std::ranges::move(out.failed_rows, std::back_inserter(state_->faults));
   return step;
 }
 
@@ -134,7 +134,7 @@ void View::publish(const Frontier& at) {
   const std::vector<Batch> changes = state_->take_changes();
   state_->published.apply(changes);
   state_->changed_epoch = at.epoch;
-  for (ViewObserver* const observer : state_->observers) observer->view_changed(changes);
+  for (ViewObserver* const observer : state_->observers) observer->on_view_changed(changes);
 }
 
 const Table& View::row_table() const { return state_->published.table(); }
@@ -159,6 +159,6 @@ void View::release_state() {
   state_->take_changes();
 }
 
-void View::restored() { state_->published.restored(); }
+void View::on_restored() { state_->published.on_restored(); }
 
 }  // namespace weir::streams

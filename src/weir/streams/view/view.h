@@ -33,7 +33,7 @@ struct MissingRows {
 // Receives the changes of a view after they have been applied to its rows.
 class ViewObserver {
  public:
-  virtual void view_changed(const std::vector<Batch>& changes) = 0;
+  virtual void on_view_changed(const std::vector<Batch>& changes) = 0;
 
  protected:
   ~ViewObserver() = default;
@@ -65,15 +65,15 @@ class View final : public Dataflow {
   std::string plan_text() const override;
   const std::vector<std::string>& inputs() const override;
   Step change(size_t input, const Batch& delta) override;
-  Step settle(const Frontier& at) override;
+  Step finish_epoch(const Frontier& at) override;
   const std::vector<Batch>& changes() const override;
   void publish(const Frontier& at) override;
   std::vector<Table*> tables() override;
-  void restored() override;
+  void on_restored() override;
   size_t pending_bytes() const override;
   void release_state() override;
   size_t releasable_bytes() const override;
-  RowLosses losses() const override;
+  DroppedRowCounts dropped_rows() const override;
 
  private:
   struct State;

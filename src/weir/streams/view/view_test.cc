@@ -92,7 +92,7 @@ TEST(View, epochs_are_published_atomically) {
   for (const Batch& batch : batches_of(all)) running.change(batch);
   View& view = running.view();
   size_t steps = 0;
-  while (view.settle({.epoch = 2}) == Step::kFull) {
+  while (view.finish_epoch({.epoch = 2}) == Step::kMoreOutput) {
     ++steps;
     ASSERT_THAT(rows_of(view, {.equals = {}, .order = {{1, true}}, .limit = 1}), ElementsAre("0 5"));
   }
@@ -131,7 +131,7 @@ TEST(View, state_of_old_windows_expires) {
   const std::vector<std::string> before = rows_of(view.view(), first);
   ++at.epoch;
   view.run(batches_of({{0, 1, kBegin}, {0, 1, at.watermark - 23 * 60 * kMinute}}), at);
-  EXPECT_EQ(view.view().losses().late.count, 1);
+  EXPECT_EQ(view.view().dropped_rows().late.count, 1);
   EXPECT_EQ(rows_of(view.view(), first), before);
 }
 
