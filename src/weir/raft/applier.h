@@ -26,7 +26,7 @@ class Applier {
   SnapshotId snapshot_id() const { return {end_, epoch_}; }  // the ID for a snapshot of the applied state
   const ControlState& control() const { return control_; }
   uint64_t bytes_since_snapshot() const { return bytes_since_snapshot_; }
-  void snapshot_written(uint64_t bytes) { bytes_since_snapshot_ -= bytes; }
+  void on_snapshot_written(uint64_t bytes) { bytes_since_snapshot_ -= bytes; }
 
  private:
   Result<void> apply_batch(const record::BatchView& batch);

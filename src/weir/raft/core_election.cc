@@ -22,7 +22,7 @@ void Election::begin(bool pre_vote) {
   first_call_ = state_.next_call();
   ballots_.clear();
   for (const Voter& voter : state_.log.voters().voters()) ballots_.push_back({voter.id});
-  wait_for(state_.options.election_timeout + state_.random_delay(state_.options.election_jitter_max));
+  reset_timeout(state_.options.election_timeout + state_.random_delay(state_.options.election_jitter_max));
   if (pre_vote) record_own_vote();
   request_missing_votes();
 }
@@ -53,16 +53,16 @@ void Election::record_own_vote() {
   }
 }
 
-size_t Election::votes(decltype(Ballot::vote) vote) const {
+size_t Election::count_votes(decltype(Ballot::vote) vote) const {
   return static_cast<size_t>(
       std::count_if(ballots_.begin(), ballots_.end(), [&](const Ballot& one) { return one.vote == vote; }));
 }
 
 Election::Outcome Election::outcome() const {
   const size_t majority = ballots_.size() / 2 + 1;
-  if (votes(Ballot::kGranted) >= majority) return Outcome::kWon;
+  if (count_votes(Ballot::kGranted) >= majority) return Outcome::kWon;
   // Lost when the voters that have not rejected can no longer form a majority.
-  return votes(Ballot::kRejected) > ballots_.size() - majority ? Outcome::kLost : Outcome::kOpen;
+  return count_votes(Ballot::kRejected) > ballots_.size() - majority ? Outcome::kLost : Outcome::kUndecided;
 }
 
 void Election::tick() {

@@ -18,7 +18,7 @@ namespace weir::raft {
 
 class Election {
  public:
-  enum class Outcome : uint8_t { kOpen, kWon, kLost };
+  enum class Outcome : uint8_t { kUndecided, kWon, kLost };
 
   explicit Election(CoreState& state) : state_(state) {}
 
@@ -36,7 +36,7 @@ class Election {
   void tick();
 
   MonoTime deadline() const { return deadline_; }
-  void wait_for(Duration duration) { deadline_ = state_.now + duration; }
+  void reset_timeout(Duration duration) { deadline_ = state_.now + duration; }
   MonoTime wake_at() const;
 
  private:
@@ -45,7 +45,7 @@ class Election {
     enum : uint8_t { kPending, kGranted, kRejected } vote = kPending;
   };
   void request_missing_votes();
-  size_t votes(decltype(Ballot::vote) vote) const;
+  size_t count_votes(decltype(Ballot::vote) vote) const;
 
   CoreState& state_;
   bool pre_vote_ = false;

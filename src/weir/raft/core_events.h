@@ -90,9 +90,9 @@ struct ResponseReceived {
 };
 struct RequestFailed {  // a connection failure or a timeout
   CallId call;
-  bool refused = false;  // connection refused: the process has exited
+  bool connection_refused = false;  // connection refused: the process has exited
 };
-struct Saved {};  // the oldest outstanding Actions::save is on disk
+struct ElectionStateSaved {};  // the oldest outstanding Actions::save is on disk
 // The leader's driver appended records in the current epoch.
 struct Appended {
   Offset end;
@@ -113,8 +113,8 @@ struct SnapshotsChanged {  // a local snapshot was written or deleted; the log s
 };
 struct ShutdownRequested {};  // a leader resigns, and this node starts no further election
 
-using Event = std::variant<Tick, RequestReceived, ResponseReceived, RequestFailed, Saved, Appended, Synced, SnapshotProgress,
-                           SnapshotFetched, SnapshotFailed, SnapshotsChanged, ShutdownRequested>;
+using Event = std::variant<Tick, RequestReceived, ResponseReceived, RequestFailed, ElectionStateSaved, Appended, Synced,
+                           SnapshotProgress, SnapshotFetched, SnapshotFailed, SnapshotsChanged, ShutdownRequested>;
 
 // ---- Actions
 
@@ -136,7 +136,7 @@ struct ControlAppend {
 // The driver performs the actions in field order. The core withholds messages until the election state that they reflect is on
 // disk.
 struct Actions {
-  std::optional<ElectionState> save;         // write and sync this state, then report Saved
+  std::optional<ElectionState> save;         // write and sync this state, then report ElectionStateSaved
   std::optional<SnapshotId> install;         // empty the log and continue after this fetched snapshot
   std::optional<Offset> truncate;            // the new log end offset
   size_t append_fetched = 0;                 // append this many fetched batches, sync, then report Synced

@@ -32,9 +32,9 @@ class Follower {
   // Returns true if the response belongs to the fetch in flight.
   bool on_response(const ResponseReceived& received);
   void on_failure(const RequestFailed& failed);
-  void snapshot_progress();
-  void snapshot_fetched(const SnapshotFetched& snapshot);
-  void snapshot_failed();
+  void on_snapshot_progress();
+  void on_snapshot_fetched(const SnapshotFetched& snapshot);
+  void on_snapshot_failed();
   void tick();
 
   bool has_leader_contact() const { return has_contact_; }
@@ -46,7 +46,7 @@ class Follower {
   void enter(Mode mode);
   void record_contact();
   void fetch();
-  BrokerId next_to_probe();
+  BrokerId next_probe_target();
   void handle_fetch_result(const FetchResult& result);
   void truncate(const EpochEnd& diverging);
   void append(const std::vector<BatchOutline>& batches);
@@ -56,13 +56,13 @@ class Follower {
 
   CoreState& state_;
   Mode mode_ = Mode::kStopped;
-  std::optional<CallId> call_;            // the fetch in flight
-  std::optional<SnapshotId> installing_;  // the snapshot being fetched
-  bool has_contact_ = false;              // the current leader has responded
-  MonoTime timeout_at_ = kFarFuture;      // when an unresponsive leader is presumed failed
-  MonoTime fetch_at_;                     // the next fetch, or the timeout of the one in flight
-  MonoTime voter_change_at_;
-  size_t probes_ = 0;  // nodes tried during discovery
+  std::optional<CallId> call_;                      // the fetch in flight
+  std::optional<SnapshotId> downloading_snapshot_;  // the snapshot being fetched
+  bool has_contact_ = false;                        // the current leader has responded
+  MonoTime timeout_at_ = kFarFuture;                // when an unresponsive leader is presumed failed
+  MonoTime next_fetch_at_;                          // the next fetch, or the timeout of the one in flight
+  MonoTime next_voter_change_at_;
+  size_t probe_count_ = 0;  // nodes tried during discovery
 };
 
 }  // namespace weir::raft

@@ -22,9 +22,9 @@ std::optional<VoterSet> voters_to_write(const CoreState& state) {
 Leader::Leader(CoreState& state)
     : state_(state),
       epoch_start_(state.log.end()),
-      since_(state.now),
+      elected_at_(state.now),
       changes_(state, replicas_, epoch_start_),
-      announce_at_(state.now) {
+      next_announcement_at_(state.now) {
   state_.append_control(true, voters_to_write(state_));
 }
 
@@ -37,7 +37,7 @@ Offset Leader::synced_end(const Voter& voter) const {
 }
 
 void Leader::advance_high_watermark() {
-  const Offset reached = state_.log.voters().reached_by_majority<Offset>([&](const Voter& voter) { return synced_end(voter); });
+  const Offset reached = state_.log.voters().majority_value<Offset>([&](const Voter& voter) { return synced_end(voter); });
   if (reached <= epoch_start_ && !state_.options.planted.commit_old_epoch) return;
   state_.commit(reached);
 }
@@ -45,12 +45,12 @@ void Leader::advance_high_watermark() {
 MonoTime Leader::last_fetch(const Voter& voter) const {
   if (state_.is_self(voter)) return kFarFuture;
   const ReplicaProgress* progress = replicas_.find(key_of(voter));
-  return progress == nullptr ? since_ : std::max(since_, progress->last_fetch);
+  return progress == nullptr ? elected_at_ : std::max(elected_at_, progress->last_fetch);
 }
 
 MonoTime Leader::quorum_lost_at() const {
   const MonoTime last_majority_fetch =
-      state_.log.voters().reached_by_majority<MonoTime>([&](const Voter& voter) { return last_fetch(voter); });
+      state_.log.voters().majority_value<MonoTime>([&](const Voter& voter) { return last_fetch(voter); });
   return last_majority_fetch == kFarFuture ? kFarFuture : last_majority_fetch + state_.options.quorum_timeout;
 }
 
@@ -97,16 +97,16 @@ void Leader::on_fetch(RequestId request, const FetchRequest& message) {
 void Leader::complete_delayed_fetches() {
   std::erase_if(delayed_fetches_, [&](const DelayedFetch& waiting) {
     const bool has_update = waiting.offset < state_.log.end() || waiting.high_watermark < state_.high_watermark;
-    if (!has_update && state_.now < waiting.until) return false;
+    if (!has_update && state_.now < waiting.deadline) return false;
     reply_fetch(waiting.request);
     return true;
   });
 }
 
 void Leader::announce_epoch() {
-  if (state_.now < announce_at_) return;
+  if (state_.now < next_announcement_at_) return;
   const Duration interval = state_.options.fetch_timeout / 2;
-  announce_at_ = state_.now + interval;
+  next_announcement_at_ = state_.now + interval;
   for (const Voter& voter : state_.log.voters().voters()) {
     const ReplicaProgress* progress = replicas_.find(key_of(voter));
     if (state_.is_self(voter) || (progress != nullptr && state_.now - progress->last_fetch < interval)) continue;
@@ -137,8 +137,8 @@ void Leader::resign() {
 
 MonoTime Leader::wake_at() const {
   MonoTime when = quorum_lost_at();
-  if (!state_.log.voters().is_only(state_.self())) when = std::min(when, announce_at_);
-  for (const DelayedFetch& waiting : delayed_fetches_) when = std::min(when, waiting.until);
+  if (!state_.log.voters().is_only_voter(state_.self())) when = std::min(when, next_announcement_at_);
+  for (const DelayedFetch& waiting : delayed_fetches_) when = std::min(when, waiting.deadline);
   return when;
 }
 

@@ -46,7 +46,7 @@ class Leader {
     ReplicaKey replica;
     Offset offset;
     Offset high_watermark;  // the high watermark known to the replica
-    MonoTime until;
+    MonoTime deadline;
   };
   void advance_high_watermark();
   void complete_delayed_fetches();
@@ -59,11 +59,11 @@ class Leader {
 
   CoreState& state_;
   const Offset epoch_start_;
-  const MonoTime since_;
+  const MonoTime elected_at_;
   ReplicaTable replicas_;
   VoterChanges changes_;
   std::vector<DelayedFetch> delayed_fetches_;  // at most one per replica
-  MonoTime announce_at_;
+  MonoTime next_announcement_at_;
 };
 
 }  // namespace weir::raft

@@ -74,11 +74,11 @@ Actions CoreState::take_actions() {
   }
   Actions actions = std::exchange(out, {});
   if (options.planted.vote_before_sync) return actions;
-  move_to_end(actions.send, held_sends_);
-  move_to_end(actions.reply, held_replies_);
+  move_to_end(actions.send, deferred_sends_);
+  move_to_end(actions.reply, deferred_replies_);
   if (!all_saved()) return actions;
-  actions.send.swap(held_sends_);
-  actions.reply.swap(held_replies_);
+  actions.send.swap(deferred_sends_);
+  actions.reply.swap(deferred_replies_);
   return actions;
 }
 

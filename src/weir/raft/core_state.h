@@ -26,7 +26,7 @@ struct PlantedBugs {
 struct CoreOptions {
   Voter self;
   bool controller = true;  // a controller may vote, so unlike a broker it syncs before it fetches
-  bool joins = false;      // requests to become a voter
+  bool auto_join = false;  // requests to become a voter
   int16_t kraft_version = kKraftVersionMax;
   uint64_t seed = 0;  // seeds the election jitter
 
@@ -68,7 +68,7 @@ class CoreState {
   Actions take_actions();
 
   const CoreOptions options;
-  bool joins = options.joins;                     // requests to become a voter
+  bool auto_join = options.auto_join;             // requests to become a voter
   int16_t kraft_version = options.kraft_version;  // 0: a static voter set, not recorded in the log
   MonoTime now;
   ElectionState election;
@@ -82,8 +82,8 @@ class CoreState {
   CallId next_call_ = 1;
   ElectionState last_submitted_election_;
   int pending_saves_ = 0;
-  std::vector<Send> held_sends_;  // withheld until all election states are on disk
-  std::vector<Reply> held_replies_;
+  std::vector<Send> deferred_sends_;  // withheld until all election states are on disk
+  std::vector<Reply> deferred_replies_;
 };
 
 }  // namespace weir::raft

@@ -66,7 +66,7 @@ TEST(VoterSet, computes_the_majority_value) {
   for (int voters = 1; voters <= 6; ++voters) {
     VoterSet set;
     for (int id = 1; id <= voters; ++id) set = set.with({BrokerId(id), {}, {}});
-    const int reached = set.reached_by_majority<int>([](const Voter& voter) { return voter.id.value(); });
+    const int reached = set.majority_value<int>([](const Voter& voter) { return voter.id.value(); });
     EXPECT_GT(2 * (voters - reached + 1), voters);
     EXPECT_LE(2 * (voters - reached), voters) << "it could be higher";
   }

@@ -58,19 +58,19 @@ std::unexpected<Error> other_partition() {
 }
 
 template <typename Node>
-std::vector<KnownNode> nodes_of(const std::vector<Node>& nodes) {
-  std::vector<KnownNode> known;
+std::vector<NodeEndpoint> nodes_of(const std::vector<Node>& nodes) {
+  std::vector<NodeEndpoint> known;
   for (const Node& node : nodes) known.push_back({node.node_id, {node.host, static_cast<uint16_t>(node.port)}});
   return known;
 }
 template <typename Node>
-std::vector<Node> wire_nodes(const std::vector<KnownNode>& known) {
+std::vector<Node> wire_nodes(const std::vector<NodeEndpoint>& known) {
   std::vector<Node> nodes;
-  for (const KnownNode& node : known) {
+  for (const NodeEndpoint& node : known) {
     Node& one = nodes.emplace_back();
     one.node_id = node.id;
-    one.host = node.at.host;
-    one.port = node.at.port;
+    one.host = node.endpoint.host;
+    one.port = node.endpoint.port;
   }
   return nodes;
 }
@@ -90,7 +90,7 @@ DecodedResponse decode_election_response(const Response& response) {
   return decoded;
 }
 template <typename Response>
-auto& fill_election_response(const CoreResponse& core_response, const std::vector<KnownNode>& leader, Response& response) {
+auto& fill_election_response(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader, Response& response) {
   response.topics.emplace_back();
   response.topics[0].topic_name = std::string(kMetadataTopic);
   auto& partition = response.topics[0].partitions.emplace_back();
@@ -179,7 +179,7 @@ protocol::EndQuorumEpochRequest to_wire(const EndEpochRequest& message, const Se
   return request;
 }
 
-protocol::AddRaftVoterRequest join_request(const Sender& sender, Duration timeout) {
+protocol::AddRaftVoterRequest make_add_voter_request(const Sender& sender, Duration timeout) {
   protocol::AddRaftVoterRequest request;
   request.cluster_id = sender.cluster_id;
   request.timeout_ms = static_cast<int32_t>(timeout / 1ms);
@@ -190,7 +190,7 @@ protocol::AddRaftVoterRequest join_request(const Sender& sender, Duration timeou
   return request;
 }
 
-protocol::UpdateRaftVoterRequest update_request(const Sender& sender, LeaderEpoch epoch) {
+protocol::UpdateRaftVoterRequest make_update_voter_request(const Sender& sender, LeaderEpoch epoch) {
   protocol::UpdateRaftVoterRequest request;
   request.cluster_id = sender.cluster_id;
   request.current_leader_epoch = epoch;
@@ -201,7 +201,8 @@ protocol::UpdateRaftVoterRequest update_request(const Sender& sender, LeaderEpoc
   return request;
 }
 
-protocol::FetchSnapshotRequest snapshot_request(const Sender& sender, LeaderEpoch epoch, SnapshotId id, int64_t position) {
+protocol::FetchSnapshotRequest make_fetch_snapshot_request(const Sender& sender, LeaderEpoch epoch, SnapshotId id,
+                                                           int64_t position) {
   auto request = metadata_log_request<protocol::FetchSnapshotRequest>(sender);
   request.replica_id = sender.self.id;
   request.max_bytes = kFetchBytesMax;
@@ -343,28 +344,28 @@ Result<VoterRequest> from_wire(const protocol::UpdateRaftVoterRequest& request) 
                       request.current_leader_epoch};
 }
 
-void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::VoteResponse& response) {
+void to_wire(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader, protocol::VoteResponse& response) {
   fill_election_response(core_response, leader, response).vote_granted = core_response.vote_granted;
 }
-void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader,
+void to_wire(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader,
              protocol::BeginQuorumEpochResponse& response) {
   fill_election_response(core_response, leader, response);
 }
-void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader,
+void to_wire(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader,
              protocol::EndQuorumEpochResponse& response) {
   fill_election_response(core_response, leader, response);
 }
-void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader,
+void to_wire(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader,
              protocol::UpdateRaftVoterResponse& response) {
   response.error_code = core_response.error;
   response.current_leader.leader_id = core_response.leader;
   response.current_leader.leader_epoch = core_response.epoch;
   if (leader.empty()) return;
-  response.current_leader.host = leader[0].at.host;
-  response.current_leader.port = leader[0].at.port;
+  response.current_leader.host = leader[0].endpoint.host;
+  response.current_leader.port = leader[0].endpoint.port;
 }
 
-void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::FetchResponse& response) {
+void to_wire(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader, protocol::FetchResponse& response) {
   response.node_endpoints = wire_nodes<protocol::FetchResponse::NodeEndpoint>(leader);
   auto& topic = response.responses.emplace_back();
   topic.topic = std::string(kMetadataTopic);

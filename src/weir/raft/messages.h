@@ -22,9 +22,9 @@ namespace weir::raft {
 
 inline constexpr int32_t kFetchBytesMax = 1 << 20;  // size limit for fetched records and for one snapshot chunk
 
-struct KnownNode {
+struct NodeEndpoint {
   BrokerId id;
-  runtime::Endpoint at;
+  runtime::Endpoint endpoint;
 };
 
 // ---- Outgoing requests
@@ -40,14 +40,15 @@ protocol::VoteRequest to_wire(const VoteRequest& message, const Sender& sender, 
 protocol::BeginQuorumEpochRequest to_wire(const BeginEpochRequest& message, const Sender& sender, const ReplicaKey& to);
 protocol::EndQuorumEpochRequest to_wire(const EndEpochRequest& message, const Sender& sender, const VoterSet& voters);
 // Build the requests with which a node adds or updates itself as a voter.
-protocol::AddRaftVoterRequest join_request(const Sender& sender, Duration timeout);
-protocol::UpdateRaftVoterRequest update_request(const Sender& sender, LeaderEpoch epoch);
-protocol::FetchSnapshotRequest snapshot_request(const Sender& sender, LeaderEpoch epoch, SnapshotId id, int64_t position);
+protocol::AddRaftVoterRequest make_add_voter_request(const Sender& sender, Duration timeout);
+protocol::UpdateRaftVoterRequest make_update_voter_request(const Sender& sender, LeaderEpoch epoch);
+protocol::FetchSnapshotRequest make_fetch_snapshot_request(const Sender& sender, LeaderEpoch epoch, SnapshotId id,
+                                                           int64_t position);
 
 // A response in the core's terms, with the node endpoints that it lists.
 struct DecodedResponse {
   CoreResponse response;
-  std::vector<KnownNode> nodes;
+  std::vector<NodeEndpoint> nodes;
   SharedBytes records;  // the fetched records; response.fetch->batches describes their complete batches
 };
 // Errors: kCorruptMessage, kMalformedFile (records that must not be appended).
@@ -77,13 +78,14 @@ Result<VoterRequest> from_wire(const protocol::RemoveRaftVoterRequest& request);
 Result<VoterRequest> from_wire(const protocol::UpdateRaftVoterRequest& request);
 
 // `leader` holds the endpoint of the leader named in the response, if it is known.
-void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::VoteResponse& response);
-void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader,
+void to_wire(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader, protocol::VoteResponse& response);
+void to_wire(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader,
              protocol::BeginQuorumEpochResponse& response);
-void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::EndQuorumEpochResponse& response);
-void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader,
+void to_wire(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader,
+             protocol::EndQuorumEpochResponse& response);
+void to_wire(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader,
              protocol::UpdateRaftVoterResponse& response);
 // The caller adds the records.
-void to_wire(const CoreResponse& core_response, const std::vector<KnownNode>& leader, protocol::FetchResponse& response);
+void to_wire(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader, protocol::FetchResponse& response);
 
 }  // namespace weir::raft

@@ -40,30 +40,30 @@ void Peers::update_endpoints(const VoterSet& voters) {
 
 void Peers::update_endpoints(BrokerId id, std::vector<ListenerAddress> endpoints) {
   if (endpoints.empty()) return;
-  known_[id] = select_endpoint(endpoints);
+  endpoints_[id] = select_endpoint(endpoints);
   listeners_[id] = std::move(endpoints);
 }
 
-void Peers::update_endpoints(const std::vector<KnownNode>& nodes) {
-  for (const KnownNode& node : nodes) {
-    if (node.id == kNoBroker || node.at.host.empty() || node.at.port == 0) continue;
+void Peers::update_endpoints(const std::vector<NodeEndpoint>& nodes) {
+  for (const NodeEndpoint& node : nodes) {
+    if (node.id == kNoBroker || node.endpoint.host.empty() || node.endpoint.port == 0) continue;
     const auto advertised = listeners_.find(node.id);
     const bool is_listed =
         advertised != listeners_.end() && std::ranges::any_of(advertised->second, [&](const ListenerAddress& one) {
-          return runtime::Endpoint{one.host, one.port} == node.at;
+          return runtime::Endpoint{one.host, one.port} == node.endpoint;
         });
-    known_[node.id] = is_listed ? select_endpoint(advertised->second) : node.at;
+    endpoints_[node.id] = is_listed ? select_endpoint(advertised->second) : node.endpoint;
   }
 }
 
 std::optional<runtime::Endpoint> Peers::find(BrokerId id) const {
-  const auto found = known_.find(id);
-  return found == known_.end() ? std::nullopt : std::optional(found->second);
+  const auto found = endpoints_.find(id);
+  return found == endpoints_.end() ? std::nullopt : std::optional(found->second);
 }
 
 std::vector<runtime::Endpoint> Peers::addresses() const {
   std::vector<runtime::Endpoint> all = bootstrap_;
-  for (const auto& [id, at] : known_) {
+  for (const auto& [id, at] : endpoints_) {
     if (id != sender_.self.id && std::find(all.begin(), all.end(), at) == all.end()) all.push_back(at);
   }
   return all;
@@ -73,7 +73,7 @@ std::optional<runtime::Endpoint> Peers::resolve_destination(BrokerId to) {
   if (to != kNoBroker) return find(to);
   const std::vector<runtime::Endpoint> all = addresses();
   if (all.empty()) return std::nullopt;
-  return all[turn_++ % all.size()];
+  return all[next_address_index_++ % all.size()];
 }
 
 template <typename Request>
@@ -102,10 +102,10 @@ Task<Result<DecodedResponse>> Peers::send_request(Send send, VoterSet voters, rp
   }
   const auto& change = std::get<VoterRequest>(send.message);
   if (change.kind == VoterRequest::Kind::kUpdate) {
-    co_return co_await exchange(*to, rpc::Lane::kQuick, update_request(sender_, change.epoch), patience);
+    co_return co_await exchange(*to, rpc::Lane::kQuick, make_update_voter_request(sender_, change.epoch), patience);
   }
   WEIR_ASSERT(change.kind == VoterRequest::Kind::kJoin);
-  co_return co_await exchange(*to, rpc::Lane::kQuick, join_request(sender_, kConnectTimeout), patience);
+  co_return co_await exchange(*to, rpc::Lane::kQuick, make_add_voter_request(sender_, kConnectTimeout), patience);
 }
 
 Task<Result<protocol::FetchSnapshotResponse>> Peers::fetch_snapshot(BrokerId leader, protocol::FetchSnapshotRequest request,

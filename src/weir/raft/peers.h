@@ -23,7 +23,7 @@ class Peers {
   void update_endpoints(const VoterSet& voters);
   void update_endpoints(BrokerId id, std::vector<ListenerAddress> endpoints);
   // Records endpoints reported by another node, which may use a different listener than this one.
-  void update_endpoints(const std::vector<KnownNode>& nodes);
+  void update_endpoints(const std::vector<NodeEndpoint>& nodes);
   // Returns nullopt if the address is unknown.
   std::optional<runtime::Endpoint> find(BrokerId id) const;
   // The addresses to probe while the leader is unknown.
@@ -45,9 +45,9 @@ class Peers {
 
   const Sender sender_;
   const std::vector<runtime::Endpoint> bootstrap_;
-  std::map<BrokerId, runtime::Endpoint> known_;
+  std::map<BrokerId, runtime::Endpoint> endpoints_;
   std::map<BrokerId, std::vector<ListenerAddress>> listeners_;  // as advertised by the nodes themselves
-  size_t turn_ = 0;                                             // the next index into addresses()
+  size_t next_address_index_ = 0;                               // the next index into addresses()
   rpc::Pool pool_;
 };
 

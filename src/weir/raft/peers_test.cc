@@ -17,9 +17,9 @@ TEST(Peers, are_reached_at_the_listener_with_the_same_name) {
   const auto at = [&] { return peers.find(BrokerId(2)).value_or(runtime::Endpoint()).text(); };
   peers.update_endpoints(VoterSet({other}));
   EXPECT_EQ(at(), "n2:9095");
-  peers.update_endpoints({KnownNode{BrokerId(2), {"n2", 9093}}});
+  peers.update_endpoints({NodeEndpoint{BrokerId(2), {"n2", 9093}}});
   EXPECT_EQ(at(), "n2:9095");
-  peers.update_endpoints({KnownNode{BrokerId(2), {"n9", 9093}}});
+  peers.update_endpoints({NodeEndpoint{BrokerId(2), {"n9", 9093}}});
   EXPECT_EQ(at(), "n9:9093");
   peers.update_endpoints(BrokerId(2), {{"CONTROLLER", "n9", 9093}, {"NODES", "n9", 9095}});
   EXPECT_EQ(at(), "n9:9095");

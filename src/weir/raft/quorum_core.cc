@@ -19,7 +19,7 @@ Actions Core::step(const Event& event, MonoTime now) {
   state_.now = now;
   if (!started_) {
     started_ = true;
-    const bool alone = state_.log.voters().is_only(state_.self());
+    const bool alone = state_.log.voters().is_only_voter(state_.self());
     if (state_.leader() != kNoBroker && !alone) {
       become_follower(state_.leader());
     } else {
@@ -65,7 +65,7 @@ void Core::on(const ResponseReceived& received) {
   }
 }
 
-void Core::on(const Saved&) {
+void Core::on(const ElectionStateSaved&) {
   state_.on_saved();
   if (role_ == Role::kCandidate && state_.all_saved()) election_.record_own_vote();
 }
@@ -135,7 +135,7 @@ void Core::on_request(RequestId request, const VoterRequest& message) {
   }
   if (role_ != Role::kLeader) return state_.reply(request, ErrorCode::kNotLeaderOrFollower);
   // A static sole voter must be recorded in the log before another is added. The first batch of a new epoch does that.
-  if (state_.kraft_version == 0 && state_.log.voters().is_only(state_.self()) && leader_->is_serving()) {
+  if (state_.kraft_version == 0 && state_.log.voters().is_only_voter(state_.self()) && leader_->is_serving()) {
     state_.kraft_version = kKraftVersionMax;
     stop_leading();
     start_election();
@@ -191,9 +191,9 @@ void Core::run_election() {
   if (outcome == Election::Outcome::kWon) return role_ == Role::kCandidate ? become_leader() : become_candidate();
   const bool is_late = state_.now >= election_.deadline();
   // A sole voter has no competitor, so it waits for its vote to reach the disk however long that takes.
-  const bool is_alone = state_.log.voters().is_only(state_.self());
+  const bool is_alone = state_.log.voters().is_only_voter(state_.self());
   if (outcome == Election::Outcome::kLost || (is_late && !is_alone)) return abandon_election();
-  if (is_late) election_.wait_for(state_.options.election_timeout);
+  if (is_late) election_.reset_timeout(state_.options.election_timeout);
   election_.tick();
 }
 
@@ -217,13 +217,13 @@ void Core::become_follower(BrokerId leader) {
 void Core::become_unattached(Duration before_election) {
   WEIR_ASSERT(leader_ == nullptr);
   role_ = Role::kUnattached;
-  election_.wait_for(before_election);
+  election_.reset_timeout(before_election);
   follower_.discover();
 }
 
 void Core::start_election() {
   follower_.stop();
-  if (state_.log.voters().is_only(state_.self())) return become_candidate();
+  if (state_.log.voters().is_only_voter(state_.self())) return become_candidate();
   role_ = Role::kProspective;
   election_.begin(true);
 }
@@ -232,7 +232,7 @@ void Core::become_candidate() {
   role_ = Role::kCandidate;
   state_.enter_epoch(epoch().next());
   // For a sole voter, the vote and its result are one write.
-  if (state_.log.voters().is_only(state_.self())) {
+  if (state_.log.voters().is_only_voter(state_.self())) {
     state_.election.leader = state_.options.self.id;
   } else {
     state_.election.voted = state_.options.self.id;

@@ -41,7 +41,7 @@ class Core {
   MonoTime wake_at() const;
 
   // From now on this node requests to become a voter.
-  void enable_auto_join() { state_.joins = true; }
+  void enable_auto_join() { state_.auto_join = true; }
 
   Role role() const { return role_; }
   LeaderEpoch epoch() const { return state_.election.epoch; }
@@ -60,12 +60,12 @@ class Core {
   void on(const RequestReceived& received);
   void on(const ResponseReceived& received);
   void on(const RequestFailed& failed) { follower_.on_failure(failed); }
-  void on(const Saved&);
+  void on(const ElectionStateSaved&);
   void on(const Appended& appended);
   void on(const Synced& synced) { state_.log.mark_synced(synced.end); }
-  void on(const SnapshotProgress&) { follower_.snapshot_progress(); }
-  void on(const SnapshotFetched& snapshot) { follower_.snapshot_fetched(snapshot); }
-  void on(const SnapshotFailed&) { follower_.snapshot_failed(); }
+  void on(const SnapshotProgress&) { follower_.on_snapshot_progress(); }
+  void on(const SnapshotFetched& snapshot) { follower_.on_snapshot_fetched(snapshot); }
+  void on(const SnapshotFailed&) { follower_.on_snapshot_failed(); }
   void on(const SnapshotsChanged& changed) { state_.log.set_snapshots(changed.oldest, changed.newest); }
   void on(const ShutdownRequested&);
 

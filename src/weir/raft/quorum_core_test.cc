@@ -48,7 +48,7 @@ class OneCore {
     for (int i = 0; i < 1000; ++i) {
       now = std::max(now, core.wake_at());
       Actions actions = step(Tick());
-      if (actions.save) actions = step(Saved());
+      if (actions.save) actions = step(ElectionStateSaved());
       if (!actions.send.empty() && std::holds_alternative<Kind>(actions.send[0].message)) return actions.send;
     }
     return {};
@@ -59,12 +59,12 @@ class OneCore {
     Actions actions = respond(pre_votes.at(0), {.epoch = core.epoch(), .vote_granted = true});
     EXPECT_TRUE(actions.save.has_value());
     EXPECT_THAT(actions.send, IsEmpty()) << "votes were requested before the candidacy was on disk";
-    actions = step(Saved());
+    actions = step(ElectionStateSaved());
     actions = respond(actions.send.at(0), {.epoch = core.epoch(), .vote_granted = true});
     EXPECT_EQ(core.role(), Role::kLeader);
     const ControlAppend opening = actions.append.value();
     EXPECT_TRUE(opening.leader_change);
-    step(Saved());
+    step(ElectionStateSaved());
     return actions;
   }
   FetchRequest fetch_of(int id, Offset offset, LeaderEpoch last_epoch) const {
@@ -88,7 +88,7 @@ TEST(QuorumCore, a_single_voter_leads_immediately) {
     EXPECT_EQ(actions.save->voted, kNoBroker);
     EXPECT_FALSE(actions.append.has_value()) << "an epoch is written before it is saved";
 
-    actions = one.step(Saved());
+    actions = one.step(ElectionStateSaved());
     EXPECT_FALSE(actions.save.has_value());
     ASSERT_TRUE(actions.append.has_value());
     EXPECT_TRUE(actions.append->leader_change);
@@ -111,7 +111,7 @@ TEST(QuorumCore, a_single_voter_leads_after_a_slow_save) {
     EXPECT_FALSE(one.step(Tick()).save.has_value()) << "no new epoch while the write is in progress";
     EXPECT_GT(one.core.wake_at(), one.now);
   }
-  EXPECT_TRUE(one.step(Saved()).append.has_value());
+  EXPECT_TRUE(one.step(ElectionStateSaved()).append.has_value());
   EXPECT_EQ(one.core.role(), Role::kLeader);
   OneCore leaving(log_of(voters({1}), {{LeaderEpoch(5), Offset(40)}}), {.epoch = LeaderEpoch(3)});
   ASSERT_TRUE(leaving.step(Tick()).save.has_value());
@@ -130,7 +130,7 @@ TEST(QuorumCore, votes_once_and_after_the_save) {
   ASSERT_TRUE(actions.save.has_value());
   EXPECT_EQ(actions.save->voted, BrokerId(2));
   EXPECT_THAT(actions.reply, IsEmpty());
-  actions = one.step(Saved());
+  actions = one.step(ElectionStateSaved());
   ASSERT_THAT(actions.reply, SizeIs(1));
   EXPECT_TRUE(actions.reply[0].response.vote_granted);
 
@@ -164,7 +164,7 @@ TEST(QuorumCore, votes_only_for_up_to_date_logs) {
       OneCore one(log_of(voters({1, 2, 3}), {{LeaderEpoch(2), Offset(10)}}), {.epoch = LeaderEpoch(5)});
       one.step(Tick());
       one.receive(VoteRequest{{BrokerId(2), {}}, LeaderEpoch(6), LeaderEpoch(row.last_epoch), Offset(row.end), pre_vote});
-      const Actions actions = one.step(Saved());
+      const Actions actions = one.step(ElectionStateSaved());
       ASSERT_THAT(actions.reply, SizeIs(1));
       EXPECT_EQ(actions.reply[0].response.vote_granted, row.granted) << row.last_epoch << " " << row.end << " " << pre_vote;
     }
@@ -360,7 +360,7 @@ TEST(QuorumCore, changes_one_voter_at_a_time) {
 TEST(QuorumCore, grows_from_one_voter_to_three) {
   OneCore one(log_of(voters({1}), {}));
   one.step(Tick());
-  one.step(Saved());
+  one.step(ElectionStateSaved());
   one.step(Synced{one.core.log().end()});
   const auto catch_up = [&](int id) { return one.receive(one.fetch_of(id, one.core.log().end(), one.core.epoch())); };
   const auto join = [&](int id) { return one.receive(VoterRequest{VoterRequest::Kind::kJoin, voter(id)}); };
@@ -395,7 +395,7 @@ TEST(QuorumCore, probes_all_known_nodes_for_the_leader) {
 TEST(QuorumCore, records_a_static_voter_before_adding_another) {
   OneCore one(log_of(voters({1}), {{LeaderEpoch(3), Offset(10)}}), {.epoch = LeaderEpoch(3)}, true, 0);
   Actions actions = one.step(Tick());
-  for (int i = 0; i < 10 && !actions.append; ++i) actions = actions.save ? one.step(Saved()) : one.pass(1s);
+  for (int i = 0; i < 10 && !actions.append; ++i) actions = actions.save ? one.step(ElectionStateSaved()) : one.pass(1s);
   ASSERT_TRUE(actions.append.has_value());
   EXPECT_FALSE(actions.append->batch.voters.has_value()) << "a single node keeps kraft.version 0";
   one.step(Synced{actions.append->batch.end});
@@ -403,7 +403,7 @@ TEST(QuorumCore, records_a_static_voter_before_adding_another) {
   const LeaderEpoch before = one.core.epoch();
 
   actions = one.receive(VoterRequest{VoterRequest::Kind::kJoin, voter(2)});
-  for (int i = 0; i < 10 && !actions.append; ++i) actions = actions.save ? one.step(Saved()) : one.pass(1ms);
+  for (int i = 0; i < 10 && !actions.append; ++i) actions = actions.save ? one.step(ElectionStateSaved()) : one.pass(1ms);
   ASSERT_TRUE(actions.append.has_value());
   EXPECT_TRUE(actions.append->leader_change);
   EXPECT_EQ(actions.append->batch.voters, voters({1}));

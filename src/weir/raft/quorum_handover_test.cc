@@ -96,7 +96,7 @@ TEST(QuorumHandover, keeps_the_leader_when_a_voter_comes_back) {
 // up, or growth stops at two.
 TEST(QuorumHandover, grows_to_three_voters) {
   for (int seed = 1; seed <= kHandovers; ++seed) {
-    QuorumModel model({.seed = static_cast<uint64_t>(seed), .nodes = 4, .initial_voters = model_voters({0}), .joins = true});
+    QuorumModel model({.seed = static_cast<uint64_t>(seed), .nodes = 4, .initial_voters = model_voters({0}), .auto_join = true});
     model.run_until(MonoTime{} + 10s);
     for (int node = 0; node < 4; ++node) {
       EXPECT_EQ(model.core(node).log().voters().size(), 3u) << "seed " << seed << " node " << node;

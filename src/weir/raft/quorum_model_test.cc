@@ -93,7 +93,7 @@ void QuorumModel::start(int node) {
   WEIR_ASSERT(one.core == nullptr);
   CoreOptions options;
   options.self = model_voter(node);
-  options.joins = settings_.joins;
+  options.auto_join = settings_.auto_join;
   options.seed = random_.next();
   options.planted = settings_.planted;
   one.process = static_cast<int>(order_++);
@@ -211,7 +211,7 @@ void QuorumModel::save(int node, const ElectionState& election) {
     Node& saved = nodes_[node];
     saved.election = saved.saves.front();
     saved.saves.erase(saved.saves.begin());
-    step(node, Saved());
+    step(node, ElectionStateSaved());
   });
 }
 

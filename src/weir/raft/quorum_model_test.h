@@ -30,7 +30,7 @@ class QuorumModel {
     uint64_t seed = 0;
     int nodes = 3;
     VoterSet initial_voters;  // these nodes are formatted with the set; the others start without one
-    bool joins = false;       // all nodes request to become voters
+    bool auto_join = false;   // all nodes request to become voters
     unsigned lost_percent = 0;
     unsigned slow_sync_percent = 10;
     PlantedBugs planted;

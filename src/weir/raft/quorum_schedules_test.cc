@@ -39,8 +39,8 @@ class Schedule {
     settings.seed = seed;
     settings.planted = planted;
     settings.nodes = static_cast<int>(choice_.between(3, 5));
-    settings.joins = choice_.chance(50);
-    settings.initial_voters = settings.joins ? model_voters({0}) : model_voters({0, 1, 2});
+    settings.auto_join = choice_.chance(50);
+    settings.initial_voters = settings.auto_join ? model_voters({0}) : model_voters({0, 1, 2});
     settings.lost_percent = choice_.chance(50) ? 0 : static_cast<unsigned>(choice_.between(1, 15));
     settings.slow_sync_percent = static_cast<unsigned>(choice_.between(0, 40));
     return settings;

@@ -44,7 +44,7 @@ Task<Result<void>> Replica::start() {
   peers_.update_endpoints(voters);
   CoreOptions core;
   core.self = peers_.sender().self;
-  core.joins = options_.wants_vote;
+  core.auto_join = options_.wants_vote;
   core.kraft_version = kraft_version_;
   core.seed = environment_.random.word();
   core.call_timeout = kCallTimeout;
@@ -68,11 +68,11 @@ Task<Result<void>> Replica::ready(rpc::Patience patience) {
     const Result<void> woken = co_await changed_.wait(environment_.executor, patience.deadline, patience.stop);
     if (woken || leader_epoch_ || caught_up_ || unavailable_error()) continue;
     if (woken.error().code() == ErrorCode::kCancelled) co_return fail(ErrorCode::kCancelled);
-    co_return fail(ErrorCode::kDeadlineExceeded, describe_wait());
+    co_return fail(ErrorCode::kDeadlineExceeded, describe_not_ready_reason());
   }
 }
 
-std::string Replica::describe_wait() const {
+std::string Replica::describe_not_ready_reason() const {
   const BrokerId leader = core_->leader();
   if (leader == options_.node_id) return "the other voters of the metadata quorum have not confirmed this node as their leader";
   const std::string failure = last_failure_
@@ -105,8 +105,8 @@ Task<Result<void>> Replica::close() {
   stopping_ = true;
   disarm();
   stop_.request_stop();
-  to_sync_.notify_all();
-  to_apply_.notify_all();
+  sync_needed_.notify_all();
+  apply_needed_.notify_all();
   changed_.notify_all();
   pending_requests_.for_each([](PendingRequest& pending) { pending.waiter.notify_all(); });
   while (active_requests_ > 0) (void)co_await operation_completed_.wait(environment_.executor);
@@ -134,7 +134,7 @@ void Replica::fail_with(const Error& error) {
   pending_requests_.for_each([](PendingRequest& pending) { pending.waiter.notify_all(); });
   changed_.notify_all();
   operation_completed_.notify_all();
-  to_apply_.notify_all();
+  apply_needed_.notify_all();
   stop_core();
 }
 
@@ -150,7 +150,7 @@ void Replica::stop_core() {
     tasks_.spawn(&Replica::send, this, std::move(send));
   }
   deliver_replies(last.reply);
-  to_apply_.notify_all();
+  apply_needed_.notify_all();
 }
 
 // ---- Steps
@@ -182,7 +182,7 @@ bool Replica::refresh_event(Event& event) const {
 }
 
 void Replica::step(Input input) {
-  fetched_ = std::move(input.records);
+  fetched_records_ = std::move(input.records);
   Actions actions = core_->step(input.event, environment_.executor.now());
   if (core_->role() != Role::kLeader) {
     // It is unknown whether the next leader will commit these appends.
@@ -192,29 +192,29 @@ void Replica::step(Input input) {
       operation_completed_.notify_all();
     });
   }
-  if (!actions.save && !actions.install && !actions.truncate) return finish(std::move(actions));
+  if (!actions.save && !actions.install && !actions.truncate) return perform_actions(std::move(actions));
   writing_ = true;
-  tasks_.spawn(&Replica::persist_then_finish, this, std::move(actions));
+  tasks_.spawn(&Replica::persist_then_perform, this, std::move(actions));
 }
 
-Task<void> Replica::persist_then_finish(Replica* self, Actions actions) {
+Task<void> Replica::persist_then_perform(Replica* self, Actions actions) {
   const Result<void> written = co_await self->write_files(actions);
   self->writing_ = false;
   if (!written) co_return self->fail_with(written.error());
   if (self->core_stopped_) co_return;
-  if (actions.save) self->inputs_.push_front({Saved(), {}});
-  self->finish(std::move(actions));
+  if (actions.save) self->inputs_.push_front({ElectionStateSaved(), {}});
+  self->perform_actions(std::move(actions));
   self->process_inputs();
 }
 
 Task<Result<void>> Replica::write_files(const Actions& actions) {
   if (actions.save) WEIR_CO_CHECK(co_await store_.save(*actions.save, kraft_version_));
   if (!actions.install && !actions.truncate) co_return Result<void>();
-  ++truncations_;
+  ++truncation_count_;
   if (actions.install) {
-    WEIR_ASSERT(received_ && received_->id == *actions.install);
-    installed_ = std::exchange(received_, std::nullopt);
-    to_apply_.notify_all();
+    WEIR_ASSERT(downloaded_snapshot_ && downloaded_snapshot_->id == *actions.install);
+    installed_snapshot_ = std::exchange(downloaded_snapshot_, std::nullopt);
+    apply_needed_.notify_all();
     WEIR_CO_CHECK(co_await store_.reset_to_snapshot(*actions.install));
   }
   if (actions.truncate) WEIR_CO_CHECK(co_await store_.truncate(*actions.truncate));
@@ -222,22 +222,22 @@ Task<Result<void>> Replica::write_files(const Actions& actions) {
 }
 
 // Performs the actions that follow a step's file writes.
-void Replica::finish(Actions actions) {
+void Replica::perform_actions(Actions actions) {
   Result<void> appended;
   if (actions.append_fetched > 0) appended = append_fetched(actions.append_fetched);
   if (appended && actions.append) appended = append_control(*actions.append);
-  fetched_ = {};
+  fetched_records_ = {};
   if (!appended) return fail_with(appended.error());
   if (actions.failure) return fail_with(*actions.failure);
   if (actions.fetch_snapshot) tasks_.spawn(&Replica::fetch_snapshot, this, *actions.fetch_snapshot, ++snapshot_attempts_);
   for (Send& send : actions.send) tasks_.spawn(&Replica::send, this, std::move(send));
   deliver_replies(actions.reply);
-  to_sync_.notify_all();
-  to_apply_.notify_all();
+  sync_needed_.notify_all();
+  apply_needed_.notify_all();
 }
 
 Result<void> Replica::append_fetched(size_t batches) {
-  const ByteView records = fetched_.view();
+  const ByteView records = fetched_records_.view();
   for (size_t at = 0; batches > 0; --batches) {
     WEIR_TRY(const record::BatchView batch, record::BatchView::parse(records.subspan(at)));
     WEIR_CHECK(store_.append(batch.bytes()));
@@ -306,7 +306,7 @@ Task<void> Replica::fetch_snapshot(Replica* self, SnapshotId id, uint64_t attemp
   const std::vector<Voter>& voters = loaded->control.voters;
   SnapshotFetched fetched{id, voters.empty() ? self->core_->log().voters() : VoterSet(voters)};
   self->peers_.update_endpoints(fetched.voters);
-  self->received_ = DownloadedSnapshot{id, std::move(*loaded)};
+  self->downloaded_snapshot_ = DownloadedSnapshot{id, std::move(*loaded)};
   self->post_event(std::move(fetched));
 }
 
@@ -314,7 +314,7 @@ Task<Result<LoadedSnapshot>> Replica::receive_snapshot(SnapshotId id, uint64_t a
   WEIR_CO_TRY(std::unique_ptr<runtime::File> file, co_await store_.begin_snapshot_download(id));
   for (uint64_t position = 0, size = 1; position < size;) {
     const rpc::Patience patience{Deadline::at(environment_.executor.now() + kSnapshotTimeout), stop_.token()};
-    auto request = snapshot_request(peers_.sender(), core_->epoch(), id, static_cast<int64_t>(position));
+    auto request = make_fetch_snapshot_request(peers_.sender(), core_->epoch(), id, static_cast<int64_t>(position));
     WEIR_CO_TRY(const auto response, co_await peers_.fetch_snapshot(core_->leader(), std::move(request), patience));
     if (attempt != snapshot_attempts_ || core_stopped_) co_return fail(ErrorCode::kCancelled);
     WEIR_CO_TRY(const SnapshotChunk chunk, chunk_of(response, position));
@@ -333,7 +333,7 @@ Task<void> Replica::sync_loop(Replica* self) {
   storage::Log& log = self->store_.log();
   while (!self->stopping_ && !self->failure_) {
     if (log.durable_end() >= log.end_offset()) {
-      (void)co_await self->to_sync_.wait(self->environment_.executor);
+      (void)co_await self->sync_needed_.wait(self->environment_.executor);
       continue;
     }
     const Result<void> durable = co_await log.durable(log.end_offset(), Deadline::never());
@@ -347,7 +347,7 @@ Task<void> Replica::apply_loop(Replica* self) {
     const Result<bool> applied = co_await self->apply_next_batches();
     if (!applied) self->fail_with(applied.error().within(self->store_.dir()));
     if (applied && *applied) continue;
-    (void)co_await self->to_apply_.wait(self->environment_.executor);
+    (void)co_await self->apply_needed_.wait(self->environment_.executor);
   }
   self->notify_leadership();
 }
@@ -356,16 +356,16 @@ Task<void> Replica::apply_loop(Replica* self) {
 Task<Result<bool>> Replica::apply_next_batches() {
   notify_leadership();
   if (failure_) co_return false;
-  if (installed_) {
-    const DownloadedSnapshot installed = std::move(*std::exchange(installed_, std::nullopt));
+  if (installed_snapshot_) {
+    const DownloadedSnapshot installed = std::move(*std::exchange(installed_snapshot_, std::nullopt));
     if (installed.id.end > applier_.end()) WEIR_CO_CHECK(applier_.load_snapshot(installed.id, installed.snapshot));
     co_return true;
   }
   const Offset below = std::min(core_->high_watermark(), store_.log().durable_end());
   if (applier_.end() >= below) co_return false;
-  const uint64_t truncations = truncations_;
+  const uint64_t truncations = truncation_count_;
   const Result<storage::ReadResult> read = co_await store_.log().read(applier_.end(), below, kApplyBytes, true);
-  if (truncations != truncations_) co_return true;
+  if (truncations != truncation_count_) co_return true;
   if (!read) co_return fail(read.error());
   if (read->slices.empty()) co_return fail(ErrorCode::kMalformedFile, fmt::format("no batch at offset {}", applier_.end()));
   for (const SharedBytes& slice : read->slices) WEIR_CO_CHECK(applier_.apply(slice));

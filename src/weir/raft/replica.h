@@ -91,14 +91,14 @@ class Replica final : public Quorum, private runtime::Timer {
   std::optional<Error> unavailable_error() const;
   void fail_with(const Error& error);
   void stop_core();
-  std::string describe_wait() const;
+  std::string describe_not_ready_reason() const;
   void post_event(Event event, SharedBytes records = {});
   void process_inputs();
   bool refresh_event(Event& event) const;
   void step(Input input);
-  static runtime::Task<void> persist_then_finish(Replica* self, Actions actions);
+  static runtime::Task<void> persist_then_perform(Replica* self, Actions actions);
   runtime::Task<Result<void>> write_files(const Actions& actions);
-  void finish(Actions actions);
+  void perform_actions(Actions actions);
   Result<void> append_fetched(size_t batches);
   Result<void> append_control(const ControlAppend& control);
   void on_fire() override { post_event(Tick()); }
@@ -114,7 +114,7 @@ class Replica final : public Quorum, private runtime::Timer {
   // replica_requests.cc
   runtime::Task<Result<CoreResponse>> submit(Request message, runtime::StopToken stop, Deadline deadline = Deadline::never());
   void deliver_replies(std::vector<Reply>& replies);
-  std::vector<KnownNode> leader_of(const CoreResponse& response) const;
+  std::vector<NodeEndpoint> leader_endpoints_for(const CoreResponse& response) const;
   bool has_wrong_cluster_id(const std::optional<std::string>& cluster_id) const;
   template <typename Wire>
   bool has_wrong_voter_key(const Wire& request) const;
@@ -124,7 +124,7 @@ class Replica final : public Quorum, private runtime::Timer {
   runtime::Task<Result<void>> handle_voter_change(rpc::Call call, runtime::StopToken stop);
   runtime::Task<Result<void>> handle_fetch(const protocol::FetchRequest& request, protocol::FetchResponse& response,
                                            runtime::StopToken stop);
-  runtime::Task<protocol::Records> records_from(Offset offset, size_t bytes_max);
+  runtime::Task<protocol::Records> read_records(Offset offset, size_t bytes_max);
   runtime::Task<Result<void>> handle_fetch_snapshot(const protocol::FetchSnapshotRequest& request,
                                                     protocol::FetchSnapshotResponse& response, runtime::StopToken stop);
 
@@ -138,12 +138,12 @@ class Replica final : public Quorum, private runtime::Timer {
   int16_t kraft_version_ = 0;
 
   std::deque<Input> inputs_;
-  SharedBytes fetched_;       // the records of the current step
-  bool writing_ = false;      // a step's files are being written; the next step waits
-  uint64_t truncations_ = 0;  // lets a read detect a concurrent truncation
+  SharedBytes fetched_records_;    // the records of the current step
+  bool writing_ = false;           // a step's files are being written; the next step waits
+  uint64_t truncation_count_ = 0;  // lets a read detect a concurrent truncation
   uint64_t snapshot_attempts_ = 0;
-  std::optional<DownloadedSnapshot> received_;   // fetched, not yet installed
-  std::optional<DownloadedSnapshot> installed_;  // installed in the log, not yet applied
+  std::optional<DownloadedSnapshot> downloaded_snapshot_;  // fetched, not yet installed
+  std::optional<DownloadedSnapshot> installed_snapshot_;   // installed in the log, not yet applied
   RequestId next_request_ = 1;
   IntrusiveList<PendingRequest> pending_requests_;
   IntrusiveList<PendingAppend> pending_appends_;
@@ -158,8 +158,8 @@ class Replica final : public Quorum, private runtime::Timer {
   std::optional<Error> last_failure_;            // the error from the last request
   runtime::WaitQueue changed_;                   // wakes the callers of ready()
   runtime::WaitQueue operation_completed_;       // an append, a request or a resignation has completed
-  runtime::WaitQueue to_sync_;
-  runtime::WaitQueue to_apply_;
+  runtime::WaitQueue sync_needed_;
+  runtime::WaitQueue apply_needed_;
 
   std::optional<Error> failure_;
   bool closing_ = false;       // no new work is accepted

@@ -69,7 +69,7 @@ Task<Result<SnapshotId>> Replica::write_snapshot(std::vector<Bytes> values, Time
   const uint64_t bytes_before = applier_.bytes_since_snapshot();
   SnapshotContent content{last_timestamp, applier_.control().voters, std::move(values)};
   WEIR_CO_CHECK(co_await store_.write_snapshot(id, std::move(content)));
-  applier_.snapshot_written(std::min(bytes_before, applier_.bytes_since_snapshot()));
+  applier_.on_snapshot_written(std::min(bytes_before, applier_.bytes_since_snapshot()));
   environment_.log.info("wrote metadata snapshot {}", snapshot_file_name(id));
   const Result<void> retained = co_await store_.apply_retention(core_->high_watermark());
   post_event(SnapshotsChanged());
@@ -98,7 +98,7 @@ QuorumDescription Replica::describe() const {
     const ReplicaProgress* progress = replicas == nullptr ? nullptr : replicas->find(key);
     if (progress == nullptr) return ReplicaDescription{key.id, key.directory_id, kNoOffset, kNoTimestamp, kNoTimestamp};
     return ReplicaDescription{key.id, progress->replica.directory_id, progress->end, wall_of(progress->last_fetch),
-                              progress->was_caught_up ? wall_of(progress->caught_up) : kNoTimestamp};
+                              progress->was_caught_up ? wall_of(progress->last_caught_up) : kNoTimestamp};
   };
   for (const Voter& voter : description.voter_set) description.voters.push_back(describe_one(key_of(voter)));
   if (replicas == nullptr) return description;

@@ -10,7 +10,7 @@ const ReplicaProgress* ReplicaTable::find(const ReplicaKey& replica) const {
   return found == replicas_.end() ? nullptr : &*found;
 }
 
-ReplicaProgress& ReplicaTable::entry(const ReplicaKey& replica) {
+ReplicaProgress& ReplicaTable::get_or_create(const ReplicaKey& replica) {
   if (const ReplicaProgress* known = find(replica)) return replicas_[static_cast<size_t>(known - replicas_.data())];
   if (replicas_.size() >= kReplicasMax) {
     replicas_.erase(std::min_element(replicas_.begin(), replicas_.end(), [](const ReplicaProgress& a, const ReplicaProgress& b) {
@@ -23,13 +23,13 @@ ReplicaProgress& ReplicaTable::entry(const ReplicaKey& replica) {
 
 void ReplicaTable::on_fetch(const ReplicaKey& replica, Offset offset, Offset leader_end, MonoTime now) {
   if (replica.id == kNoBroker) return;
-  ReplicaProgress& progress = entry(replica);
+  ReplicaProgress& progress = get_or_create(replica);
   // Reaching the log end as of the previous fetch also counts, because under load no replica ever has the very last record.
   if (offset >= leader_end) {
-    progress.caught_up = now;
+    progress.last_caught_up = now;
     progress.was_caught_up = true;
   } else if (progress.leader_end > Offset(0) && offset >= progress.leader_end) {
-    progress.caught_up = std::max(progress.caught_up, progress.last_fetch);
+    progress.last_caught_up = std::max(progress.last_caught_up, progress.last_fetch);
     progress.was_caught_up = true;
   }
   progress.end = offset;
@@ -37,9 +37,9 @@ void ReplicaTable::on_fetch(const ReplicaKey& replica, Offset offset, Offset lea
   progress.leader_end = leader_end;
 }
 
-bool ReplicaTable::caught_up(const ReplicaKey& replica, MonoTime now, Duration lag) const {
+bool ReplicaTable::is_caught_up(const ReplicaKey& replica, MonoTime now, Duration lag) const {
   const ReplicaProgress* progress = find(replica);
-  return progress != nullptr && progress->was_caught_up && now - progress->caught_up <= lag;
+  return progress != nullptr && progress->was_caught_up && now - progress->last_caught_up <= lag;
 }
 
 }  // namespace weir::raft

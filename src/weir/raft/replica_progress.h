@@ -12,9 +12,9 @@ namespace weir::raft {
 
 struct ReplicaProgress {
   ReplicaKey replica;
-  Offset end{0};        // the last fetch offset; a voter has synced everything below it
-  MonoTime last_fetch;  // time of the last fetch, including diverging and snapshot fetches
-  MonoTime caught_up;   // when the replica last had the leader's whole log
+  Offset end{0};            // the last fetch offset; a voter has synced everything below it
+  MonoTime last_fetch;      // time of the last fetch, including diverging and snapshot fetches
+  MonoTime last_caught_up;  // when the replica last had the leader's whole log
   bool was_caught_up = false;
   Offset leader_end{0};  // the leader's log end offset at last_fetch
 };
@@ -26,7 +26,7 @@ class ReplicaTable {
 
   // Records a fetch that reports no progress. A fetch without a replica ID is not tracked.
   void touch(const ReplicaKey& replica, MonoTime now) {
-    if (replica.id != kNoBroker) entry(replica).last_fetch = now;
+    if (replica.id != kNoBroker) get_or_create(replica).last_fetch = now;
   }
   void on_fetch(const ReplicaKey& replica, Offset offset, Offset leader_end, MonoTime now);
 
@@ -34,10 +34,10 @@ class ReplicaTable {
   const ReplicaProgress* find(const ReplicaKey& replica) const;
   const std::vector<ReplicaProgress>& all() const { return replicas_; }
   // Whether the replica had all records at some time within the last `lag`.
-  bool caught_up(const ReplicaKey& replica, MonoTime now, Duration lag) const;
+  bool is_caught_up(const ReplicaKey& replica, MonoTime now, Duration lag) const;
 
  private:
-  ReplicaProgress& entry(const ReplicaKey& replica);
+  ReplicaProgress& get_or_create(const ReplicaKey& replica);
   std::vector<ReplicaProgress> replicas_;
 };
 

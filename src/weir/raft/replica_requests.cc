@@ -89,9 +89,9 @@ void Replica::deliver_replies(std::vector<Reply>& replies) {
   }
 }
 
-std::vector<KnownNode> Replica::leader_of(const CoreResponse& core_response) const {
+std::vector<NodeEndpoint> Replica::leader_endpoints_for(const CoreResponse& core_response) const {
   const auto at = peers_.find(core_response.leader);
-  return at ? std::vector<KnownNode>{{core_response.leader, *at}} : std::vector<KnownNode>();
+  return at ? std::vector<NodeEndpoint>{{core_response.leader, *at}} : std::vector<NodeEndpoint>();
 }
 
 bool Replica::has_wrong_cluster_id(const std::optional<std::string>& cluster_id) const {
@@ -129,7 +129,7 @@ Task<Result<void>> Replica::handle_election_request(rpc::Call call, runtime::Sto
     }
     WEIR_CO_TRY(core_response, co_await submit(*message, stop));
   }
-  to_wire(core_response, leader_of(core_response), response);
+  to_wire(core_response, leader_endpoints_for(core_response), response);
   co_return Result<void>();
 }
 
@@ -155,7 +155,7 @@ Task<Result<void>> Replica::handle_voter_change(rpc::Call call, runtime::StopTok
     }
   }
   if constexpr (requires { response.current_leader; }) {
-    to_wire(core_response, leader_of(core_response), response);
+    to_wire(core_response, leader_endpoints_for(core_response), response);
   } else {
     response.error_code = core_response.error;
     response.error_message.reset();
@@ -177,26 +177,26 @@ Task<Result<void>> Replica::handle_fetch(const protocol::FetchRequest& request, 
   WEIR_CO_TRY(const CoreResponse core_response, co_await submit(*message, stop));
   // Request versions with directory IDs also support node endpoints.
   const bool endpoints = !message->replica.directory_id.is_zero();
-  to_wire(core_response, endpoints ? leader_of(core_response) : std::vector<KnownNode>(), response);
+  to_wire(core_response, endpoints ? leader_endpoints_for(core_response) : std::vector<NodeEndpoint>(), response);
   auto& partition = response.responses[0].partitions[0];
   partition.log_start_offset = core_->log().start();
   if (!core_response.fetch || core_response.fetch->diverging || core_response.fetch->snapshot) co_return Result<void>();
   const size_t bytes_max = std::clamp<size_t>(static_cast<size_t>(std::max(request.max_bytes, 0)), 1, kResponseBytesMax);
-  partition.records = co_await records_from(message->offset, bytes_max);
+  partition.records = co_await read_records(message->offset, bytes_max);
   co_return Result<void>();
 }
 
 // Whole batches from `offset`. Returns none if they cannot be read now; the replica then fetches again.
-Task<protocol::Records> Replica::records_from(Offset offset, size_t bytes_max) {
+Task<protocol::Records> Replica::read_records(Offset offset, size_t bytes_max) {
   protocol::Records records;
   storage::Log& log = store_.log();
-  const uint64_t truncations = truncations_;
+  const uint64_t truncations = truncation_count_;
   const Offset end = core_->log().end();
   if (offset >= end) co_return records;
   const Result<void> written = co_await log.written(end, Deadline::at(environment_.executor.now() + kWriteTimeout));
-  if (!written || truncations != truncations_) co_return records;
+  if (!written || truncations != truncation_count_) co_return records;
   const Result<storage::ReadResult> read = co_await log.read(offset, end, bytes_max, true);
-  if (!read || truncations != truncations_) co_return records;
+  if (!read || truncations != truncation_count_) co_return records;
   for (const SharedBytes& slice : read->slices) records.add(slice);
   co_return records;
 }

@@ -41,7 +41,7 @@ std::string Store::path_of(SnapshotId id) const { return fmt::format("{}/{}", di
 
 Task<Result<RecoveredLog>> Store::open() {
   WEIR_CO_CHECK(co_await environment_.disk.create_directories(dir_));
-  WEIR_CO_CHECK(co_await check_topic());
+  WEIR_CO_CHECK(co_await check_topic_id());
   WEIR_CO_TRY(snapshots_, co_await list_snapshots(environment_.disk, dir_));
   WEIR_CO_CHECK(co_await open_log());
   RecoveredLog found;
@@ -71,7 +71,7 @@ Task<Result<RecoveredLog>> Store::open() {
   co_return found;
 }
 
-Task<Result<void>> Store::check_topic() {
+Task<Result<void>> Store::check_topic_id() {
   WEIR_CO_TRY(const Uuid topic, co_await storage::read_partition_metadata(environment_.disk, dir_));
   if (topic == kMetadataTopicId) co_return Result<void>();
   if (topic.is_zero()) co_return co_await storage::write_partition_metadata(environment_.disk, dir_, kMetadataTopicId);
@@ -107,31 +107,31 @@ Task<Result<void>> Store::open_log() {
 }
 
 // Scans the log after the newest snapshot for epochs and voter sets.
-Task<Result<void>> Store::read_outline(RecoveredLog& found, ControlState control) {
+Task<Result<void>> Store::read_outline(RecoveredLog& recovered, ControlState control) {
   const Offset end = log_->end_offset();
-  while (found.outline.end() < end) {
-    const Offset from = found.outline.end();
+  while (recovered.outline.end() < end) {
+    const Offset from = recovered.outline.end();
     WEIR_CO_TRY(const storage::ReadResult read, co_await log_->read(from, end, kScanBytes, true));
     if (read.slices.empty()) co_return fail(ErrorCode::kMalformedFile, fmt::format("{}: no batch at offset {}", dir_, from));
     for (const SharedBytes& slice : read.slices) {
       const Result<void> taken = for_each_batch(slice.view(), [&](const record::BatchView& batch) -> Result<void> {
-        if (batch.next_offset() <= found.outline.end()) return {};  // a read starts at the batch that contains the offset
+        if (batch.next_offset() <= recovered.outline.end()) return {};  // a read starts at the batch that contains the offset
         control.voters.clear();
         if (batch.is_control()) WEIR_CHECK(read_control_batch(batch, control));
-        if (batch.leader_epoch() < found.outline.last_epoch()) {
+        if (batch.leader_epoch() < recovered.outline.last_epoch()) {
           return fail(ErrorCode::kMalformedFile, fmt::format("the leader epoch decreases at offset {}", batch.base_offset()));
         }
-        BatchOutline outline{found.outline.end(), batch.next_offset(), batch.leader_epoch(), std::nullopt};
+        BatchOutline outline{recovered.outline.end(), batch.next_offset(), batch.leader_epoch(), std::nullopt};
         if (!control.voters.empty()) outline.voters = VoterSet(control.voters);
-        found.outline.append(outline);
+        recovered.outline.append(outline);
         return {};
       });
       if (!taken) co_return fail(taken.error().within(dir_));
     }
   }
-  found.outline.mark_synced(end);
+  recovered.outline.mark_synced(end);
   // An empty log gets the latest version. An existing log without a voter set keeps its version.
-  found.kraft_version = end == Offset(0) ? kKraftVersionMax : control.kraft_version;
+  recovered.kraft_version = end == Offset(0) ? kKraftVersionMax : control.kraft_version;
   co_return Result<void>();
 }
 
@@ -171,12 +171,12 @@ Task<Result<void>> Store::reset_to_snapshot(SnapshotId snapshot) {
 
 // ---- Snapshots
 
-bool Store::has(SnapshotId id) const {
+bool Store::has_snapshot(SnapshotId id) const {
   return std::any_of(snapshots_.begin(), snapshots_.end(), [&](const SnapshotFile& one) { return one.id == id; });
 }
 
 Task<Result<void>> Store::write_snapshot(SnapshotId id, SnapshotContent content) {
-  if (has(id)) co_return Result<void>();  // same content, and another node may be fetching it
+  if (has_snapshot(id)) co_return Result<void>();  // same content, and another node may be fetching it
   WEIR_CO_CHECK(co_await write_snapshot_file(environment_.disk, dir_, snapshot_file_name(id), std::move(content), id.epoch,
                                              environment_.clock.wall_ms()));
   WEIR_CO_TRY(snapshots_, co_await list_complete_snapshots(environment_.disk, dir_));
@@ -213,7 +213,7 @@ std::optional<SnapshotsChanged> Store::snapshots_from(Offset from) const {
 }
 
 Task<Result<Store::Chunk>> Store::read_chunk(SnapshotId id, uint64_t position, size_t bytes_max) {
-  if (!has(id)) co_return fail(ErrorCode::kSnapshotNotFound);
+  if (!has_snapshot(id)) co_return fail(ErrorCode::kSnapshotNotFound);
   const auto file = co_await environment_.disk.open(path_of(id), runtime::OpenMode::kRead);
   if (!file) co_return fail(file.error().code() == ErrorCode::kNotFound ? Error(ErrorCode::kSnapshotNotFound) : file.error());
   WEIR_CO_TRY(const uint64_t size, (*file)->size());

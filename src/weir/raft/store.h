@@ -68,11 +68,11 @@ class Store {
 
  private:
   std::string path_of(SnapshotId id) const;
-  bool has(SnapshotId id) const;
-  runtime::Task<Result<void>> check_topic();
+  bool has_snapshot(SnapshotId id) const;
+  runtime::Task<Result<void>> check_topic_id();
   runtime::Task<Result<bool>> starts_as_follower(ElectionState election);
   runtime::Task<Result<void>> open_log();
-  runtime::Task<Result<void>> read_outline(RecoveredLog& found, ControlState control);
+  runtime::Task<Result<void>> read_outline(RecoveredLog& recovered, ControlState control);
   uint64_t total_bytes() const;
 
   storage::LogServices services_;

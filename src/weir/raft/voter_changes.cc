@@ -9,15 +9,15 @@ bool VoterChanges::can_change() const {
   return state_.options.planted.concurrent_voter_changes || state_.log.voters_offset() < state_.high_watermark;
 }
 
-bool VoterChanges::caught_up(const Voter& voter) const {
-  return replicas_.caught_up(key_of(voter), state_.now, state_.options.quorum_timeout);
+bool VoterChanges::is_caught_up(const Voter& voter) const {
+  return replicas_.is_caught_up(key_of(voter), state_.now, state_.options.quorum_timeout);
 }
 
-ErrorCode VoterChanges::rejection(const VoterRequest& message) const {
+ErrorCode VoterChanges::validate_request(const VoterRequest& message) const {
   const VoterSet& voters = state_.log.voters();
   if (message.kind == VoterRequest::Kind::kAdd) {
     if (voters.find(message.voter.id) != nullptr) return ErrorCode::kDuplicateVoter;
-    if (!caught_up(message.voter)) return ErrorCode::kRequestTimedOut;
+    if (!is_caught_up(message.voter)) return ErrorCode::kRequestTimedOut;
   } else {
     if (!voters.contains(key_of(message.voter))) return ErrorCode::kVoterNotFound;
     if (message.kind == VoterRequest::Kind::kRemove && voters.size() == 1) return ErrorCode::kInvalidRequest;
@@ -28,7 +28,7 @@ ErrorCode VoterChanges::rejection(const VoterRequest& message) const {
 void VoterChanges::on_request(RequestId request, const VoterRequest& message) {
   if (state_.kraft_version == 0) return state_.reply(request, ErrorCode::kUnsupportedVersion);
   if (message.kind == VoterRequest::Kind::kJoin) return join(request, message.voter);
-  const ErrorCode rejected = rejection(message);
+  const ErrorCode rejected = validate_request(message);
   if (rejected != ErrorCode::kNone) return state_.reply(request, rejected);
   const VoterSet& voters = state_.log.voters();
   const bool removes = message.kind == VoterRequest::Kind::kRemove;
@@ -38,19 +38,20 @@ void VoterChanges::on_request(RequestId request, const VoterRequest& message) {
 
 void VoterChanges::join(RequestId request, const Voter& voter) {
   if (state_.log.voters().contains(key_of(voter))) return state_.reply(request, ErrorCode::kNone);
-  std::erase_if(joiners_, [&](const Voter& one) { return one.id == voter.id; });
-  if (joiners_.size() == kJoinersMax) joiners_.erase(joiners_.begin());
-  joiners_.push_back(voter);
-  add_joiners();
+  std::erase_if(joining_nodes_, [&](const Voter& one) { return one.id == voter.id; });
+  if (joining_nodes_.size() == kJoiningNodesMax) joining_nodes_.erase(joining_nodes_.begin());
+  joining_nodes_.push_back(voter);
+  add_joining_nodes();
   state_.reply(request, state_.log.voters().contains(key_of(voter)) ? ErrorCode::kNone : ErrorCode::kRequestTimedOut);
 }
 
-void VoterChanges::add_joiners() {
+void VoterChanges::add_joining_nodes() {
   const VoterSet& voters = state_.log.voters();
-  std::erase_if(joiners_, [&](const Voter& one) { return voters.find(one.id) != nullptr; });
-  if (joiners_.empty() || voters.size() >= kAutoJoinTargetVoters || !can_change()) return;
+  std::erase_if(joining_nodes_, [&](const Voter& one) { return voters.find(one.id) != nullptr; });
+  if (joining_nodes_.empty() || voters.size() >= kAutoJoinTargetVoters || !can_change()) return;
   std::vector<Voter> ready;
-  std::copy_if(joiners_.begin(), joiners_.end(), std::back_inserter(ready), [&](const Voter& one) { return caught_up(one); });
+  std::copy_if(joining_nodes_.begin(), joining_nodes_.end(), std::back_inserter(ready),
+               [&](const Voter& one) { return is_caught_up(one); });
   const size_t needed = voters.size() == 1 ? 2 : 1;
   if (ready.size() < needed) return;
   VoterSet grown = voters.with(ready[0]);
@@ -64,7 +65,7 @@ void VoterChanges::tick() {
     if (committed) state_.reply(waiting.request, ErrorCode::kNone);
     return committed;
   });
-  add_joiners();
+  add_joining_nodes();
 }
 
 void VoterChanges::fail_pending() {

@@ -23,7 +23,7 @@ namespace weir::raft {
 class VoterChanges {
  public:
   static constexpr size_t kAutoJoinTargetVoters = 3;
-  static constexpr size_t kJoinersMax = 16;
+  static constexpr size_t kJoiningNodesMax = 16;
 
   VoterChanges(CoreState& state, const ReplicaTable& replicas, Offset epoch_start)
       : state_(state), replicas_(replicas), epoch_start_(epoch_start) {}
@@ -42,16 +42,16 @@ class VoterChanges {
     Offset offset;  // the offset of the change's VotersRecord
   };
   bool can_change() const;
-  bool caught_up(const Voter& voter) const;
-  ErrorCode rejection(const VoterRequest& message) const;
+  bool is_caught_up(const Voter& voter) const;
+  ErrorCode validate_request(const VoterRequest& message) const;
   void join(RequestId request, const Voter& voter);
-  void add_joiners();
+  void add_joining_nodes();
 
   CoreState& state_;
   const ReplicaTable& replicas_;
   const Offset epoch_start_;
   std::vector<PendingChange> pending_changes_;
-  std::vector<Voter> joiners_;
+  std::vector<Voter> joining_nodes_;
 };
 
 }  // namespace weir::raft

@@ -33,7 +33,7 @@ class VoterSet {
   const std::vector<Voter>& voters() const { return voters_; }
   size_t size() const { return voters_.size(); }
   size_t majority() const { return voters_.size() / 2 + 1; }
-  bool is_only(const ReplicaKey& replica) const { return size() == 1 && contains(replica); }
+  bool is_only_voter(const ReplicaKey& replica) const { return size() == 1 && contains(replica); }
 
   // Returns a copy in which `voter` replaces the voter with the same ID, or is appended.
   VoterSet with(const Voter& voter) const;
@@ -41,7 +41,7 @@ class VoterSet {
 
   // The highest value that a majority has reached, where value_of(voter) is each voter's progress. The set must not be empty.
   template <typename Value, typename ValueOf>
-  Value reached_by_majority(ValueOf value_of) const {
+  Value majority_value(ValueOf value_of) const {
     std::vector<Value> values;
     values.reserve(voters_.size());
     for (const Voter& voter : voters_) values.push_back(value_of(voter));
