@@ -24,7 +24,7 @@ bool is_call_of(const rpc::Call& call, protocol::ApiKey api) { return call.reque
 // thousands of logs would delay all heartbeats, and every broker would appear to have failed.
 bool is_settled_heartbeat(const rpc::Call& call, const WriteQueue& writes) {
   return is_call_of(call, protocol::ApiKey::kBrokerHeartbeat) &&
-         writes.is_committed(static_cast<const protocol::BrokerHeartbeatRequest*>(call.request)->broker_id);
+         writes.is_registration_committed(static_cast<const protocol::BrokerHeartbeatRequest*>(call.request)->broker_id);
 }
 
 }  // namespace
@@ -83,15 +83,15 @@ Task<Result<void>> Controller::wait_until_active(rpc::Patience patience) {
 }
 
 Task<void> Controller::activate(Controller* self, LeadershipPtr leadership) {
-  const Activation activation{self->environment_.disk, self->quorum_, self->images_, self->registration_,
-                              self->options_.bootstrap_path};
+  const ActivationContext activation{self->environment_.disk, self->quorum_, self->images_, self->registration_,
+                                     self->options_.bootstrap_path};
   const Result<void> activated = co_await activate_controller(activation, leadership->writes);
   if (activated && !leadership->writes.failure()) {
     WEIR_ASSERT(leadership == self->leadership_);  // renounce() closes the write queue
     leadership->cluster.activate(self->restarted_broker_);
     leadership->is_activated = true;
     self->tasks_.spawn(&Controller::fence_expired_brokers, leadership);
-    self->tasks_.spawn(&Controller::elect_periodically, self, leadership);
+    self->tasks_.spawn(&Controller::run_election_timer, self, leadership);
     if (!token_key(self->options_.static_config).empty()) self->tasks_.spawn(&Controller::expire_tokens, self, leadership);
   } else if (!leadership->writes.failure()) {
     leadership->writes.close(activated.error());
@@ -105,7 +105,7 @@ Task<void> Controller::fence_expired_brokers(LeadershipPtr leadership) {
   co_await leadership->cluster.fence_expired_brokers(leadership->ended.token());
 }
 
-Task<void> Controller::elect_periodically(Controller* self, LeadershipPtr leadership) {
+Task<void> Controller::run_election_timer(Controller* self, LeadershipPtr leadership) {
   co_await run_periodic_elections(self->environment_, leadership->writes, self->changes_, leadership->ended.token());
 }
 
@@ -117,7 +117,7 @@ void Controller::on_connection_closed(BrokerId broker) {
   if (is_active()) leadership_->cluster.on_connection_closed(broker);
 }
 
-std::optional<Error> Controller::rejection() const {
+std::optional<Error> Controller::admission_error() const {
   if (changes_.is_closed()) return Error(ErrorCode::kUnavailable, "this node is shutting down");
   if (leadership_ == nullptr || !leadership_->is_activated) return Error(ErrorCode::kNotController);
   if (leadership_->writes.failure()) return leadership_->writes.failure();
@@ -131,7 +131,7 @@ Task<Result<void>> Controller::handle(rpc::Call call) {
   if (decide == nullptr) {
     co_return fail(ErrorCode::kUnsupportedVersion, fmt::format("the controller does not support {}", call.request_type.name));
   }
-  if (const auto rejected = rejection()) co_return fail(*rejected);
+  if (const auto rejected = admission_error()) co_return fail(*rejected);
   const PendingChanges::Guard guard(changes_);
   const LeadershipPtr leadership = leadership_;
   const ControllerContext context = leadership->writes.context();

@@ -81,10 +81,10 @@ class Controller {
   // Background tasks that run during one leadership. Each holds a reference that keeps the Leadership alive.
   static runtime::Task<void> activate(Controller* self, LeadershipPtr leadership);
   static runtime::Task<void> fence_expired_brokers(LeadershipPtr leadership);
-  static runtime::Task<void> elect_periodically(Controller* self, LeadershipPtr leadership);
+  static runtime::Task<void> run_election_timer(Controller* self, LeadershipPtr leadership);
   static runtime::Task<void> expire_tokens(Controller* self, LeadershipPtr leadership);
 
-  std::optional<Error> rejection() const;
+  std::optional<Error> admission_error() const;
   void on_broker_registration(const void* request, const ControllerResult& result);
 
   runtime::Environment& environment_;

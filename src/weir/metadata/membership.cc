@@ -66,32 +66,32 @@ Task<Result<BrokerEpoch>> Membership::join(protocol::BrokerRegistrationRequest r
   broker_ = request.broker_id;
   tasks_.spawn(&Membership::heartbeat_loop, this);
   while (metadata_.image()->offset.value() < epoch_.value()) {
-    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kFastHeartbeat, patience.stop));
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kFastHeartbeatInterval, patience.stop));
   }
   co_return epoch_;
 }
 
 void Membership::set_directories(std::vector<Uuid> offline, std::optional<std::vector<Uuid>> cordoned) {
-  if (offline_ == offline && cordoned_ == cordoned) return;
-  offline_ = std::move(offline);
-  cordoned_ = std::move(cordoned);
+  if (offline_dirs_ == offline && cordoned_dirs_ == cordoned) return;
+  offline_dirs_ = std::move(offline);
+  cordoned_dirs_ = std::move(cordoned);
   changed_.notify_all();
 }
 
 Task<Result<void>> Membership::unfence(rpc::Patience patience) {
-  wants_unfence_ = true;
+  unfence_requested_ = true;
   changed_.notify_all();
   while (is_fenced_ && !is_unregistered_) {
-    WEIR_CO_CHECK(co_await responded_.wait(environment_.executor, patience.deadline, patience.stop));
+    WEIR_CO_CHECK(co_await response_received_.wait(environment_.executor, patience.deadline, patience.stop));
   }
   co_return Result<void>();
 }
 
 Task<Result<void>> Membership::leave(rpc::Patience patience) {
-  wants_shutdown_ = true;
+  shutdown_requested_ = true;
   changed_.notify_all();
-  while (!may_shut_down_ && !is_unregistered_) {
-    WEIR_CO_CHECK(co_await responded_.wait(environment_.executor, patience.deadline, patience.stop));
+  while (!shutdown_granted_ && !is_unregistered_) {
+    WEIR_CO_CHECK(co_await response_received_.wait(environment_.executor, patience.deadline, patience.stop));
   }
   co_return Result<void>();
 }
@@ -106,7 +106,7 @@ Task<void> Membership::heartbeat_loop(Membership* self) {
   const runtime::StopToken stop = self->stop_.token();
   while (!stop.stop_requested() && !self->is_unregistered_) {
     co_await self->send_heartbeat();
-    const MonoTime next = executor.now() + (self->awaits_state_change() ? kFastHeartbeat : kHeartbeat);
+    const MonoTime next = executor.now() + (self->has_pending_state_change() ? kFastHeartbeatInterval : kHeartbeatInterval);
     (void)co_await self->changed_.wait(executor, Deadline::at(next), stop);
   }
 }
@@ -116,14 +116,14 @@ Task<void> Membership::send_heartbeat() {
   request.broker_id = broker_;
   request.broker_epoch = epoch_;
   request.current_metadata_offset = metadata_.image()->offset;
-  request.want_fence = !wants_unfence_;
-  request.want_shut_down = wants_shutdown_;
-  request.offline_log_dirs = offline_;
-  request.cordoned_log_dirs = cordoned_;
+  request.want_fence = !unfence_requested_;
+  request.want_shut_down = shutdown_requested_;
+  request.offline_log_dirs = offline_dirs_;
+  request.cordoned_log_dirs = cordoned_dirs_;
   const Deadline deadline = Deadline::at(environment_.executor.now() + kHeartbeatTimeout);
   const auto response = co_await metadata_.send(std::move(request), {deadline, stop_.token()});
   if (response) handle_response(*response);
-  responded_.notify_all();
+  response_received_.notify_all();
 }
 
 void Membership::handle_response(const protocol::BrokerHeartbeatResponse& response) {
@@ -139,7 +139,7 @@ void Membership::handle_response(const protocol::BrokerHeartbeatResponse& respon
     default: environment_.log.warning("the controller rejected a heartbeat: {}", Error(response.error_code).describe()); return;
   }
   is_fenced_ = response.is_fenced;
-  may_shut_down_ = may_shut_down_ || (wants_shutdown_ && response.should_shut_down);
+  shutdown_granted_ = shutdown_granted_ || (shutdown_requested_ && response.should_shut_down);
 }
 
 }  // namespace weir::metadata

@@ -7,8 +7,8 @@
 //
 // Shard: the metadata shard.
 //
-// Invariants: from join() to stop() a heartbeat is sent every kHeartbeat, or every kFastHeartbeat while a state change is
-// pending.
+// Invariants: from join() to stop() a heartbeat is sent every kHeartbeatInterval, or every kFastHeartbeatInterval while a state
+// change is pending.
 #pragma once
 
 #include <optional>
@@ -32,8 +32,8 @@ class RegistrationObserver {
 
 class Membership {
  public:
-  static constexpr Duration kHeartbeat = 500ms;  // short, so that a Weir controller detects a failure quickly
-  static constexpr Duration kFastHeartbeat = 10ms;
+  static constexpr Duration kHeartbeatInterval = 500ms;  // short, so that a Weir controller detects a failure quickly
+  static constexpr Duration kFastHeartbeatInterval = 10ms;
   static constexpr Duration kRegistrationBackoff = 250ms;
 
   Membership(runtime::Environment environment, MetadataService& metadata, RegistrationObserver& observer);
@@ -58,22 +58,24 @@ class Membership {
   static runtime::Task<void> heartbeat_loop(Membership* self);
   runtime::Task<void> send_heartbeat();
   void handle_response(const protocol::BrokerHeartbeatResponse& response);
-  bool awaits_state_change() const { return (wants_unfence_ && is_fenced_) || (wants_shutdown_ && !may_shut_down_); }
+  bool has_pending_state_change() const {
+    return (unfence_requested_ && is_fenced_) || (shutdown_requested_ && !shutdown_granted_);
+  }
 
   runtime::Environment environment_;
   MetadataService& metadata_;
   RegistrationObserver& observer_;
   BrokerId broker_ = kNoBroker;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
-  std::vector<Uuid> offline_;
-  std::optional<std::vector<Uuid>> cordoned_;
-  bool wants_unfence_ = false;
-  bool wants_shutdown_ = false;
+  std::vector<Uuid> offline_dirs_;
+  std::optional<std::vector<Uuid>> cordoned_dirs_;
+  bool unfence_requested_ = false;
+  bool shutdown_requested_ = false;
   bool is_fenced_ = true;
-  bool may_shut_down_ = false;
+  bool shutdown_granted_ = false;
   bool is_unregistered_ = false;
   runtime::WaitQueue changed_;  // the requested state or the directories changed
-  runtime::WaitQueue responded_;
+  runtime::WaitQueue response_received_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;  // declared last because its task uses the other members
 };

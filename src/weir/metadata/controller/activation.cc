@@ -20,7 +20,7 @@ namespace {
 using runtime::Task;
 
 // A controller that failed inside a transaction cannot complete it. This runs before there is a pending image.
-Task<Result<void>> abort_open_transaction(const Activation& activation) {
+Task<Result<void>> abort_open_transaction(const ActivationContext& activation) {
   protocol::AbortTransactionRecord abort;
   abort.reason = "the controller stopped before the transaction ended";
   std::vector<MetadataRecord> records;
@@ -32,7 +32,7 @@ Task<Result<void>> abort_open_transaction(const Activation& activation) {
 }
 
 // Appends the first records of a cluster, from bootstrap.checkpoint.
-Task<Result<void>> bootstrap_cluster(const Activation& activation, WriteQueue& writes) {
+Task<Result<void>> bootstrap_cluster(const ActivationContext& activation, WriteQueue& writes) {
   const std::string& path = activation.bootstrap_path;
   WEIR_CO_TRY(const raft::LoadedSnapshot snapshot, co_await raft::load_snapshot_file(activation.disk, path));
   std::vector<MetadataRecord> records;
@@ -62,7 +62,7 @@ Task<Result<void>> register_self(const SelfRegistration& registration, WriteQueu
 
 }  // namespace
 
-Task<Result<void>> activate_controller(Activation activation, WriteQueue& writes) {
+Task<Result<void>> activate_controller(ActivationContext activation, WriteQueue& writes) {
   if (activation.images.in_transaction()) WEIR_CO_CHECK(co_await abort_open_transaction(activation));
   writes.start();
   if (writes.pending()->feature_level("metadata.version") == 0) WEIR_CO_CHECK(co_await bootstrap_cluster(activation, writes));

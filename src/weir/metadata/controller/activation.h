@@ -16,7 +16,7 @@
 namespace weir::metadata {
 
 // The referenced objects must outlive the activation.
-struct Activation {
+struct ActivationContext {
   runtime::Disk& disk;
   raft::Quorum& quorum;
   const ImagePublisher& images;
@@ -29,6 +29,6 @@ struct Activation {
 //
 // Errors: kUnsupportedFeature, kMalformedFile and kDiskError, each with a message for the operator; propagates errors from
 // WriteQueue::append().
-runtime::Task<Result<void>> activate_controller(Activation activation, WriteQueue& writes);
+runtime::Task<Result<void>> activate_controller(ActivationContext activation, WriteQueue& writes);
 
 }  // namespace weir::metadata

@@ -24,9 +24,9 @@ bool has_its_directories(const Broker& known, const protocol::BrokerRegistration
 BrokerSessions::Session& BrokerSessions::session_of(const Broker& broker) {
   Session& session = sessions_[broker.id];
   if (session.epoch != broker.epoch) {
-    session = {.epoch = broker.epoch, .registered = Offset(broker.epoch.value())};
+    session = {.epoch = broker.epoch, .registration_offset = Offset(broker.epoch.value())};
   }
-  session.quick = broker.features.contains(kQuickSessions);
+  session.supports_early_expiry = broker.features.contains(kQuickSessions);
   return session;
 }
 
@@ -34,7 +34,7 @@ void BrokerSessions::begin(const MetadataImage& image, MonoTime now, BrokerId re
   sessions_.clear();
   for (const auto& [id, broker] : image.brokers) {
     Session& session = session_of(*broker);
-    session.registered = image.offset;  // an upper bound
+    session.registration_offset = image.offset;  // an upper bound
     session.open = !broker->fenced;
     session.last_contact = now;
     session.replaceable = id == restarted;
@@ -50,16 +50,16 @@ bool BrokerSessions::majority_has_contact() const {
 }
 
 bool BrokerSessions::may_expire_early(const Session& session, MonoTime at) const {
-  return session.quick && (session.has_contact || majority_has_contact()) &&
-         (!session.early_expiry || at - *session.early_expiry >= kEarlyExpiryInterval);
+  return session.supports_early_expiry && (session.has_contact || majority_has_contact()) &&
+         (!session.last_early_expiry || at - *session.last_early_expiry >= kEarlyExpiryInterval);
 }
 
-MonoTime BrokerSessions::expiry_of(const Session& session) const {
-  if (session.grace) return *session.grace;
+MonoTime BrokerSessions::expiration_time(const Session& session) const {
+  if (session.grace_deadline) return *session.grace_deadline;
   MonoTime end = session.last_contact + timeout_;
-  MonoTime early = session.last_contact + (session.has_contact ? kQuickTimeout : kNoContactTimeout);
-  if (session.closed)
-    early = std::min(early, std::max(*session.closed + kDisconnectTimeout, session.last_contact + kHeartbeatOverdue));
+  MonoTime early = session.last_contact + (session.has_contact ? kQuickSessionTimeout : kNoContactTimeout);
+  if (session.disconnected_at)
+    early = std::min(early, std::max(*session.disconnected_at + kDisconnectTimeout, session.last_contact + kHeartbeatOverdue));
   if (may_expire_early(session, early)) end = std::min(end, early);
   return end;
 }
@@ -67,22 +67,22 @@ MonoTime BrokerSessions::expiry_of(const Session& session) const {
 MonoTime BrokerSessions::wake_at() const {
   MonoTime first = kFarFuture;
   for (const auto& [id, session] : sessions_) {
-    if (session.open) first = std::min(first, expiry_of(session));
+    if (session.open) first = std::min(first, expiration_time(session));
   }
   return first;
 }
 
-std::vector<BrokerSessions::ExpiredSession> BrokerSessions::expired(MonoTime now) {
+std::vector<BrokerSessions::ExpiredSession> BrokerSessions::expire_sessions(MonoTime now) {
   std::vector<ExpiredSession> lost;
   for (auto& [id, session] : sessions_) {
     if (!session.open) continue;
-    const MonoTime end = expiry_of(session);
+    const MonoTime end = expiration_time(session);
     if (now < end) continue;
-    if (!session.grace && now - end > kStallThreshold) {
-      session.grace = now + kStallGracePeriod;
+    if (!session.grace_deadline && now - end > kStallThreshold) {
+      session.grace_deadline = now + kStallGracePeriod;
       continue;
     }
-    if (now < session.last_contact + timeout_) session.early_expiry = now;
+    if (now < session.last_contact + timeout_) session.last_early_expiry = now;
     session.open = false;
     lost.push_back({id, session.epoch});
   }
@@ -91,15 +91,15 @@ std::vector<BrokerSessions::ExpiredSession> BrokerSessions::expired(MonoTime now
 
 void BrokerSessions::on_connection_closed(BrokerId broker, MonoTime now) {
   const auto found = sessions_.find(broker);
-  if (found != sessions_.end() && !found->second.closed) found->second.closed = now;
+  if (found != sessions_.end() && !found->second.disconnected_at) found->second.disconnected_at = now;
 }
 
-bool BrokerSessions::all_have_applied(const MetadataImage& image, Offset offset) const {
+bool BrokerSessions::all_brokers_have_applied(const MetadataImage& image, Offset offset) const {
   return std::ranges::all_of(image.brokers, [&](const auto& entry) {
     const Broker& broker = *entry.value;
     if (broker.fenced || broker.in_controlled_shutdown) return true;
     const auto found = sessions_.find(broker.id);
-    return found != sessions_.end() && found->second.epoch == broker.epoch && found->second.applied >= offset;
+    return found != sessions_.end() && found->second.epoch == broker.epoch && found->second.applied_offset >= offset;
   });
 }
 
@@ -109,7 +109,7 @@ Result<Decision<protocol::BrokerRegistrationResponse>> BrokerSessions::register_
   if (known != nullptr && known->incarnation_id != request.incarnation_id) {
     const Session& session = session_of(*known);
     const bool is_over = session.replaceable || has_its_directories(*known, request);
-    if (session.open && !is_over && now < expiry_of(session)) {
+    if (session.open && !is_over && now < expiration_time(session)) {
       return fail(ErrorCode::kDuplicateBrokerRegistration,
                   fmt::format("another incarnation of broker {} has an active session; after a restart, wait for it to expire",
                               request.broker_id));
@@ -120,7 +120,7 @@ Result<Decision<protocol::BrokerRegistrationResponse>> BrokerSessions::register_
   if (session.epoch != decided.response) session = {.epoch = decided.response};
   for (size_t i = 0; i < decided.records.size(); ++i) {
     if (decided.records[i].as<protocol::RegisterBrokerRecord>() == nullptr) continue;
-    session.registered = Offset(context.next_offset.value() + static_cast<int64_t>(i));
+    session.registration_offset = Offset(context.next_offset.value() + static_cast<int64_t>(i));
   }
   Decision<protocol::BrokerRegistrationResponse> decision;
   decision.records = std::move(decided.records);

@@ -29,7 +29,7 @@ namespace weir::metadata {
 
 class BrokerSessions {
  public:
-  static constexpr Duration kQuickTimeout = 2s;           // measured from the last heartbeat
+  static constexpr Duration kQuickSessionTimeout = 2s;    // measured from the last heartbeat
   static constexpr Duration kDisconnectTimeout = 500ms;   // measured from the close of the connection
   static constexpr Duration kHeartbeatOverdue = 750ms;    // age at which a heartbeat (sent every 500 ms) is overdue
   static constexpr Duration kNoContactTimeout = 1s;       // measured from this controller's activation
@@ -66,31 +66,31 @@ class BrokerSessions {
   void on_connection_closed(BrokerId broker, MonoTime now);
 
   // Closes the expired sessions and returns their brokers, which the caller must fence. Call it again at wake_at().
-  std::vector<ExpiredSession> expired(MonoTime now);
+  std::vector<ExpiredSession> expire_sessions(MonoTime now);
   MonoTime wake_at() const;  // kFarFuture if no session is open
 
  private:
   struct Session {
     BrokerEpoch epoch = kNoBrokerEpoch;
     bool open = false;
-    bool quick = false;
+    bool supports_early_expiry = false;
     bool has_contact = false;  // the broker has contacted this controller
     bool replaceable = false;
     MonoTime last_contact;
-    std::optional<MonoTime> closed;
-    std::optional<MonoTime> grace;
-    std::optional<MonoTime> early_expiry;  // time of the most recent early expiry
-    Offset registered = kNoOffset;         // offset of the broker's latest registration record
-    Offset applied = kNoOffset;            // the metadata offset in its last heartbeat
-    Offset leaders_moved = kNoOffset;      // offset of the last record that moved its leaders for shutdown
+    std::optional<MonoTime> disconnected_at;
+    std::optional<MonoTime> grace_deadline;
+    std::optional<MonoTime> last_early_expiry;      // time of the most recent early expiry
+    Offset registration_offset = kNoOffset;         // offset of the broker's latest registration record
+    Offset applied_offset = kNoOffset;              // the metadata offset in its last heartbeat
+    Offset controlled_shutdown_offset = kNoOffset;  // offset of the last record that moved its leaders for shutdown
   };
   class Heartbeat;
 
   Session& session_of(const Broker& broker);
   bool majority_has_contact() const;
   bool may_expire_early(const Session& session, MonoTime at) const;
-  MonoTime expiry_of(const Session& session) const;
-  bool all_have_applied(const MetadataImage& image, Offset offset) const;
+  MonoTime expiration_time(const Session& session) const;
+  bool all_brokers_have_applied(const MetadataImage& image, Offset offset) const;
 
   Duration timeout_;
   std::map<BrokerId, Session> sessions_;  // one for each broker seen in this leadership

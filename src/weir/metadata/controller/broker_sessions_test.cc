@@ -63,7 +63,7 @@ struct Members : Cluster {
   std::vector<BrokerId> lost_after(Duration passed) {
     now = now + passed;
     std::vector<BrokerId> lost;
-    for (const auto& [id, epoch] : sessions.expired(now)) {
+    for (const auto& [id, epoch] : sessions.expire_sessions(now)) {
       lost.push_back(id);
       apply(*set_broker_fenced(context(), id, epoch, true));
     }

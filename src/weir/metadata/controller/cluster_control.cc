@@ -34,7 +34,7 @@ Task<void> ClusterControl::fence_expired_brokers(runtime::StopToken stop) {
   WEIR_ASSERT(is_active_);
   runtime::Executor& executor = environment_.executor;
   while (!stop.stop_requested()) {
-    for (const BrokerSessions::ExpiredSession& expired : sessions_.expired(executor.now())) {
+    for (const BrokerSessions::ExpiredSession& expired : sessions_.expire_sessions(executor.now())) {
       const Result<void> fenced = co_await fence(expired);
       if (!fenced) environment_.log.warning("cannot fence broker {}: {}", expired.id, fenced.error().describe());
     }

@@ -71,7 +71,7 @@ void ModelCluster::pass(Duration time) {
   for (const auto& [id, process] : processes_) {
     if (process.runs) heartbeat(id);
   }
-  for (const auto& [id, epoch] : sessions_.expired(now_)) {
+  for (const auto& [id, epoch] : sessions_.expire_sessions(now_)) {
     const auto fenced = set_broker_fenced(context(), id, epoch, true);
     ASSERT_TRUE(fenced.has_value());
     commit(*fenced);

@@ -22,7 +22,7 @@ class BrokerSessions::Heartbeat {
 
   Decision<protocol::BrokerHeartbeatResponse> decide() {
     update_directories();
-    response_.is_caught_up = request_.current_metadata_offset >= session_.registered;
+    response_.is_caught_up = request_.current_metadata_offset >= session_.registration_offset;
     if (broker().fenced) {
       when_fenced();
     } else {
@@ -83,12 +83,12 @@ class BrokerSessions::Heartbeat {
     const bool leads = has_leaderships(draft_.image(), request_.broker_id);
     const bool leaving = broker().in_controlled_shutdown;
     if (!leads && !leaving) return grant_shutdown();
-    if (leads || session_.leaders_moved == kNoOffset) {
+    if (leads || session_.controlled_shutdown_offset == kNoOffset) {
       begin_controlled_shutdown();
       remove_from_partitions(draft_, request_.broker_id, RemovalReason::kFenced);
-      session_.leaders_moved = draft_.next_offset().prev();
+      session_.controlled_shutdown_offset = draft_.next_offset().prev();
     }
-    if (sessions_.all_have_applied(draft_.image(), session_.leaders_moved)) grant_shutdown();
+    if (sessions_.all_brokers_have_applied(draft_.image(), session_.controlled_shutdown_offset)) grant_shutdown();
   }
 
   void begin_controlled_shutdown() {
@@ -119,9 +119,9 @@ Result<Decision<protocol::BrokerHeartbeatResponse>> BrokerSessions::heartbeat(co
   session.open = !(broker->fenced && broker->in_controlled_shutdown);  // a broker that has shut down has no session
   session.has_contact = true;
   session.last_contact = now;
-  session.closed.reset();
-  session.grace.reset();
-  session.applied = std::max(session.applied, request.current_metadata_offset);
+  session.disconnected_at.reset();
+  session.grace_deadline.reset();
+  session.applied_offset = std::max(session.applied_offset, request.current_metadata_offset);
   return Heartbeat(*this, session, context, request).decide();
 }
 

@@ -82,10 +82,10 @@ class NextState {
   bool is_complete_now(BrokerId id) const { return has(now_.isr, id) || has(now_.elr, id); }
   // Whether the replica has every committed record.
   bool is_complete(BrokerId id) const { return has(next_.isr.empty() ? next_.elr : next_.isr, id); }
-  bool may_lead(BrokerId id) const { return id != update_.unclean_restart && rules_.may_lead(now_, id); }
+  bool is_acceptable_leader(BrokerId id) const { return id != update_.unclean_restart && rules_.is_acceptable_leader(now_, id); }
 
   BrokerId complete_leader() const {
-    const auto fits = [&](BrokerId id) { return is_complete(id) && may_lead(id); };
+    const auto fits = [&](BrokerId id) { return is_complete(id) && is_acceptable_leader(id); };
     if (update_.election == Election::kPreferred && fits(next_.replicas.front())) return next_.replicas.front();
     if (fits(now_.leader)) return now_.leader;
     const auto found = std::ranges::find_if(next_.replicas, fits);
@@ -94,10 +94,10 @@ class NextState {
   BrokerId incomplete_leader() const {
     if (next_.isr.empty() && next_.elr.empty() && now_.last_known_elr.size() == 1) {
       const BrokerId last = now_.last_known_elr.front();
-      if (has(next_.replicas, last) && may_lead(last)) return last;
+      if (has(next_.replicas, last) && is_acceptable_leader(last)) return last;
     }
     if (!rules_.unclean_election && update_.election != Election::kUnclean) return kNoBroker;
-    const auto found = std::ranges::find_if(next_.replicas, [&](BrokerId id) { return may_lead(id); });
+    const auto found = std::ranges::find_if(next_.replicas, [&](BrokerId id) { return is_acceptable_leader(id); });
     return found == next_.replicas.end() ? kNoBroker : *found;
   }
 
@@ -176,7 +176,7 @@ bool is_reassigning(const Partition& partition) {
 
 bool is_elr_enabled(const MetadataImage& image) { return image.feature_level(kElrFeature) >= 1; }
 
-bool PartitionRules::may_lead(const Partition& partition, BrokerId id) const {
+bool PartitionRules::is_acceptable_leader(const Partition& partition, BrokerId id) const {
   const Broker* broker = image.broker(id);
   if (broker == nullptr || id == fencing || broker->in_controlled_shutdown) return false;
   if (broker->fenced && id != unfencing) return false;
@@ -211,7 +211,7 @@ std::optional<protocol::PartitionChangeRecord> change_partition(const PartitionR
     record.leader_recovery_state = static_cast<int8_t>(next.recovery_state);
     changes = true;
   }
-  if (update.new_epoch || is_new_epoch(version, current, next)) {
+  if (update.bump_leader_epoch || is_new_epoch(version, current, next)) {
     record.leader = next.leader;
     changes = true;
   }

@@ -44,7 +44,7 @@ struct PartitionUpdate {
   BrokerId unclean_restart = kNoBroker;                // may have lost unsynced records; leaves the ISR and ELR
   bool lost_all_records = false;                       // the replica of `unclean_restart` has lost all its records
   Election election = Election::kOnline;
-  bool new_epoch = false;  // bump the leader epoch even if the leader stays
+  bool bump_leader_epoch = false;  // bump the leader epoch even if the leader stays
 };
 
 // The inputs that apply to all partitions of one topic.
@@ -55,7 +55,7 @@ struct PartitionRules {
   BrokerId fencing = kNoBroker;    // treated as fenced, regardless of the image
   BrokerId unfencing = kNoBroker;  // treated as unfenced
 
-  bool may_lead(const Partition& partition, BrokerId broker) const;
+  bool is_acceptable_leader(const Partition& partition, BrokerId broker) const;
 };
 PartitionRules partition_rules(const ControllerContext& context, const Topic& topic);
 

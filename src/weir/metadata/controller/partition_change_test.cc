@@ -274,14 +274,14 @@ TEST(PartitionChange, a_replaced_disk_does_not_lead) {
   now.replicas = now.isr = brokers_of({1, 2});
   now.directories = {Uuid{1000, 1}, Uuid{1000, 2}};
   PartitionRules rules{.image = *cluster.image};
-  EXPECT_TRUE(rules.may_lead(now, BrokerId(1)));
+  EXPECT_TRUE(rules.is_acceptable_leader(now, BrokerId(1)));
   now.directories[0] = Uuid{5, 5};
-  EXPECT_FALSE(rules.may_lead(now, BrokerId(1)));
+  EXPECT_FALSE(rules.is_acceptable_leader(now, BrokerId(1)));
   now.directories[0] = kDirectoryLost;
-  EXPECT_FALSE(rules.may_lead(now, BrokerId(1)));
-  EXPECT_TRUE(rules.may_lead(now, BrokerId(2)));
+  EXPECT_FALSE(rules.is_acceptable_leader(now, BrokerId(1)));
+  EXPECT_TRUE(rules.is_acceptable_leader(now, BrokerId(2)));
   rules.fencing = BrokerId(2);
-  EXPECT_FALSE(rules.may_lead(now, BrokerId(2)));
+  EXPECT_FALSE(rules.is_acceptable_leader(now, BrokerId(2)));
 }
 
 // Property: the last known leader is always a current replica. Fails if a reassignment that ends without a leader remembers a

@@ -47,8 +47,8 @@ Task<void> run_token_expiry(runtime::Environment& environment, WriteQueue& write
       std::chrono::milliseconds(effective_broker_number(writes.configs(), "delegation.token.expiry.check.interval.ms"));
   Duration pause = interval;
   while (co_await runtime::sleep_until(executor, executor.now() + pause, stop)) {
-    std::vector<MetadataRecord> records = sweep_tokens(writes.context());
-    pause = records.size() == kTokensPerSweep ? Duration(0) : interval;
+    std::vector<MetadataRecord> records = remove_expired_tokens(writes.context());
+    pause = records.size() == kTokenRemovalsPerPass ? Duration(0) : interval;
     if (records.empty()) continue;
     const PendingChanges::Guard guard(changes);
     const Result<void> done = co_await writes.append(std::move(records), false);

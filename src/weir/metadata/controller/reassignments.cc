@@ -60,7 +60,7 @@ Result<PartitionUpdate> cancelled_move(const PartitionRules& rules, const Partit
   update.isr = select(partition.isr, partition.adding_replicas, false);
   update.adding.emplace();
   update.removing.emplace();
-  const auto is_available = [&](BrokerId id) { return rules.may_lead(partition, id); };
+  const auto is_available = [&](BrokerId id) { return rules.is_acceptable_leader(partition, id); };
   const bool is_safe = !select(*update.replicas, complete_replicas(partition), true).empty() ||
                        std::ranges::any_of(select(*update.replicas, partition.elr, true), is_available);
   if (is_safe) return update;

@@ -142,10 +142,10 @@ Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(const 
   return set_expiry<Response>(std::move(*known), later(context.wall_ms, request.expiry_time_period_ms));
 }
 
-std::vector<MetadataRecord> sweep_tokens(const ControllerContext& context) {
+std::vector<MetadataRecord> remove_expired_tokens(const ControllerContext& context) {
   std::vector<MetadataRecord> records;
   for (const auto& [id, token] : context.image.delegation_tokens) {
-    if (records.size() == kTokensPerSweep) break;
+    if (records.size() == kTokenRemovalsPerPass) break;
     if (has_expired(token, context.wall_ms)) records.push_back(removal_of(id));
   }
   return records;

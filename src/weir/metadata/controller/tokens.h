@@ -14,7 +14,7 @@
 
 namespace weir::metadata {
 
-inline constexpr size_t kTokensPerSweep = 1'000;
+inline constexpr size_t kTokenRemovalsPerPass = 1'000;
 
 // The value of delegation.token.secret.key. If it is empty, tokens are disabled.
 std::string_view token_key(const StaticConfig& config);
@@ -35,9 +35,9 @@ Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(const 
                                                                           const auth::Principal& caller,
                                                                           const protocol::ExpireDelegationTokenRequest& request);
 
-// sweep_tokens() returns removal records for at most kTokensPerSweep expired tokens. remove_tokens_of() returns them for all
-// tokens that `user` owns or requested.
-std::vector<MetadataRecord> sweep_tokens(const ControllerContext& context);
+// remove_expired_tokens() returns removal records for at most kTokenRemovalsPerPass expired tokens. remove_tokens_of() returns
+// them for all tokens that `user` owns or requested.
+std::vector<MetadataRecord> remove_expired_tokens(const ControllerContext& context);
 std::vector<MetadataRecord> remove_tokens_of(const MetadataImage& image, std::string_view user);
 
 }  // namespace weir::metadata

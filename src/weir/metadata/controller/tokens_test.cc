@@ -77,7 +77,7 @@ TEST(Tokens, are_removed_on_expiry_and_with_their_owner) {
   cluster.now += 2'000;
   ControllerContext at = cluster.context();
   at.wall_ms = cluster.now;
-  cluster.apply(sweep_tokens(at));
+  cluster.apply(remove_expired_tokens(at));
   EXPECT_FALSE(cluster.image->delegation_tokens.contains(shorter.token_id));
   cluster.create("alice");
   CreateDelegationTokenRequest for_another;

@@ -57,7 +57,7 @@ ControllerContext WriteQueue::context() const {
   return {*pending(), static_config_, node_, environment_.random, quorum_.next_offset(), environment_.clock.wall_ms()};
 }
 
-bool WriteQueue::is_committed(BrokerId broker) const {
+bool WriteQueue::is_registration_committed(BrokerId broker) const {
   const Broker* decided = pending()->broker(broker);
   const Broker* committed = images_.committed().broker(broker);
   return decided != nullptr && committed != nullptr && *decided == *committed;

@@ -42,7 +42,7 @@ class WriteQueue {
   ConfigContext configs() const;
   ControllerContext context() const;
   // Whether `broker` is registered and no uncommitted change affects its registration.
-  bool is_committed(BrokerId broker) const;
+  bool is_registration_committed(BrokerId broker) const;
 
   // Resolves when `records`, and all earlier ones, are committed and published on this node. `records` must not be empty. If
   // `atomic`, they must fit in one batch.
