@@ -16,7 +16,7 @@ using command::OptionList;
 
 struct LoadArgs {
   ClusterArgs cluster;
-  std::optional<int32_t> pid;  // broker process; by default a local broker is found by its port
+  std::optional<int32_t> pid;  // the broker's process ID; by default, a local broker is found by its port
 
   // The topic. If `topic` is empty, a temporary one is created.
   std::string topic;

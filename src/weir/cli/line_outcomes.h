@@ -29,7 +29,7 @@ class LineOutcomes {
   void on_stored(LinePosition at);
   // kCancelled means that the record was not sent because another one was rejected.
   void on_failed(LinePosition at, const Error& reason);
-  // Records that some input may be unread.
+  // Records that reading stopped before the end of the input.
   void on_input_abandoned() { has_unread_input_ = true; }
 
   uint64_t stored_count() const { return stored_; }
@@ -48,7 +48,7 @@ class LineOutcomes {
   std::vector<std::string> inputs_;
   bool has_lines_;
   uint64_t stored_ = 0;
-  uint64_t stored_before_ = 0;  // records stored before the first lost one
+  uint64_t stored_before_ = 0;  // records stored before the first failure
   std::vector<LineRange> failed_;
   LinePosition last_;
   bool is_last_failed_ = false;

@@ -1,4 +1,4 @@
-// Checks record timestamps against a topic's retention and for the wrong unit.
+// Warns about record timestamps that are past a topic's retention or appear to use the wrong unit.
 //
 // Owner: the command that sends the records.
 //
@@ -16,8 +16,8 @@ namespace weir::cli {
 using command::ClientContext;
 using runtime::Task;
 
-// Returns a warning if the record is already older than `retention_ms`, or if its timestamp seems to be in another unit; in that
-// case it suggests a value. Performs no I/O.
+// Returns a warning if the record is already older than `retention_ms`, or if its timestamp seems to be in another unit. In the
+// second case, the warning suggests a corrected value. Performs no I/O.
 std::optional<std::string> timestamp_warning(TimestampMs timestamp, TimestampMs now, std::optional<int64_t> retention_ms);
 
 // time_retention_ms returns a topic's retention by record timestamp, or nullopt if none applies. Performs no I/O.

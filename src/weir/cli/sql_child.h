@@ -9,10 +9,10 @@
 
 namespace weir::cli {
 
-// The only argument of the process, as ps shows it.
+// The command-line argument that selects the SQL process and identifies it in ps.
 inline constexpr std::string_view kSqlChildArgument = "--sql-process";
 
-// The process gets the configuration as the broker read it, so a file that changes later has no effect.
+// The SQL process receives the configuration that the broker read, so later changes to the files have no effect.
 struct SqlChildInput {
   node::ConfigInput config;
   LogLevel log_level = LogLevel::kInfo;
@@ -21,7 +21,7 @@ struct SqlChildInput {
 
 std::unique_ptr<runtime::ChildLauncher> make_sql_launcher(runtime::RealProcess& process, const SqlChildInput& input);
 
-// Returns the exit code.
+// Runs the SQL process and returns its exit code.
 int sql_child_main(int64_t started_ns);
 
 }  // namespace weir::cli

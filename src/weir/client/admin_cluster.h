@@ -34,7 +34,8 @@ struct QuorumState {
   const QuorumReplica* voter(BrokerId id) const;
   // Returns how many records the voter lags behind the leader.
   int64_t lag_of(const QuorumReplica& voter) const;
-  // The metadata log grows constantly, so a voter that recently had no lag counts as caught up.
+  // Returns whether the voter is caught up. The metadata log grows constantly, so it is enough that the voter recently had no
+  // lag.
   bool is_caught_up(const QuorumReplica& voter) const;
 };
 
@@ -59,7 +60,7 @@ class ClusterAdmin {
   Task<Result<void>> reassign(std::vector<Placement> assignments, Patience patience);
   // Returns the number of partitions being reassigned.
   Task<Result<size_t>> count_reassignments(Patience patience);
-  // Elects the preferred leader of every partition where it is in the ISR.
+  // Elects the preferred leader of every partition whose preferred leader is in the ISR.
   Task<Result<void>> elect_preferred_leaders(Patience patience);
   Task<Result<void>> remove_voter(QuorumReplica voter, Patience patience);
   Task<Result<void>> unregister(BrokerId id, Patience patience);

@@ -62,10 +62,10 @@ class TransactionAdmin {
   // Returns a partition's open transactions, sorted by first offset. The first one determines the last stable offset.
   Task<Result<std::vector<OpenTransaction>>> open_transactions(PartitionKey partition, Patience patience);
   // Reads the whole transaction state log and returns the transactional ID under which `producer` has an open transaction. Unlike
-  // list(), it does not miss one whose coordinator is failing over. nullopt means that the transaction is hanging.
+  // list(), this also finds a transaction whose coordinator is failing over. nullopt means that the transaction is hanging.
   Task<Result<std::optional<std::string>>> find_in_log(ProducerId producer, Patience patience);
-  // Writes an abort marker to one partition, bypassing the coordinator. Use it only for a transaction that find_in_log does not
-  // find; any other could still be committed in its other partitions.
+  // Writes an abort marker to one partition, bypassing the coordinator. Use it only for a hanging transaction, one that
+  // find_in_log() does not find. Any other transaction could still be committed in its other partitions.
   Task<Result<void>> write_abort(PartitionKey partition, OpenTransaction orphan, Patience patience);
 
  private:

@@ -14,14 +14,14 @@ namespace weir::client {
 
 struct User {
   std::string name;
-  std::vector<std::string> mechanisms;  // the SCRAM mechanisms for which it has credentials
+  std::vector<std::string> mechanisms;  // the SCRAM mechanisms for which the user has credentials
 };
 
 // The result is sorted by name.
 Task<Result<std::vector<User>>> list_users(Cluster& cluster, Patience patience);
 // Sets or replaces the user's credentials for every SCRAM mechanism. Only salted passwords are sent. `expire_tokens` also expires
-// the user's delegation tokens. Returns the number of remaining tokens, or nullopt from an Apache Kafka controller, which expires
-// none.
+// the user's delegation tokens. Returns the number of remaining tokens, or nullopt if the controller is Apache Kafka, which does
+// not expire tokens.
 Task<Result<std::optional<int32_t>>> set_password(Cluster& cluster, std::string user, auth::Secret password, Patience patience,
                                                   bool expire_tokens = false);
 Task<Result<void>> remove_user(Cluster& cluster, User user, Patience patience);

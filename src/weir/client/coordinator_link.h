@@ -1,4 +1,4 @@
-// Sends requests to the coordinator of one group or transactional ID, and caches its address until it moves.
+// Sends requests to the coordinator of one group or transactional ID. The address is cached until the coordinator changes.
 //
 // Owner: the caller. Borrows the cluster.
 //
@@ -13,7 +13,8 @@ namespace weir::client {
 
 class CoordinatorLink {
  public:
-  // The backoff for CONCURRENT_TRANSACTIONS, which lasts only milliseconds while the previous markers are written.
+  // The backoff after CONCURRENT_TRANSACTIONS. That error lasts only milliseconds, while the previous transaction's markers are
+  // written.
   static constexpr rpc::Backoff kMarkersBackoff{.first = 2ms, .max = 100ms};
 
   CoordinatorLink(Cluster& cluster, std::string name, Coordinated type)

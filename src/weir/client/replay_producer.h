@@ -6,9 +6,9 @@
 // Shard: confined to a single shard.
 //
 // Invariants:
-// - A batch keeps its producer ID, epoch and base sequence while it may be in a log, so a broker that has it returns
-//   kDuplicateSequenceNumber. A broker remembers few batches after a restart, and treats different bytes with a known sequence as
-//   a duplicate, so the caller must read the log before sending.
+// - A batch keeps its producer ID, epoch and base sequence while it may be in a log, so a broker that already stored it returns
+//   kDuplicateSequenceNumber. A broker retains the sequences of only a few batches after a restart, and treats any batch with a
+//   known sequence as a duplicate even if its contents differ, so the caller must read the log before sending.
 // - At most one batch per partition is in flight, so ordering never depends on which request is faster.
 #pragma once
 

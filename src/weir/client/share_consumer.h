@@ -105,7 +105,7 @@ class ShareConsumer {
   std::set<PartitionId> assigned_;
   std::map<BrokerId, BrokerSession> sessions_;
   std::deque<FetchedRecords> fetched_;
-  std::vector<Ack> last_poll_acks_;  // the records of the last poll
+  std::vector<Ack> last_poll_acks_;  // pending acknowledgments for the last poll's records
   BrokerId last_poll_broker_ = kNoBroker;
   Offset release_from_{INT64_MAX};
   std::optional<Error> fatal_;

@@ -10,8 +10,8 @@
 // Shard: confined to a single shard. Calls to begin(), commit(), abort() and send_offsets() must not overlap.
 //
 // Invariants:
-// - After an error, no part of the open transaction can become visible. state() gives the required next call.
-// - An unknown outcome is never guessed: the caller repeats commit() until it is decided.
+// - After an error, no part of the open transaction can become visible. state() indicates which call must come next.
+// - If the outcome of a commit is unknown, the caller repeats commit() until the coordinator reports it.
 // - The first begin() fences the previous producer and ends its open transaction.
 //
 // The protocol follows the cluster's finalized transaction.version (KIP-890). In version 2, each transaction has its own epoch,
@@ -73,7 +73,7 @@ class Transaction final : private Enrolment {
   TransactionState state() const { return state_; }
   const std::string& id() const { return options_.id; }
 
-  // Does not abort an open transaction; its timeout or the next producer with this ID does.
+  // Closes the producer. An open transaction is aborted later, when it times out or another producer starts with this ID.
   Task<void> close() { return producer_.close(); }
 
  private:
@@ -93,7 +93,7 @@ class Transaction final : private Enrolment {
   std::optional<ProducerIdentity> identity_;
   bool needs_new_epoch_ = false;
   bool is_version_2_ = false;
-  bool is_started_ = false;  // the cluster may know about the open transaction
+  bool is_started_ = false;  // true if the coordinator may have started the transaction
   bool is_commit_ = false;   // in kUndecided: whether a commit is pending, rather than an abort
   TransactionState state_ = TransactionState::kNone;
   Producer producer_;

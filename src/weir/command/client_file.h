@@ -10,7 +10,7 @@ namespace weir::command {
 
 struct ClientFile {
   std::string bootstrap;                     // bootstrap.servers; may be empty
-  std::string protocol;                      // SASL_SSL
+  std::string protocol;                      // security.protocol, such as SASL_SSL
   const auth::Identity* identity = nullptr;  // null: no authentication
   std::string ca_pem;                        // trusted CA certificates; empty: the system trust store
 };

@@ -33,7 +33,7 @@ class CommandTree {
 std::string command_path(const CLI::App* app);
 // Returns the deepest subcommand that was parsed.
 const CLI::App& selected_command(const CLI::App& app);
-// These return the names of the subcommands, and of the options with their dashes.
+// Returns the names of the app's subcommands, or of its options including the leading dashes.
 std::vector<std::string> command_names(const CLI::App& app);
 std::vector<std::string> option_names(const CLI::App& app);
 

@@ -30,7 +30,7 @@ struct RemoveOptional<std::optional<Number>> {
   using Type = Number;
 };
 
-// A declared option, for adding constraints.
+// A handle to a declared option, used to add constraints.
 class Option {
  public:
   explicit Option(CLI::Option* option) : option_(option) {}
@@ -50,7 +50,7 @@ class OptionList {
 
   Option text(const char* name, std::string& into);
   Option text(const char* name, std::optional<std::string>& into);
-  // A required positional argument. Giving a second value is an error with its own message.
+  // Declares a required positional argument that takes exactly one value. Extra values produce a specific error message.
   Option single_argument(const char* name, std::string& into);
   // A repeatable option, or all remaining positional arguments.
   Option texts(const char* name, std::vector<std::string>& into);

@@ -1,7 +1,7 @@
-// Detects write errors on standard output, however the text is printed. std::printf and fmt::print do not report errors for
-// buffered data, and an exception from fmt::print would terminate a coroutine and the program.
+// Detects write errors on standard output, regardless of which function printed the text. std::printf and fmt::print do not
+// report errors for buffered data, and an exception from fmt::print would terminate a coroutine and the program.
 //
-// Owner: run_command_line. A command that runs for long or must detect a write error early calls flush_output().
+// Owner: run_command_line. A long-running command, or one that must detect a write error early, calls flush_output().
 //
 // Shard: only one thread may print at a time.
 #pragma once

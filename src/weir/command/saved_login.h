@@ -12,11 +12,11 @@ std::string login_file();
 // Returns login_file() if it exists, otherwise "".
 std::string saved_login();
 
-// Returns saved_login() if it lists every broker in `brokers`. If `brokers` is empty, the login applies unless a local weir
-// process is listening (as far as this user can see), because the local node takes precedence.
+// Returns saved_login() if the login lists every broker in `brokers`. If `brokers` is empty, the login applies unless a local
+// weir process visible to this user is listening, because the local node takes precedence.
 std::string saved_login_for_brokers(const std::string& brokers);
-// Returns saved_login() for the HTTP or SQL listener on `host`, if one of its brokers runs there. It never applies to loopback
-// addresses, where any local user could be listening.
+// Returns saved_login() for the HTTP or SQL listener on `host`, if the login lists a broker on that host. The login never applies
+// to loopback addresses, where any local user could be listening.
 std::string saved_login_for_host(std::string_view host);
 
 }  // namespace weir::command

@@ -7,7 +7,7 @@
 
 namespace weir::command {
 
-// Returns the error, the closest valid spelling if there is one, and a pointer to --help. `at` is the parsed command.
+// Returns the error, the closest valid spelling if there is one, and a hint to use --help. `at` is the parsed command.
 std::string usage_error(const CLI::App& at, const CLI::ParseError& error);
 
 }  // namespace weir::command

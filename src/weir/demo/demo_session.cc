@@ -91,8 +91,8 @@ Task<Result<Duration>> DemoSession::kill_and_restart(runtime::StopToken stop) {
   co_return co_await node_->start(stop);
 }
 
-Task<Result<Verification>> DemoSession::compare(EventProducer& producer, Duration patience, runtime::StopToken stop) {
-  const Deadline end = Deadline::at(env_.executor.now() + patience);
+Task<Result<Verification>> DemoSession::compare(EventProducer& producer, Duration timeout, runtime::StopToken stop) {
+  const Deadline end = Deadline::at(env_.executor.now() + timeout);
   WEIR_CO_CHECK(co_await producer.advance_time(options_.partitions, kLaterUs, {end, stop}));
   WEIR_CO_CHECK(co_await producer.flush({end, stop}));
   for (;;) {

@@ -23,7 +23,7 @@ class EventProducer {
 
   // Sends the next `count` events at full speed. Propagates errors from Producer::send().
   Task<Result<void>> send(uint64_t count, client::Patience patience);
-  // Sends one event to each partition, `later_us` after the last, so that the watermark passes everything due by then.
+  // Sends one event to each partition, `later_us` after the last event, to advance the watermark to that time.
   Task<Result<void>> advance_time(int32_t partitions, int64_t later_us, client::Patience patience);
   // Waits until every sent event is stored. Fails with kUnavailable if an event was not stored.
   Task<Result<void>> flush(client::Patience patience);

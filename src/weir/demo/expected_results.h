@@ -44,7 +44,7 @@ class ExpectedResults {
   struct Interest {
     uint32_t views = 0;
     uint32_t purchases = 0;
-    // For each second in which it changed, whether the alert's row existed at the end of that second.
+    // One entry per second in which the state changed: whether the alert's row existed at the end of that second.
     std::vector<std::pair<int64_t, bool>> changes;
   };
 

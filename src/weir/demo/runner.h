@@ -8,7 +8,7 @@
 
 namespace weir::demo {
 
-// 1234567 -> "1,234,567".
+// Formats a number with thousands separators, such as "1,234,567".
 std::string with_commas(uint64_t number);
 // Prints what was compared, and any differences.
 void print_verification(const Verification& verification);

@@ -6,7 +6,7 @@
 namespace weir::demo {
 
 extern const std::string_view kShopSql;
-inline constexpr std::string_view kShopTopic = "shop.events";  // the topic of its source
+inline constexpr std::string_view kShopTopic = "shop.events";  // the topic that the script's source reads
 inline constexpr std::string_view kShopUnit = "shop.sql";
 
 }  // namespace weir::demo

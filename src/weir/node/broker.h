@@ -1,7 +1,7 @@
 // The broker component: Kafka listeners, coordinators and background log maintenance.
 //
-// Shutdown stops accepting connections and requests, waits up to `drain` for in-flight requests, and then ends the remaining
-// waits.
+// Shutdown stops accepting connections and requests, waits up to `drain` for in-flight requests, and then cancels the requests
+// that are still waiting.
 #pragma once
 
 #include <memory>

@@ -21,8 +21,8 @@ class Directories final : public Component {
   Task<Result<void>> open() override;
   Task<Result<void>> stop() override;
 
-  // Opens the logs, recovering the given number in parallel. From then on, a clean shutdown requires closing them with the broker
-  // epoch.
+  // Opens the logs, recovering up to `recoveries_in_parallel` at a time. After this call, a clean shutdown must close the logs
+  // and record the broker epoch.
   Task<Result<void>> load(std::optional<int64_t> recoveries_in_parallel);
   void set_broker_epoch(BrokerEpoch epoch) { broker_epoch_ = epoch; }
   storage::LogManager& logs() const { return *logs_; }

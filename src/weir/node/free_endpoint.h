@@ -6,7 +6,7 @@
 
 namespace weir::node {
 
-// Returns `options.bind`. With next_free_port, skips up to kHttpPortsTried ports that are in use.
+// Returns `options.bind`. If `options.next_free_port` is set, skips up to kHttpPortsTried ports that are in use.
 runtime::Task<runtime::Endpoint> free_endpoint(runtime::Environment* environment, HttpOptions options);
 
 }  // namespace weir::node

@@ -24,7 +24,7 @@ class LoopbackTransport final : public rpc::Transport {
 
   // Options for a client that uses this transport.
   client::ClientOptions client();
-  // A broker session for the caller. It refers to members of the transport.
+  // Creates a broker session for the caller. The session must not outlive the transport.
   std::unique_ptr<server::Session> begin_session() const;
   // Returns true if requests run as the node itself.
   bool is_node_owner() const { return caller_.is_owner; }

@@ -1,6 +1,6 @@
 // State shared by the components of a node.
 //
-// Owner: Node. It outlives the components.
+// Owner: Node. The context outlives the components.
 //
 // Shard: runs on the broker shard.
 #pragma once
@@ -46,7 +46,7 @@ struct NodeContext {
   }
 
   runtime::Environment environment;
-  // Connections to other nodes. They are plaintext until Encryption has opened.
+  // Dialers for connections to other nodes. They use plaintext until Encryption::open() has initialized TLS.
   tls::Dialer to_controllers;
   tls::Dialer to_brokers;
   NodeOptions options;  // port 0 is replaced by the assigned port
@@ -55,7 +55,7 @@ struct NodeContext {
   codec::Codecs codecs;
   runtime::Event ready;
   runtime::StopToken stop;           // requested when the node is asked to stop
-  runtime::StopSource abort_source;  // aborts startup after a fatal error, or when it delays shutdown
+  runtime::StopSource abort_source;  // aborts startup on a fatal error, or if startup is blocking a requested shutdown
   std::optional<Error> failure;
   runtime::WaitQueue failure_waiters;  // notified when `failure` is set
 };

@@ -15,7 +15,7 @@ namespace weir::shell {
 
 // Candidates to replace the word before the cursor.
 struct Completions {
-  size_t prefix_length = 0;  // bytes before the cursor
+  size_t prefix_length = 0;  // length in bytes of the text to replace before the cursor
   std::vector<std::string> words;
 };
 // Receives the line before and after the cursor.

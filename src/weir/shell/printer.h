@@ -46,7 +46,7 @@ class Printer final : public ResultHandler {
   bool is_human_readable() const { return format_ == Format::kTable || format_ == Format::kExpanded; }
 
   Format format_;
-  std::string error_prefix_;  // "weir: shop.sql: "
+  std::string error_prefix_;  // such as "weir: shop.sql: "
   std::string_view sql_;
   bool has_failed_ = false;
   std::vector<Column> columns_;

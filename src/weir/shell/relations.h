@@ -16,7 +16,7 @@ struct ColumnName {
 struct Relation {
   std::string schema;  // empty for the public schema
   std::string name;
-  std::string kind;  // "view"
+  std::string kind;  // such as "view"
   std::vector<ColumnName> columns;
 };
 

@@ -39,7 +39,7 @@ std::string format_message(const ServerMessage& message, std::string_view sql);
 class ResultHandler {
  public:
   virtual ~ResultHandler() = default;
-  // Starts a result set. Calls of row() and then done() follow.
+  // Starts a result set. It is followed by on_row() for each row, then on_command_complete().
   virtual void on_columns(std::vector<Column> columns) = 0;
   virtual void on_row(std::span<const Cell> row) = 0;
   virtual void on_command_complete(std::string_view tag) = 0;

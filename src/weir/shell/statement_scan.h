@@ -14,8 +14,8 @@ class StatementScan {
  public:
   enum class Stop : uint8_t {
     kText,       // the end of the text; the statement continues
-    kSemicolon,  // position() is its position
-    kBackslash,  // position() is its position
+    kSemicolon,  // a semicolon at position()
+    kBackslash,  // a backslash at position()
   };
 
   // Resumes scanning. `text` is the text of the previous call, possibly extended by whole lines.
@@ -38,7 +38,7 @@ class StatementScan {
   char open_ = '-';
   bool has_escapes_ = false;  // in E'...', a backslash escapes the next character
   size_t comment_depth_ = 0;  // nesting depth
-  std::string tag_;           // "$tag$"
+  std::string tag_;           // the open dollar-quote delimiter, such as "$tag$"
 };
 
 // Returns the first word of a statement, in lowercase.

@@ -37,7 +37,7 @@ RuleFields fields_of(const client::AclBinding& rule);
 std::string text_of(const client::AclBinding& rule);
 std::string json_of(const client::AclBinding& rule);
 
-// These return the ACLs that let `user` read `topics` in `groups`, and write to `topics`.
+// Builds the ACLs for a consumer (read `topics` in `groups`) and for a producer (write to `topics`).
 std::vector<client::AclBinding> consumer_acls(const std::string& user, const std::vector<std::string>& topics,
                                               const std::vector<std::string>& groups);
 std::vector<client::AclBinding> producer_acls(const std::string& user, const std::vector<std::string>& topics);

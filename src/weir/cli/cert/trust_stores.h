@@ -18,11 +18,11 @@ struct SystemStore {
   std::string dir;
   std::string program;  // empty: no program is run
 };
-// Returns this system's store, or null if it is not a supported one.
+// Returns this system's trust store, or null if its layout is not supported.
 const SystemStore* system_store();
-// Errors: kPermissionDenied, kDiskError; any error from run_program().
+// Installs the CA in the store. Errors: kPermissionDenied, kDiskError; any error from run_program().
 Result<void> add_to(const SystemStore& store, const TrustedCa& ca);
-// Returns whether the store contained the CA.
+// Removes the CA from the store. Returns whether the store contained it.
 Result<bool> remove_from(const SystemStore& store, const TrustedCa& ca);
 
 // Returns the NSS database directories under `home`: Chromium's, and one per Firefox profile.

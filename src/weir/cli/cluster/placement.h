@@ -2,7 +2,7 @@
 //
 // Invariants:
 // - No partition gets two replicas on one node, or spans fewer racks than before.
-// - Each move for balance reduces the difference between two nodes by two, so no shorter plan reaches the same result.
+// - Each balancing move reduces the difference in load between two nodes by two, so no shorter plan gives the same balance.
 // - The plan is deterministic.
 #pragma once
 

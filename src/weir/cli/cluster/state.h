@@ -14,7 +14,7 @@ namespace weir::cli {
 
 struct ClusterState {
   std::vector<client::RegisteredBroker> brokers;  // sorted by ID, including fenced brokers
-  client::QuorumState quorum;                     // has no voters if the brokers do not report them (Kafka before 3.3)
+  client::QuorumState quorum;                     // `voters` is empty if the brokers do not report them (Kafka before 3.3)
   std::vector<client::TopicPtr> topics;
   size_t default_replication_factor = 1;
 

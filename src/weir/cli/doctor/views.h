@@ -14,7 +14,7 @@
 namespace weir::cli {
 
 // Returns the URLs at which the broker may serve HTTP, most likely first, or none if this machine cannot reach its HTTP listener.
-// A broker reports the default of weir.http.listener even if --port has moved it. Performs no I/O.
+// A broker reports the default of weir.http.listener even if --port overrides it. Performs no I/O.
 std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Options& options);
 
 // `list` is the response of GET /views. Performs no I/O.

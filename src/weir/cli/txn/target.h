@@ -9,7 +9,7 @@
 
 namespace weir::cli {
 
-// Errors: kTransactionalIdNotFound, with the closest known ID.
+// Describes the transaction `id`. Errors: kTransactionalIdNotFound; the message suggests the closest known ID.
 runtime::Task<Result<client::TransactionDescription>> find_transaction(command::ClientContext& context, std::string id);
 
 // Exactly one member is set.

@@ -1,11 +1,12 @@
-// Writes the entries that request handlers add to the audit trail to the topic __weir_audit, as links of this node's hash chain.
+// Writes queued audit entries to the topic __weir_audit. Each record extends this node's hash chain.
 //
-// Owner: Node. It starts after the broker. While the topic is not writable, entries are queued in the trail up to its capacity.
+// Owner: Node. The writer starts after the broker. While the topic is not writable, entries stay queued in the AuditTrail, up to
+// its capacity.
 //
-// Format: STATE_DIR/access/audit.json is a checkpoint of the chain. At startup the topic is read from that offset.
+// Format: STATE_DIR/access/audit.json is a checkpoint of the chain. At startup, the topic is read from the checkpoint's offset.
 //
-// Invariants: the first link after a restart follows the last link of the previous run, even if that run crashed with records in
-// flight. Those records are committed before the marker, a record with a null value.
+// Invariants: the hash chain continues across a restart, even after a crash with records in flight. At startup, the writer
+// appends a marker (a record with a null value), and any in-flight records are committed before that marker.
 #pragma once
 
 #include <memory>
@@ -35,7 +36,7 @@ class AuditWriter final : public Component {
   Task<Result<void>> prepare();
   Task<Result<void>> ensure_topic();
   Task<Result<security::AuditLink>> find_chain_end();
-  // Writes an empty record and returns its offset. All records of this node's previous runs precede it.
+  // Writes the marker record and returns its offset. All records of this node's previous runs precede the marker.
   Task<Result<Offset>> write_marker();
   // Writes all `values` in order, retrying until they are stored. Errors: kCancelled.
   Task<Result<void>> store(const std::vector<std::string>* values);

@@ -1,6 +1,6 @@
 // Authenticates and authorizes HTTP and SQL users with the broker's credentials and ACLs.
 //
-// Owner: Node. It opens after the broker and is usable after open().
+// Owner: Node. The component opens after the broker and is usable after open().
 //
 // Shard: runs on the broker shard.
 #pragma once

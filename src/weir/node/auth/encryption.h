@@ -3,7 +3,7 @@
 //
 // If no certificates are configured, nodes authenticate each other with certificates from a CA that the cluster shares.
 //
-// Owner: Node. It opens before every component that listens or connects.
+// Owner: Node. This component opens before every component that listens or connects.
 #pragma once
 
 #include <memory>
@@ -66,7 +66,7 @@ class Encryption final : public Component {
   std::unique_ptr<tls::CertificateAuthority> ca_;  // set if a listener has no configured certificate
   std::unique_ptr<auth::Invitations> invitations_;
   bool is_presented_to_clients_ = false;  // clients see a certificate issued by ca_
-  bool owns_socket_ = false;              // this process owns the owner's socket
+  bool owns_socket_ = false;              // this process must remove the owner socket at shutdown
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

@@ -10,7 +10,8 @@ namespace weir::node {
 // The name of the secret's file in state_dir.
 inline constexpr std::string_view kLoginSecretFile = "login.secret";
 
-// Reads the secret, or creates it. If it cannot be stored, a warning is logged and it lasts until the next restart.
+// Reads the secret, or creates it. If a new secret cannot be stored, a warning is logged and the secret is kept in memory until
+// the next restart.
 runtime::Task<Bytes> login_secret(NodeContext& context);
 
 }  // namespace weir::node

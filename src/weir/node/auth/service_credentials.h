@@ -25,7 +25,8 @@ class ServiceCredentials final : public auth::Credentials {
       : cluster_(cluster), configured_(configured) {}
 
   const auth::PlainUsers& configured() const { return configured_; }
-  // The SCRAM-SHA-256 keys that the configured users currently present, so that their salts do not change in set_keys().
+  // Returns the mock SCRAM-SHA-256 keys of the configured users. The real keys reuse these salts, so that clients see no change
+  // after set_keys().
   ConfiguredKeys configured_mock_keys() const;
   // Until this is called, only the cluster's users can log in to SQL.
   void set_keys(ConfiguredKeys keys) { keys_ = std::move(keys); }

@@ -14,7 +14,8 @@ namespace weir::node {
 
 class CallerTransport final : public console::UserTransport {
  public:
-  // `to_brokers` connects to other nodes, and `node` is this node's identity there. `own` sends requests as the user.
+  // `to_brokers` connects to other nodes, and `node` is the identity used on those connections. `loopback` sends requests to the
+  // local broker as the user.
   CallerTransport(runtime::Environment to_brokers, std::shared_ptr<const auth::Identity> node, server::Services& services,
                   std::unique_ptr<LoopbackTransport> loopback)
       : to_brokers_(to_brokers),

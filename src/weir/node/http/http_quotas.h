@@ -4,8 +4,8 @@
 // - Records sent by POST count as produced. Above the quota, the body is read more slowly. If the delay would exceed
 //   kThrottleMax, the upload ends and the response reports what was stored.
 // - Responses count as fetched. Above the quota, they are sent more slowly.
-// - A new request waits up to kWaitMax for earlier usage; beyond that it gets 429 with Retry-After. The response to a POST is
-//   never delayed, because the client would assume that the records were lost and send them again.
+// - A new request waits up to kWaitMax for an earlier throttle to expire; a longer throttle gives 429 with Retry-After. The
+//   response to a POST is never delayed, because the client would assume that the records were lost and send them again.
 // - Live events are throttled only for their own usage, so that a large download does not freeze the web console.
 //
 // Owner: HttpService, between the AuthHandler and the UserContextCache.
@@ -29,7 +29,7 @@ class HttpQuotas final : public console::AuthenticatedHandler {
  public:
   static constexpr Duration kWaitMax = std::chrono::seconds(5);           // shorter than typical client timeouts
   static constexpr Duration kThrottleMax = std::chrono::seconds(30);      // maximum delay while a body is transferred
-  static constexpr Duration kLiveThrottleMax = std::chrono::seconds(10);  // the web console reconnects after a long silence
+  static constexpr Duration kLiveThrottleMax = std::chrono::seconds(10);  // the web console reconnects if no event arrives
 
   HttpQuotas(server::Services& services, console::AuthenticatedHandler& next_handler)
       : services_(services), next_handler_(next_handler) {}

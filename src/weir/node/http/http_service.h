@@ -1,6 +1,6 @@
 // The HTTP server of a process. It authenticates requests and serves the web console, record ingestion and the status pages.
 //
-// Owner: Node, or `weir sql run`. Everything passed to it outlives it. Call listen(), serve() and stop() in that order.
+// Owner: Node, or `weir sql run`. All arguments must outlive the service. Call listen(), serve() and stop() in that order.
 #pragma once
 
 #include <optional>

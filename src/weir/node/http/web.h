@@ -14,7 +14,7 @@
 
 namespace weir::node {
 
-// The owner's HTTP socket, in the node's state_dir.
+// The name of the Unix socket in state_dir on which the node serves HTTP to its owner.
 inline constexpr std::string_view kWebSocket = "web.sock";
 
 class Web final : public Component, public console::NodeInfoSource, console::UserBackendFactory {

@@ -22,8 +22,9 @@ runtime::Task<Result<Bytes>> read_shared_files(runtime::Disk& disk, std::string 
 // Called before a joining node issues its certificate. Does nothing if the shared files exist. Otherwise contacts the nodes in
 // options.join until one responds, and logs the reason for waiting.
 //
-// Errors, with messages for the operator: kInvalidConfig (the invitation is missing, malformed, or for another cluster than the
-// files or the nodes), kSaslAuthenticationFailed (a node rejected it), kCancelled, and disk errors.
+// Errors, with messages for the operator: kInvalidConfig (the invitation is missing, is malformed, or does not match the cluster
+// of the local files or of the contacted nodes), kSaslAuthenticationFailed (a node rejected the invitation), kCancelled, and disk
+// errors.
 runtime::Task<Result<void>> enroll(NodeContext& context);
 
 }  // namespace weir::node

@@ -49,7 +49,7 @@ struct ClusterAccess {
 runtime::Task<Result<DiscoveredCluster>> find_cluster(ClusterAccess access, std::vector<runtime::Endpoint> join,
                                                       runtime::StopToken stop);
 
-// Tries each address once, for a directory that already belongs to a cluster. Errors: the failure at the last address.
+// Tries each address once. Used when the log directory already belongs to a cluster. Errors: the error from the last address.
 runtime::Task<Result<DiscoveredCluster>> try_find_cluster(ClusterAccess access, std::vector<runtime::Endpoint> join,
                                                           rpc::Patience patience);
 

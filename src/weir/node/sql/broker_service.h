@@ -4,7 +4,8 @@
 //
 // Shard: runs on the broker shard.
 //
-// Invariants: every change that the process began gets an audit entry, with the outcome "unknown" if the process did not end it.
+// Invariants: every BeginChange request gets an audit entry. The outcome is "unknown" if the process exits before sending
+// EndChange.
 #pragma once
 
 #include <vector>

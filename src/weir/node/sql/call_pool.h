@@ -1,4 +1,5 @@
-// Sends requests to the other process. Each request in progress has its own stream, and idle streams are reused.
+// Sends requests between the broker and the SQL process, in either direction. Each request in progress has its own stream, and
+// idle streams are reused.
 //
 // Shard: runs on the link's shard.
 //
@@ -12,7 +13,7 @@
 
 namespace weir::node {
 
-// The error of a request that the SQL process did not complete.
+// Returns the error for a request that the SQL process did not complete.
 Error sql_process_lost();
 
 class CallPool {

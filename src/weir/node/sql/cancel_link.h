@@ -1,4 +1,4 @@
-// Carries a cancellation from the shard of the sessions to a statement on the engine's shard.
+// Forwards a cancellation from the session shard to a statement that runs on the engine shard.
 //
 // Owner: the coroutine that waits for the statement.
 //

@@ -13,10 +13,10 @@ namespace weir::node {
 
 class ChildService {
  public:
-  // A larger HTTP body is streamed, so that the broker never holds it whole.
+  // A larger HTTP body is streamed, so that the broker never buffers all of it.
   static constexpr size_t kWholeBodyBytesMax = 1 << 20;
 
-  // All arguments outlive the service. `engine_started` is set when the engine has opened, or has failed to.
+  // All arguments outlive the service. `engine_started` is set when engine startup has succeeded or failed.
   ChildService(runtime::Environment& environment, EngineHost& host, StatementGuard& guard, runtime::Event& engine_started)
       : environment_(environment),
         host_(host),
@@ -28,7 +28,7 @@ class ChildService {
   static Task<void> serve_stream(ChildService* self, std::unique_ptr<runtime::Stream> stream, runtime::StopToken stop);
 
  private:
-  // A request in progress. `gone` is requested when the broker closes the stream.
+  // A request in progress. A stop is requested on `gone` when the broker closes the stream.
   struct Exchange {
     runtime::Stream* stream;
     runtime::StopToken gone;

@@ -21,7 +21,7 @@
 
 namespace weir::node {
 
-// Specialize with a static `of(value)` that returns std::tie of the fields to send, for a struct that is only partly sent.
+// To serialize only some fields of a struct, specialize this with a static `of(value)` that returns std::tie of those fields.
 template <typename T>
 struct SentFields {};
 
@@ -151,7 +151,7 @@ void put(Writer& out, const T& value) {
 template <typename T>
 T get(Reader& in);
 
-// Every element takes at least one byte.
+// Reads an element count. Every element takes at least one byte, so a count above the remaining size is malformed.
 inline size_t get_count(Reader& in) {
   const auto count = static_cast<size_t>(in.varlong());
   return count <= in.remaining() ? count : static_cast<size_t>(in.fail());

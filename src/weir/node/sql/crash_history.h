@@ -1,10 +1,10 @@
-// Counts the crashes of the SQL process by what it was executing, and decides what the next process must not run. Performs no
-// I/O.
+// Attributes crashes of the SQL process to the object or statement that was executing, and decides which objects to pause and
+// which statements to reject after the restart. Performs no I/O.
 //
 // Owner: SqlSupervisor. The counts last until the broker stops.
 //
-// Invariants: at most kSuspectsMax objects and as many statements are tracked. Beyond that, the one with the oldest crash is
-// dropped.
+// Invariants: at most kSuspectsMax objects and kSuspectsMax statements are tracked. Beyond that, the entry with the oldest crash
+// is evicted.
 #pragma once
 
 #include <map>
@@ -17,7 +17,7 @@
 namespace weir::node {
 
 struct RejectedStatement {
-  uint64_t hash = 0;  // runtime::activity_hash of its text
+  uint64_t hash = 0;  // runtime::activity_hash of the statement text
   Duration remaining{0};
 };
 
@@ -27,7 +27,7 @@ class CrashHistory {
   static constexpr Duration kRejectionTime = 10min;
   static constexpr size_t kSuspectsMax = 1000;
 
-  // Records a crash. Returns true if its object must now be paused or its statement rejected.
+  // Records a crash. Returns true if the object that caused it must now be paused, or the statement rejected.
   bool record(const runtime::ChildExit& exit, MonoTime now);
 
   // Maps each object's name to the reason for pausing it.

@@ -19,8 +19,8 @@ namespace weir::node {
 
 using runtime::Task;
 
-// A node is ready before its views are, so calls may arrive before start() completes. They wait for it. Calls are made through
-// CallerEngine.
+// A node becomes ready before its views are recovered, so calls may arrive during start(). Such calls wait until startup
+// completes. Calls are made through CallerEngine.
 class EngineHost {
  public:
   // The arguments outlive the host. `environment` belongs to `engine_shard`. start() waits up to `lock_wait` for another process
@@ -30,12 +30,12 @@ class EngineHost {
   ~EngineHost();
 
   // Opens the engine on the cluster that `client` and `tls` describe. Propagates errors from Engine::open() and Dialer::secure().
-  // After an error, every call returns it.
+  // If startup fails, every later call returns the same error.
   Task<Result<void>> start(engine::EngineOptions options, client::ClientOptions client, std::optional<tls::Settings> tls = {});
   // Sets the nodes that are registered with the cluster (engine/cluster_membership.h). Makes a round trip to the engine's shard
   // even without an engine.
   Task<void> set_nodes(std::set<BrokerId> nodes);
-  // Makes all state durable. May be called if start() was not. No call may be in progress.
+  // Makes all state durable. Safe to call even if start() was never called. No other call may be in progress.
   Task<void> stop();
 
   bool is_ready() const { return engine_ != nullptr; }
@@ -67,7 +67,7 @@ class EngineHost {
   const Duration lock_wait_;
   engine::SessionRegistry sessions_;
   std::unique_ptr<Running> running_;
-  engine::Engine* engine_ = nullptr;  // null unless it is running
+  engine::Engine* engine_ = nullptr;  // null unless the engine is running
   runtime::Event has_started_;        // also set when startup fails
   Error unavailable_{ErrorCode::kUnavailable, "the SQL engine is starting"};
 };

@@ -47,7 +47,7 @@ Task<Result<void>> send_response(runtime::Stream* stream, Result<T> response) {
 // closed.
 Task<std::unique_ptr<runtime::Stream>> accept_stream(runtime::Executor* executor, runtime::ProcessLink* link);
 
-// Calls target.close() when `stop` is requested, or at once if it already is. `target` outlives it.
+// Calls target.close() when `stop` is requested, or immediately if it was already requested. `target` must outlive this object.
 template <typename Target>
 class CloseOnStop final : runtime::StopCallback {
  public:

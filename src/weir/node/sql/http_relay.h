@@ -18,8 +18,8 @@ class SqlSupervisor;
 
 class HttpRelay final : public console::SqlRoutes {
  public:
-  // Once this many requests wait for a process that misses its heartbeats, more are rejected, so that /healthz and /metrics still
-  // find a free connection.
+  // The maximum number of requests that may wait for an unresponsive SQL process. Further requests are rejected, so that
+  // connections remain available for /healthz and /metrics.
   static constexpr size_t kStalledRequestsMax = 64;
 
   // `waiting` counts the requests of all relays that have no response yet. Both references outlive the relay.

@@ -45,7 +45,7 @@ struct Heartbeat {
 
 // --- from the broker to the SQL process ---
 
-// Responds when the engine has recovered its objects, or has failed to.
+// The response is sent when engine recovery has succeeded or failed.
 struct WaitForEngine {
   using Response = void;
 };
@@ -124,7 +124,7 @@ struct GetUserId {
   using Response = std::optional<Uuid>;
   std::string user;
 };
-// Audit log calls, as in auth::AccessControl. `statement` is masked.
+// Audit log calls, as in auth::AccessControl. Secrets in `statement` are masked.
 struct BeginChange {
   using Response = void;
   auth::Caller caller;

@@ -1,4 +1,5 @@
-// Forwards the web console's reads to the SQL process. They never start the process: no objects exist until SQL is used.
+// Forwards the web console's reads to the SQL process. A read never starts the process, because no objects exist until SQL is
+// used.
 //
 // Owner: a user's UserContext.
 //

@@ -9,8 +9,8 @@ namespace weir::node {
 
 class SqlSupervisor;
 
-// Returns when either side has ended. If the process exits during the session, the client gets FATAL 57P02, or 57P01 when the
-// node is stopping; if there is no process, 57P03.
+// Returns when either side closes the session. If the SQL process exits during the session, the client gets FATAL 57P02, or 57P01
+// if the node is stopping. If the process is unavailable at the start, the client gets 57P03.
 runtime::Task<void> relay_session(runtime::Executor* executor, SqlSupervisor* supervisor, pgwire::Connection* client,
                                   pgwire::SessionStart start);
 

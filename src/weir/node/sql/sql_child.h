@@ -10,7 +10,7 @@
 
 namespace weir::node {
 
-// All pointers outlive the run.
+// The objects pointed to must outlive run_sql_child().
 struct SqlChildOptions {
   engine::EngineOptions engine;
   std::shared_ptr<const auth::Identity> identity;  // authenticates to other brokers
@@ -21,8 +21,8 @@ struct SqlChildOptions {
   const Process* process = nullptr;             // null in a simulation
 };
 
-// Serves until the broker closes the control stream, then makes everything durable. If the engine cannot open, the process keeps
-// running and returns that error to every request. Errors: the broker did not send ChildStart.
+// Serves until the broker closes the control stream, then makes all state durable. If the engine cannot open, the process keeps
+// running and returns that error to every request. Fails if the broker does not send ChildStart.
 runtime::Task<Result<void>> run_sql_child(runtime::Environment environment, SqlChildOptions options);
 
 }  // namespace weir::node

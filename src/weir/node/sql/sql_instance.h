@@ -1,4 +1,4 @@
-// One run of the SQL process, from its launch to its exit, as the broker sees it.
+// The broker's handle to one run of the SQL process, from launch to exit.
 //
 // Owner: SqlSupervisor, shared with the requests and sessions that use it. Call start(), wait() and close() in that order.
 //
@@ -34,9 +34,10 @@ class SqlInstance {
   SqlInstance(const SqlInstanceContext& context, std::unique_ptr<runtime::ChildProcess> process, uint64_t number);
 
   Task<void> start(ChildStart start);
-  // Asks the process to make everything durable and exit. Heartbeats end, so a process that takes too long is killed.
+  // Asks the process to make all state durable and exit. Heartbeats stop during shutdown, so the process is killed if it does not
+  // exit within the missed-heartbeat limit.
   void request_stop();
-  // Completes when the process has exited. If the broker terminated it, the description gives the reason.
+  // Completes when the process has exited. If the broker terminated the process, the result's description gives the reason.
   Task<runtime::ChildExit> wait();
   // Completes when all tasks that serve the process have ended.
   Task<void> close();

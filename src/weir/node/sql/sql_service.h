@@ -1,6 +1,6 @@
 // The node's SQL component. The engine runs in a child process (sql_child.h); this class is the broker's interface to it.
 //
-// A node is ready before its views are: their state is recovered while clients are served.
+// A node becomes ready before its views do: view state is recovered while the broker already serves clients.
 //
 // Shard: runs on the broker shard.
 #pragma once
@@ -32,11 +32,11 @@ class SqlService final : public Component, public pgwire::SessionRunner {
   SqlService(NodeContext& context, const Broker& broker, const auth::AccessControl& access_control);
   ~SqlService() override;
 
-  // Sets the listener whose address other nodes report for this node's objects. Call it before serve(); the listener is open by
-  // then.
+  // Sets the PostgreSQL listener to advertise. Other nodes direct users to its address for this node's objects. Call before
+  // serve(); the listener must be open when serve() runs.
   void advertise(const PgService& listener) { pg_service_ = &listener; }
   Task<Result<void>> serve() override;
-  // May be called twice.
+  // Safe to call more than once.
   Task<Result<void>> stop() override;
 
   // The returned objects act with the permissions of `caller`. The service must outlive them.

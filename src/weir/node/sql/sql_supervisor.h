@@ -21,22 +21,23 @@ class SqlSupervisor {
   // How long a request waits for a restart.
   static constexpr Duration kAcquireWaitMax = 5s;
 
-  // Without `launcher`, the node has no SQL.
+  // If `launcher` is null, SQL is disabled on this node.
   SqlSupervisor(runtime::Environment environment, runtime::ChildLauncher* launcher)
       : environment_(environment), launcher_(launcher), tasks_(environment.executor) {}
 
-  // Every process gets `start`, with the current nodes and crash history added. The references outlive the supervisor.
+  // `start` is sent to every launched process, with the current nodes and crash history added. The references must outlive the
+  // supervisor.
   void start(server::Services& services, const auth::AccessControl& access_control, RegisteredNodes& nodes, ChildStart start);
   // Starts the process and keeps it running from now on.
   void request_start() { start_requested_.set(); }
-  // Completes when the process has exited. May be called twice.
+  // Completes when the process has exited. Safe to call more than once.
   Task<void> stop();
 
   // Returns the running process, starting it if necessary. Its engine may still be recovering. Errors: kUnavailable.
   Task<Result<std::shared_ptr<SqlInstance>>> acquire();
   // Returns the running process once its engine is ready, or null after `within`. Does not start the process.
   Task<std::shared_ptr<SqlInstance>> wait_for_engine(Duration within);
-  // Returns null between a crash and the restart.
+  // Returns the running process, or null if none is running, such as between a crash and the restart.
   const std::shared_ptr<SqlInstance>& current() const { return current_; }
 
   // Returns true if SQL has never been used, in which case no objects exist.

@@ -1,5 +1,5 @@
-// The engine's view of the disk, on which jobs run out of space before the broker's logs do. A job that gets kNoSpace waits and
-// retries.
+// A Disk wrapper for the engine that fails job writes early, so that free space remains for the broker's logs. A job that gets
+// kNoSpace waits and retries.
 //
 // Owner: SqlChild.
 //
