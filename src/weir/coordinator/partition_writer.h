@@ -132,7 +132,7 @@ class PartitionWriter : public std::enable_shared_from_this<PartitionWriter<Writ
       const Deadline deadline = Deadline::at(self->next_give_up());
       const replication::PartitionRef partition = self->led();
       Result<void> committed = fail(ErrorCode::kNotLeaderOrFollower);
-      if (partition) committed = co_await partition->committed(last, self->place_.epoch, deadline);
+      if (partition) committed = co_await partition->wait_committed(last, self->place_.epoch, deadline);
       if (self->closed_) break;
       if (committed) {
         self->commit_front();

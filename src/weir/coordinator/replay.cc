@@ -24,7 +24,7 @@ class Replay {
     const Offset end = partition->log_end_offset();
     if (at_ < end) {
       const Deadline patience = Deadline::at(executor.now() + kCommitPatience);
-      WEIR_CO_CHECK(co_await partition->committed(end.prev(), place_.epoch, patience));
+      WEIR_CO_CHECK(co_await partition->wait_committed(end.prev(), place_.epoch, patience));
     }
     while (at_ < end && !listener_.is_over()) {
       const Offset before = at_;

@@ -25,16 +25,16 @@ void DirectoryAssignments::check_assignment(const Partition& partition, const me
 }
 
 void DirectoryAssignments::on_log_dir_changed(const PartitionId& partition) {
-  due_.insert(partition);
-  has_due_.set();
+  pending_partitions_.insert(partition);
+  has_pending_.set();
 }
 
 Task<void> DirectoryAssignments::run(metadata::ControllerLink& controller, runtime::StopToken stop) {
   for (;;) {
-    const Result<void> woken = co_await has_due_.wait(environment_.executor, Deadline::never(), stop);
+    const Result<void> woken = co_await has_pending_.wait(environment_.executor, Deadline::never(), stop);
     if (!woken) co_return;
     const bool done = co_await report(controller, stop);
-    if (due_.empty()) has_due_.reset();
+    if (pending_partitions_.empty()) has_pending_.reset();
     if (done) continue;
     const Result<void> slept =
         co_await runtime::sleep_until(environment_.executor, environment_.executor.now() + kRetryBackoff, stop);
@@ -46,7 +46,7 @@ Task<void> DirectoryAssignments::run(metadata::ControllerLink& controller, runti
 Task<bool> DirectoryAssignments::report(metadata::ControllerLink& controller, runtime::StopToken stop) {
   std::map<Uuid, std::map<Uuid, std::vector<PartitionIndex>>> found;
   std::vector<PartitionId> requested;
-  for (const PartitionId& id : due_) {
+  for (const PartitionId& id : pending_partitions_) {
     if (requested.size() == kReplicasPerRequest) break;
     requested.push_back(id);
     const PartitionRef partition = partitions_.find(id.topic_id, id.index);
@@ -69,7 +69,7 @@ Task<bool> DirectoryAssignments::report(metadata::ControllerLink& controller, ru
     const Result<AssignReplicasToDirsResponse> response = co_await controller.send(std::move(request), {deadline, stop});
     if (!response || response->error_code != ErrorCode::kNone) co_return false;
   }
-  for (const PartitionId& id : requested) due_.erase(id);
+  for (const PartitionId& id : requested) pending_partitions_.erase(id);
   co_return true;
 }
 

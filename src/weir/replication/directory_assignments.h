@@ -38,9 +38,9 @@ class DirectoryAssignments {
   void check_assignment(const Partition& partition, const metadata::Partition& state);
   // Schedules a report for a partition whose log has moved.
   void on_log_dir_changed(const PartitionId& partition);
-  void remove_partition(const PartitionId& partition) { due_.erase(partition); }
+  void remove_partition(const PartitionId& partition) { pending_partitions_.erase(partition); }
   void set_epoch(BrokerEpoch epoch) { epoch_ = epoch; }
-  bool empty() const { return due_.empty(); }
+  bool empty() const { return pending_partitions_.empty(); }
   // Runs until `stop` is requested.
   runtime::Task<void> run(metadata::ControllerLink& controller, runtime::StopToken stop);
 
@@ -54,8 +54,8 @@ class DirectoryAssignments {
   BrokerId self_;
   bool has_multiple_dirs_;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
-  std::set<PartitionId> due_;
-  runtime::Event has_due_;
+  std::set<PartitionId> pending_partitions_;
+  runtime::Event has_pending_;
 };
 
 }  // namespace weir::replication

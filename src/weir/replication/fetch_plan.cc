@@ -35,26 +35,27 @@ void FetchPlan::back_off(MonoTime now) {
   ready_at_ = now + delay_;
 }
 
-LogChange FetchPlan::accept(const FetchPosition& requested, const FetchOutcome& response, const FollowerLog& log, MonoTime now) {
+LogChange FetchPlan::handle_response(const FetchPosition& requested, const FetchOutcome& response, const FollowerLog& log,
+                                     MonoTime now) {
   if (requested != position(log)) return {};
   if (response.error == ErrorCode::kOffsetOutOfRange && kind_ == RequestKind::kRecords) {
-    kind_ = RequestKind::kRange;
+    kind_ = RequestKind::kOffsetRange;
     return {};
   }
   if (response.error != ErrorCode::kNone) {
     back_off(now);
     return {};
   }
-  if (kind_ == RequestKind::kRange) return accept_range(response, log, now);
+  if (kind_ == RequestKind::kOffsetRange) return handle_offset_range(response, log, now);
   if (response.diverging) {
     // Truncate even if no record is removed, to drop a local epoch that has no records.
     return {.truncate_to = std::min(shared_end(*response.diverging), log.end)};
   }
-  return accept_records(response, log, now);
+  return handle_records(response, log, now);
 }
 
 // The fetch offset was out of range: the leader's log starts after the local log ends, or ends before it.
-LogChange FetchPlan::accept_range(const FetchOutcome& response, const FollowerLog& log, MonoTime now) {
+LogChange FetchPlan::handle_offset_range(const FetchOutcome& response, const FollowerLog& log, MonoTime now) {
   kind_ = RequestKind::kRecords;
   if (response.log_start > log.end) return {.restart_at = response.log_start, .high_watermark = response.log_start};
   if (response.log_end < log.end) return {.truncate_to = response.log_end};
@@ -62,7 +63,7 @@ LogChange FetchPlan::accept_range(const FetchOutcome& response, const FollowerLo
   return {};
 }
 
-LogChange FetchPlan::accept_records(const FetchOutcome& response, const FollowerLog& log, MonoTime now) {
+LogChange FetchPlan::handle_records(const FetchOutcome& response, const FollowerLog& log, MonoTime now) {
   LogChange change;
   Offset end = log.end;
   for (const FetchedBatch& batch : response.batches) {

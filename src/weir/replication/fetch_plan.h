@@ -1,6 +1,6 @@
 // The follower side of the replication protocol: the next request, and the log changes that a response requires.
 //
-//   begin() -> next() -> leader -> accept() -> truncate or append; advance log start and high watermark -> next() ...
+//   begin() -> next() -> leader -> handle_response() -> truncate or append; advance log start and high watermark -> next() ...
 //
 // Owner: FollowerState. The class does no I/O. The caller passes in the log's offsets and applies each LogChange completely
 // before the next call.
@@ -34,8 +34,8 @@ struct FollowerLog {
 };
 
 enum class RequestKind : uint8_t {
-  kRecords,  // Fetch
-  kRange,    // ListOffsets, for the leader's log start and end offsets
+  kRecords,      // Fetch
+  kOffsetRange,  // ListOffsets, for the leader's log start and end offsets
 };
 
 struct FetchPosition {
@@ -64,7 +64,7 @@ struct FetchOutcome {
   std::optional<Divergence> diverging;
   std::vector<FetchedBatch> batches;
   Offset log_start = kNoOffset;
-  Offset log_end = kNoOffset;  // set only for kRange
+  Offset log_end = kNoOffset;  // set only for kOffsetRange
   Offset high_watermark = kNoOffset;
 };
 
@@ -93,13 +93,13 @@ class FetchPlan {
   MonoTime ready_at() const { return ready_at_; }
 
   // Ignores the response if `requested` is no longer the current position.
-  LogChange accept(const FetchPosition& requested, const FetchOutcome& response, const FollowerLog& log, MonoTime now);
+  LogChange handle_response(const FetchPosition& requested, const FetchOutcome& response, const FollowerLog& log, MonoTime now);
 
  private:
   FetchPosition position(const FollowerLog& log) const;
   void back_off(MonoTime now);
-  LogChange accept_range(const FetchOutcome& response, const FollowerLog& log, MonoTime now);
-  LogChange accept_records(const FetchOutcome& response, const FollowerLog& log, MonoTime now);
+  LogChange handle_offset_range(const FetchOutcome& response, const FollowerLog& log, MonoTime now);
+  LogChange handle_records(const FetchOutcome& response, const FollowerLog& log, MonoTime now);
 
   LeaderEpoch leader_epoch_;
   RequestKind kind_ = RequestKind::kRecords;

@@ -31,7 +31,8 @@ TEST(FetchPlan, derives_the_position_from_the_log) {
   for (int i = 0; i < 3; ++i) {
     const FetchPosition position = next_position(plan, kLogTo100);
     EXPECT_EQ(position, (FetchPosition{RequestKind::kRecords, kEpoch, Offset(100), LeaderEpoch(4)}));
-    EXPECT_TRUE(is_nothing(plan.accept(position, {.log_start = Offset(10), .high_watermark = Offset(40)}, kLogTo100, at(0s))));
+    EXPECT_TRUE(
+        is_nothing(plan.handle_response(position, {.log_start = Offset(10), .high_watermark = Offset(40)}, kLogTo100, at(0s))));
   }
 }
 
@@ -60,7 +61,7 @@ TEST(FetchPlan, truncates_at_the_divergence) {
                                 .batches = {{Offset(100), Offset(101), kEpoch}},
                                 .log_start = Offset(20),
                                 .high_watermark = Offset(100)};
-    const LogChange change = plan.accept(next_position(plan, kLogTo100), response, kLogTo100, at(0s));
+    const LogChange change = plan.handle_response(next_position(plan, kLogTo100), response, kLogTo100, at(0s));
     EXPECT_EQ(change.truncate_to, Offset(truncation));
     EXPECT_EQ(change.append, 0u);
     EXPECT_FALSE(change.high_watermark || change.log_start || change.restart_at);
@@ -81,10 +82,10 @@ TEST(FetchPlan, ignores_stale_responses) {
   const FetchOutcome response{
       .batches = {{Offset(100), Offset(105), kEpoch}}, .log_start = Offset(10), .high_watermark = Offset(103)};
   for (const FetchPosition& old : {of_older_epoch, from_elsewhere, after_another}) {
-    EXPECT_TRUE(is_nothing(plan.accept(old, response, kLogTo100, at(0s))));
-    EXPECT_TRUE(is_nothing(plan.accept(old, {.error = ErrorCode::kOffsetOutOfRange}, kLogTo100, at(0s))));
+    EXPECT_TRUE(is_nothing(plan.handle_response(old, response, kLogTo100, at(0s))));
+    EXPECT_TRUE(is_nothing(plan.handle_response(old, {.error = ErrorCode::kOffsetOutOfRange}, kLogTo100, at(0s))));
   }
-  const LogChange change = plan.accept(now, response, kLogTo100, at(0s));
+  const LogChange change = plan.handle_response(now, response, kLogTo100, at(0s));
   EXPECT_EQ(change.append, 1u);
   EXPECT_EQ(change.high_watermark, Offset(103));
 }
@@ -94,25 +95,25 @@ TEST(FetchPlan, ignores_stale_responses) {
 // from its successor are appended.
 TEST(FetchPlan, accepts_batches_in_order) {
   FetchPlan plan(kEpoch);
-  const auto accept = [&](std::vector<FetchedBatch> batches, int64_t log_start, int64_t high_watermark) {
+  const auto handle_response = [&](std::vector<FetchedBatch> batches, int64_t log_start, int64_t high_watermark) {
     const FetchOutcome response{
         .batches = std::move(batches), .log_start = Offset(log_start), .high_watermark = Offset(high_watermark)};
-    return plan.accept(next_position(plan, kLogTo100, at(99s)), response, kLogTo100, at(0s));
+    return plan.handle_response(next_position(plan, kLogTo100, at(99s)), response, kLogTo100, at(0s));
   };
   const FetchedBatch first{Offset(100), Offset(105), LeaderEpoch(4)};
   const FetchedBatch after_gap{Offset(110), Offset(120), kEpoch};
 
-  const LogChange all = accept({first, after_gap}, 30, 500);
+  const LogChange all = handle_response({first, after_gap}, 30, 500);
   EXPECT_EQ(all.append, 2u);
   EXPECT_EQ(all.log_start, Offset(30));
   EXPECT_EQ(all.high_watermark, Offset(120));
   EXPECT_EQ(plan.ready_at(), at(0s));
 
-  EXPECT_EQ(accept({first, {Offset(105), Offset(106), kEpoch.next()}}, 10, 40).append, 1u);
+  EXPECT_EQ(handle_response({first, {Offset(105), Offset(106), kEpoch.next()}}, 10, 40).append, 1u);
   EXPECT_GT(plan.ready_at(), at(0s));
-  EXPECT_EQ(accept({after_gap, first}, 10, 40).append, 1u);
-  EXPECT_EQ(accept({{Offset(99), Offset(105), kEpoch}}, 10, 40).append, 0u);
-  EXPECT_TRUE(is_nothing(accept({}, 5, 30)));
+  EXPECT_EQ(handle_response({after_gap, first}, 10, 40).append, 1u);
+  EXPECT_EQ(handle_response({{Offset(99), Offset(105), kEpoch}}, 10, 40).append, 0u);
+  EXPECT_TRUE(is_nothing(handle_response({}, 5, 30)));
 }
 
 // Property: errors are retried with a backoff that doubles up to one second and resets on the first success. Fails if a follower
@@ -121,13 +122,13 @@ TEST(FetchPlan, backs_off) {
   FetchPlan plan(kEpoch);
   MonoTime now = at(0s);
   for (const Duration delay : {50ms, 100ms, 200ms, 400ms, 800ms, 1000ms, 1000ms}) {
-    plan.accept(next_position(plan, kLogTo100, now), {.error = ErrorCode::kNotLeaderOrFollower}, kLogTo100, now);
+    plan.handle_response(next_position(plan, kLogTo100, now), {.error = ErrorCode::kNotLeaderOrFollower}, kLogTo100, now);
     EXPECT_EQ(plan.ready_at(), now + delay);
     EXPECT_FALSE(plan.next(kLogTo100, false, now));
     now = plan.ready_at();
   }
-  plan.accept(next_position(plan, kLogTo100, now), {}, kLogTo100, now);
-  plan.accept(next_position(plan, kLogTo100, now), {.error = ErrorCode::kRequestTimedOut}, kLogTo100, now);
+  plan.handle_response(next_position(plan, kLogTo100, now), {}, kLogTo100, now);
+  plan.handle_response(next_position(plan, kLogTo100, now), {.error = ErrorCode::kRequestTimedOut}, kLogTo100, now);
   EXPECT_EQ(plan.ready_at(), now + 50ms);
 }
 
@@ -143,11 +144,11 @@ TEST(FetchPlan, recovers_from_offset_out_of_range) {
   } kRanges[] = {{200, 300, Offset(200), std::nullopt}, {0, 90, std::nullopt, Offset(90)}, {50, 150, std::nullopt, std::nullopt}};
   for (const auto& [start, end, restart, truncation] : kRanges) {
     FetchPlan plan(kEpoch);
-    EXPECT_TRUE(
-        is_nothing(plan.accept(next_position(plan, kLogTo100), {.error = ErrorCode::kOffsetOutOfRange}, kLogTo100, at(0s))));
+    EXPECT_TRUE(is_nothing(
+        plan.handle_response(next_position(plan, kLogTo100), {.error = ErrorCode::kOffsetOutOfRange}, kLogTo100, at(0s))));
     const FetchPosition range = next_position(plan, kLogTo100);
-    EXPECT_EQ(range.kind, RequestKind::kRange);
-    const LogChange change = plan.accept(range, {.log_start = Offset(start), .log_end = Offset(end)}, kLogTo100, at(0s));
+    EXPECT_EQ(range.kind, RequestKind::kOffsetRange);
+    const LogChange change = plan.handle_response(range, {.log_start = Offset(start), .log_end = Offset(end)}, kLogTo100, at(0s));
     EXPECT_EQ(change.restart_at, restart);
     EXPECT_EQ(change.high_watermark, restart);
     EXPECT_EQ(change.truncate_to, truncation);
@@ -163,7 +164,7 @@ TEST(FetchPlan, starts_inside_a_batch) {
   const FetchOutcome response{.batches = {{Offset(100), Offset(110), LeaderEpoch(3)}, {Offset(110), Offset(111), LeaderEpoch(3)}},
                               .log_start = Offset(105),
                               .high_watermark = Offset(111)};
-  const LogChange change = plan.accept(next_position(plan, empty), response, empty, at(0s));
+  const LogChange change = plan.handle_response(next_position(plan, empty), response, empty, at(0s));
   EXPECT_EQ(change.restart_at, Offset(100));
   EXPECT_EQ(change.append, 2u);
   EXPECT_EQ(change.log_start, Offset(105));

@@ -43,23 +43,23 @@ void Fetcher::set_endpoint(std::optional<runtime::Endpoint> endpoint) {
   changed_.set();
 }
 
-void Fetcher::mark_due(const PartitionId& id, PartitionFetchState& followed) {
-  if (std::exchange(followed.is_due, true)) return;
-  due_.push_back(id);
+void Fetcher::mark_dirty(const PartitionId& id, PartitionFetchState& followed) {
+  if (std::exchange(followed.is_dirty, true)) return;
+  dirty_partitions_.push_back(id);
   changed_.set();
 }
 
 void Fetcher::follow(const PartitionId& partition) {
   PartitionFetchState& followed = followed_[partition];
   followed.is_assigned = true;
-  mark_due(partition, followed);
+  mark_dirty(partition, followed);
 }
 
 void Fetcher::remove_partition(const PartitionId& partition) {
   const auto found = followed_.find(partition);
   if (found == followed_.end()) return;
   found->second.is_assigned = false;
-  mark_due(partition, found->second);
+  mark_dirty(partition, found->second);
 }
 
 // The next request opens a new session with all partitions.
@@ -68,7 +68,7 @@ void Fetcher::reset_session() {
   session_size_ = 0;
   for (auto& [id, followed] : followed_) {
     followed.requested.reset();
-    mark_due(id, followed);
+    mark_dirty(id, followed);
   }
 }
 
@@ -77,8 +77,8 @@ Task<void> Fetcher::run(runtime::StopToken stop) {
   bool is_reachable = true;
   while (!stop.stop_requested()) {
     changed_.reset();
-    co_await begin_following_due();
-    if (!endpoint_ || (due_.empty() && session_size_ == 0)) {
+    co_await begin_following_dirty_partitions();
+    if (!endpoint_ || (dirty_partitions_.empty() && session_size_ == 0)) {
       (void)co_await changed_.wait(executor, Deadline::never(), stop);
       continue;
     }
@@ -92,7 +92,7 @@ Task<void> Fetcher::run(runtime::StopToken stop) {
       is_reachable = true;
       if (*connection != connection_) reset_session();
       connection_ = *connection;
-      Round round = next_round();
+      Round round = prepare_round();
       if (!round.ranges.empty()) co_await fetch_offset_ranges(**connection, std::move(round.ranges), stop);
       if (session_size_ == 0) {
         session_id_ = session_epoch_ = 0;
@@ -106,15 +106,15 @@ Task<void> Fetcher::run(runtime::StopToken stop) {
   }
 }
 
-Task<void> Fetcher::begin_following_due() {
-  const std::vector<PartitionId> due = due_;
+Task<void> Fetcher::begin_following_dirty_partitions() {
+  const std::vector<PartitionId> due = dirty_partitions_;
   for (const PartitionId& id : due) {
     const PartitionRef partition = partitions_.find(id.topic_id, id.index);
     if (partition && partition->must_begin_following()) co_await partition->begin_following();
   }
 }
 
-Fetcher::Round Fetcher::next_round() {
+Fetcher::Round Fetcher::prepare_round() {
   Round round;
   FetchRequest& request = round.fetch;
   request.replica_state = {.replica_id = self_.id, .replica_epoch = self_.epoch};
@@ -122,38 +122,38 @@ Fetcher::Round Fetcher::next_round() {
   request.max_bytes = kBytesMax;
   request.session_id = session_id_;
   request.session_epoch = session_epoch_;
-  std::vector<PartitionId> due = std::exchange(due_, {});
+  std::vector<PartitionId> due = std::exchange(dirty_partitions_, {});
   std::ranges::sort(due);
   for (const PartitionId& id : due) {
     const auto found = followed_.find(id);
-    WEIR_ASSERT(found != followed_.end() && found->second.is_due);
-    found->second.is_due = false;
-    add(round, id, found->second);
+    WEIR_ASSERT(found != followed_.end() && found->second.is_dirty);
+    found->second.is_dirty = false;
+    add_to_round(round, id, found->second);
     if (!found->second.is_assigned) followed_.erase(found);
   }
   changed_.reset();  // the partitions that are due again were just examined
   return round;
 }
 
-void Fetcher::add(Round& round, const PartitionId& id, PartitionFetchState& followed) {
+void Fetcher::add_to_round(Round& round, const PartitionId& id, PartitionFetchState& followed) {
   const PartitionRef partition = followed.is_assigned ? partitions_.find(id.topic_id, id.index) : PartitionRef();
   std::optional<FetchPosition> position = partition ? partition->next_fetch() : std::nullopt;
   const MonoTime now = environment_.executor.now();
-  const bool is_throttled = position && partitions_.fetched().must_wait(id, partitions_.described(id), self_.id, now);
+  const bool is_throttled = position && partitions_.fetched().should_throttle(id, partitions_.described(id), self_.id, now);
   if (is_throttled) position.reset();
-  if (!position || position->kind == RequestKind::kRange) remove_from_session(round, id, followed);
+  if (!position || position->kind == RequestKind::kOffsetRange) remove_from_session(round, id, followed);
   if (!partition) return;
   if (!position) {
     const MonoTime at = is_throttled ? now + kThrottleBackoff : partition->next_fetch_time();
     if (at == kFarFuture) return;
     // The partition is backing off, throttled or waiting for its disk.
     round.wait = std::clamp<Duration>(at - now, kRetryBackoff, round.wait);
-    mark_due(id, followed);
+    mark_dirty(id, followed);
     return;
   }
-  if (position->kind == RequestKind::kRange) {
+  if (position->kind == RequestKind::kOffsetRange) {
     round.ranges.emplace_back(id, *position);
-    mark_due(id, followed);
+    mark_dirty(id, followed);
     return;
   }
   if (followed.requested == position) return;
@@ -208,7 +208,7 @@ Task<void> Fetcher::process_response(FetchResponse response) {
       const auto found = followed_.find(id);
       partitions_.fetched().count(id, data.records.size(), environment_.executor.now());
       if (found == followed_.end() || !found->second.requested) continue;
-      mark_due(id, found->second);
+      mark_dirty(id, found->second);
       const FetchPosition requested = *found->second.requested;
       PartitionRef partition = partitions_.find(id.topic_id, id.index);
       if (!partition) continue;

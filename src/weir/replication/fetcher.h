@@ -59,7 +59,7 @@ class Fetcher {
  private:
   struct PartitionFetchState {
     bool is_assigned = true;
-    bool is_due = false;                     // the partition is listed in due_
+    bool is_dirty = false;                   // the partition is listed in dirty_partitions_
     std::optional<FetchPosition> requested;  // the position in the leader's fetch session
   };
   // The requests of one iteration.
@@ -69,11 +69,11 @@ class Fetcher {
     Duration wait = std::chrono::milliseconds(kWaitMs);
   };
 
-  void mark_due(const PartitionId& id, PartitionFetchState& followed);
+  void mark_dirty(const PartitionId& id, PartitionFetchState& followed);
   void reset_session();
-  runtime::Task<void> begin_following_due();
-  Round next_round();
-  void add(Round& round, const PartitionId& id, PartitionFetchState& followed);
+  runtime::Task<void> begin_following_dirty_partitions();
+  Round prepare_round();
+  void add_to_round(Round& round, const PartitionId& id, PartitionFetchState& followed);
   void remove_from_session(Round& round, const PartitionId& id, PartitionFetchState& followed);
   runtime::Task<bool> fetch(rpc::Connection& connection, protocol::FetchRequest request, runtime::StopToken stop);
   runtime::Task<void> process_response(protocol::FetchResponse response);
@@ -87,7 +87,7 @@ class Fetcher {
   BrokerId leader_;
   std::optional<runtime::Endpoint> endpoint_;
   std::map<PartitionId, PartitionFetchState> followed_;
-  std::vector<PartitionId> due_;
+  std::vector<PartitionId> dirty_partitions_;
   runtime::Event changed_;
   rpc::ConnectionPtr connection_;  // the connection of the fetch session
   int32_t session_id_ = 0;

@@ -32,18 +32,18 @@ FollowerLog FollowerState::view(Offset high_watermark) const {
 }
 
 LogChange FollowerState::begin(Offset high_watermark) const {
-  WEIR_ASSERT(!has_begun_, epoch_);
+  WEIR_ASSERT(!is_initialized_, epoch_);
   return plan_.begin(view(high_watermark));
 }
 
 std::optional<FetchPosition> FollowerState::next_fetch(Offset high_watermark) const {
-  if (!has_begun_) return std::nullopt;
+  if (!is_initialized_) return std::nullopt;
   // The fetch offset acknowledges the records below it, and unwritten records would not survive a crash of this process.
   if (log_.written_end() < log_.end_offset() || log_.latest_epoch() > epoch_) return std::nullopt;
   return plan_.next(view(high_watermark), log_.options().flush_on_ack, executor_.now());
 }
 
-LogUpdate FollowerState::accept(const FetchPosition& requested, const LeaderResponse& response, Offset high_watermark) {
+LogUpdate FollowerState::handle_response(const FetchPosition& requested, const LeaderResponse& response, Offset high_watermark) {
   const SharedBytes records = response.records.joined();
   FetchOutcome outcome{.error = response.error,
                        .diverging = {},
@@ -52,13 +52,13 @@ LogUpdate FollowerState::accept(const FetchPosition& requested, const LeaderResp
                        .log_end = response.log_end,
                        .high_watermark = response.high_watermark};
   if (response.diverging) outcome.diverging = {*response.diverging, log_.end_offset_for_epoch(response.diverging->leader_epoch)};
-  const LogChange change = plan_.accept(requested, outcome, view(high_watermark), executor_.now());
+  const LogChange change = plan_.handle_response(requested, outcome, view(high_watermark), executor_.now());
   WEIR_ASSERT(change.append <= outcome.batches.size(), change.append, outcome.batches.size());
   return {change, change.append > 0 ? records.slice(0, bytes_of(records, change.append)) : SharedBytes()};
 }
 
 void FollowerState::on_update_failed(const FetchPosition& requested, ErrorCode error, Offset high_watermark) {
-  (void)plan_.accept(requested, {.error = error}, view(high_watermark), executor_.now());
+  (void)plan_.handle_response(requested, {.error = error}, view(high_watermark), executor_.now());
 }
 
 }  // namespace weir::replication

@@ -41,16 +41,16 @@ class FollowerState {
   FollowerState(const runtime::Executor& executor, const storage::Log& log, LeaderEpoch epoch)
       : executor_(executor), log_(log), epoch_(epoch), plan_(epoch) {}
 
-  // Returns the change to apply before the first fetch. Call mark_begun() afterwards.
+  // Returns the change to apply before the first fetch. Call mark_initialized() afterwards.
   LogChange begin(Offset high_watermark) const;
-  void mark_begun() { has_begun_ = true; }
-  bool has_begun() const { return has_begun_; }
+  void mark_initialized() { is_initialized_ = true; }
+  bool is_initialized() const { return is_initialized_; }
 
   // Returns nullopt while the follower backs off until ready_at(), or waits for its log to be written or fsynced.
   std::optional<FetchPosition> next_fetch(Offset high_watermark) const;
   MonoTime ready_at() const { return plan_.ready_at(); }
   // The update is empty if `requested` is out of date.
-  LogUpdate accept(const FetchPosition& requested, const LeaderResponse& response, Offset high_watermark);
+  LogUpdate handle_response(const FetchPosition& requested, const LeaderResponse& response, Offset high_watermark);
   // Backs off because the update for `requested` could not be applied.
   void on_update_failed(const FetchPosition& requested, ErrorCode error, Offset high_watermark);
 
@@ -61,7 +61,7 @@ class FollowerState {
   const storage::Log& log_;
   LeaderEpoch epoch_;
   FetchPlan plan_;
-  bool has_begun_ = false;
+  bool is_initialized_ = false;
 };
 
 }  // namespace weir::replication

@@ -16,13 +16,13 @@ bool EligibleBrokers::contains(BrokerId broker, BrokerEpoch epoch) const {
 }
 
 bool Follower::is_caught_up(Offset log_end, MonoTime now, Duration lag_max) const {
-  return end >= log_end || (caught_up && now - *caught_up <= lag_max);
+  return end >= log_end || (last_caught_up && now - *last_caught_up <= lag_max);
 }
 
 Followers::Followers(const metadata::Partition& state, BrokerId leader, MonoTime now) : leader_(leader) {
   apply(state);
   for (Follower& follower : followers_) {
-    if (contains_broker(state.isr, follower.id)) follower.caught_up = now;
+    if (contains_broker(state.isr, follower.id)) follower.last_caught_up = now;
   }
 }
 
@@ -38,7 +38,7 @@ void Followers::apply(const metadata::Partition& state) {
 
 void Followers::on_log_growth(Offset end, MonoTime now) {
   for (Follower& follower : followers_) {
-    if (follower.end >= end) follower.caught_up = now;
+    if (follower.end >= end) follower.last_caught_up = now;
   }
 }
 
@@ -47,31 +47,31 @@ const Follower* Followers::find(BrokerId broker) const {
   return found == followers_.end() ? nullptr : &*found;
 }
 
-Result<std::optional<storage::EpochEnd>> Followers::fetched(const FollowerFetch& fetch, const storage::EpochEnd& known,
-                                                            LeaderLog log, MonoTime now) {
+Result<std::optional<storage::EpochEnd>> Followers::on_fetch(const FollowerFetch& fetch, const storage::EpochEnd& epoch_end,
+                                                             LeaderLog log, MonoTime now) {
   WEIR_ASSERT(log.start <= log.end, log.start, log.end);
   const auto follower = std::ranges::find(followers_, fetch.broker, &Follower::id);
   if (follower == followers_.end()) return fail(ErrorCode::kUnknownTopicOrPartition);
   if (fetch.broker_epoch < follower->epoch) return fail(ErrorCode::kNotLeaderOrFollower);
   if (fetch.offset < log.start) return fail(ErrorCode::kOffsetOutOfRange);
   if (fetch.last_fetched_epoch != kNoLeaderEpoch) {
-    if (known.end_offset == kNoOffset) return fail(ErrorCode::kOffsetOutOfRange);
-    WEIR_ASSERT(known.leader_epoch <= fetch.last_fetched_epoch, known.leader_epoch, fetch.last_fetched_epoch);
-    if (known.leader_epoch < fetch.last_fetched_epoch || known.end_offset < fetch.offset) return known;
+    if (epoch_end.end_offset == kNoOffset) return fail(ErrorCode::kOffsetOutOfRange);
+    WEIR_ASSERT(epoch_end.leader_epoch <= fetch.last_fetched_epoch, epoch_end.leader_epoch, fetch.last_fetched_epoch);
+    if (epoch_end.leader_epoch < fetch.last_fetched_epoch || epoch_end.end_offset < fetch.offset) return epoch_end;
   }
   if (fetch.offset > log.end) return fail(ErrorCode::kOffsetOutOfRange);
 
   // A follower that has lost records is no longer caught up, however recently it was.
   if (fetch.offset < follower->end) {
-    follower->caught_up.reset();
+    follower->last_caught_up.reset();
     follower->leader_end = kNoOffset;
   }
   // A follower that never reaches a moving log end counts as caught up as of its previous fetch if it has reached the end of that
   // time.
   if (fetch.offset >= log.end) {
-    follower->caught_up = now;
+    follower->last_caught_up = now;
   } else if (follower->leader_end != kNoOffset && fetch.offset >= follower->leader_end) {
-    follower->caught_up = std::max(follower->caught_up.value_or(follower->last_fetch), follower->last_fetch);
+    follower->last_caught_up = std::max(follower->last_caught_up.value_or(follower->last_fetch), follower->last_fetch);
   }
   follower->epoch = fetch.broker_epoch;
   follower->end = fetch.offset;

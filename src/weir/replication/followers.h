@@ -57,9 +57,9 @@ struct FollowerFetch {
 
 struct Follower {
   BrokerId id;
-  BrokerEpoch epoch = kNoBrokerEpoch;  // the broker epoch in its last fetch
-  Offset end = kNoOffset;              // kNoOffset before its first fetch
-  std::optional<MonoTime> caught_up;   // when it last had all of the leader's records
+  BrokerEpoch epoch = kNoBrokerEpoch;      // the broker epoch in its last fetch
+  Offset end = kNoOffset;                  // kNoOffset before its first fetch
+  std::optional<MonoTime> last_caught_up;  // when it last had all of the leader's records
   MonoTime last_fetch;
   Offset leader_end = kNoOffset;  // the leader's log end offset at its last fetch
 
@@ -75,14 +75,14 @@ class Followers {
   // Applies a change of the replica set within the leader epoch. Remaining followers keep their state.
   void apply(const metadata::Partition& state);
 
-  // Handles a fetch in this leader epoch. `known` is Log::end_offset_for_epoch(fetch.last_fetched_epoch). If the logs diverge,
-  // returns the diverging epoch for the response and ignores the fetch. Otherwise records the follower's end offset and returns
-  // nullopt.
+  // Handles a fetch in this leader epoch. `epoch_end` is Log::end_offset_for_epoch(fetch.last_fetched_epoch). If the logs
+  // diverge, returns the diverging epoch for the response and ignores the fetch. Otherwise records the follower's end offset and
+  // returns nullopt.
   //
   // Errors, which change nothing: kUnknownTopicOrPartition (the broker is not a replica), kNotLeaderOrFollower (stale broker
   // epoch), kOffsetOutOfRange.
-  Result<std::optional<storage::EpochEnd>> fetched(const FollowerFetch& fetch, const storage::EpochEnd& known, LeaderLog log,
-                                                   MonoTime now);
+  Result<std::optional<storage::EpochEnd>> on_fetch(const FollowerFetch& fetch, const storage::EpochEnd& epoch_end, LeaderLog log,
+                                                    MonoTime now);
 
   // Call when the log grows beyond `end`. Followers at `end` were caught up until now, although they send nothing during a long
   // poll.

@@ -19,7 +19,7 @@ struct LeaderOf100 {
                            : fetch.last_fetched_epoch < LeaderEpoch(5)
                                ? EpochEnd{std::min(LeaderEpoch(4), fetch.last_fetched_epoch), Offset(60)}
                                : EpochEnd{};
-    return followers.fetched(fetch, known, {Offset(10), end}, now);
+    return followers.on_fetch(fetch, known, {Offset(10), end}, now);
   }
   const Follower& follower(int32_t id) const { return *followers.find(BrokerId(id)); }
 };

@@ -13,28 +13,28 @@ using protocol::AlterPartitionResponse;
 using runtime::Task;
 
 void IsrChanges::schedule_proposal(const PartitionId& partition) {
-  due_.insert(partition);
-  has_due_.set();
+  pending_partitions_.insert(partition);
+  has_pending_.set();
 }
 
-std::vector<IsrChanges::PendingProposal> IsrChanges::collect() {
+std::vector<IsrChanges::PendingProposal> IsrChanges::collect_proposals() {
   std::vector<PendingProposal> requested;
-  while (!due_.empty() && requested.size() < kPartitionsPerRequest) {
-    const PartitionId id = due_.extract(due_.begin()).value();
+  while (!pending_partitions_.empty() && requested.size() < kPartitionsPerRequest) {
+    const PartitionId id = pending_partitions_.extract(pending_partitions_.begin()).value();
     const PartitionRef partition = partitions_.find(id.topic_id, id.index);
     if (!partition) continue;
     if (std::optional<IsrProposal> proposal = partition->propose_isr()) requested.push_back({id, std::move(*proposal)});
   }
-  if (due_.empty()) has_due_.reset();
+  if (pending_partitions_.empty()) has_pending_.reset();
   return requested;
 }
 
 Task<void> IsrChanges::run(metadata::ControllerLink& controller, runtime::StopToken stop) {
   Duration delay{0};
   for (;;) {
-    const Result<void> woken = co_await has_due_.wait(environment_.executor, Deadline::never(), stop);
+    const Result<void> woken = co_await has_pending_.wait(environment_.executor, Deadline::never(), stop);
     if (!woken) co_return;
-    const std::vector<PendingProposal> requested = collect();
+    const std::vector<PendingProposal> requested = collect_proposals();
     if (requested.empty()) continue;
     const bool done = co_await send(controller, requested, stop);
     if (done) {

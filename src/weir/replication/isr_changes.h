@@ -41,7 +41,7 @@ class IsrChanges final : public IsrProposer {
     PartitionId partition;
     IsrProposal proposal;
   };
-  std::vector<PendingProposal> collect();
+  std::vector<PendingProposal> collect_proposals();
   // Returns false if a partition failed and may need a retry.
   runtime::Task<bool> send(metadata::ControllerLink& controller, const std::vector<PendingProposal>& requested,
                            runtime::StopToken stop);
@@ -50,8 +50,8 @@ class IsrChanges final : public IsrProposer {
   PartitionManager& partitions_;
   BrokerId self_;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
-  std::set<PartitionId> due_;
-  runtime::Event has_due_;
+  std::set<PartitionId> pending_partitions_;
+  runtime::Event has_pending_;
 };
 
 }  // namespace weir::replication

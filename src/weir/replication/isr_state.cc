@@ -35,7 +35,7 @@ IsrState::IsrState(const metadata::Partition& state, IsrMember leader)
     : leader_(leader),
       leader_epoch_(state.leader_epoch),
       partition_epoch_(state.partition_epoch),
-      replicas_(state.replicas.size()),
+      replica_count_(state.replicas.size()),
       committed_(state.isr),
       target_size_(state.isr.size()) {
   WEIR_ASSERT(state.leader == leader.id, state.leader, leader.id);
@@ -47,12 +47,12 @@ void IsrState::apply(const metadata::Partition& state) {
   if (state.partition_epoch <= partition_epoch_) return;
   WEIR_ASSERT(contains_broker(state.isr, leader_.id), leader_.id);
   partition_epoch_ = state.partition_epoch;
-  replicas_ = state.replicas.size();
+  replica_count_ = state.replicas.size();
   committed_ = state.isr;
   target_size_ = committed_.size();
   // The pending proposal was accepted, or names an old partition epoch and can no longer be accepted.
   pending_.reset();
-  joining_ = last_rejected_ = kNoBroker;
+  joining_replica_ = last_rejected_ = kNoBroker;
   must_retry_ = false;
 }
 
@@ -98,9 +98,9 @@ std::optional<IsrProposal> IsrState::propose(const LeaderView& view) {
     // three replicas.
     if (shrinks && requires_sync(view.flush) && view.durable_end < view.high_watermark) return std::nullopt;
     if (!shrinks) {
-      joining_ = next_joining_replica(view);
-      if (joining_ == kNoBroker) return std::nullopt;
-      wanted.push_back(joining_);
+      joining_replica_ = next_joining_replica(view);
+      if (joining_replica_ == kNoBroker) return std::nullopt;
+      wanted.push_back(joining_replica_);
     }
     pending_ = proposal_of(wanted, view.followers);
   }
@@ -112,7 +112,7 @@ void IsrState::on_response(const IsrProposal& requested, ErrorCode error) {
   if (!pending_ || requested.leader_epoch != leader_epoch_ || requested.attempt != pending_->attempt) return;
   must_retry_ = !awaits_image(error) && error != ErrorCode::kIneligibleReplica;
   if (error != ErrorCode::kIneligibleReplica) return;
-  last_rejected_ = std::exchange(joining_, kNoBroker);
+  last_rejected_ = std::exchange(joining_replica_, kNoBroker);
   target_size_ = committed_.size();
   pending_.reset();
 }
@@ -122,7 +122,7 @@ bool IsrState::requires_sync(metadata::FlushOnAck setting) const {
 }
 
 bool IsrState::meets_min_isr(int min_insync_replicas) const {
-  const size_t wanted = std::min(static_cast<size_t>(std::max(min_insync_replicas, 1)), replicas_);
+  const size_t wanted = std::min(static_cast<size_t>(std::max(min_insync_replicas, 1)), replica_count_);
   return committed_.size() >= wanted;
 }
 
@@ -134,7 +134,7 @@ Offset IsrState::high_watermark(const LeaderView& view, int min_insync_replicas)
     // Also wait for a replica that is about to join. Otherwise it could never reach a high watermark that keeps advancing.
     const bool about_to_join =
         view.eligible.contains(follower.id, follower.epoch) && follower.is_caught_up(view.written_end, view.now, view.lag_max);
-    if (is_in_maximal(follower.id) || about_to_join) end = std::min(end, follower.end);
+    if (is_in_maximal_isr(follower.id) || about_to_join) end = std::min(end, follower.end);
   }
   return std::max(end, view.high_watermark);
 }

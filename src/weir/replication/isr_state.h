@@ -76,7 +76,7 @@ class IsrState {
   void on_response(const IsrProposal& requested, ErrorCode error);
 
   const std::vector<BrokerId>& committed() const { return committed_; }
-  bool is_in_maximal(BrokerId broker) const { return broker == joining_ || contains_broker(committed_, broker); }
+  bool is_in_maximal_isr(BrokerId broker) const { return broker == joining_replica_ || contains_broker(committed_, broker); }
   bool is_pending() const { return pending_.has_value(); }
   // Whether the leader must fsync at once and counts only its durable records. Uses the smaller of the committed and proposed
   // ISR.
@@ -95,13 +95,13 @@ class IsrState {
   IsrMember leader_;
   LeaderEpoch leader_epoch_;
   int32_t partition_epoch_ = 0;
-  size_t replicas_ = 0;
+  size_t replica_count_ = 0;
   std::vector<BrokerId> committed_;
   std::optional<IsrProposal> pending_;
-  size_t target_size_ = 0;              // the size of the proposed or upcoming ISR
-  BrokerId joining_ = kNoBroker;        // the replica that the pending proposal adds
-  BrokerId last_rejected_ = kNoBroker;  // rejected by the controller; other candidates go first
-  bool must_retry_ = false;             // the outcome of the pending proposal is unknown
+  size_t target_size_ = 0;                // the size of the proposed or upcoming ISR
+  BrokerId joining_replica_ = kNoBroker;  // the replica that the pending proposal adds
+  BrokerId last_rejected_ = kNoBroker;    // rejected by the controller; other candidates go first
+  bool must_retry_ = false;               // the outcome of the pending proposal is unknown
   uint64_t attempts_ = 0;
 };
 

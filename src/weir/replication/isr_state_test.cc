@@ -20,7 +20,7 @@ struct LeaderOfThree {
   }
 
   void fetched(int32_t id, int64_t offset, BrokerEpoch epoch = kFirstStart) {
-    ASSERT_TRUE(followers.fetched({BrokerId(id), epoch, Offset(offset)}, {}, {Offset(0), end}, now));
+    ASSERT_TRUE(followers.on_fetch({BrokerId(id), epoch, Offset(offset)}, {}, {Offset(0), end}, now));
   }
   LeaderView view() const { return {followers, eligible, epoch_start, end, durable_end, high_watermark, flush, now}; }
   std::vector<BrokerId> proposed() {
@@ -101,7 +101,7 @@ TEST(IsrState, waits_for_the_image) {
   for (const bool has_response : {false, true}) {
     if (has_response) leader.respond(ErrorCode::kNone);
     EXPECT_EQ(leader.committed_end(), 60);
-    EXPECT_TRUE(leader.isr_state.is_in_maximal(BrokerId(3)));
+    EXPECT_TRUE(leader.isr_state.is_in_maximal_isr(BrokerId(3)));
     EXPECT_EQ(leader.proposed(), brokers({}));
   }
   leader.isr_state.apply(partition_state({1, 2}, 1));
@@ -135,12 +135,12 @@ TEST(IsrState, handles_each_response) {
     const IsrProposal first = *leader.last;
     leader.respond(error);
     EXPECT_EQ(leader.isr_state.is_pending(), then != Then::kFree) << static_cast<int>(error);
-    EXPECT_EQ(leader.isr_state.is_in_maximal(BrokerId(3)), then != Then::kFree);
+    EXPECT_EQ(leader.isr_state.is_in_maximal_isr(BrokerId(3)), then != Then::kFree);
     leader.eligible = {};  // nothing new to propose
     EXPECT_EQ(leader.proposed(), then == Then::kAsksAgain ? brokers({1, 2, 3}) : brokers({}));
     // A late response to the first request does not affect the second.
     leader.isr_state.on_response(first, ErrorCode::kIneligibleReplica);
-    if (then == Then::kAsksAgain) EXPECT_TRUE(leader.isr_state.is_in_maximal(BrokerId(3)));
+    if (then == Then::kAsksAgain) EXPECT_TRUE(leader.isr_state.is_in_maximal_isr(BrokerId(3)));
   }
 }
 

@@ -27,7 +27,7 @@ void LeaderState::apply(const metadata::Partition& state) {
   WEIR_ASSERT(state.leader_epoch == epoch_ && state.replicas.size() > 1, state.leader_epoch, epoch_, state.replicas.size());
   followers_.apply(state);
   isr_.apply(state);
-  if (!isr_.is_pending()) late_request_until_.reset();
+  if (!isr_.is_pending()) late_request_deadline_.reset();
 }
 
 LeaderView LeaderState::view(Offset high_watermark) const {
@@ -50,20 +50,20 @@ void LeaderState::on_written(Offset written_end) {
 
 Result<std::optional<storage::EpochEnd>> LeaderState::on_follower_fetch(const FollowerFetch& fetch) {
   const storage::EpochEnd known = log_.end_offset_for_epoch(fetch.last_fetched_epoch);
-  return followers_.fetched(fetch, known, {log_.start_offset(), log_.written_end()}, executor_.now());
+  return followers_.on_fetch(fetch, known, {log_.start_offset(), log_.written_end()}, executor_.now());
 }
 
-void LeaderState::update_awaits_sync(bool has_proposed, Offset high_watermark) {
+void LeaderState::update_shrink_awaiting_sync(bool has_proposed, Offset high_watermark) {
   const bool may_shrink = !has_proposed && !isr_.is_pending();
-  awaits_sync_ = may_shrink && log_.durable_end() < high_watermark && log_.options().flush_on_ack;
+  is_shrink_awaiting_sync_ = may_shrink && log_.durable_end() < high_watermark && log_.options().flush_on_ack;
 }
 
 bool LeaderState::on_isr_response(const IsrProposal& proposal, ErrorCode error, bool has_response) {
   if (proposal.leader_epoch != epoch_) return false;
   const MonoTime now = executor_.now();
-  if (!has_response) late_request_until_ = now + kLateRequestWindow;
+  if (!has_response) late_request_deadline_ = now + kLateRequestWindow;
   // An earlier attempt can still be accepted after this rejection, so keep waiting for the replica that it adds.
-  const bool may_be_accepted = error == ErrorCode::kIneligibleReplica && late_request_until_ && now < *late_request_until_;
+  const bool may_be_accepted = error == ErrorCode::kIneligibleReplica && late_request_deadline_ && now < *late_request_deadline_;
   isr_.on_response(proposal, may_be_accepted ? ErrorCode::kRequestTimedOut : error);
   return true;
 }

@@ -38,7 +38,7 @@ class LeaderState {
   void apply(const metadata::Partition& state);
   void set_eligible(EligibleBrokers eligible) { eligible_ = std::move(eligible); }
   void on_written(Offset written_end);
-  // See Followers::fetched().
+  // See Followers::on_fetch().
   Result<std::optional<storage::EpochEnd>> on_follower_fetch(const FollowerFetch& fetch);
 
   bool is_in_isr(BrokerId broker) const { return contains_broker(isr_.committed(), broker); }
@@ -52,9 +52,9 @@ class LeaderState {
   // See IsrState::propose(). The result can change requires_sync().
   std::optional<IsrProposal> propose_isr(Offset high_watermark) { return isr_.propose(view(high_watermark)); }
   // Call this after propose_isr(), once the flush option of the log follows requires_sync().
-  void update_awaits_sync(bool has_proposed, Offset high_watermark);
+  void update_shrink_awaiting_sync(bool has_proposed, Offset high_watermark);
   // Whether a smaller ISR may be proposed as soon as the committed records are durable.
-  bool awaits_sync() const { return awaits_sync_; }
+  bool is_shrink_awaiting_sync() const { return is_shrink_awaiting_sync_; }
   // `has_response` is false if the request failed or timed out. Returns false if `proposal` is from another leader epoch.
   bool on_isr_response(const IsrProposal& proposal, ErrorCode error, bool has_response);
 
@@ -70,8 +70,8 @@ class LeaderState {
   EligibleBrokers eligible_;
   Offset epoch_start_;
   Offset written_end_;  // the written offset at the last on_written()
-  bool awaits_sync_ = false;
-  std::optional<MonoTime> late_request_until_;  // the controller may process a timed-out request until then
+  bool is_shrink_awaiting_sync_ = false;
+  std::optional<MonoTime> late_request_deadline_;  // the controller may process a timed-out request until then
 };
 
 }  // namespace weir::replication

@@ -156,21 +156,21 @@ Task<Result<void>> LogMoves::copy_until_caught_up(Partition& partition, size_t d
   co_return Result<void>();
 }
 
-int64_t LogMoves::limit() const {
+int64_t LogMoves::bytes_per_second_max() const {
   return partitions_.number_set("replica.alter.log.dirs.io.max.bytes.per.second").value_or(INT64_MAX);
 }
 
-size_t LogMoves::step_bytes() const { return static_cast<size_t>(std::clamp<int64_t>(limit(), 1, kStepBytes)); }
+size_t LogMoves::step_bytes() const { return static_cast<size_t>(std::clamp<int64_t>(bytes_per_second_max(), 1, kStepBytes)); }
 
 // Waits until `bytes` fit the rate limit, which can change meanwhile. Unused allowance is kept for one second.
 Task<void> LogMoves::maybe_throttle(size_t bytes, const Partition& partition, size_t directory) {
-  allowance_ -= static_cast<double>(bytes);
+  available_bytes_ -= static_cast<double>(bytes);
   while (should_continue(partition, directory)) {
     const MonoTime now = environment_.executor.now();
-    const auto per_second = static_cast<double>(limit());
-    const std::chrono::duration<double> passed = std::min<Duration>(now - std::exchange(allowance_updated_at_, now), 1s);
-    allowance_ = std::min(allowance_ + per_second * passed.count(), per_second);
-    if (allowance_ >= 0) co_return;
+    const auto per_second = static_cast<double>(bytes_per_second_max());
+    const std::chrono::duration<double> passed = std::min<Duration>(now - std::exchange(last_refill_at_, now), 1s);
+    available_bytes_ = std::min(available_bytes_ + per_second * passed.count(), per_second);
+    if (available_bytes_ >= 0) co_return;
     (void)co_await runtime::sleep_until(environment_.executor, now + kPaceTick, stop_.token());
   }
 }

@@ -54,7 +54,7 @@ class LogMoves {
   static runtime::Task<void> run(LogMoves* self, storage::TopicPartition partition);
   runtime::Task<Result<void>> execute(storage::TopicPartition partition, size_t directory);
   runtime::Task<Result<void>> copy_until_caught_up(Partition& partition, size_t directory, storage::Log& copy);
-  int64_t limit() const;  // bytes per second
+  int64_t bytes_per_second_max() const;  // bytes per second
   size_t step_bytes() const;
   runtime::Task<void> maybe_throttle(size_t bytes, const Partition& partition, size_t directory);
   bool is_move_complete(const storage::TopicPartition& partition, size_t directory) const;
@@ -67,8 +67,8 @@ class LogMoves {
   Replication& replication_;
   std::map<storage::TopicPartition, size_t> targets_;
   std::set<storage::TopicPartition> running_;
-  double allowance_ = 0;  // bytes that may be copied now; negative after an overshoot
-  MonoTime allowance_updated_at_{};
+  double available_bytes_ = 0;  // bytes that may be copied now; negative after an overshoot
+  MonoTime last_refill_at_{};
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

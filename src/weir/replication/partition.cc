@@ -28,13 +28,13 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
   WEIR_ASSERT(state.leader_epoch >= leader_epoch_, state.leader_epoch, leader_epoch_);
   const bool led_before = is_leader();
   const LeaderEpoch epoch_before = leader_epoch_;
-  const size_t isr_before = isr_;
+  const size_t isr_before = isr_size_;
   self_ = self;
   leader_ = state.leader;
   leader_epoch_ = state.leader_epoch;
-  replicas_ = state.replicas.size();
-  adding_ = state.adding_replicas.size();
-  isr_ = state.isr.size();
+  replica_count_ = state.replicas.size();
+  adding_replica_count_ = state.adding_replicas.size();
+  isr_size_ = state.isr.size();
   const bool has_new_role = led_before != is_leader() || epoch_before != leader_epoch_;
   environment_.log.debug("{}-{}: leader {}, leader epoch {}, ISR {}, log end offset {}", name_.topic, name_.partition, leader_,
                          leader_epoch_, fmt::join(state.isr, ","), log_.written_end());
@@ -53,7 +53,7 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
   update_flush_mode();
   advance_high_watermark();
   WEIR_ASSERT(leader_state_ == nullptr || follower_state_ == nullptr, name_.topic, name_.partition);
-  if (has_new_role || isr_before != isr_) wake_all();
+  if (has_new_role || isr_before != isr_size_) wake_all();
 }
 
 void Partition::configure(const PartitionConfig& config) {
@@ -70,7 +70,7 @@ void Partition::configure(const PartitionConfig& config) {
 
 // The log flushes after every write for as long as this replica counts only its durable records.
 void Partition::update_flush_mode() {
-  const bool is_needed = leader_state_ ? leader_state_->requires_sync() : requires_sync(commit_rules_.flush_on_ack, isr_);
+  const bool is_needed = leader_state_ ? leader_state_->requires_sync() : requires_sync(commit_rules_.flush_on_ack, isr_size_);
   if (log_.options().flush_on_ack == is_needed) return;
   storage::LogOptions options = log_.options();
   options.flush_on_ack = is_needed;
@@ -111,14 +111,14 @@ Result<void> Partition::check_leader(LeaderEpoch expected) const {
 }
 
 bool Partition::meets_min_isr() const {
-  return isr_ >= std::min(static_cast<size_t>(std::max(commit_rules_.min_insync_replicas, 1)), replicas_);
+  return isr_size_ >= std::min(static_cast<size_t>(std::max(commit_rules_.min_insync_replicas, 1)), replica_count_);
 }
 
 Result<storage::AppendResult> Partition::append(SharedBytes batch, const storage::AppendInfo& info, int acks) {
   WEIR_CHECK(check_leader(kNoLeaderEpoch));
   if (acks == -1 && !meets_min_isr()) {
     return fail(ErrorCode::kNotEnoughReplicas, fmt::format("only {} of {} replicas are in sync, but min.insync.replicas is {}",
-                                                           isr_, replicas_, commit_rules_.min_insync_replicas));
+                                                           isr_size_, replica_count_, commit_rules_.min_insync_replicas));
   }
   storage::AppendInfo stamped = info;
   stamped.leader_epoch = leader_epoch_;
@@ -132,7 +132,7 @@ Result<void> Partition::check_leader_in_epoch(LeaderEpoch epoch) const {
 }
 
 // Check the epoch before the offset: in another epoch, a different record can have that offset.
-Task<Result<void>> Partition::committed(Offset last, LeaderEpoch epoch, Deadline deadline) {
+Task<Result<void>> Partition::wait_committed(Offset last, LeaderEpoch epoch, Deadline deadline) {
   WEIR_ASSERT(epoch <= leader_epoch_, epoch, leader_epoch_);
   while (leader_epoch_ != epoch || high_watermark_ <= last) {
     WEIR_CO_CHECK(check_leader_in_epoch(epoch));
@@ -144,9 +144,9 @@ Task<Result<void>> Partition::committed(Offset last, LeaderEpoch epoch, Deadline
   co_return Result<void>();
 }
 
-Task<Result<void>> Partition::written(Offset last, LeaderEpoch epoch, Deadline deadline) {
+Task<Result<void>> Partition::wait_written(Offset last, LeaderEpoch epoch, Deadline deadline) {
   // Without followers, acks=1 promises that a consumer can read the record, so wait for the high watermark.
-  if (leader_state_ == nullptr) co_return co_await committed(last, epoch, deadline);
+  if (leader_state_ == nullptr) co_return co_await wait_committed(last, epoch, deadline);
   while (leader_epoch_ != epoch || log_.written_end() <= last) {
     WEIR_CO_CHECK(check_leader_in_epoch(epoch));
     const Result<void> woken = co_await progress_.wait(environment_.executor, deadline);
@@ -170,13 +170,13 @@ Task<Result<FetchedRecords>> Partition::read(Offset from, ReadBounds bounds, siz
   fetched.log_start_offset = log_start_offset();
   if (bounds.with_aborted) fetched.aborted.emplace();
   if (from < fetched.log_start_offset || from > log_end_offset()) co_return fail(ErrorCode::kOffsetOutOfRange);
-  const Offset below = bounds.below;
+  const Offset below = bounds.end;
   if (from >= below || (bytes_max == 0 && !at_least_one_batch)) co_return fetched;
 
   storage::ReadResult read;
   WEIR_CO_TRY(std::optional<storage::ReadResult> cached, log_.read_tail(from, below, bytes_max, at_least_one_batch));
   std::optional<storage::LogRange> range;
-  if (!cached && from < bounds.by_file_below) range = co_await log_.find_range(from, bounds.by_file_below, bytes_max);
+  if (!cached && from < bounds.file_range_end) range = co_await log_.find_range(from, bounds.file_range_end, bytes_max);
   if (range) {
     fetched.bytes = range->file.size;
     fetched.file = std::move(range->file);
@@ -229,7 +229,7 @@ void Partition::on_written(Offset written_end) {
 
 void Partition::on_durable(Offset) {
   if (log_.options().flush_on_ack) advance_high_watermark();
-  if (leader_state_ && leader_state_->awaits_sync()) schedule_isr_check();
+  if (leader_state_ && leader_state_->is_shrink_awaiting_sync()) schedule_isr_check();
 }
 
 void Partition::on_start_moved(Offset) { wake_all(); }

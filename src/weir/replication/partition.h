@@ -163,10 +163,10 @@ class Partition final : private storage::LogObserver {
   // Errors: kRequestTimedOut; kNotLeaderOrFollower (even if this broker leads again in a later epoch, because another record may
   // have the offset by then); kNotEnoughReplicasAfterAppend (the ISR has become too small); kKafkaStorageError; the reason given
   // to retire().
-  Task<Result<void>> committed(Offset last, LeaderEpoch epoch, Deadline deadline);
+  Task<Result<void>> wait_committed(Offset last, LeaderEpoch epoch, Deadline deadline);
   // Waits until `last` is written locally (acks = 1), or committed if there are no other replicas. Returns the same errors as
-  // committed().
-  Task<Result<void>> written(Offset last, LeaderEpoch epoch, Deadline deadline);
+  // wait_committed().
+  Task<Result<void>> wait_written(Offset last, LeaderEpoch epoch, Deadline deadline);
 
   Offset log_start_offset() const;
   Offset log_end_offset() const;
@@ -183,28 +183,28 @@ class Partition final : private storage::LogObserver {
   Task<Result<Offset>> delete_records(Offset target, Deadline deadline);
 
   // Reads whole batches from `from` that are visible at that isolation level; the result is empty at the end of the log. A gap
-  // that extends to the end is returned as one empty batch, so that the reader can reach the end. With `by_file`, the result can
-  // be a file range instead of slices.
+  // that extends to the end is returned as one empty batch, so that the reader can reach the end. With `allow_file_range`, the
+  // result can be a file range instead of slices.
   //
   // Errors: kOffsetOutOfRange, kKafkaStorageError, kCorruptMessage.
   Task<Result<FetchedRecords>> fetch(Offset from, Isolation isolation, size_t bytes_max, bool at_least_one_batch,
-                                     bool by_file = false) {
-    const Offset below = readable_end(isolation);
-    return read(from, {below, by_file ? below : Offset(0), isolation == Isolation::kReadCommitted}, bytes_max,
+                                     bool allow_file_range = false) {
+    const Offset end = readable_end(isolation);
+    return read(from, {end, allow_file_range ? end : Offset(0), isolation == Isolation::kReadCommitted}, bytes_max,
                 at_least_one_batch);
   }
 
   // --- Leader with followers ---
   // Errors: kOffsetNotAvailable (a new leader does not know yet which of its records are committed).
-  Result<void> check_committed_end_known() const;
+  Result<void> check_high_watermark_known() const;
   bool has_followers() const { return leader_state_ != nullptr; }
   // Replicas that a reassignment is adding do not count as missing (KIP-352).
-  bool is_under_replicated() const { return is_leader() && isr_ + adding_ < replicas_; }
+  bool is_under_replicated() const { return is_leader() && isr_size_ + adding_replica_count_ < replica_count_; }
   // Whether appends with acks=all are rejected.
   bool is_under_min_isr() const { return is_leader() && !meets_min_isr(); }
   void set_eligible(EligibleBrokers eligible);
-  // Handles a follower's fetch, which can advance the high watermark. See Followers::fetched().
-  Result<std::optional<storage::EpochEnd>> follower_fetched(const FollowerFetch& fetch);
+  // Handles a follower's fetch, which can advance the high watermark. See Followers::on_fetch().
+  Result<std::optional<storage::EpochEnd>> on_follower_fetch(const FollowerFetch& fetch);
   // Reads whole batches from `from` up to the written end. Returns the same errors as fetch().
   Task<Result<FetchedRecords>> fetch_for_follower(Offset from, size_t bytes_max, bool at_least_one_batch);
   // Forward to IsrState::propose() and IsrState::on_response().
@@ -242,10 +242,10 @@ class Partition final : private storage::LogObserver {
   Result<void> check_usable() const;
   Result<void> check_leader_in_epoch(LeaderEpoch epoch) const;
   bool meets_min_isr() const;
-  // A read returns batches below `below`. Those below `by_file_below` may be returned as a file range.
+  // A read returns batches below `below`. Those below `file_range_end` may be returned as a file range.
   struct ReadBounds {
-    Offset below;
-    Offset by_file_below;
+    Offset end;
+    Offset file_range_end;
     bool with_aborted = false;
   };
   Task<Result<FetchedRecords>> read(Offset from, ReadBounds bounds, size_t bytes_max, bool at_least_one_batch);
@@ -263,9 +263,9 @@ class Partition final : private storage::LogObserver {
   BrokerId self_ = kNoBroker;
   BrokerId leader_ = kNoBroker;
   LeaderEpoch leader_epoch_ = kNoLeaderEpoch;
-  size_t replicas_ = 1;
-  size_t adding_ = 0;  // the replicas that a reassignment is adding
-  size_t isr_ = 1;
+  size_t replica_count_ = 1;
+  size_t adding_replica_count_ = 0;  // the replicas that a reassignment is adding
+  size_t isr_size_ = 1;
   CommitRules commit_rules_;
   record::ValidationRules rules_;
   Offset high_watermark_{0};

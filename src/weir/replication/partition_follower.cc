@@ -10,7 +10,7 @@
 namespace weir::replication {
 
 bool Partition::must_begin_following() const {
-  return follower_state_ != nullptr && !follower_state_->has_begun() && !truncating_;
+  return follower_state_ != nullptr && !follower_state_->is_initialized() && !truncating_;
 }
 
 Task<void> Partition::begin_following() {
@@ -19,7 +19,7 @@ Task<void> Partition::begin_following() {
   LogUpdate update{follower_state_->begin(high_watermark_), {}};
   const Result<void> done = co_await update_log(std::move(update));
   if (!done) environment_.log.warning("{}-{}: {}", name_.topic, name_.partition, done.error().describe());
-  if (done && follower_state_ != nullptr && epoch == leader_epoch_) follower_state_->mark_begun();
+  if (done && follower_state_ != nullptr && epoch == leader_epoch_) follower_state_->mark_initialized();
 }
 
 std::optional<FetchPosition> Partition::next_fetch() const {
@@ -33,7 +33,7 @@ MonoTime Partition::next_fetch_time() const {
 
 Task<void> Partition::apply_response(FetchPosition requested, LeaderResponse response) {
   if (follower_state_ == nullptr || truncating_ || !check_usable()) co_return;
-  LogUpdate update = follower_state_->accept(requested, response, high_watermark_);
+  LogUpdate update = follower_state_->handle_response(requested, response, high_watermark_);
   const LeaderEpoch epoch = leader_epoch_;
   const Result<void> done = co_await update_log(std::move(update));
   if (done || follower_state_ == nullptr || epoch != leader_epoch_) co_return;

@@ -19,14 +19,14 @@ void Partition::apply_leader_state(const metadata::Partition& state, bool is_new
   } else {
     leader_state_->apply(state);
   }
-  if (leader_state_ != nullptr && isr_ < replicas_) schedule_isr_check();
+  if (leader_state_ != nullptr && isr_size_ < replica_count_) schedule_isr_check();
 }
 
 void Partition::schedule_isr_check() {
   if (proposer_ != nullptr) proposer_->schedule_proposal(id());
 }
 
-Result<void> Partition::check_committed_end_known() const {
+Result<void> Partition::check_high_watermark_known() const {
   if (leader_state_ == nullptr || high_watermark_ >= leader_state_->epoch_start()) return {};
   return fail(ErrorCode::kOffsetNotAvailable, "the high watermark has not caught up after a recent leader election");
 }
@@ -38,7 +38,7 @@ void Partition::set_eligible(EligibleBrokers eligible) {
   schedule_isr_check();
 }
 
-Result<std::optional<storage::EpochEnd>> Partition::follower_fetched(const FollowerFetch& fetch) {
+Result<std::optional<storage::EpochEnd>> Partition::on_follower_fetch(const FollowerFetch& fetch) {
   WEIR_CHECK(check_leader(kNoLeaderEpoch));
   if (leader_state_ == nullptr) {
     return fail(ErrorCode::kUnknownTopicOrPartition, fmt::format("broker {} is not a replica of this partition", fetch.broker));
@@ -52,14 +52,14 @@ Result<std::optional<storage::EpochEnd>> Partition::follower_fetched(const Follo
 
 // Only committed records are sent as file ranges. Truncating a range that is being sent would force a copy of the segment.
 Task<Result<FetchedRecords>> Partition::fetch_for_follower(Offset from, size_t bytes_max, bool at_least_one_batch) {
-  return read(from, {.below = log_.written_end(), .by_file_below = high_watermark_}, bytes_max, at_least_one_batch);
+  return read(from, {.end = log_.written_end(), .file_range_end = high_watermark_}, bytes_max, at_least_one_batch);
 }
 
 std::optional<IsrProposal> Partition::propose_isr() {
   if (leader_state_ == nullptr || !check_usable()) return std::nullopt;
   std::optional<IsrProposal> proposal = leader_state_->propose_isr(high_watermark_);
   update_flush_mode();
-  leader_state_->update_awaits_sync(proposal.has_value(), high_watermark_);
+  leader_state_->update_shrink_awaiting_sync(proposal.has_value(), high_watermark_);
   return proposal;
 }
 

@@ -59,7 +59,7 @@ struct CopiesKit {
   }
   void fetch(BrokerId follower, int64_t offset) {
     const LeaderEpoch epoch = offset == 0 ? kNoLeaderEpoch : partition->leader_epoch();
-    EXPECT_TRUE(partition->follower_fetched({follower, BrokerEpoch(1), Offset(offset), epoch}));
+    EXPECT_TRUE(partition->on_follower_fetch({follower, BrokerEpoch(1), Offset(offset), epoch}));
   }
 
   runtime::Environment& env;
@@ -79,7 +79,7 @@ void with_copies(Body body) {
 
 Task<void> note_outcome(Partition* partition, Offset last, std::optional<ErrorCode>* outcome) {
   const PartitionRef held(partition);
-  const Result<void> result = co_await partition->committed(last, partition->leader_epoch(), Deadline::never());
+  const Result<void> result = co_await partition->wait_committed(last, partition->leader_epoch(), Deadline::never());
   *outcome = result ? ErrorCode::kNone : result.error().code();
 }
 Task<void> rest(runtime::Environment& env) { (void)co_await runtime::sleep_until(env.executor, env.executor.now() + 10ms); }
@@ -127,7 +127,7 @@ TEST(PartitionReplicas, too_few_in_sync) {
     // acks=1 does not need other replicas.
     const auto taken = kit.partition->append(make_batch({}), client(), 1);
     EXPECT_TRUE(taken);
-    EXPECT_TRUE(co_await kit.partition->written(taken->last_offset, LeaderEpoch(5), Deadline::never()));
+    EXPECT_TRUE(co_await kit.partition->wait_written(taken->last_offset, LeaderEpoch(5), Deadline::never()));
     co_await kit.close();
   });
 }
@@ -139,13 +139,13 @@ TEST(PartitionReplicas, new_leader_does_not_know_the_end) {
     CopiesKit kit(env);
     co_await kit.open(led_by(kUs, 5, {1, 2}, 1));
     (void)co_await kit.append();
-    EXPECT_TRUE(kit.partition->check_committed_end_known());
+    EXPECT_TRUE(kit.partition->check_high_watermark_known());
     kit.partition->apply(led_by(kUs, 6, {1, 2}, 2), kUs);
-    const Result<void> unknown = kit.partition->check_committed_end_known();
+    const Result<void> unknown = kit.partition->check_high_watermark_known();
     EXPECT_TRUE(!unknown && unknown.error().code() == ErrorCode::kOffsetNotAvailable);
-    EXPECT_TRUE(kit.partition->follower_fetched({kSecond, BrokerEpoch(1), Offset(1), LeaderEpoch(5)}));
+    EXPECT_TRUE(kit.partition->on_follower_fetch({kSecond, BrokerEpoch(1), Offset(1), LeaderEpoch(5)}));
     EXPECT_TRUE(co_await kit.log->durable(Offset(1), Deadline::never()));
-    EXPECT_TRUE(kit.partition->check_committed_end_known());
+    EXPECT_TRUE(kit.partition->check_high_watermark_known());
     co_await kit.close();
   });
 }

@@ -77,7 +77,7 @@ struct Outcome {
 };
 Task<void> wait_committed(Partition* partition, Offset last, Deadline deadline, Outcome* outcome) {
   const PartitionRef held(partition);
-  const Result<void> result = co_await partition->committed(last, partition->leader_epoch(), deadline);
+  const Result<void> result = co_await partition->wait_committed(last, partition->leader_epoch(), deadline);
   *outcome = {true, result ? ErrorCode::kNone : result.error().code()};
 }
 struct Watch final : PartitionWatch {
@@ -102,7 +102,7 @@ TEST(Partition, high_watermark_follows_what_the_topic_asks_for) {
       const auto seen = co_await partition.fetch(before, Isolation::kReadUncommitted, 1000, true);
       EXPECT_TRUE(seen.has_value());
       EXPECT_EQ(seen->bytes == 0, flush);
-      EXPECT_TRUE(co_await partition.committed(last, partition.leader_epoch(), kit.in(30s)));
+      EXPECT_TRUE(co_await partition.wait_committed(last, partition.leader_epoch(), kit.in(30s)));
       EXPECT_EQ(partition.high_watermark(), last.next());
       EXPECT_EQ(partition.last_stable_offset(), last.next());
       node.disk().options().sync_min = 100us;
@@ -112,7 +112,7 @@ TEST(Partition, high_watermark_follows_what_the_topic_asks_for) {
   });
 }
 
-// Property: committed() and written() end at their deadline with REQUEST_TIMED_OUT, and at once when there is nothing to wait for.
+// Property: wait_committed() and wait_written() end at their deadline with REQUEST_TIMED_OUT, and at once when there is nothing to wait for.
 // Fails when a late disk keeps a producer longer than it asked.
 TEST(Partition, waits_end_at_their_deadline) {
   on_partition([](runtime::Environment& env, runtime::SimNode& node) -> Task<void> {
@@ -121,15 +121,15 @@ TEST(Partition, waits_end_at_their_deadline) {
     node.disk().options().sync_min = 10s;
     const Offset last = kit.append();
     const MonoTime began = env.executor.now();
-    const Result<void> committed = co_await kit.partition->committed(last, kit.partition->leader_epoch(), kit.in(2s));
+    const Result<void> committed = co_await kit.partition->wait_committed(last, kit.partition->leader_epoch(), kit.in(2s));
     EXPECT_EQ(committed.error().code(), ErrorCode::kRequestTimedOut);
     EXPECT_GE(env.executor.now() - began, 2s);
     EXPECT_LE(env.executor.now() - began, 2100ms);
-    const Result<void> written = co_await kit.partition->written(last, kit.partition->leader_epoch(), kit.in(0s));
+    const Result<void> written = co_await kit.partition->wait_written(last, kit.partition->leader_epoch(), kit.in(0s));
     EXPECT_EQ(written.error().code(), ErrorCode::kRequestTimedOut);
-    EXPECT_TRUE(co_await kit.partition->committed(last, kit.partition->leader_epoch(), kit.in(30s)));
-    EXPECT_TRUE(co_await kit.partition->committed(last, kit.partition->leader_epoch(), kit.in(0s)));
-    EXPECT_TRUE(co_await kit.partition->written(last, kit.partition->leader_epoch(), kit.in(0s)));
+    EXPECT_TRUE(co_await kit.partition->wait_committed(last, kit.partition->leader_epoch(), kit.in(30s)));
+    EXPECT_TRUE(co_await kit.partition->wait_committed(last, kit.partition->leader_epoch(), kit.in(0s)));
+    EXPECT_TRUE(co_await kit.partition->wait_written(last, kit.partition->leader_epoch(), kit.in(0s)));
     co_await kit.close();
   });
 }
@@ -242,9 +242,9 @@ TEST(Partition, a_later_leadership_acknowledges_nothing_of_an_earlier_one) {
     partition.apply(role(kSelf, 2), kSelf);
     co_await kit.pause(1s);
     EXPECT_GT(partition.high_watermark(), last);
-    EXPECT_EQ((co_await partition.committed(last, epoch, kit.in(1s))).error().code(), ErrorCode::kNotLeaderOrFollower);
+    EXPECT_EQ((co_await partition.wait_committed(last, epoch, kit.in(1s))).error().code(), ErrorCode::kNotLeaderOrFollower);
     partition.apply(role(kSelf, 3, {kSelf, kOther}, {kSelf, kOther}), kSelf);
-    EXPECT_EQ((co_await partition.written(last, epoch, kit.in(1s))).error().code(), ErrorCode::kNotLeaderOrFollower);
+    EXPECT_EQ((co_await partition.wait_written(last, epoch, kit.in(1s))).error().code(), ErrorCode::kNotLeaderOrFollower);
     co_await kit.close();
   });
 }
@@ -291,12 +291,12 @@ TEST(Partition, a_failed_log_ends_waits) {
     PartitionKit kit(env, node);
     co_await kit.open(true);
     const Offset first = kit.append();
-    EXPECT_TRUE(co_await kit.partition->committed(first, kit.partition->leader_epoch(), kit.in(10s)));
+    EXPECT_TRUE(co_await kit.partition->wait_committed(first, kit.partition->leader_epoch(), kit.in(10s)));
     Watch watch;
     kit.partition->watch(watch);
     node.disk().options().sync_error_ppm = 1'000'000;
     const Offset last = kit.append();
-    const Result<void> committed = co_await kit.partition->committed(last, kit.partition->leader_epoch(), kit.in(60s));
+    const Result<void> committed = co_await kit.partition->wait_committed(last, kit.partition->leader_epoch(), kit.in(60s));
     EXPECT_EQ(committed.error().code(), ErrorCode::kKafkaStorageError);
     EXPECT_EQ(kit.partition->high_watermark(), first.next());
     EXPECT_GE(watch.calls, 1);

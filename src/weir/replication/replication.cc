@@ -58,7 +58,7 @@ Task<void> Replication::run_assignments(Replication* self, runtime::StopToken st
 
 Task<void> Replication::check_follower_lag(Replication* self, runtime::StopToken stop) {
   runtime::Executor& executor = self->environment_.executor;
-  while (co_await runtime::sleep_until(executor, executor.now() + kLagCheck, stop)) {
+  while (co_await runtime::sleep_until(executor, executor.now() + kLagCheckInterval, stop)) {
     self->partitions_.for_each([self](const Partition& partition) {
       if (partition.has_followers()) self->isr_changes_.schedule_proposal(partition.id());
     });

@@ -24,7 +24,7 @@ namespace weir::replication {
 class Replication {
  public:
   // How often leaders check for lagging followers: half of replica.lag.time.max.ms.
-  static constexpr Duration kLagCheck = 15s;
+  static constexpr Duration kLagCheckInterval = 15s;
 
   Replication(runtime::Environment& environment, PartitionManager& partitions, const storage::LogManager& logs,
               const metadata::StaticConfig& config, BrokerId self, std::shared_ptr<const auth::Identity> identity);

@@ -62,7 +62,8 @@ double ReplicationQuota::bytes_per_second(MonoTime now) const {
   return bytes / std::chrono::duration<double>(passed).count();
 }
 
-bool ReplicationQuota::must_wait(const PartitionId& id, const metadata::Partition* state, BrokerId replica, MonoTime now) const {
+bool ReplicationQuota::should_throttle(const PartitionId& id, const metadata::Partition* state, BrokerId replica,
+                                       MonoTime now) const {
   if (!is_throttled(id) || (state != nullptr && contains_broker(state->isr, replica))) return false;
   return bytes_per_second(now) > static_cast<double>(rule_.bytes_per_second_max);
 }

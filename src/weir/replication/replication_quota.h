@@ -38,7 +38,7 @@ class ReplicationQuota {
   // Records replicated bytes. Partitions that are not throttled are ignored.
   void count(const PartitionId& id, size_t bytes, MonoTime now);
   // Whether `replica` must wait before it replicates more of the partition, whose metadata is `state`.
-  bool must_wait(const PartitionId& id, const metadata::Partition* state, BrokerId replica, MonoTime now) const;
+  bool should_throttle(const PartitionId& id, const metadata::Partition* state, BrokerId replica, MonoTime now) const;
   double bytes_per_second(MonoTime now) const;
 
  private:

@@ -31,7 +31,7 @@ TEST(ReplicationQuota, a_lagging_replica_stays_below_the_rate) {
   const MonoTime began = MonoTime() + 3600s;
   int64_t copied = 0;
   for (MonoTime now = began; now < began + 60s; now = now + 10ms) {
-    if (!throttle.must_wait(kFirstThrottled, &state, kCopying, now)) {
+    if (!throttle.should_throttle(kFirstThrottled, &state, kCopying, now)) {
       throttle.count(kFirstThrottled, kPiece, now);
       copied += kPiece;
     }
@@ -51,13 +51,13 @@ TEST(ReplicationQuota, throttles_only_listed_out_of_sync_replicas) {
   const metadata::Partition isr_state = state_with({kThrottling, kCopying});
   throttle.set_throttled_replicas(kThrottledTopic, "0:1, 1:2", kThrottling);
   throttle.count(kFirstThrottled, 1'000'000, now);
-  EXPECT_TRUE(throttle.must_wait(kFirstThrottled, &behind, kCopying, now));
-  EXPECT_FALSE(throttle.must_wait(kFirstThrottled, &isr_state, kCopying, now));
-  EXPECT_FALSE(throttle.must_wait(kSecondThrottled, &behind, kCopying, now));
+  EXPECT_TRUE(throttle.should_throttle(kFirstThrottled, &behind, kCopying, now));
+  EXPECT_FALSE(throttle.should_throttle(kFirstThrottled, &isr_state, kCopying, now));
+  EXPECT_FALSE(throttle.should_throttle(kSecondThrottled, &behind, kCopying, now));
   throttle.set_throttled_replicas(kThrottledTopic, "*", kThrottling);
-  EXPECT_TRUE(throttle.must_wait(kSecondThrottled, &behind, kCopying, now));
+  EXPECT_TRUE(throttle.should_throttle(kSecondThrottled, &behind, kCopying, now));
   throttle.set_throttled_replicas(kThrottledTopic, "", kThrottling);
-  EXPECT_FALSE(throttle.must_wait(kFirstThrottled, &behind, kCopying, now));
+  EXPECT_FALSE(throttle.should_throttle(kFirstThrottled, &behind, kCopying, now));
 }
 
 }  // namespace

@@ -135,7 +135,7 @@ bool FetchPass::is_held_back(const replication::Partition& partition) const {
   if (!replica_) return false;
   const replication::PartitionId id = partition.id();
   const metadata::Partition* const state = context_.image().partition(id.topic_id, id.index);
-  return context_.services().partitions.sent().must_wait(id, state, replica_->id, context_.now());
+  return context_.services().partitions.sent().should_throttle(id, state, replica_->id, context_.now());
 }
 
 Result<replication::PartitionRef> FetchPass::resolve(const FetchKey& key) const {

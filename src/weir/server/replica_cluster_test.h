@@ -332,7 +332,7 @@ class ReplicaCluster {
         partition->append(SharedBytes::copy_of(*std::move(builder).build(codecs)), storage::testing::client(), -1);
     if (!appended) co_return;
     const Deadline deadline = Deadline::at(executor->now() + 30s);
-    const Result<void> committed = co_await partition->committed(appended->last_offset, epoch, deadline);
+    const Result<void> committed = co_await partition->wait_committed(appended->last_offset, epoch, deadline);
     if (committed) self->acknowledged_.push_back({index, appended->base_offset, value});
   }
 

@@ -20,10 +20,10 @@ Result<std::optional<storage::EpochEnd>> record_follower_fetch(const HandlerCont
   if (broker != nullptr && replica.epoch != kNoBrokerEpoch && replica.epoch < broker->epoch) {
     return fail(ErrorCode::kNotLeaderOrFollower, "the fetch has a stale broker epoch");
   }
-  return partition.follower_fetched({.broker = replica.id,
-                                     .broker_epoch = replica.epoch,
-                                     .offset = position.fetch_offset,
-                                     .last_fetched_epoch = position.last_fetched_epoch});
+  return partition.on_follower_fetch({.broker = replica.id,
+                                      .broker_epoch = replica.epoch,
+                                      .offset = position.fetch_offset,
+                                      .last_fetched_epoch = position.last_fetched_epoch});
 }
 
 }  // namespace weir::server

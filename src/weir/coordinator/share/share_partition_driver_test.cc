@@ -63,7 +63,7 @@ Task<void> produce_ten(CoordinatorKit& kit, std::string topic) {
   const storage::AppendInfo info{.now = kit.environment.clock.wall_ms(), .origin = storage::AppendOrigin::kClient};
   const auto appended = partition->append(SharedBytes::copy_of(*batch), info, -1);
   EXPECT_TRUE(appended.has_value());
-  EXPECT_TRUE(co_await partition->committed(Offset(9), partition->leader_epoch(), Deadline::at(kit.now() + 10s)));
+  EXPECT_TRUE(co_await partition->wait_committed(Offset(9), partition->leader_epoch(), Deadline::at(kit.now() + 10s)));
 }
 
 // Property: acquired records become available when their lock expires, even if saving their acknowledgement failed, whether or

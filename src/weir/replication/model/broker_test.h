@@ -115,9 +115,9 @@ class ModelBroker {
     if (position.leader_epoch < image_.partition.leader_epoch) return {.error = ErrorCode::kFencedLeaderEpoch};
     if (position.leader_epoch > image_.partition.leader_epoch) return {.error = ErrorCode::kUnknownLeaderEpoch};
     FetchReply reply{.log_start = log_.start(), .log_end = log_.end()};
-    if (position.kind == RequestKind::kRange) return reply;
+    if (position.kind == RequestKind::kOffsetRange) return reply;
     const auto known = log_.end_offset_for_epoch(fetch.last_fetched_epoch);
-    const auto diverging = leading_->followers.fetched(fetch, known, {log_.start(), log_.end()}, events_.now());
+    const auto diverging = leading_->followers.on_fetch(fetch, known, {log_.start(), log_.end()}, events_.now());
     if (!diverging) return {.error = diverging.error().code()};
     advance();
     reply.diverging = *diverging;
@@ -257,7 +257,7 @@ class ModelBroker {
     if (bug_ == PlantedBug::kHwBeforeTruncate && position.leader_epoch == image_.partition.leader_epoch) {
       raise_high_watermark(std::min(reply.high_watermark, log_.end()));
     }
-    change(following_->accept(position, outcome, follower_log(), events_.now()), reply.records);
+    change(following_->handle_response(position, outcome, follower_log(), events_.now()), reply.records);
   }
   void change(const LogChange& change, const std::vector<Record>& records) {
     if (change.truncate_to) {

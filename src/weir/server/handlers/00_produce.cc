@@ -307,7 +307,7 @@ Task<ProduceResponse> produce(HandlerContext& context, const ProduceRequest& req
     // Nobody waits for these, but until they are written they count as a request in process: who sends faster than the disk
     // writes is slowed down, and does not fill the memory.
     for (const Pending& append : pending) {
-      (void)co_await append.partition->written(append.last_offset, append.epoch, context.deadline_in(kUnacknowledgedMs));
+      (void)co_await append.partition->wait_written(append.last_offset, append.epoch, context.deadline_in(kUnacknowledgedMs));
     }
     co_return response;
   }
@@ -315,9 +315,9 @@ Task<ProduceResponse> produce(HandlerContext& context, const ProduceRequest& req
   for (Pending& append : pending) {
     Result<void> acknowledged;
     if (request.acks == kAcksAll) {
-      acknowledged = co_await append.partition->committed(append.last_offset, append.epoch, deadline);
+      acknowledged = co_await append.partition->wait_committed(append.last_offset, append.epoch, deadline);
     } else {
-      acknowledged = co_await append.partition->written(append.last_offset, append.epoch, deadline);
+      acknowledged = co_await append.partition->wait_written(append.last_offset, append.epoch, deadline);
     }
     if (!acknowledged) refuse(*append.response, acknowledged.error());
   }

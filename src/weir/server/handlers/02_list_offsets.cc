@@ -54,7 +54,7 @@ Task<Result<storage::TimestampOffset>> find(HandlerContext& context, replication
   std::optional<storage::TimestampOffset> found;
   switch (timestamp) {
     case kLatest: {
-      if (!reader.is_replica) WEIR_CO_CHECK(partition->check_committed_end_known());
+      if (!reader.is_replica) WEIR_CO_CHECK(partition->check_high_watermark_known());
       const Offset end = reader.is_replica ? partition->log().written_end() : partition->readable_end(reader.isolation);
       storage::TimestampOffset latest = at(*partition, end);
       latest.leader_epoch = partition->log().latest_epoch();
@@ -78,7 +78,7 @@ Task<Result<storage::TimestampOffset>> find(HandlerContext& context, replication
     }
   }
   // It may be among the records that are not known to be committed yet.
-  if (!found) WEIR_CO_CHECK(partition->check_committed_end_known());
+  if (!found) WEIR_CO_CHECK(partition->check_high_watermark_known());
   co_return found.value_or(storage::TimestampOffset());
 }
 

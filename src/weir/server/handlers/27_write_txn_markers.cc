@@ -113,7 +113,7 @@ Task<WriteTxnMarkersResponse> write_txn_markers(HandlerContext& context, const W
     if (marker.offsets != nullptr)
       done = co_await context.services().groups.offsets().wait_visible(marker.offsets);
     else
-      done = co_await marker.partition->committed(marker.at, marker.epoch, deadline);
+      done = co_await marker.partition->wait_committed(marker.at, marker.epoch, deadline);
     if (!done) *marker.code = to_leader_error(done.error().code());
   }
   for (const auto& marker : request.markers) context.services().txn_verifier.markers_written(marker.producer_id);
