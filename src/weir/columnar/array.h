@@ -18,7 +18,7 @@ namespace weir::columnar {
 ColumnPtr elements_of(std::string_view array, TypeKind element);
 std::string array_from(const Column& elements);
 
-// The array as PostgreSQL prints it ({1,NULL,"two words"}), and as JSON ([1, null]).
+// Formats the array as PostgreSQL prints it ({1,NULL,"two words"}), or as JSON ([1, null]).
 std::string array_text(std::string_view array, TypeKind element);
 std::string array_json(std::string_view array, TypeKind element);
 // Splits an array literal into its elements; a NULL element is nullopt. Returns nullopt if the literal is malformed or

@@ -70,7 +70,7 @@ class BatchBuilder {
   uint32_t rows_ = 0;
 };
 
-// A batch of the rows of `batch` with the given indexes, in that order.
+// Returns a batch of the rows of `batch` with the given indexes, in that order.
 Batch pick(const Batch& batch, std::span<const uint32_t> rows);
 
 }  // namespace weir::columnar

@@ -21,7 +21,7 @@ namespace weir::columnar {
 struct Column {
   Type type;
   uint32_t rows = 0;
-  std::vector<uint64_t> valid;   // bit i % 64 of word i / 64; empty if no row is NULL
+  std::vector<uint64_t> valid;   // validity bitmap: row i is bit i % 64 of word i / 64; empty if no row is NULL
   std::vector<std::byte> fixed;  // rows * fixed_width bytes; the slot of a NULL is zero
   std::vector<uint32_t> ends;    // text, jsonb and arrays: the end offset of each row in `heap`
   std::string heap;

@@ -10,7 +10,7 @@
 
 namespace weir::columnar {
 
-// Calls `act` with a zero of the C++ type that represents `kind` in Column::fixed. `kind` must have a fixed width.
+// Calls `visitor` with a zero of the C++ type that represents `kind` in Column::fixed. `kind` must have a fixed width.
 template <typename Visitor>
 decltype(auto) with_fixed_type(TypeKind kind, Visitor&& visitor) {
   switch (kind) {

@@ -1,4 +1,5 @@
-// Keywords and where they may be used as names: PostgreSQL 15's lists, which the parser's oracle test checks, and Weir's own.
+// SQL keywords and where they may be used as identifiers. Covers the keywords of PostgreSQL 15, which the parser's oracle test
+// verifies, and Weir-specific keywords.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +19,7 @@ KeywordCategory keyword_category(std::string_view word);
 std::span<const std::string_view> keywords_in(KeywordCategory kind);  // empty for kUnreserved
 // Whether the word requires AS when it is used as a column alias.
 bool needs_as(std::string_view word);
-// Whether the word starts a clause of Weir's, such as KEY, DELAY, NOTIFY or EMIT. Such a word is an alias only after AS.
+// Whether the word starts a Weir-specific clause, such as KEY, DELAY, NOTIFY or EMIT. Such a word is an alias only after AS.
 bool begins_clause(std::string_view word);
 
 }  // namespace weir::columnar

@@ -4,8 +4,8 @@
 // - The value is units / 10^scale, with 0 <= scale <= kNumericScaleMax.
 // - 1.0 and 1.00 are equal and have the same key, but each prints with its own scale.
 //
-// Errors: a NumericFault, not an Error, because it belongs to a row: kOverflow if a result needs more than 38 digits, and
-// kDivisionByZero.
+// Errors: arithmetic returns a NumericFault rather than an Error, because a failure affects only one row. kOverflow means that
+// the result needs more than 38 digits.
 #pragma once
 
 #include <compare>

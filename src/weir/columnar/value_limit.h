@@ -1,10 +1,10 @@
 // Limits the memory that expression evaluation allocates for strings, jsonb values and arrays.
 //
-// Owner: the thread. A scope is a local variable of a function that does not suspend.
+// Owner: the limits are thread-local. A scope must be a local variable of a function that does not suspend.
 //
-// Errors: row errors. kProgramLimitExceeded means that one value is too large. kOutOfMemory means that the values of a batch are
-// too large in total. That depends on how rows were batched and must not become part of a view's state, so the bytes are also
-// charged (base/memory_charge.h), which stops the view or fails the query.
+// Errors: reported as row errors. kProgramLimitExceeded means that one value is too large. kOutOfMemory means that the values of
+// a batch are too large in total. The latter depends on how rows were batched and must not become part of a view's state, so the
+// bytes are also charged to the memory budget (base/memory_charge.h), which stops the view or fails the query.
 #pragma once
 
 #include <cstddef>
@@ -14,12 +14,12 @@
 
 namespace weir::columnar {
 
-// The limit outside any scope. Column::ends has 32 bits.
+// The default limit, used outside any scope. It keeps offsets within the 32 bits of Column::ends.
 inline constexpr size_t kValueBytesMax = size_t{1} << 30;
 
 struct ValueLimit {
-  size_t value_bytes = kValueBytesMax;  // one value
-  size_t batch_bytes = kValueBytesMax;  // one result column, together with the held values
+  size_t value_bytes = kValueBytesMax;  // maximum size of one value
+  size_t batch_bytes = kValueBytesMax;  // maximum size of one result column plus the values in HeldValues
 
   // Returns the limits for a view or query that may use `memory_bytes`. One value may use a quarter, since it is copied on its
   // way to a state table or a client. The limits are never lower than the largest batch that a source can deliver.
@@ -34,7 +34,7 @@ struct ValueLimit {
   RowError too_large(uint32_t row, size_t before, size_t bytes) const;
 };
 
-// The innermost scope's limit, minus the held values.
+// Returns the limit of the innermost scope, minus the bytes tracked by HeldValues.
 ValueLimit value_limit();
 
 class ValueLimitScope {
@@ -73,7 +73,8 @@ class HeldValues {
   size_t bytes_ = 0;
 };
 
-// Constant folding produces at most `bytes` of large values within this scope. The others are computed during execution.
+// Limits the large values that constant folding produces within this scope to `bytes` in total. Values that exceed the limit are
+// computed during execution instead.
 class FoldingScope {
  public:
   explicit FoldingScope(std::optional<size_t> bytes);  // nullopt means no limit

@@ -25,7 +25,7 @@ struct Submission {
 class Backend {
  public:
   virtual ~Backend() = default;
-  // Like engine::Engine::execute, outside any unit.
+  // Like engine::Engine::execute, but the created objects do not belong to any unit.
   virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, Submission submission) = 0;
   // These forward to the engine. `query` opens a cursor and waits up to `max_wait` for the first rows.
   virtual Task<Result<engine::FetchedRows>> query(std::string sql, Duration max_wait, Submission submission) = 0;

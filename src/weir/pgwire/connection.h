@@ -2,7 +2,7 @@
 //
 // Owner: the task that accepted the stream. Startup uses it first, then Session.
 //
-// Invariants: after watch() is called, only its task reads from the stream.
+// Invariants: after watch() is called, only the task that it returns reads from the stream.
 #pragma once
 
 #include <memory>
@@ -43,7 +43,7 @@ class Connection {
   }
 
   MessageWriter& out() { return out_; }
-  // Sends out(). Unless `is_last`, it does so only once enough bytes are buffered.
+  // Sends the messages buffered in out(). If `is_last` is false, sends them only once enough bytes have accumulated.
   Task<Result<void>> send(bool is_last = true);
   // Whether the last send failed.
   bool has_send_failed() const { return has_send_failed_; }
@@ -62,7 +62,7 @@ class Connection {
   runtime::Executor& executor_;
   std::unique_ptr<runtime::Stream> stream_;
   runtime::StopSource closing_;
-  Bytes chunk_;  // the target of a pending read
+  Bytes chunk_;  // buffer for the pending read
   Bytes in_;
   size_t read_ = 0;          // bytes of in_ already consumed
   size_t bytes_needed_ = 0;  // bytes that fill() is waiting for

@@ -1,6 +1,6 @@
 // Runs a session's calls to the engine, subject to cancellation and the statement timeout.
 //
-// Owner: Session. It calls begin() for each statement, and join() before destruction.
+// Owner: Session, which calls begin() for each statement and join() before destroying this object.
 #pragma once
 
 #include <memory>

@@ -10,16 +10,16 @@
 
 namespace weir::pgwire {
 
-// An error whose hint clients display separately.
+// Builds an error with a hint that clients display separately from the message.
 [[nodiscard]] std::unexpected<Error> fail_with_hint(SqlState state, std::string summary, std::string hint);
 
 // The byte offset in `text` of the error's position, or nullopt if it has none.
 std::optional<size_t> error_offset(const Error& error, std::string_view text);
-// A copy of `error` positioned at byte `offset` of `text`.
+// Returns a copy of `error` whose position is byte `offset` of `text`.
 Error positioned(const Error& error, std::string_view text, size_t offset);
 // Maps the position of an error in `part`, a substring of `whole`, to `whole`.
 Error positioned_in(const Error& error, std::string_view part, std::string_view whole);
-// Removes the position, for an error in a text other than the one that the client just sent.
+// Removes the position. Used when the error refers to a text other than the one that the client just sent.
 Error unpositioned(const Error& error);
 
 }  // namespace weir::pgwire

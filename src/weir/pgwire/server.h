@@ -3,8 +3,8 @@
 // Owner: the node, or `weir sql run`. To stop it, call request_stop() and join the group that runs `serve`.
 //
 // Invariants:
-// - At most kConnectionsMax sessions run at once; a further one is rejected with 53300.
-// - At most kUnauthenticatedMax connections are unauthenticated; a further one closes the oldest of them.
+// - At most kConnectionsMax sessions run at once; additional connections are rejected with SQLSTATE 53300.
+// - At most kUnauthenticatedMax connections are unauthenticated; at the limit, a new connection evicts the oldest of them.
 // - A connection that has not authenticated within kAuthenticationTimeout is closed.
 #pragma once
 
@@ -40,7 +40,7 @@ class Server {
   Task<Result<void>> listen_on_owner_socket(std::string path);
   // The listening address, with the assigned port if port 0 was requested.
   const runtime::Endpoint& local() const;
-  // Accepts until stopped; returns when every session has ended.
+  // Accepts connections until stopped. Returns when every session has ended.
   Task<void> serve();
   void request_stop();
 

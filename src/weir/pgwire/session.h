@@ -86,7 +86,9 @@ class Session final : private engine::SignalTarget {
   Task<Result<Outcomes>> execute_text(std::string_view sql);
   Task<Result<Outcome>> declare(std::string_view text);
   Result<Outcome> fetch(std::string_view text);
-  // results.cc: sends at most `limit` rows, then the command tag if no rows remain
+  // results.cc
+  //
+  // Sends at most `limit` rows, then the command tag if no rows remain.
   Task<Result<void>> send_result(Outcome* outcome, const std::vector<Format>* formats, bool with_columns, uint64_t limit);
   Task<Result<void>> copy(Outcome* outcome);
   // session_commands.cc

@@ -11,9 +11,9 @@
 namespace weir::pgwire {
 
 struct SessionStart {
-  auth::Caller caller;            // without a name when the node does not require authentication
+  auth::Caller caller;            // has no name if the node does not require authentication
   std::string user;               // the authenticated user, or else the name that the client gave
-  bool is_authenticated = false;  // the node requires authentication
+  bool is_authenticated = false;  // false if the node does not require authentication
   bool is_superuser = true;       // may alter the cluster
   uint16_t client_port = 0;
   std::vector<std::pair<std::string, std::string>> parameters = {};  // in the client's order, without protocol options

@@ -19,7 +19,7 @@ class Startup {
   static constexpr size_t kStartupBytesMax = 10'000;   // as in PostgreSQL; also limits SASL messages
   static constexpr size_t kTokenBytesMax = 64 * 1024;  // limits the password message that carries a token
 
-  // `is_owner_socket`: the connection came through the socket that only the owner of this process can reach.
+  // `is_owner_socket` is true if the connection came through the Unix socket that only the owner of this process can access.
   Startup(Server& server, Connection& connection, bool is_owner_socket)
       : server_(server), connection_(connection), out_(connection.out()), is_owner_socket_(is_owner_socket) {}
 

@@ -1,6 +1,6 @@
 // Reads the tokens of a statement that the session parses itself. No I/O.
 //
-// Errors: each has a position in the statement.
+// Errors: every error carries a position in the statement.
 #pragma once
 
 #include <string>
@@ -31,12 +31,12 @@ class TokenReader {
   Result<std::string_view> parenthesized();
   Result<std::vector<std::string_view>> parenthesized_list();
 
-  // An error at the next token.
+  // Builds an error positioned at the next token.
   std::unexpected<Error> reject(SqlState state, std::string_view summary, std::string_view hint = {}) const;
   std::unexpected<Error> unexpected(std::string_view expected) const;
 
  private:
-  // Consumes tokens up to the next top-level closing parenthesis or, with `ends_at_comma`, comma.
+  // Consumes tokens up to the next top-level closing parenthesis, or up to a top-level comma if `ends_at_comma` is set.
   Result<std::string_view> balanced(bool ends_at_comma);
 
   std::string_view text_;

@@ -2,7 +2,7 @@
 // completes, and a rollback restores only settings. Outside a block, the statements of one Query message, or those before a Sync,
 // form an implicit transaction. No I/O.
 //
-// A returned string is a warning for the client, or empty.
+// Member functions that return a string return a warning for the client, or an empty string if there is none.
 #pragma once
 
 #include <memory>

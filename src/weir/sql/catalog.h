@@ -37,7 +37,7 @@ struct Object {
   std::string topic = {};               // sources, tables and sinks
   bool has_key = false;                 // `key` identifies a row; an empty key then means a single row
   bool is_append_only = false;          // no row is ever updated or deleted
-  bool has_ambiguous_null_key = false;  // see Query
+  bool has_ambiguous_null_key = false;  // see Query::has_ambiguous_null_key
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 
@@ -52,7 +52,7 @@ class Catalog {
   int planner_version() const { return planner_version_; }
   void set_planner_version(int version) { planner_version_ = version; }
 
-  // The user who sees this catalog: current_user.
+  // The user on whose behalf statements are prepared; the value of current_user.
   const std::string& user() const { return user_; }
   void set_user(std::string name) { user_ = std::move(name); }
   // The session of the ad hoc statement that is being prepared. Null for stored objects.

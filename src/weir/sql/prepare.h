@@ -48,7 +48,7 @@ struct CreateSink {
   int32_t partitions = -1;  // used if the topic must be created; -1 for the broker's default
 };
 struct DropObjects {
-  std::vector<std::string> names;   // includes dependents with CASCADE; each precedes what it reads
+  std::vector<std::string> names;   // includes dependents with CASCADE; each object precedes its dependencies
   std::vector<std::string> absent;  // with IF EXISTS: the names that do not exist
 };
 // ALTER ... OWNER TO and REASSIGN OWNED. An empty user name means the current user.
@@ -99,10 +99,10 @@ struct Prepared {
                CreateSink, ChangeOwner, SetPaused>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
-  std::vector<std::string> reads = {};  // the objects that its query refers to, also under EXPLAIN
+  std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN
 };
 
-// A summary of a text from its syntax alone, up to the first syntax error.
+// A summary of a SQL text, derived from its syntax alone and only up to the first syntax error.
 struct Outline {
   bool has_query = false;                 // has SELECT, INSERT, UPDATE or DELETE, or describes or explains a topic
   std::vector<std::string> topics;        // the topics that it names, such as "topics.shop"

@@ -1,4 +1,4 @@
-// Determines from its syntax alone what a SQL text would change. No I/O.
+// Determines which objects or data a SQL text would change, using only its syntax. No I/O.
 #pragma once
 
 #include <string>
@@ -9,9 +9,9 @@
 
 namespace weir::sql {
 
-// Succeeds when `text` has only queries, SHOW, DESCRIBE and EXPLAIN, and calls no function with a side effect. Any other kind of
-// statement counts as a change, also one that is added later.
-// Errors: SQLSTATE 25006 at the first change; syntax errors.
+// Succeeds if `text` contains only queries, SHOW, DESCRIBE and EXPLAIN, and calls no function with a side effect. Every other
+// kind of statement, including any added in the future, counts as a write.
+// Errors: SQLSTATE 25006 at the first write; syntax errors.
 Result<void> require_read_only(std::string_view text);
 
 // The objects that `text` defines, up to its first syntax error. Sources and tables with IF NOT EXISTS are omitted, because

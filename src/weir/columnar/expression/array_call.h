@@ -1,7 +1,7 @@
 // Polymorphic functions that take or return arrays (PostgreSQL's anyarray and anyelement), and variadic functions. The fixed
 // signatures of function.h cannot express them.
 //
-// Owner: the tables are constants in functions/*.cc.
+// Owner: the function tables are constants defined in functions/*.cc.
 #pragma once
 
 #include <span>
@@ -52,7 +52,7 @@ struct ArrayFunction {
   std::string_view name;
   size_t arguments_min;
   size_t arguments_max;
-  // Casts the arguments to the parameter types and returns the result type. Fails if the argument types do not fit.
+  // Casts the arguments to the parameter types and returns the result type. Fails if the argument types do not match.
   Result<Type> (*resolve)(std::string_view name, std::vector<ExpressionPtr>& arguments);
   void (*run)(const ArrayRow& row);
   bool is_strict = true;  // the result is NULL if any argument is NULL
@@ -67,7 +67,7 @@ std::span<const ArrayFunction> json_builders();
 std::span<const ArrayFunction> time_constructors();
 std::span<const ArrayFunction> statistics_functions();
 
-// Null if the call is not one of these functions.
+// Returns null if the call does not resolve to one of these functions.
 const ArrayFunction* find_array_function(std::string_view name, std::span<const ExpressionPtr> arguments);
 Result<ExpressionPtr> make_array_call(const ArrayFunction& function, std::vector<ExpressionPtr> arguments);
 

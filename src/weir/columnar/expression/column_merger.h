@@ -8,7 +8,7 @@
 
 namespace weir::columnar {
 
-// The selected rows in which a boolean column is true, and those in which it is false or NULL.
+// Return the selected rows in which `condition` is true, and those in which it is false or NULL, respectively.
 std::vector<uint32_t> rows_where_true(const Column& condition, Selection selected);
 std::vector<uint32_t> rows_where_not_true(const Column& condition, Selection selected);
 
@@ -19,9 +19,9 @@ class ColumnMerger {
   // Assigns `rows` to `source`, whose column must stay alive until finish(). A later assignment of a row overrides an earlier
   // one.
   void assign(const Operand& source, Selection rows);
-  // Evaluates `expression` for `rows` and assigns them to the result.
+  // Evaluates `expression` for `rows` and uses its values for those rows of the result.
   void assign(const Expression& expression, const Batch& batch, Selection rows, RowErrors& errors);
-  // The subset of `rows` that is NULL in the last source.
+  // Returns the subset of `rows` that is NULL in the most recently assigned source.
   std::vector<uint32_t> null_rows(Selection rows) const;
   // Returns the merged column, in which unassigned rows are NULL. A value that exceeds the limits of value_limit.h is a row
   // error.

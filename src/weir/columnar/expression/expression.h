@@ -68,19 +68,20 @@ class Expression {
 };
 using ExpressionPtr = std::shared_ptr<const Expression>;
 
-// text() returns `name`, which must distinguish this column from the others.
+// Creates a column reference. Its text() is `name`, which must be unique among the input columns.
 ExpressionPtr make_column(size_t index, Type type, std::string name);
 ExpressionPtr make_literal(Value value);
 // A parameter placeholder, which evaluates to NULL. `type` must outlive it; if the type is unknown, the first cast sets it.
 ExpressionPtr make_parameter(Type* type);
-// A placeholder for an expression that is bound later. `value` must be set before evaluation; substitute() then returns it
-// unchanged.
+// Creates a placeholder for an expression that is bound later. `value` must be set before evaluation; substitute() then returns
+// that expression unchanged.
 ExpressionPtr make_deferred(Type type, std::string text, std::shared_ptr<ExpressionPtr> value);
 inline constexpr size_t kDeferredColumn = SIZE_MAX;  // the column index that the placeholder reports
 // Calls a function or operator by name: "lower", "+", "=", "||", "->>", "~~" (LIKE), "date_trunc", "coalesce", "and", "or",
 // "not", "is null", "is not null", "is distinct from", "in" (the value, then the list).
 Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr> arguments);
-// initcap() with the word boundaries of planner version 1. A view that stored its results needs the same ones to retract them.
+// Calls initcap() with the word boundaries of planner version 1. A view created by that version must recompute identical values
+// in order to retract its stored rows.
 Result<ExpressionPtr> make_initcap_v1(std::vector<ExpressionPtr> arguments);
 // CAST(value AS type). With `implicit`, only PostgreSQL's implicit casts are allowed.
 Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit = false);
@@ -94,8 +95,8 @@ struct CaseBranch {
 Result<ExpressionPtr> make_case(std::vector<CaseBranch> branches, ExpressionPtr otherwise);
 // Evaluates an expression that references no column. A row error is returned as the error.
 Result<Value> constant(const Expression& expression);
-// Like `constant`, for optional constant folding. Returns nullopt if the value exceeds the remaining budget of the FoldingScope
-// (value_limit.h).
+// Like `constant`, but for optional constant folding. Returns nullopt if the value exceeds the remaining budget of the
+// FoldingScope (value_limit.h).
 Result<std::optional<Value>> folded_value(const Expression& expression);
 
 enum class AggregateKind : uint8_t {

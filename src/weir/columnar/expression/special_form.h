@@ -33,7 +33,7 @@ Result<ExpressionPtr> make_array_cast(ExpressionPtr value, Type type);
 // A cast that changes only Type::oid_alias.
 ExpressionPtr make_oid_cast(ExpressionPtr value, Type type);
 
-// Requires `value` to be a boolean. `place` names the construct in the error: "argument of WHERE must be type boolean, not type
+// Requires `value` to be a boolean. `construct` appears in the error message: "argument of WHERE must be type boolean, not type
 // integer".
 Result<ExpressionPtr> as_condition(std::string_view place, ExpressionPtr value);
 

@@ -11,7 +11,7 @@ namespace weir::columnar {
 // The length in bytes of the character that starts at `at`.
 size_t character_bytes(std::string_view text, size_t at);
 size_t count_characters(std::string_view text);
-// The byte offset of character `number`, counted from 0, or the size of `text` if it is shorter.
+// Returns the byte offset of the character with 0-based index `number`, or text.size() if `text` has fewer characters.
 size_t character_begin(std::string_view text, size_t number);
 
 // Simple case mapping: one character maps to one, so the uppercase of ß is ß.

@@ -32,7 +32,7 @@ std::span<const Function> text_edit_functions();
 std::span<const Function> number_format_functions();
 std::span<const Function> json_edit_functions();
 
-// Not in any table: only `make_initcap_v1` calls it.
+// This function is not listed in any table; only `make_initcap_v1` uses it.
 const Function& initcap_v1_function();
 
 // The last step of every cast to numeric(precision, scale): rounds the results, and fails the rows that have too many digits

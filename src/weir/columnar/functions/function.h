@@ -1,6 +1,7 @@
 // The implementation of a SQL function: an entry in its family's table, with a kernel that computes a column at a time.
 //
-// Owner: the tables are constants in functions/*.cc. `find_function` resolves a call, and `apply` builds the expression.
+// Owner: the function tables are constants defined in functions/*.cc. `find_function` resolves a call, and `apply` builds the
+// expression.
 //
 // Invariants: a kernel may compute unselected rows, whose values are unspecified, but it reports errors only for rows that are
 // selected and not NULL.
@@ -115,8 +116,8 @@ const Function* find_cast(TypeKind from, TypeKind to);
 // Whether PostgreSQL applies the cast implicitly.
 bool is_implicitly_castable(TypeKind from, TypeKind to);
 
-// The result type of CASE, COALESCE and similar constructs. `what` starts the error message: "CASE types text and integer cannot
-// be matched".
+// Returns the result type of CASE, COALESCE and similar constructs. `construct` starts the error message: "CASE types text and
+// integer cannot be matched".
 Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> values);
 
 }  // namespace weir::columnar

@@ -1,6 +1,6 @@
 // Parses JSON records into columns. Each declared column is a field of the record's top-level object.
 //
-// Owner: one source of a job.
+// Owner: a source operator of a streaming job.
 //
 // Input:
 // - Records are UTF-8. A byte order mark and whitespace around the object are skipped.
@@ -32,8 +32,8 @@ struct FieldError {
   std::string reason;
 };
 
-// A null field is NULL, also for jsonb. This optional field of a record lists the jsonb columns whose null is the JSON value
-// null.
+// By default, a JSON null is read as SQL NULL, even in a jsonb column. A record can use this optional field to list the jsonb
+// columns in which null means the JSON value null instead.
 inline constexpr std::string_view kJsonNullsField = "_json_nulls";
 
 class JsonReader {

@@ -15,9 +15,9 @@ namespace weir::columnar::detail {
 bool add_json_string(ColumnBuilder& into, std::string_view characters);
 // `token` is an unquoted value without trailing whitespace. It has not been validated as a number, true or false.
 bool add_json_token(ColumnBuilder& into, std::string_view token, EpochUnit unit);
-// `json` is any value as written. Only text and jsonb columns accept it.
+// `json` is the raw text of any JSON value. Only text and jsonb columns accept it.
 bool add_json_text(ColumnBuilder& into, std::string_view json);
-// `json` is an array as written, for an array column. Each element must be null or fit the element type.
+// `json` is the raw text of a JSON array, and `into` is an array column. Each element must be null or fit the element type.
 bool add_json_array(ColumnBuilder& into, std::string_view json, EpochUnit unit);
 
 }  // namespace weir::columnar::detail

@@ -49,7 +49,7 @@ constexpr CivilDate civil_of(int64_t days) {
 
 inline constexpr int64_t kJulianOf1970 = 2'440'588;  // Julian days count from 4713 BC
 
-// PostgreSQL's first day, and the last full day that 64-bit microseconds since 1970 can represent.
+// The earliest date that PostgreSQL supports, and the last full day that 64-bit microseconds since 1970 can represent.
 inline constexpr int64_t kDaysMin = days_of({.year = -4713, .month = 11, .day = 24});
 inline constexpr int64_t kDaysMax = INT64_MAX / kDayUs - 1;
 inline constexpr int64_t kTimestampMin = kDaysMin * kDayUs;

@@ -1,7 +1,7 @@
 // Binds the syntax tree of an expression to a typed columnar expression: resolves names to columns, resolves functions by their
 // argument types, and folds constants.
 //
-// Owner: the planner of one query. A Binder reads one scope.
+// Owner: the planner of one query. A Binder resolves names in a single Scope.
 //
 // Errors: kInvalidArgument, positioned at the invalid expression.
 #pragma once
@@ -139,7 +139,7 @@ class Binder {
 
 // Resolves a type name.
 Result<columnar::Type> bind_type(const SourceText& text, const TypeName& name);
-// These classify a function by its name alone.
+// These classify a function by name, without regard to its arguments.
 bool is_aggregate_name(std::string_view name);
 bool is_window_function_name(std::string_view name);
 bool returns_set(std::string_view function);

@@ -39,7 +39,7 @@ struct Scope {
   std::vector<std::string_view> relations() const;  // without duplicates
 };
 
-// A hint for an unknown name: the most similar of `names`, or else a list of them.
+// Returns a hint for the unknown name `target`: the most similar of `names`, or a list of `names` if none is similar.
 std::string suggest_names(std::string_view target, std::vector<std::string_view> names);
 
 }  // namespace weir::sql

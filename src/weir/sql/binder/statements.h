@@ -12,7 +12,7 @@ namespace weir::sql {
 struct StatementContext {
   const SourceText& text;
   const Catalog& catalog;
-  Span at;  // the statement
+  Span at;  // the span of the whole statement
 };
 
 Result<Prepared> bind_statement(const StatementContext& context, const SelectStatement& statement);

@@ -22,8 +22,8 @@ using streams::PlanPtr;
 inline constexpr size_t kPlanDepthMax = 200;
 size_t plan_depth(const PlanNode& plan);
 
-// Limits for all_of(), which combines conditions with AND: there may be at most kConditionsMax, and the depth of each must be
-// less than columnar::kExpressionDepthMax.
+// all_of() combines conditions with AND. It accepts at most kConditionsMax conditions, each with a depth of less than
+// columnar::kExpressionDepthMax.
 inline constexpr size_t kConditionsMax = 5000;
 ExpressionPtr all_of(std::vector<ExpressionPtr> conditions);
 

@@ -1,4 +1,4 @@
-// The grammar rules that the files of the parser share. Other code calls parser.h.
+// The grammar rules shared by the parser's source files. Code outside the parser uses parser.h.
 //
 // Each parse function consumes one construct from `in`. After an error, the position of `in` and the `state` are unspecified.
 #pragma once
@@ -23,7 +23,7 @@ struct ParseState {
   uint32_t exists_depth = 0;       // the depth of the enclosing EXISTS subquery, whose select list may be empty
   bool is_stored_query = true;     // a stored query needs FROM and cannot read the current time
   std::string_view expected_next;  // the tokens that could continue the statement, for a syntax error at its end
-  std::vector<std::pair<Expr*, Identifier>> window_references;  // each OVER name, until a WINDOW clause resolves it
+  std::vector<std::pair<Expr*, Identifier>> window_references;  // unresolved OVER references, pending a WINDOW clause
   std::vector<std::string>* topics = nullptr;                   // see `parse_statement`
 };
 

@@ -15,8 +15,8 @@
 
 namespace weir::sql {
 
-// Parses the next statement. Returns nullopt at the end of the text. Each topics.NAME that it reads is appended to `topics`, even
-// if the statement has an error after it.
+// Parses the next statement. Returns nullopt at the end of the text. Each topics.NAME reference is appended to `topics`, even if
+// a syntax error occurs later in the statement.
 Result<std::optional<Statement>> parse_statement(TokenStream& in, std::vector<std::string>* topics = nullptr);
 
 Result<std::optional<Statement>> parse_first_statement(const SourceText& text);

@@ -45,7 +45,7 @@ class SourceText {
   // Like `error_at`, and records `relation` as the object that is missing or already exists.
   [[nodiscard]] std::unexpected<Error> relation_error_at(Span at, std::string_view relation, SqlState state,
                                                          std::string_view summary, std::string_view hint = {}) const;
-  // Gives an error a position. It keeps its SQLSTATE, and its hint unless `hint` is given.
+  // Returns `error` positioned at `at`. The SQLSTATE is preserved, and so is the hint unless `hint` is given.
   [[nodiscard]] std::unexpected<Error> error_at(Span at, const Error& error, std::string_view hint = {}) const;
 
  private:

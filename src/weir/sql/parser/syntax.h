@@ -61,9 +61,9 @@ struct Expr {
     kLike,        // words[0]: like, ilike, similar; operands: value, pattern, optional escape character
     kBetween,     // value, low, high
     kIn,          // value, then the list
-    kCase,        // operands: the value if has_first, then conditions and results alternately, then ELSE if has_last
-    kCall,        // words: the function's name; has_first: *
-    kQuantified,  // words[0]: the comparison; value, array; has_first: ALL, not ANY
+    kCase,        // operands: the test value if has_first, then WHEN/THEN pairs, then the ELSE result if has_last
+    kCall,        // words: the function name; has_first is set for f(*)
+    kQuantified,  // words[0]: the operator; operands: value, array; has_first is set for ALL
     kField,       // words[0]: a field of operands[0]
     kRow,         // (a, b): in comparisons only
     // Subqueries:
@@ -159,8 +159,8 @@ struct SetPart {
 // A query: SELECT, VALUES or a set operation, with its WITH, ORDER BY and LIMIT clauses.
 struct Select {
   std::vector<NamedQuery> with;
-  std::vector<SetPart> parts;              // a set operation; if set, the members below are unused up to `order`
-  std::vector<std::vector<ExprPtr>> rows;  // VALUES; if set, the members below are unused up to `order`
+  std::vector<SetPart> parts;              // the branches of a set operation; if set, `rows` through `having` are unused
+  std::vector<std::vector<ExprPtr>> rows;  // VALUES; if set, `is_distinct` through `having` are unused
   bool is_distinct = false;
   std::vector<ExprPtr> distinct_on;
   std::vector<SelectItem> items;
@@ -172,7 +172,7 @@ struct Select {
   std::vector<OrderItem> order;
   ExprPtr limit;   // null for all rows
   ExprPtr offset;  // null for no offset
-  Span order_at;   // the first keyword of these three clauses
+  Span order_at;   // the first ORDER BY, LIMIT or OFFSET keyword
   Span at;
 };
 

@@ -53,7 +53,7 @@ class TokenStream {
   // Records that the next token is an alias without AS. A syntax error right after it is often a misspelled keyword or a missing
   // comma, and is then reported at the alias.
   void mark_bare_alias() { bare_alias_ = position_; }
-  // The error for the next token: the lexer's, an entry of unsupported_syntax.h, or a plain syntax error.
+  // Builds the error for an unexpected next token: a lexer error, an entry of unsupported_syntax.h, or a generic syntax error.
   [[nodiscard]] std::unexpected<Error> unexpected(std::string_view expected) const;
   [[nodiscard]] std::unexpected<Error> error_at(const Token& at, SqlState state, std::string_view summary,
                                                 std::string_view hint = {}) const;

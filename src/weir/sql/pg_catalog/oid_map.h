@@ -70,7 +70,7 @@ class OidMap {
   // The current user.
   const std::string& user() const { return user_; }
   const SessionContext* session() const { return session_.get(); }  // null for stored objects
-  // The session's value, or else the server's. Returns nullopt for an unknown setting.
+  // Returns the session's value of the setting, or else the server default. Returns nullopt for an unknown setting.
   std::optional<std::string> setting(std::string_view name) const;
   std::span<const RelationEntry> relations() const { return relations_; }  // sorted by OID
   const RelationEntry* relation(int64_t oid) const;                        // null if unknown

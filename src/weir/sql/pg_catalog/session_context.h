@@ -1,7 +1,7 @@
 // The session state that an ad hoc statement can read, and the effects that it requests. One per statement.
 //
 // Owner: the session, which shares it with the engine. The session fills it before the call, the engine uses it until the
-// statement ends, and then the session reads `effects`. Stored objects never see one.
+// statement ends, and then the session reads `effects`. Stored objects are planned without a SessionContext.
 #pragma once
 
 #include <cstdint>

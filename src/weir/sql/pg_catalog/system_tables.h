@@ -12,7 +12,7 @@ namespace weir::sql {
 // Finds "pg_catalog.pg_class", "pg_class" or "information_schema.tables"; only pg_catalog is implicit. Returns null if the table
 // does not exist. The object's name is always qualified.
 ObjectPtr system_table(std::string_view name);
-// The table's rows for `catalog`. `name` is the object's name.
+// Returns the rows of a system table for `catalog`. `name` is the qualified name of the table.
 std::vector<columnar::Batch> rows_of_system_table(std::string_view name, const Catalog& catalog);
 
 }  // namespace weir::sql

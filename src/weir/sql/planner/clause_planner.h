@@ -45,7 +45,7 @@ class ClausePlanner final : public BindContext {
     bool is_condition;
     Query query;
     OuterReferences outer;
-    std::string domain;  // the name of the leaf of its plan that supplies the outer columns
+    std::string domain;  // the name of the plan leaf that supplies the outer columns to the subquery
     ExpressionPtr left;  // value IN (query): both sides cast to one type; `right` is bound in the subquery
     ExpressionPtr right;
     columnar::Type type;  // the result type

@@ -3,7 +3,8 @@
 //
 // Owner: prepare(). The binder and the planner reach it through SourceText.
 //
-// Invariants: the limits depend only on the statement and the catalog, so a stored statement passes them again at the next start.
+// Invariants: the limits depend only on the statement and the catalog, so a stored statement is still within them after a
+// restart.
 //
 // Errors: kStatementTooComplex.
 #pragma once
@@ -17,7 +18,7 @@
 namespace weir::sql {
 
 inline constexpr uint64_t kPlanStepsMax = 50'000;
-// The columns and expression nodes of all steps of a plan.
+// The limit on the total number of columns and expression nodes in all steps of a plan.
 inline constexpr uint64_t kPlanNodesMax = 2'000'000;
 inline constexpr uint64_t kExpressionNodesMax = 1'000'000;
 // The limit on folded constants per statement. Larger constants are computed during execution.
@@ -41,9 +42,10 @@ class PlanningBudget {
 // The checks below always pass if `text` has no budget: objects of planner version 1 were stored without limits and must still
 // load.
 
-// Call this for each expression before anything walks it. `work` is the cost of binding it.
+// Must be called for each expression before it is traversed. `work` is the cost of binding the expression.
 Result<void> check_expression(const SourceText& text, Span at, const columnar::Expression& expression, uint64_t work);
-// Call it before anything walks a plan that may have grown by sharing. `conditions` are about to be pushed into it.
+// Must be called before traversing a plan that may have grown through shared subplans. `conditions` are the filters that are
+// about to be pushed down into the plan.
 Result<void> check_plan(const SourceText& text, Span at, const streams::PlanNode& plan,
                         std::span<const columnar::ExpressionPtr> conditions = {});
 // Runs simplified() (steps.h) and enforces the limits.

@@ -42,8 +42,8 @@ struct OuterReferences {
     ExpressionPtr value;  // bound in the enclosing query
   };
   Binder* enclosing = nullptr;
-  std::vector<Column> columns;  // found so far
-  PlanPtr domain;               // their distinct values; set after the first pass
+  std::vector<Column> columns;  // the outer columns referenced so far
+  PlanPtr domain;               // produces the distinct values of `columns`; set after the first pass
 };
 
 class QueryPlanner {
@@ -144,12 +144,13 @@ class QueryPlanner {
   size_t nesting_ = 0;  // the depth of subqueries in expressions
 };
 
-// The columns of `plan` that follow event time: a source's event time column, or a value computed from it alone. A column that
-// can change within a row, such as a group's latest time, does not qualify, because the row would have to leave a closed window.
+// Returns the columns of `plan` that carry event time: a source's event time column, or a value computed from that column alone.
+// A column whose value can be updated, such as a group's latest time, does not qualify, because the row would have to leave a
+// closed window.
 std::vector<size_t> event_times_of(const PlanNode& plan, const Catalog& catalog);
 
-// Converts an interval to microseconds. Fails for another type, for months (their length varies), above 100 years, below zero,
-// and for zero unless `may_be_zero`.
+// Converts an interval to microseconds. Fails if `value` is not an interval, contains months (whose length varies), exceeds 100
+// years, is negative, or is zero and `may_be_zero` is false.
 Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::Value& value, bool may_be_zero);
 
 // Returns `name`, with a numeric suffix if it is in `taken`, and adds the result to `taken`.
