@@ -148,7 +148,7 @@ Result<ExpressionPtr> call_session(const Catalog& catalog, std::string_view name
   if (function == std::end(kEffectFunctions) || function->arity != arguments.size()) return nullptr;
   if (session == nullptr) {
     if (name == "set_config") return nullptr;  // stored objects may contain it: there it only returns its value
-    return fail(SqlState::kFeatureNotSupported, fmt::format("{} can only be used in a query that a client executes", name));
+    return fail(SqlState::kFeatureNotSupported, fmt::format("{} can only be used in ad hoc queries", name));
   }
   std::vector<ExpressionPtr> converted;
   for (size_t i = 0; i < arguments.size(); ++i) {
