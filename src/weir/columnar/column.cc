@@ -37,7 +37,7 @@ void ColumnBuilder::reserve(uint32_t rows) {
 void ColumnBuilder::grow() { column_.fixed.resize(std::max(column_.fixed.size() * 2, kFirstRows * width_)); }
 
 // Extends the validity bitmap to cover the next row, with all new bits set.
-void ColumnBuilder::begin_word() {
+void ColumnBuilder::grow_validity_bitmap() {
   const size_t words = column_.rows / 64 + 1;
   if (column_.valid.size() < words) column_.valid.resize(words, ~uint64_t{0});
 }

@@ -51,7 +51,7 @@ class ColumnBuilder {
   void reserve(uint32_t rows);
   void add_null() {
     const uint32_t row = column_.rows;
-    if (column_.valid.size() <= row / 64) begin_word();
+    if (column_.valid.size() <= row / 64) grow_validity_bitmap();
     column_.valid[row / 64] &= ~(uint64_t{1} << (row % 64));
     if (width_ == 0)
       column_.ends.push_back(static_cast<uint32_t>(column_.heap.size()));
@@ -89,7 +89,7 @@ class ColumnBuilder {
     ++column_.rows;
   }
   void mark_valid();
-  void begin_word();
+  void grow_validity_bitmap();
   void grow();
 
   Column column_;  // until finish(), `fixed` has spare capacity

@@ -146,7 +146,7 @@ void put_json_number_key(std::string& key, std::string_view json) {
 
 void put_json_key(std::string& key, std::string_view json) {
   if (json.find('.') == std::string_view::npos) return put_key(key, json);
-  put_key(key, std::string_view(json_key(json)));
+  put_key(key, std::string_view(normalized_json_text(json)));
 }
 
 // The recursion depth is bounded by the nesting of the value.

@@ -94,7 +94,7 @@ std::span<const std::string_view> keywords_in(KeywordCategory kind) {
   WEIR_UNREACHABLE(static_cast<int>(kind));
 }
 
-bool needs_as(std::string_view word) { return is_in(kAsWords, word); }
+bool requires_as_keyword(std::string_view word) { return is_in(kAsWords, word); }
 bool begins_clause(std::string_view word) { return is_in(kClauseWords, word); }
 
 }  // namespace weir::columnar

@@ -18,7 +18,7 @@ enum class KeywordCategory : uint8_t {
 KeywordCategory keyword_category(std::string_view word);
 std::span<const std::string_view> keywords_in(KeywordCategory kind);  // empty for kUnreserved
 // Whether the word requires AS when it is used as a column alias.
-bool needs_as(std::string_view word);
+bool requires_as_keyword(std::string_view word);
 // Whether the word starts a Weir-specific clause, such as KEY, DELAY, NOTIFY or EMIT. Such a word is an alias only after AS.
 bool begins_clause(std::string_view word);
 

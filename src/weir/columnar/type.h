@@ -62,7 +62,7 @@ struct Interval {
 
 // The bytes per value in Column::fixed; 0 for types stored in the heap.
 size_t fixed_width(TypeKind kind);
-inline bool is_text_like(TypeKind kind) {
+inline bool is_variable_width(TypeKind kind) {
   return kind == TypeKind::kText || kind == TypeKind::kJsonb || kind == TypeKind::kArray;
 }
 inline Type array_of(TypeKind element) { return {.kind = TypeKind::kArray, .element = element}; }

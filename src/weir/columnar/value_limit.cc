@@ -19,12 +19,12 @@ constinit thread_local std::optional<size_t> foldable_bytes;
 
 }  // namespace
 
-ValueLimit ValueLimit::of_memory(size_t memory_bytes) {
+ValueLimit ValueLimit::for_memory_budget(size_t memory_bytes) {
   return {.value_bytes = std::clamp(memory_bytes / 4, kValueBytesFloor, kValueBytesMax),
           .batch_bytes = std::clamp(memory_bytes / 2, kBatchTextBytesMax + kValueBytesFloor, kValueBytesMax)};
 }
 
-RowError ValueLimit::too_large(uint32_t row, size_t before, size_t bytes) const {
+RowError ValueLimit::size_error(uint32_t row, size_t before, size_t bytes) const {
   if (bytes > kValueBytesMax) return {row, SqlState::kProgramLimitExceeded, "requested length too large"};
   if (bytes > value_bytes) {
     return {row, SqlState::kProgramLimitExceeded, "value is too large for the memory limit (weir.sql.memory.max)"};

@@ -23,15 +23,15 @@ struct ValueLimit {
 
   // Returns the limits for a view or query that may use `memory_bytes`. One value may use a quarter, since it is copied on its
   // way to a state table or a client. The limits are never lower than the largest batch that a source can deliver.
-  static ValueLimit of_memory(size_t memory_bytes);
+  static ValueLimit for_memory_budget(size_t memory_bytes);
   // Checks a value of `bytes` that follows `before` bytes in the same column, and returns the row error if it is too large.
   std::optional<RowError> check(uint32_t row, size_t before, size_t bytes) const {
     if (bytes <= value_bytes && before + bytes <= batch_bytes) return std::nullopt;
-    return too_large(row, before, bytes);
+    return size_error(row, before, bytes);
   }
 
  private:
-  RowError too_large(uint32_t row, size_t before, size_t bytes) const;
+  RowError size_error(uint32_t row, size_t before, size_t bytes) const;
 };
 
 // Returns the limit of the innermost scope, minus the bytes tracked by HeldValues.
@@ -40,7 +40,7 @@ ValueLimit value_limit();
 class ValueLimitScope {
  public:
   explicit ValueLimitScope(ValueLimit limit);
-  explicit ValueLimitScope(size_t memory_bytes) : ValueLimitScope(ValueLimit::of_memory(memory_bytes)) {}
+  explicit ValueLimitScope(size_t memory_bytes) : ValueLimitScope(ValueLimit::for_memory_budget(memory_bytes)) {}
   ValueLimitScope(const ValueLimitScope&) = delete;
   ValueLimitScope& operator=(const ValueLimitScope&) = delete;
   ~ValueLimitScope();

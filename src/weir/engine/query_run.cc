@@ -179,7 +179,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
   for (streams::SourceDefinition& source : sources) {
     names.push_back(source.name);
     source.fails_on_missing_topic = true;
-    source.range = is_read_once ? statement_.part : streams::ScanRange();
+    source.range = is_read_once ? statement_.scan_range : streams::ScanRange();
     source.range.stops_at_log_end = true;
   }
   std::vector<std::unique_ptr<streams::Dataflow>> dataflows;

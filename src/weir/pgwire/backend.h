@@ -17,7 +17,7 @@ namespace weir::pgwire {
 using runtime::Task;
 
 // The request context of a statement, and the token that cancels the call.
-struct Submission {
+struct CallContext {
   engine::RequestPtr request;
   runtime::StopToken stop;
 };
@@ -26,15 +26,15 @@ class Backend {
  public:
   virtual ~Backend() = default;
   // Like engine::Engine::execute, but the created objects do not belong to any unit.
-  virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, Submission submission) = 0;
+  virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, CallContext call_context) = 0;
   // These forward to the engine. `query` opens a cursor and waits up to `max_wait` for the first rows.
-  virtual Task<Result<engine::FetchedRows>> query(std::string sql, Duration max_wait, Submission submission) = 0;
+  virtual Task<Result<engine::FetchedRows>> query(std::string sql, Duration max_wait, CallContext call_context) = 0;
   virtual Task<Result<engine::FetchedRows>> fetch(uint64_t cursor) = 0;
   virtual Task<Result<void>> authorize(engine::RequestPtr request) = 0;
   virtual Task<void> close_cursor(uint64_t cursor) = 0;
   // Like engine::Engine::describe.
   virtual Task<Result<engine::StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
-                                                              Submission submission) = 0;
+                                                              CallContext call_context) = 0;
 };
 
 }  // namespace weir::pgwire

@@ -24,8 +24,8 @@ void Connection::close() {
 
 Task<Result<bool>> Connection::receive() {
   WEIR_CO_TRY(const size_t count, co_await stream_->read_some(chunk_));
-  if (read_ >= unread().size()) {  // moves each byte at most once on average
-    in_.erase(in_.begin(), in_.begin() + static_cast<ptrdiff_t>(std::exchange(read_, 0)));
+  if (read_offset_ >= unread().size()) {  // moves each byte at most once on average
+    in_.erase(in_.begin(), in_.begin() + static_cast<ptrdiff_t>(std::exchange(read_offset_, 0)));
     if (in_.empty() && in_.capacity() > kReadAheadMax) in_.shrink_to_fit();
   }
   in_.insert(in_.end(), chunk_.begin(), chunk_.begin() + static_cast<ptrdiff_t>(count));
@@ -42,7 +42,7 @@ Task<bool> Connection::read_ahead() {
     received = co_await receive();
     if (unread().size() >= bytes_needed_) received_.notify_all();
   }
-  has_ended_ = true;
+  is_at_eof_ = true;
   received_.notify_all();
   co_return received.has_value() && !closing_.stop_requested();
 }
@@ -51,7 +51,7 @@ Task<Result<void>> Connection::fill(size_t bytes, Deadline deadline, runtime::St
   bytes_needed_ = bytes;
   consumed_.notify_all();
   while (unread().size() < bytes) {
-    if (has_ended_) co_return fail(ErrorCode::kConnectionClosed);
+    if (is_at_eof_) co_return fail(ErrorCode::kConnectionClosed);
     if (is_watched_) {
       WEIR_CO_CHECK(co_await received_.wait(executor_, deadline, stop));
       continue;
@@ -78,7 +78,7 @@ Task<Result<Message>> Connection::read(bool has_type, size_t bytes_max, Deadline
   if (unread().size() < head + size) WEIR_CO_CHECK(co_await fill(head + size, Deadline::never(), stop));
   const ByteView fields = unread().subspan(head, size);
   message.fields.assign(fields.begin(), fields.end());
-  read_ += head + size;
+  read_offset_ += head + size;
   consumed_.notify_all();
   co_return message;
 }

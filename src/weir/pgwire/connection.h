@@ -29,7 +29,7 @@ class Connection {
   // For TLS: `wrap` gets the stream and returns the one to use from now on. No read or write may be pending.
   void wrap_stream(auto wrap) { stream_ = wrap(std::move(stream_)); }
   // Bytes received but not yet returned by read().
-  ByteView unread() const { return ByteView(in_).subspan(read_); }
+  ByteView unread() const { return ByteView(in_).subspan(read_offset_); }
 
   // Errors: kMalformedFrame (the length is invalid or exceeds `bytes_max`), kConnectionClosed. After watch(), also
   // kDeadlineExceeded and kCancelled.
@@ -64,10 +64,10 @@ class Connection {
   runtime::StopSource closing_;
   Bytes chunk_;  // buffer for the pending read
   Bytes in_;
-  size_t read_ = 0;          // bytes of in_ already consumed
+  size_t read_offset_ = 0;   // bytes of in_ already consumed
   size_t bytes_needed_ = 0;  // bytes that fill() is waiting for
   bool is_watched_ = false;
-  bool has_ended_ = false;       // watch() reached the end of the input
+  bool is_at_eof_ = false;       // watch() reached the end of the input
   runtime::WaitQueue received_;  // fill() waits here
   runtime::WaitQueue consumed_;  // watch() waits here
   MessageWriter out_;

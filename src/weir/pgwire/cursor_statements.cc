@@ -148,7 +148,7 @@ Result<CopyStatement> parse_copy(std::string_view text) {
 
 Error map_copy_error_position(const Error& error, const CopyStatement& copy, std::string_view text) {
   const std::optional<size_t> offset = error_offset(error, copy.query);
-  return offset ? positioned(error, text, copy.source_offset + std::max(*offset, copy.added_bytes) - copy.added_bytes) : error;
+  return offset ? with_position(error, text, copy.source_offset + std::max(*offset, copy.added_bytes) - copy.added_bytes) : error;
 }
 
 void CopyLine::add(std::optional<std::string_view> cell) {

@@ -40,7 +40,7 @@ Result<void> check_formats(const std::vector<Format>& formats, size_t count, std
 
 }  // namespace
 
-Task<Result<void>> Session::extended(const Message* message) {
+Task<Result<void>> Session::handle_extended_message(const Message* message) {
   const auto request = static_cast<Request>(message->type);
   if (request == Request::kSync) co_return co_await send_ready_for_query();
   if (request == Request::kFlush) co_return co_await connection_.send();
@@ -54,7 +54,7 @@ Task<Result<void>> Session::extended(const Message* message) {
     case Request::kExecute: outcome = co_await execute(&fields); break;
     case Request::kClose: {
       const bool is_statement = fields.i8() == 'S';
-      const std::string name(read_text(fields));
+      const std::string name(read_cstring(fields));
       if (fields.failed()) {
         outcome = malformed("Close");
         break;
@@ -75,8 +75,8 @@ Task<Result<void>> Session::extended(const Message* message) {
 }
 
 Result<void> Session::parse(Reader& fields) {
-  const std::string name(read_text(fields));
-  const std::string_view text = read_text(fields);
+  const std::string name(read_cstring(fields));
+  const std::string_view text = read_cstring(fields);
   Prepared prepared;
   prepared.parameters.resize(read_count(fields));
   for (Oid& type : prepared.parameters) type = fields.i32();
@@ -97,8 +97,8 @@ Result<void> Session::parse(Reader& fields) {
 }
 
 Result<void> Session::bind(Reader& fields) {
-  const std::string name(read_text(fields));
-  const std::string_view statement = read_text(fields);
+  const std::string name(read_cstring(fields));
+  const std::string_view statement = read_cstring(fields);
   const auto prepared = prepared_.find(statement);
   if (prepared == prepared_.end()) return missing_statement(statement);
   WEIR_TRY(const std::vector<Format> formats, read_formats(fields));
@@ -132,7 +132,7 @@ Result<void> Session::bind(Reader& fields) {
 
 Task<Result<void>> Session::describe(Reader* fields) {
   const bool is_statement = fields->i8() == 'S';
-  const std::string name(read_text(*fields));
+  const std::string name(read_cstring(*fields));
   if (fields->failed()) co_return malformed("Describe");
   begin_statement();
   DescribedColumns columns;
@@ -167,7 +167,7 @@ Task<Result<void>> Session::describe(Reader* fields) {
 }
 
 Task<Result<void>> Session::execute(Reader* fields) {
-  const std::string name(read_text(*fields));
+  const std::string name(read_cstring(*fields));
   const int32_t limit = fields->i32();
   if (fields->failed()) co_return malformed("Execute");
   auto found = portals_.find(name);
@@ -185,7 +185,8 @@ Task<Result<void>> Session::execute(Reader* fields) {
       co_return Result<void>();
     }
     Result<Outcomes> outcomes = co_await run(*statement);
-    if (!outcomes) co_return fail(bound.map_error_position(positioned_in(outcomes.error(), statement->text, bound.text())));
+    if (!outcomes)
+      co_return fail(bound.map_error_position(map_position_to_whole(outcomes.error(), statement->text, bound.text())));
     if (const RowReader* const rows = outcomes->empty() ? nullptr : outcomes->back().rows.get()) {
       WEIR_CO_CHECK(check_result_types(description, rows));
     }

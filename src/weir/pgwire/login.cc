@@ -31,7 +31,7 @@ Result<Login::Step> Login::handle_message(ByteView message) {
 
 Result<Login::Step> Login::begin(ByteView message) {
   Reader reader(message);
-  const std::string_view mechanism = read_text(reader);
+  const std::string_view mechanism = read_cstring(reader);
   const int32_t length = reader.i32();
   const bool is_whole = !reader.failed() && length >= 0 && static_cast<size_t>(length) == reader.remaining();
   if (!is_whole) return fail(ErrorCode::kInvalidRequest, "malformed SASL message");

@@ -6,7 +6,7 @@
 
 namespace weir::pgwire {
 
-std::string_view read_text(Reader& reader) {
+std::string_view read_cstring(Reader& reader) {
   const std::string_view rest = as_text(reader.rest());
   const size_t end = rest.find('\0');
   if (end == std::string_view::npos) {

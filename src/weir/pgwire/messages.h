@@ -33,7 +33,7 @@ enum class Request : char {
 enum class TransactionStatus : char { kNone = 'I', kOpen = 'T', kFailed = 'E' };
 
 // Reads a null-terminated string. Puts `reader` in the failed state if the terminator is missing.
-std::string_view read_text(Reader& reader);
+std::string_view read_cstring(Reader& reader);
 
 // The format of a column or parameter. `formats` is empty (all text), has one entry for all, or has one entry each.
 Format format_at(std::span<const Format> formats, size_t column);

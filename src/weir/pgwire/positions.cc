@@ -25,18 +25,18 @@ std::optional<size_t> error_offset(const Error& error, std::string_view text) {
   return text.size();
 }
 
-Error positioned(const Error& error, std::string_view text, size_t offset) {
+Error with_position(const Error& error, std::string_view text, size_t offset) {
   SqlDetail detail = error.sql_detail() != nullptr ? *error.sql_detail() : SqlDetail{.summary = error.message()};
   detail.position = static_cast<uint32_t>(std::ranges::count_if(text.substr(0, offset), is_first_byte)) + 1;
   return error.with(std::move(detail));
 }
 
-Error positioned_in(const Error& error, std::string_view part, std::string_view whole) {
+Error map_position_to_whole(const Error& error, std::string_view part, std::string_view whole) {
   const std::optional<size_t> offset = error_offset(error, part);
-  return offset ? positioned(error, whole, static_cast<size_t>(part.data() - whole.data()) + *offset) : error;
+  return offset ? with_position(error, whole, static_cast<size_t>(part.data() - whole.data()) + *offset) : error;
 }
 
-Error unpositioned(const Error& error) {
+Error clear_position(const Error& error) {
   if (error.sql_detail() == nullptr || error.sql_detail()->position == 0) return error;
   SqlDetail detail = *error.sql_detail();
   detail.position = 0;

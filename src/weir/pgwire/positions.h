@@ -16,10 +16,10 @@ namespace weir::pgwire {
 // The byte offset in `text` of the error's position, or nullopt if it has none.
 std::optional<size_t> error_offset(const Error& error, std::string_view text);
 // Returns a copy of `error` whose position is byte `offset` of `text`.
-Error positioned(const Error& error, std::string_view text, size_t offset);
+Error with_position(const Error& error, std::string_view text, size_t offset);
 // Maps the position of an error in `part`, a substring of `whole`, to `whole`.
-Error positioned_in(const Error& error, std::string_view part, std::string_view whole);
+Error map_position_to_whole(const Error& error, std::string_view part, std::string_view whole);
 // Removes the position. Used when the error refers to a text other than the one that the client just sent.
-Error unpositioned(const Error& error);
+Error clear_position(const Error& error);
 
 }  // namespace weir::pgwire

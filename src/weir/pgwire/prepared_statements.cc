@@ -32,7 +32,7 @@ class SelectList {
     if (found != pieces_.begin()) --found;
     const auto& [begin, piece] = *found;
     const size_t within = *offset >= begin && *offset < begin + piece.size() ? *offset - begin : 0;
-    return positioned(error, statement, static_cast<size_t>(piece.data() - statement.data()) + within);
+    return with_position(error, statement, static_cast<size_t>(piece.data() - statement.data()) + within);
   }
 
  private:
@@ -79,13 +79,13 @@ Result<void> Session::add_prepared(const std::string& name, Prepared prepared) {
 Task<Result<Session::DescribedColumns>> Session::describe_text(std::string_view text, std::vector<Oid>* parameters) {
   const std::optional<ScriptStatement> statement = Script(text).next();
   if (!statement) co_return DescribedColumns();
-  const auto in_text = [&](const Error& error) { return fail(positioned_in(error, statement->text, text)); };
+  const auto in_text = [&](const Error& error) { return fail(map_position_to_whole(error, statement->text, text)); };
   const StatementKind kind = statement->kind;
   if (kind == StatementKind::kQuery || kind == StatementKind::kWrite || kind == StatementKind::kOther) {
     std::vector<columnar::Type> types(parameters->size());
     std::ranges::transform(*parameters, types.begin(), type_of);
     WEIR_CO_TRY(engine::StatementDescription found,
-                co_await calls_.wait_for(calls_.backend().describe(std::string(text), std::move(types), submission_of(""))));
+                co_await calls_.wait_for(calls_.backend().describe(std::string(text), std::move(types), make_call_context(""))));
     for (size_t i = 0; i < std::min(parameters->size(), found.parameters.size()); ++i) {
       if ((*parameters)[i] == kUnknownOid) (*parameters)[i] = oid_of(found.parameters[i]);
     }
@@ -102,7 +102,7 @@ Task<Result<Session::DescribedColumns>> Session::describe_text(std::string_view 
     const std::string sql = std::string(execute->explain) + found->second.text;
     std::vector<Oid> types = found->second.parameters;
     const Result<DescribedColumns> description = co_await describe_text(sql, &types);
-    co_return description ? description : fail(unpositioned(description.error()));
+    co_return description ? description : fail(clear_position(description.error()));
   }
   Result<Outcome> outcome = Outcome{};
   if (kind == StatementKind::kFetch) outcome = fetch(statement->text);
@@ -136,7 +136,7 @@ Task<Result<Session::Outcome>> Session::prepare(std::string_view text) {
     }
   }
   Result<DescribedColumns> description = co_await describe_text(command.statement, &prepared.parameters);
-  if (!description) co_return fail(positioned_in(description.error(), command.statement, text));
+  if (!description) co_return fail(map_position_to_whole(description.error(), command.statement, text));
   prepared.description = std::move(*description);
   WEIR_CO_CHECK(add_prepared(command.name, std::move(prepared)));
   co_return Outcome{.tag = "PREPARE"};
@@ -158,8 +158,8 @@ Task<Result<Session::Outcomes>> Session::execute_prepared(std::string_view text)
   while (literals.size() < count) {
     SelectList list;
     for (size_t i = literals.size(); i < std::min(literals.size() + kSelectListMax, count); ++i)
-      list.add("(", command.arguments[i], ")" + cast_to(prepared.parameters[i]));
-    const Result<std::shared_ptr<RowReader>> rows = co_await open_rows(list.sql());
+      list.add("(", command.arguments[i], ")" + cast_suffix(prepared.parameters[i]));
+    const Result<std::shared_ptr<RowReader>> rows = co_await open_row_reader(list.sql());
     if (!rows) co_return fail(list.in_statement(rows.error(), text));
     WEIR_CO_TRY(const bool has_row, co_await (*rows)->has_next());
     if (has_row) {
@@ -171,13 +171,13 @@ Task<Result<Session::Outcomes>> Session::execute_prepared(std::string_view text)
       co_return fail(SqlState::kFeatureNotSupported, "set-returning functions are not allowed in EXECUTE parameters");
   }
   const Result<BoundText> bound = BoundText::of(std::string(command.explain) + prepared.text, literals);
-  if (!bound) co_return fail(unpositioned(bound.error()));
+  if (!bound) co_return fail(clear_position(bound.error()));
   const std::optional<ScriptStatement> statement = Script(bound->text()).next();
   if (!statement || statement->kind == StatementKind::kExecute)
     co_return fail(SqlState::kFeatureNotSupported,
                    fmt::format("prepared statement \"{}\" cannot be used with EXECUTE", command.name));
   Result<Outcomes> outcomes = co_await run(*statement);
-  if (!outcomes) co_return fail(unpositioned(outcomes.error()));
+  if (!outcomes) co_return fail(clear_position(outcomes.error()));
   if (command.explain.empty() && !outcomes->empty())
     WEIR_CO_CHECK(check_result_types(prepared.description, outcomes->back().rows.get()));
   co_return outcomes;

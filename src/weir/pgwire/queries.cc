@@ -54,10 +54,10 @@ Task<Result<void>> Session::query(std::string_view text) {
   }
   while (statement) {
     const std::optional<ScriptStatement> next = script.next();
-    is_in_script_ = is_in_script_ || next;
+    is_multi_statement_ = is_multi_statement_ || next;
     begin_statement();
     Result<Outcomes> outcomes = co_await run(*statement);
-    Result<void> sent = outcomes ? Result<void>() : fail(positioned_in(outcomes.error(), statement->text, text));
+    Result<void> sent = outcomes ? Result<void>() : fail(map_position_to_whole(outcomes.error(), statement->text, text));
     const std::vector<Format> as_text;
     for (size_t i = 0; sent && i < outcomes->size(); ++i)
       sent = co_await send_result(&(*outcomes)[i], &as_text, true, UINT64_MAX);
@@ -65,7 +65,7 @@ Task<Result<void>> Session::query(std::string_view text) {
     if (!sent) send_error(sent.error());
     statement = sent ? next : std::nullopt;
   }
-  is_in_script_ = false;
+  is_multi_statement_ = false;
   co_return co_await send_ready_for_query();
 }
 
@@ -87,26 +87,26 @@ Task<Result<Session::Outcomes>> Session::run(ScriptStatement statement) {
   if (command) {
     WEIR_CO_TRY(outcomes.front(), run_command(*command));
   } else {
-    WEIR_CO_TRY(outcomes.front(), co_await run_one(statement));
+    WEIR_CO_TRY(outcomes.front(), co_await run_single_result(statement));
   }
   co_return outcomes;
 }
 
-Task<Result<Session::Outcome>> Session::run_one(ScriptStatement statement) {
+Task<Result<Session::Outcome>> Session::run_single_result(ScriptStatement statement) {
   if (statement.kind == StatementKind::kPrepare) co_return co_await prepare(statement.text);
   if (statement.kind == StatementKind::kDeclare) co_return co_await declare(statement.text);
   if (statement.kind == StatementKind::kFetch) co_return fetch(statement.text);
   if (statement.kind == StatementKind::kCopy) {
     WEIR_CO_TRY(CopyStatement copy, parse_copy(statement.text));
-    Result<std::shared_ptr<RowReader>> rows = co_await open_rows(copy.query);
+    Result<std::shared_ptr<RowReader>> rows = co_await open_row_reader(copy.query);
     if (!rows) co_return fail(map_copy_error_position(rows.error(), copy, statement.text));
     co_return Outcome{.tag = "COPY {}", .rows = std::move(*rows), .copy = std::move(copy)};
   }
-  WEIR_CO_TRY(std::shared_ptr<RowReader> rows, co_await open_rows(statement.text));
+  WEIR_CO_TRY(std::shared_ptr<RowReader> rows, co_await open_row_reader(statement.text));
   co_return Outcome{.tag = "SELECT {}", .rows = std::move(rows)};
 }
 
-Submission Session::submission_of(std::string_view sql) {
+CallContext Session::make_call_context(std::string_view sql) {
   engine::RequestPtr request = entry_.new_request();
   request->is_read_only = settings().is_read_only();
   request->session.settings = settings().overrides();
@@ -133,12 +133,12 @@ Result<void> Session::apply_effects(const sql::SessionContext& context) {
   return {};
 }
 
-Task<Result<std::shared_ptr<RowReader>>> Session::open_rows(std::string_view sql) {
-  const Submission submission = submission_of(sql);
+Task<Result<std::shared_ptr<RowReader>>> Session::open_row_reader(std::string_view sql) {
+  const CallContext call_context = make_call_context(sql);
   WEIR_CO_TRY(engine::FetchedRows first,
-              co_await calls_.wait_for(calls_.backend().query(std::string(sql), kFirstRowsWait, submission)));
-  auto rows = std::make_shared<RowReader>(calls_, std::move(first), submission.request);
-  const sql::SessionContext& context = submission.request->session;
+              co_await calls_.wait_for(calls_.backend().query(std::string(sql), kFirstRowsWait, call_context)));
+  auto rows = std::make_shared<RowReader>(calls_, std::move(first), call_context.request);
+  const sql::SessionContext& context = call_context.request->session;
   if (context.has_signal_call || context.has_setting_call) {
     WEIR_CO_CHECK(co_await rows->has_next());  // such a query returns rows only after it has finished
     WEIR_CO_CHECK(apply_effects(context));
@@ -148,10 +148,10 @@ Task<Result<std::shared_ptr<RowReader>>> Session::open_rows(std::string_view sql
 }
 
 Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
-  const Submission submission = submission_of(sql);
+  const CallContext call_context = make_call_context(sql);
   WEIR_CO_TRY(std::vector<engine::StatementResult> results,
-              co_await calls_.wait_for_outcome(calls_.backend().execute(std::string(sql), submission)));
-  WEIR_CO_CHECK(apply_effects(submission.request->session));
+              co_await calls_.wait_for_outcome(calls_.backend().execute(std::string(sql), call_context)));
+  WEIR_CO_CHECK(apply_effects(call_context.request->session));
   Outcomes outcomes;
   for (engine::StatementResult& result : results) {
     Outcome& outcome = outcomes.emplace_back(Outcome{.tag = result.tag, .warning = result.warning});
@@ -169,7 +169,7 @@ Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
 
 Task<Result<Session::Outcome>> Session::declare(std::string_view text) {
   WEIR_CO_TRY(const DeclareStatement declared, parse_declare(text));
-  if (transaction_.status() == TransactionStatus::kNone && !is_in_script_ && !declared.is_holdable) {
+  if (transaction_.status() == TransactionStatus::kNone && !is_multi_statement_ && !declared.is_holdable) {
     co_return fail_with_hint(SqlState::kNoActiveSqlTransaction, "DECLARE CURSOR can only be used in transaction blocks",
                              "Run BEGIN first, or declare the cursor WITH HOLD.");
   }
@@ -177,8 +177,8 @@ Task<Result<Session::Outcome>> Session::declare(std::string_view text) {
     co_return fail(SqlState::kDuplicateCursor, fmt::format("cursor \"{}\" already exists", declared.name));
   if (portals_.size() >= kPortalsMax)
     co_return fail(SqlState::kProgramLimitExceeded, fmt::format("a session can have at most {} open cursors", kPortalsMax));
-  Result<std::shared_ptr<RowReader>> rows = co_await open_rows(declared.query);
-  if (!rows) co_return fail(positioned_in(rows.error(), declared.query, text));
+  Result<std::shared_ptr<RowReader>> rows = co_await open_row_reader(declared.query);
+  if (!rows) co_return fail(map_position_to_whole(rows.error(), declared.query, text));
   (*rows)->suspend();
   Portal portal{.description = (*rows)->columns(), .outcomes = Outcomes(), .is_holdable = declared.is_holdable};
   portal.outcomes->push_back({.tag = "SELECT {}", .rows = std::move(*rows)});

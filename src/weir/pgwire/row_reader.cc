@@ -25,7 +25,7 @@ void RowReader::close() {
   if (fetched_.cursor != 0) calls_->close_cursor(std::exchange(fetched_.cursor, 0));
 }
 
-std::unexpected<Error> RowReader::end_with(Error error) {
+std::unexpected<Error> RowReader::close_with_error(Error error) {
   close();
   fetched_.batches.clear();
   batch_ = 0;
@@ -38,7 +38,7 @@ Task<Result<void>> RowReader::resume() {
   if (std::exchange(are_permissions_checked_, false) || request_ == nullptr || request_->required.empty())
     co_return Result<void>();
   const Result<void> allowed = co_await calls_->wait_for(calls_->backend().authorize(request_));
-  if (!allowed) co_return end_with(allowed.error());
+  if (!allowed) co_return close_with_error(allowed.error());
   co_return Result<void>();
 }
 
@@ -46,7 +46,7 @@ Task<Result<bool>> RowReader::has_next() {
   while (batch_ == fetched_.batches.size()) {
     if (fetched_.cursor == 0) co_return false;
     Result<engine::FetchedRows> more = co_await calls_->wait_for(calls_->backend().fetch(fetched_.cursor));
-    if (!more) co_return end_with(more.error());  // an abandoned fetch may have taken rows
+    if (!more) co_return close_with_error(more.error());  // an abandoned fetch may have taken rows
     fetched_ = std::move(*more);
     batch_ = 0;
   }

@@ -39,7 +39,7 @@ class RowReader {
 
  private:
   void close();
-  std::unexpected<Error> end_with(Error error);
+  std::unexpected<Error> close_with_error(Error error);
 
   EngineCalls* calls_ = nullptr;
   engine::RequestPtr request_;

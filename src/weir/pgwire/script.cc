@@ -127,7 +127,7 @@ Error BoundText::map_error_position(const Error& error) const {
   const auto next = std::ranges::upper_bound(replacements_, *offset, {}, &Replacement::begin);
   if (next == replacements_.begin()) return error;
   const Replacement& last = *std::prev(next);
-  return positioned(error, original_, *offset < last.end ? last.original_begin : last.original_end + (*offset - last.end));
+  return with_position(error, original_, *offset < last.end ? last.original_begin : last.original_end + (*offset - last.end));
 }
 
 }  // namespace weir::pgwire

@@ -66,7 +66,7 @@ TEST(PgScript, positions_with_parameters) {
   const std::string original = "SELECT 'ż', before, $1, between, $2, after";
   const BoundText bound = BoundText::of(original, {"'żółć żółć'", "7"}).value();
   const auto original_at = [&](std::string_view word) {
-    const Error error = positioned(Error(SqlState::kSyntaxError, "wrong"), bound.text(), bound.text().find(word));
+    const Error error = with_position(Error(SqlState::kSyntaxError, "wrong"), bound.text(), bound.text().find(word));
     return original.substr(error_offset(bound.map_error_position(error), original).value_or(0), 2);
   };
   EXPECT_EQ(original_at("before, "), "be");
@@ -74,7 +74,7 @@ TEST(PgScript, positions_with_parameters) {
   EXPECT_EQ(original_at("tween"), "tw");
   EXPECT_EQ(original_at("7"), "$2");
   EXPECT_EQ(original_at("after"), "af");
-  EXPECT_EQ(positioned(Error(SqlState::kSyntaxError, "wrong"), "żż x", 5).sql_detail()->position, 4u);
+  EXPECT_EQ(with_position(Error(SqlState::kSyntaxError, "wrong"), "żż x", 5).sql_detail()->position, 4u);
 }
 
 }  // namespace

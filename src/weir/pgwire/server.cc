@@ -12,7 +12,7 @@ constexpr Duration kUserCheck = 500ms;
 }  // namespace
 
 Server::Server(runtime::Environment& environment, ServerContext& context)
-    : environment_(environment), context_(context), serving_(environment.executor) {}
+    : environment_(environment), context_(context), server_tasks_(environment.executor) {}
 
 Server::~Server() = default;
 
@@ -37,10 +37,10 @@ const runtime::Endpoint& Server::local() const {
 
 Task<void> Server::serve() {
   WEIR_ASSERT(!sockets_.empty());
-  for (const auto& socket : sockets_) serving_.spawn(&Server::accept, this, socket.get());
+  for (const auto& socket : sockets_) server_tasks_.spawn(&Server::accept, this, socket.get());
   if (const auth::AccessControl* const access_control = context_.access_control())
-    serving_.spawn(&Server::watch_users, this, access_control);
-  (void)co_await serving_.join();
+    server_tasks_.spawn(&Server::watch_users, this, access_control);
+  (void)co_await server_tasks_.join();
 }
 
 Task<void> Server::accept(Server* server, const Socket* socket) {
@@ -48,7 +48,7 @@ Task<void> Server::accept(Server* server, const Socket* socket) {
   while (!server->stopping_.stop_requested()) {
     Result<std::unique_ptr<runtime::Stream>> stream = co_await socket->listener->accept();
     if (stream) {
-      server->serving_.spawn(&Server::serve_session, server, std::move(*stream), socket->is_owner_socket);
+      server->server_tasks_.spawn(&Server::serve_session, server, std::move(*stream), socket->is_owner_socket);
       continue;
     }
     if (stream.error().code() != ErrorCode::kUnavailable) break;
@@ -72,7 +72,7 @@ void Server::request_stop() {
 }
 
 Task<void> Server::serve_session(Server* server, std::unique_ptr<runtime::Stream> stream, bool is_owner_socket) {
-  const uint64_t number = ++server->last_connection_;
+  const uint64_t number = ++server->last_connection_id_;
   Connection connection(server->environment_.executor, std::move(stream));
   Startup startup(*server, connection, is_owner_socket);
   server->evict_unauthenticated();

@@ -60,9 +60,9 @@ class Server {
   ServerContext& context_;
   std::vector<std::unique_ptr<Socket>> sockets_;  // the first is the TCP listener
   LoginThrottle login_throttle_;
-  runtime::TaskGroup serving_;
+  runtime::TaskGroup server_tasks_;
   std::map<uint64_t, Startup*> sessions_;  // every open connection, oldest first
-  uint64_t last_connection_ = 0;
+  uint64_t last_connection_id_ = 0;
   runtime::StopSource stopping_;
 };
 

@@ -36,21 +36,21 @@ Session::Session(runtime::Environment& environment, Connection& connection, Sess
       registry_(registry),
       entry_(registry, activity_of(start_, now_us()), static_cast<int32_t>(environment.random.word()), *this),
       calls_(environment.executor, std::move(backend)),
-      watching_(environment.executor) {}
+      watcher_tasks_(environment.executor) {}
 
 Task<void> Session::serve() {
-  watching_.spawn(&Session::watch, this, connection_.watch());
+  watcher_tasks_.spawn(&Session::watch, this, connection_.watch());
   const Result<void> started = complete_startup();
   if (!started) terminate(started.error());
   if (started) co_await handle_messages();
-  if (fatal_) {
-    out_.report("FATAL", *fatal_);
+  if (fatal_error_) {
+    out_.report("FATAL", *fatal_error_);
     (void)co_await connection_.send();
   }
-  ending_.request_stop();
+  stop_source_.request_stop();
   connection_.close();
   portals_.clear();
-  (void)co_await watching_.join();
+  (void)co_await watcher_tasks_.join();
   co_await calls_.join();
 }
 
@@ -65,7 +65,7 @@ Result<void> Session::complete_startup() {
 }
 
 Task<void> Session::handle_messages() {
-  for (Result<void> handled = co_await send_ready_for_query(); handled && !fatal_;) {
+  for (Result<void> handled = co_await send_ready_for_query(); handled && !fatal_error_;) {
     const bool is_in_block = transaction_.status() != TransactionStatus::kNone;
     const Duration idle_max =
         entry_.activity().state == "active"
@@ -73,7 +73,7 @@ Task<void> Session::handle_messages() {
             : settings().timeout(is_in_block ? "idle_in_transaction_session_timeout" : "idle_session_timeout");
     const Deadline deadline =
         idle_max == Duration::max() ? Deadline::never() : Deadline::at(environment_.executor.now() + idle_max);
-    const Result<Message> message = co_await connection_.read(true, kMessageBytesMax, deadline, ending_.token());
+    const Result<Message> message = co_await connection_.read(true, kMessageBytesMax, deadline, stop_source_.token());
     if (!message && message.error().code() == ErrorCode::kMalformedFrame)
       terminate(message.error().with(SqlState::kProtocolViolation));
     if (!message && message.error().code() == ErrorCode::kDeadlineExceeded) {
@@ -84,9 +84,9 @@ Task<void> Session::handle_messages() {
     if (!message || message->type == static_cast<char>(Request::kTerminate)) break;
     if (message->type == static_cast<char>(Request::kQuery)) {
       Reader reader(message->fields);
-      handled = co_await query(read_text(reader));
+      handled = co_await query(read_cstring(reader));
     } else {
-      handled = co_await extended(&*message);
+      handled = co_await handle_extended_message(&*message);
     }
   }
 }
@@ -104,11 +104,11 @@ void Session::on_signal(sql::SessionSignal signal) {
 }
 
 void Session::terminate(Error reason) {
-  if (ending_.stop_requested()) return;
-  fatal_ = std::move(reason);
-  ending_.request_stop();
+  if (stop_source_.stop_requested()) return;
+  fatal_error_ = std::move(reason);
+  stop_source_.request_stop();
   calls_.cancel_all();
-  watching_.spawn(&close_after, &environment_.executor, &connection_, kFatalSendTimeout);
+  watcher_tasks_.spawn(&close_after, &environment_.executor, &connection_, kFatalSendTimeout);
 }
 
 void Session::begin_statement() { calls_.begin(settings().timeout("statement_timeout")); }
@@ -118,12 +118,12 @@ void Session::warn(std::string_view message, SqlState state) {
 }
 
 void Session::send_error(const Error& error) {
-  if (!fatal_) out_.report("ERROR", error);
+  if (!fatal_error_) out_.report("ERROR", error);
   transaction_.record_error();
 }
 
 Task<Result<void>> Session::send_ready_for_query() {
-  if (fatal_) co_return fail(*fatal_);
+  if (fatal_error_) co_return fail(*fatal_error_);
   ignore_until_sync_ = false;
   const TransactionStatus status = transaction_.status();
   sql::SessionActivity activity = entry_.activity();
@@ -132,12 +132,13 @@ Task<Result<void>> Session::send_ready_for_query() {
     std::erase_if(portals_, [](const auto& portal) { return !portal.second.is_holdable; });
     activity.transaction_start_us = 0;
   }
-  if (reported_ != transaction_.settings()) {
+  if (reported_settings_ != transaction_.settings()) {
     for (const std::string_view name : Settings::reported()) {
       const std::optional<std::string> value = settings().find(name);
-      if (reported_ == nullptr || reported_->find(name) != value) out_.parameter_status(name, value.value_or(""));
+      if (reported_settings_ == nullptr || reported_settings_->find(name) != value)
+        out_.parameter_status(name, value.value_or(""));
     }
-    reported_ = transaction_.settings();
+    reported_settings_ = transaction_.settings();
     constexpr size_t kNameBytesMax = 63;  // as in PostgreSQL
     activity.application_name = settings().find("application_name").value_or("").substr(0, kNameBytesMax);
   }

@@ -79,10 +79,10 @@ class Session final : private engine::SignalTarget {
   // queries.cc: statements
   Task<Result<void>> query(std::string_view text);
   Task<Result<Outcomes>> run(ScriptStatement statement);
-  Task<Result<Outcome>> run_one(ScriptStatement statement);
-  Submission submission_of(std::string_view sql);
+  Task<Result<Outcome>> run_single_result(ScriptStatement statement);
+  CallContext make_call_context(std::string_view sql);
   Result<void> apply_effects(const sql::SessionContext& context);
-  Task<Result<std::shared_ptr<RowReader>>> open_rows(std::string_view sql);
+  Task<Result<std::shared_ptr<RowReader>>> open_row_reader(std::string_view sql);
   Task<Result<Outcomes>> execute_text(std::string_view sql);
   Task<Result<Outcome>> declare(std::string_view text);
   Result<Outcome> fetch(std::string_view text);
@@ -94,8 +94,8 @@ class Session final : private engine::SignalTarget {
   // session_commands.cc
   Result<Outcome> run_command(const SessionCommand& command);
   Result<void> assign(const std::vector<SettingAssignment>& assignments, bool is_local);
-  Result<void> end_block(const EndTransactionCommand& end);
-  Result<void> use_savepoint(const SavepointCommand& savepoint, std::string_view tag);
+  Result<void> end_transaction_block(const EndTransactionCommand& end);
+  Result<void> run_savepoint_command(const SavepointCommand& savepoint, std::string_view tag);
   // prepared_statements.cc
   Result<void> add_prepared(const std::string& name, Prepared prepared);
   // Infers the types of `parameters` that are unknown.
@@ -103,7 +103,7 @@ class Session final : private engine::SignalTarget {
   Task<Result<Outcome>> prepare(std::string_view text);
   Task<Result<Outcomes>> execute_prepared(std::string_view text);
   // extended.cc
-  Task<Result<void>> extended(const Message* message);
+  Task<Result<void>> handle_extended_message(const Message* message);
   Result<void> parse(Reader& fields);
   Result<void> bind(Reader& fields);
   Task<Result<void>> describe(Reader* fields);
@@ -116,15 +116,15 @@ class Session final : private engine::SignalTarget {
   engine::SessionRegistry& registry_;
   engine::SessionRegistry::Entry entry_;
   TransactionState transaction_;
-  std::shared_ptr<const Settings> reported_;  // the settings last reported to the client
+  std::shared_ptr<const Settings> reported_settings_;  // the settings last reported to the client
   bool ignore_until_sync_ = false;
-  bool is_in_script_ = false;   // the Query message has several statements
-  std::optional<Error> fatal_;  // the reason why the server is terminating the session
-  runtime::StopSource ending_;
+  bool is_multi_statement_ = false;   // the Query message has several statements
+  std::optional<Error> fatal_error_;  // the reason why the server is terminating the session
+  runtime::StopSource stop_source_;
   EngineCalls calls_;
   std::map<std::string, Prepared, std::less<>> prepared_;
   std::map<std::string, Portal, std::less<>> portals_;
-  runtime::TaskGroup watching_;
+  runtime::TaskGroup watcher_tasks_;
 };
 
 // Errors: 0A000 if a prepared statement's columns no longer have the types described to the client.

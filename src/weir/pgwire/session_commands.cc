@@ -43,7 +43,7 @@ Result<void> Session::assign(const std::vector<SettingAssignment>& assignments, 
   return {};
 }
 
-Result<void> Session::end_block(const EndTransactionCommand& end) {
+Result<void> Session::end_transaction_block(const EndTransactionCommand& end) {
   if (transaction_.status() == TransactionStatus::kNone) {
     if (end.chains) return fail(SqlState::kNoActiveSqlTransaction, "AND CHAIN can only be used in transaction blocks");
     warn("there is no transaction in progress", SqlState::kNoActiveSqlTransaction);
@@ -57,7 +57,7 @@ Result<void> Session::end_block(const EndTransactionCommand& end) {
   return assign(modes, true);
 }
 
-Result<void> Session::use_savepoint(const SavepointCommand& savepoint, std::string_view tag) {
+Result<void> Session::run_savepoint_command(const SavepointCommand& savepoint, std::string_view tag) {
   if (transaction_.status() == TransactionStatus::kNone) {
     const bool rolls_back = savepoint.action == SavepointCommand::Action::kRollBack;
     const std::string message =
@@ -77,7 +77,7 @@ Result<Session::Outcome> Session::run_command(const SessionCommand& command) {
   Outcome outcome{.tag = command.tag};
   const TransactionStatus status = transaction_.status();
   if (const auto* const set = std::get_if<SetCommand>(&command.what)) {
-    if (set->is_local && status == TransactionStatus::kNone && !is_in_script_)
+    if (set->is_local && status == TransactionStatus::kNone && !is_multi_statement_)
       warn("SET LOCAL and SET TRANSACTION can only be used in transaction blocks", SqlState::kNoActiveSqlTransaction);
     WEIR_CHECK(assign(set->assignments, set->is_local));
   } else if (std::holds_alternative<ResetAllCommand>(command.what)) {
@@ -90,9 +90,9 @@ Result<Session::Outcome> Session::run_command(const SessionCommand& command) {
     WEIR_CHECK(assign(begin->modes, true));
   } else if (const auto* const end = std::get_if<EndTransactionCommand>(&command.what)) {
     if (status == TransactionStatus::kFailed) outcome.tag = "ROLLBACK";
-    WEIR_CHECK(end_block(*end));
+    WEIR_CHECK(end_transaction_block(*end));
   } else if (const auto* const savepoint = std::get_if<SavepointCommand>(&command.what)) {
-    WEIR_CHECK(use_savepoint(*savepoint, command.tag));
+    WEIR_CHECK(run_savepoint_command(*savepoint, command.tag));
   } else if (const auto* const deallocate = std::get_if<DeallocateCommand>(&command.what)) {
     WEIR_CHECK(erase_named(prepared_, deallocate->name, SqlState::kInvalidSqlStatementName, "prepared statement"));
   } else if (const auto* const close = std::get_if<CloseCommand>(&command.what)) {

@@ -19,9 +19,9 @@ bool is_loopback(std::string_view address) { return address == "::1" || address.
 
 }  // namespace
 
-Task<void> Startup::enforce_timeout(Startup* startup, runtime::StopToken over) {
+Task<void> Startup::enforce_timeout(Startup* startup, runtime::StopToken stop) {
   runtime::Executor& executor = startup->server_.environment_.executor;
-  if (co_await runtime::sleep_until(executor, executor.now() + Server::kAuthenticationTimeout, over)) startup->close();
+  if (co_await runtime::sleep_until(executor, executor.now() + Server::kAuthenticationTimeout, stop)) startup->close();
 }
 
 Task<Result<void>> Startup::send_fatal(SqlState state, ErrorCode reason, std::string message) {
@@ -104,9 +104,9 @@ Task<Result<void>> Startup::handle_startup_message(const Message* startup) {
   std::vector<std::string_view> unknown;
   std::string user;
   for (;;) {
-    const std::string_view name = read_text(reader);
+    const std::string_view name = read_cstring(reader);
     if (name.empty() || reader.failed()) break;
-    const std::string_view value = read_text(reader);
+    const std::string_view value = read_cstring(reader);
     if (name == "user") user = value;
     if (name.starts_with("_pq_."))
       unknown.push_back(name);
@@ -205,7 +205,7 @@ Task<Result<bool>> Startup::authenticate_token(auth::BearerTokenValidator* provi
   WEIR_CO_CHECK(co_await connection_.send());
   WEIR_CO_TRY(const Message message, co_await connection_.read(true, kTokenBytesMax));
   Reader reader(message.fields);
-  const std::string token(read_text(reader));
+  const std::string token(read_cstring(reader));
   if (message.type != static_cast<char>(Request::kPassword) || reader.failed()) {
     const Result<void> rejected =
         co_await send_fatal(SqlState::kProtocolViolation, ErrorCode::kInvalidRequest, "expected password response");

@@ -35,7 +35,7 @@ class Startup {
   bool is_unauthenticated() const { return is_unauthenticated_ && !connection_.closing().stop_requested(); }
 
  private:
-  static Task<void> enforce_timeout(Startup* startup, runtime::StopToken over);
+  static Task<void> enforce_timeout(Startup* startup, runtime::StopToken stop);
   Task<bool> negotiate();
   Task<Result<void>> encrypt();
   Task<Result<void>> handle_startup_message(const Message* startup);

@@ -33,7 +33,7 @@ Result<void> TokenReader::expect_end() const {
   return unexpected("the end of the statement");
 }
 
-Result<std::string_view> TokenReader::balanced(bool ends_at_comma) {
+Result<std::string_view> TokenReader::take_balanced(bool ends_at_comma) {
   const uint32_t begin = peek().at.begin;
   for (int depth = 0; depth > 0 || !(peek().is_symbol(")") || (ends_at_comma && peek().is_symbol(",")));) {
     if (is_at_end()) return unexpected(")");
@@ -47,7 +47,7 @@ Result<std::string_view> TokenReader::balanced(bool ends_at_comma) {
 
 Result<std::string_view> TokenReader::parenthesized() {
   take();
-  WEIR_TRY(const std::string_view inside, balanced(false));
+  WEIR_TRY(const std::string_view inside, take_balanced(false));
   take();
   return inside;
 }
@@ -56,7 +56,7 @@ Result<std::vector<std::string_view>> TokenReader::parenthesized_list() {
   std::vector<std::string_view> items;
   take();
   do {
-    WEIR_TRY(const std::string_view item, balanced(true));
+    WEIR_TRY(const std::string_view item, take_balanced(true));
     items.push_back(item);
   } while (take().is_symbol(","));
   return items;

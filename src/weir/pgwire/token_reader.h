@@ -37,7 +37,7 @@ class TokenReader {
 
  private:
   // Consumes tokens up to the next top-level closing parenthesis, or up to a top-level comma if `ends_at_comma` is set.
-  Result<std::string_view> balanced(bool ends_at_comma);
+  Result<std::string_view> take_balanced(bool ends_at_comma);
 
   std::string_view text_;
   std::vector<sql::Token> tokens_;

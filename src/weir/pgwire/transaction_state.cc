@@ -7,7 +7,7 @@
 namespace weir::pgwire {
 
 TransactionState::TransactionState(Settings settings)
-    : current_{std::make_shared<const Settings>(std::move(settings))}, at_start_(current_) {}
+    : current_{std::make_shared<const Settings>(std::move(settings))}, initial_snapshot_(current_) {}
 
 Result<std::string> TransactionState::set(std::string_view name, std::optional<std::string_view> value, Settings::Scope scope) {
   auto next = std::make_shared<Settings>(*current_.settings);
@@ -48,13 +48,13 @@ std::string TransactionState::restore(const Snapshot& snapshot) {
 }
 
 std::string TransactionState::end(bool commits) {
-  std::string warning = commits && status_ != TransactionStatus::kFailed ? "" : restore(at_start_);
-  if (current_.settings != at_start_.settings) {
+  std::string warning = commits && status_ != TransactionStatus::kFailed ? "" : restore(initial_snapshot_);
+  if (current_.settings != initial_snapshot_.settings) {
     auto next = std::make_shared<Settings>(*current_.settings);
     next->end_transaction();
     current_.settings = std::move(next);
   }
-  at_start_ = current_;
+  initial_snapshot_ = current_;
   status_ = TransactionStatus::kNone;
   savepoints_.clear();
   has_queried_ = false;

@@ -57,7 +57,7 @@ class TransactionState {
 
   TransactionStatus status_ = TransactionStatus::kNone;
   Snapshot current_;
-  Snapshot at_start_;  // the state when the transaction began
+  Snapshot initial_snapshot_;  // the state when the transaction began
   std::vector<Savepoint> savepoints_;
   bool has_queried_ = false;
 };

@@ -285,14 +285,14 @@ std::string quoted(std::string_view text) {
   return out + "'";
 }
 
-std::string cast_to(Oid type) {
+std::string cast_suffix(Oid type) {
   if (const TypeRow* const array = row_of_array(type)) return fmt::format("::{}[]", array->name);
   const auto known = std::ranges::find(kTypes, type, &TypeRow::oid);
   return known == std::end(kTypes) || is_text(type) ? "" : fmt::format("::{}", known->name);
 }
 
 Result<std::string> literal_of(Oid type, Format format, std::optional<ByteView> bytes) {
-  const std::string cast = cast_to(type);
+  const std::string cast = cast_suffix(type);
   if (!bytes) return "NULL" + cast;
   std::string text(as_text(*bytes));
   if (format == Format::kBinary) {

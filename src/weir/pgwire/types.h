@@ -35,7 +35,7 @@ void add_value(Writer& out, const columnar::Value& value, Format format);
 // the type; 0A000.
 Result<std::string> literal_of(Oid type, Format format, std::optional<ByteView> bytes);
 // A cast suffix such as "::bigint". Empty for text and for unsupported types.
-std::string cast_to(Oid type);
+std::string cast_suffix(Oid type);
 std::string quoted(std::string_view text);
 
 }  // namespace weir::pgwire

@@ -99,7 +99,7 @@ class Masker {
 
 std::string masked_sql(std::string_view sql) { return Masker(sql).run(); }
 
-bool defines_objects(std::string_view sql) {
+bool is_ddl(std::string_view sql) {
   for (size_t begin = 0; begin < sql.size();) {
     const size_t end = statement_end(sql, begin);
     const Token first = first_token(sql.substr(begin, end - begin));

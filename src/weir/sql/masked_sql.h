@@ -10,6 +10,6 @@ namespace weir::sql {
 std::string masked_sql(std::string_view sql);
 
 // Whether `sql` creates, drops or alters objects. Changes to rows are not audited, just as produced records are not.
-bool defines_objects(std::string_view sql);
+bool is_ddl(std::string_view sql);
 
 }  // namespace weir::sql

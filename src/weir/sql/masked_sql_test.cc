@@ -23,7 +23,7 @@ TEST(MaskedSql, masks_strings_and_keeps_identifiers) {
 // Property: DDL is recognized however it is written, and nothing else is. Fails if a change bypasses the audit log.
 TEST(MaskedSql, recognizes_ddl) {
   const std::string long_query = "SELECT '" + std::string(size_t{3} << 20, 'x') + "';";
-  EXPECT_TRUE(defines_objects(long_query + long_query + "DROP VIEW v"));
+  EXPECT_TRUE(is_ddl(long_query + long_query + "DROP VIEW v"));
   for (const char* const sql :
        {"create view v as select 1", "DROP/**/VIEW v", "SELECT 1;-- x\n ALTER VIEW v RENAME TO w", "; ;Drop view v",
         "\xC2\xA0"
@@ -31,11 +31,11 @@ TEST(MaskedSql, recognizes_ddl) {
         "\xEF\xBB\xBF"
         "CREATE VIEW v AS SELECT 1",
         "REASSIGN OWNED BY a TO b"}) {
-    EXPECT_TRUE(defines_objects(sql)) << sql;
+    EXPECT_TRUE(is_ddl(sql)) << sql;
   }
   for (const char* const sql :
        {"", "SELECT 'a; DROP VIEW v'", "SELECT create FROM drop", "EXPLAIN CREATE VIEW v AS SELECT 1", "SHOW VIEWS"}) {
-    EXPECT_FALSE(defines_objects(sql)) << sql;
+    EXPECT_FALSE(is_ddl(sql)) << sql;
   }
   EXPECT_EQ(masked_sql("DROP/**/VIEW v"), "DROP VIEW v");
 }

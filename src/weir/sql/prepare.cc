@@ -32,7 +32,7 @@ const Identifier* created_name(const Statement& statement) {
     if constexpr (requires { what.creation; }) return &what.name;
     return nullptr;
   };
-  return statement.is_explained ? nullptr : std::visit(name_in, statement.what);
+  return statement.is_explain ? nullptr : std::visit(name_in, statement.what);
 }
 
 Result<void> apply(const StatementContext& context, const Prepared& prepared, Catalog& catalog) {
@@ -61,7 +61,7 @@ Outline outline_of(std::string_view text) {
     outline.has_query = outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
                         std::holds_alternative<InsertStatement>((*statement)->what) ||
                         std::holds_alternative<UpdateStatement>((*statement)->what) ||
-                        ((*statement)->is_explained && !outline.topics.empty()) ||
+                        ((*statement)->is_explain && !outline.topics.empty()) ||
                         (shown != nullptr && shown->name.text.starts_with(kTopicsSchema));
   }
   return outline;
@@ -90,11 +90,11 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
       return std::visit([&](const auto& what) { return bind_statement(context, what); }, statement->what);
     };
     Result<Prepared> bound = bind();
-    if (!bound && statement->is_explained && convert_to_ad_hoc(*statement)) bound = bind();
+    if (!bound && statement->is_explain && convert_to_ad_hoc(*statement)) bound = bind();
     if (!bound) return fail(bound.error());
     Prepared prepared = std::move(*bound);
     if (const ObjectPtr object = object_of(prepared); object != nullptr && !prepared.is_skipped) prepared.reads = object->reads;
-    if (statement->is_explained) {
+    if (statement->is_explain) {
       prepared = Prepared{"EXPLAIN", TextResult{format_explain(prepared, statement->explain)}, false, std::move(prepared.reads)};
     }
     if (const auto* result = std::get_if<TextResult>(&prepared.what)) result_bytes += result->text.size();

@@ -76,7 +76,7 @@ struct SelectRows {
   bool is_ordered = false;        // has ORDER BY; otherwise LIMIT may return any rows
   std::optional<uint64_t> limit;  // nullopt for all rows
   uint64_t offset = 0;
-  streams::ScanRange part = {};  // the range to scan, if the query reads a topic
+  streams::ScanRange scan_range = {};  // the range to scan, if the query reads a topic
 };
 // Rows to write to a table: either `rows`, or `columns` evaluated over the result of `query`. Both cover all declared columns.
 struct InsertRows {

@@ -153,7 +153,7 @@ TEST(SqlQueries, conditions_limit_the_scan_range) {
     constexpr columnar::TimestampUs kNow = 1'700'000'000'000'000;
     const auto prepared = prepare("SELECT a FROM events WHERE " + std::string(where), catalog, nullptr, kNow);
     EXPECT_TRUE(prepared) << prepared.error().message();
-    const streams::ScanRange& part = std::get<SelectRows>(prepared->front().what).part;
+    const streams::ScanRange& part = std::get<SelectRows>(prepared->front().what).scan_range;
     const auto shown = [](const std::optional<int64_t>& value) { return value ? std::to_string(*value) : "-"; };
     return shown(part.partition) + " " + shown(part.offset) + ".." + shown(part.end) + " " + shown(part.since_ms);
   };

@@ -88,7 +88,7 @@ class ArrayCall final : public Compound {
   }
   std::string_view function() const override { return function_.name; }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return std::make_shared<ArrayCall>(function_, substituted(by), type());
+    return std::make_shared<ArrayCall>(function_, substitute_arguments(by), type());
   }
 
  private:
@@ -119,7 +119,7 @@ class ArrayCast final : public Compound {
   }
   std::string text() const override { return fmt::format("{}::{}", arguments()[0]->text(), name_of(type())); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return std::make_shared<ArrayCast>(substituted(by)[0], type(), element_);
+    return std::make_shared<ArrayCast>(substitute_arguments(by)[0], type(), element_);
   }
 
  private:
@@ -171,7 +171,7 @@ class Quantified final : public Compound {
     return fmt::format("({} {} {}: {})", arguments()[0]->text(), is_all_ ? "ALL" : "ANY", arguments()[1]->text(), test);
   }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    std::vector<ExpressionPtr> sides = substituted(by);
+    std::vector<ExpressionPtr> sides = substitute_arguments(by);
     return std::make_shared<Quantified>(std::move(sides[0]), std::move(sides[1]), test_, is_all_);
   }
 

@@ -79,7 +79,7 @@ class Call final : public Compound {
   }
   std::string_view function() const override { return function_.name; }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return apply(function_, substituted(by), type());
+    return apply(function_, substitute_arguments(by), type());
   }
 
  private:

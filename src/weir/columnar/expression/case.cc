@@ -37,7 +37,7 @@ class Case final : public Compound {
     return text + fmt::format(" ELSE {} END", arguments().back()->text());
   }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    std::vector<ExpressionPtr> parts = substituted(by);
+    std::vector<ExpressionPtr> parts = substitute_arguments(by);
     std::vector<CaseBranch> branches;
     for (size_t i = 0; i + 1 < parts.size(); i += 2) branches.push_back({parts[i], parts[i + 1]});
     auto made = make_case(std::move(branches), parts.back());
@@ -64,7 +64,7 @@ class Coalesce final : public Compound {
   }
   std::string text() const override { return call_text("coalesce", arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    auto made = make_coalesce("coalesce", substituted(by));
+    auto made = make_coalesce("coalesce", substitute_arguments(by));
     WEIR_ASSERT(made.has_value(), made.error().message());
     return *made;
   }

@@ -46,7 +46,7 @@ class CollectedValue final : public Compound {
     return text;
   }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return std::make_shared<CollectedValue>(substituted(by), orders_);
+    return std::make_shared<CollectedValue>(substitute_arguments(by), orders_);
   }
 
  private:

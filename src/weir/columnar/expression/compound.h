@@ -16,7 +16,7 @@ class Compound : public Expression {
     for (const ExpressionPtr& argument : arguments_) {
       can_fail_ = can_fail_ || argument->can_fail();
       depth_ = std::max(depth_, argument->depth() + 1);
-      size_ = std::min(size_ + argument->size(), kSaturated);
+      size_ = std::min(size_ + argument->size(), kSizeMax);
     }
   }
 
@@ -30,14 +30,14 @@ class Compound : public Expression {
   uint64_t size() const override { return size_; }
 
  protected:
-  std::vector<ExpressionPtr> substituted(const std::vector<ExpressionPtr>& by) const {
+  std::vector<ExpressionPtr> substitute_arguments(const std::vector<ExpressionPtr>& by) const {
     std::vector<ExpressionPtr> arguments;
     for (const ExpressionPtr& argument : arguments_) arguments.push_back(argument->substitute(by));
     return arguments;
   }
 
  private:
-  static constexpr uint64_t kSaturated = uint64_t{1} << 40;
+  static constexpr uint64_t kSizeMax = uint64_t{1} << 40;
 
   std::vector<ExpressionPtr> arguments_;
   bool can_fail_;

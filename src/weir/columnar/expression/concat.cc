@@ -31,7 +31,7 @@ class Concat final : public Compound {
     for (uint32_t row = 0; row < batch.rows; ++row) {
       if (texts.front().is_null(row)) frame.set_null(row);
     }
-    write_texts(frame, [&](uint32_t row, std::string& out) {
+    write_varlen_results(frame, [&](uint32_t row, std::string& out) {
       const auto separator = texts.front().get<std::string_view>(row);
       size_t bytes = 0;
       for (size_t i = 1; i < texts.size(); ++i) {
@@ -50,7 +50,7 @@ class Concat final : public Compound {
   }
   std::string text() const override { return call_text("concat_ws", arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return std::make_shared<Concat>(substituted(by));
+    return std::make_shared<Concat>(substitute_arguments(by));
   }
 };
 

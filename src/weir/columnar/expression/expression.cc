@@ -57,9 +57,11 @@ constexpr size_t kLiteralBytesPerNode = 64;
 class Literal final : public Expression, public std::enable_shared_from_this<Literal> {
  public:
   explicit Literal(Value value)
-      : Expression(value.type), value_(std::move(value)), long_row_(literal_size(value_) > 1 ? one_row(value_) : nullptr) {}
+      : Expression(value.type),
+        value_(std::move(value)),
+        long_row_(literal_size(value_) > 1 ? single_row_column(value_) : nullptr) {}
 
-  ColumnPtr row() const { return long_row_ != nullptr ? long_row_ : one_row(value_); }
+  ColumnPtr row() const { return long_row_ != nullptr ? long_row_ : single_row_column(value_); }
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     ColumnPtr one = row();
     if (batch.rows == 1) return one;
@@ -82,7 +84,7 @@ class Literal final : public Expression, public std::enable_shared_from_this<Lit
     for (size_t i = 0; i < (selected == nullptr ? rows : selected->size()); ++i) {
       errors.push_back({selected == nullptr ? static_cast<uint32_t>(i) : (*selected)[i], error.state, error.reason});
     }
-    return repeated(*one_row({type(), {}}), rows);
+    return repeated(*single_row_column({type(), {}}), rows);
   }
 
   Value value_;
@@ -93,7 +95,9 @@ class Parameter final : public Expression {
  public:
   explicit Parameter(Type* type) : Expression(*type), decided_(type), null_{*type, {}} {}
 
-  ColumnPtr evaluate(const Batch& batch, Selection, RowErrors&) const override { return repeated(*one_row(null_), batch.rows); }
+  ColumnPtr evaluate(const Batch& batch, Selection, RowErrors&) const override {
+    return repeated(*single_row_column(null_), batch.rows);
+  }
   std::string text() const override { return "$"; }
   void collect_columns(std::vector<size_t>&) const override {}
   ExpressionPtr substitute(const std::vector<ExpressionPtr>&) const override { return std::make_shared<Parameter>(decided_); }
@@ -132,12 +136,12 @@ ExpressionPtr make_deferred(Type type, std::string text, std::shared_ptr<Express
 
 ExpressionPtr make_parameter(Type* type) { return std::make_shared<Parameter>(type); }
 
-ColumnPtr one_row(const Value& value) {
+ColumnPtr single_row_column(const Value& value) {
   // An untyped literal that was never cast is text.
   ColumnBuilder builder(value.type.kind == TypeKind::kUnknown ? Type{TypeKind::kText} : value.type);
   if (value.is_null()) {
     builder.add_null();
-  } else if (is_text_like(builder.type().kind)) {
+  } else if (is_variable_width(builder.type().kind)) {
     builder.add_text(std::get<std::string>(value.datum));
   } else {
     builder.add_value(value);
@@ -147,7 +151,7 @@ ColumnPtr one_row(const Value& value) {
 
 ColumnPtr literal_row(const Expression& literal) {
   const auto* const known = dynamic_cast<const Literal*>(&literal);
-  return known != nullptr ? known->row() : one_row(*literal.literal());
+  return known != nullptr ? known->row() : single_row_column(*literal.literal());
 }
 
 uint64_t literal_size(const Value& value) {

@@ -34,7 +34,7 @@ std::string_view shown(std::string_view name) {
 
 }  // namespace
 
-std::string bare_text(const Value& value) {
+std::string literal_text_without_cast(const Value& value) {
   if (value.is_null()) return "NULL";
   const std::string text = text_of(value);
   if (value.type.kind == TypeKind::kBoolean) return text == "t" ? "true" : "false";
@@ -45,7 +45,7 @@ std::string bare_text(const Value& value) {
 }
 
 std::string literal_text(const Value& value) {
-  std::string text = bare_text(value);
+  std::string text = literal_text_without_cast(value);
   bool is_plain = false;
   switch (value.type.kind) {
     case TypeKind::kUnknown:
@@ -67,7 +67,7 @@ std::vector<std::string> argument_texts(std::span<const ExpressionPtr> arguments
         value != nullptr && std::any_of(arguments.begin(), arguments.end(), [&](const ExpressionPtr& other) {
           return other->literal() == nullptr && other->type().kind == value->type.kind;
         });
-    texts.push_back(is_type_implied ? bare_text(*value) : argument->text());
+    texts.push_back(is_type_implied ? literal_text_without_cast(*value) : argument->text());
   }
   return texts;
 }

@@ -10,8 +10,8 @@
 namespace weir::columnar {
 
 // Returns `value` as a one-row column. An untyped literal becomes text.
-ColumnPtr one_row(const Value& value);
-// Like one_row(), for a literal expression. All uses of a long literal share the column.
+ColumnPtr single_row_column(const Value& value);
+// Like single_row_column(), for a literal expression. All uses of a long literal share the column.
 ColumnPtr literal_row(const Expression& literal);
 // A literal's contribution to Expression::size().
 uint64_t literal_size(const Value& value);
@@ -20,7 +20,7 @@ uint64_t literal_size(const Value& value);
 // NULL::text.
 std::string literal_text(const Value& value);
 // Formats a literal without a cast, for contexts in which another operand implies the type.
-std::string bare_text(const Value& value);
+std::string literal_text_without_cast(const Value& value);
 // The text of each argument. A literal has no cast if a non-literal argument has the same type.
 std::vector<std::string> argument_texts(std::span<const ExpressionPtr> arguments);
 // Formats a call, such as "(a + b)", "(a IS NULL)" or "lower(a)".

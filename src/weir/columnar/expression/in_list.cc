@@ -26,7 +26,7 @@ void sort_distinct(TypeKind kind, std::vector<Value>& list) {
   std::vector<std::pair<ColumnPtr, Value>> items;
   items.reserve(list.size());
   for (Value& value : list) {
-    ColumnPtr column = one_row(value);
+    ColumnPtr column = single_row_column(value);
     items.emplace_back(std::move(column), std::move(value));
   }
   std::sort(items.begin(), items.end(),
@@ -44,7 +44,7 @@ class InList final : public Compound {
   InList(ExpressionPtr value, std::vector<Value> list, bool has_null)
       : Compound({TypeKind::kBoolean}, {std::move(value)}, false), list_(std::move(list)), has_null_(has_null) {
     for (const Value& one : list_) {
-      columns_.push_back(one_row(one));
+      columns_.push_back(single_row_column(one));
       list_size_ += literal_size(one);
     }
     const TypeKind kind = this->value().type().kind;
@@ -72,12 +72,12 @@ class InList final : public Compound {
   uint64_t size() const override { return Compound::size() + list_size_; }
   std::string text() const override {
     std::vector<std::string> texts;
-    for (const Value& one : list_) texts.push_back(bare_text(one));
+    for (const Value& one : list_) texts.push_back(literal_text_without_cast(one));
     if (has_null_) texts.emplace_back("NULL");
     return fmt::format("({} IN ({}))", value().text(), joined(texts, ", "));
   }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    std::vector<ExpressionPtr> arguments = substituted(by);
+    std::vector<ExpressionPtr> arguments = substitute_arguments(by);
     for (const Value& one : list_) arguments.push_back(make_literal(one));
     if (has_null_) arguments.push_back(make_literal({arguments.front()->type(), {}}));
     auto made = make_in("in", std::move(arguments));

@@ -72,7 +72,7 @@ class Junction final : public Compound {
   }
   std::string text() const override { return call_text(is_and_ ? "and" : "or", arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    auto made = make_junction(is_and_ ? "and" : "or", substituted(by));
+    auto made = make_junction(is_and_ ? "and" : "or", substitute_arguments(by));
     WEIR_ASSERT(made.has_value(), made.error().message());
     return *made;
   }
@@ -95,11 +95,11 @@ class Junction final : public Compound {
 
 }  // namespace
 
-Result<ExpressionPtr> as_condition(std::string_view place, ExpressionPtr value) {
+Result<ExpressionPtr> as_condition(std::string_view construct, ExpressionPtr value) {
   if (value->type().kind == TypeKind::kBoolean) return value;
   if (value->type().kind == TypeKind::kUnknown) return make_cast(std::move(value), {TypeKind::kBoolean}, true);
   return fail(SqlState::kDatatypeMismatch,
-              fmt::format("argument of {} must be type boolean, not type {}", place, name_of(value->type())));
+              fmt::format("argument of {} must be type boolean, not type {}", construct, name_of(value->type())));
 }
 
 // Flattens nested ANDs or ORs and folds TRUE and FALSE, so that the text of a condition does not depend on how it was written.

@@ -42,7 +42,7 @@ class LookupCall final : public Compound {
   }
   std::string text() const override { return call_text(name_, arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return std::make_shared<LookupCall>(name_, substituted(by), type(), lookup_);
+    return std::make_shared<LookupCall>(name_, substitute_arguments(by), type(), lookup_);
   }
 
  private:

@@ -14,7 +14,7 @@ class OidCast final : public Compound {
   }
   std::string text() const override { return arguments()[0]->text(); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return make_oid_cast(substituted(by)[0], type());
+    return make_oid_cast(substitute_arguments(by)[0], type());
   }
 };
 

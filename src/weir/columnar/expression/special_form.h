@@ -35,6 +35,6 @@ ExpressionPtr make_oid_cast(ExpressionPtr value, Type type);
 
 // Requires `value` to be a boolean. `construct` appears in the error message: "argument of WHERE must be type boolean, not type
 // integer".
-Result<ExpressionPtr> as_condition(std::string_view place, ExpressionPtr value);
+Result<ExpressionPtr> as_condition(std::string_view construct, ExpressionPtr value);
 
 }  // namespace weir::columnar

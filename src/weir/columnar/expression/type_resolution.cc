@@ -243,7 +243,7 @@ const Function* find_cast(TypeKind from, TypeKind to) {
   return nullptr;
 }
 
-Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> values) {
+Result<Type> common_type(std::string_view construct, std::span<const ExpressionPtr> values) {
   Type common;
   for (const ExpressionPtr& value : values) {
     const Type type = value->type();
@@ -257,12 +257,12 @@ Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> v
         continue;
       }
       return fail(SqlState::kDatatypeMismatch,
-                  fmt::format("{} types {} and {} cannot be matched", what, name_of(common), name_of(type)));
+                  fmt::format("{} types {} and {} cannot be matched", construct, name_of(common), name_of(type)));
     } else if (common.kind == type.kind) {
       common = {type.kind};  // different precisions: drop the modifier
     } else if (category_of(common.kind) != category_of(type.kind)) {
       return fail(SqlState::kDatatypeMismatch,
-                  fmt::format("{} types {} and {} cannot be matched", what, name_of({common.kind}), name_of({type.kind})));
+                  fmt::format("{} types {} and {} cannot be matched", construct, name_of({common.kind}), name_of({type.kind})));
     } else if (!is_preferred(common.kind) && is_implicitly_castable(common.kind, type.kind)) {
       common = {type.kind};
     } else {

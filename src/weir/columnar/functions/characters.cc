@@ -63,7 +63,7 @@ void append_case_of_all(std::string_view text, bool to_lower, std::string& out) 
   if (seen < 0x80) return;
   out.resize(begin);
   for (size_t at = 0; at < text.size();) {
-    const size_t bytes = character_bytes(text, at);
+    const size_t bytes = char_length_at(text, at);
     append_case(text.substr(at, bytes), to_lower, out);
     at += bytes;
   }
@@ -91,7 +91,7 @@ template <bool (*continues_word)(uint32_t)>
 void capitalize_words(std::string_view text, std::string& out) {
   bool is_in_word = false;
   for (size_t at = 0; at < text.size();) {
-    const std::string_view character = text.substr(at, character_bytes(text, at));
+    const std::string_view character = text.substr(at, char_length_at(text, at));
     append_case(character, is_in_word, out);
     is_in_word = character.size() == 1 ? is_ascii_alphanumeric(character[0]) : continues_word(decode_character(character));
     at += character.size();
@@ -100,7 +100,7 @@ void capitalize_words(std::string_view text, std::string& out) {
 
 }  // namespace
 
-size_t character_bytes(std::string_view text, size_t at) {
+size_t char_length_at(std::string_view text, size_t at) {
   if (is_ascii(text[at])) return 1;
   const auto lead = static_cast<unsigned char>(text[at]);
   const size_t bytes = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : lead >= 0xC2 ? 2 : 1;
@@ -114,14 +114,14 @@ size_t character_bytes(std::string_view text, size_t at) {
 size_t count_characters(std::string_view text) {
   if (std::all_of(text.begin(), text.end(), is_ascii)) return text.size();
   size_t count = 0;
-  for (size_t at = 0; at < text.size(); at += character_bytes(text, at)) ++count;
+  for (size_t at = 0; at < text.size(); at += char_length_at(text, at)) ++count;
   return count;
 }
 
-size_t character_begin(std::string_view text, size_t number) {
+size_t char_offset(std::string_view text, size_t number) {
   size_t at = 0;
   while (number > 0 && at < text.size()) {
-    at += character_bytes(text, at);
+    at += char_length_at(text, at);
     --number;
   }
   return at;

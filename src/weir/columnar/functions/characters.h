@@ -9,10 +9,10 @@
 namespace weir::columnar {
 
 // The length in bytes of the character that starts at `at`.
-size_t character_bytes(std::string_view text, size_t at);
+size_t char_length_at(std::string_view text, size_t at);
 size_t count_characters(std::string_view text);
 // Returns the byte offset of the character with 0-based index `number`, or text.size() if `text` has fewer characters.
-size_t character_begin(std::string_view text, size_t number);
+size_t char_offset(std::string_view text, size_t number);
 
 // Simple case mapping: one character maps to one, so the uppercase of ß is ß.
 void append_lower(std::string_view text, std::string& out);

@@ -44,7 +44,7 @@ class Row {
 
 // Calls `write(row, out)` for each selected non-NULL row to append its result to `out`. The other rows are empty.
 template <typename Write>
-void write_texts(Frame& frame, Write write) {
+void write_varlen_results(Frame& frame, Write write) {
   Column& result = frame.result;
   result.ends.resize(result.rows);
   const ValueLimit limit = value_limit();
@@ -91,7 +91,7 @@ decltype(auto) parameter(Frame& frame, Row& row, uint32_t number, size_t index) 
 template <typename Callable, typename R, typename... P, size_t... I>
 void run(Frame& frame, Callable& callable, std::type_identity<R(P...)>, std::index_sequence<I...>) {
   if constexpr ((std::is_same_v<P, std::string&> || ...)) {
-    write_texts(frame, [&](uint32_t number, std::string&) {
+    write_varlen_results(frame, [&](uint32_t number, std::string&) {
       Row row(frame, number);
       if constexpr (std::is_void_v<R>) {
         callable(parameter<P>(frame, row, number, I)...);

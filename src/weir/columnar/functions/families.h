@@ -37,6 +37,6 @@ const Function& initcap_v1_function();
 
 // The last step of every cast to numeric(precision, scale): rounds the results, and fails the rows that have too many digits
 // before the decimal point.
-void fit_numerics(Frame& frame);
+void apply_numeric_typmod(Frame& frame);
 
 }  // namespace weir::columnar

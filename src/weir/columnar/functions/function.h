@@ -118,6 +118,6 @@ bool is_implicitly_castable(TypeKind from, TypeKind to);
 
 // Returns the result type of CASE, COALESCE and similar constructs. `construct` starts the error message: "CASE types text and
 // integer cannot be matched".
-Result<Type> common_type(std::string_view what, std::span<const ExpressionPtr> values);
+Result<Type> common_type(std::string_view construct, std::span<const ExpressionPtr> values);
 
 }  // namespace weir::columnar

@@ -151,7 +151,7 @@ Numeric json_to_number(std::string_view json, Row& row) {
 
 void json_to_numeric(Frame& frame) {
   each<json_to_number<kNumeric>>(frame);
-  fit_numerics(frame);
+  apply_numeric_typmod(frame);
 }
 
 template <typename T, TypeKind kind>

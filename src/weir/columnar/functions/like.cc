@@ -21,7 +21,7 @@ Piece match_piece(std::string_view text, std::string_view pattern) {
   while (read.pattern < pattern.size() && pattern[read.pattern] != '%') {
     if (pattern[read.pattern] == '_') {
       if (read.text == text.size()) return read;
-      read.text += character_bytes(text, read.text);
+      read.text += char_length_at(text, read.text);
     } else {
       if (pattern[read.pattern] == '\\') ++read.pattern;
       if (read.text == text.size() || text[read.text] != pattern[read.pattern]) return read;
@@ -46,7 +46,7 @@ bool is_like(std::string_view text, std::string_view pattern) {
     Piece piece = match_piece(text, pattern);
     while (!(piece.matches && (piece.pattern < pattern.size() || piece.text == text.size()))) {
       if (text.empty()) return false;
-      text.remove_prefix(character_bytes(text, 0));
+      text.remove_prefix(char_length_at(text, 0));
       piece = match_piece(text, pattern);
     }
     text.remove_prefix(piece.text);
@@ -115,12 +115,12 @@ struct ILike {
 void with_escape(std::string_view pattern, std::string_view escape, std::string& out, Row& row) {
   if (count_characters(escape) > 1) return row.fail(SqlState::kInvalidEscapeSequence, "invalid escape string");
   for (size_t at = 0; at < pattern.size();) {
-    const std::string_view character = pattern.substr(at, character_bytes(pattern, at));
+    const std::string_view character = pattern.substr(at, char_length_at(pattern, at));
     at += character.size();
     if (character == escape && !escape.empty()) {
       out += '\\';
       if (at == pattern.size()) return;
-      const size_t bytes = character_bytes(pattern, at);
+      const size_t bytes = char_length_at(pattern, at);
       out += pattern.substr(at, bytes);
       at += bytes;
     } else {

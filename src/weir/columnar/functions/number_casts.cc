@@ -68,13 +68,13 @@ double numeric_to_float(Numeric value) { return to_double(value); }
 
 void numeric_to_numeric(Frame& frame) {
   frame.result.fixed = frame.arguments[0].column().fixed;
-  fit_numerics(frame);
+  apply_numeric_typmod(frame);
 }
 
 template <typename From>
 void integer_to_numeric(Frame& frame) {
   widen<From, Numeric>(frame);
-  fit_numerics(frame);
+  apply_numeric_typmod(frame);
 }
 
 Numeric from_float(double value, Row& row) {
@@ -87,7 +87,7 @@ Numeric from_float(double value, Row& row) {
 
 void float_to_numeric(Frame& frame) {
   each<from_float>(frame);
-  fit_numerics(frame);
+  apply_numeric_typmod(frame);
 }
 
 bool integer_to_boolean(int32_t value) { return value != 0; }
@@ -121,7 +121,7 @@ constexpr Function kNumberCasts[] = {
 
 }  // namespace
 
-void fit_numerics(Frame& frame) {
+void apply_numeric_typmod(Frame& frame) {
   const Type& type = frame.result.type;
   if (type.precision == 0) return;
   Numeric* const out = frame.fixed<Numeric>();

@@ -76,7 +76,7 @@ void add_piece(NumberPattern& pattern, Kind kind, bool is_uppercase) {
   if (is_sign && pattern.sign != SignPosition::kNone) pattern.error = "cannot use \"S\" and \"PL\"/\"MI\"/\"SG\"/\"PR\" together";
   pattern.has_minus = pattern.has_minus || kind == Kind::kMinus || kind == Kind::kSign;
   pattern.has_plus = pattern.has_plus || kind == Kind::kPlus || kind == Kind::kSign;
-  pattern.pieces.push_back({kind == Kind::kOrdinal && is_uppercase ? Kind::kOrdinalUpper : kind, {}});
+  pattern.nodes.push_back({kind == Kind::kOrdinal && is_uppercase ? Kind::kOrdinalUpper : kind, {}});
 }
 
 void add_word(NumberPattern& pattern, const PatternWord& word, bool is_uppercase) {
@@ -116,7 +116,7 @@ void add_text(NumberPattern& pattern, std::string_view& rest) {
     text = rest[0];
     rest.remove_prefix(1);
   }
-  pattern.pieces.push_back({Kind::kText, std::move(text)});
+  pattern.nodes.push_back({Kind::kText, std::move(text)});
 }
 
 // Writes a number digit by digit and places its sign. `digits` may have fewer integer digits than the pattern.
@@ -143,7 +143,7 @@ class NumberWriter {
   }
 
   void write() {
-    for (const NumberPattern::Piece& piece : pattern_.pieces) write_piece(piece);
+    for (const NumberPattern::FormatNode& node : pattern_.nodes) write_node(node);
   }
 
  private:
@@ -167,19 +167,19 @@ class NumberWriter {
     if (pattern_.is_padded) out_ += c;
   }
 
-  void write_piece(const NumberPattern::Piece& piece) {
-    switch (piece.kind) {
+  void write_node(const NumberPattern::FormatNode& node) {
+    switch (node.kind) {
       case Kind::kDigit:
       case Kind::kZero:
-      case Kind::kPoint: return write_place(piece.kind == Kind::kZero);
+      case Kind::kPoint: return write_place(node.kind == Kind::kZero);
       case Kind::kGroup: return is_in_number_ ? out_.push_back(',') : fill(' ');
       case Kind::kCurrency: out_ += ' '; return;
       case Kind::kMinus: return is_negative_ ? out_.push_back('-') : fill(' ');
       case Kind::kPlus: return is_negative_ ? fill(' ') : out_.push_back('+');
       case Kind::kSign: out_ += is_negative_ ? '-' : '+'; return;
       case Kind::kOrdinal:
-      case Kind::kOrdinalUpper: return write_ordinal(piece.kind == Kind::kOrdinalUpper);
-      case Kind::kText: out_ += piece.text; return;
+      case Kind::kOrdinalUpper: return write_ordinal(node.kind == Kind::kOrdinalUpper);
+      case Kind::kText: out_ += node.text; return;
     }
   }
 

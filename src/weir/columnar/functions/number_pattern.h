@@ -25,11 +25,11 @@ struct NumberPattern {
   };
   enum class SignPosition : uint8_t { kNone, kBefore, kAfter };  // the position of S
 
-  struct Piece {
+  struct FormatNode {
     Kind kind = Kind::kText;
     std::string text;
   };
-  std::vector<Piece> pieces;
+  std::vector<FormatNode> nodes;
   int before_point = 0;  // digit positions
   int after_point = 0;
   int first_zero = 0;  // the first zero-padded position before the point, from 1; 0 if none

@@ -31,7 +31,7 @@ bool is_flag_set(std::string_view flags, std::string_view setting, char clearing
 std::string check_flags(std::string_view flags) {
   const size_t unknown = flags.find_first_not_of("cgimns");
   if (unknown == std::string_view::npos) return {};
-  return fmt::format("invalid regular expression option: \"{}\"", flags.substr(unknown, character_bytes(flags, unknown)));
+  return fmt::format("invalid regular expression option: \"{}\"", flags.substr(unknown, char_length_at(flags, unknown)));
 }
 
 // PostgreSQL's flags: i is case-insensitive and c case-sensitive; n and m are newline-sensitive and s is not; g finds all
@@ -95,7 +95,7 @@ std::string_view view(const re2::StringPiece& text) { return {text.data(), text.
 // Where the next search starts. It skips one character after an empty match, which would otherwise be found again.
 size_t next_search_offset(const re2::StringPiece& match, std::string_view text) {
   const auto end = static_cast<size_t>(match.data() - text.data()) + match.size();
-  return !match.empty() ? end : end < text.size() ? end + character_bytes(text, end) : text.size() + 1;
+  return !match.empty() ? end : end < text.size() ? end + char_length_at(text, end) : text.size() + 1;
 }
 
 template <bool wanted, bool any_case>
@@ -192,7 +192,7 @@ void each_match(const re2::RE2* compiled, std::string_view text, int32_t start, 
   if (compiled == nullptr) return;
   if (start < 1)
     return row.fail(SqlState::kInvalidParameterValue, fmt::format("invalid value for parameter \"start\": {}", start));
-  size_t at = character_begin(text, static_cast<size_t>(start - 1));
+  size_t at = char_offset(text, static_cast<size_t>(start - 1));
   if (static_cast<size_t>(start - 1) > count_characters(text)) return;
   re2::StringPiece found;
   while (at <= text.size() && compiled->Match(piece(text), at, text.size(), re2::RE2::UNANCHORED, &found, 1)) {

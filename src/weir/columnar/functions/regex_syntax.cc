@@ -81,7 +81,7 @@ void append_similar(std::string_view pattern, std::string_view escape, std::stri
   bool is_escaped = false, is_in_class = false;
   out += "^(?:";
   for (size_t at = 0; at < pattern.size();) {
-    const std::string_view character = pattern.substr(at, character_bytes(pattern, at));
+    const std::string_view character = pattern.substr(at, char_length_at(pattern, at));
     at += character.size();
     const char c = character[0];
     if (is_escaped) {

@@ -24,9 +24,9 @@ void part_of(std::string_view text, int64_t start, int64_t count, std::string& o
   const int64_t end = start + count;
   start = std::max<int64_t>(start, 1);
   if (end <= start) return;
-  const size_t begin = character_begin(text, static_cast<size_t>(start - 1));
+  const size_t begin = char_offset(text, static_cast<size_t>(start - 1));
   const std::string_view rest = text.substr(begin);
-  out += rest.substr(0, character_begin(rest, static_cast<size_t>(end - start)));
+  out += rest.substr(0, char_offset(rest, static_cast<size_t>(end - start)));
 }
 void substring_from(std::string_view text, int32_t start, std::string& out) { part_of(text, start, int64_t{1} << 40, out); }
 void substring_of(std::string_view text, int32_t start, int32_t count, std::string& out, Row& row) {
@@ -101,8 +101,8 @@ int32_t find_text(std::string_view text, std::string_view part) {
 bool text_starts_with(std::string_view text, std::string_view begin) { return text.starts_with(begin); }
 
 bool has_character(std::string_view set, std::string_view character) {
-  for (size_t at = 0; at < set.size(); at += character_bytes(set, at)) {
-    if (set.substr(at, character_bytes(set, at)) == character) return true;
+  for (size_t at = 0; at < set.size(); at += char_length_at(set, at)) {
+    if (set.substr(at, char_length_at(set, at)) == character) return true;
   }
   return false;
 }
@@ -111,11 +111,11 @@ bool has_character(std::string_view set, std::string_view character) {
 template <bool left, bool right>
 void trim_set(std::string_view text, std::string_view set, std::string& out) {
   size_t begin = 0, end = 0, at = 0;
-  while (left && begin < text.size() && has_character(set, text.substr(begin, character_bytes(text, begin)))) {
-    begin += character_bytes(text, begin);
+  while (left && begin < text.size() && has_character(set, text.substr(begin, char_length_at(text, begin)))) {
+    begin += char_length_at(text, begin);
   }
   for (at = begin, end = begin; at < text.size();) {
-    const std::string_view character = text.substr(at, character_bytes(text, at));
+    const std::string_view character = text.substr(at, char_length_at(text, at));
     at += character.size();
     if (!right || !has_character(set, character)) end = at;
   }
@@ -136,7 +136,7 @@ void pad_text(std::string_view text, int32_t length, std::string_view fill, std:
   if (missing > 0 && !fill.empty()) {
     const size_t fill_characters = count_characters(fill);
     const size_t times = static_cast<size_t>(missing) / fill_characters;
-    const std::string_view rest = fill.substr(0, character_begin(fill, static_cast<size_t>(missing) % fill_characters));
+    const std::string_view rest = fill.substr(0, char_offset(fill, static_cast<size_t>(missing) % fill_characters));
     if (!row.check_result_size(fill.size() * times + rest.size())) return;
     append_copies(fill, times, out);
     out += rest;
@@ -152,7 +152,7 @@ void reverse_text(std::string_view text, std::string& out) {
   size_t end = out.size() + text.size();
   out.resize(end);
   for (size_t at = 0; at < text.size();) {
-    const std::string_view character = text.substr(at, character_bytes(text, at));
+    const std::string_view character = text.substr(at, char_length_at(text, at));
     end -= character.size();
     character.copy(out.data() + end, character.size());
     at += character.size();
@@ -160,7 +160,7 @@ void reverse_text(std::string_view text, std::string& out) {
 }
 
 int32_t code_of(std::string_view text) {
-  return text.empty() ? 0 : static_cast<int32_t>(decode_character(text.substr(0, character_bytes(text, 0))));
+  return text.empty() ? 0 : static_cast<int32_t>(decode_character(text.substr(0, char_length_at(text, 0))));
 }
 void character_of(int32_t code, std::string& out, Row& row) {
   if (code == 0) return row.fail(SqlState::kProgramLimitExceeded, "null character not permitted");

@@ -103,7 +103,7 @@ Interval read_interval(std::string_view text, Row& row) {
 
 void numeric_from_text(Frame& frame) {
   each<read_numeric>(frame);
-  fit_numerics(frame);
+  apply_numeric_typmod(frame);
 }
 
 void write_boolean(bool value, std::string& out) { out += value ? "true" : "false"; }

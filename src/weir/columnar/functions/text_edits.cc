@@ -14,7 +14,7 @@ using enum TypeKind;
 std::vector<std::string_view> characters_of(std::string_view text) {
   std::vector<std::string_view> characters;
   for (size_t at = 0; at < text.size(); at += characters.back().size()) {
-    characters.push_back(text.substr(at, character_bytes(text, at)));
+    characters.push_back(text.substr(at, char_length_at(text, at)));
   }
   return characters;
 }
@@ -29,7 +29,7 @@ struct Translated {
       others_ = characters_of(to_);
     }
     for (size_t at = 0; at < text.size();) {
-      const std::string_view character = text.substr(at, character_bytes(text, at));
+      const std::string_view character = text.substr(at, char_length_at(text, at));
       at += character.size();
       const auto place = static_cast<size_t>(std::ranges::find(sought_, character) - sought_.begin());
       if (place == sought_.size())
@@ -49,9 +49,9 @@ void overlaid(std::string_view text, std::string_view part, int32_t start, int32
   if (start <= 0) return row.fail(SqlState::kSubstringError, "negative substring length not allowed");
   const int64_t end = int64_t{start} - 1 + count;
   if (end > INT32_MAX) return row.fail(SqlState::kNumericValueOutOfRange, "integer out of range");
-  out += text.substr(0, character_begin(text, static_cast<size_t>(start - 1)));
+  out += text.substr(0, char_offset(text, static_cast<size_t>(start - 1)));
   out += part;
-  out += text.substr(character_begin(text, static_cast<size_t>(std::max<int64_t>(end, 0))));
+  out += text.substr(char_offset(text, static_cast<size_t>(std::max<int64_t>(end, 0))));
 }
 void overlaid_as_long(std::string_view text, std::string_view part, int32_t start, std::string& out, Row& row) {
   overlaid(text, part, start, static_cast<int32_t>(count_characters(part)), out, row);

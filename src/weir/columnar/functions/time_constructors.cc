@@ -99,7 +99,7 @@ void moment_of_numbers(const ArrayRow& row) {
   const auto seconds = row.get<double>(5);
   const int32_t year = number(0), month = number(1), day = number(2);
   const int64_t counted = year < 0 ? int64_t{year} + 1 : year;
-  const bool is_date = year != 0 && month >= 1 && month <= 12 && day >= 1 && day <= detail::days_of_month(counted, month);
+  const bool is_date = year != 0 && month >= 1 && month <= 12 && day >= 1 && day <= detail::days_in_month(counted, month);
   if (!is_date)
     return row.fail(SqlState::kDatetimeFieldOverflow,
                     fmt::format("date field value out of range: {}-{:02}-{:02}", year, month, day));

@@ -24,7 +24,7 @@ std::string_view ordinal_of(int64_t number, bool is_uppercase) {
   return is_uppercase ? kCapital[last - 1] : kSmall[last - 1];
 }
 
-void write_piece(const TimePiece& piece, const DateTimeFields& at, std::string& out) {
+void write_piece(const TimeFormatNode& piece, const DateTimeFields& at, std::string& out) {
   if (piece.number != nullptr) {
     const int64_t value = piece.number->value(at);
     // In days and fractions of a second, PostgreSQL counts the sign as a digit.
@@ -57,15 +57,15 @@ struct ToChar {
     }
     const int64_t days = detail::floor_days(moment);
     const DateTimeFields at{detail::civil_of(days), days, moment - days * kDayUs, has_zone};
-    for (const TimePiece& piece : pieces) write_piece(piece, at, out);
+    for (const TimeFormatNode& piece : pieces) write_piece(piece, at, out);
     return true;
   }
   std::string known;
-  std::vector<TimePiece> pieces;
+  std::vector<TimeFormatNode> pieces;
 };
 
 // Whether the piece applies to an interval, which has no calendar position.
-bool has_interval(const TimePiece& piece) {
+bool has_interval(const TimeFormatNode& piece) {
   constexpr std::string_view kParts[] = {"YYYY", "YYY", "YY", "Y",  "MM", "DD", "HH24",
                                          "HH12", "HH",  "MI", "SS", "MS", "US", "SSSS"};
   if (piece.word != nullptr) return piece.word->name.ends_with("M") || piece.word->name.ends_with("M.");  // AM, P.M.
@@ -87,11 +87,11 @@ struct IntervalToChar {
                             .days = 0,
                             .time_us = value.microseconds,
                             .is_interval = true};
-    for (const TimePiece& piece : pieces) write_piece(piece, at, out);
+    for (const TimeFormatNode& piece : pieces) write_piece(piece, at, out);
     return true;
   }
   std::string known;
-  std::vector<TimePiece> pieces;
+  std::vector<TimeFormatNode> pieces;
 };
 
 constexpr Function kTimeFormats[] = {

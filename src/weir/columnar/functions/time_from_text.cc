@@ -31,13 +31,13 @@ struct ReadTime {
 
 class TimeReader {
  public:
-  TimeReader(const std::vector<TimePiece>& pieces, std::string_view text, Row& row)
+  TimeReader(const std::vector<TimeFormatNode>& pieces, std::string_view text, Row& row)
       : pieces_(pieces), text_(text), rest_(text), row_(row) {}
 
   // Microseconds since 1970.
   int64_t read() {
     for (size_t i = 0; i < pieces_.size() && !rest_.empty() && !row_.failed(); ++i) {
-      const TimePiece& piece = pieces_[i];
+      const TimeFormatNode& piece = pieces_[i];
       const bool is_field = piece.number != nullptr || piece.word != nullptr;
       if (is_field || i == 0) skip_blanks();
       if (!is_field) {
@@ -73,7 +73,7 @@ class TimeReader {
   // Whether a number may have more digits than its pattern, because the next piece cannot start with a digit.
   bool ends_by_itself(size_t index) const {
     if (!pieces_[index].is_padded || !pieces_[index].ordinal.empty() || index + 1 == pieces_.size()) return true;
-    const TimePiece& next = pieces_[index + 1];
+    const TimeFormatNode& next = pieces_[index + 1];
     return next.number == nullptr && (next.word != nullptr || next.text.size() != 1 || !is_digit(next.text[0]));
   }
 
@@ -186,7 +186,7 @@ class TimeReader {
     return written;
   }
 
-  void take_word(const TimePiece& piece) {
+  void take_word(const TimeFormatNode& piece) {
     letters_ = piece.letters;
     const std::string_view name = piece.word->name;
     if (name == "MONTH" || name == "MON") {
@@ -210,7 +210,7 @@ class TimeReader {
 
   bool is_valid(int64_t year) const {
     return read_.month >= 1 && read_.month <= 12 && read_.day >= 1 &&
-           read_.day <= detail::days_of_month(year, static_cast<int>(read_.month)) && read_.hour >= 0 && read_.hour < 24 &&
+           read_.day <= detail::days_in_month(year, static_cast<int>(read_.month)) && read_.hour >= 0 && read_.hour < 24 &&
            read_.minute >= 0 && read_.minute < 60 && read_.second >= 0 && read_.second < 60;
   }
 
@@ -244,7 +244,7 @@ class TimeReader {
            read_.second * detail::kSecondUs + read_.microsecond;
   }
 
-  const std::vector<TimePiece>& pieces_;
+  const std::vector<TimeFormatNode>& pieces_;
   std::string_view text_;
   std::string_view rest_;
   Row& row_;
@@ -262,7 +262,7 @@ struct ToTimestamp {
     return TimeReader(pieces, text, row).read();
   }
   std::string known;
-  std::vector<TimePiece> pieces;
+  std::vector<TimeFormatNode> pieces;
 };
 struct ToDate : ToTimestamp {
   int32_t operator()(std::string_view text, std::string_view pattern, Row& row) {

@@ -114,10 +114,10 @@ void take_quoted(std::string_view& rest, std::string& text) {
 
 }  // namespace
 
-std::vector<TimePiece> read_time_pattern(std::string_view rest) {
-  std::vector<TimePiece> pieces;
+std::vector<TimeFormatNode> read_time_pattern(std::string_view rest) {
+  std::vector<TimeFormatNode> pieces;
   while (!rest.empty()) {
-    TimePiece piece;
+    TimeFormatNode piece;
     for (;;) {
       if (take_prefix(rest, "FM"))
         piece.is_padded = false;

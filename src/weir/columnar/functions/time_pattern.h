@@ -47,7 +47,7 @@ struct TimeWord {
 
 enum class LetterCase : uint8_t { kUpper, kCapitalized, kLower };
 
-struct TimePiece {
+struct TimeFormatNode {
   const TimeNumber* number = nullptr;
   const TimeWord* word = nullptr;
   std::string text;  // literal text, if `number` and `word` are null
@@ -56,7 +56,7 @@ struct TimePiece {
   std::string_view ordinal;  // the suffix "TH" or "th" after a number
 };
 
-std::vector<TimePiece> read_time_pattern(std::string_view text);
+std::vector<TimeFormatNode> read_time_pattern(std::string_view text);
 
 inline constexpr std::string_view kMonthNames[] = {"January", "February", "March",     "April",   "May",      "June",
                                                    "July",    "August",   "September", "October", "November", "December"};

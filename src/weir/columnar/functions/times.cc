@@ -44,7 +44,7 @@ int64_t add_months(int64_t days, int64_t months) {
   months += date.year * 12 + date.month - 1;
   date.year = detail::floor_divide(months, 12);
   date.month = static_cast<int>(months - date.year * 12) + 1;
-  date.day = std::min(date.day, detail::days_of_month(date.year, date.month));
+  date.day = std::min(date.day, detail::days_in_month(date.year, date.month));
   return detail::days_of(date);
 }
 
@@ -90,7 +90,7 @@ Interval age_between(int64_t later, int64_t earlier) {
     --days;
   }
   if (days < 0) {
-    days += detail::days_of_month(from.year, from.month);
+    days += detail::days_in_month(from.year, from.month);
     --months;
   }
   const int sign = is_negative ? -1 : 1;
@@ -151,7 +151,7 @@ int64_t seconds_to_timestamp(double seconds, Row& row) {
 
 int32_t date_of_parts(int32_t year, int32_t month, int32_t day, Row& row) {
   const int64_t counted = year < 0 ? int64_t{year} + 1 : year;  // -1 is 1 BC, which is followed by 1
-  if (year == 0 || month < 1 || month > 12 || day < 1 || day > detail::days_of_month(counted, month)) {
+  if (year == 0 || month < 1 || month > 12 || day < 1 || day > detail::days_in_month(counted, month)) {
     row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date field value out of range: {}-{:02}-{:02}", year, month, day));
     return 0;
   }

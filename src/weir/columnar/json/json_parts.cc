@@ -116,10 +116,10 @@ void append_json_characters(std::string& out, std::string_view json) {
 bool json_equal(std::string_view a, std::string_view b) {
   if (a == b) return true;
   const bool has_fraction = a.find('.') != std::string_view::npos || b.find('.') != std::string_view::npos;
-  return has_fraction && json_key(a) == json_key(b);
+  return has_fraction && normalized_json_text(a) == normalized_json_text(b);
 }
 
-std::string json_key(std::string_view json) {
+std::string normalized_json_text(std::string_view json) {
   std::string key;
   key.reserve(json.size());
   for (size_t at = 0; at < json.size();) {

@@ -39,7 +39,7 @@ void append_json_characters(std::string& out, std::string_view json);
 // Compares by value: 1.50 equals 1.5.
 bool json_equal(std::string_view a, std::string_view b);
 // Returns a normalized text that is identical for equal values: trailing fractional zeros are removed.
-std::string json_key(std::string_view json);
+std::string normalized_json_text(std::string_view json);
 // PostgreSQL's containment operator @>.
 bool json_contains(std::string_view whole, std::string_view part);
 

@@ -58,7 +58,7 @@ inline constexpr int64_t kTimestampMax = (kDaysMax + 1) * kDayUs;  // exclusive
 inline constexpr int64_t kDateDaysMax = days_of({.year = 5'874'897, .month = 12, .day = 31});
 
 constexpr bool is_leap_year(int64_t year) { return year % 4 == 0 && (year % 100 != 0 || year % 400 == 0); }
-constexpr int days_of_month(int64_t year, int month) {
+constexpr int days_in_month(int64_t year, int month) {
   constexpr int kDays[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
   return month == 2 && is_leap_year(year) ? 29 : kDays[month - 1];
 }

@@ -12,8 +12,8 @@ namespace weir::columnar {
 namespace {
 
 using detail::CivilDate;
+using detail::days_in_month;
 using detail::days_of;
-using detail::days_of_month;
 using detail::kDayUs;
 using detail::kHourUs;
 using detail::kMinuteUs;
@@ -238,7 +238,7 @@ std::optional<Moment> parse_moment(std::string_view text, bool* is_out_of_range 
   if (is_bc) date.year = 1 - date.year;
   if (from.failed() || !from.is_done()) return std::nullopt;
   from.require_in_range(date.month >= 1 && date.month <= 12 && date.day >= 1);
-  if (!from.is_out_of_range()) from.require_in_range(date.day <= days_of_month(date.year, date.month));
+  if (!from.is_out_of_range()) from.require_in_range(date.day <= days_in_month(date.year, date.month));
   if (is_out_of_range != nullptr) *is_out_of_range = from.is_out_of_range();
   if (from.is_out_of_range()) return std::nullopt;
   moment.days = days_of(date);
@@ -289,7 +289,7 @@ std::optional<TimestampUs> parse_common_iso(std::string_view text) {
   const CivilDate date{.year = month[0] * 100 + month[2], .month = month[5], .day = day[1]};
   const int hour = clock[0], minute = clock[3], second = clock[6];
   if (date.year == 0 || date.month < 1 || date.month > 12 || date.day < 1) return std::nullopt;
-  if (hour > 23 || minute > 59 || second > 59 || date.day > days_of_month(date.year, date.month)) return std::nullopt;
+  if (hour > 23 || minute > 59 || second > 59 || date.day > days_in_month(date.year, date.month)) return std::nullopt;
   int64_t fraction = 0;
   const size_t digits = text.size() - kShape.size() - 1;
   if (digits != 0) {

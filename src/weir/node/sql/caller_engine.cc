@@ -48,7 +48,7 @@ Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::st
   if (!requires_login())
     co_return co_await host_.call([&] { return engine->execute(std::move(sql), std::move(options), caller_); });
   // SQL with a unit replaces the unit's objects, even if it defines none.
-  const bool is_change = !options.dry_run && (!options.unit.empty() || sql::defines_objects(sql));
+  const bool is_change = !options.dry_run && (!options.unit.empty() || sql::is_ddl(sql));
   const std::string unit = options.unit.empty() ? "" : fmt::format("unit {}: ", options.unit);
   const std::string audit_text = (options.dry_run ? "dry run: " : "") + unit + sql::masked_sql(sql);
   if (is_change) WEIR_CO_CHECK(co_await guard_->begin_change(caller_, audit_text));

@@ -12,15 +12,15 @@ class EngineBackend final : public pgwire::Backend {
  public:
   EngineBackend(EngineHost& host, CallerEngine engine) : host_(host), engine_(std::move(engine)) {}
 
-  Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, pgwire::Submission submission) override {
-    WEIR_CO_CHECK(co_await host_.wait_for_engine(submission.stop));
-    CancelLink link(host_.engine_shard(), submission.request, submission.stop);
-    co_return co_await engine_.execute(std::move(sql), {.request = submission.request});
+  Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, pgwire::CallContext call_context) override {
+    WEIR_CO_CHECK(co_await host_.wait_for_engine(call_context.stop));
+    CancelLink link(host_.engine_shard(), call_context.request, call_context.stop);
+    co_return co_await engine_.execute(std::move(sql), {.request = call_context.request});
   }
-  Task<Result<engine::FetchedRows>> query(std::string sql, Duration max_wait, pgwire::Submission submission) override {
-    WEIR_CO_CHECK(co_await host_.wait_for_engine(submission.stop));
-    CancelLink link(host_.engine_shard(), submission.request, submission.stop);
-    co_return co_await engine_.open_cursor(std::move(sql), true, max_wait, submission.request);
+  Task<Result<engine::FetchedRows>> query(std::string sql, Duration max_wait, pgwire::CallContext call_context) override {
+    WEIR_CO_CHECK(co_await host_.wait_for_engine(call_context.stop));
+    CancelLink link(host_.engine_shard(), call_context.request, call_context.stop);
+    co_return co_await engine_.open_cursor(std::move(sql), true, max_wait, call_context.request);
   }
   Task<Result<void>> authorize(engine::RequestPtr request) override {
     WEIR_CO_TRY(engine::Engine* const engine, host_.current_engine());
@@ -29,8 +29,8 @@ class EngineBackend final : public pgwire::Backend {
   Task<Result<engine::FetchedRows>> fetch(uint64_t cursor) override { co_return co_await engine_.fetch(cursor, Duration::max()); }
   Task<void> close_cursor(uint64_t cursor) override { co_await engine_.close_cursor(cursor); }
   Task<Result<engine::StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
-                                                      pgwire::Submission submission) override {
-    co_return co_await engine_.describe(std::move(sql), std::move(parameters), std::move(submission.request));
+                                                      pgwire::CallContext call_context) override {
+    co_return co_await engine_.describe(std::move(sql), std::move(parameters), std::move(call_context.request));
   }
 
  private:

@@ -90,7 +90,7 @@ Result<ExpressionPtr> Binder::bind(const Expr& expr) {
   if (!bound) return bound;
   WEIR_CHECK(check_expression(text_, expr.at, **bound, binding_work(expr, scope_, grouping_ != nullptr ? (*bound)->size() : 0)));
   if (grouping_ == nullptr || in_aggregate_) return bound;
-  return as_key(std::move(*bound), ungrouped_before);
+  return match_grouping_key(std::move(*bound), ungrouped_before);
 }
 
 Result<ExpressionPtr> Binder::bind_node(const Expr& expr) {
@@ -223,7 +223,8 @@ Result<ExpressionPtr> Binder::infix(const Expr& expr) {
     std::vector<ExpressionPtr> sides{std::move(left), std::move(right)};
     WEIR_TRY(left, call(expr, word.at, word.text, std::move(sides)));
     WEIR_CHECK(check_expression(text_, word.at, *left, binding_work(expr, scope_, grouping_ != nullptr ? left->size() : 0)));
-    if (grouping_ != nullptr && !in_aggregate_ && i + 1 < expr.operands.size()) left = as_key(std::move(left), ungrouped_before);
+    if (grouping_ != nullptr && !in_aggregate_ && i + 1 < expr.operands.size())
+      left = match_grouping_key(std::move(left), ungrouped_before);
   }
   return left;
 }

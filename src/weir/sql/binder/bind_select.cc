@@ -13,7 +13,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const SelectSta
   rows.is_ordered = !statement.query.order.empty();
   rows.limit = ordered.limit;
   rows.offset = ordered.offset;
-  rows.part = ordered.part;
+  rows.scan_range = ordered.scan_range;
   return Prepared{"SELECT", std::move(rows), false, planner.reads()};
 }
 

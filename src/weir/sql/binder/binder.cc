@@ -39,7 +39,7 @@ bool Grouping::add_key(ExpressionPtr key) {
 }
 
 // Replaces a subexpression that equals a grouping key with that key. The columns that it reads then count as grouped.
-ExpressionPtr Binder::as_key(ExpressionPtr result, size_t ungrouped_before) {
+ExpressionPtr Binder::match_grouping_key(ExpressionPtr result, size_t ungrouped_before) {
   if (grouping_->keys.empty() || result->literal() != nullptr) return result;
   const auto found = grouping_->positions.find(result->text());
   if (found == grouping_->positions.end() || found->second >= grouping_->keys.size()) return result;

@@ -124,7 +124,7 @@ class Binder {
 
   bool is_planner_before(int version) const { return context_ != nullptr && context_->planner_version() < version; }
   bool is_planner_v1() const { return is_planner_before(2); }
-  ExpressionPtr as_key(ExpressionPtr result, size_t ungrouped_before);
+  ExpressionPtr match_grouping_key(ExpressionPtr result, size_t ungrouped_before);
   Result<void> check_grouped(const Expr& expr) const;
 
   const SourceText& text_;

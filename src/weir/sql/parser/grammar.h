@@ -62,8 +62,8 @@ Result<std::optional<Identifier>> parse_alias(TokenStream& in);
 Result<std::vector<Identifier>> parse_column_names(TokenStream& in);
 
 // parse_expression.cc
-// Stops at the first operator whose precedence is lower than `least`.
-Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level least = kAnyLevel);
+// Stops at the first operator whose precedence is lower than `min_level`.
+Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level min_level = kAnyLevel);
 ExprPtr make_expr(Expr::Kind kind, Span begin);
 // Sets the span and the depth of `expr`. Fails if the depth exceeds kDepthMax.
 Result<ExprPtr> finish_expr(const TokenStream& in, ExprPtr expr);

@@ -209,7 +209,7 @@ TEST(SqlOracle, keywords_match_postgresql) {
     EXPECT_EQ(allows(fmt::format("SELECT a FROM {}", word)),
               kind == columnar::KeywordCategory::kUnreserved || kind == columnar::KeywordCategory::kColumnName)
         << word;
-    EXPECT_EQ(allows(fmt::format("SELECT 1 {}", word)), !columnar::needs_as(word)) << word;
+    EXPECT_EQ(allows(fmt::format("SELECT 1 {}", word)), !columnar::requires_as_keyword(word)) << word;
     const bool is_type = kind == columnar::KeywordCategory::kUnreserved || kind == columnar::KeywordCategory::kFunctionName;
     if (kind != columnar::KeywordCategory::kColumnName)
       EXPECT_EQ(allows(fmt::format("CREATE FUNCTION {}() RETURNS int LANGUAGE sql AS ''", word)), is_type) << word;

@@ -79,7 +79,7 @@ Result<ExplainOptions> parse_explain_options(TokenStream& in) {
 Result<Statement> parse_explain(TokenStream& in, ParseState& state) {
   WEIR_TRY(const ExplainOptions options, parse_explain_options(in));
   Statement explained;
-  explained.is_explained = true;
+  explained.is_explain = true;
   explained.explain = options;
   if (is_at_query(in) || in.is_at_symbol("(")) {
     CreateViewStatement view;
@@ -94,7 +94,7 @@ Result<Statement> parse_explain(TokenStream& in, ParseState& state) {
   }
   if (!in.is_at("create")) return in.unexpected("SELECT or CREATE");
   WEIR_TRY(explained, parse_create(in, state));
-  explained.is_explained = true;
+  explained.is_explain = true;
   explained.explain = options;
   // Treat it as OR REPLACE, so that an existing object can be explained too.
   if (auto* source = std::get_if<CreateSourceStatement>(&explained.what)) source->creation = CreateMode::kOrReplace;

@@ -202,7 +202,7 @@ Result<ExprPtr> finish_expr(const TokenStream& in, ExprPtr expr) {
                             "compute the inner part in a view");
 }
 
-Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level least) {
+Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level min_level) {
   if (state.depth >= kDepthMax) {
     return in.error_at(in.peek(), SqlState::kStatementTooComplex,
                        fmt::format("expression is nested more than {} levels deep", kDepthMax),
@@ -212,7 +212,7 @@ Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level least
   Result<ExprPtr> left = parse_operand(in, state);
   while (left) {
     const Level level = level_of(in.peek(), in.peek(1));
-    if (level == kNoLevel || level < least) break;
+    if (level == kNoLevel || level < min_level) break;
     left = parse_operator_tail(in, state, std::move(*left), level);
     if (left && in.is_at_symbol("::")) left = parse_suffixes(in, state, std::move(*left));  // a IN (1)::text is (a IN (1))::text
   }

@@ -65,7 +65,7 @@ Result<SelectItem> parse_select_item(TokenStream& in, ParseState& state) {
   }
   const Token& next = in.peek();
   if (next.kind == TokenKind::kQuotedName ||
-      (next.kind == TokenKind::kName && !columnar::needs_as(next.text) && !columnar::begins_clause(next.text))) {
+      (next.kind == TokenKind::kName && !columnar::requires_as_keyword(next.text) && !columnar::begins_clause(next.text))) {
     if (next.kind == TokenKind::kName) in.mark_bare_alias();
     item.name = identifier_of(in.take());
   }

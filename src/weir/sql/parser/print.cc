@@ -160,7 +160,7 @@ std::string print_name(std::string_view name) {
   const bool is_plain =
       !name.empty() && std::isdigit(static_cast<unsigned char>(name[0])) == 0 &&
       columnar::keyword_category(name) == columnar::KeywordCategory::kUnreserved && !columnar::begins_clause(name) &&
-      !columnar::needs_as(name) &&
+      !columnar::requires_as_keyword(name) &&
       std::ranges::all_of(name, [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_'; });
   return is_plain ? std::string(name) : print_quoted_name(name);
 }

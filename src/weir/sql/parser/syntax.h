@@ -75,8 +75,8 @@ struct Expr {
   Kind kind = Kind::kNull;
   bool is_negated = false;  // NOT IN, IS NOT NULL
   bool is_distinct = false;
-  bool has_first = false;
-  bool has_last = false;
+  bool has_first = false;  // the meaning depends on `kind`; see above
+  bool has_last = false;   // the meaning depends on `kind`; see above
   uint32_t depth = 1;
   Span at;  // the whole expression
   std::vector<Identifier> words;
@@ -283,8 +283,8 @@ struct ExplainOptions {
   bool is_json = false;
 };
 struct Statement {
-  Span at;                    // without the semicolon
-  bool is_explained = false;  // preceded by EXPLAIN; a bare query is then an unnamed view
+  Span at;                  // without the semicolon
+  bool is_explain = false;  // preceded by EXPLAIN; a bare query is then an unnamed view
   std::variant<SelectStatement, CreateSourceStatement, CreateViewStatement, CreateAlertStatement, DropStatement, ShowStatement,
                CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement, OwnerStatement, PauseStatement>
       what;

@@ -116,7 +116,7 @@ Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, streams::Pla
   return mapped(std::move(plan), std::move(columns), std::move(names));
 }
 
-Result<ExpressionPtr> cast_by_catalog(const Catalog& catalog, const ExpressionPtr& value, std::string_view type) {
+Result<ExpressionPtr> bind_catalog_cast(const Catalog& catalog, const ExpressionPtr& value, std::string_view type) {
   const bool is_array = type.ends_with("[]");
   if (is_array) type.remove_suffix(2);
   const auto numbered = std::ranges::find(kOidAliasTypes, type, &OidAliasType::name);

@@ -341,19 +341,20 @@ Result<ExpressionPtr> converted(const Catalog& catalog, const ExpressionPtr& arg
     case 's': return columnar::make_cast(argument, {TypeKind::kText});
     case 'b': return columnar::make_cast(argument, {TypeKind::kBoolean});
     case 'i': return columnar::make_cast(argument, {TypeKind::kInteger});
-    default: return cast_by_catalog(catalog, argument, cast_for(parameter));
+    default: return bind_catalog_cast(catalog, argument, cast_for(parameter));
   }
 }
 
 }  // namespace
 
-Result<ExpressionPtr> call_catalog(const Catalog& catalog, std::string_view name, std::vector<ExpressionPtr>& arguments) {
+Result<ExpressionPtr> bind_catalog_function(const Catalog& catalog, std::string_view name,
+                                            std::vector<ExpressionPtr>& arguments) {
   if (name == "pg_typeof" && arguments.size() == 1) {
     const Type type = arguments[0]->type();
     constexpr int64_t kUnknownOid = 705;
     return columnar::make_literal({oid_alias(OidAlias::kType), type.kind == TypeKind::kUnknown ? kUnknownOid : oid_of(type)});
   }
-  WEIR_TRY(ExpressionPtr of_session, call_session(catalog, name, arguments));
+  WEIR_TRY(ExpressionPtr of_session, bind_session_function(catalog, name, arguments));
   if (of_session != nullptr) return of_session;
   const auto matches = [&](const CatalogFunction& function) {
     return function.name == name && takes(function, arguments.size());

@@ -11,11 +11,11 @@
 namespace weir::sql {
 
 // Returns null if `name` is not a catalog function. Otherwise it may move from `arguments`.
-Result<columnar::ExpressionPtr> call_catalog(const Catalog& catalog, std::string_view name,
-                                             std::vector<columnar::ExpressionPtr>& arguments);
+Result<columnar::ExpressionPtr> bind_catalog_function(const Catalog& catalog, std::string_view name,
+                                                      std::vector<columnar::ExpressionPtr>& arguments);
 // CAST(value AS type) for catalog types, such as "regclass" and "regtype[]". Returns null for any other `type`.
-Result<columnar::ExpressionPtr> cast_by_catalog(const Catalog& catalog, const columnar::ExpressionPtr& value,
-                                                std::string_view type);
+Result<columnar::ExpressionPtr> bind_catalog_cast(const Catalog& catalog, const columnar::ExpressionPtr& value,
+                                                  std::string_view type);
 // Converts the columns of an OID alias type, among the first `visible` columns of `plan`, to the names that clients display.
 Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, streams::PlanPtr plan, size_t visible);
 

@@ -159,7 +159,7 @@ TEST(CatalogFunctions, row_by_row) {
   columnar::Batch batch{.schema = nullptr, .columns = {numbers.finish()}, .weights = {}, .rows = 3};
   const auto number = columnar::make_column(0, {columnar::TypeKind::kBigint}, "oid");
   std::vector<columnar::ExpressionPtr> arguments{number};
-  const auto visible = call_catalog(catalog, "pg_table_is_visible", arguments);
+  const auto visible = bind_catalog_function(catalog, "pg_table_is_visible", arguments);
   ASSERT_TRUE(visible);
   columnar::RowErrors errors;
   const columnar::ColumnPtr found = (*visible)->evaluate(batch, nullptr, errors);
@@ -172,7 +172,7 @@ TEST(CatalogFunctions, row_by_row) {
   for (const char* name : {"nope", "pg_class", "nope"}) names.add_text(name);
   batch.columns = {names.finish()};
   const auto name = columnar::make_column(0, {columnar::TypeKind::kText}, "name");
-  const auto cast = cast_by_catalog(catalog, name, "regclass");
+  const auto cast = bind_catalog_cast(catalog, name, "regclass");
   ASSERT_TRUE(cast);
   const std::vector<uint32_t> selected{1, 2};
   const columnar::ColumnPtr oids = (*cast)->evaluate(batch, &selected, errors);
@@ -195,7 +195,7 @@ TEST(CatalogFunctions, vectors) {
     return columnar::text_of((*result)->evaluate(indexes[0], nullptr, errors)->value(0));
   };
   const auto number = [](int64_t value) { return columnar::make_literal({{columnar::TypeKind::kInteger}, value}); };
-  EXPECT_EQ(show(cast_by_catalog(catalog, keys, "text")), "2 1");
+  EXPECT_EQ(show(bind_catalog_cast(catalog, keys, "text")), "2 1");
   EXPECT_EQ(show(columnar::make_call("[]", {keys, number(0)})), "2");
   EXPECT_EQ(show(columnar::make_call("[]", {keys, number(1)})), "1");
   EXPECT_EQ(show(columnar::make_call("[]", {keys, number(2)})), "");
@@ -208,9 +208,9 @@ TEST(CatalogFunctions, vectors) {
 TEST(CatalogFunctions, unknown_names) {
   const Catalog catalog;
   std::vector<columnar::ExpressionPtr> none;
-  EXPECT_EQ(*call_catalog(catalog, "lower", none), nullptr);
-  EXPECT_EQ(*call_catalog(catalog, "pg_get_viewdef", none), nullptr);  // it requires an argument
-  EXPECT_EQ(*cast_by_catalog(catalog, columnar::make_literal({}), "geometry"), nullptr);
+  EXPECT_EQ(*bind_catalog_function(catalog, "lower", none), nullptr);
+  EXPECT_EQ(*bind_catalog_function(catalog, "pg_get_viewdef", none), nullptr);  // it requires an argument
+  EXPECT_EQ(*bind_catalog_cast(catalog, columnar::make_literal({}), "geometry"), nullptr);
 }
 
 }  // namespace

@@ -22,8 +22,8 @@ std::optional<int64_t> digits(std::string_view text) {
   return number;
 }
 
-std::unexpected<Error> undefined_object(SqlState state, std::string_view what, std::string_view name) {
-  return fail(Error(ErrorCode::kNotFound, fmt::format("{} \"{}\" does not exist", what, name)).with(state));
+std::unexpected<Error> undefined_object(SqlState state, std::string_view kind, std::string_view name) {
+  return fail(Error(ErrorCode::kNotFound, fmt::format("{} \"{}\" does not exist", kind, name)).with(state));
 }
 
 Result<int64_t> relation_oid(std::string_view text, const OidMap& oids) {
@@ -58,7 +58,7 @@ std::string plain_type_name(std::string_view text) {
 
 const SystemType* type_from(std::string_view text) {
   const std::string name = plain_type_name(text);
-  if (const SystemType* const type = type_in_sql(name)) return type;
+  if (const SystemType* const type = find_type_by_sql_name(name)) return type;
   const bool is_quoted = name.size() > 2 && name.front() == '"' && name.back() == '"';
   return is_quoted ? system_type(std::string_view(name).substr(1, name.size() - 2)) : nullptr;
 }
@@ -162,10 +162,10 @@ Result<QualifiedName> parse_qualified_name(std::string_view text) {
   return fail(SqlState::kSyntaxError, fmt::format("improper qualified name (too many dotted names): {}", text));
 }
 
-Result<int64_t> resolve_oid(OidAlias what, std::string_view text, const OidMap& oids) {
+Result<int64_t> resolve_oid(OidAlias alias, std::string_view text, const OidMap& oids) {
   if (text == "-") return 0;
   if (const std::optional<int64_t> number = digits(text)) return *number;
-  switch (what) {
+  switch (alias) {
     case OidAlias::kRelation: return relation_oid(text, oids);
     case OidAlias::kType: return type_oid(text);
     case OidAlias::kFunction: return function_oid(text);
@@ -178,10 +178,10 @@ Result<int64_t> resolve_oid(OidAlias what, std::string_view text, const OidMap& 
   return fail(SqlState::kInvalidTextRepresentation, fmt::format("invalid input syntax for type oid: \"{}\"", text));
 }
 
-std::string name_of(OidAlias what, int64_t number, const OidMap& oids) {
-  if (number == 0 && what != OidAlias::kNone) return "-";
+std::string name_of(OidAlias alias, int64_t number, const OidMap& oids) {
+  if (number == 0 && alias != OidAlias::kNone) return "-";
   std::string name;
-  switch (what) {
+  switch (alias) {
     case OidAlias::kRelation: name = relation_name(number, oids); break;
     case OidAlias::kType: name = system_type(number) == nullptr ? "" : type_text(number, std::nullopt); break;
     case OidAlias::kFunction: name = function_name(number, false); break;

@@ -22,8 +22,8 @@ Result<QualifiedName> parse_qualified_name(std::string_view text);
 
 // `text` is an OID in digits, "-" for 0, or a name. Fails with kNotFound for an unknown name and kInvalidArgument for a malformed
 // one.
-Result<int64_t> resolve_oid(columnar::OidAlias what, std::string_view text, const OidMap& oids);
+Result<int64_t> resolve_oid(columnar::OidAlias alias, std::string_view text, const OidMap& oids);
 // The name is qualified if the search path would not find it. An unknown OID is returned in digits.
-std::string name_of(columnar::OidAlias what, int64_t number, const OidMap& oids);
+std::string name_of(columnar::OidAlias alias, int64_t number, const OidMap& oids);
 
 }  // namespace weir::sql

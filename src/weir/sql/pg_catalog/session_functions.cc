@@ -117,7 +117,7 @@ class EffectCall final : public columnar::Compound {
   }
   std::string text() const override { return columnar::call_text(function_.name, arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return std::make_shared<EffectCall>(function_, substituted(by), session_, user_);
+    return std::make_shared<EffectCall>(function_, substitute_arguments(by), session_, user_);
   }
 
  private:
@@ -134,7 +134,8 @@ class EffectCall final : public columnar::Compound {
 
 }  // namespace
 
-Result<ExpressionPtr> call_session(const Catalog& catalog, std::string_view name, const std::vector<ExpressionPtr>& arguments) {
+Result<ExpressionPtr> bind_session_function(const Catalog& catalog, std::string_view name,
+                                            const std::vector<ExpressionPtr>& arguments) {
   const std::shared_ptr<SessionContext>& session = catalog.session();
   if (name == "pg_backend_pid" && arguments.empty() && session != nullptr)
     return columnar::make_literal({{TypeKind::kInteger}, int64_t{session->pid}});
@@ -142,7 +143,7 @@ Result<ExpressionPtr> call_session(const Catalog& catalog, std::string_view name
     WEIR_TRY(ExpressionPtr interval, columnar::make_cast(arguments[0], {TypeKind::kInterval}, true));
     const ExpressionPtr field = columnar::make_literal({{TypeKind::kText}, std::string("epoch")});
     WEIR_TRY(ExpressionPtr seconds, columnar::make_call("date_part", {field, std::move(interval)}));
-    return call_session(catalog, "pg_sleep", {std::move(seconds)});
+    return bind_session_function(catalog, "pg_sleep", {std::move(seconds)});
   }
   const auto* const function = std::ranges::find(kEffectFunctions, name, &EffectFunction::name);
   if (function == std::end(kEffectFunctions) || function->arity != arguments.size()) return nullptr;

@@ -12,8 +12,8 @@
 namespace weir::sql {
 
 // Returns null if `name` is not such a function. Fails with 0A000 in a stored object.
-Result<columnar::ExpressionPtr> call_session(const Catalog& catalog, std::string_view name,
-                                             const std::vector<columnar::ExpressionPtr>& arguments);
+Result<columnar::ExpressionPtr> bind_session_function(const Catalog& catalog, std::string_view name,
+                                                      const std::vector<columnar::ExpressionPtr>& arguments);
 
 // Whether `expression` contains a call with an effect, which must be evaluated even if its value is unused.
 bool has_effect(const columnar::Expression& expression);

@@ -10,7 +10,7 @@ namespace weir::sql {
 
 extern const std::string_view kCatalogTables;            // in pg_catalog; default type oid
 extern const std::string_view kCatalogViews;             // in pg_catalog; default type name
-extern const std::string_view kCatalogCalls;             // pg_catalog functions read as relations (OID 0); default type text
+extern const std::string_view kCatalogTableFunctions;    // pg_catalog functions read as relations (OID 0); default type text
 extern const std::string_view kInformationSchemaTables;  // in information_schema; default type sql_identifier
 extern const std::string_view kInformationSchemaViews;   // in information_schema; default type sql_identifier
 

@@ -253,7 +253,7 @@ pg_user_mappings=12327 umid:oid srvid:oid srvname umuser:oid usename umoptions:t
 pg_views=12028 schemaname viewname viewowner definition:text
 )";
 
-const std::string_view kCatalogCalls = R"(
+const std::string_view kCatalogTableFunctions = R"(
 pg_get_keywords()=0 word catcode:char barelabel:bool catdesc baredesc
 pg_timezone_names()=0 name abbrev utc_offset:interval is_dst:bool
 )";

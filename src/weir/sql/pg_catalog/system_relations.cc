@@ -63,7 +63,7 @@ std::span<const SystemRelation> system_relations() {
     std::vector<SystemRelation> result;
     add_relations({kCatalogSchema, kCatalogTables, false, "oid"}, result);
     add_relations({kCatalogSchema, kCatalogViews, true, "name"}, result);
-    add_relations({kCatalogSchema, kCatalogCalls, true, "text"}, result);
+    add_relations({kCatalogSchema, kCatalogTableFunctions, true, "text"}, result);
     add_relations({kInformationSchema, kInformationSchemaTables, false, "sql_identifier"}, result);
     add_relations({kInformationSchema, kInformationSchemaViews, true, "sql_identifier"}, result);
     return result;

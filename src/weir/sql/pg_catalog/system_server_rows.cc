@@ -75,7 +75,7 @@ void fill_timezone_names(const OidMap&, SystemRows& rows) {
 void fill_keywords(const OidMap&, SystemRows& rows) {
   const auto add = [&](columnar::KeywordCategory kind, char letter, std::string_view description) {
     for (const std::string_view word : columnar::keywords_in(kind)) {
-      const bool is_bare = !columnar::needs_as(word);
+      const bool is_bare = !columnar::requires_as_keyword(word);
       rows.add().set("word", word).set("catcode", letter).set("barelabel", is_bare).set("catdesc", description);
       rows.set("baredesc", is_bare ? "can be bare label" : "requires AS");
     }

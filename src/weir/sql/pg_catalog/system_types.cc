@@ -252,9 +252,9 @@ const SystemType* system_type(std::string_view name) {
   return is_array ? system_type(found->array) : &*found;
 }
 
-const SystemType* type_in_sql(std::string_view name) {
+const SystemType* find_type_by_sql_name(std::string_view name) {
   if (name.ends_with("[]")) {
-    const SystemType* const element = type_in_sql(name.substr(0, name.size() - 2));
+    const SystemType* const element = find_type_by_sql_name(name.substr(0, name.size() - 2));
     return element == nullptr ? nullptr : system_type(element->array);
   }
   for (const TypeSpelling& spelling : kSpellings) {

@@ -33,10 +33,10 @@ struct SystemType {
 
 inline constexpr int64_t kTextOid = 25;
 
-std::span<const SystemType> system_types();            // sorted by OID
-const SystemType* system_type(int64_t oid);            // null if unknown
-const SystemType* system_type(std::string_view name);  // as in pg_type: "int4", "int4[]"
-const SystemType* type_in_sql(std::string_view name);  // as written in a cast: "integer", "character varying[]"
+std::span<const SystemType> system_types();                      // sorted by OID
+const SystemType* system_type(int64_t oid);                      // null if unknown
+const SystemType* system_type(std::string_view name);            // as in pg_type: "int4", "int4[]"
+const SystemType* find_type_by_sql_name(std::string_view name);  // as written in a cast: "integer", "character varying[]"
 
 // The OID and the type modifier of the PostgreSQL type that corresponds to `type`.
 int64_t oid_of(const columnar::Type& type);

@@ -24,7 +24,7 @@ ExpressionPtr ClausePlanner::placeholder(const columnar::Type& type, std::string
   return columnar::make_deferred(type, std::move(text), std::move(slot));
 }
 
-std::unexpected<Error> outer_reference_in_on(const SourceText& text, Span at) {
+std::unexpected<Error> outer_reference_in_join_error(const SourceText& text, Span at) {
   return text.error_at(at, SqlState::kFeatureNotSupported,
                        "references to the outer query are not supported in the ON clause of a subquery",
                        "for an inner join, move the condition to WHERE");
@@ -37,7 +37,7 @@ Result<ExpressionPtr> ClausePlanner::outer_column(const Expr& name) {
   if ((*found)->literal() != nullptr) return found;  // from a query further out that is in its first pass
   // In the second pass, the scope has the outer columns. They are joined to the result of FROM, so ON cannot see them.
   if (outer_->domain != nullptr) {
-    if (clause_ == "ON") return outer_reference_in_on(planner_.text(), name.at);
+    if (clause_ == "ON") return outer_reference_in_join_error(planner_.text(), name.at);
     return nullptr;
   }
   const std::string relation = name.words.size() > 1 ? name.words[name.words.size() - 2].text : "";
@@ -50,10 +50,10 @@ Result<ExpressionPtr> ClausePlanner::outer_column(const Expr& name) {
 }
 
 Result<ExpressionPtr> ClausePlanner::catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) {
-  return call_catalog(planner_.catalog(), name, arguments);
+  return bind_catalog_function(planner_.catalog(), name, arguments);
 }
 Result<ExpressionPtr> ClausePlanner::catalog_cast(const ExpressionPtr& value, std::string_view type) {
-  return cast_by_catalog(planner_.catalog(), value, type);
+  return bind_catalog_cast(planner_.catalog(), value, type);
 }
 
 Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& binder, bool is_condition) {
@@ -80,7 +80,8 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
     subquery.type = columnar::array_of(column.kind);
   }
   if (expr.kind == Expr::Kind::kInQuery) WEIR_CHECK(bind_in(expr, binder, subquery));
-  ExpressionPtr value = placeholder(subquery.type, fmt::format("query {}", planner_.fresh_name("value")), subquery.slot);
+  ExpressionPtr value =
+      placeholder(subquery.type, fmt::format("query {}", planner_.generate_column_name("value")), subquery.slot);
   subqueries_.push_back(std::move(subquery));
   if (!expr.is_negated) return value;
   return columnar::make_call("not", {std::move(value)});
@@ -88,9 +89,9 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
 
 // Casts both sides as the = operator would.
 Result<void> ClausePlanner::bind_in(const Expr& expr, Binder& binder, Subquery& subquery) const {
-  const size_t later_steps = windows_.size() + arrays_.size();
+  const size_t later_steps = windows_.size() + set_returning_calls_.size();
   WEIR_TRY(ExpressionPtr value, binder.bind_operand(*expr.operands[0]));
-  if (windows_.size() + arrays_.size() != later_steps) {  // they are computed after the subqueries
+  if (windows_.size() + set_returning_calls_.size() != later_steps) {  // they are computed after the subqueries
     return planner_.text().error_at(expr.operands[0]->at, SqlState::kFeatureNotSupported,
                                     "window functions and set-returning functions are not supported before IN (SELECT ...)",
                                     "compute the value in a subquery in FROM");
@@ -109,7 +110,7 @@ Result<void> ClausePlanner::bind_in(const Expr& expr, Binder& binder, Subquery& 
 }
 
 Result<ExpressionPtr> ClausePlanner::bind_set_function(const Expr& expr, ExpressionPtr array, Binder&) {
-  if (!has_windows_) {
+  if (!allows_windows_) {
     return planner_.text().error_at(expr.words[0].at, SqlState::kFeatureNotSupported,
                                     fmt::format("set-returning functions are not allowed in {}", clause_),
                                     "move it to the FROM clause");
@@ -121,9 +122,9 @@ Result<ExpressionPtr> ClausePlanner::bind_set_function(const Expr& expr, Express
   if (array->type().kind != TypeKind::kArray) return array;
   const columnar::Type element = element_of(array->type());
   std::string text = fmt::format("each {}", array->text());
-  Rows rows{std::move(array), std::make_shared<ExpressionPtr>()};
+  SetReturningCall rows{std::move(array), std::make_shared<ExpressionPtr>()};
   ExpressionPtr value = placeholder(element, std::move(text), rows.slot);
-  arrays_.push_back(std::move(rows));
+  set_returning_calls_.push_back(std::move(rows));
   return value;
 }
 
@@ -151,16 +152,16 @@ PlanPtr ClausePlanner::apply(PlanPtr plan, const std::vector<ExpressionPtr>& by,
     plan = rank(std::move(plan), by, outer_columns, std::move(same));
     open = std::move(others);
   }
-  if (arrays_.empty()) return plan;
+  if (set_returning_calls_.empty()) return plan;
   std::vector<ExpressionPtr> arrays;
   std::vector<std::string> names;
-  for (const Rows& rows : arrays_) {
+  for (const SetReturningCall& rows : set_returning_calls_) {
     arrays.push_back(rows.array->substitute(by));
-    names.push_back(planner_.fresh_name("element"));
+    names.push_back(planner_.generate_column_name("element"));
   }
   const size_t before = plan->schema->fields.size();
   plan = unnested(std::move(plan), std::move(arrays), std::move(names), false, false);
-  for (size_t i = 0; i < arrays_.size(); ++i) *arrays_[i].slot = column_of(*plan->schema, before + i);
+  for (size_t i = 0; i < set_returning_calls_.size(); ++i) *set_returning_calls_[i].slot = column_of(*plan->schema, before + i);
   return plan;
 }
 

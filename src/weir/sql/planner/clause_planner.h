@@ -17,9 +17,9 @@ namespace weir::sql {
 
 class ClausePlanner final : public BindContext {
  public:
-  // `has_windows` allows window functions and set-returning functions in the clause.
-  ClausePlanner(QueryPlanner& planner, OuterReferences* outer, bool has_windows, std::string_view clause)
-      : planner_(planner), outer_(outer), has_windows_(has_windows), clause_(clause) {}
+  // `allows_windows` allows window functions and set-returning functions in the clause.
+  ClausePlanner(QueryPlanner& planner, OuterReferences* outer, bool allows_windows, std::string_view clause)
+      : planner_(planner), outer_(outer), allows_windows_(allows_windows), clause_(clause) {}
 
   Result<ExpressionPtr> bind_subquery(const Expr& expr, Binder& binder, bool is_condition) override;
   Result<ExpressionPtr> bind_window_call(const Expr& expr, Binder& binder) override;
@@ -34,8 +34,8 @@ class ClausePlanner final : public BindContext {
   // `outer_columns`, which are columns of `plan`.
   PlanPtr apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns = {});
   // Whether one input row can produce several.
-  bool has_set_returning_calls() const { return !arrays_.empty(); }
-  bool is_empty() const { return subqueries_.empty() && windows_.empty() && arrays_.empty(); }
+  bool has_set_returning_calls() const { return !set_returning_calls_.empty(); }
+  bool is_empty() const { return subqueries_.empty() && windows_.empty() && set_returning_calls_.empty(); }
 
  private:
   using Slot = std::shared_ptr<ExpressionPtr>;
@@ -58,7 +58,7 @@ class ClausePlanner final : public BindContext {
     std::vector<ExpressionPtr> arguments;  // the arguments that `function` refers to by column index, in order
     Slot slot;
   };
-  struct Rows {
+  struct SetReturningCall {
     ExpressionPtr array;
     Slot slot;
   };
@@ -69,8 +69,8 @@ class ClausePlanner final : public BindContext {
   // clause_subquery.cc
   // `outer_rows` is a plan with the leading columns of `plan` and at least its rows.
   PlanPtr attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by, Subquery& subquery) const;
-  PlanPtr attach_in(PlanPtr plan, Subquery& subquery, const std::vector<streams::JoinKey>& keys,
-                    const std::vector<ExpressionPtr>& by) const;
+  PlanPtr attach_in_subquery(PlanPtr plan, Subquery& subquery, const std::vector<streams::JoinKey>& keys,
+                             const std::vector<ExpressionPtr>& by) const;
   // clause_window.cc
   Result<void> bind_function(const Expr& expr, Binder& binder, Window& window) const;
   PlanPtr rank(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns,
@@ -78,14 +78,14 @@ class ClausePlanner final : public BindContext {
 
   QueryPlanner& planner_;
   OuterReferences* outer_;
-  bool has_windows_;
+  bool allows_windows_;
   std::string_view clause_;
   std::vector<Subquery> subqueries_;
   std::vector<Window> windows_;
-  std::vector<Rows> arrays_;
+  std::vector<SetReturningCall> set_returning_calls_;
 };
 
 // The error (0A000) for a column of the outer query in a join condition of a subquery.
-std::unexpected<Error> outer_reference_in_on(const SourceText& text, Span at);
+std::unexpected<Error> outer_reference_in_join_error(const SourceText& text, Span at);
 
 }  // namespace weir::sql

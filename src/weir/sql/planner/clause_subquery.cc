@@ -75,7 +75,7 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
                     .right = columnar::make_column(i, outer_columns[i]->type(), outer_columns[i]->text()),
                     .nulls_equal = true});
   }
-  if (subquery.kind == Expr::Kind::kInQuery) return attach_in(std::move(plan), subquery, keys, by);
+  if (subquery.kind == Expr::Kind::kInQuery) return attach_in_subquery(std::move(plan), subquery, keys, by);
 
   if (subquery.kind == Expr::Kind::kQuery && query.is_single_row) {
     const size_t first = query.plan->schema->fields.size() - outer_columns.size();
@@ -87,8 +87,8 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
   }
   const auto names_for = [&](std::string_view what) {
     std::vector<std::string> names;
-    for (size_t i = 0; i < outer_columns.size(); ++i) names.push_back(planner_.fresh_name("outer"));
-    names.push_back(planner_.fresh_name(what));
+    for (size_t i = 0; i < outer_columns.size(); ++i) names.push_back(planner_.generate_column_name("outer"));
+    names.push_back(planner_.generate_column_name(what));
     return names;
   };
   const size_t before = plan->schema->fields.size();
@@ -111,18 +111,18 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
 }
 
 // value IN (query) without a match is NULL if the value is NULL or the subquery returned a NULL, and false for an empty subquery.
-PlanPtr ClausePlanner::attach_in(PlanPtr plan, Subquery& subquery, const std::vector<JoinKey>& keys,
-                                 const std::vector<ExpressionPtr>& by) const {
+PlanPtr ClausePlanner::attach_in_subquery(PlanPtr plan, Subquery& subquery, const std::vector<JoinKey>& keys,
+                                          const std::vector<ExpressionPtr>& by) const {
   const Query& query = subquery.query;
   const ExpressionPtr value = subquery.left->substitute(by);
   std::vector<ExpressionPtr> each = outer_columns_of(query);
   std::vector<std::string> names;
-  for (size_t i = 0; i < each.size(); ++i) names.push_back(planner_.fresh_name("outer"));
+  for (size_t i = 0; i < each.size(); ++i) names.push_back(planner_.generate_column_name("outer"));
   std::vector<std::string> more_names = names;
   const size_t outer_columns = each.size();
   const std::vector<ExpressionPtr> outer_values = each;
   each.push_back(subquery.right);
-  names.push_back(planner_.fresh_name("found"));
+  names.push_back(planner_.generate_column_name("found"));
   const PlanPtr values = grouped(query.plan, std::move(each), {}, std::move(names));
   std::vector<JoinKey> value_keys = keys;
   value_keys.push_back({.left = value, .right = column_of(*values->schema, outer_columns)});
@@ -134,9 +134,9 @@ PlanPtr ClausePlanner::attach_in(PlanPtr plan, Subquery& subquery, const std::ve
   }
   const ExpressionPtr is_found =
       must_succeed(columnar::make_call("is not null", {column_of(*plan->schema, before + outer_columns)}));
-  more_names.push_back(planner_.fresh_name("rows"));
-  more_names.push_back(planner_.fresh_name("values"));
-  for (size_t i = 0; i < outer_columns; ++i) more_names[i] = planner_.fresh_name("outer");
+  more_names.push_back(planner_.generate_column_name("rows"));
+  more_names.push_back(planner_.generate_column_name("values"));
+  for (size_t i = 0; i < outer_columns; ++i) more_names[i] = planner_.generate_column_name("outer");
   const PlanPtr counts = grouped(query.plan, outer_values, {count_of(nullptr), count_of(subquery.right)}, std::move(more_names));
   const size_t between = plan->schema->fields.size();
   plan = joined(plan, counts, keys, true, false);

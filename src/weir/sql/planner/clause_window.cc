@@ -71,7 +71,7 @@ bool is_window_function_name(std::string_view name) {
 Result<ExpressionPtr> ClausePlanner::bind_window_call(const Expr& expr, Binder& binder) {
   constexpr size_t kWindowsMax = 200;
   const SourceText& text = planner_.text();
-  if (!has_windows_) {
+  if (!allows_windows_) {
     return text.error_at(expr.words[0].at, SqlState::kWindowingError,
                          fmt::format("window functions are not allowed in {}", clause_), "compute it in a subquery in FROM");
   }
@@ -79,7 +79,7 @@ Result<ExpressionPtr> ClausePlanner::bind_window_call(const Expr& expr, Binder& 
     return text.error_at(expr.at, SqlState::kStatementTooComplex,
                          fmt::format("a query can have at most {} window functions", kWindowsMax));
   const size_t windows_before = windows_.size();
-  const size_t arrays_before = arrays_.size();
+  const size_t arrays_before = set_returning_calls_.size();
   Window window{.slot = std::make_shared<ExpressionPtr>()};
   for (const ExprPtr& by : expr.over->partition) {
     WEIR_TRY(ExpressionPtr key, binder.bind_operand(*by));
@@ -90,13 +90,13 @@ Result<ExpressionPtr> ClausePlanner::bind_window_call(const Expr& expr, Binder& 
   if (windows_.size() != windows_before)
     return text.error_at(expr.at, SqlState::kWindowingError, "window function calls cannot be nested",
                          "compute the inner one in a subquery in FROM");
-  if (arrays_.size() != arrays_before) {
+  if (set_returning_calls_.size() != arrays_before) {
     return text.error_at(expr.at, SqlState::kFeatureNotSupported,
                          "window function calls cannot contain set-returning function calls",
                          "move the set-returning function to FROM");
   }
   const columnar::Type type = window.function.type;
-  std::string name = fmt::format("{} over {}", window.function.name, planner_.fresh_name("window"));
+  std::string name = fmt::format("{} over {}", window.function.name, planner_.generate_column_name("window"));
   ExpressionPtr value = placeholder(type, std::move(name), window.slot);
   windows_.push_back(std::move(window));
   return value;
@@ -186,7 +186,7 @@ PlanPtr ClausePlanner::rank(PlanPtr plan, const std::vector<ExpressionPtr>& by, 
     for (size_t i = 0; i < window->arguments.size(); ++i) {
       (i == 0 ? function.argument : function.otherwise) = columns.size();
       columns.push_back(window->arguments[i]->substitute(by));
-      names.push_back(planner_.fresh_name("argument"));
+      names.push_back(planner_.generate_column_name("argument"));
     }
   }
   std::vector<ExpressionPtr> partition;
@@ -200,7 +200,7 @@ PlanPtr ClausePlanner::rank(PlanPtr plan, const std::vector<ExpressionPtr>& by, 
   }
   const size_t before = plan->schema->fields.size();
   std::vector<std::string> ranks;
-  for (size_t i = 0; i < functions.size(); ++i) ranks.push_back(planner_.fresh_name("rank"));
+  for (size_t i = 0; i < functions.size(); ++i) ranks.push_back(planner_.generate_column_name("rank"));
   plan = ranked(std::move(plan), std::move(partition), std::move(order), std::move(functions), std::move(ranks));
   for (size_t i = 0; i < windows.size(); ++i) *windows[i]->slot = column_of(*plan->schema, before + i);
   return plan;

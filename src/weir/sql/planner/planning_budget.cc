@@ -76,16 +76,16 @@ Result<uint64_t> checked_work(const SourceText& text, Span at, const PlanNode& p
 
 }  // namespace
 
-PlanningBudget::PlanningBudget(size_t text_bytes) : text_left_(kTextWork + kWorkPerByte * static_cast<int64_t>(text_bytes)) {}
+PlanningBudget::PlanningBudget(size_t text_bytes) : text_budget_(kTextWork + kWorkPerByte * static_cast<int64_t>(text_bytes)) {}
 
 void PlanningBudget::begin_statement(size_t statement_bytes) {
-  statement_left_ = kStatementWork + kWorkPerByte * static_cast<int64_t>(statement_bytes);
+  statement_budget_ = kStatementWork + kWorkPerByte * static_cast<int64_t>(statement_bytes);
 }
 
 bool PlanningBudget::try_consume(uint64_t work) {
-  text_left_ -= static_cast<int64_t>(work);
-  statement_left_ -= static_cast<int64_t>(work);
-  return text_left_ >= 0 && statement_left_ >= 0;
+  text_budget_ -= static_cast<int64_t>(work);
+  statement_budget_ -= static_cast<int64_t>(work);
+  return text_budget_ >= 0 && statement_budget_ >= 0;
 }
 
 Result<void> check_expression(const SourceText& text, Span at, const columnar::Expression& expression, uint64_t work) {
@@ -102,7 +102,7 @@ Result<void> check_plan(const SourceText& text, Span at, const PlanNode& plan, s
   return spend_work(text, at, work / 4);  // most walks visit few of the columns
 }
 
-Result<PlanPtr> checked_simplified(const SourceText& text, Span at, const PlanPtr& plan) {
+Result<PlanPtr> simplify_within_budget(const SourceText& text, Span at, const PlanPtr& plan) {
   if (text.budget() == nullptr) return simplified(plan);
   WEIR_TRY(const uint64_t work, checked_work(text, at, *plan, {}));
   WEIR_CHECK(spend_work(text, at, 2 * work));

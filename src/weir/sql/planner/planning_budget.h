@@ -35,8 +35,8 @@ class PlanningBudget {
   bool try_consume(uint64_t work);
 
  private:
-  int64_t text_left_;
-  int64_t statement_left_ = 0;
+  int64_t text_budget_;
+  int64_t statement_budget_ = 0;
 };
 
 // The checks below always pass if `text` has no budget: objects of planner version 1 were stored without limits and must still
@@ -49,6 +49,6 @@ Result<void> check_expression(const SourceText& text, Span at, const columnar::E
 Result<void> check_plan(const SourceText& text, Span at, const streams::PlanNode& plan,
                         std::span<const columnar::ExpressionPtr> conditions = {});
 // Runs simplified() (steps.h) and enforces the limits.
-Result<streams::PlanPtr> checked_simplified(const SourceText& text, Span at, const streams::PlanPtr& plan);
+Result<streams::PlanPtr> simplify_within_budget(const SourceText& text, Span at, const streams::PlanPtr& plan);
 
 }  // namespace weir::sql

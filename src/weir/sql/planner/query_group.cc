@@ -81,7 +81,7 @@ PlanPtr QueryPlanner::with_empty_groups(PlanPtr group, const Grouping& grouping)
   return mapped(all, std::move(columns), std::move(names));
 }
 
-Result<Query> QueryPlanner::grouped_query(const Select& query, const Input& input, Items items) {
+Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input& input, Items items) {
   const size_t before = input.scope.schema->fields.size();
   Grouping grouping;
   // The outer columns are the first keys, so that each outer value has its own groups.
@@ -166,7 +166,7 @@ Result<Query> QueryPlanner::grouped_query(const Select& query, const Input& inpu
   for (size_t i = 0; i < items.visible; ++i) result.names.push_back(items.all[i].name);
   for (size_t i = 0; i < outer_columns; ++i) {
     columns.push_back(column_of(*group->schema, i));
-    visible.push_back(fresh_name("outer"));
+    visible.push_back(generate_column_name("outer"));
   }
   result.outer_columns = outer_columns;
   result.is_single_row = is_total && is_row_per_group;

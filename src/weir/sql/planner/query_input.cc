@@ -70,7 +70,7 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
   return us;
 }
 
-Result<QueryPlanner::Input> QueryPlanner::named_input(const Identifier& name) {
+Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& name) {
   // public.name never refers to a WITH query.
   const bool has_schema = !name.is_quoted && text_.at(name.at).contains('.') && !is_planner_v1();
   for (size_t i = has_schema ? 0 : with_.size(); i-- > 0;) {
@@ -119,13 +119,13 @@ Result<QueryPlanner::Input> QueryPlanner::named_input(const Identifier& name) {
 }
 
 Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from) {
-  if (from.join != nullptr) return joined_input(*from.join);
+  if (from.join != nullptr) return plan_join(*from.join);
   if (from.function != nullptr) {
     // Some functions are system tables: pg_get_keywords().
     const Identifier call{from.function->words[0].text + "()", from.function->at};
     const bool is_table = from.function->operands.empty() && catalog_.find(call.text) != nullptr;
-    if (!is_table) return function_input(from, nullptr);
-    WEIR_TRY(Input input, named_input(call));
+    if (!is_table) return plan_table_function(from, nullptr);
+    WEIR_TRY(Input input, plan_named_relation(call));
     WEIR_CHECK(rename(from, input));
     return input;
   }
@@ -143,7 +143,7 @@ Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from) {
     input.query.plan = leaf(PlanNode::Kind::kView, "", std::make_shared<const columnar::Schema>());
     input.scope = Scope::empty();
   } else {
-    WEIR_TRY(input, named_input(from.name));
+    WEIR_TRY(input, plan_named_relation(from.name));
   }
   if (from.window != nullptr) WEIR_CHECK(add_windows(from, input));
   WEIR_CHECK(rename(from, input));
@@ -169,7 +169,7 @@ Result<void> QueryPlanner::rename(const Relation& from, Input& input) const {
 
 // Plans a function in FROM, either alone or laterally for each row of `before`. With `keeps_empty`, a row for which the function
 // returns nothing is kept, as in LEFT JOIN.
-Result<QueryPlanner::Input> QueryPlanner::function_input(const Relation& from, const Input* before, bool keeps_empty) {
+Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& from, const Input* before, bool keeps_empty) {
   const Expr& expr = *from.function;
   const std::string& function = expr.words[0].text;
   Input input;
@@ -180,7 +180,7 @@ Result<QueryPlanner::Input> QueryPlanner::function_input(const Relation& from, c
     input.scope = Scope::empty();
   }
   input.scope.is_topic_log = false;
-  add_domain(input);  // its arguments may refer to the outer query
+  join_outer_domain(input);  // its arguments may refer to the outer query
   ClausePlanner clause_planner(*this, outer_, false, "FROM");
   Binder binder(text_, input.scope, "FROM", nullptr, &clause_planner);
   ExpressionPtr array;
@@ -202,9 +202,9 @@ Result<QueryPlanner::Input> QueryPlanner::function_input(const Relation& from, c
   }
   const size_t first = input.query.plan->schema->fields.size();
   const std::string name = from.alias ? from.alias->text : function;
-  std::vector<std::string> names = {fresh_name(name)};
-  if (returns_pairs(function)) names.push_back(fresh_name("value"));
-  if (from.has_ordinal) names.push_back(fresh_name("ordinality"));
+  std::vector<std::string> names = {generate_column_name(name)};
+  if (returns_pairs(function)) names.push_back(generate_column_name("value"));
+  if (from.has_ordinal) names.push_back(generate_column_name("ordinality"));
   if (returns_set(function)) {
     arrays.push_back(std::move(array));
     if (function == kRegexpMatches && is_planner_v1()) keeps_empty = false;

@@ -117,7 +117,7 @@ bool is_undefined_name(const Error& error) {
 
 }  // namespace
 
-Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
+Result<QueryPlanner::Input> QueryPlanner::plan_join(const Join& join) {
   WEIR_TRY(Input left, input(join.left));
   if (join.right.function != nullptr) {  // it may refer to the columns on its left
     const bool is_plain = join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft;
@@ -127,16 +127,16 @@ Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
                             "use FROM relation, function(...)");
     // A function without lateral references is an ordinary relation, which can be joined in any order.
     const bool may_be_alone = join.kind == JoinKind::kInner && outer_ == nullptr;
-    Result<Input> alone = may_be_alone ? function_input(join.right, nullptr) : fail(ErrorCode::kInvalidArgument);
-    if (alone) return joined_inputs(join, std::move(left), *alone);
-    WEIR_TRY(Input rows, function_input(join.right, &left, join.kind == JoinKind::kLeft));
+    Result<Input> alone = may_be_alone ? plan_table_function(join.right, nullptr) : fail(ErrorCode::kInvalidArgument);
+    if (alone) return plan_join_of_inputs(join, std::move(left), *alone);
+    WEIR_TRY(Input rows, plan_table_function(join.right, &left, join.kind == JoinKind::kLeft));
     if (join.condition == nullptr) return rows;
     Result<std::vector<ExpressionPtr>> bound = Binder(text_, rows.scope, "ON").conditions(*join.condition);
     if (!bound && outer_ != nullptr && is_undefined_name(bound.error())) {
       // If the condition binds once the outer query is visible, the name belongs to that query.
       ClausePlanner probe(*this, outer_, false, "ON");
       if (Binder(text_, rows.scope, "ON", nullptr, &probe).conditions(*join.condition))
-        return outer_reference_in_on(text_, join.condition->at);
+        return outer_reference_in_join_error(text_, join.condition->at);
     }
     WEIR_TRY(const std::vector<ExpressionPtr> conditions, std::move(bound));
     const columnar::Value* const known = conditions.size() == 1 ? conditions[0]->literal() : nullptr;
@@ -149,10 +149,10 @@ Result<QueryPlanner::Input> QueryPlanner::joined_input(const Join& join) {
     return rows;
   }
   WEIR_TRY(const Input right, input(join.right));
-  return joined_inputs(join, std::move(left), right);
+  return plan_join_of_inputs(join, std::move(left), right);
 }
 
-Result<QueryPlanner::Input> QueryPlanner::joined_inputs(const Join& join, Input left, const Input& right) {
+Result<QueryPlanner::Input> QueryPlanner::plan_join_of_inputs(const Join& join, Input left, const Input& right) {
   const std::vector<std::string_view> known = left.scope.relations();
   for (const std::string_view relation : right.scope.relations()) {
     if (std::ranges::find(known, relation) == known.end()) continue;
@@ -220,9 +220,9 @@ Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& r
     for (size_t i = 0; i < after; ++i) exchanged.push_back(column_of(*other->schema, i));
     for (ExpressionPtr& condition : conditions) condition = condition->substitute(exchanged);
     JoinConditions parts = split_join_conditions(conditions, *right.query.plan, *left.query.plan);
-    const PlanPtr result = parts.residual.empty()
-                               ? joined(right.query.plan, left.query.plan, std::move(parts.keys), true, false)
-                               : left_join_with_residual(right.query.plan, left.query.plan, std::move(parts), fresh_name("pair"));
+    const PlanPtr result = parts.residual.empty() ? joined(right.query.plan, left.query.plan, std::move(parts.keys), true, false)
+                                                  : left_join_with_residual(right.query.plan, left.query.plan, std::move(parts),
+                                                                            generate_column_name("pair"));
     both.query.plan = with_sides_swapped(result, after);
     both.scope.schema = both.query.plan->schema;
     return {};
@@ -234,9 +234,9 @@ Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& r
                           "FULL JOIN is only supported with merge-joinable or hash-joinable join conditions",
                           "compare columns of both sides with =");
   }
-  both.query.plan = parts.residual.empty()
-                        ? joined(left.query.plan, right.query.plan, std::move(parts.keys), true, is_full)
-                        : left_join_with_residual(left.query.plan, right.query.plan, std::move(parts), fresh_name("pair"));
+  both.query.plan = parts.residual.empty() ? joined(left.query.plan, right.query.plan, std::move(parts.keys), true, is_full)
+                                           : left_join_with_residual(left.query.plan, right.query.plan, std::move(parts),
+                                                                     generate_column_name("pair"));
   both.scope.schema = both.query.plan->schema;
   return {};
 }

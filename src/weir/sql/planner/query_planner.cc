@@ -39,12 +39,14 @@ std::string unique_name(const std::string& name, std::set<std::string>& taken) {
   return unique;
 }
 
-std::string QueryPlanner::fresh_name(std::string_view what) { return fmt::format("{} {}", what, ++names_); }
+std::string QueryPlanner::generate_column_name(std::string_view prefix) {
+  return fmt::format("{} {}", prefix, ++generated_name_count_);
+}
 
 Result<Query> QueryPlanner::plan(const Select& query) {
   is_view_ = true;
   WEIR_TRY(Query planned, plan_select(query, QueryRole::kView));
-  WEIR_TRY(planned.plan, checked_simplified(text_, query.at, planned.plan));
+  WEIR_TRY(planned.plan, simplify_within_budget(text_, query.at, planned.plan));
   return planned;
 }
 
@@ -52,7 +54,7 @@ Result<QueryPlanner::AdHocQuery> QueryPlanner::plan_ad_hoc(const SelectStatement
   ad_hoc_ = {};
   WEIR_TRY(ad_hoc_.query, plan_select(statement.query, QueryRole::kAdHoc));
   WEIR_TRY(ad_hoc_.query.plan, with_oids_as_names(catalog_, std::move(ad_hoc_.query.plan), ad_hoc_.query.visible));
-  WEIR_TRY(ad_hoc_.query.plan, checked_simplified(text_, statement.query.at, ad_hoc_.query.plan));
+  WEIR_TRY(ad_hoc_.query.plan, simplify_within_budget(text_, statement.query.at, ad_hoc_.query.plan));
   WEIR_TRY(const Limits wanted, limits(statement.query));
   ad_hoc_.limit = wanted.limit;
   ad_hoc_.offset = wanted.offset;
@@ -61,24 +63,24 @@ Result<QueryPlanner::AdHocQuery> QueryPlanner::plan_ad_hoc(const SelectStatement
 
 Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& enclosing, OuterReferences& outer) {
   constexpr size_t kNestingMax = 10;  // each correlated level is planned twice
-  if (nesting_ == kNestingMax) {
+  if (subquery_depth_ == kNestingMax) {
     return text_.error_at(query.at, SqlState::kStatementTooComplex,
                           fmt::format("subqueries in expressions are nested more than {} levels deep", kNestingMax),
                           "move the inner query to a view");
   }
   outer.enclosing = &enclosing;
   OuterReferences* const before = std::exchange(outer_, &outer);
-  ++nesting_;
+  ++subquery_depth_;
   Result<Query> planned = plan_select(query, QueryRole::kNested);
   if (planned && !outer.columns.empty()) {
     columnar::Schema values;
     for (const OuterReferences::Column& column : outer.columns)
-      values.fields.push_back({fresh_name("outer"), column.value->type()});
-    outer.domain =
-        leaf(PlanNode::Kind::kView, fresh_name("the rows around"), std::make_shared<const columnar::Schema>(std::move(values)));
+      values.fields.push_back({generate_column_name("outer"), column.value->type()});
+    outer.domain = leaf(PlanNode::Kind::kView, generate_column_name("the rows around"),
+                        std::make_shared<const columnar::Schema>(std::move(values)));
     planned = plan_select(query, QueryRole::kNested);
   }
-  --nesting_;
+  --subquery_depth_;
   outer_ = before;
   return planned;
 }
@@ -137,7 +139,7 @@ Result<Query> QueryPlanner::plan_select(const Select& query, QueryRole role) {
 }
 
 // Joins the domain, the distinct values of the outer columns, so that the subquery is evaluated for each of them.
-void QueryPlanner::add_domain(Input& input) const {
+void QueryPlanner::join_outer_domain(Input& input) const {
   if (outer_ == nullptr || outer_->domain == nullptr) return;
   if (std::ranges::any_of(input.scope.columns, &ScopeColumn::is_outer)) return;  // already added for a function in FROM
   const size_t before = input.query.plan->schema->fields.size();
@@ -162,7 +164,7 @@ Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
                           "make one of them a materialized view");
   }
   WEIR_CHECK(check_order(query, role));
-  add_domain(from);
+  join_outer_domain(from);
   WEIR_TRY(const Items selected, items(query, from.scope, role));
   for (const Item& item : selected.all) {
     const bool is_given =
@@ -170,7 +172,7 @@ Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
     if (is_given) from.scope.output_aliases.push_back(item.name);
   }
   if (query.where != nullptr && role == QueryRole::kAdHoc && from.scope.is_topic_log)
-    ad_hoc_.part = scan_range_of(text_, *query.where);
+    ad_hoc_.scan_range = scan_range_of(text_, *query.where);
   if (query.where != nullptr) {
     ClausePlanner clause_planner(*this, outer_, false, "WHERE");
     WEIR_TRY(std::vector<ExpressionPtr> conditions,
@@ -186,12 +188,13 @@ Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
   const bool is_grouped =
       !query.group_by.empty() || query.having != nullptr ||
       std::ranges::any_of(selected.all, [](const Item& item) { return item.expr != nullptr && has_aggregate(*item.expr); });
-  WEIR_TRY(Query planned, is_grouped ? grouped_query(query, from, selected) : ungrouped_query(from, selected, target_types));
+  WEIR_TRY(Query planned,
+           is_grouped ? plan_grouped_query(query, from, selected) : plan_ungrouped_query(from, selected, target_types));
   return apply_distinct_and_limit(query, role, std::move(planned), selected);
 }
 
-Result<Query> QueryPlanner::ungrouped_query(const Input& input, const Items& items,
-                                            const std::vector<columnar::Type>* target_types) {
+Result<Query> QueryPlanner::plan_ungrouped_query(const Input& input, const Items& items,
+                                                 const std::vector<columnar::Type>* target_types) {
   ClausePlanner clause_planner(*this, outer_, true, "SELECT");
   Binder binder(text_, input.scope, "SELECT", nullptr, &clause_planner);
   std::vector<ExpressionPtr> columns;
@@ -235,7 +238,7 @@ Result<Query> QueryPlanner::ungrouped_query(const Input& input, const Items& ite
   result.outer_columns = outer_columns.size();
   for (const size_t column : outer_columns) {
     columns.push_back(column_of(*input.scope.schema, column));
-    names.push_back(fresh_name("outer"));
+    names.push_back(generate_column_name("outer"));
   }
   result.plan = mapped(std::move(plan), std::move(columns), std::move(names));
   return result;
@@ -275,7 +278,7 @@ Result<Query> QueryPlanner::apply_distinct_and_limit(const Select& query, QueryR
   if (role == QueryRole::kAdHoc) return result;
   WEIR_TRY(const Limits wanted, limits(query));
   if (wanted.limit || wanted.offset > 0) {
-    result.plan = first_rows(result, wanted);
+    result.plan = apply_limits(result, wanted);
     result.is_single_row = false;
   }
   if (role != QueryRole::kView || result.visible == schema->fields.size()) return result;

@@ -55,7 +55,7 @@ class QueryPlanner {
   // An ad hoc query. The caller applies the order, LIMIT and OFFSET.
   struct AdHocQuery {
     Query query;
-    streams::ScanRange part;  // the range to scan, if the query reads a topic
+    streams::ScanRange scan_range;  // the range to scan, if the query reads a topic
     std::optional<uint64_t> limit;
     uint64_t offset = 0;
   };
@@ -69,7 +69,7 @@ class QueryPlanner {
   const Catalog& catalog() const { return catalog_; }
   bool is_planner_v1() const { return catalog_.planner_version() == 1; }
   // A unique name for a generated column. These names are part of the stored plan text.
-  std::string fresh_name(std::string_view what);
+  std::string generate_column_name(std::string_view prefix);
 
  private:
   struct Input {
@@ -100,8 +100,8 @@ class QueryPlanner {
   Result<Query> plan_select(const Select& query, QueryRole role);
   Result<void> plan_with(const Select& query);
   Result<Query> plan_body(const Select& query, QueryRole role);
-  Result<Query> ungrouped_query(const Input& input, const Items& items, const std::vector<columnar::Type>* target_types);
-  void add_domain(Input& input) const;
+  Result<Query> plan_ungrouped_query(const Input& input, const Items& items, const std::vector<columnar::Type>* target_types);
+  void join_outer_domain(Input& input) const;
   Result<Query> apply_distinct_and_limit(const Select& query, QueryRole role, Query result, const Items& items);
   Result<void> check_order(const Select& query, QueryRole role) const;
   // query_items.cc
@@ -110,7 +110,7 @@ class QueryPlanner {
   Result<void> add_order(const Select& query, Items& items) const;
   void add_offset_order(const Select& query, const Scope& scope, Items& items) const;
   // query_group.cc
-  Result<Query> grouped_query(const Select& query, const Input& input, Items items);
+  Result<Query> plan_grouped_query(const Select& query, const Input& input, Items items);
   Result<void> add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping, BindContext& context);
   PlanPtr with_empty_groups(PlanPtr group, const Grouping& grouping) const;
   // query_set.cc
@@ -118,16 +118,16 @@ class QueryPlanner {
   Result<Query> plan_values(const Select& query);
   Result<Query> order_set_result(const Select& query, QueryRole role, Query result);
   Result<Limits> limits(const Select& query) const;
-  PlanPtr first_rows(const Query& query, const Limits& limits) const;
+  PlanPtr apply_limits(const Query& query, const Limits& limits) const;
   // query_input.cc
   Result<Input> input(const Relation& from);
-  Result<Input> named_input(const Identifier& name);
-  Result<Input> function_input(const Relation& from, const Input* before, bool keeps_empty = false);
+  Result<Input> plan_named_relation(const Identifier& name);
+  Result<Input> plan_table_function(const Relation& from, const Input* before, bool keeps_empty = false);
   Result<void> add_windows(const Relation& from, Input& input) const;
   Result<void> rename(const Relation& from, Input& input) const;
   // query_join.cc
-  Result<Input> joined_input(const Join& join);
-  Result<Input> joined_inputs(const Join& join, Input left, const Input& right);
+  Result<Input> plan_join(const Join& join);
+  Result<Input> plan_join_of_inputs(const Join& join, Input left, const Input& right);
   Result<void> join_on(const Join& join, Input& left, const Input& right, Input& both);
   Result<void> merge_columns(const Join& join, const Input& left, const Input& right, Input& both,
                              std::vector<ExpressionPtr>& conditions) const;
@@ -140,8 +140,8 @@ class QueryPlanner {
   const std::vector<columnar::Type>* target_types_ = nullptr;  // the types for the untyped columns of the next query to plan
   OuterReferences* outer_ = nullptr;  // the current subquery's outer references; null if they are not allowed
   bool is_view_ = false;              // a stored query is being planned
-  size_t names_ = 0;
-  size_t nesting_ = 0;  // the depth of subqueries in expressions
+  size_t generated_name_count_ = 0;
+  size_t subquery_depth_ = 0;  // the depth of subqueries in expressions
 };
 
 // Returns the columns of `plan` that carry event time: a source's event time column, or a value computed from that column alone.

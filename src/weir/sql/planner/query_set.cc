@@ -189,7 +189,7 @@ Result<Query> QueryPlanner::plan_values(const Select& query) {
     input.query.plan = mapped(std::move(input.query.plan), std::move(columns), names);
   }
   input.scope = Scope::of("", input.query.plan->schema, count);
-  add_domain(input);
+  join_outer_domain(input);
   input.query.names = std::move(names);
   return std::move(input.query);
 }
@@ -224,7 +224,7 @@ Result<Query> QueryPlanner::order_set_result(const Select& query, QueryRole role
   }
   if (role == QueryRole::kAdHoc) return result;
   WEIR_TRY(const Limits wanted, limits(query));
-  if (wanted.limit || wanted.offset > 0) result.plan = first_rows(result, wanted);
+  if (wanted.limit || wanted.offset > 0) result.plan = apply_limits(result, wanted);
   return result;
 }
 
@@ -257,7 +257,7 @@ Result<QueryPlanner::Limits> QueryPlanner::limits(const Select& query) const {
   return wanted;
 }
 
-PlanPtr QueryPlanner::first_rows(const Query& query, const Limits& limits) const {
+PlanPtr QueryPlanner::apply_limits(const Query& query, const Limits& limits) const {
   const columnar::Schema& schema = *query.plan->schema;
   std::vector<ExpressionPtr> each;
   for (size_t i = schema.fields.size() - query.outer_columns; i < schema.fields.size(); ++i) each.push_back(column_of(schema, i));
