@@ -61,7 +61,7 @@ class ClassicGroups {
 
   GroupServices services_;
   group::Token last_token_ = group::kNoToken;
-  std::unordered_map<group::Token, Slot*> parked_;  // the slots live in the frames of the requests
+  std::unordered_map<group::Token, Slot*> parked_;  // the slots live in the requests' coroutine frames
 };
 
 }  // namespace weir::coordinator

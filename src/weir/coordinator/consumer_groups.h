@@ -26,9 +26,9 @@ class ConsumerGroups {
   ConsumerGroups(GroupServices services, GroupStore& store, ClassicGroups& classic)
       : services_(services), store_(store), classic_(classic) {}
 
-  // Errors, in the response: kGroupIdNotFound, or any error from consumer::heartbeat().
+  // Handles a ConsumerGroupHeartbeat request. Errors, in the response: kGroupIdNotFound, or any error from consumer::heartbeat().
   Task<consumer::HeartbeatResponse> heartbeat(std::string group, consumer::Heartbeat event);
-  // The result must not be kept across an await. Errors: kGroupIdNotFound.
+  // Looks up a consumer group. The result must not be kept across an await. Errors: kGroupIdNotFound.
   Result<const consumer::ConsumerGroup*> find(const std::string& group) const;
   std::string new_member_id() const { return services_.environment.random.uuid().text(); }
 

@@ -67,7 +67,7 @@ class GroupCoordinator final : public metadata::MetadataSubscriber, GroupListene
   // Returns one error code per member, or an error for the whole request.
   Result<std::vector<ErrorCode>> leave(std::string_view group, const std::vector<group::Identity>& members);
 
-  // Returns null if the group does not exist or is being deleted. The result must not be kept across an await.
+  // Looks up a group. Returns null if it does not exist or is being deleted. The result must not be kept across an await.
   Result<const GroupEntry*> find(std::string_view group) const;
   // Calls `visit(const GroupEntry&)` for each group. Returns false if some partitions are still loading.
   template <typename Visit>

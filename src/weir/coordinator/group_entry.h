@@ -41,7 +41,7 @@ struct GroupEntry final : runtime::Timer {
   GroupPartition& partition;
   group::GroupState state;
   std::unique_ptr<modern::ModernGroup> modern;
-  // The last write of a modern group. Responses about the group wait until it is committed.
+  // The last write of a modern group. Responses about the group wait until this write is committed.
   Offset last_row = kNoOffset;
   std::shared_ptr<WriteOutcome> last_outcome;
   Offsets offsets;

@@ -35,7 +35,7 @@ namespace weir::coordinator {
 struct GroupWrite {
   std::string group;
   std::vector<OffsetChange> changes;
-  uint64_t group_write = 0;  // ID of a classic group's write (group::Append); 0 if the group does not wait for it
+  uint64_t group_write = 0;  // ID of a classic group's write (group::Append); 0 if no group awaits the result
   bool deletes_group = false;
   ProducerId producer_id = kNoProducerId;  // set if the changes are transactional
   std::optional<bool> marker_is_commit;    // set for a transaction marker: true to commit, false to abort
@@ -96,7 +96,7 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
   // Queues `rows` as one batch and, if the group is a modern one, applies them immediately. With `replaces_classic` the batch
   // starts with the tombstone of the classic group.
   Result<void> write(GroupEntry& entry, const modern::Rows& rows, bool replaces_classic = false);
-  // Updates the rebalance history after records were applied to a modern group whose epoch was `before`.
+  // Updates the rebalance history after records were applied to a modern group. `before` is the previous group epoch.
   void record_epoch(GroupEntry& entry, int32_t before) const;
   // Whether a record that this leader appended is committed.
   bool is_committed(Offset offset) const { return offset <= committed_; }
@@ -110,7 +110,7 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
  private:
   struct Load {
     MonoTime began;
-    GroupEntry* last = nullptr;  // saves a lookup: the records of a group are usually consecutive
+    GroupEntry* last = nullptr;  // cached, because the records of a group are usually consecutive
     size_t unknown = 0;          // number of records of unknown types
     std::vector<DeletedTopic> deleted_topics;
   };

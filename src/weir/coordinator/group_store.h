@@ -26,9 +26,9 @@ class GroupStore {
   // Returns the runtime, which creates the topic and loads and unloads its partitions.
   CoordinatorRuntime& coordinator_runtime() { return runtime_; }
 
-  // Errors: kNotCoordinator, kCoordinatorLoadInProgress.
+  // Returns the loaded partition that stores `group`. Errors: kNotCoordinator, kCoordinatorLoadInProgress.
   Result<GroupPartition*> partition_for(std::string_view group) const;
-  // Returns null if the group does not exist; a dead group is returned. Propagates errors from partition_for().
+  // Returns the group, even if it is dead, or null if it does not exist. Propagates errors from partition_for().
   Result<GroupEntry*> find(std::string_view group) const;
   // Returns null if this broker does not lead the partition or is still loading it.
   GroupPartition* loaded_partition(PartitionIndex index) const {

@@ -16,7 +16,7 @@ int64_t lag_of(const replication::PartitionManager& partitions, const std::strin
   return std::max<int64_t>(0, partition->high_watermark() - std::max(offset, partition->log_start_offset()));
 }
 
-// The number of unsettled records of a share partition; 0 until it is first read.
+// The number of records that are not yet completed in a share partition; 0 until it is first read.
 int64_t share_lag(const replication::PartitionManager& partitions, const share::ShareCoordinator& states,
                   const std::string& topic, const share::ShareKey& key) {
   const Result<std::shared_ptr<share::ShareStatePartition>> state_partition = states.partition_for(key);

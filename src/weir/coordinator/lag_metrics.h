@@ -8,7 +8,7 @@
 
 namespace weir::coordinator {
 
-// Adds one value per group and topic. Yields after every thousand offsets so that requests are served meanwhile. The lag of a
+// Appends the lag of each group and topic to `text`. Yields after every 1,000 offsets to avoid blocking requests. The lag of a
 // share partition is included only if this broker is its share coordinator.
 Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const GroupCoordinator& groups,
                            const replication::PartitionManager& partitions, const share::ShareCoordinator& states);

@@ -33,9 +33,9 @@ class ShareGroups {
   // Cancels pending requests to the share coordinator.
   void resign() { stop_.request_stop(); }
 
-  // Errors, in the response: kGroupIdNotFound, or any error from share::heartbeat().
+  // Handles a ShareGroupHeartbeat request. Errors, in the response: kGroupIdNotFound, or any error from share::heartbeat().
   Task<share::HeartbeatResponse> heartbeat(std::string group, share::Heartbeat event);
-  // The result must not be kept across an await. Errors: kGroupIdNotFound.
+  // Looks up a share group. The result must not be kept across an await. Errors: kGroupIdNotFound.
   Result<const share::ShareGroup*> find(const std::string& group) const;
   // Records that `partitions` have share state and that the topics in `deleted` no longer do. Creates the group if necessary.
   Task<Result<void>> record_initialized(std::string group, modern::Partitions partitions, std::vector<Uuid> deleted);

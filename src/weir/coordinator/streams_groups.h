@@ -23,10 +23,10 @@ class StreamsGroups {
   StreamsGroups(GroupServices services, GroupStore& store, ClassicGroups& classic)
       : services_(services), store_(store), classic_(classic) {}
 
-  // The request that `event` refers to must outlive the task. Errors, in the response: kGroupIdNotFound, or any error from
-  // streams::heartbeat().
+  // Handles a StreamsGroupHeartbeat request, which must outlive the task. Errors, in the response: kGroupIdNotFound, or any error
+  // from streams::heartbeat().
   Task<streams::Decision> heartbeat(streams::Heartbeat event);
-  // The result must not be kept across an await. Errors: kGroupIdNotFound.
+  // Looks up a streams group. The result must not be kept across an await. Errors: kGroupIdNotFound.
   Result<const streams::StreamsGroup*> find(const std::string& group) const;
 
  private:

@@ -40,8 +40,8 @@ class AclIndex {
   Permissions permissions(std::string_view principal, std::string_view host, const Resource& resource) const;
   // Whether an ACL of any principal matches the resource.
   bool has_acl_for(const Resource& resource) const;
-  // Whether `principal` may perform `operation` on at least one resource of `type`: an ACL allows it, and no ACL denies it for
-  // all the resources that the first one matches.
+  // Whether `principal` may perform `operation` on at least one resource of `type`. This requires an ALLOW ACL whose resources
+  // are not all covered by a DENY ACL.
   bool may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type) const;
   size_t size() const { return size_; }
 

@@ -1,6 +1,7 @@
 // The queue of audit entries for the topic __weir_audit. Handlers add entries, and a writer task takes them.
 //
-// Callers do not wait, except with weir.audit.required: a change is then recorded first, and made only once flush() resolves.
+// Callers do not wait for the write. The exception is weir.audit.required: a change is then recorded first and applied only after
+// flush() succeeds.
 //
 // Owner: the node.
 //
@@ -23,11 +24,11 @@ namespace weir::security {
 
 struct AuditEntry {
   TimestampMs at = 0;
-  std::string principal;  // the principal: "User:alice"
+  std::string principal;  // for example "User:alice"
   std::string address;    // the client's address
-  std::string action;     // the action: "CreateTopics", "login"
-  std::string resource;   // the resource, if any: "topic orders"
-  std::string details;    // details, never secrets: "retention.ms=60000"
+  std::string action;     // for example "CreateTopics" or "login"
+  std::string resource;   // for example "topic orders"; may be empty
+  std::string details;    // for example "retention.ms=60000"; never contains secrets
   std::string outcome;    // empty on success, otherwise the error: "TOPIC_AUTHORIZATION_FAILED"
   uint64_t count = 1;     // occurrences within a minute of `at`
 };
@@ -48,13 +49,13 @@ class AuditTrail {
   bool is_enabled() const { return is_enabled_; }
   // Whether every change must be in the log (weir.audit.required).
   bool is_required() const { return is_required_; }
-  // Queues an entry as a record of its own.
+  // Queues an entry without aggregating it.
   void append(AuditEntry entry);
   // Aggregates frequent events, such as logins and denials: equal entries become one record per minute.
   void aggregate(AuditEntry entry);
 
-  // Returns the queued entries and the aggregates whose minute has passed, or all aggregates if `is_last`. The result has at most
-  // kQueuedMax + kAggregatesMax entries.
+  // Removes and returns the queued entries and the aggregates whose window has ended, or all aggregates if `is_final`. The result
+  // has at most kQueuedMax + kAggregatesMax entries.
   std::vector<AuditEntry> take(TimestampMs now, bool is_last = false);
   // Notified when an entry is queued or a new aggregate begins.
   runtime::WaitQueue& entries_available() { return available_; }
@@ -63,14 +64,14 @@ class AuditTrail {
 
   // Called by the writer when the entries from take() are in the log.
   void mark_flushed();
-  // Called when the writer has stopped for good.
+  // Called when the writer has stopped permanently.
   void close();
   // The number of entries from append() that are not yet in the log.
   uint64_t unflushed() const { return appended_ - flushed_; }
-  // True after a wait of kFlushTimeout timed out or an entry was dropped. flush() then fails immediately until a write succeeds.
+  // True after a flush has timed out or an entry was dropped. flush() then fails immediately until a write succeeds.
   bool is_unwritable() const { return is_unwritable_; }
-  // Resolves when all entries from earlier append() calls are in the log. Errors: kPolicyViolation, with a message for the
-  // client; kCancelled.
+  // Waits until all entries from earlier append() calls are in the log. Errors: kPolicyViolation, with a message for the client;
+  // kCancelled.
   runtime::Task<Result<void>> flush(runtime::Executor& executor, runtime::StopToken stop);
 
  private:
@@ -81,7 +82,7 @@ class AuditTrail {
   bool is_unwritable_ = false;
   bool is_closed_ = false;
   uint64_t appended_ = 0;
-  uint64_t taken_ = 0;  // entries from append() only
+  uint64_t taken_ = 0;  // number of entries from append() that take() has returned
   uint64_t flushed_ = 0;
   std::vector<AuditEntry> queue_;
   std::map<AggregateKey, AuditEntry> aggregates_;

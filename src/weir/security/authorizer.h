@@ -1,5 +1,5 @@
-// Authorizes operations with the ACLs in the metadata log, in the same order as Kafka: super users are allowed everything, then a
-// denying ACL wins, and otherwise an allowing ACL is required.
+// Authorizes operations with the ACLs in the metadata log. As in Kafka, super users are always allowed; for other users a DENY
+// ACL takes precedence, and an ALLOW ACL is required.
 //
 // Owner: the node.
 //
@@ -40,7 +40,7 @@ class Authorizer final : public metadata::MetadataSubscriber {
   runtime::Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
  private:
-  // Applies only once the ACLs are loaded; until then every resource would appear to have none.
+  // The option applies only after the ACLs are loaded; before that, every resource would appear to have no ACLs.
   bool allows_without_acl() const { return options_.allows_without_acl && image_ != nullptr; }
 
   AuthorizerOptions options_;

@@ -19,8 +19,8 @@ struct SigningKey {
 // Parses a JWK set, skipping encryption keys and unsupported key types. Errors: kInvalidArgument if it has no usable key.
 Result<std::vector<SigningKey>> parse_signing_keys(std::string_view text);
 
-// Errors: kSaslAuthenticationFailed, with a log message that reveals no part of the token; kNotFound if the signing key is not in
-// `keys`.
+// Validates a token. Errors: kSaslAuthenticationFailed, with a log message that reveals no part of the token; kNotFound if the
+// signing key is not in `keys`.
 Result<auth::Bearer> check_jwt(std::string_view token, const std::vector<SigningKey>& keys, const auth::BearerRules& rules,
                                TimestampMs now);
 

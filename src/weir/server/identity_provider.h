@@ -34,7 +34,7 @@ class IdentityProvider final : public auth::BearerTokenValidator {
 
   // Fails if the URL is invalid or, for https, if the trusted CAs cannot be loaded.
   runtime::Task<Result<void>> open();
-  // Loads the keys, then refreshes them every keys_refresh until `stop`.
+  // Loads the keys, then refreshes them at the interval BearerRules::keys_refresh until `stop` is requested.
   runtime::Task<void> watch(runtime::StopToken stop);
 
   Result<auth::Bearer> check(std::string_view token) const override;

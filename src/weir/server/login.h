@@ -90,8 +90,8 @@ class Login {
     std::optional<auth::Principal> principal = {};  // set when the exchange is complete
     Duration lifetime{0};                           // time until re-authentication is required; 0 means unlimited
   };
-  // Processes one SASL message. Errors: kSaslAuthenticationFailed, after a delay that slows down guessing; kIllegalSaslState.
-  // `pause` is the delay for a first failure.
+  // Processes one SASL message. `failure_delay` is the delay after a first failure. Errors: kSaslAuthenticationFailed, after a
+  // delay that slows down password guessing; kIllegalSaslState.
   runtime::Task<Result<Reply>> authenticate(Bytes message, runtime::Environment environment, Duration failure_delay,
                                             runtime::StopToken stop);
 

@@ -18,15 +18,15 @@
 namespace weir::server {
 
 // Exponential backoff for failed authentication. Failures are counted by address and by user name, and the higher count sets the
-// delay. A client that disconnects instead of waiting is delayed on its next attempt with that name. An attacker can therefore
-// delay a user's valid attempts only from the user's own address.
+// delay. If a client disconnects instead of waiting, the delay applies to the next attempt with the same address and user name.
+// An attacker can therefore delay a user's valid attempts only from the user's own address.
 class FailedLogins {
  public:
   static constexpr Duration kWaitMax = 5s;
-  static constexpr Duration kRetention = 1min;  // failures count for this long, and at most twice as long
+  static constexpr Duration kRetention = 1min;  // minimum retention of a failure; the maximum is twice this
   static constexpr size_t kNamesMax = 10'000;   // when exceeded, the older half is discarded
 
-  // Counts a failure and returns its delay, which is `first` for a first failure.
+  // Records a failure and returns the delay to apply, which is `initial_delay` for a first failure.
   Duration count(std::string_view address, std::string_view user, Duration initial_delay, MonoTime now);
   // The end of the delay for this user at this address; a time in the past if none applies.
   MonoTime next_attempt(std::string_view address, std::string_view user) const;
@@ -50,7 +50,7 @@ struct LoginLimits {
 
   FailedLogins failures;
   runtime::Semaphore hashing{kHashingMax};
-  metadata::ImageRef newest;  // the latest image, possibly not yet published; null before the first
+  metadata::ImageRef newest;  // possibly not yet published; null until the first image arrives
   std::string token_key;
 
   // False if the credential was changed or deleted during the exchange.

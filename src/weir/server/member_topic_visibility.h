@@ -1,4 +1,4 @@
-// The topics visible to a group member: those on which it has DESCRIBE.
+// The topics visible to a group member: those on which the member has the DESCRIBE permission.
 //
 // Owner: a handler, for one request.
 #pragma once

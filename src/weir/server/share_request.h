@@ -48,8 +48,8 @@ std::vector<PartitionAcks> collect_acks(const Topics& topics) {
 Result<coordinator::share::MemberKey> member_of(const std::optional<std::string>& group,
                                                 const std::optional<std::string>& member);
 
-// Resolves when all acknowledgements are persisted or rejected, and returns their outcomes in order. Renewals require
-// `is_renewal`.
+// Applies the acknowledgements, waits until all are persisted or rejected, and returns their outcomes in order. Lock renewals are
+// accepted only if `is_renewal` is true.
 Task<std::vector<Error>> acknowledge_all(HandlerContext& context, const coordinator::share::Session& session,
                                          const std::vector<PartitionAcks>& acks, bool is_renewal);
 

@@ -1,6 +1,6 @@
-// Ensures that the transaction coordinator knows a partition before this broker, its leader, appends the transaction's first
-// batch to it. With transaction version 2 the coordinator adds the partition; with older clients it verifies that the client has
-// added it.
+// Ensures that a partition is registered with the transaction coordinator before the partition leader appends the transaction's
+// first batch. With transaction version 2 the coordinator adds the partition; for older clients the coordinator verifies that the
+// client has added it.
 //
 // Owner: the node.
 //
@@ -29,7 +29,7 @@ struct TransactionClient {
   std::string transactional_id;
   ProducerId producer_id;
   ProducerEpoch producer_epoch;
-  bool adds_partitions = false;     // true if its requests add partitions implicitly
+  bool adds_partitions = false;     // true if the client's requests add partitions implicitly
   bool supports_abortable = false;  // supports TRANSACTION_ABORTABLE; older clients get INVALID_TXN_STATE
 };
 
@@ -37,7 +37,7 @@ struct TransactionClient {
 struct VerifiedPartition {
   replication::PartitionRef partition;
   int32_t base_sequence = -1;
-  storage::TransactionGuard guard = storage::TransactionGuard::kNone;  // pass it to the append
+  storage::TransactionGuard guard = storage::TransactionGuard::kNone;  // must be passed to the append
   ErrorCode error = ErrorCode::kNone;
 };
 
@@ -48,7 +48,8 @@ class TxnVerifier {
 
   TxnVerifier(runtime::Environment& environment, metadata::MetadataService& metadata)
       : environment_(environment), metadata_(metadata) {}
-  // `peers` reaches the coordinators and must outlive the last verification. Until it is set, every verification fails.
+  // Sets the client used to contact the coordinators. `peers` must outlive the last verification. Verification fails until this
+  // is called.
   void set_peers(coordinator::Peers& peers) { peers_ = &peers; }
 
   // Sets the guard and error of each partition. It does not suspend if the transaction is already open in all of them.

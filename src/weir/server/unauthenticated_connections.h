@@ -15,7 +15,7 @@ class UnauthenticatedConnection final : public ListHook {
  public:
   explicit UnauthenticatedConnection(Connection& connection) : connection_(connection) {}
   ~UnauthenticatedConnection() { leave(); }
-  // Call it when the client has authenticated or disconnected. Idempotent.
+  // Removes this entry from the list. Called when the client has authenticated or disconnected. Idempotent.
   void leave();
 
  private:
@@ -33,7 +33,8 @@ class UnauthenticatedConnections {
     ++count_;
   }
   size_t size() const { return count_; }
-  // The list must not be empty. The entry is removed immediately, because many more clients may connect while it closes.
+  // Removes and returns the oldest connection. The list must not be empty. The entry is removed immediately, because many more
+  // clients may connect before the connection has closed.
   Connection& evict_oldest();
 
  private:

@@ -23,7 +23,8 @@ class GroupValues {
   GroupValues(const metadata::ConfigContext& context, std::string_view group)
       : context_(context), overrides_(context.image.config({metadata::ConfigResourceType::kGroup, std::string(group)})) {}
 
-  // Clamps an override to the broker's minimum and maximum, which may have changed since it was set.
+  // Returns the effective value. An override is clamped to the broker's limits, which may have changed since the override was
+  // set.
   int64_t number(const GroupOption& option) const {
     if (overrides_.find(option.group_key) == nullptr) return broker(option.broker_key);
     return std::clamp(override_or_default(option.group_key, option.broker_key), broker(option.min), broker(option.max));

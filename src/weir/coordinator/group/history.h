@@ -40,7 +40,7 @@ class History {
  public:
   static constexpr size_t kRebalancesMax = 32;
 
-  // Also ends a rebalance that is in progress.
+  // Records the start of a rebalance, and ends the previous one if it is still in progress.
   void begin(Cause cause, int32_t epoch, TimestampMs now) {
     end(now);
     if (rebalances_.size() == kRebalancesMax) rebalances_.erase(rebalances_.begin());

@@ -56,8 +56,8 @@ class CoordinatorRuntime {
   // Loads and unloads partitions. Call it from the coordinator's on_metadata().
   void on_metadata(const metadata::MetadataImage& image);
 
-  // Lets a broker that is excluded from automatic replica placement delegate the creation of the topic to another broker, whose
-  // configuration has the cluster's partition count. Call this before the first request.
+  // Makes a broker that is excluded from automatic replica placement ask another broker to create the topic, so that the topic
+  // gets the partition count configured for the cluster. Call this before the first request.
   void delegate_topic_creation(Peers& peers) { peers_ = &peers; }
 
   // Creates the topic if it does not exist. No other code may create it: with the default configuration, retention would delete
@@ -66,7 +66,7 @@ class CoordinatorRuntime {
   // Returns the leader of the partition of `key`, creating the topic if necessary. Errors: kCoordinatorNotAvailable.
   Task<Result<BrokerId>> coordinator_of(std::string key);
 
-  // Returns the loaded partition of `key`. Across an await, keep it only by shared_ptr. Errors: kNotCoordinator,
+  // Returns the loaded partition of `key`. A caller that suspends must hold the shared_ptr. Errors: kNotCoordinator,
   // kCoordinatorLoadInProgress.
   Result<std::shared_ptr<CoordinatorPartition>> partition_for(std::string_view key) const;
   // Calls `visit(PartitionIndex, CoordinatorPartition&)` for each loaded partition. Returns false if some are still loading.

@@ -14,7 +14,7 @@
 
 namespace weir::coordinator {
 
-// No state is needed per write; its offset identifies it.
+// The per-write state for PartitionWriter. It is empty, because a write is identified by its offset.
 struct RecordWrite {};
 
 class RecordWriter final : public PartitionWriter<RecordWrite>::Listener {

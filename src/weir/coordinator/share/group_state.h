@@ -58,7 +58,7 @@ using InitializedRecord =
 using GroupRecord = std::variant<MemberRecord, EpochRecord, TargetEpochRecord, TargetRecord, AssignedRecord, InitializedRecord>;
 using GroupRecords = std::vector<GroupRecord>;
 
-// Applies a record, both when it is queued and on replay.
+// Applies a record. Called both when the record is queued and when it is replayed.
 void apply(GroupState& group, const GroupRecord& record);
 
 }  // namespace weir::coordinator::share

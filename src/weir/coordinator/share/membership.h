@@ -1,7 +1,7 @@
 // The membership state machine of share groups (KIP-932): takes a group and a heartbeat, and returns a response and records. No
 // I/O.
 //
-// A member gets its target immediately. Partitions are shared, so no member has to revoke them first.
+// A member receives its target assignment immediately. Partitions are shared, so other members do not have to revoke them first.
 #pragma once
 
 #include "weir/coordinator/group/machine.h"
@@ -28,7 +28,7 @@ struct HeartbeatResponse {
   std::optional<modern::Partitions> assignment;  // empty optional if unchanged
 };
 
-// Must not be kept across an await.
+// The inputs of one state machine call. Must not be kept across an await.
 struct HeartbeatContext {
   const metadata::MetadataImage& image;
   Offset topics_changed;  // metadata offset of the last change to topics or partitions
@@ -46,7 +46,8 @@ struct HeartbeatDecision {
   GroupRecords records;
   HeartbeatResponse response;
 };
-// Errors, in the response: kGroupMaxSizeReached, kUnknownMemberId, kFencedMemberEpoch. Nothing changes on error.
+// Processes a heartbeat. Errors, in the response: kGroupMaxSizeReached, kUnknownMemberId, kFencedMemberEpoch. The group is
+// unchanged on error.
 HeartbeatDecision heartbeat(const GroupState& group, VolatileState& volatile_state, const HeartbeatContext& context,
                             const Heartbeat& event);
 

@@ -9,7 +9,7 @@
 
 namespace weir::coordinator::share {
 
-// Read at startup. Names and defaults are the same as in Kafka.
+// Broker-wide settings, read at startup. Names and defaults are the same as in Kafka.
 struct Options {
   int32_t topic_partitions = 50;            // share.coordinator.state.topic.num.partitions
   int16_t topic_replicas = 3;               // share.coordinator.state.topic.replication.factor
@@ -24,7 +24,8 @@ struct Options {
 };
 Options options_from(const metadata::StaticConfig& fixed);
 
-// The group's own share.* settings within the broker's limits, or else the broker's group.share.* settings. Read on each use.
+// The effective settings of one group, read on each use. Per-group share.* settings override the broker's group.share.* settings
+// and are clamped to the broker's limits.
 struct GroupSettings {
   Limits limits;
   bool is_read_committed = false;  // share.isolation.level

@@ -1,4 +1,5 @@
-// The state of one share partition as stored in __share_group_state: the merged updates of its leaders. No I/O.
+// The state of one share partition as stored in __share_group_state: the result of applying all updates from partition leaders.
+// No I/O.
 //
 // Owner: ShareStatePartition.
 //
@@ -13,11 +14,11 @@ struct SavedState {
   int32_t state_epoch = 0;                    // bumped when an administrator sets the start offset
   LeaderEpoch leader_epoch = kNoLeaderEpoch;  // epoch of the leader that last read or wrote the state
   Offset start = kNoOffset;                   // kNoOffset until the partition is first read
-  int32_t settled = -1;                       // settled records after `start`; -1 if unknown
+  int32_t settled = -1;                       // completed records after `start`; -1 if unknown
   std::vector<StateBatch> batches;
   friend bool operator==(const SavedState&, const SavedState&) = default;
 
-  // The update replaces overlapping batches. A `start` of kNoOffset leaves the start offset unchanged.
+  // Applies an update, which replaces overlapping batches. If `update.start` is kNoOffset, the start offset is unchanged.
   void apply(const StateUpdate& update);
 };
 

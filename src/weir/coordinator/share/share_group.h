@@ -36,7 +36,7 @@ class ShareGroup final : public modern::ModernGroup {
   const GroupState& group() const { return state_; }
   VolatileState& volatile_state() { return volatile_state_; }
   HeartbeatContext heartbeat_context(group::Now now) const;
-  // Non-null while share state is being initialized or deleted; the event is set when that ends.
+  // Non-null while share state is being initialized or deleted. The event is set when the operation finishes.
   std::shared_ptr<runtime::Event> initializing;
 
  private:

@@ -1,22 +1,22 @@
 // The delivery state of one partition's records for one share group: holders, acquisition locks, delivery counts and unsaved
-// changes. No I/O. A record is settled when it is acknowledged or archived.
+// changes. No I/O. A record is completed when it is acknowledged or archived.
 //
 //   read, acquire()          acknowledge(), saved             saved, lowest offset
-//   ------> acquired ------------------------------> settled ----------------------> below start()
+//   ------> acquired ----------------------------> completed ----------------------> below start()
 //              |   ^
 //   released,  |   |  acquire(), up to Limits::deliveries times
 //  lock expiry v   |
 //            available
 //
-// Implements KIP-932, KIP-1206 (strict record limits), KIP-1222 (lock renewal) and KIP-1226 (the count of settled records).
+// Implements KIP-932, KIP-1206 (strict record limits), KIP-1222 (lock renewal) and KIP-1226 (the delivery complete count).
 //
 // Owner: SharePartitionDriver.
 //
 // Shard: runs on the broker shard.
 //
 // Invariants:
-// - The runs cover start() to end() without gaps or overlaps. A record that is neither acquired nor settled can be acquired.
-// - start() never passes a record that is unsettled or whose settlement is waiting to be saved.
+// - The runs cover start() to end() without gaps or overlaps. A record that is neither acquired nor completed can be acquired.
+// - start() never passes a record that is not completed, or whose completion has not been saved.
 // - Every acquired record has a lock that expires, even if its acknowledgement could not be saved.
 // - At most one save is in progress. An acknowledgement waits for the save whose number acknowledge() returned.
 #pragma once
@@ -60,7 +60,7 @@ struct StateBatch {
 // One save: the start offset and the changes after it.
 struct StateUpdate {
   Offset start;
-  int32_t settled = 0;  // settled records after `start`
+  int32_t settled = 0;  // completed records after `start`
   std::vector<StateBatch> batches;
   friend bool operator==(const StateUpdate&, const StateUpdate&) = default;
 };
@@ -79,7 +79,7 @@ struct Acquired {
   friend bool operator==(const Acquired&, const Acquired&) = default;
 };
 
-// One acknowledgement type for all records from `first` to `last`, or one per record.
+// Acknowledges the records from `first` to `last`. `ack_types` has either one element for all records or one per record.
 struct Acknowledgement {
   Offset first;
   Offset last;
@@ -106,13 +106,14 @@ class SharePartition {
 
   Offset start() const { return start_; }
   Offset end() const { return end_; }
-  // The number of settled records after start().
+  // The number of completed records after start().
   int32_t settled() const;
 
   // The next offset to read, or nullopt if the limit of in-flight records is reached.
   std::optional<Offset> next_read(const Limits& limits);
-  // Acquires the available records in `batches`, which were read from `from` on. Offsets that are in no batch no longer exist and
-  // are settled. A record with a high delivery count is delivered with fewer other records, and finally alone.
+  // Acquires the available records in `batches`, the result of a log read at offset `from`. Offsets missing from `batches` no
+  // longer exist and are marked as completed. The higher a record's delivery count, the fewer records are delivered with it; the
+  // last attempt delivers it alone.
   std::vector<Acquired> acquire(const AcquireParams& acquire_params, Offset from, std::span<const LogBatch> batches,
                                 const Limits& limits, MonoTime now);
 
@@ -143,7 +144,7 @@ class SharePartition {
     RecordState pending_state = RecordState::kAcquired;  // the state once saved; kAcquired if no change is pending
     Holder holder = kNoHolder;
     MonoTime lock_deadline = kFarFuture;
-    uint64_t save = 0;  // number of the save that it waits for, or 0
+    uint64_t save = 0;  // number of the save that persists the pending state, or 0
     friend bool operator==(const Run&, const Run&) = default;
   };
   using Runs = std::map<Offset, Run>;
@@ -171,7 +172,7 @@ class SharePartition {
   PlantedBugs planted_;
   Offset start_;
   Offset end_;
-  Offset available_from_;  // no record below it is available
+  Offset available_from_;  // no record below this offset is available
   Runs runs_;
   uint64_t next_save_ = 1;
   bool is_saving_ = false;

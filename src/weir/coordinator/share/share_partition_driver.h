@@ -6,8 +6,8 @@
 // Shard: runs on the broker shard.
 //
 // Invariants:
-// - At most one log read is in progress, since a second one would find the same records.
-// - At most one save is in progress; acknowledgements that arrive meanwhile go into the next.
+// - At most one log read is in progress, because a concurrent read would return the same records.
+// - At most one save is in progress; acknowledgements that arrive meanwhile are included in the next save.
 // - After a failed save, the acknowledged records stay acquired until their locks expire.
 // - The driver is closed when the leadership ends, or when another leader or an administrator has changed the state.
 //
@@ -64,7 +64,7 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
     size_t bytes = 0;
     std::vector<Acquired> acquired;
   };
-  // The result is empty if no record is available or another request is reading.
+  // Reads and acquires records. The result is empty if no record is available or another request is reading.
   Task<Result<FetchResult>> fetch(FetchParams params);
 
   // The result of a save, shared with the requests that wait for it.

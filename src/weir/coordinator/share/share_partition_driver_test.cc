@@ -155,9 +155,9 @@ Task<std::shared_ptr<ShareStatePartition>> loaded_partition(CoordinatorKit& kit,
   co_return nullptr;
 }
 
-// Property: the settled count is 0 for a state initialized with an offset and unknown for one without, and reloaded state counts
-// as committed. Fails if the lag is unknown after an administrator sets offsets, or if reads block after a restart until the next
-// write.
+// Property: the delivery complete count is 0 for a state initialized with an offset and unknown for one without, and reloaded
+// state counts as committed. Fails if the lag is unknown after an administrator sets offsets, or if reads block after a restart
+// until the next write.
 TEST(ShareCoordinator, state_is_readable_after_a_restart) {
   with_coordinator([](CoordinatorKit& kit, runtime::SimNode&) -> Task<void> {
     const RuntimeServices services{kit.environment, *kit.metadata, *kit.partitions, kit.codecs, kSelf};

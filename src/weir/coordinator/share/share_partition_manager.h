@@ -5,8 +5,8 @@
 // Shard: runs on the broker shard.
 //
 // Invariants:
-// - A share partition stays in memory while its group has a session here or, for a limited time, unsaved changes. Otherwise it is
-//   evicted and loaded again on demand.
+// - A share partition stays in memory while its group has a session on this broker. It also stays for a limited time if it
+//   has unsaved changes. Otherwise it is evicted and loaded again on demand.
 // - The records of a closed session are released immediately.
 #pragma once
 

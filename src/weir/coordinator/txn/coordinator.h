@@ -42,10 +42,11 @@ class Coordinator final : public metadata::MetadataSubscriber {
   // Returns the coordinator of `id`, creating __transaction_state if necessary. Errors: kCoordinatorNotAvailable.
   Task<Result<BrokerId>> coordinator_of(std::string id) { return runtime_.coordinator_of(std::move(id)); }
 
-  // Returns the new producer ID and epoch. Can also fail with kInvalidTransactionTimeout.
+  // Handles InitProducerId and returns the new producer ID and epoch. Can also fail with kInvalidTransactionTimeout.
   Task<Result<Producer>> init(std::string id, Init request);
   Task<Result<void>> add(std::string id, Add request);
-  // Returns one code per partition: kNone if it is in the open transaction of `producer` and that record is committed.
+  // Returns one error code per partition: kNone if the partition is in the open transaction of `producer` and the record that
+  // added it is committed.
   Task<Result<std::vector<ErrorCode>>> verify(std::string id, Producer producer, std::vector<TopicPartition> partitions);
   // Commits or aborts the transaction. In transaction version 2, returns the producer ID and epoch for the next transaction.
   Task<Result<Producer>> end(std::string id, End request);
@@ -65,7 +66,8 @@ class Coordinator final : public metadata::MetadataSubscriber {
   // The finalized transaction.version, used for aborts that the coordinator initiates.
   TxnVersion finalized_version() const;
   Result<std::shared_ptr<TxnPartition>> partition_for(std::string_view id) const;
-  // `decide(const TxnState*, const Now&)` is called a second time if it needs a new producer ID.
+  // Runs `decide(const TxnState*, const Now&)` and commits the result. If `decide` requests a new producer ID, it is called again
+  // with one.
   template <typename Decide>
   Task<Result<Producer>> execute(std::string id, Decide decide);
   static Task<void> abort_timed_out(Coordinator* self, std::string id, Producer producer);

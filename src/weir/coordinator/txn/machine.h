@@ -21,11 +21,11 @@ namespace weir::coordinator::txn {
 
 struct Now {
   TimestampMs time = kNoTimestamp;
-  ProducerId fresh_id = kNoProducerId;  // an unused producer ID; set after a decision with `needs_id`
+  ProducerId fresh_id = kNoProducerId;  // an unused producer ID; set after a decision with `needs_producer_id`
 };
 
 struct Decision {
-  bool needs_id = false;  // nothing was decided; call again with a fresh ID
+  bool needs_id = false;  // if true, no decision was made; call again with Now::new_producer_id set
   ErrorCode error = ErrorCode::kNone;
   Producer producer;             // the producer ID and epoch to return to the client
   std::optional<TxnState> next;  // the state to write; the response waits until it is committed

@@ -6,7 +6,7 @@
 //
 // Invariants:
 // - At most kRequestsMax requests per broker are in flight, each with at most kMarkersMax markers.
-// - A producer ends one transaction at a time, so no request contains it twice.
+// - A producer ends one transaction at a time, so no request contains two markers of the same producer.
 #pragma once
 
 #include <deque>
@@ -41,7 +41,8 @@ class MarkerQueue {
   MarkerQueue(runtime::Environment& environment, Peers& peers)
       : environment_(environment), peers_(peers), senders_(environment.executor) {}
 
-  // Returns the leader's code for each partition, in order; kUnavailable for all if the request fails.
+  // Writes the marker and returns the leader's error code for each partition, in order. If the request fails, all codes are
+  // kUnavailable.
   Task<std::vector<ErrorCode>> write(BrokerId leader, Marker marker, runtime::StopToken stop);
   // Fails all pending writes and waits for the requests in flight.
   Task<void> stop();

@@ -36,13 +36,13 @@ constexpr bool is_ending(Status status) { return status == Status::kPrepareCommi
 // late request cannot affect the next transaction.
 enum class TxnVersion : int16_t { kVersion1 = 0, kVersion2 = 2 };
 
-// The highest epoch given to a client. One more is reserved for fencing.
+// The highest epoch given to a client. The next epoch is reserved for fencing.
 inline constexpr ProducerEpoch kLastEpoch{INT16_MAX - 1};
 
 struct TxnState {
   Producer producer;
   ProducerId previous_id = kNoProducerId;           // the producer ID before the last change
-  ProducerId next_id = kNoProducerId;               // replaces an ID with exhausted epochs on completion
+  ProducerId next_id = kNoProducerId;               // the new ID after completion, if the epochs are exhausted
   ProducerEpoch previous_epoch = kNoProducerEpoch;  // accepted in retries; not persisted
   int32_t timeout_ms = 0;
   Status status = Status::kEmpty;

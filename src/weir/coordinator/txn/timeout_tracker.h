@@ -15,7 +15,8 @@ namespace weir::coordinator::txn {
 
 class TimeoutTracker {
  public:
-  // Call before each scan of all transactions. An ID that a scan does not pass to is_due() is dropped at the next one.
+  // Must be called before each scan of all transactions. Stops tracking the IDs that the previous scan did not pass to
+  // is_timed_out().
   void begin_round() { previous_ = std::exchange(open_, {}); }
   bool is_due(const std::string& id, const TxnState& state, TimestampMs wall, MonoTime now);
 

@@ -1,6 +1,6 @@
-// Audit log entries for the requests that change something: one entry for each resource in the request.
+// Audit log entries for mutating requests: one entry for each resource in the request.
 //
-// APIs that are not listed here change nothing, or only the client's own data.
+// APIs that are not listed here are read-only, or modify only the client's own data.
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // Builds the response to a change that is rejected as a whole, for example because the audit log is unavailable. The error is set
-// on every resource in the request, or at the top level where the response has an error code there.
+// on every resource in the request, or in the top-level error code if the response has one.
 #pragma once
 
 #include "weir/protocol/api_messages.h"

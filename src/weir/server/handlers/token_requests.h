@@ -15,7 +15,8 @@ inline auth::Principal caller_of(const HandlerContext& context) {
   return caller;
 }
 
-// Anonymous callers are excluded. So are callers authenticated with a token, which could otherwise create one that outlives it.
+// Whether the caller may send token requests. Anonymous callers may not. Callers authenticated with a token may not either,
+// because they could extend their access by creating a new token.
 inline bool may_use_tokens(const auth::Principal& caller) { return !caller.is_anonymous() && !caller.by_token; }
 
 template <typename Request>

@@ -66,7 +66,7 @@ class ClientQuotas {
   // The time that `amount` takes at the quota's rate; zero if no quota applies.
   Duration time_at_quota_rate(const metadata::QuotaTable& quotas, const RequestInfo& request, metadata::Quota quota,
                               double amount, MonoTime now);
-  // The largest fetch that does not by itself get the client throttled.
+  // The largest fetch size that does not exceed the client's quota in a single response.
   size_t fetch_bytes_max(const metadata::QuotaTable& quotas, const RequestInfo& request, MonoTime now);
 
   // Charges created or deleted partitions; a negative number is a refund. If the account is already overdrawn and `may_overdraw`
@@ -94,7 +94,7 @@ class ClientQuotas {
   void count(size_t quota, Duration throttle_time);
 
   Options options_;
-  metadata::QuotaTable quotas_;  // holds the tree, so that comparing pointers detects a change
+  metadata::QuotaTable quotas_;  // retained so that a pointer comparison detects a change
   uint64_t version_ = 1;
   std::map<std::string, double, std::less<>> connection_limits_;
   std::unordered_map<std::string, AccountPtr> accounts_;  // by quota and sharing key

@@ -10,7 +10,8 @@
 // Bounds: kClientsMax clients, evicting the least recently active; kSeriesMax series in total, beyond which data points are
 // counted and dropped.
 //
-// Invariants: a client that is inactive for three intervals, and at least kRetentionMin, is removed with its series.
+// Invariants: a client and its series are removed after three push intervals of inactivity, or after kRetentionMin if that is
+// longer.
 #pragma once
 
 #include <list>

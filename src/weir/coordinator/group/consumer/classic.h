@@ -1,8 +1,8 @@
 // Classic protocol members of a consumer group, and conversion between classic and consumer groups (KIP-848).
 //
 // A classic member gets its member epoch as the generation and is never the leader; SyncGroup returns the server-side assignment.
-// Its heartbeat returns kRebalanceInProgress when it has partitions to revoke or to receive, and it reports the partitions that
-// it owns by rejoining.
+// Heartbeat returns kRebalanceInProgress when the member has partitions to revoke or to receive. The member then rejoins and
+// reports the partitions that it owns.
 //
 // A classic group is upgraded when the first member of the consumer protocol joins, and downgraded when the last one leaves.
 #pragma once

@@ -31,7 +31,7 @@ struct GroupConfig {
   }
 };
 
-// Must not be kept across an await.
+// The inputs of one state machine call. Must not be kept across an await.
 struct HeartbeatContext {
   const metadata::MetadataImage& image;
   Offset topics_changed;  // metadata offset of the last change to topics, partitions or replicas

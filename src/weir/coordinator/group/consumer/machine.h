@@ -40,11 +40,11 @@ struct HeartbeatResponse {
 struct Decision {
   HeartbeatResponse response;
   Records records;
-  Offset topics_seen = kNoOffset;  // copy to VolatileState when the records are queued
+  Offset topics_seen = kNoOffset;  // the caller copies this to VolatileState when it queues the records
 };
 
-// `group` may be new and empty if the epoch is 0. Errors, in the response: kUnknownMemberId, kFencedMemberEpoch,
-// kUnreleasedInstanceId, kFencedInstanceId, kGroupMaxSizeReached, kInvalidRegularExpression.
+// Processes a heartbeat. `group` may be new and empty if the member epoch is 0. Errors, in the response: kUnknownMemberId,
+// kFencedMemberEpoch, kUnreleasedInstanceId, kFencedInstanceId, kGroupMaxSizeReached, kInvalidRegularExpression.
 Decision heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const Heartbeat& event);
 
 // Returns the records that remove `members` and bump the group epoch.
@@ -57,7 +57,7 @@ struct CommitCheck {
   ErrorCode error = ErrorCode::kNone;
   const Member* member_to_check = nullptr;  // if set, check each partition with may_commit()
 };
-// A transactional commit may omit the member.
+// Validates the member of an offset commit. A transactional commit may omit the member ID.
 CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch,
                          bool in_transaction = false);
 ErrorCode may_commit(const Member& member, int32_t epoch, const TopicPartition& partition);

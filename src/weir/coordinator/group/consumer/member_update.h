@@ -13,9 +13,9 @@ namespace weir::coordinator::consumer {
 // The member that sent the request: an existing member or a new one.
 struct Requester {
   Member member;
-  std::string replaces;  // ID of the static member that it replaces, or empty
+  std::string replaces;  // ID of the static member being replaced, or empty
 };
-// Returns the member that replaces the static member `holder` and inherits its assignment.
+// Returns a new member that replaces the static member `holder` and inherits its assignment.
 Requester replacement_for(const Member& holder, std::string id);
 void replace_static_member(Records& records, const State& group, const Requester& replacement);
 
@@ -28,7 +28,7 @@ class MemberUpdate {
   Result<void> update(MemberMetadata member_metadata, Offset topics_seen);
   // Computes a new target assignment if the current one is outdated and the assignment interval has passed.
   void update_target();
-  // Moves the member toward its target. `owned` holds the partitions that it reports, or is null.
+  // Moves the member toward its target assignment. `owned` is the partitions reported in the request, or null if omitted.
   void reconcile_member(const Partitions* owned);
 
   const Member& member() const { return after_; }
@@ -49,7 +49,8 @@ class MemberUpdate {
   std::vector<std::string_view> topics_of_group() const;
   std::vector<Uuid> topics_of(const MemberMetadata& member) const;
   std::string_view preferred_assignor() const;
-  const std::string& current_id() const { return replaces_.empty() ? after_.id : replaces_; }  // its ID in `group_`
+  // The ID under which the member is stored in `group_`.
+  const std::string& current_id() const { return replaces_.empty() ? after_.id : replaces_; }
 
   const State& group_;
   const HeartbeatContext& context_;

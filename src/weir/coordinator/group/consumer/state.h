@@ -38,7 +38,7 @@ struct ClassicMetadata {
   friend bool operator==(const ClassicMetadata&, const ClassicMetadata&) = default;
 };
 
-// The metadata that a member sends (record 5).
+// The metadata that a member sends (record type 5).
 struct MemberMetadata : modern::Subscriber {
   std::string pattern;  // subscribed topic pattern, or empty
   int32_t rebalance_timeout_ms = -1;
@@ -48,13 +48,13 @@ struct MemberMetadata : modern::Subscriber {
 };
 
 struct Member : MemberMetadata {
-  MemberAssignment assignment;  // current epoch and partitions (record 8)
+  MemberAssignment assignment;  // current epoch and partitions (record type 8)
 };
 
-// The topics that match a pattern (record 16).
+// The topics that match a pattern (record type 16).
 struct ResolvedPattern {
   std::vector<std::string> topics;  // sorted
-  int64_t version = 0;              // metadata offset at which it was resolved
+  int64_t version = 0;              // metadata offset at which the pattern was resolved
   TimestampMs resolved_at = 0;
 };
 
@@ -62,7 +62,7 @@ struct State : modern::Group<Member> {
   std::map<std::string, ResolvedPattern, std::less<>> patterns;
   std::map<TopicPartition, std::string> owners;
   bool is_recorded = false;     // the group's epoch record is in the log
-  bool has_topic_list = false;  // record 4, written by Kafka 4.0; deleted at the next epoch bump
+  bool has_topic_list = false;  // record type 4, written by Kafka 4.0; deleted at the next epoch bump
 
   size_t classic_count() const {
     return static_cast<size_t>(std::ranges::count_if(members, [](const auto& row) { return row.second.classic.has_value(); }));

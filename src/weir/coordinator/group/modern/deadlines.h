@@ -4,7 +4,7 @@
 //
 // Shard: runs on the broker shard.
 //
-// Invariants: next() is no later than any deadline. It may be earlier, in which case due() returns nothing.
+// Invariants: next() is no later than any deadline. It may be earlier, in which case expired() returns nothing.
 #pragma once
 
 #include <algorithm>
@@ -51,7 +51,7 @@ class Deadlines {
     std::string member;
     DeadlineKind kind;
   };
-  // Returns each member with an expired deadline once. Its deadlines stay until remove() is called.
+  // Returns one entry per member that has an expired deadline. The member's deadlines are retained until remove() is called.
   std::vector<Due> due(MonoTime now) {
     std::vector<Due> late;
     next_ = kFarFuture;
@@ -80,7 +80,7 @@ class Deadlines {
   MonoTime next_ = kFarFuture;
 };
 
-// Returns the members from due() that are still in the group, and removes the deadlines of the others.
+// Returns the members from expired() that are still in the group, and removes the deadlines of the others.
 template <typename Group>
 std::vector<Deadlines::Due> expired_members(Deadlines& deadlines, const Group& group, MonoTime now) {
   std::vector<Deadlines::Due> late = deadlines.due(now);

@@ -21,7 +21,7 @@
 // Invariants:
 // - The state changes only by applying records, when they are queued or replayed.
 // - target_epoch <= epoch.
-// - `readers` counts the members that subscribe to each topic by name.
+// - `subscriber_counts` counts the members that subscribe to each topic by name.
 #pragma once
 
 #include <cstdint>
@@ -34,13 +34,14 @@
 
 namespace weir::coordinator::modern {
 
-// The epoch of a new group and of its empty target. Members wait for the first target in this epoch, because 0 means "join".
+// The epoch of a new group and of its empty target assignment. Members stay in this epoch until the first target assignment is
+// computed; epoch 0 is reserved for joining.
 inline constexpr int32_t kFirstEpoch = 1;
 
 template <typename Member, typename Target = Partitions>
 struct Group {
   std::string id;
-  int32_t epoch = kFirstEpoch;         // bumped when a new target is needed
+  int32_t epoch = kFirstEpoch;         // bumped when a new target assignment is needed
   int64_t metadata_hash = 0;           // hash of the subscribed topics at the last epoch bump (metadata_hash.h)
   int32_t target_epoch = kFirstEpoch;  // the group epoch for which the target was computed
   TimestampMs target_time = 0;         // when the target was computed; 0 if unknown

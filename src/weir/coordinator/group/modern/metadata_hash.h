@@ -9,7 +9,7 @@
 
 namespace weir::coordinator::modern {
 
-// `topics` must be sorted. Topics that do not exist are skipped; returns 0 if none exists.
+// Returns the hash of `topics`, which must be sorted. Topics that do not exist are skipped; the result is 0 if none exists.
 int64_t metadata_hash(const std::vector<std::string_view>& topics, const metadata::MetadataImage& image);
 
 }  // namespace weir::coordinator::modern

@@ -1,8 +1,8 @@
 // The interface between the coordinator and a consumer, share or streams group.
 //
 // Requests are served by the group type's own class (such as ConsumerGroups); this interface has the operations common to all
-// types. Every change is a row: GroupPartition::write() queues it and calls apply() without suspending, and the response waits
-// until it is committed.
+// types. Every change is an encoded record (Row). GroupPartition::write() queues the record and calls apply() without suspending,
+// and the response waits until the record is committed.
 //
 // Owner: GroupEntry.
 //

@@ -1,5 +1,5 @@
-// Moves a member with an exclusive assignment toward its target: it first revokes what it must, then acquires what other members
-// have released.
+// Moves a member with an exclusive assignment toward its target assignment. The member first revokes the units that are not in
+// its target, and then acquires the new units as other members release them.
 //
 //   kStable                --- target drops an owned unit ------------> kUnrevokedPartitions
 //   kUnrevokedPartitions   --- revocation confirmed ------------------> kStable, in the target epoch

@@ -4,7 +4,8 @@
 //
 //     using Record = std::variant<Change<protocol::XKey, protocol::XValue>, ...>;
 //
-// Its state machine produces them, write() encodes them as rows, and read<Record>() decodes a row that was queued or is replayed.
+// The group's state machine produces the records, write() encodes them as rows, and read<Record>() decodes a queued or replayed
+// row.
 //
 // Format: docs/formats/consumer-offsets.md
 #pragma once
@@ -17,7 +18,7 @@
 
 namespace weir::coordinator::modern {
 
-// A change without a value is a tombstone.
+// A typed record. A record without a value is a tombstone.
 template <typename K, typename V>
 struct Change {
   using Key = K;
@@ -88,7 +89,7 @@ bool is_type_of(int16_t type) {
   return detail::Reader<Record>::has_type(type);
 }
 
-// Returns nullopt for a record of another group type. Errors: kMalformedFrame, kUnsupportedVersion.
+// Decodes a row. Returns nullopt for a record of another group type. Errors: kMalformedFrame, kUnsupportedVersion.
 template <typename Record>
 Result<std::optional<Record>> read(const Row& row) {
   WEIR_TRY(const int16_t type, protocol::leading_number(row.key.view()));

@@ -35,8 +35,8 @@ class Assignor {
   virtual std::vector<Partitions> assign(const AssignmentSpec& spec) const = 0;
 };
 
-// Whether a new target may be computed. Targets are at least `interval_ms` apart, so that 1,000 members joining at once cause
-// only a few computations. A target whose time is unknown (0) may be replaced immediately.
+// Whether a new target assignment may be computed. Computations are at least `interval_ms` apart, so that 1,000 members joining
+// at once cause only a few. `last` is the time of the previous computation; if it is unknown (0), no delay applies.
 inline bool may_assign(TimestampMs last, int64_t interval_ms, TimestampMs now) {
   return last == 0 || interval_ms == 0 || now >= last + interval_ms;
 }

@@ -1,9 +1,10 @@
-// The sticky task assignor of streams groups: tasks stay with their state as far as the load allows. A pure function.
+// The sticky task assignor of streams groups. It keeps each task on the member that already has the task's state, unless that
+// would unbalance the load. No I/O.
 //
 // Invariants:
 // - Each task is active on exactly one member.
-// - A task's standbys run in other processes than the active task. Their number is as configured, limited by the number of
-//   processes.
+// - A task's standby replicas never run in the same process as the active task. The number of standbys is the configured
+//   value, limited by the number of processes.
 // - The members' loads are approximately equal.
 #pragma once
 

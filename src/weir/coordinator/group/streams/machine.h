@@ -20,7 +20,7 @@ struct GroupConfig {
   int32_t heartbeat_interval_ms = 5'000;
   int64_t session_timeout_ms = 45'000;
   int64_t assignment_interval_ms = 1'000;  // minimum time between target assignments
-  int64_t initial_delay_ms = 3'000;        // delays the first target, so that instances starting together share it
+  int64_t initial_delay_ms = 3'000;        // lets instances that start together join the first assignment
   int32_t standbys = 0;
   int32_t members_max = INT32_MAX;
 };
@@ -59,8 +59,8 @@ struct Decision {
 // Validates a request. Errors: kInvalidRequest, kStreamsInvalidTopology, with a message for the client.
 Result<void> check(const protocol::StreamsGroupHeartbeatRequest& request);
 
-// `group` may be new and empty if the epoch is 0. Errors, in the response: kUnknownMemberId, kFencedMemberEpoch,
-// kGroupMaxSizeReached, kInvalidRequest.
+// Processes a heartbeat. `group` may be new and empty if the member epoch is 0. Errors, in the response: kUnknownMemberId,
+// kFencedMemberEpoch, kGroupMaxSizeReached, kInvalidRequest.
 Decision heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const Heartbeat& event);
 
 // Returns the records that remove `members` and bump the group epoch.

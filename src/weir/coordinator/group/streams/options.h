@@ -1,5 +1,5 @@
-// Reads the configuration of a streams group: its own streams.* settings within the broker's limits, or else the broker's
-// group.streams.* settings.
+// Reads the configuration of a streams group. Per-group streams.* settings override the broker's group.streams.* settings and are
+// clamped to the broker's limits.
 #pragma once
 
 #include <string_view>

@@ -7,7 +7,7 @@
 //
 // Format: docs/formats/consumer-offsets.md (records 17 and 19 to 23)
 //
-// Invariants: `holders` has every member that owns or is revoking a task. An active task has at most one holder.
+// Invariants: `owners` lists every member that owns or is revoking a task. An active task has at most one owner.
 #pragma once
 
 #include "weir/coordinator/group/modern/group.h"
@@ -34,7 +34,7 @@ struct Endpoint {
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
 
-// The metadata that a member sends (record 19). A member is one thread of an application instance.
+// The metadata that a member sends (record type 19). A member is one thread of an application instance.
 struct MemberMetadata : modern::Subscriber {
   int32_t rebalance_timeout_ms = -1;
   int32_t topology_epoch = 0;
@@ -45,7 +45,7 @@ struct MemberMetadata : modern::Subscriber {
 };
 
 struct Member : MemberMetadata {
-  MemberAssignment assignment;  // current epoch and tasks (record 22)
+  MemberAssignment assignment;  // current epoch and tasks (record type 22)
 };
 
 struct Holder {
@@ -61,7 +61,8 @@ struct State : modern::Group<Member, AssignedTasks> {
   std::multimap<TaskId, Holder> holders;
   bool is_recorded = false;  // the group's epoch record is in the log
 
-  // Whether another member blocks the task: both would run it as active, or the other member has it in the same process.
+  // Whether the task is unavailable to `member`, because another member runs it as active and `assigned` is also active, or
+  // because another member in the same process runs it in any role.
   bool is_owned_by_other(const AssignedTask& assigned, const MemberMetadata& member) const;
 };
 
