@@ -65,7 +65,7 @@ Result<consumer::HeartbeatResponse> ConsumerGroups::process(GroupPartition& part
     std::ranges::move(decided, std::back_inserter(rows));
     WEIR_CHECK(classic_.convert_to_modern(entry, std::move(fresh), rows));
   }
-  current->volatile_state().topics_seen = decision.topics_seen;
+  current->volatile_state().applied_topics_offset = decision.applied_topics_offset;
   maybe_downgrade(entry);
   partition.arm(entry);
   return std::move(decision.response);
@@ -117,7 +117,7 @@ Task<group::JoinReply> ConsumerGroups::classic_join(GroupEntry& entry, group::Jo
   const Result<modern::Rows> rows = modern::write(decision.records);
   if (!rows) co_return rejected(rows.error().code());
   if (const Result<void> written = entry.partition.write(entry, *rows); !written) co_return rejected(written.error().code());
-  current.volatile_state().topics_seen = decision.topics_seen;
+  current.volatile_state().applied_topics_offset = decision.applied_topics_offset;
   maybe_downgrade(entry);
   entry.partition.arm(entry);
   const Result<void> done = co_await store_.wait_committed(group);

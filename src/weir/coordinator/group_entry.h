@@ -42,7 +42,7 @@ struct GroupEntry final : runtime::Timer {
   group::GroupState state;
   std::unique_ptr<modern::ModernGroup> modern;
   // The last write of a modern group. Responses about the group wait until this write is committed.
-  Offset last_row = kNoOffset;
+  Offset last_write_offset = kNoOffset;
   std::shared_ptr<WriteOutcome> last_outcome;
   Offsets offsets;
   MonoTime armed_for = kFarFuture;

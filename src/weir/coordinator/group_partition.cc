@@ -26,7 +26,7 @@ GroupPartition::GroupPartition(WriterPlace place, GroupServices services, GroupL
       listener_(listener),
       unload_(unload),
       index_(place.partition.partition),
-      load_(std::make_unique<Load>(Load{.began = place.environment.executor.now()})),
+      load_(std::make_unique<Load>(Load{.start_time = place.environment.executor.now()})),
       writer_(std::make_shared<PartitionWriter<GroupWrite>>(std::move(place),
                                                             static_cast<PartitionWriter<GroupWrite>::Listener&>(*this))) {}
 
@@ -75,7 +75,7 @@ void GroupPartition::on_record(const record::BatchView& batch, const record::Rec
   } else if (auto* modern = std::get_if<ModernRecord>(&*read)) {
     replay_modern(*modern);
   } else {
-    ++load_->unknown;
+    ++load_->unknown_records;
   }
 }
 
@@ -105,8 +105,8 @@ void GroupPartition::replay_marker(ProducerId producer, const record::Record& ma
 }
 
 GroupEntry& GroupPartition::entry_for_replay(const std::string& group) {
-  if (load_->last == nullptr || load_->last->state.id != group) load_->last = &find_or_create(group);
-  return *load_->last;
+  if (load_->last_group == nullptr || load_->last_group->state.id != group) load_->last_group = &find_or_create(group);
+  return *load_->last_group;
 }
 
 void GroupPartition::defer_topic_deletion(DeletedTopic topic) {
@@ -118,7 +118,8 @@ void GroupPartition::on_loaded() {
   WEIR_ASSERT(!is_loaded() && !is_closed_, index_);
   const std::unique_ptr<Load> load = std::move(load_);
   const Logger& log = services_.environment.log;
-  if (load->unknown > 0) log.warning("{}-{}: skipped {} records of unknown types", kOffsetsTopic, index_, load->unknown);
+  if (load->unknown_records > 0)
+    log.warning("{}-{}: skipped {} records of unknown types", kOffsetsTopic, index_, load->unknown_records);
   std::erase_if(groups_, [](const auto& row) {
     return !row.second->state.protocol_type && row.second->modern == nullptr && row.second->offsets.empty();
   });
@@ -127,7 +128,7 @@ void GroupPartition::on_loaded() {
     arm(*entry);
   }
   for (const DeletedTopic& topic : load->deleted_topics) listener_.on_topic_deleted(*this, topic);
-  const auto took_ms = (services_.environment.executor.now() - load->began).count() / 1'000'000;
+  const auto took_ms = (services_.environment.executor.now() - load->start_time).count() / 1'000'000;
   services_.metrics.load_ms.record(took_ms);
   if (!groups_.empty()) log.info("loaded {} groups of {}-{} in {} ms", groups_.size(), kOffsetsTopic, index_, took_ms);
 }
@@ -184,7 +185,7 @@ Result<void> GroupPartition::write(GroupEntry& entry, const modern::Rows& rows, 
     arm(entry);
     return fail(last.error());
   }
-  entry.last_row = *last;
+  entry.last_write_offset = *last;
   entry.last_outcome = outcome;
   if (entry.modern == nullptr) return {};
   const int32_t epoch = entry.modern->epoch();
@@ -239,18 +240,18 @@ void GroupPartition::finish(GroupWrite& write, ErrorCode error) {
 void GroupPartition::add_pending_offset(ProducerId producer, const std::string& group, const OffsetChange& change) {
   if (!change.value) return;  // offsets are never deleted in a transaction
   find_or_create(group).offsets.hold(producer, change.place, *change.value);
-  in_transactions_[producer].insert(group);
+  groups_by_producer_[producer].insert(group);
 }
 
 void GroupPartition::end_transaction(ProducerId producer, bool commit) {
-  const auto ended = in_transactions_.extract(producer);
+  const auto ended = groups_by_producer_.extract(producer);
   if (ended.empty()) return;
   for (const std::string& group : ended.mapped()) {
     if (GroupEntry* const found = find(group)) found->offsets.decide(producer, commit);
   }
 }
 
-std::set<std::string, std::less<>> GroupPartition::busy_groups() const {
+std::set<std::string, std::less<>> GroupPartition::groups_with_pending_writes() const {
   std::set<std::string, std::less<>> busy;
   writer_->for_each([&](const GroupWrite& write) { busy.insert(write.group); });
   return busy;

@@ -102,16 +102,16 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
   bool is_committed(Offset offset) const { return offset <= committed_; }
 
   // The groups that have uncommitted writes.
-  std::set<std::string, std::less<>> busy_groups() const;
+  std::set<std::string, std::less<>> groups_with_pending_writes() const;
   // Returns the partitions for which `group` has an offset, including uncommitted and transactional offsets, because a deletion
   // must write a tombstone for each. If `only` is set, the result is limited to that topic.
   std::set<OffsetPlace> partitions_with_offsets(const GroupEntry& group, const DeletedTopic* only = nullptr) const;
 
  private:
   struct Load {
-    MonoTime began;
-    GroupEntry* last = nullptr;  // cached, because the records of a group are usually consecutive
-    size_t unknown = 0;          // number of records of unknown types
+    MonoTime start_time;
+    GroupEntry* last_group = nullptr;  // cached, because the records of a group are usually consecutive
+    size_t unknown_records = 0;        // number of records of unknown types
     std::vector<DeletedTopic> deleted_topics;
   };
 
@@ -136,7 +136,7 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
   bool is_closed_ = false;
   Offset committed_ = kNoOffset;  // the last committed record that this leader appended
   Groups groups_;
-  std::map<ProducerId, std::set<std::string>> in_transactions_;  // groups with pending offsets, by producer
+  std::map<ProducerId, std::set<std::string>> groups_by_producer_;  // groups with pending offsets, by producer
   const std::shared_ptr<PartitionWriter<GroupWrite>> writer_;
 };
 

@@ -50,7 +50,7 @@ Task<Result<void>> GroupStore::wait(std::shared_ptr<WriteOutcome> outcome) const
 }
 
 Task<Result<void>> GroupStore::wait_committed(const GroupEntry& entry) const {
-  if (entry.last_outcome == nullptr || entry.partition.is_committed(entry.last_row)) co_return Result<void>();
+  if (entry.last_outcome == nullptr || entry.partition.is_committed(entry.last_write_offset)) co_return Result<void>();
   co_return co_await wait(entry.last_outcome);
 }
 

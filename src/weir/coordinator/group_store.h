@@ -37,7 +37,8 @@ class GroupStore {
   // Calls `visit(GroupPartition&)` for each partition, including those that are loading.
   template <typename Visit>
   void for_each_partition(Visit visit) const {
-    for (const std::shared_ptr<CoordinatorPartition>& partition : runtime_.all()) visit(static_cast<GroupPartition&>(*partition));
+    for (const std::shared_ptr<CoordinatorPartition>& partition : runtime_.all_partitions())
+      visit(static_cast<GroupPartition&>(*partition));
   }
   // Calls `visit(const GroupEntry&)` for each group. Returns false if some partitions are still loading.
   template <typename Visit>

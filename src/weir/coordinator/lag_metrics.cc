@@ -22,7 +22,8 @@ int64_t share_lag(const replication::PartitionManager& partitions, const share::
   const Result<std::shared_ptr<share::ShareStatePartition>> state_partition = states.partition_for(key);
   const share::SavedState* const state = state_partition ? (*state_partition)->find(key) : nullptr;
   if (state == nullptr || state->start == kNoOffset) return 0;
-  return std::max<int64_t>(0, lag_of(partitions, topic, key.partition, state->start) - std::max(0, state->settled));
+  return std::max<int64_t>(0,
+                           lag_of(partitions, topic, key.partition, state->start) - std::max(0, state->delivery_complete_count));
 }
 
 size_t add_share_lags(MetricRows& rows, const std::string& group, const share::GroupState& state,

@@ -142,7 +142,7 @@ Result<std::shared_ptr<WriteOutcome>> OffsetManager::end_transaction(PartitionIn
 
 void OffsetManager::on_topic_deleted(GroupPartition& partition, const DeletedTopic& topic) {
   if (!partition.is_loaded()) return partition.defer_topic_deletion(topic);
-  const auto busy = partition.busy_groups();
+  const auto busy = partition.groups_with_pending_writes();
   for (const auto& [id, entry] : partition.groups()) {
     const Offsets& offsets = entry->offsets;
     if (!offsets.topics().contains(topic.name) && !offsets.has_undecided() && !busy.contains(id)) continue;
@@ -171,17 +171,17 @@ Task<void> OffsetManager::expire_periodically(OffsetManager* self) {
 
 void OffsetManager::expire_partition(GroupPartition& partition) {
   if (!partition.is_loaded() || partition.is_closed()) return;
-  std::vector<std::string> unrecorded;
-  const auto busy = partition.busy_groups();
+  std::vector<std::string> groups_without_records;
+  const auto busy = partition.groups_with_pending_writes();
   for (const auto& [id, entry] : partition.groups()) {
     // A tombstone appended after an uncommitted offset would undo that commit.
-    if (!busy.contains(id)) expire_group(*entry, unrecorded);
+    if (!busy.contains(id)) expire_group(*entry, groups_without_records);
   }
-  for (const std::string& id : unrecorded) partition.remove(id);
+  for (const std::string& id : groups_without_records) partition.remove(id);
 }
 
 // An empty group without records needs no tombstone. It is added to `unrecorded` for the caller to remove.
-void OffsetManager::expire_group(GroupEntry& entry, std::vector<std::string>& unrecorded) {
+void OffsetManager::expire_group(GroupEntry& entry, std::vector<std::string>& groups_without_records) {
   if (group_as<share::ShareGroup>(&entry) != nullptr) return;  // its offsets are in the share coordinator and do not expire
   const std::string& id = entry.state.id;
   std::vector<OffsetPlace> due =
@@ -191,7 +191,8 @@ void OffsetManager::expire_group(GroupEntry& entry, std::vector<std::string>& un
   WEIR_ASSERT(due.size() <= entry.offsets.count(), id, due.size(), entry.offsets.count());
   const bool deletes_group = due.size() == entry.offsets.count() && !entry.offsets.has_undecided() && !entry.has_members() &&
                              entry.state.pending_members.empty();
-  if (deletes_group && due.empty() && !entry.state.protocol_type && entry.modern == nullptr) return unrecorded.push_back(id);
+  if (deletes_group && due.empty() && !entry.state.protocol_type && entry.modern == nullptr)
+    return groups_without_records.push_back(id);
   if (due.empty() && !deletes_group) return;
   GroupWrite write{.group = id, .deletes_group = deletes_group, .counter = &services_.metrics.offset_expirations};
   OffsetsBatch batch = entry.partition.new_batch();

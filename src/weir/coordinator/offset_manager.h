@@ -68,7 +68,7 @@ class OffsetManager {
   ErrorCode check_commit(GroupEntry& entry, Commit& commit) const;
   static Task<void> expire_periodically(OffsetManager* self);
   void expire_partition(GroupPartition& partition);
-  void expire_group(GroupEntry& entry, std::vector<std::string>& unrecorded);
+  void expire_group(GroupEntry& entry, std::vector<std::string>& groups_without_records);
 
   GroupServices services_;
   GroupStore& store_;

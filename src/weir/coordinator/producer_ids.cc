@@ -5,15 +5,15 @@
 namespace weir::coordinator {
 
 runtime::Task<Result<ProducerId>> ProducerIds::next(rpc::Patience patience) {
-  if (left_ == 0) {
+  if (remaining_ == 0) {
     const Result<void> acquired = co_await allocating_.acquire(environment_.executor, 1, patience.deadline, patience.stop);
     if (!acquired) co_return fail(ErrorCode::kRequestTimedOut);
-    const Result<void> allocated = left_ == 0 ? co_await allocate(patience) : Result<void>();
+    const Result<void> allocated = remaining_ == 0 ? co_await allocate(patience) : Result<void>();
     allocating_.release();
     if (!allocated) co_return fail(allocated.error());
   }
-  WEIR_ASSERT(left_ > 0, left_);
-  --left_;
+  WEIR_ASSERT(remaining_ > 0, remaining_);
+  --remaining_;
   const ProducerId id = next_;
   next_ = next_.next();
   co_return id;
@@ -27,7 +27,7 @@ runtime::Task<Result<void>> ProducerIds::allocate(const rpc::Patience& patience)
   WEIR_CO_TRY(const auto block, co_await metadata_.send(request, patience));
   if (block.error_code != ErrorCode::kNone) co_return fail(block.error_code);
   next_ = ProducerId(block.producer_id_start);
-  left_ = block.producer_id_len;
+  remaining_ = block.producer_id_len;
   co_return Result<void>();
 }
 

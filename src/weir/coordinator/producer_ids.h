@@ -30,7 +30,7 @@ class ProducerIds {
   BrokerId self_;
   runtime::Semaphore allocating_{1};
   ProducerId next_{0};
-  int32_t left_ = 0;
+  int32_t remaining_ = 0;
 };
 
 }  // namespace weir::coordinator

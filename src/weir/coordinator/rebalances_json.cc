@@ -15,8 +15,8 @@ Result<std::string> rebalances_json(const GroupCoordinator& groups, const std::s
   codec::JsonWriter json;
   json.begin_object().field("group", group).field("state", state).key("rebalances").begin_array();
   for (const group::Rebalance& one : std::views::reverse(entry->history.rebalances())) {
-    json.begin_object().field("began", one.began).field("epoch", one.epoch);
-    json.field("what", one.cause.reason).field("who", one.cause.member).field("took_ms", one.took_ms).end_object();
+    json.begin_object().field("began", one.start_time).field("epoch", one.epoch);
+    json.field("what", one.cause.reason).field("who", one.cause.member).field("took_ms", one.duration_ms).end_object();
   }
   json.end_array().end_object();
   return json.take_line();

@@ -22,7 +22,8 @@ Result<streams::Decision> StreamsGroups::process(GroupPartition& partition, cons
     current = fresh.get();
   }
   const streams::GroupConfig config = streams::config_of(services_.context.config_context(), group);
-  const streams::HeartbeatContext context{services_.context.image(), services_.context.topics_changed(), config, services_.now()};
+  const streams::HeartbeatContext context{services_.context.image(), services_.context.topics_change_offset(), config,
+                                          services_.now()};
   streams::Decision decision = streams::heartbeat(current->group(), current->volatile_state(), context, event);
   if (decision.response.error_code != ErrorCode::kNone) return decision;
   WEIR_TRY(const modern::Rows rows, modern::write(decision.records));

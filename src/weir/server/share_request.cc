@@ -73,7 +73,7 @@ Task<std::vector<Error>> acknowledge_all(HandlerContext& context, const coordina
       end(shared.error());
       continue;
     }
-    const Result<void> ready = co_await (*shared)->ready(patience);
+    const Result<void> ready = co_await (*shared)->wait_loaded(patience);
     if (!ready) {
       end(ready.error());
       continue;

@@ -32,8 +32,8 @@ inline std::string describe_member(const std::string& client_id, const std::stri
 struct Rebalance {
   Cause cause;
   int32_t epoch = 0;  // the resulting generation or group epoch
-  TimestampMs began = kNoTimestamp;
-  std::optional<int64_t> took_ms;  // empty while in progress
+  TimestampMs start_time = kNoTimestamp;
+  std::optional<int64_t> duration_ms;  // empty while in progress
 };
 
 class History {
@@ -47,9 +47,9 @@ class History {
     rebalances_.push_back({std::move(cause), epoch, now, std::nullopt});
   }
   void end(TimestampMs now) {
-    if (is_in_progress()) rebalances_.back().took_ms = std::max<int64_t>(now - rebalances_.back().began, 0);
+    if (is_in_progress()) rebalances_.back().duration_ms = std::max<int64_t>(now - rebalances_.back().start_time, 0);
   }
-  bool is_in_progress() const { return !rebalances_.empty() && !rebalances_.back().took_ms; }
+  bool is_in_progress() const { return !rebalances_.empty() && !rebalances_.back().duration_ms; }
   const std::vector<Rebalance>& rebalances() const { return rebalances_; }
 
  private:

@@ -66,7 +66,7 @@ Task<void> CoordinatorRuntime::ensure_topic() {
 }
 
 // The broker that creates the topic on behalf of this one, or kNoBroker if this broker creates it itself.
-BrokerId CoordinatorRuntime::delegate() const {
+BrokerId CoordinatorRuntime::choose_delegate() const {
   if (peers_ == nullptr) return kNoBroker;
   BrokerId other = kNoBroker;
   for (const metadata::PlacementBroker& broker : metadata::placement_brokers(*services_.metadata.image())) {
@@ -88,7 +88,7 @@ Task<void> CoordinatorRuntime::create_topic_via(BrokerId delegate) {
 }
 
 Task<void> CoordinatorRuntime::create_topic() {
-  if (const BrokerId other = delegate(); other != kNoBroker) co_return co_await create_topic_via(other);
+  if (const BrokerId other = choose_delegate(); other != kNoBroker) co_return co_await create_topic_via(other);
   const std::vector<metadata::PlacementBroker> brokers = metadata::placement_brokers(*services_.metadata.image());
   const auto alive = static_cast<int16_t>(std::ranges::count(brokers, false, &metadata::PlacementBroker::fenced));
   protocol::CreateTopicsRequest request;
@@ -207,7 +207,7 @@ Result<std::shared_ptr<CoordinatorPartition>> CoordinatorRuntime::partition_for(
   return found->second->partition;
 }
 
-std::vector<std::shared_ptr<CoordinatorPartition>> CoordinatorRuntime::all() const {
+std::vector<std::shared_ptr<CoordinatorPartition>> CoordinatorRuntime::all_partitions() const {
   std::vector<std::shared_ptr<CoordinatorPartition>> partitions;
   for (const auto& [index, entry] : entries_) partitions.push_back(entry->partition);
   return partitions;

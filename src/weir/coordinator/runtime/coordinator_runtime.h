@@ -88,7 +88,7 @@ class CoordinatorRuntime {
     return entry == entries_.end() || !entry->second->is_open ? nullptr : entry->second->partition;
   }
   // All partitions, including those that are loading.
-  std::vector<std::shared_ptr<CoordinatorPartition>> all() const;
+  std::vector<std::shared_ptr<CoordinatorPartition>> all_partitions() const;
 
   // Closes a partition that can no longer write. It can be loaded again after a backoff if this broker is still the leader.
   void unload(PartitionIndex index);
@@ -123,7 +123,7 @@ class CoordinatorRuntime {
   class Loader;
 
   rpc::Patience controller_deadline();
-  BrokerId delegate() const;
+  BrokerId choose_delegate() const;
   Task<void> create_topic_via(BrokerId delegate);
   Task<void> create_topic();
   static Task<void> repair_topic_config(CoordinatorRuntime* self);

@@ -40,7 +40,7 @@ Result<FetchedBatches> parse_batches(const replication::FetchedRecords& fetched)
       const bool is_aborted = aborted.holds(batch);
       const bool is_deliverable = !batch.is_control() && batch.record_count() > 0 && !is_aborted;
       read.batches.push_back({batch.base_offset(), batch.last_offset(), is_deliverable});
-      read.places.push_back({slice, from, batch.size_bytes()});
+      read.locations.push_back({slice, from, batch.size_bytes()});
       from += batch.size_bytes();
     }
   }
@@ -50,7 +50,7 @@ Result<FetchedBatches> parse_batches(const replication::FetchedRecords& fetched)
 std::vector<SharedBytes> bytes_of(const FetchedBatches& read, std::span<const SharedBytes> slices,
                                   std::span<const Acquired> acquired) {
   std::vector<SharedBytes> bytes;
-  std::optional<FetchedBatches::Place> run;
+  std::optional<FetchedBatches::Location> run;
   const auto end_run = [&] {
     if (run) bytes.push_back(slices[run->slice].slice(run->from, run->size));
     run.reset();
@@ -60,13 +60,13 @@ std::vector<SharedBytes> bytes_of(const FetchedBatches& read, std::span<const Sh
     while (range != acquired.end() && range->last < read.batches[i].first) ++range;
     if (range == acquired.end()) break;
     if (read.batches[i].last < range->first) continue;
-    const FetchedBatches::Place& place = read.places[i];
-    const bool is_contiguous = run && run->slice == place.slice && run->from + run->size == place.from;
+    const FetchedBatches::Location& location = read.locations[i];
+    const bool is_contiguous = run && run->slice == location.slice && run->from + run->size == location.from;
     if (is_contiguous) {
-      run->size += place.size;
+      run->size += location.size;
     } else {
       end_run();
-      run = place;
+      run = location;
     }
   }
   end_run();

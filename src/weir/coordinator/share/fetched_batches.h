@@ -10,13 +10,13 @@
 namespace weir::coordinator::share {
 
 struct FetchedBatches {
-  struct Place {
+  struct Location {
     size_t slice;
     size_t from;
     size_t size;
   };
   std::vector<LogBatch> batches;
-  std::vector<Place> places;  // parallel to `batches`
+  std::vector<Location> locations;  // parallel to `batches`
 };
 
 // Control batches and batches of the listed aborted transactions are not deliverable. Errors: kCorruptMessage.

@@ -26,7 +26,7 @@ struct RecordApplier {
     group.put(std::move(member));
   }
   void operator()(const EpochRecord& change) const {
-    group.is_recorded = change.value.has_value();
+    group.has_epoch_record = change.value.has_value();
     group.epoch = change.value ? change.value->epoch : 0;
     group.metadata_hash = change.value ? change.value->metadata_hash : 0;
   }

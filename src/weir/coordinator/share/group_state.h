@@ -35,7 +35,7 @@ struct InitializedTopic {
 };
 
 struct GroupState : modern::Group<GroupMember> {
-  bool is_recorded = false;
+  bool has_epoch_record = false;
   std::map<Uuid, InitializedTopic> initialized;
 
   bool is_initialized(const modern::TopicPartition& one) const {

@@ -146,10 +146,10 @@ HeartbeatDecision heartbeat(const GroupState& group, VolatileState& volatile_sta
 
   HeartbeatDecision decision;
   HeartbeatResponse& response = decision.response;
-  response.interval_ms = context.settings.heartbeat_ms;
+  response.interval_ms = context.settings.heartbeat_interval_ms;
   const GroupMember member = updated_member(known, event);
   const bool is_changed = known == nullptr || member != *known;
-  const bool sees_topics = volatile_state.topics_seen != context.topics_changed;
+  const bool sees_topics = volatile_state.applied_topics_offset != context.topics_change_offset;
   const bool is_behind = group.target_epoch < group.epoch;
   const bool must_draft = is_changed || sees_topics || is_behind || known->epoch != group.target_epoch;
   const GroupMember* now = known;
@@ -168,9 +168,9 @@ HeartbeatDecision heartbeat(const GroupState& group, VolatileState& volatile_sta
   response.epoch = now->epoch;
   if (joins || known->assigned != now->assigned) response.assignment = now->assigned;
   if (draft) decision.records = std::move(*draft).take();
-  volatile_state.topics_seen = context.topics_changed;
+  volatile_state.applied_topics_offset = context.topics_change_offset;
   volatile_state.deadlines.set(event.member_id, DeadlineKind::kHeartbeat,
-                               group::after(context.now.mono, context.settings.session_ms));
+                               group::after(context.now.mono, context.settings.session_timeout_ms));
   return decision;
 }
 

@@ -31,7 +31,7 @@ struct HeartbeatResponse {
 // The inputs of one state machine call. Must not be kept across an await.
 struct HeartbeatContext {
   const metadata::MetadataImage& image;
-  Offset topics_changed;  // metadata offset of the last change to topics or partitions
+  Offset topics_change_offset;  // metadata offset of the last change to topics or partitions
   GroupSettings settings;
   group::Now now;
 };
@@ -39,7 +39,7 @@ struct HeartbeatContext {
 // Group state that is not stored in the log.
 struct VolatileState {
   modern::Deadlines deadlines;
-  Offset topics_seen = kNoOffset;  // the last `topics_changed` that the group epoch reflects
+  Offset applied_topics_offset = kNoOffset;  // the last `topics_change_offset` that the group epoch reflects
 };
 
 struct HeartbeatDecision {

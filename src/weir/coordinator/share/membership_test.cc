@@ -76,7 +76,7 @@ TEST(ShareMembership, validates_member_epochs) {
   EXPECT_EQ(fixture.beat("a", joined.epoch).error, ErrorCode::kUnknownMemberId);
   EXPECT_TRUE(fixture.group.members.empty() && fixture.group.targets.empty() && fixture.group.subscriber_counts.empty());
   for (const GroupRecord& record : tombstones_of(fixture.group)) share::apply(fixture.group, record);
-  EXPECT_FALSE(fixture.group.is_recorded);
+  EXPECT_FALSE(fixture.group.has_epoch_record);
 }
 
 // Property: Kafka's three reset strategies are parsed, including the duration. Fails if an invalid value is accepted.

@@ -49,8 +49,8 @@ GroupSettings settings_of(const metadata::ConfigContext& context, std::string_vi
           .is_read_committed = values.text("share.isolation.level") == "read_committed",
           .may_renew = values.text("share.renew.acknowledge.enable") != "false",
           .reset = values.text("share.auto.offset.reset"),
-          .session_ms = count(kSession),
-          .heartbeat_ms = count(kHeartbeat),
+          .session_timeout_ms = count(kSession),
+          .heartbeat_interval_ms = count(kHeartbeat),
           .assignment_interval_ms = count(kAssignment),
           .members_max = static_cast<int32_t>(metadata::effective_broker_number(context, "group.share.max.size"))};
 }

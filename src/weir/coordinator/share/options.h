@@ -31,8 +31,8 @@ struct GroupSettings {
   bool is_read_committed = false;  // share.isolation.level
   bool may_renew = true;           // share.renew.acknowledge.enable
   std::string reset;               // share.auto.offset.reset
-  int32_t session_ms = 45'000;
-  int32_t heartbeat_ms = 5'000;
+  int32_t session_timeout_ms = 45'000;
+  int32_t heartbeat_interval_ms = 5'000;
   int32_t assignment_interval_ms = 1'000;
   int32_t members_max = 200;
 };

@@ -86,7 +86,7 @@ Task<Result<void>> Persister::write(ShareKey key, int32_t state_epoch, LeaderEpo
   partition.state_epoch = state_epoch;
   partition.leader_epoch = leader_epoch;
   partition.start_offset = update.start;
-  partition.delivery_complete_count = update.settled;
+  partition.delivery_complete_count = update.delivery_complete_count;
   for (const StateBatch& batch : update.batches) {
     partition.state_batches.push_back({.first_offset = batch.first,
                                        .last_offset = batch.last,
@@ -117,7 +117,7 @@ Task<Result<SavedState>> Persister::summary(ShareKey key, rpc::Patience patience
   co_return SavedState{.state_epoch = response->state_epoch,
                        .leader_epoch = response->leader_epoch,
                        .start = response->start_offset,
-                       .settled = response->delivery_complete_count,
+                       .delivery_complete_count = response->delivery_complete_count,
                        .batches = {}};
 }
 

@@ -19,7 +19,7 @@ void add_batch(std::vector<StateBatch>& batches, const StateBatch& batch) {
 
 void SavedState::apply(const StateUpdate& update) {
   if (update.start != kNoOffset) start = update.start;
-  settled = update.settled;
+  delivery_complete_count = update.delivery_complete_count;
   std::vector<StateBatch> merged;
   merged.reserve(batches.size() + update.batches.size());
   auto old = batches.begin();

@@ -14,7 +14,7 @@ struct SavedState {
   int32_t state_epoch = 0;                    // bumped when an administrator sets the start offset
   LeaderEpoch leader_epoch = kNoLeaderEpoch;  // epoch of the leader that last read or wrote the state
   Offset start = kNoOffset;                   // kNoOffset until the partition is first read
-  int32_t settled = -1;                       // completed records after `start`; -1 if unknown
+  int32_t delivery_complete_count = -1;       // completed records after `start`; -1 if unknown
   std::vector<StateBatch> batches;
   friend bool operator==(const SavedState&, const SavedState&) = default;
 

@@ -16,7 +16,7 @@ void Session::on_stop() { owner_.on_disconnect(*this); }
 
 void Sessions::on_disconnect(const Session& session) {
   const auto found = sessions_.find(session.key);
-  if (found != sessions_.end() && &*found->second == &session) owner_.on_lost(found->second);
+  if (found != sessions_.end() && &*found->second == &session) owner_.on_connection_closed(found->second);
 }
 
 Result<SessionRef> Sessions::open(const MemberKey& key, const runtime::StopToken& connection) {

@@ -64,7 +64,7 @@ class Sessions {
   class Owner {
    public:
     // Called when the session's connection has closed. The owner must close the session.
-    virtual void on_lost(SessionRef session) = 0;
+    virtual void on_connection_closed(SessionRef session) = 0;
 
    protected:
     ~Owner() = default;

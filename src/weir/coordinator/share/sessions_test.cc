@@ -9,7 +9,7 @@ namespace {
 // or duplicate request is accepted, or records are left with an orphaned holder.
 TEST(ShareSessions, validate_session_epochs) {
   struct Lost final : Sessions::Owner {
-    void on_lost(SessionRef session) override { members.push_back(session->key.member); }
+    void on_connection_closed(SessionRef session) override { members.push_back(session->key.member); }
     std::vector<std::string> members;
   };
   Lost lost;

@@ -48,7 +48,7 @@ Task<void> ShareCoordinator::stop() {
 Task<void> ShareCoordinator::on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) {
   runtime_.on_metadata(*image);
   for (const Uuid& topic : delta.deleted_topics()) {
-    for (const std::shared_ptr<CoordinatorPartition>& state_partition : runtime_.all())
+    for (const std::shared_ptr<CoordinatorPartition>& state_partition : runtime_.all_partitions())
       static_cast<ShareStatePartition&>(*state_partition).delete_topic(topic);
   }
   co_return;
@@ -63,17 +63,17 @@ Task<void> ShareCoordinator::prune(ShareCoordinator* self) {
   runtime::Executor& executor = self->services_.environment.executor;
   while (co_await runtime::sleep_until(executor, executor.now() + self->prune_interval_, self->stop_.token())) {
     std::vector<std::shared_ptr<ShareStatePartition>> state_partitions;
-    for (const std::shared_ptr<CoordinatorPartition>& state_partition : self->runtime_.all())
+    for (const std::shared_ptr<CoordinatorPartition>& state_partition : self->runtime_.all_partitions())
       state_partitions.push_back(std::static_pointer_cast<ShareStatePartition>(state_partition));
     for (const std::shared_ptr<ShareStatePartition>& state_partition : state_partitions) {
-      if (state_partition->is_open()) co_await self->prune_one(state_partition);
+      if (state_partition->is_open()) co_await self->prune_partition(state_partition);
     }
     (void)co_await self->logs_.save_start_offsets();
   }
 }
 
 // After a failure the records are deleted in the next round.
-Task<void> ShareCoordinator::prune_one(std::shared_ptr<ShareStatePartition> state_partition) {
+Task<void> ShareCoordinator::prune_partition(std::shared_ptr<ShareStatePartition> state_partition) {
   const Offset needed = state_partition->first_required_offset();
   // Rewritten snapshots must be committed before the old ones are deleted.
   if (state_partition->end() > Offset(0)) {

@@ -34,7 +34,7 @@ class ShareCoordinator final : public metadata::MetadataSubscriber {
 
  private:
   static Task<void> prune(ShareCoordinator* self);
-  Task<void> prune_one(std::shared_ptr<ShareStatePartition> state_partition);
+  Task<void> prune_partition(std::shared_ptr<ShareStatePartition> state_partition);
 
   RuntimeServices services_;
   storage::LogManager& logs_;

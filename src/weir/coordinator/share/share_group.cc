@@ -5,8 +5,8 @@
 namespace weir::coordinator::share {
 
 bool ShareGroup::is_deleted() const {
-  return !state_.is_recorded && state_.members.empty() && state_.targets.empty() && state_.target_epoch == modern::kFirstEpoch &&
-         state_.initialized.empty();
+  return !state_.has_epoch_record && state_.members.empty() && state_.targets.empty() &&
+         state_.target_epoch == modern::kFirstEpoch && state_.initialized.empty();
 }
 
 Result<void> ShareGroup::apply(const modern::Row& row) {
@@ -17,13 +17,13 @@ Result<void> ShareGroup::apply(const modern::Row& row) {
 
 HeartbeatContext ShareGroup::heartbeat_context(group::Now now) const {
   const metadata::MetadataImage& image = group_context_.image();
-  return {image, group_context_.topics_changed(), settings_of({image, fixed_, kNoBroker}, state_.id), now};
+  return {image, group_context_.topics_change_offset(), settings_of({image, fixed_, kNoBroker}, state_.id), now};
 }
 
 void ShareGroup::on_loaded(group::Now now) {
-  const int64_t session_ms = heartbeat_context(now).settings.session_ms;
+  const int64_t session_timeout_ms = heartbeat_context(now).settings.session_timeout_ms;
   for (const auto& [id, member] : state_.members)
-    volatile_state_.deadlines.set(id, modern::DeadlineKind::kHeartbeat, group::after(now.mono, session_ms));
+    volatile_state_.deadlines.set(id, modern::DeadlineKind::kHeartbeat, group::after(now.mono, session_timeout_ms));
 }
 
 modern::Rows ShareGroup::tick(group::Now now) {

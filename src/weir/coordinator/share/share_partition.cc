@@ -50,16 +50,16 @@ SharePartition::SharePartition(Offset start, std::span<const StateBatch> saved, 
     Run between{.last = first.prev()};
     if (planted_.lock_lost_on_reload) between.state = RecordState::kAcquired;
     if (end_ < first) runs_.emplace(end_, between);
-    const RecordState state = is_settled(batch.state) ? batch.state : RecordState::kAvailable;
+    const RecordState state = is_completed(batch.state) ? batch.state : RecordState::kAvailable;
     runs_.emplace(first, Run{.last = batch.last, .state = state, .deliveries = batch.deliveries});
     end_ = batch.last.next();
   }
-  move_start();
+  advance_start();
 }
 
-int32_t SharePartition::settled() const {
+int32_t SharePartition::delivery_complete_count() const {
   int64_t count = 0;
-  for (const auto& [first, run] : runs_) count += is_settled(run.state) ? records_in(first, run.last) : 0;
+  for (const auto& [first, run] : runs_) count += is_completed(run.state) ? records_in(first, run.last) : 0;
   return static_cast<int32_t>(count);
 }
 
@@ -111,7 +111,7 @@ std::optional<Offset> SharePartition::next_read(const Limits& limits) {
 }
 
 // This change is not saved: it is derived from the log again after a reload.
-void SharePartition::settle_available(Offset first, Offset last) {
+void SharePartition::complete_available(Offset first, Offset last) {
   if (last < first) return;
   split(last.next());
   for (auto it = split(first); it != runs_.end() && it->first <= last; ++it) {
@@ -168,15 +168,15 @@ std::vector<Acquired> SharePartition::acquire(const AcquireParams& acquire_param
     const bool is_full = next >= end_ && end_ - start_ >= limits.records;
     if (acquisition.is_done || acquisition.taken >= acquire_params.records_max || is_full) break;
     const Offset begin = std::max(batch.first, next);
-    settle_available(next, begin.prev());
+    complete_available(next, begin.prev());
     if (batch.is_deliverable)
       acquire_range(acquisition, begin, batch.last);
     else
-      settle_available(begin, batch.last);
+      complete_available(begin, batch.last);
     next = batch.last.next();
   }
   coalesce(first, next);
-  move_start();
+  advance_start();
   return std::move(acquisition.ranges);
 }
 
@@ -189,7 +189,7 @@ Result<void> SharePartition::check(Holder holder, const Acknowledgement& batch) 
   if (batch.last >= end_) return fail(ErrorCode::kInvalidRequest, "cannot acknowledge records that were never acquired");
   for (auto it = std::prev(runs_.upper_bound(std::max(batch.first, start_))); it != runs_.end() && it->first <= batch.last;
        ++it) {
-    if (!is_undecided(it->second) || it->second.holder != holder) return fail(ErrorCode::kInvalidRecordState);
+    if (!is_awaiting_ack(it->second) || it->second.holder != holder) return fail(ErrorCode::kInvalidRecordState);
   }
   return {};
 }
@@ -203,7 +203,7 @@ void SharePartition::acknowledge_one(Holder holder, Offset first, Offset last, A
   split(last.next());
   for (auto it = split(first); it != runs_.end() && it->first <= last; ++it) {
     Run& run = it->second;
-    WEIR_ASSERT(run.holder == holder && is_undecided(run), it->first);
+    WEIR_ASSERT(run.holder == holder && is_awaiting_ack(run), it->first);
     if (ack_type == AckType::kRenew) {
       run.lock_deadline = now + limits.lock;
       continue;
@@ -253,7 +253,7 @@ void SharePartition::release_run(Offset first, Run& run, const Limits& limits) {
 void SharePartition::release(Holder holder, const Limits& limits, MonoTime now) {
   for (auto& [first, run] : runs_) {
     if (run.holder != holder || run.state != RecordState::kAcquired) continue;
-    if (is_undecided(run)) {
+    if (is_awaiting_ack(run)) {
       release_run(first, run, limits);
     } else {
       run.lock_deadline = now;  // expires immediately if the save fails
@@ -265,7 +265,7 @@ void SharePartition::release(Holder holder, const Limits& limits, MonoTime now) 
 
 void SharePartition::expire(const Limits& limits, MonoTime now) {
   for (auto& [first, run] : runs_) {
-    if (is_undecided(run) && run.lock_deadline <= now) release_run(first, run, limits);
+    if (is_awaiting_ack(run) && run.lock_deadline <= now) release_run(first, run, limits);
   }
   coalesce(start_, end_);
 }
@@ -273,7 +273,7 @@ void SharePartition::expire(const Limits& limits, MonoTime now) {
 MonoTime SharePartition::next_expiry() const {
   MonoTime next = kFarFuture;
   for (const auto& [first, run] : runs_) {
-    if (is_undecided(run)) next = std::min(next, run.lock_deadline);
+    if (is_awaiting_ack(run)) next = std::min(next, run.lock_deadline);
   }
   return next;
 }
@@ -284,13 +284,13 @@ void SharePartition::update_log_start_offset(Offset offset) {
   start_ = offset;
   end_ = std::max(end_, offset);
   available_from_ = std::max(available_from_, offset);
-  move_start();
+  advance_start();
 }
 
-void SharePartition::move_start() {
+void SharePartition::advance_start() {
   while (!runs_.empty() && !must_save_all_) {
     const Run& run = runs_.begin()->second;
-    const bool passes = is_settled(run.state) || (planted_.start_passes_unsettled && run.state == RecordState::kAcquired);
+    const bool passes = is_completed(run.state) || (planted_.start_passes_unsettled && run.state == RecordState::kAcquired);
     if (!passes || run.save != 0) return;
     start_ = run.last.next();
     runs_.erase(runs_.begin());
@@ -298,7 +298,7 @@ void SharePartition::move_start() {
 }
 
 RecordState SharePartition::state_after(const Run& run, uint64_t number) {
-  return !is_undecided(run) && run.state == RecordState::kAcquired && run.save == number ? run.pending_state : run.state;
+  return !is_awaiting_ack(run) && run.state == RecordState::kAcquired && run.save == number ? run.pending_state : run.state;
 }
 
 StateUpdate SharePartition::begin_save() {
@@ -309,14 +309,14 @@ StateUpdate SharePartition::begin_save() {
   StateUpdate update{.start = start_};
   for (const auto& [first, run] : runs_) {
     const RecordState after = state_after(run, number);
-    const bool passes = is_settled(after) || (planted_.start_passes_unsettled && after == RecordState::kAcquired);
+    const bool passes = is_completed(after) || (planted_.start_passes_unsettled && after == RecordState::kAcquired);
     if (passes && first == update.start) {
       update.start = run.last.next();
       continue;
     }
-    if (is_settled(after)) update.settled += static_cast<int32_t>(records_in(first, run.last));
+    if (is_completed(after)) update.delivery_complete_count += static_cast<int32_t>(records_in(first, run.last));
     if (!must_save_all_ && run.save != number) continue;
-    const RecordState state = is_settled(after) ? after : RecordState::kAvailable;
+    const RecordState state = is_completed(after) ? after : RecordState::kAvailable;
     const bool is_contiguous = !update.batches.empty() && update.batches.back().last.next() == first &&
                                update.batches.back().state == state && update.batches.back().deliveries == run.deliveries;
     if (is_contiguous)
@@ -341,7 +341,7 @@ uint64_t SharePartition::end_save(bool is_saved) {
   }
   must_save_all_ = !is_saved;
   coalesce(start_, end_);
-  move_start();
+  advance_start();
   return number;
 }
 

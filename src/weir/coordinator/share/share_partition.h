@@ -60,7 +60,7 @@ struct StateBatch {
 // One save: the start offset and the changes after it.
 struct StateUpdate {
   Offset start;
-  int32_t settled = 0;  // completed records after `start`
+  int32_t delivery_complete_count = 0;  // completed records after `start`
   std::vector<StateBatch> batches;
   friend bool operator==(const StateUpdate&, const StateUpdate&) = default;
 };
@@ -107,7 +107,7 @@ class SharePartition {
   Offset start() const { return start_; }
   Offset end() const { return end_; }
   // The number of completed records after start().
-  int32_t settled() const;
+  int32_t delivery_complete_count() const;
 
   // The next offset to read, or nullopt if the limit of in-flight records is reached.
   std::optional<Offset> next_read(const Limits& limits);
@@ -149,8 +149,8 @@ class SharePartition {
   };
   using Runs = std::map<Offset, Run>;
 
-  static bool is_settled(RecordState state) { return state == RecordState::kAcknowledged || state == RecordState::kArchived; }
-  static bool is_undecided(const Run& run) {
+  static bool is_completed(RecordState state) { return state == RecordState::kAcknowledged || state == RecordState::kArchived; }
+  static bool is_awaiting_ack(const Run& run) {
     return run.state == RecordState::kAcquired && run.pending_state == RecordState::kAcquired;
   }
   // The state of `run` once save `number` has succeeded.
@@ -159,12 +159,12 @@ class SharePartition {
   Runs::iterator split(Offset at);
   void coalesce(Offset first, Offset last);
   void change(Run& run, RecordState state);
-  void settle_available(Offset first, Offset last);
+  void complete_available(Offset first, Offset last);
   RecordState state_after_release(const Run& run, const Limits& limits) const;
   void release_run(Offset first, Run& run, const Limits& limits);
   void acknowledge_one(Holder holder, Offset first, Offset last, AckType ack_type, const Limits& limits, MonoTime now);
   Result<void> check(Holder holder, const Acknowledgement& batch) const;
-  void move_start();
+  void advance_start();
 
   struct Acquisition;
   void acquire_range(Acquisition& acquisition, Offset first, Offset last);

@@ -46,7 +46,7 @@ Result<replication::PartitionRef> SharePartitionDriver::leader_partition() {
   return partition;
 }
 
-Task<Result<void>> SharePartitionDriver::ready(rpc::Patience patience) {
+Task<Result<void>> SharePartitionDriver::wait_loaded(rpc::Patience patience) {
   if (!loaded_.is_set() && !is_saving_) {
     is_saving_ = true;  // blocks saves until the state is loaded
     tasks_.spawn(&SharePartitionDriver::load, shared_from_this());

@@ -50,7 +50,7 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
   GroupSettings settings() const;
 
   // Waits until the state is loaded. Errors: kGroupIdNotFound (the partition is not initialized for the group).
-  Task<Result<void>> ready(rpc::Patience patience);
+  Task<Result<void>> wait_loaded(rpc::Patience patience);
 
   struct FetchParams {
     Holder holder = kNoHolder;

@@ -42,7 +42,7 @@ class FlakyPeers final : public Peers {
       }
     } else {
       const auto& asked = static_cast<const protocol::WriteShareGroupStateRequest*>(call.request)->topics.at(0).partitions.at(0);
-      StateUpdate update{.start = asked.start_offset, .settled = asked.delivery_complete_count, .batches = {}};
+      StateUpdate update{.start = asked.start_offset, .delivery_complete_count = asked.delivery_complete_count, .batches = {}};
       for (const auto& one : asked.state_batches) {
         update.batches.push_back(
             {one.first_offset, one.last_offset, static_cast<RecordState>(one.delivery_state), one.delivery_count});
@@ -83,7 +83,7 @@ TEST(SharePartitionDriver, locks_expire_after_a_failed_save) {
       Persister persister(kit.environment, states, peers);
       SharePartitionManager shares({kit.environment, *kit.metadata, fixed, *kit.partitions, kit.codecs, persister, kSelf}, {});
       const auto shared = shares.find({writes ? "g" : "h", topic, PartitionIndex(0)});
-      EXPECT_TRUE(shared && co_await (*shared)->ready({Deadline::at(kit.now() + 5s), {}}));
+      EXPECT_TRUE(shared && co_await (*shared)->wait_loaded({Deadline::at(kit.now() + 5s), {}}));
       const SharePartitionDriver::FetchParams params{.holder = 1, .bytes_max = 1 << 20, .at_least_one_batch = true};
       const auto taken = co_await (*shared)->fetch(params);
       EXPECT_TRUE(taken.has_value() && taken->acquired == (std::vector<Acquired>{{Offset(0), Offset(9), 1}}));
@@ -132,7 +132,7 @@ TEST(SharePartitionDriver, a_lowered_delivery_limit_does_not_stall) {
     Persister persister(kit.environment, states, peers);
     SharePartitionManager shares({kit.environment, *kit.metadata, fixed, *kit.partitions, kit.codecs, persister, kSelf}, {});
     const auto shared = shares.find({"g", topic, PartitionIndex(0)});
-    EXPECT_TRUE(shared && co_await (*shared)->ready({Deadline::at(kit.now() + 5s), {}}));
+    EXPECT_TRUE(shared && co_await (*shared)->wait_loaded({Deadline::at(kit.now() + 5s), {}}));
     const auto taken = co_await (*shared)->fetch({.holder = 1, .bytes_max = 1 << 20, .at_least_one_batch = true});
     EXPECT_TRUE(taken.has_value() && taken->acquired.empty());
     co_await kit.pause(1s);
@@ -169,9 +169,9 @@ TEST(ShareCoordinator, state_is_readable_after_a_restart) {
       EXPECT_NE(state_partition, nullptr);
       if (state_partition != nullptr && !is_restart) {
         EXPECT_TRUE(state_partition->initialize(key, 0, kNoOffset));
-        EXPECT_EQ(state_partition->find(key)->settled, -1);
+        EXPECT_EQ(state_partition->find(key)->delivery_complete_count, -1);
         EXPECT_TRUE(state_partition->initialize(key, 1, Offset(3)));
-        EXPECT_EQ(state_partition->find(key)->settled, 0);
+        EXPECT_EQ(state_partition->find(key)->delivery_complete_count, 0);
       }
       if (state_partition != nullptr) {
         const Result<Offset> read = state_partition->update_leader_epoch(key, LeaderEpoch(0));

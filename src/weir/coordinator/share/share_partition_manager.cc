@@ -31,7 +31,7 @@ SharePartitionManager::SharePartitionManager(ShareServices services, const Optio
       tasks_(services.environment.executor) {}
 
 template <typename Visit>
-void SharePartitionManager::for_each_of(std::string_view group, Visit visit) {
+void SharePartitionManager::for_each_partition_of(std::string_view group, Visit visit) {
   auto it = partitions_.lower_bound({std::string(group), kZeroUuid, PartitionIndex(INT32_MIN)});
   while (it != partitions_.end() && it->first.group == group) visit(it++);
 }
@@ -45,7 +45,7 @@ void SharePartitionManager::close(SessionRef session) {
 
 void SharePartitionManager::release_records(const Session& session) {
   if (sessions_.has(session.key)) return;
-  for_each_of(session.key.group, [&](auto it) { it->second->release(session.holder); });
+  for_each_partition_of(session.key.group, [&](auto it) { it->second->release(session.holder); });
 }
 
 // Evicts the partitions of a group that has no sessions here, so that offsets set by an administrator take effect.
@@ -55,7 +55,7 @@ Task<void> SharePartitionManager::evict_group(SharePartitionManager* self, std::
   for (;;) {
     if (self->sessions_.has_group(group)) co_return;
     bool is_done = true;
-    self->for_each_of(group, [&](auto it) {
+    self->for_each_partition_of(group, [&](auto it) {
       if (!it->second->is_idle() && executor.now() < latest) {
         is_done = false;
         return;

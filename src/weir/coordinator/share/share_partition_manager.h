@@ -49,9 +49,9 @@ class SharePartitionManager final : Sessions::Owner {
   Task<void> stop();
 
  private:
-  void on_lost(SessionRef session) override { close(std::move(session)); }
+  void on_connection_closed(SessionRef session) override { close(std::move(session)); }
   template <typename Visit>
-  void for_each_of(std::string_view group, Visit visit);
+  void for_each_partition_of(std::string_view group, Visit visit);
   static Task<void> evict_group(SharePartitionManager* self, std::string group);
 
   ShareServices services_;

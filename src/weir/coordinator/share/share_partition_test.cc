@@ -15,7 +15,7 @@ constexpr int64_t kRecords = 120;
 
 struct RecordHistory {
   int deliveries = 0;  // as known to the current leader
-  bool is_settled = false;
+  bool is_completed = false;
   bool is_exhausted = false;
 };
 
@@ -64,7 +64,7 @@ class Model {
     for (const LogBatch& batch : log_) {
       for (Offset at = batch.first; batch.is_deliverable && at <= batch.last; at = at.next()) {
         const RecordHistory& history = histories_[static_cast<size_t>(at.value())];
-        if (!history.is_settled && !history.is_exhausted) return fmt::format("{} is lost", at);
+        if (!history.is_completed && !history.is_exhausted) return fmt::format("{} is lost", at);
       }
     }
     if (partition_->next_expiry() != kFarFuture) return "a record is still locked";
@@ -149,7 +149,7 @@ class Model {
       if (one.save != number) continue;
       if (fails && one.holder != kNoHolder) held_[one.holder].push_back(one.held);  // the consumer may retry
       if (!is_written || one.ack_type == AckType::kRelease) continue;
-      each(one.held.range.first, one.held.range.last, [](RecordHistory& history) { history.is_settled = true; });
+      each(one.held.range.first, one.held.range.last, [](RecordHistory& history) { history.is_completed = true; });
     }
   }
 

@@ -80,16 +80,16 @@ Result<Offset> ShareStatePartition::write_snapshot(const ShareKey& key, Entry& e
   value.state_epoch = state.state_epoch;
   value.leader_epoch = state.leader_epoch;
   value.start_offset = state.start;
-  value.delivery_complete_count = state.settled;
+  value.delivery_complete_count = state.delivery_complete_count;
   value.write_timestamp = clock_.wall_ms();
-  value.create_timestamp = entry.created == kNoTimestamp ? value.write_timestamp : entry.created;
+  value.create_timestamp = entry.create_time == kNoTimestamp ? value.write_timestamp : entry.create_time;
   put_batches(state.batches, value.state_batches);
   WEIR_TRY(SharedBytes key_bytes, encoded_key<protocol::ShareSnapshotKey>(key));
   WEIR_TRY(const SharedBytes value_bytes, protocol::encode_value(value, kStateValueVersion));
   WEIR_TRY(const Offset offset, write(std::move(key_bytes), value_bytes));
-  entry.created = value.create_timestamp;
+  entry.create_time = value.create_timestamp;
   entry.updates = 0;
-  entry.snapshot = entry.written = offset;
+  entry.snapshot = entry.last_offset = offset;
   return offset;
 }
 
@@ -108,7 +108,7 @@ Result<Offset> ShareStatePartition::write_change(const ShareKey& key, Entry& ent
   value.snapshot_epoch = entry.snapshot_epoch;
   value.leader_epoch = leader_epoch;
   value.start_offset = update.start;
-  value.delivery_complete_count = update.settled;
+  value.delivery_complete_count = update.delivery_complete_count;
   put_batches(update.batches, value.state_batches);
   WEIR_TRY(SharedBytes key_bytes, encoded_key<protocol::ShareUpdateKey>(key));
   WEIR_TRY(const SharedBytes value_bytes, protocol::encode_value(value, kStateValueVersion));
@@ -116,7 +116,7 @@ Result<Offset> ShareStatePartition::write_change(const ShareKey& key, Entry& ent
   entry.state.leader_epoch = leader_epoch;
   entry.state.apply(update);
   ++entry.updates;
-  entry.written = offset;
+  entry.last_offset = offset;
   return offset;
 }
 
@@ -127,13 +127,13 @@ Result<Offset> ShareStatePartition::initialize(const ShareKey& key, int32_t stat
     const SavedState& known = found->second.state;
     if (known.state_epoch > state_epoch) return fail(ErrorCode::kFencedStateEpoch);
     // A retry must not reset the state, because a leader may have started reading.
-    if (known.state_epoch == state_epoch && start == kNoOffset) return found->second.written;
+    if (known.state_epoch == state_epoch && start == kNoOffset) return found->second.last_offset;
     next.snapshot_epoch = found->second.snapshot_epoch + 1;
-    next.created = found->second.created;
+    next.create_time = found->second.create_time;
   }
   next.state.state_epoch = state_epoch;
   next.state.start = start;
-  next.state.settled = start == kNoOffset ? -1 : 0;
+  next.state.delivery_complete_count = start == kNoOffset ? -1 : 0;
   WEIR_TRY(const Offset offset, write_snapshot(key, next));
   entries_.insert_or_assign(key, std::move(next));
   return offset;
@@ -144,8 +144,10 @@ Result<Offset> ShareStatePartition::update_leader_epoch(const ShareKey& key, Lea
   if (found == entries_.end()) return kNoOffset;
   Entry& entry = found->second;
   if (leader_epoch < entry.state.leader_epoch) return fail(ErrorCode::kFencedLeaderEpoch);
-  if (leader_epoch == entry.state.leader_epoch) return entry.written;
-  return write_change(key, entry, {.start = entry.state.start, .settled = entry.state.settled, .batches = {}}, leader_epoch);
+  if (leader_epoch == entry.state.leader_epoch) return entry.last_offset;
+  return write_change(key, entry,
+                      {.start = entry.state.start, .delivery_complete_count = entry.state.delivery_complete_count, .batches = {}},
+                      leader_epoch);
 }
 
 Result<Offset> ShareStatePartition::update(const ShareKey& key, int32_t state_epoch, LeaderEpoch leader_epoch,
@@ -211,22 +213,23 @@ Result<void> ShareStatePartition::read(const record::Record& one) {
     entry = {.state = {.state_epoch = value.state_epoch,
                        .leader_epoch = value.leader_epoch,
                        .start = value.start_offset,
-                       .settled = value.delivery_complete_count,
+                       .delivery_complete_count = value.delivery_complete_count,
                        .batches = batches_of(value.state_batches)},
              .snapshot_epoch = value.snapshot_epoch,
-             .created = value.create_timestamp,
+             .create_time = value.create_timestamp,
              .snapshot = one.offset,
-             .written = one.offset};
+             .last_offset = one.offset};
   } else if (type == protocol::ShareUpdateKey::kType && one.value) {
     WEIR_TRY(const auto key, protocol::decode_key<protocol::ShareUpdateKey>(*one.key));
     WEIR_TRY(const auto value, protocol::decode_value<protocol::ShareUpdateValue>(*one.value));
     const auto found = entries_.find(share_key_of(key));
     if (found == entries_.end()) return {};  // the state was deleted, or its snapshot comes later
     Entry& entry = found->second;
-    entry.state.apply(
-        {.start = value.start_offset, .settled = value.delivery_complete_count, .batches = batches_of(value.state_batches)});
+    entry.state.apply({.start = value.start_offset,
+                       .delivery_complete_count = value.delivery_complete_count,
+                       .batches = batches_of(value.state_batches)});
     entry.state.leader_epoch = value.leader_epoch;
-    entry.written = one.offset;
+    entry.last_offset = one.offset;
     ++entry.updates;
   }
   return {};

@@ -70,9 +70,9 @@ class ShareStatePartition final : public CoordinatorPartition {
     SavedState state;
     int32_t snapshot_epoch = 0;
     int32_t updates = 0;  // number of updates since the snapshot
-    TimestampMs created = kNoTimestamp;
+    TimestampMs create_time = kNoTimestamp;
     Offset snapshot;
-    Offset written;  // offset of the state's last record
+    Offset last_offset;  // offset of the state's last record
   };
 
   Result<Offset> write_snapshot(const ShareKey& key, Entry& entry);

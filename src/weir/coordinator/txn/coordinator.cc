@@ -43,8 +43,8 @@ Coordinator::Coordinator(RuntimeServices services, Peers& peers, ProducerIds& pr
 }
 
 void Coordinator::start() {
-  tasks_.spawn(&Coordinator::watch_timeouts, this);
-  tasks_.spawn(&Coordinator::watch_retention, this);
+  tasks_.spawn(&Coordinator::check_timeouts_periodically, this);
+  tasks_.spawn(&Coordinator::expire_ids_periodically, this);
 }
 
 void Coordinator::resign() {
@@ -82,12 +82,12 @@ Task<Result<Producer>> Coordinator::execute(std::string id, Decide decide) {
     WEIR_CO_TRY(const std::shared_ptr<TxnPartition> txn_partition, partition_for(id));
     now.time = services_.environment.clock.wall_ms();
     Decision decision = decide(txn_partition->find(id), now);
-    if (decision.needs_id) {
-      WEIR_ASSERT(now.fresh_id == kNoProducerId, id);
+    if (decision.needs_producer_id) {
+      WEIR_ASSERT(now.new_producer_id == kNoProducerId, id);
       const Deadline deadline = Deadline::at(services_.environment.executor.now() + kProducerIdTimeout);
       const Result<ProducerId> fresh = co_await producer_ids_.next({deadline, stop_.token()});
       if (!fresh) co_return fail(ErrorCode::kCoordinatorNotAvailable);
-      now.fresh_id = *fresh;
+      now.new_producer_id = *fresh;
       continue;
     }
     // The client retries on this error, so there is no need to wait for a commit.
@@ -103,7 +103,7 @@ Task<Result<Producer>> Coordinator::init(std::string id, Init request) {
   if (request.timeout_ms <= 0 || request.timeout_ms > options_.timeout_max_ms) {
     co_return fail(ErrorCode::kInvalidTransactionTimeout);
   }
-  request.fencing = finalized_version();
+  request.fencing_version = finalized_version();
   const bool keeps_epoch = options_.planted.zombie_epoch;
   co_return co_await execute(std::move(id), [request, keeps_epoch](const TxnState* state, const Now& now) {
     Decision decision = txn::init(state, request, now);
@@ -159,7 +159,7 @@ Task<void> Coordinator::abort_timed_out(Coordinator* self, std::string id, Produ
   }
 }
 
-Task<void> Coordinator::watch_timeouts(Coordinator* self) {
+Task<void> Coordinator::check_timeouts_periodically(Coordinator* self) {
   runtime::Executor& executor = self->services_.environment.executor;
   const Duration pause = std::chrono::milliseconds(self->options_.timeout_check_ms);
   while (co_await runtime::sleep_until(executor, executor.now() + pause, self->stop_.token())) {
@@ -167,15 +167,15 @@ Task<void> Coordinator::watch_timeouts(Coordinator* self) {
     // them.
     self->runtime_.on_metadata(*self->image_);
     const TimestampMs time = self->services_.environment.clock.wall_ms();
-    self->timeouts_.begin_round();
+    self->timeouts_.begin_scan();
     self->for_each([&](const std::string& id, const TxnState& state) {
-      if (!self->timeouts_.is_due(id, state, time, executor.now())) return;
+      if (!self->timeouts_.is_timed_out(id, state, time, executor.now())) return;
       self->tasks_.spawn(&Coordinator::abort_timed_out, self, id, state.producer);
     });
   }
 }
 
-Task<void> Coordinator::watch_retention(Coordinator* self) {
+Task<void> Coordinator::expire_ids_periodically(Coordinator* self) {
   runtime::Executor& executor = self->services_.environment.executor;
   const Duration pause = std::chrono::milliseconds(self->options_.retention_check_ms);
   while (co_await runtime::sleep_until(executor, executor.now() + pause, self->stop_.token())) {

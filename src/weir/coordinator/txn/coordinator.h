@@ -71,8 +71,8 @@ class Coordinator final : public metadata::MetadataSubscriber {
   template <typename Decide>
   Task<Result<Producer>> execute(std::string id, Decide decide);
   static Task<void> abort_timed_out(Coordinator* self, std::string id, Producer producer);
-  static Task<void> watch_timeouts(Coordinator* self);
-  static Task<void> watch_retention(Coordinator* self);
+  static Task<void> check_timeouts_periodically(Coordinator* self);
+  static Task<void> expire_ids_periodically(Coordinator* self);
 
   RuntimeServices services_;
   ProducerIds& producer_ids_;

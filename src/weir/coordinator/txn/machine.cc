@@ -7,7 +7,7 @@ namespace {
 
 Decision reject(ErrorCode code) { return {.error = code}; }
 Decision succeed(const Producer& producer) { return {.producer = producer}; }
-constexpr Decision kNeedsId{.needs_id = true};
+constexpr Decision kNeedsProducerId{.needs_producer_id = true};
 
 ProducerEpoch epoch_after(ProducerEpoch epoch) { return epoch.value() == INT16_MAX ? epoch : epoch.next(); }
 
@@ -20,10 +20,10 @@ TxnState changed(const TxnState& state, TimestampMs time) {
 }
 
 Decision new_producer(const Init& request, const Now& now) {
-  if (now.fresh_id == kNoProducerId) return kNeedsId;
+  if (now.new_producer_id == kNoProducerId) return kNeedsProducerId;
   TxnState next;
-  next.producer = {now.fresh_id, ProducerEpoch(0)};
-  next.previous_id = now.fresh_id;
+  next.producer = {now.new_producer_id, ProducerEpoch(0)};
+  next.previous_id = now.new_producer_id;
   next.timeout_ms = request.timeout_ms;
   next.updated = now.time;
   return {.producer = next.producer, .next = next};
@@ -54,10 +54,10 @@ Decision next_epoch(const TxnState& state, const Init& request, const Now& now) 
     return {.producer = state.producer, .next = next};
   }
   const bool is_exhausted = state.producer.epoch >= kLastEpoch;
-  if (is_exhausted && now.fresh_id == kNoProducerId) return kNeedsId;
+  if (is_exhausted && now.new_producer_id == kNoProducerId) return kNeedsProducerId;
   next.previous_epoch = request.expected ? state.producer.epoch : kNoProducerEpoch;
   next.producer =
-      is_exhausted ? Producer{now.fresh_id, ProducerEpoch(0)} : Producer{state.producer.id, state.producer.epoch.next()};
+      is_exhausted ? Producer{now.new_producer_id, ProducerEpoch(0)} : Producer{state.producer.id, state.producer.epoch.next()};
   return {.producer = next.producer, .next = next};
 }
 
@@ -68,8 +68,8 @@ Decision prepare(const TxnState& state, Status status, TxnVersion txn_version, c
   next.txn_version = txn_version;
   if (txn_version == TxnVersion::kVersion1) return {.next = next};
   if (state.producer.epoch >= kLastEpoch) {
-    if (now.fresh_id == kNoProducerId) return kNeedsId;
-    next.next_id = now.fresh_id;
+    if (now.new_producer_id == kNoProducerId) return kNeedsProducerId;
+    next.next_id = now.new_producer_id;
   }
   next.producer.epoch = epoch_after(state.producer.epoch);
   next.previous_epoch = state.producer.epoch;
@@ -127,7 +127,7 @@ Decision init(const TxnState* state, const Init& request, const Now& now) {
   if (state->status != Status::kOngoing) return next_epoch(*state, request, now);
   // A different epoch means that the producer is fenced. It must not abort its successor's transaction.
   if (request.expected && request.expected->epoch != state->producer.epoch) return reject(ErrorCode::kProducerFenced);
-  Decision fenced = fence(*state, request.fencing, now);
+  Decision fenced = fence(*state, request.fencing_version, now);
   fenced.error = ErrorCode::kConcurrentTransactions;
   return fenced;
 }

@@ -21,11 +21,11 @@ namespace weir::coordinator::txn {
 
 struct Now {
   TimestampMs time = kNoTimestamp;
-  ProducerId fresh_id = kNoProducerId;  // an unused producer ID; set after a decision with `needs_producer_id`
+  ProducerId new_producer_id = kNoProducerId;  // an unused producer ID; set after a decision with `needs_producer_id`
 };
 
 struct Decision {
-  bool needs_id = false;  // if true, no decision was made; call again with Now::new_producer_id set
+  bool needs_producer_id = false;  // if true, no decision was made; call again with Now::new_producer_id set
   ErrorCode error = ErrorCode::kNone;
   Producer producer;             // the producer ID and epoch to return to the client
   std::optional<TxnState> next;  // the state to write; the response waits until it is committed
@@ -35,7 +35,7 @@ struct Decision {
 struct Init {
   int32_t timeout_ms = 0;
   std::optional<Producer> expected;
-  TxnVersion fencing = TxnVersion::kVersion1;
+  TxnVersion fencing_version = TxnVersion::kVersion1;
 };
 // Errors: kConcurrentTransactions (the previous transaction must end first; the client retries), kProducerFenced.
 Decision init(const TxnState* state, const Init& request, const Now& now);

@@ -122,8 +122,8 @@ TEST(TxnMachine, prepare_bumps_the_epoch_in_version_2) {
 TEST(TxnMachine, exhausted_epochs_allocate_a_new_id) {
   TxnState open = in(Status::kOngoing);
   open.producer = producer(INT16_MAX - 1);
-  EXPECT_TRUE(end(&open, {open.producer, true, TxnVersion::kVersion2}, now()).needs_id);
-  EXPECT_TRUE(fence(open, TxnVersion::kVersion2, now()).needs_id);
+  EXPECT_TRUE(end(&open, {open.producer, true, TxnVersion::kVersion2}, now()).needs_producer_id);
+  EXPECT_TRUE(fence(open, TxnVersion::kVersion2, now()).needs_producer_id);
   const Decision ended = end(&open, {open.producer, true, TxnVersion::kVersion2}, now(kFresh));
   ASSERT_TRUE(ended.next);
   EXPECT_EQ(ended.next->producer, producer(INT16_MAX)) << "epoch of the markers";
@@ -137,7 +137,7 @@ TEST(TxnMachine, exhausted_epochs_allocate_a_new_id) {
 
   TxnState empty = in(Status::kEmpty);
   empty.producer = producer(INT16_MAX - 1);
-  EXPECT_TRUE(init(&empty, {.timeout_ms = 1}, now()).needs_id);
+  EXPECT_TRUE(init(&empty, {.timeout_ms = 1}, now()).needs_producer_id);
   EXPECT_EQ(init(&empty, {.timeout_ms = 1}, now(kFresh)).producer, producer(0, kFresh));
   const Decision resumes = init(&empty, {.timeout_ms = 1, .expected = empty.producer}, now(kFresh));
   ASSERT_TRUE(resumes.next);
@@ -147,7 +147,7 @@ TEST(TxnMachine, exhausted_epochs_allocate_a_new_id) {
 // Property: each new producer fences the previous one. A recovering producer gets one epoch bump, and a retry returns the same
 // epoch.
 TEST(TxnMachine, init_fences_the_previous_producer) {
-  EXPECT_TRUE(init(nullptr, {.timeout_ms = 9}, now()).needs_id);
+  EXPECT_TRUE(init(nullptr, {.timeout_ms = 9}, now()).needs_producer_id);
   const Decision first = init(nullptr, {.timeout_ms = 9}, now(kFresh));
   EXPECT_EQ(first.producer, producer(0, kFresh));
   ASSERT_TRUE(first.next);
@@ -166,7 +166,7 @@ TEST(TxnMachine, init_fences_the_previous_producer) {
 TEST(TxnMachine, init_aborts_the_open_transaction) {
   for (const TxnVersion txn_version : {TxnVersion::kVersion1, TxnVersion::kVersion2}) {
     const TxnState open = in(Status::kOngoing);
-    const Decision fenced = init(&open, {.timeout_ms = 9, .expected = {}, .fencing = txn_version}, now());
+    const Decision fenced = init(&open, {.timeout_ms = 9, .expected = {}, .fencing_version = txn_version}, now());
     EXPECT_EQ(fenced.error, ErrorCode::kConcurrentTransactions);
     ASSERT_TRUE(fenced.next);
     EXPECT_EQ(fenced.next->status, Status::kPrepareAbort);
@@ -193,8 +193,8 @@ TEST(TxnMachine, times_out_when_the_clock_is_set_back) {
   TimeoutTracker tracker;
   const TimestampMs an_hour_ago = kNow - 3'600'000;
   const auto is_due_at = [&](Duration time) {
-    tracker.begin_round();
-    return tracker.is_due("a", open, an_hour_ago, MonoTime{} + time);
+    tracker.begin_scan();
+    return tracker.is_timed_out("a", open, an_hour_ago, MonoTime{} + time);
   };
   const Duration timeout = std::chrono::milliseconds(open.timeout_ms);
   EXPECT_FALSE(is_due_at(0s));

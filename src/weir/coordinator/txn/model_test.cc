@@ -47,7 +47,7 @@ class Model {
  public:
   Model(uint64_t seed, TxnVersion txn_version, bool doubles_ends)
       : prng_(seed), txn_version_(txn_version), doubles_ends_(doubles_ends) {
-    decide([&] { return init(nullptr, {.timeout_ms = 9, .expected = std::nullopt, .fencing = txn_version_}, now_); });
+    decide([&] { return init(nullptr, {.timeout_ms = 9, .expected = std::nullopt, .fencing_version = txn_version_}, now_); });
     state_->producer.epoch = ProducerEpoch(32'764);
   }
 
@@ -92,10 +92,10 @@ class Model {
 
   template <typename Decide>
   Decision decide(Decide decide) {
-    now_.fresh_id = kNoProducerId;
+    now_.new_producer_id = kNoProducerId;
     Decision decision = decide();
-    if (decision.needs_id) {
-      now_.fresh_id = next_id_ = next_id_.next();
+    if (decision.needs_producer_id) {
+      now_.new_producer_id = next_id_ = next_id_.next();
       decision = decide();
     }
     if (decision.next) write(*decision.next);
@@ -136,7 +136,7 @@ class Model {
     }
   }
   void come() {
-    Init request{.timeout_ms = 9, .expected = std::nullopt, .fencing = txn_version_};
+    Init request{.timeout_ms = 9, .expected = std::nullopt, .fencing_version = txn_version_};
     if (client_.producer.id != kNoProducerId) request.expected = client_.producer;
     const Decision decision = decide([&] { return init(state(), request, now_); });
     if (decision.error == ErrorCode::kProducerFenced) client_ = {.number = client_.number + 1};

@@ -4,7 +4,7 @@
 
 namespace weir::coordinator::txn {
 
-bool TimeoutTracker::is_due(const std::string& id, const TxnState& state, TimestampMs wall, MonoTime now) {
+bool TimeoutTracker::is_timed_out(const std::string& id, const TxnState& state, TimestampMs wall, MonoTime now) {
   if (!has_timeout(state)) return false;
   OpenTransaction seen{state.producer.epoch, state.started, now};
   const auto known = previous_.find(id);
@@ -12,7 +12,7 @@ bool TimeoutTracker::is_due(const std::string& id, const TxnState& state, Timest
     seen.since = known->second.since;
   }
   open_[id] = seen;
-  return is_timed_out(state, wall) || now - seen.since > std::chrono::milliseconds(state.timeout_ms);
+  return txn::is_timed_out(state, wall) || now - seen.since > std::chrono::milliseconds(state.timeout_ms);
 }
 
 }  // namespace weir::coordinator::txn

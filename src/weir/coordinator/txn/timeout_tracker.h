@@ -17,8 +17,8 @@ class TimeoutTracker {
  public:
   // Must be called before each scan of all transactions. Stops tracking the IDs that the previous scan did not pass to
   // is_timed_out().
-  void begin_round() { previous_ = std::exchange(open_, {}); }
-  bool is_due(const std::string& id, const TxnState& state, TimestampMs wall, MonoTime now);
+  void begin_scan() { previous_ = std::exchange(open_, {}); }
+  bool is_timed_out(const std::string& id, const TxnState& state, TimestampMs wall, MonoTime now);
 
  private:
   struct OpenTransaction {

@@ -71,8 +71,8 @@ Task<Response> consumer_group_describe(HandlerContext& context, const protocol::
       result.error_code = id.empty() ? ErrorCode::kInvalidGroupId : ErrorCode::kUnsupportedVersion;
       continue;
     }
-    const Result<void> settled = co_await groups.wait_committed(id);
-    const Result<const ConsumerGroup*> found = settled ? groups.consumer_groups().find(id) : fail(settled.error());
+    const Result<void> committed = co_await groups.wait_committed(id);
+    const Result<const ConsumerGroup*> found = committed ? groups.consumer_groups().find(id) : fail(committed.error());
     if (!found) {
       result.error_code = found.error().code();
       result.error_message = error_message_of(found.error());

@@ -48,8 +48,8 @@ Task<ShareDescribed> share_group_describe(HandlerContext& context, const protoco
       result.error_code = id.empty() ? ErrorCode::kInvalidGroupId : ErrorCode::kUnsupportedVersion;
       continue;
     }
-    const Result<void> settled = co_await groups.wait_committed(id);
-    const auto found = settled ? groups.share_groups().find(id) : fail(settled.error());
+    const Result<void> committed = co_await groups.wait_committed(id);
+    const auto found = committed ? groups.share_groups().find(id) : fail(committed.error());
     if (!found) {
       result.error_code = found.error().code();
       result.error_message = error_message_of(found.error());

@@ -101,7 +101,7 @@ class ShareFetchPass {
     if (!may_read_topic_id(context_, row.at.topic)) co_return fail(ErrorCode::kTopicAuthorizationFailed);
     WEIR_CO_TRY(row.shared, context_.services().shares.find({session_.key.group, row.at.topic, row.at.partition}));
     const rpc::Patience patience{Deadline::at(context_.now() + kStateReadTimeout), context_.request().stop};
-    WEIR_CO_CHECK(co_await row.shared->ready(patience));
+    WEIR_CO_CHECK(co_await row.shared->wait_loaded(patience));
     const share::SharePartitionDriver::FetchParams limits{.holder = session_.holder,
                                                           .records_max = request_.max_records - records_,
                                                           .is_strict_limit = request_.share_acquire_mode == kExactRecords,

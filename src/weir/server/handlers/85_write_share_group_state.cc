@@ -12,7 +12,7 @@ Task<protocol::WriteShareGroupStateResponse> write_share_group_state(HandlerCont
   return handle_share_state_request<protocol::WriteShareGroupStateResponse>(
       context, request, [](ShareStatePartition& state_partition, const ShareKey& key, const auto& requested, auto&) {
         coordinator::share::StateUpdate update{
-            .start = requested.start_offset, .settled = requested.delivery_complete_count, .batches = {}};
+            .start = requested.start_offset, .delivery_complete_count = requested.delivery_complete_count, .batches = {}};
         for (const auto& batch : requested.state_batches) {
           const auto state = static_cast<coordinator::share::RecordState>(batch.delivery_state);
           update.batches.push_back({batch.first_offset, batch.last_offset, state, batch.delivery_count});

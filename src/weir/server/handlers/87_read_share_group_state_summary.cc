@@ -17,7 +17,7 @@ Task<protocol::ReadShareGroupStateSummaryResponse> read_share_group_state_summar
         response.state_epoch = state->state_epoch;
         response.leader_epoch = state->leader_epoch;
         response.start_offset = state->start;
-        response.delivery_complete_count = state->settled;
+        response.delivery_complete_count = state->delivery_complete_count;
         return kNoOffset;
       });
 }

@@ -90,7 +90,7 @@ void report_creation_errors(StreamsResponse& response, std::vector<std::string> 
 Task<StreamsResponse> streams_group_heartbeat(HandlerContext& context, const protocol::StreamsGroupHeartbeatRequest& request) {
   StreamsResponse rejected;
   coordinator::GroupCoordinator& groups = context.services().groups;
-  if (!groups.group_context().has_streams()) {
+  if (!groups.group_context().is_streams_enabled()) {
     rejected.error_code = ErrorCode::kUnsupportedVersion;
     co_return rejected;
   }

@@ -34,12 +34,12 @@ Task<protocol::StreamsGroupDescribeResponse> streams_group_describe(HandlerConte
     Error why(ErrorCode::kNone);
     if (id.empty())
       why = Error(ErrorCode::kInvalidGroupId);
-    else if (!groups.group_context().has_streams())
+    else if (!groups.group_context().is_streams_enabled())
       why = Error(ErrorCode::kUnsupportedVersion);
     if (why.code() == ErrorCode::kNone) {
-      const Result<void> settled = co_await groups.wait_committed(id);
+      const Result<void> committed = co_await groups.wait_committed(id);
       const Result<const coordinator::streams::StreamsGroup*> found =
-          settled ? groups.streams_groups().find(id) : fail(settled.error());
+          committed ? groups.streams_groups().find(id) : fail(committed.error());
       if (found)
         result = coordinator::streams::describe((*found)->group(), (*found)->volatile_state());
       else

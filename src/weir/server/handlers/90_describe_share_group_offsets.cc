@@ -51,9 +51,9 @@ Task<void> describe_one(HandlerContext* context, coordinator::share::ShareKey ke
   }
   row->start_offset = state->start;
   row->leader_epoch = state->leader_epoch;
-  if (state->start == kNoOffset || state->settled < 0 || context->version() < 1) co_return;
+  if (state->start == kNoOffset || state->delivery_complete_count < 0 || context->version() < 1) co_return;
   const Result<Offset> end = co_await end_of(context, std::move(topic), index, patience);
-  if (end) row->lag = std::max<int64_t>(0, *end - state->start - state->settled);
+  if (end) row->lag = std::max<int64_t>(0, *end - state->start - state->delivery_complete_count);
 }
 
 // The requested topics, or all topics of the group.

@@ -39,7 +39,7 @@ void write_owned(Rows& rows, const std::vector<OwnedUnit<TopicPartition>>& held)
       rows.back().assignment_epochs.emplace();
     }
     rows.back().partitions.push_back(one.unit.partition);
-    rows.back().assignment_epochs->push_back(one.since);
+    rows.back().assignment_epochs->push_back(one.assignment_epoch);
   }
 }
 
@@ -53,7 +53,7 @@ struct Applier {
       group = std::move(none);
       return;
     }
-    group.is_recorded = true;
+    group.has_epoch_record = true;
     group.epoch = change.value->epoch;
     group.metadata_hash = change.value->metadata_hash;
   }

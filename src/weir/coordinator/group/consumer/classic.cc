@@ -91,7 +91,8 @@ Result<JoinDecision> try_join(const State& group, VolatileState& volatile_state,
     volatile_state.deadlines.remove(requester.replaces);
   }
   MemberUpdate member_update(group, context, requester);
-  WEIR_CHECK(member_update.update(updated_metadata(requester.member, event, *subscription), volatile_state.topics_seen));
+  WEIR_CHECK(
+      member_update.update(updated_metadata(requester.member, event, *subscription), volatile_state.applied_topics_offset));
   member_update.update_target();
   const Partitions owned = owned_by(*subscription, context.image);
   member_update.reconcile_member(&owned);
@@ -108,7 +109,7 @@ Result<JoinDecision> try_join(const State& group, VolatileState& volatile_state,
                             group::describe_member(member.client_id, member.client_host, member.id)};
   Records more = std::move(member_update).take_records();
   std::ranges::move(more, std::back_inserter(decision.records));
-  decision.topics_seen = context.topics_changed;
+  decision.applied_topics_offset = context.topics_change_offset;
   return decision;
 }
 
@@ -166,7 +167,7 @@ JoinDecision join(const State& group, VolatileState& volatile_state, const Heart
   if (decision) return std::move(*decision);
   return {.reply = {.error = decision.error().code(), .member_id = event.member_id},
           .records = {},
-          .topics_seen = volatile_state.topics_seen};
+          .applied_topics_offset = volatile_state.applied_topics_offset};
 }
 
 group::SyncReply sync(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,

@@ -15,7 +15,7 @@ namespace weir::coordinator::consumer {
 struct JoinDecision {
   group::JoinReply reply;  // valid once the records are committed
   Records records;
-  Offset topics_seen = kNoOffset;
+  Offset applied_topics_offset = kNoOffset;
 };
 // Errors, in the reply: kMemberIdRequired, kInconsistentGroupProtocol, kUnknownMemberId, kFencedInstanceId, kGroupMaxSizeReached.
 JoinDecision join(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const group::Join& event);

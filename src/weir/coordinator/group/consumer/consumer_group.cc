@@ -22,7 +22,7 @@ std::string_view removal_reason(DeadlineKind kind) {
 
 // Checks every record type: after compaction, any of them can be replayed first.
 bool ConsumerGroup::is_deleted() const {
-  return !state_.is_recorded && state_.members.empty() && state_.targets.empty() && state_.patterns.empty() &&
+  return !state_.has_epoch_record && state_.members.empty() && state_.targets.empty() && state_.patterns.empty() &&
          state_.target_epoch == modern::kFirstEpoch;
 }
 

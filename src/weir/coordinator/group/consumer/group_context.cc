@@ -49,8 +49,8 @@ GroupContext::GroupContext(metadata::StaticConfig fixed, BrokerId self, PlantedC
   }
   if (assignors_.empty()) assignors_ = {&uniform_, &range_};
   const std::string protocols = metadata::effective_broker_value(context, "group.coordinator.rebalance.protocols").value_or("");
-  is_configured_ = std::ranges::count(split_list(protocols), "consumer") > 0;
-  has_streams_ = std::ranges::count(split_list(protocols), "streams") > 0;
+  is_consumer_configured_ = std::ranges::count(split_list(protocols), "consumer") > 0;
+  is_streams_configured_ = std::ranges::count(split_list(protocols), "streams") > 0;
   const std::string policy =
       ascii_lower(metadata::effective_broker_value(context, "group.consumer.migration.policy").value_or(""));
   config_.may_upgrade = policy == "bidirectional" || policy == "upgrade";
@@ -68,7 +68,7 @@ void GroupContext::on_metadata(const metadata::MetadataDelta& delta, metadata::I
 }
 
 void GroupContext::on_topics(metadata::ImageRef image) {
-  topics_changed_ = image->offset;
+  topics_change_offset_ = image->offset;
   image_ = std::move(image);
 }
 
@@ -79,7 +79,7 @@ int64_t GroupContext::number(std::string_view option) const {
 HeartbeatContext GroupContext::heartbeat_context(std::string_view group, group::Now now) const {
   const metadata::ConfigContext configs = config_context();
   const group::GroupValues values(configs, group);
-  HeartbeatContext context{*image_, topics_changed_, config_, now};
+  HeartbeatContext context{*image_, topics_change_offset_, config_, now};
   context.config.heartbeat_interval_ms = static_cast<int32_t>(values.number(kHeartbeatInterval));
   context.config.session_timeout_ms = values.number(kSessionTimeout);
   context.config.assignment_interval_ms = values.number(kAssignmentInterval);

@@ -30,11 +30,11 @@ class GroupContext {
   HeartbeatContext heartbeat_context(std::string_view group, group::Now now) const;
   const metadata::MetadataImage& image() const { return *image_; }
   metadata::ConfigContext config_context() const { return {*image_, fixed_, self_}; }
-  Offset topics_changed() const { return topics_changed_; }
+  Offset topics_change_offset() const { return topics_change_offset_; }
   // Whether streams.version is finalized and the broker's configuration enables the streams protocol.
-  bool has_streams() const { return has_streams_ && image_->feature_level("streams.version") > 0; }
+  bool is_streams_enabled() const { return is_streams_configured_ && image_->feature_level("streams.version") > 0; }
   // Whether group.version is finalized and the broker's configuration enables the consumer protocol.
-  bool is_enabled() const { return is_configured_ && image_->feature_level("group.version") > 0; }
+  bool is_enabled() const { return is_consumer_configured_ && image_->feature_level("group.version") > 0; }
   const PlantedConsumerBugs& planted() const { return planted_; }
   bool has_assignor(std::string_view name) const;
   std::string_view default_assignor() const { return assignors_.front()->name(); }
@@ -45,13 +45,13 @@ class GroupContext {
   metadata::StaticConfig fixed_;
   BrokerId self_;
   PlantedConsumerBugs planted_;
-  bool is_configured_ = true;
-  bool has_streams_ = true;
+  bool is_consumer_configured_ = true;
+  bool is_streams_configured_ = true;
   UniformAssignor uniform_;
   RangeAssignor range_;
   std::vector<const modern::Assignor*> assignors_;
   metadata::ImageRef image_;
-  Offset topics_changed_{0};
+  Offset topics_change_offset_{0};
   GroupConfig config_;  // the settings that are fixed at startup
 };
 

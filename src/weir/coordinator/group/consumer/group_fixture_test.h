@@ -55,7 +55,7 @@ struct GroupFixture {
     Decision decision = consumer::heartbeat(consumer_group->group(), consumer_group->volatile_state(), context, event);
     if (decision.response.error == ErrorCode::kNone) {
       log(modern::write(decision.records).value());
-      consumer_group->volatile_state().topics_seen = decision.topics_seen;
+      consumer_group->volatile_state().applied_topics_offset = decision.applied_topics_offset;
     }
     return std::move(decision.response);
   }

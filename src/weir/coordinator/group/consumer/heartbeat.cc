@@ -109,7 +109,7 @@ Result<Decision> leave(const State& group, VolatileState& volatile_state, const 
   Decision left;
   left.response.member_id = event.member_id;
   left.response.epoch = event.epoch;
-  left.topics_seen = volatile_state.topics_seen;
+  left.applied_topics_offset = volatile_state.applied_topics_offset;
   const Member* member = group.member(event.member_id);
   if (event.instance_id) {
     WEIR_TRY(member, static_requester(group, event));
@@ -124,7 +124,7 @@ Result<Decision> leave(const State& group, VolatileState& volatile_state, const 
   MemberAssignment kept = member->assignment;
   kept.epoch = modern::kStaticLeaveEpoch;
   kept.revoking.clear();
-  for (OwnedUnit<TopicPartition>& held : kept.owned) held.since = 0;
+  for (OwnedUnit<TopicPartition>& held : kept.owned) held.assignment_epoch = 0;
   left.records.push_back(assignment_record(group.id, member->id, kept));
   return left;
 }
@@ -135,7 +135,7 @@ int32_t next_interval_ms(const State& group, const HeartbeatContext& context, co
   const int32_t interval_ms = context.config.heartbeat_interval_ms;
   const bool is_target_new =
       member_update.target_epoch() != group.target_epoch || context.now.wall - group.target_time < interval_ms;
-  if (member_update.member().assignment.is_at(member_update.epoch()) && !is_target_new) return interval_ms;
+  if (member_update.member().assignment.is_reconciled_to(member_update.epoch()) && !is_target_new) return interval_ms;
   const auto members =
       static_cast<int32_t>(std::min<size_t>(group.members.size(), INT32_MAX));  // limits the group to 1,000 heartbeats/s
   return std::min(std::max(members, kMinIntervalMs), interval_ms);
@@ -152,7 +152,7 @@ Result<Decision> report(const State& group, VolatileState& volatile_state, const
   Decision decision;
   if (!requester.replaces.empty()) replace_static_member(decision.records, group, requester);
   MemberUpdate member_update(group, context, requester);
-  WEIR_CHECK(member_update.update(updated_metadata(requester.member, event), volatile_state.topics_seen));
+  WEIR_CHECK(member_update.update(updated_metadata(requester.member, event), volatile_state.applied_topics_offset));
   member_update.update_target();
   member_update.reconcile_member(event.owned ? &*event.owned : nullptr);
   const Member& member = member_update.member();
@@ -177,7 +177,7 @@ Result<Decision> report(const State& group, VolatileState& volatile_state, const
                             group::describe_member(member.client_id, member.client_host, member.id)};
   Records more = std::move(member_update).take_records();
   std::ranges::move(more, std::back_inserter(decision.records));
-  decision.topics_seen = context.topics_changed;
+  decision.applied_topics_offset = context.topics_change_offset;
   return decision;
 }
 
@@ -229,7 +229,7 @@ CommitCheck check_commit(const State& group, std::string_view member_id, int32_t
 
 ErrorCode may_commit(const Member& member, int32_t epoch, const TopicPartition& partition) {
   const OwnedUnit<TopicPartition>* held = member.assignment.find(partition);
-  if (held != nullptr && epoch >= held->since) return ErrorCode::kNone;
+  if (held != nullptr && epoch >= held->assignment_epoch) return ErrorCode::kNone;
   return member.classic ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
 }
 
@@ -243,8 +243,8 @@ ErrorCode check_fetch(const State& group, std::string_view member_id, int32_t ep
 std::string_view state_of(const State& group) {
   if (group.members.empty()) return "Empty";
   if (group.epoch > group.target_epoch) return "Assigning";
-  const bool done =
-      std::ranges::all_of(group.members, [&](const auto& row) { return row.second.assignment.is_at(group.target_epoch); });
+  const bool done = std::ranges::all_of(
+      group.members, [&](const auto& row) { return row.second.assignment.is_reconciled_to(group.target_epoch); });
   return done ? "Stable" : "Reconciling";
 }
 

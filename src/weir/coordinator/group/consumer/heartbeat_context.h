@@ -34,7 +34,7 @@ struct GroupConfig {
 // The inputs of one state machine call. Must not be kept across an await.
 struct HeartbeatContext {
   const metadata::MetadataImage& image;
-  Offset topics_changed;  // metadata offset of the last change to topics, partitions or replicas
+  Offset topics_change_offset;  // metadata offset of the last change to topics, partitions or replicas
   GroupConfig config;
   group::Now now;
   const group::TopicVisibility* visibility = nullptr;  // topics visible to the requesting member; null means all topics
@@ -43,8 +43,8 @@ struct HeartbeatContext {
 // Group state that is not stored in the log.
 struct VolatileState {
   modern::Deadlines deadlines;
-  Offset topics_seen = kNoOffset;  // the last `topics_changed` that the group epoch reflects
-  group::Cause cause;              // cause of the last epoch bump
+  Offset applied_topics_offset = kNoOffset;  // the last `topics_change_offset` that the group epoch reflects
+  group::Cause cause;                        // cause of the last epoch bump
 };
 
 }  // namespace weir::coordinator::consumer

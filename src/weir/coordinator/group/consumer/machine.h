@@ -40,7 +40,7 @@ struct HeartbeatResponse {
 struct Decision {
   HeartbeatResponse response;
   Records records;
-  Offset topics_seen = kNoOffset;  // the caller copies this to VolatileState when it queues the records
+  Offset applied_topics_offset = kNoOffset;  // the caller copies this to VolatileState when it queues the records
 };
 
 // Processes a heartbeat. `group` may be new and empty if the member epoch is 0. Errors, in the response: kUnknownMemberId,

@@ -47,14 +47,14 @@ bool MemberUpdate::is_pattern_used_by_others(const std::string& pattern) const {
                              [&](const auto& row) { return row.second.pattern == pattern && is_other(row.second); });
 }
 
-Result<void> MemberUpdate::update(MemberMetadata member_metadata, Offset topics_seen) {
+Result<void> MemberUpdate::update(MemberMetadata member_metadata, Offset applied_topics_offset) {
   static_cast<MemberMetadata&>(after_) = std::move(member_metadata);
   const bool is_known = group_.member(current_id()) != nullptr;
   if (!is_known || static_cast<const MemberMetadata&>(after_) != before_)
     records_.push_back(member_metadata_record(group_.id, after_));
-  const bool topics_changed = after_.topics != before_.topics;
+  const bool topics_change_offset = after_.topics != before_.topics;
   const bool pattern_changed = after_.pattern != before_.pattern;
-  subscription_changed_ = topics_changed || pattern_changed;
+  subscription_changed_ = topics_change_offset || pattern_changed;
   bool bumps_epoch = subscription_changed_;
   if (pattern_changed) bumps_epoch = drop_pattern() || bumps_epoch;
   if (!after_.pattern.empty() && !patterns_.contains(after_.pattern)) {
@@ -63,7 +63,7 @@ Result<void> MemberUpdate::update(MemberMetadata member_metadata, Offset topics_
   }
   WEIR_TRY(const bool refreshed, refresh_patterns());
   bumps_epoch = bumps_epoch || refreshed;
-  if (!bumps_epoch && topics_seen == context_.topics_changed) return {};
+  if (!bumps_epoch && applied_topics_offset == context_.topics_change_offset) return {};
   const int64_t metadata_hash = modern::metadata_hash(topics_of_group(), context_.image);
   if (!bumps_epoch && metadata_hash == group_.metadata_hash) return {};
   cause_ = !is_known               ? "joined"
@@ -106,7 +106,7 @@ Result<bool> MemberUpdate::refresh_patterns() {
   for (const auto& [pattern, matched] : group_.patterns) {
     if (!patterns_.contains(pattern)) continue;
     const int64_t age_ms = context_.now.wall - matched.resolved_at;
-    const bool has_new_topics = context_.topics_changed.value() > matched.version && age_ms > kPatternMinIntervalMs;
+    const bool has_new_topics = context_.topics_change_offset.value() > matched.version && age_ms > kPatternMinIntervalMs;
     if (!has_new_topics && age_ms <= context_.config.pattern_refresh_ms) continue;
     WEIR_TRY(const bool found, resolve_pattern(pattern));
     differs = differs || found;

@@ -24,8 +24,8 @@ class MemberUpdate {
   MemberUpdate(const State& group, const HeartbeatContext& context, const Requester& requester);
 
   // Sets the member's metadata. Bumps the group epoch if the subscription has changed, or if the subscribed topics have changed
-  // since `topics_seen`. Errors: kInvalidRegularExpression.
-  Result<void> update(MemberMetadata member_metadata, Offset topics_seen);
+  // since `applied_topics_offset`. Errors: kInvalidRegularExpression.
+  Result<void> update(MemberMetadata member_metadata, Offset applied_topics_offset);
   // Computes a new target assignment if the current one is outdated and the assignment interval has passed.
   void update_target();
   // Moves the member toward its target assignment. `owned` is the partitions reported in the request, or null if omitted.

@@ -61,8 +61,8 @@ struct ResolvedPattern {
 struct State : modern::Group<Member> {
   std::map<std::string, ResolvedPattern, std::less<>> patterns;
   std::map<TopicPartition, std::string> owners;
-  bool is_recorded = false;     // the group's epoch record is in the log
-  bool has_topic_list = false;  // record type 4, written by Kafka 4.0; deleted at the next epoch bump
+  bool has_epoch_record = false;  // the group's epoch record is in the log
+  bool has_topic_list = false;    // record type 4, written by Kafka 4.0; deleted at the next epoch bump
 
   size_t classic_count() const {
     return static_cast<size_t>(std::ranges::count_if(members, [](const auto& row) { return row.second.classic.has_value(); }));

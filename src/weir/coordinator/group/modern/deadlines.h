@@ -47,23 +47,23 @@ class Deadlines {
   void clear() { members_.clear(); }
   MonoTime next() const { return next_; }
 
-  struct Due {
+  struct Expiration {
     std::string member;
     DeadlineKind kind;
   };
   // Returns one entry per member that has an expired deadline. The member's deadlines are retained until remove() is called.
-  std::vector<Due> due(MonoTime now) {
-    std::vector<Due> late;
+  std::vector<Expiration> expired(MonoTime now) {
+    std::vector<Expiration> expirations;
     next_ = kFarFuture;
     for (const auto& [member, times] : members_) {
       const auto first = std::ranges::min_element(times);
       if (*first <= now) {
-        late.push_back({member, static_cast<DeadlineKind>(first - times.begin())});
+        expirations.push_back({member, static_cast<DeadlineKind>(first - times.begin())});
       } else {
         next_ = std::min(next_, *first);
       }
     }
-    return late;
+    return expirations;
   }
 
  private:
@@ -82,14 +82,14 @@ class Deadlines {
 
 // Returns the members from expired() that are still in the group, and removes the deadlines of the others.
 template <typename Group>
-std::vector<Deadlines::Due> expired_members(Deadlines& deadlines, const Group& group, MonoTime now) {
-  std::vector<Deadlines::Due> late = deadlines.due(now);
-  std::erase_if(late, [&](const Deadlines::Due& due) {
-    const bool is_gone = group.member(due.member) == nullptr;
-    if (is_gone) deadlines.remove(due.member);
-    return is_gone;
+std::vector<Deadlines::Expiration> expired_members(Deadlines& deadlines, const Group& group, MonoTime now) {
+  std::vector<Deadlines::Expiration> expirations = deadlines.expired(now);
+  std::erase_if(expirations, [&](const Deadlines::Expiration& expiration) {
+    const bool is_removed = group.member(expiration.member) == nullptr;
+    if (is_removed) deadlines.remove(expiration.member);
+    return is_removed;
   });
-  return late;
+  return expirations;
 }
 
 }  // namespace weir::coordinator::modern

@@ -57,8 +57,8 @@ TEST(Reconcile, revokes_before_advancing_the_epoch) {
   EXPECT_EQ(done.epoch, 6);
   EXPECT_EQ(done.previous_epoch, 5);
   EXPECT_EQ(units(done.owned), Units({1, 4}));
-  EXPECT_EQ(done.find(1)->since, 5);
-  EXPECT_EQ(done.find(4)->since, 6);
+  EXPECT_EQ(done.find(1)->assignment_epoch, 5);
+  EXPECT_EQ(done.find(4)->assignment_epoch, 6);
 }
 
 // Property: a partition owned by another member is assigned only after it is released. Fails if a partition has two owners.
@@ -97,14 +97,14 @@ TEST(Deadlines, report_expired_members) {
   EXPECT_EQ(deadlines.next(), start + 5s);
   deadlines.cancel("b", DeadlineKind::kRevoke);
   deadlines.set("a", DeadlineKind::kHeartbeat, start + 15s);
-  EXPECT_TRUE(deadlines.due(start + 10s).empty());
+  EXPECT_TRUE(deadlines.expired(start + 10s).empty());
   EXPECT_EQ(deadlines.next(), start + 15s);
-  const auto late = deadlines.due(start + 30s);
+  const auto late = deadlines.expired(start + 30s);
   ASSERT_EQ(late.size(), 2u);
   EXPECT_EQ(late[0].member, "a");
   deadlines.remove("a");
   deadlines.remove("b");
-  EXPECT_TRUE(deadlines.due(start + 99s).empty());
+  EXPECT_TRUE(deadlines.expired(start + 99s).empty());
   EXPECT_EQ(deadlines.next(), kFarFuture);
 }
 

@@ -20,7 +20,7 @@ namespace weir::coordinator::modern {
 template <typename Unit>
 struct OwnedUnit {
   Unit unit;
-  int32_t since = 0;  // member epoch at assignment; commits with this or a later epoch are valid
+  int32_t assignment_epoch = 0;  // member epoch at assignment; commits with this or a later epoch are valid
   friend bool operator==(const OwnedUnit&, const OwnedUnit&) = default;
 };
 
@@ -39,7 +39,7 @@ struct MemberAssignment {
     }
     return nullptr;
   }
-  bool is_at(int32_t target_epoch) const { return state == MemberState::kStable && epoch == target_epoch; }
+  bool is_reconciled_to(int32_t target_epoch) const { return state == MemberState::kStable && epoch == target_epoch; }
   friend bool operator==(const MemberAssignment&, const MemberAssignment&) = default;
 };
 
@@ -124,8 +124,8 @@ MemberAssignment<Unit> compute_next_assignment(const MemberAssignment<Unit>& mem
 // Returns the member's assignment after a heartbeat; equal to `member` if it cannot make progress yet.
 template <typename Unit>
 MemberAssignment<Unit> reconcile(const MemberAssignment<Unit>& member, const ReconcileInput<Unit>& input) {
-  if (member.is_at(input.epoch) && !input.subscription_changed) return member;
-  if (member.is_at(input.epoch)) return detail::drop_unsubscribed(member, input);
+  if (member.is_reconciled_to(input.epoch) && !input.subscription_changed) return member;
+  if (member.is_reconciled_to(input.epoch)) return detail::drop_unsubscribed(member, input);
   if (member.state == MemberState::kUnrevokedPartitions && detail::owns_any(input, member.revoking)) {
     return input.subscription_changed ? detail::drop_unsubscribed(member, input) : member;
   }

@@ -5,13 +5,13 @@ namespace weir::coordinator::streams {
 namespace {
 
 void release_tasks(State& group, const Member& member) {
-  std::erase_if(group.holders, [&](const auto& row) { return row.second.member == member.id; });
+  std::erase_if(group.owners, [&](const auto& row) { return row.second.member == member.id; });
 }
 
 void claim_tasks(State& group, const Member& member) {
   for (const auto* list : {&member.assignment.owned, &member.assignment.revoking}) {
     for (const OwnedUnit<AssignedTask>& held : *list) {
-      group.holders.emplace(held.unit.task, Holder{member.id, member.process_id, held.unit.role});
+      group.owners.emplace(held.unit.task, TaskOwner{member.id, member.process_id, held.unit.role});
     }
   }
 }
@@ -20,8 +20,8 @@ void read_owned(std::vector<OwnedUnit<AssignedTask>>& held, Role role, const aut
   for (const auto& row : rows) {
     const bool has_epochs = row.assignment_epochs && row.assignment_epochs->size() == row.partitions.size();
     for (size_t at = 0; at < row.partitions.size(); ++at) {
-      const int32_t since = has_epochs ? (*row.assignment_epochs)[at] : std::max(epoch, 0);
-      held.push_back({{role, {row.subtopology_id, row.partitions[at]}}, since});
+      const int32_t assignment_epoch = has_epochs ? (*row.assignment_epochs)[at] : std::max(epoch, 0);
+      held.push_back({{role, {row.subtopology_id, row.partitions[at]}}, assignment_epoch});
     }
   }
 }
@@ -36,7 +36,7 @@ void write_owned(Rows& rows, Role role, const std::vector<OwnedUnit<AssignedTask
       if (role == Role::kActive) rows.back().assignment_epochs.emplace();
     }
     rows.back().partitions.push_back(one.unit.task.partition);
-    if (role == Role::kActive) rows.back().assignment_epochs->push_back(one.since);
+    if (role == Role::kActive) rows.back().assignment_epochs->push_back(one.assignment_epoch);
   }
 }
 
@@ -53,7 +53,7 @@ struct Applier {
       group = std::move(none);
       return;
     }
-    group.is_recorded = true;
+    group.has_epoch_record = true;
     group.epoch = change.value->epoch;
     group.metadata_hash = change.value->metadata_hash;
     group.validated_epoch = change.value->validated_topology_epoch;
@@ -134,11 +134,11 @@ Record tombstone_of(Key key) {
 }  // namespace
 
 bool State::is_owned_by_other(const AssignedTask& assigned, const MemberMetadata& member) const {
-  const auto [first, last] = holders.equal_range(assigned.task);
+  const auto [first, last] = owners.equal_range(assigned.task);
   return std::any_of(first, last, [&](const auto& row) {
-    const Holder& holder = row.second;
-    if (holder.member == member.id) return false;
-    return (assigned.role == Role::kActive && holder.role == Role::kActive) || holder.process == member.process_id;
+    const TaskOwner& owner = row.second;
+    if (owner.member == member.id) return false;
+    return (assigned.role == Role::kActive && owner.role == Role::kActive) || owner.process == member.process_id;
   });
 }
 

@@ -160,14 +160,16 @@ class MemberUpdate {
   }
 
   void update_configured_topology(const Topology& topology) {
-    if (volatile_state_.configured_topology && group_.topology && volatile_state_.topics_seen == context_.topics_changed) return;
+    if (volatile_state_.configured_topology && group_.topology &&
+        volatile_state_.applied_topics_offset == context_.topics_change_offset)
+      return;
     const std::set<std::string> topics = topics_of(topology);
     volatile_state_.metadata_hash = modern::metadata_hash({topics.begin(), topics.end()}, context_.image);
     volatile_state_.configured_topology = configure_topics(topology, [&](const std::string& name) -> std::optional<int32_t> {
       const metadata::Topic* const topic = context_.image.topic(name);
       return topic == nullptr ? std::nullopt : std::optional(topic->partition_count());
     });
-    volatile_state_.topics_seen = context_.topics_changed;
+    volatile_state_.applied_topics_offset = context_.topics_change_offset;
   }
 
   Result<void> check_tasks(const AssignedTasks& owned) const {
@@ -205,10 +207,10 @@ class MemberUpdate {
   }
 
   void update_target() {
-    if (group_.members.empty() && volatile_state_.first_target_at <= context_.now.mono) {
-      volatile_state_.first_target_at = group::after(context_.now.mono, context_.config.initial_delay_ms);
+    if (group_.members.empty() && volatile_state_.initial_delay_end <= context_.now.mono) {
+      volatile_state_.initial_delay_end = group::after(context_.now.mono, context_.config.initial_delay_ms);
     }
-    if (context_.now.mono < volatile_state_.first_target_at) {
+    if (context_.now.mono < volatile_state_.initial_delay_end) {
       add_status(Status::kAssignmentDelayed, "Assignment delayed due to the configured initial rebalance delay.");
       return target_.clear();
     }
@@ -419,7 +421,7 @@ ErrorCode may_commit(const State& group, const Member& member, int32_t epoch, co
   const std::string* const reader = group.topology ? find_subtopology(*group.topology, topic) : nullptr;
   if (reader == nullptr) return ErrorCode::kStaleMemberEpoch;
   const OwnedUnit<AssignedTask>* const held = member.assignment.find({Role::kActive, {*reader, partition}});
-  return held != nullptr && epoch >= held->since ? ErrorCode::kNone : ErrorCode::kStaleMemberEpoch;
+  return held != nullptr && epoch >= held->assignment_epoch ? ErrorCode::kNone : ErrorCode::kStaleMemberEpoch;
 }
 
 ErrorCode check_fetch(const State& group, std::string_view member_id, int32_t epoch) {
@@ -432,8 +434,8 @@ std::string_view state_of(const State& group) {
   if (group.members.empty()) return "Empty";
   if (!group.topology || group.topology->epoch != group.validated_epoch) return "NotReady";
   if (group.epoch > group.target_epoch) return "Assigning";
-  const bool done =
-      std::ranges::all_of(group.members, [&](const auto& row) { return row.second.assignment.is_at(group.target_epoch); });
+  const bool done = std::ranges::all_of(
+      group.members, [&](const auto& row) { return row.second.assignment.is_reconciled_to(group.target_epoch); });
   return done ? "Stable" : "Reconciling";
 }
 

@@ -27,7 +27,7 @@ struct GroupConfig {
 
 struct HeartbeatContext {
   const metadata::MetadataImage& image;
-  Offset topics_changed;  // metadata offset of the last change to topics or partitions
+  Offset topics_change_offset;  // metadata offset of the last change to topics or partitions
   const GroupConfig& config;
   group::Now now;
 };
@@ -35,10 +35,10 @@ struct HeartbeatContext {
 // Group state that is not stored in the log.
 struct VolatileState {
   modern::Deadlines deadlines;
-  Offset topics_seen = kNoOffset;  // the last `topics_changed` that the configured topology and the hash reflect
+  Offset applied_topics_offset = kNoOffset;  // the last `topics_change_offset` that the configured topology and the hash reflect
   std::optional<ConfiguredTopology> configured_topology;
   int64_t metadata_hash = 0;
-  MonoTime first_target_at{};
+  MonoTime initial_delay_end{};
   std::string shutdown_requester;  // the member that requested an application shutdown, or empty
   int32_t endpoint_epoch = 0;      // bumped when the tasks of a member with an endpoint change
   group::Cause cause;              // cause of the last epoch bump

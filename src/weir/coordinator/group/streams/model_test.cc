@@ -137,7 +137,7 @@ class Model {
     now_.mono = now_.mono + time;
     now_.wall += time / 1ms;
     std::vector<std::string> late;
-    for (const modern::Deadlines::Due& due : volatile_state_.deadlines.due(now_.mono)) late.push_back(due.member);
+    for (const modern::Deadlines::Expiration& due : volatile_state_.deadlines.expired(now_.mono)) late.push_back(due.member);
     for (const std::string& id : late) std::erase_if(instances_, [&](const Instance& one) { return one.id == id; });
     write(remove(group_, volatile_state_, late));
   }

@@ -48,7 +48,7 @@ struct Member : MemberMetadata {
   MemberAssignment assignment;  // current epoch and tasks (record type 22)
 };
 
-struct Holder {
+struct TaskOwner {
   std::string member;
   std::string process;
   Role role;
@@ -58,8 +58,8 @@ struct State : modern::Group<Member, AssignedTasks> {
   std::optional<Topology> topology;                     // the topology sent by the first member
   int32_t validated_epoch = -1;                         // the topology epoch if the topics match the topology, else -1
   std::map<std::string, std::string> assignor_options;  // the options used for the last target
-  std::multimap<TaskId, Holder> holders;
-  bool is_recorded = false;  // the group's epoch record is in the log
+  std::multimap<TaskId, TaskOwner> owners;
+  bool has_epoch_record = false;  // the group's epoch record is in the log
 
   // Whether the task is unavailable to `member`, because another member runs it as active and `assigned` is also active, or
   // because another member in the same process runs it in any role.

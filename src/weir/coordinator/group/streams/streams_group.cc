@@ -7,7 +7,7 @@ namespace weir::coordinator::streams {
 
 // Checks every record type: after compaction, any of them can be replayed first.
 bool StreamsGroup::is_deleted() const {
-  return !state_.is_recorded && state_.members.empty() && state_.targets.empty() && !state_.topology &&
+  return !state_.has_epoch_record && state_.members.empty() && state_.targets.empty() && !state_.topology &&
          state_.target_epoch == modern::kFirstEpoch;
 }
 
