@@ -150,7 +150,7 @@ std::map<uint64_t, JobSpec> jobs_of(const Objects& objects) {
   return jobs;
 }
 
-void move_to_new_job(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen) {
+void isolate_dataflows(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen) {
   split_off_where(
       objects, [&](const JobMember& member) { return member.dataflow != nullptr && is_chosen(member.job(), *member.dataflow); });
 }

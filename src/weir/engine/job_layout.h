@@ -32,7 +32,7 @@ struct JobSpec {
 std::map<uint64_t, JobSpec> jobs_of(const Objects& objects);
 
 // Moves the chosen dataflows, and their readers in the same job, to a new job. Does nothing if that would move the whole job.
-void move_to_new_job(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen);
+void isolate_dataflows(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen);
 void normalize_jobs(Objects& objects);
 
 // Maps each job that `next` adds by a split to the job of `before` that has its state. `fresh` names the dataflows without state.

@@ -82,7 +82,7 @@ Task<Result<void>> JobManager::start_stored(Unauthorized unauthorized) {
   // Objects may have been paused, or become invalid, since their jobs were stored.
   Objects next = store_.objects();
   unauthorized_ = std::move(unauthorized);
-  move_to_new_job(next, [&](uint64_t, const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
+  isolate_dataflows(next, [&](uint64_t, const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
   normalize_jobs(next);
   if (next.file.next_job == store_.objects().file.next_job) {
     co_await reconcile();
@@ -128,7 +128,7 @@ Task<Result<void>> JobManager::set_unauthorized(Unauthorized unauthorized) {
   }
   unauthorized_ = std::move(unauthorized);
   Objects next = store_.objects();
-  move_to_new_job(next, [&](uint64_t, const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
+  isolate_dataflows(next, [&](uint64_t, const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
   if (next.file.next_job != store_.objects().file.next_job) co_return co_await commit(std::move(next));
   co_await reconcile();
   co_return Result<void>();

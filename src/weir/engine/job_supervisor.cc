@@ -74,7 +74,7 @@ void JobSupervisor::isolate_failure(uint64_t id, const RunningJob& job, Objects&
   if (status.over_limit) return pause_for_memory(id, job, *status.over_limit, next);
   const uint64_t jobs_before = next.file.next_job;
   if (!status.failed_topic.empty())
-    move_to_new_job(next, [&](uint64_t of, const DataflowDefinition& dataflow) {
+    isolate_dataflows(next, [&](uint64_t of, const DataflowDefinition& dataflow) {
       return of == id && reads_topic(dataflow, status.failed_topic);
     });
   if (next.file.next_job != jobs_before) return;
