@@ -97,7 +97,7 @@ TEST(AuditTrail, is_bounded) {
   AuditEntry refused = entry("new");
   refused.outcome = "refused";
   trail.aggregate(refused);
-  EXPECT_EQ(trail.lost(), 8u);
+  EXPECT_EQ(trail.dropped(), 8u);
   EXPECT_THAT(trail.take(kThen, true), SizeIs(AuditTrail::kQueuedMax + AuditTrail::kAggregatesMax));
   AuditEntry longest = entry("login");
   longest.resource = std::string(AuditTrail::kTextMax - 1, 'x') + "\xC3\xA9";

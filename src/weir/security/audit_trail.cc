@@ -19,7 +19,7 @@ void shorten(std::string& text) {
 void AuditTrail::append(AuditEntry entry) {
   if (!is_enabled_) return;
   if (queue_.size() >= kQueuedMax) {
-    ++lost_;
+    ++dropped_;
     is_unwritable_ = true;
     return;
   }
@@ -41,19 +41,19 @@ void AuditTrail::aggregate(AuditEntry entry) {
   }
   // Failures may use only half of the slots, so that a flood of them cannot displace successful logins.
   if (aggregates_.size() >= (entry.outcome.empty() ? kAggregatesMax : kAggregatesMax / 2)) {
-    lost_ += entry.count;
+    dropped_ += entry.count;
     return;
   }
   aggregates_.emplace(std::move(kind), std::move(entry));
   available_.notify_all();
 }
 
-std::vector<AuditEntry> AuditTrail::take(TimestampMs now, bool is_last) {
+std::vector<AuditEntry> AuditTrail::take(TimestampMs now, bool is_final) {
   std::vector<AuditEntry> taken = std::exchange(queue_, {});
   taken_ = appended_;
   for (auto counted = aggregates_.begin(); counted != aggregates_.end();) {
     AuditEntry& entry = counted->second;
-    if (!is_last && now >= entry.at && now - entry.at < kAggregationWindowMs) {
+    if (!is_final && now >= entry.at && now - entry.at < kAggregationWindowMs) {
       ++counted;
       continue;
     }

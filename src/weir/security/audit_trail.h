@@ -56,11 +56,11 @@ class AuditTrail {
 
   // Removes and returns the queued entries and the aggregates whose window has ended, or all aggregates if `is_final`. The result
   // has at most kQueuedMax + kAggregatesMax entries.
-  std::vector<AuditEntry> take(TimestampMs now, bool is_last = false);
+  std::vector<AuditEntry> take(TimestampMs now, bool is_final = false);
   // Notified when an entry is queued or a new aggregate begins.
   runtime::WaitQueue& entries_available() { return available_; }
   bool is_empty() const { return queue_.empty() && aggregates_.empty(); }
-  uint64_t lost() const { return lost_; }
+  uint64_t dropped() const { return dropped_; }
 
   // Called by the writer when the entries from take() are in the log.
   void mark_flushed();
@@ -86,7 +86,7 @@ class AuditTrail {
   uint64_t flushed_ = 0;
   std::vector<AuditEntry> queue_;
   std::map<AggregateKey, AuditEntry> aggregates_;
-  uint64_t lost_ = 0;
+  uint64_t dropped_ = 0;
   runtime::WaitQueue available_;
   runtime::WaitQueue flush_waiters_;  // callers of flush()
 };

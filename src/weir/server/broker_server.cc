@@ -129,7 +129,7 @@ Task<void> BrokerServer::serve_connection(BrokerServer* self, size_t index, std:
 }
 
 void BrokerServer::receive(UnauthenticatedConnection& one, size_t connections_max) {
-  unauthenticated_.enter(one);
+  unauthenticated_.add(one);
   if (unauthenticated_.size() <= std::max<size_t>(1, connections_max / kUnauthenticatedShare)) return;
   Connection& oldest = unauthenticated_.evict_oldest();
   refusals_.say(services_.environment.executor.now(),
@@ -141,7 +141,7 @@ void BrokerServer::receive(UnauthenticatedConnection& one, size_t connections_ma
 Task<void> BrokerServer::on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) {
   if (!delta.scram_changed() && !delta.tokens_changed()) co_return;
   logins_.token_key = metadata::token_key(services_.static_config);
-  logins_.newest = image;
+  logins_.latest_image = image;
   const security::ImageCredentials credentials(*image, logins_.token_key);
   open_.for_each([&](Connection& connection) { connection.look_again(credentials); });
 }

@@ -160,7 +160,7 @@ Task<Result<void>> Connection::take_frame(SharedBytes frame) {
   WEIR_CO_TRY(Request request, read_request(std::move(frame), session_, heard_));
   request.info.stop = stop_.token();
   co_await dispatch(std::move(request), frame_bytes);
-  if (!is_outside()) unauthenticated_.leave();
+  if (!is_outside()) unauthenticated_.remove();
   co_return Result<void>();
 }
 
@@ -181,7 +181,7 @@ Task<Result<void>> Connection::take_login_message(const SharedBytes& frame) {
                                                              failed_authentication_delay(services_), stop_.token());
   if (!reply) co_return fail(reply.error());
   if (reply->principal) log_in(session_, *reply->principal);
-  if (!is_outside()) unauthenticated_.leave();
+  if (!is_outside()) unauthenticated_.remove();
   SharedBytes framed = SharedBytes::allocate(protocol::kFrameSizeBytes + reply->message.size());
   store_be(framed.mutable_view().data(), static_cast<int32_t>(reply->message.size()));
   std::ranges::copy(reply->message, framed.mutable_view().begin() + protocol::kFrameSizeBytes);

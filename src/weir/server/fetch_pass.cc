@@ -126,7 +126,7 @@ bool FetchPass::may_read(const FetchKey& key) const {
   const metadata::Topic* const topic = is_by_name ? nullptr : context_.image().topic(key.topic_id);
   if (!is_by_name && topic == nullptr) return true;
   if (context_.may(security::Operation::kRead, security::topic(is_by_name ? key.topic : topic->name))) return true;
-  audit::count_denial(context_);
+  audit::record_denial(context_);
   return false;
 }
 

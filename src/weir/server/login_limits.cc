@@ -27,25 +27,25 @@ Duration FailedLogins::count(std::string_view address, std::string_view user, Du
     recent_ = Failures();
     since_ = now;
   }
-  int doublings = failure(key_of('a', address, "")).times++;
-  if (!user.empty()) doublings = std::max(doublings, failure(key_of('u', "", user)).times++);
+  int doublings = failure(key_of('a', address, "")).count++;
+  if (!user.empty()) doublings = std::max(doublings, failure(key_of('u', "", user)).count++);
   Duration wait = initial_delay;
-  for (; doublings > 0 && wait < kWaitMax; --doublings) wait *= 2;
-  wait = std::max(initial_delay, std::min(wait, kWaitMax));
-  if (!user.empty()) failure(key_of('b', address, user)).waits_until = now + wait;
+  for (; doublings > 0 && wait < kDelayMax; --doublings) wait *= 2;
+  wait = std::max(initial_delay, std::min(wait, kDelayMax));
+  if (!user.empty()) failure(key_of('b', address, user)).retry_at = now + wait;
   return wait;
 }
 
 MonoTime FailedLogins::next_attempt(std::string_view address, std::string_view user) const {
   const uint64_t key = key_of('b', address, user);
   for (const Failures* known : {&recent_, &previous_}) {
-    if (const auto found = known->find(key); found != known->end()) return found->second.waits_until;
+    if (const auto found = known->find(key); found != known->end()) return found->second.retry_at;
   }
   return {};
 }
 
 bool LoginLimits::is_still_valid(const auth::CredentialRef& credential) const {
-  return newest == nullptr || credential.is_still_valid(security::ImageCredentials(*newest, token_key));
+  return latest_image == nullptr || credential.is_still_valid(security::ImageCredentials(*latest_image, token_key));
 }
 
 }  // namespace weir::server

@@ -22,7 +22,7 @@ namespace weir::server {
 // An attacker can therefore delay a user's valid attempts only from the user's own address.
 class FailedLogins {
  public:
-  static constexpr Duration kWaitMax = 5s;
+  static constexpr Duration kDelayMax = 5s;
   static constexpr Duration kRetention = 1min;  // minimum retention of a failure; the maximum is twice this
   static constexpr size_t kNamesMax = 10'000;   // when exceeded, the older half is discarded
 
@@ -34,8 +34,8 @@ class FailedLogins {
 
  private:
   struct Failure {
-    int times = 0;
-    MonoTime waits_until;
+    int count = 0;
+    MonoTime retry_at;
   };
   using Failures = std::unordered_map<uint64_t, Failure>;  // keyed by hash: names are untrusted and may be long
   Failure& failure(uint64_t key);
@@ -50,7 +50,7 @@ struct LoginLimits {
 
   FailedLogins failures;
   runtime::Semaphore hashing{kHashingMax};
-  metadata::ImageRef newest;  // possibly not yet published; null until the first image arrives
+  metadata::ImageRef latest_image;  // possibly not yet published; null until the first image arrives
   std::string token_key;
 
   // False if the credential was changed or deleted during the exchange.

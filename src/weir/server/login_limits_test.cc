@@ -40,7 +40,7 @@ TEST(FailedLogins, memory_is_bounded_under_a_flood_of_names) {
   const MonoTime now = MonoTime() + 60min;
   for (size_t i = 0; i < 3 * FailedLogins::kNamesMax; ++i) {
     const Duration wait = failures.count("10.0.0.1", "user " + std::to_string(i), kFirst, now);
-    if (i > 10) ASSERT_EQ(wait, FailedLogins::kWaitMax) << i;
+    if (i > 10) ASSERT_EQ(wait, FailedLogins::kDelayMax) << i;
   }
   EXPECT_LE(failures.size(), 2 * FailedLogins::kNamesMax + 6);
 }

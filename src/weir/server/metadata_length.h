@@ -7,7 +7,7 @@
 namespace weir::server {
 
 // The length is counted in UTF-16 code units, as in Java, so the same strings pass as in Kafka.
-inline bool is_longer_than(std::string_view metadata, int32_t units_max) {
+inline bool exceeds_utf16_length(std::string_view metadata, int32_t units_max) {
   if (metadata.size() <= static_cast<size_t>(units_max)) return false;  // UTF-8 never has fewer bytes than units
   const auto units = [](char c) { return (c & 0xC0) == 0x80 ? 0 : (c & 0xF8) == 0xF0 ? 2 : 1; };
   int64_t length = 0;

@@ -33,7 +33,7 @@ void filter_response(const HandlerContext& context, protocol::FetchResponse& res
     const metadata::Topic* const known = topic.topic_id.is_zero() ? nullptr : context.image().topic(topic.topic_id);
     const std::string_view name = known == nullptr ? std::string_view(topic.topic) : std::string_view(known->name);
     if (!name.empty() && context.may(Operation::kRead, security::topic(name))) continue;
-    audit::count_denial(context);
+    audit::record_denial(context);
     const ErrorCode why = name.empty() ? ErrorCode::kUnknownTopicId : ErrorCode::kTopicAuthorizationFailed;
     for (auto& partition : topic.partitions) partition = refused_fetch(partition.partition_index, why);
   }
@@ -79,7 +79,7 @@ Task<Result<void>> proxy(HandlerContext& context, const rpc::Call* call, const R
   Response denied;
   const bool is_allowed = access::guard(context, allowed, denied);
   const bool has_denials = !is_allowed || access::has_denials(denied);
-  if (has_denials) audit::count_denial(context);
+  if (has_denials) audit::record_denial(context);
   if (!is_allowed || (has_denials && is_empty_request(allowed))) {
     response = std::move(denied);
     co_return Result<void>();

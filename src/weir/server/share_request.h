@@ -57,7 +57,7 @@ int32_t lock_ms_of(HandlerContext& context, std::string_view group);
 
 // If `row` has a leadership error, adds the current leader and its endpoint to the response.
 template <typename Row, typename Response>
-void hint_share_leader(const HandlerContext& context, const ShareTopicPartition& at, Row& row, Response& response) {
+void add_share_leader_hint(const HandlerContext& context, const ShareTopicPartition& at, Row& row, Response& response) {
   if (row.error_code != ErrorCode::kNotLeaderOrFollower && row.error_code != ErrorCode::kFencedLeaderEpoch) return;
   const metadata::Topic* const topic = context.image().topic(at.topic);
   const metadata::Partition* const partition = topic == nullptr ? nullptr : topic->partition(at.partition);

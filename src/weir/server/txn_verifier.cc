@@ -116,22 +116,22 @@ Task<void> TxnVerifier::verify(TransactionClient client, std::vector<VerifiedPar
     }
     if (!awaits_markers(pending) || executor.now() >= latest || patience.stop.stop_requested()) co_return;
     const Deadline next = Deadline::at(std::min(latest, executor.now() + pause));
-    const bool is_notified = co_await await_markers(client.producer_id, next, patience.stop);
+    const bool is_notified = co_await wait_for_markers(client.producer_id, next, patience.stop);
     // The coordinator learns of the markers at the same time and may lag slightly, so retry soon.
     pause = is_notified ? kFirstPause : pause * 2;
   }
 }
 
-Task<bool> TxnVerifier::await_markers(ProducerId producer, Deadline deadline, runtime::StopToken stop) {
-  const Result<void> notified = co_await awaited_[producer].wait(environment_.executor, deadline, stop);
-  const auto mine = awaited_.find(producer);
-  if (mine != awaited_.end() && mine->second.empty()) awaited_.erase(mine);
+Task<bool> TxnVerifier::wait_for_markers(ProducerId producer, Deadline deadline, runtime::StopToken stop) {
+  const Result<void> notified = co_await marker_waiters_[producer].wait(environment_.executor, deadline, stop);
+  const auto mine = marker_waiters_.find(producer);
+  if (mine != marker_waiters_.end() && mine->second.empty()) marker_waiters_.erase(mine);
   co_return notified.has_value();
 }
 
-void TxnVerifier::markers_written(ProducerId producer) {
-  const auto awaited = awaited_.find(producer);
-  if (awaited != awaited_.end()) awaited->second.notify_all();
+void TxnVerifier::on_markers_written(ProducerId producer) {
+  const auto awaited = marker_waiters_.find(producer);
+  if (awaited != marker_waiters_.end()) awaited->second.notify_all();
 }
 
 }  // namespace weir::server

@@ -61,7 +61,7 @@ class TxnVerifier {
   Task<void> verify(TransactionClient client, std::vector<VerifiedPartition>* partitions, rpc::Patience patience);
 
   // Reports that markers of `producer` were committed on this broker, so its next transaction may be able to begin.
-  void markers_written(ProducerId producer);
+  void on_markers_written(ProducerId producer);
 
  private:
   std::vector<VerifiedPartition*> acquire_guards(const TransactionClient& client,
@@ -70,12 +70,12 @@ class TxnVerifier {
                                   const rpc::Patience& patience);
   Result<BrokerId> coordinator_of(const std::string& transactional_id) const;
   // Returns false on timeout or cancellation.
-  Task<bool> await_markers(ProducerId producer, Deadline deadline, runtime::StopToken stop);
+  Task<bool> wait_for_markers(ProducerId producer, Deadline deadline, runtime::StopToken stop);
 
   runtime::Environment& environment_;
   metadata::MetadataService& metadata_;
   coordinator::Peers* peers_ = nullptr;
-  std::map<ProducerId, runtime::WaitQueue> awaited_;  // producers waiting for markers
+  std::map<ProducerId, runtime::WaitQueue> marker_waiters_;  // producers waiting for markers
 };
 
 }  // namespace weir::server

@@ -14,9 +14,9 @@ class UnauthenticatedConnections;
 class UnauthenticatedConnection final : public ListHook {
  public:
   explicit UnauthenticatedConnection(Connection& connection) : connection_(connection) {}
-  ~UnauthenticatedConnection() { leave(); }
+  ~UnauthenticatedConnection() { remove(); }
   // Removes this entry from the list. Called when the client has authenticated or disconnected. Idempotent.
-  void leave();
+  void remove();
 
  private:
   friend class UnauthenticatedConnections;
@@ -26,7 +26,7 @@ class UnauthenticatedConnection final : public ListHook {
 
 class UnauthenticatedConnections {
  public:
-  void enter(UnauthenticatedConnection& entry) {
+  void add(UnauthenticatedConnection& entry) {
     WEIR_ASSERT(entry.list_ == nullptr);
     entry.list_ = this;
     waiting_.push_back(entry);
@@ -43,7 +43,7 @@ class UnauthenticatedConnections {
   size_t count_ = 0;
 };
 
-inline void UnauthenticatedConnection::leave() {
+inline void UnauthenticatedConnection::remove() {
   if (list_ == nullptr) return;
   unlink();
   --list_->count_;
@@ -52,7 +52,7 @@ inline void UnauthenticatedConnection::leave() {
 
 inline Connection& UnauthenticatedConnections::evict_oldest() {
   UnauthenticatedConnection& oldest = waiting_.front();
-  oldest.leave();
+  oldest.remove();
   return oldest.connection_;
 }
 

@@ -50,7 +50,7 @@ AuditWriter::AuditWriter(NodeContext& context, const Broker& broker)
 Task<Result<void>> AuditWriter::serve() {
   const security::AuditTrail& trail = broker_.services().audit;
   context_.metrics.gauge("weir_audit_lost", "Audit entries dropped since startup because the queue was full.", {},
-                         [&trail] { return static_cast<double>(trail.lost()); });
+                         [&trail] { return static_cast<double>(trail.dropped()); });
   context_.metrics.gauge("weir_audit_waiting", "Audit entries not yet written to the audit topic.", {},
                          [&trail] { return static_cast<double>(trail.unflushed()); });
   context_.metrics.gauge("weir_audit_rejecting_changes",

@@ -106,7 +106,7 @@ class HttpQuotas::MeteredResponse final : public http::BodySource {
     // A live event is built after the delay, so that it is current. The end of a result is not delayed.
     if (meter_->is_live()) co_await meter_->throttle(gone);
     Usage use;
-    std::string piece = co_await server::timed_start(source_->next(gone), meter_->quotas(), &use.busy);
+    std::string piece = co_await server::timed_start(source_->next(gone), meter_->quotas(), &use.cpu_time);
     if (!piece.empty() && !meter_->is_live()) co_await meter_->throttle(std::move(gone));
     use.fetched_bytes = piece.size();
     meter_->charge(use);
@@ -135,8 +135,8 @@ Task<http::Response> HttpQuotas::handle_as(auth::Caller caller, http::Request re
   std::optional<MeteredBody> body;
   if (stores && request.reader != nullptr) request.reader = &body.emplace(*meter, *request.reader, stop_.token());
   Usage use;
-  http::Response response =
-      co_await server::timed_start(next_handler_.handle_as(std::move(caller), std::move(request)), meter->quotas(), &use.busy);
+  http::Response response = co_await server::timed_start(next_handler_.handle_as(std::move(caller), std::move(request)),
+                                                         meter->quotas(), &use.cpu_time);
   if (!stores) use.fetched_bytes = response.body.size();
   meter->charge(use);
   // The quota ended the upload partway through the body.

@@ -36,7 +36,7 @@ Task<bool> record_intent(HandlerContext& context, const Request& request, typena
   const bool is_unwritable = trail.is_unwritable();  // rejections are then only counted
   if (is_unwritable && is_owner) co_return true;
   if (is_unwritable) {
-    count_failure(context, name_of_api<Request>(), "", ErrorCode::kPolicyViolation);
+    record_failure(context, name_of_api<Request>(), "", ErrorCode::kPolicyViolation);
   } else {
     typename Request::Response intent_response;
     reject_all(request, intent_response, Error(ErrorCode::kPolicyViolation));
@@ -55,7 +55,7 @@ Task<typename Request::Response> audited(HandlerContext& context, const Request&
                                          Task<typename Request::Response> (*handler)(HandlerContext&, const Request&)) {
   security::AuditTrail& trail = context.services().audit;
   if (!trail.is_enabled() || context.on_controller()) co_return co_await handler(context, request);
-  const bool is_recorded_first = trail.is_required() && is_change(request);
+  const bool is_recorded_first = trail.is_required() && is_mutation(request);
   typename Request::Response response;
   if (is_recorded_first && !co_await record_intent(context, request, &response)) co_return response;
   response = co_await handler(context, request);

@@ -134,12 +134,12 @@ void AuditEntries::write(std::string target, std::string details, ErrorCode outc
   context_.services().audit.append(std::move(entry));
 }
 
-bool is_change(const protocol::CreateTopicsRequest& request) {
+bool is_mutation(const protocol::CreateTopicsRequest& request) {
   return !request.validate_only &&
          std::ranges::any_of(request.topics, [](const auto& topic) { return topic.name != kAuditTopic; });
 }
 
-void count_failure(const HandlerContext& context, std::string_view action, std::string target, ErrorCode error) {
+void record_failure(const HandlerContext& context, std::string_view action, std::string target, ErrorCode error) {
   security::AuditEntry entry = entry_of(context, action);
   entry.resource = std::move(target);
   entry.outcome = name_of(error);
@@ -316,7 +316,7 @@ void add_entries(AuditEntries& entries, const protocol::RemoveRaftVoterRequest& 
   entries.add(fmt::format("controller {}", request.voter_id), "", response.error_code);
 }
 
-void count_denial(const HandlerContext& context) {
+void record_denial(const HandlerContext& context) {
   const std::optional<Refusal>& refusal = context.refusal();
   if (!refusal) return;
   const Session& session = *context.request().session;

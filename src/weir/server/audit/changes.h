@@ -70,16 +70,16 @@ concept Audited = requires(AuditEntries& entries, const Request& request, const 
 };
 
 // Returns false for a validate-only request, and for the creation of the audit topic, which cannot be logged in advance.
-bool is_change(const protocol::CreateTopicsRequest& request);
+bool is_mutation(const protocol::CreateTopicsRequest& request);
 template <typename Request>
-bool is_change(const Request& request) {
+bool is_mutation(const Request& request) {
   if constexpr (requires { request.validate_only; }) return !request.validate_only;
   return true;
 }
 
 // Records a failed change, aggregated per minute, for requests that clients retry. `resource` may be empty.
-void count_failure(const HandlerContext& context, std::string_view action, std::string resource, ErrorCode error);
+void record_failure(const HandlerContext& context, std::string_view action, std::string resource, ErrorCode error);
 // Records the request's last authorization failure, aggregated per minute.
-void count_denial(const HandlerContext& context);
+void record_denial(const HandlerContext& context);
 
 }  // namespace weir::server::audit

@@ -81,7 +81,7 @@ Task<ErrorCode> create_automatically(HandlerContext& context, std::string name) 
     const protocol::CreateTopicsResponse checked = co_await ask_to_create(context, create);
     create.validate_only = false;
     error = error_of(checked);
-    if (error != ErrorCode::kNone) audit::count_failure(context, "CreateTopics", fmt::format("topic {}", create.topics[0].name), error);
+    if (error != ErrorCode::kNone) audit::record_failure(context, "CreateTopics", fmt::format("topic {}", create.topics[0].name), error);
   }
   if (error == ErrorCode::kNone) {
     const protocol::CreateTopicsResponse created = co_await audit::audited(context, create, &ask_to_create);

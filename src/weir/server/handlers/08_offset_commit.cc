@@ -49,7 +49,7 @@ std::vector<CommitSlot> gather(const HandlerContext& context, const OffsetCommit
       }
       slots.push_back({response.topics.size() - 1, answered.partitions.size() - 1});
       std::string metadata = partition.committed_metadata.value_or("");
-      if (is_longer_than(metadata, metadata_units_max)) {
+      if (exceeds_utf16_length(metadata, metadata_units_max)) {
         answer.error_code = ErrorCode::kOffsetMetadataTooLarge;
         continue;
       }

@@ -116,7 +116,7 @@ Task<WriteTxnMarkersResponse> write_txn_markers(HandlerContext& context, const W
       done = co_await marker.partition->wait_committed(marker.at, marker.epoch, deadline);
     if (!done) *marker.code = to_leader_error(done.error().code());
   }
-  for (const auto& marker : request.markers) context.services().txn_verifier.markers_written(marker.producer_id);
+  for (const auto& marker : request.markers) context.services().txn_verifier.on_markers_written(marker.producer_id);
   co_return response;
 }
 

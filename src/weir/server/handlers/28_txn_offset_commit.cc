@@ -43,7 +43,7 @@ std::vector<ErrorCode*> gather_offsets(const HandlerContext& context, const TxnO
         continue;
       }
       std::string metadata = partition.committed_metadata.value_or("");
-      if (is_longer_than(metadata, metadata_units_max)) {
+      if (exceeds_utf16_length(metadata, metadata_units_max)) {
         result.error_code = ErrorCode::kOffsetMetadataTooLarge;
         continue;
       }

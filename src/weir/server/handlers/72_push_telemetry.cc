@@ -17,7 +17,7 @@ Task<protocol::PushTelemetryResponse> push_telemetry(HandlerContext& context, co
     co_return response;
   }
   const ClientTelemetry::Push push{.subscription_id = request.subscription_id,
-                                   .is_last = request.terminating,
+                                   .is_terminating = request.terminating,
                                    .compression = request.compression_type,
                                    .metrics = request.metrics};
   const Result<void> taken =

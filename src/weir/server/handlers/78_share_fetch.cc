@@ -145,7 +145,7 @@ void put_share_row(const HandlerContext& context, FetchedShare& row, ShareFetchR
     result.acquired_records.push_back(
         {.first_offset = range.first, .last_offset = range.last, .delivery_count = range.deliveries});
   }
-  hint_share_leader(context, row.at, result, response);
+  add_share_leader_hint(context, row.at, result, response);
 }
 
 // Adds and removes the session's partitions as requested. Returns the new ones.

@@ -49,7 +49,7 @@ Task<ShareAcknowledgeResponse> share_acknowledge(HandlerContext& context, const 
     row.partition_index = at.partition;
     row.error_code = ends[i].code();
     if (!ends[i].message().empty()) row.error_message = ends[i].message();
-    hint_share_leader(context, at, row, response);
+    add_share_leader_hint(context, at, row, response);
   }
   co_return response;
 }

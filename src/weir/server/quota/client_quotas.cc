@@ -21,7 +21,7 @@ ClientQuotas::ClientQuotas(const Options& options, MetricRegistry& metrics) : op
     const std::string_view name = i == kConnections ? metadata::kConnectionRateQuota : metadata::name_of(static_cast<Quota>(i));
     const MetricLabels labels{{"quota", std::string(name)}};
     throttled_[i] = {
-        .times = &metrics.counter("weir_quota_throttled_total", "Requests and connections throttled by a quota.", labels),
+        .count = &metrics.counter("weir_quota_throttled_total", "Requests and connections throttled by a quota.", labels),
         .ms = &metrics.counter("weir_quota_throttle_time_ms_total",
                                "Time that clients were throttled by a quota, in milliseconds.", labels)};
   }
@@ -29,7 +29,7 @@ ClientQuotas::ClientQuotas(const Options& options, MetricRegistry& metrics) : op
 
 void ClientQuotas::count(size_t quota, Duration throttle_time) {
   if (throttle_time <= 0ms) return;
-  throttled_[quota].times->add();
+  throttled_[quota].count->add();
   throttled_[quota].ms->add(static_cast<uint64_t>(throttle_time / 1ms));
 }
 
@@ -93,8 +93,8 @@ Duration ClientQuotas::charge(const QuotaTable& quotas, const RequestInfo& reque
   if (use.fetched_bytes > 0) {
     throttle_time = std::max(throttle_time, charge_one(accounts, Quota::kFetch, static_cast<double>(use.fetched_bytes), now));
   }
-  if (use.busy > 0ns) {
-    const double percent = std::chrono::duration<double>(use.busy).count() * 100;
+  if (use.cpu_time > 0ns) {
+    const double percent = std::chrono::duration<double>(use.cpu_time).count() * 100;
     throttle_time = std::max(throttle_time, charge_one(accounts, Quota::kRequest, percent, now));
   }
   return throttle_time;

@@ -29,7 +29,7 @@ namespace weir::server {
 struct Usage {
   size_t produced_bytes = 0;  // size of a Produce request
   size_t fetched_bytes = 0;   // size of the response to a consumer's Fetch
-  Duration busy{0};           // CPU time on the broker's thread
+  Duration cpu_time{0};       // CPU time on the broker's thread
 };
 
 struct QuotaAccount {
@@ -77,12 +77,12 @@ class ClientQuotas {
   // Returns zero if a connection from `address` may be accepted now, and otherwise the throttle time.
   Duration admit_connection(const metadata::QuotaTable& quotas, const std::string& address, MonoTime now);
 
-  Duration busy_time() const { return options_.busy_clock == nullptr ? 0ns : options_.busy_clock(); }
+  Duration thread_cpu_time() const { return options_.busy_clock == nullptr ? 0ns : options_.busy_clock(); }
   size_t accounts() const { return accounts_.size(); }
 
  private:
   struct ThrottleCounters {
-    Counter* times = nullptr;
+    Counter* count = nullptr;
     Counter* ms = nullptr;
   };
   using AccountPtr = std::shared_ptr<QuotaAccount>;

@@ -115,9 +115,9 @@ TEST_F(ClientQuotasTest, connections_of_a_client_share_its_quota) {
 TEST_F(ClientQuotasTest, request_quota_is_a_percentage_of_one_thread) {
   limit("user", std::nullopt, "request_percentage", 10);
   Session session;
-  EXPECT_EQ(quotas.charge(table, request(session, "c"), {.busy = 1s}, kQuotaStart), 0ms);  // a tenth of the window
-  EXPECT_EQ(quotas.charge(table, request(session, "c"), {.busy = 20ms}, kQuotaStart), 200ms);
-  EXPECT_EQ(quotas.charge(table, request(session, "d"), {.busy = 5s}, kQuotaStart), 1s);
+  EXPECT_EQ(quotas.charge(table, request(session, "c"), {.cpu_time = 1s}, kQuotaStart), 0ms);  // a tenth of the window
+  EXPECT_EQ(quotas.charge(table, request(session, "c"), {.cpu_time = 20ms}, kQuotaStart), 200ms);
+  EXPECT_EQ(quotas.charge(table, request(session, "d"), {.cpu_time = 5s}, kQuotaStart), 1s);
 }
 
 // Property: each address is limited to its own connection rate, and rejected connections are not counted. Fails if a client that

@@ -12,16 +12,16 @@ namespace weir::server {
 template <typename T>
 class [[nodiscard]] TimedStart {
  public:
-  TimedStart(runtime::Task<T>::Awaiter task, const ClientQuotas& quotas, Duration* busy)
-      : task_(task), quotas_(quotas), busy_(busy) {}
+  TimedStart(runtime::Task<T>::Awaiter task, const ClientQuotas& quotas, Duration* cpu_time)
+      : task_(task), quotas_(quotas), cpu_time_(cpu_time) {}
 
   bool await_ready() const noexcept { return false; }
   std::coroutine_handle<> await_suspend(std::coroutine_handle<> awaiting) {
-    if (busy_ == nullptr) return task_.await_suspend(awaiting);
+    if (cpu_time_ == nullptr) return task_.await_suspend(awaiting);
     // The continuation is not set yet, so a task that completes without suspending returns here.
-    const Duration before = quotas_.busy_time();
+    const Duration before = quotas_.thread_cpu_time();
     task_.handle.resume();
-    *busy_ += quotas_.busy_time() - before;
+    *cpu_time_ += quotas_.thread_cpu_time() - before;
     if (task_.handle.done()) return awaiting;
     task_.handle.promise().continuation = awaiting;
     return std::noop_coroutine();
@@ -31,13 +31,13 @@ class [[nodiscard]] TimedStart {
  private:
   runtime::Task<T>::Awaiter task_;
   const ClientQuotas& quotas_;
-  Duration* busy_;
+  Duration* cpu_time_;
 };
 
 // `task` must outlive the await, which it does when it is created in the same expression.
 template <typename T>
-TimedStart<T> timed_start(runtime::Task<T>&& task, const ClientQuotas& quotas, Duration* busy) {
-  return TimedStart<T>(std::move(task).operator co_await(), quotas, busy);
+TimedStart<T> timed_start(runtime::Task<T>&& task, const ClientQuotas& quotas, Duration* cpu_time) {
+  return TimedStart<T>(std::move(task).operator co_await(), quotas, cpu_time);
 }
 
 }  // namespace weir::server

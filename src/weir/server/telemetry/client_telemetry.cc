@@ -149,7 +149,7 @@ Result<void> ClientTelemetry::check(Client& client, const Push& push, MonoTime n
   const bool is_in_time =
       is_first || !client.last_pushed || now - *client.last_pushed >= std::chrono::milliseconds(client.subscribed.interval_ms);
   if (is_in_time) client.last_pushed = now;
-  if (!is_in_time && !push.is_last) return fail(ErrorCode::kThrottlingQuotaExceeded);
+  if (!is_in_time && !push.is_terminating) return fail(ErrorCode::kThrottlingQuotaExceeded);
   if (push.subscription_id != client.subscribed.subscription_id) return fail(ErrorCode::kUnknownSubscriptionId);
   if (push.compression < 0 || push.compression >= codec::kCompressionCount) return fail(ErrorCode::kUnsupportedCompressionType);
   if (push.metrics.size() > push_bytes_max_) return fail(ErrorCode::kTelemetryTooLarge);
@@ -160,7 +160,7 @@ Result<void> ClientTelemetry::push(const metadata::MetadataImage& image, Uuid in
                                    const Push& push, MonoTime now) {
   Client& client = client_of(image, instance, identity, now);
   Result<void> taken = check(client, push, now);
-  client.is_terminated = push.is_last;
+  client.is_terminated = push.is_terminating;
   if (taken && !push.metrics.empty()) taken = store(client, push);
   client.last_error = taken ? ErrorCode::kNone : taken.error().code();
   return taken;

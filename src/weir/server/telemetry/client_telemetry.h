@@ -44,7 +44,7 @@ class ClientTelemetry {
   };
   struct Push {
     int32_t subscription_id = 0;
-    bool is_last = false;  // the client is terminating
+    bool is_terminating = false;  // the client is terminating
     int8_t compression = 0;
     ByteView metrics;
   };

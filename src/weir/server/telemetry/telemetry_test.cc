@@ -82,10 +82,10 @@ class ClientTelemetryTest : public ::testing::Test {
   static MetricsClient client(const std::string& id) {
     return {"instance", id, "apache-kafka-java", "4.3.1", "10.0.0.1", "4000"};
   }
-  Result<void> push(Uuid instance, const std::string& data, MonoTime now, int32_t id = 0, bool is_last = false) {
+  Result<void> push(Uuid instance, const std::string& data, MonoTime now, int32_t id = 0, bool is_terminating = false) {
     if (id == 0) id = telemetry.get_subscription(image, instance, client("web"), now)->subscription_id;
-    return telemetry.push(image, instance, client("web"), {.subscription_id = id, .is_last = is_last, .metrics = as_bytes(data)},
-                          now);
+    return telemetry.push(image, instance, client("web"),
+                          {.subscription_id = id, .is_terminating = is_terminating, .metrics = as_bytes(data)}, now);
   }
   std::string page(MonoTime now) {
     std::string text;
