@@ -124,8 +124,8 @@ Task<Result<void>> ClusterCatalog::write(std::vector<Change> changes, client::Pa
       return change.value ? claim != nullptr && Claims::value_of(claim->object) == *change.value : claim == nullptr;
     };
     if (std::ranges::all_of(changes, is_known)) co_return Result<void>();
-    WEIR_CO_CHECK(co_await cluster_.back_off(
-        attempt, Error(ErrorCode::kUnavailable, "the reservations of the object names have not propagated yet"), patience));
+    WEIR_CO_CHECK(co_await cluster_.back_off(attempt, Error(ErrorCode::kUnavailable, "the catalog change has not propagated yet"),
+                                             patience));
   }
 }
 
