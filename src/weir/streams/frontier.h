@@ -1,6 +1,7 @@
 // The progress of a job: its position in each partition, and its watermark.
 //
-// An epoch is one step of a job: it reads some records, settles every operator once, and publishes the changes atomically.
+// An epoch is one step of a job: it reads some records, calls finish_epoch() on every operator, and publishes the changes
+// atomically.
 #pragma once
 
 #include <cstdint>
@@ -28,7 +29,7 @@ struct Frontier {
   std::vector<Position> positions;
   TimestampUs watermark = kNoTime;  // no record with an earlier event time is expected
   TimestampUs now = 0;              // wall clock at the end of the epoch; the only clock that operators see
-  // The watermark of each input of the dataflow that is settling. If empty, `watermark` applies to all inputs.
+  // The watermark of each input of the dataflow that is finishing the epoch. If empty, `watermark` applies to all inputs.
   std::vector<Watermark> inputs = {};
 };
 

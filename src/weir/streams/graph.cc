@@ -38,7 +38,7 @@ struct Node {
   std::unique_ptr<Operator> op;
   Edge edge;
   bool is_window = false;
-  TimestampUs watermark = kNoTime;  // of the epoch that is settling
+  TimestampUs watermark = kNoTime;  // the watermark of the current epoch
 };
 
 struct Delivery {
@@ -69,7 +69,7 @@ struct Graph::State {
   std::vector<Node> nodes;  // each node precedes its inputs
 
   std::vector<Delivery> deliveries;  // a stack; a delivery stays on it while its operator returns kMoreOutput
-  size_t settled = 0;                // the number of settled nodes, counted from the end
+  size_t settled = 0;                // the number of finished nodes, counted from the end
   Output result;                     // not yet taken
   std::map<std::pair<std::string, SqlState>, int64_t> faults;  // of this epoch
   DroppedRowCounts dropped;

@@ -23,13 +23,13 @@ class Graph {
   const std::vector<std::string>& inputs() const;
   // Processes a batch of one input. On kMoreOutput, call again with the same batch.
   Step change(size_t input, const Batch& delta);
-  // Takes the rows produced before the epoch is settled. They may still be retracted, unless the plan is append-only.
+  // Returns and clears the rows produced so far in this epoch. They may still be retracted, unless the plan is append-only.
   std::vector<Batch> take_result();
-  // Settles every operator and adds the net changes of the result to `out`. Call again on kMoreOutput. Each operator gets the
-  // watermark of the inputs below it (Frontier::inputs).
+  // Finishes the epoch in every operator and adds the net changes of the result to `out`. Call again on kMoreOutput. Each
+  // operator receives the watermark of its upstream inputs (Frontier::inputs).
   Step finish_epoch(const Frontier& at, Output& out);
   std::vector<Table*> tables();
-  // Totals since construction.
+  // The rows dropped since construction.
   const DroppedRowCounts& dropped_rows() const;
   // Memory outside the tables: batches between operators, results not yet taken, and the per-epoch state of operators.
   size_t pending_bytes() const;

@@ -23,8 +23,8 @@ std::string location_of(std::string_view topic, RecordPosition record);
 
 struct DroppedRows {
   int64_t count = 0;
-  std::string reason = {};                    // describes the most recent lost row
-  std::optional<RecordPosition> record = {};  // describes the most recent lost row
+  std::string reason = {};                    // why the last row was dropped
+  std::optional<RecordPosition> record = {};  // the source record of that row
 };
 
 struct DroppedRowCounts {

@@ -1,4 +1,5 @@
-// The memory budget for all of SQL, with one account for each view, sink, alert and query. An account that is overrun must stop.
+// The memory budget for all of SQL, with one account for each view, sink, alert and query. An account that violates a limit is
+// marked as overrun, and its owner must stop.
 //
 // Owner: the engine owns the budget, which outlives its accounts.
 //
@@ -6,13 +7,13 @@
 //
 // Invariants:
 // - An account that exceeds its own limit is overrun, permanently.
-// - An account that grows beyond the budget is overrun, unless stopping another account frees more than it holds; then the other
-//   account is overrun. All queries count as one consumer, of which the largest query is stopped.
-// - A view keeps its rows when it stops. An object therefore grows only while an eighth of its size stays free, so that the
-//   largest one stops while there is still room for the others.
-// - An overrun account counts only with the memory that it retains, because its owner is about to free the rest.
-// - An idle account counts but is never overrun.
-// - The first few megabytes of queries do not count, so that the catalog can be read when the budget is full.
+// - An account that grows beyond the budget is overrun, unless stopping another account would free more memory than the growing
+//   account holds; then the other account is overrun. All queries count as one consumer, of which the largest query is stopped.
+// - A view keeps its rows when it stops. An object may therefore grow only while the free budget is at least an eighth of the
+//   object's size, so that the largest object stops while there is still room for the others.
+// - An overrun account is charged only for the memory that it retains, because its owner is about to free the rest.
+// - An idle account is charged to the budget but is never overrun.
+// - The first few megabytes used by queries are not charged, so that the catalog can be read when the budget is exhausted.
 #pragma once
 
 #include <cstdint>
@@ -51,8 +52,8 @@ class MemoryBudget {
   MemoryUsage usage();
   // The unused part of the budget. UINT64_MAX without a limit.
   uint64_t available();
-  // Counts a query result that leaves the engine until the last copy of the pointer is destroyed, on any shard. Such memory
-  // cannot be reclaimed, so it is limited: returns null if a large result would bring it above half of the budget.
+  // Reserves memory for a query result until the last copy of the returned pointer is destroyed, on any shard. Such memory cannot
+  // be reclaimed, so this returns null if a large result would raise the reservations above half of the budget.
   std::shared_ptr<const void> reserve_result(uint64_t bytes);
 
  private:

@@ -1,10 +1,10 @@
-// The interface of one step of a running plan. Operators are pure: no I/O, no clock, no co_await.
+// The interface of one step of a running plan. Operators perform no I/O, read no clock and never suspend.
 //
 // In each epoch change() is called any number of times, then finish_epoch() once, on inputs before their readers. An operator
 // that aggregates emits only in finish_epoch(), so a partially updated group is never visible.
 //
-// Either call may return kMoreOutput, which means that it has more output. The caller forwards the output so far, yields, and
-// calls again with the same arguments. Nothing else enters the operator in between.
+// Either call may return kMoreOutput. The caller then forwards the output so far, yields, and calls again with the same
+// arguments. No other call to the operator is made in between.
 //
 // Memory is checked between two calls. A call therefore either produces at most about kStepBytesMax, or calls charge_memory()
 // first (base/memory_charge.h).
@@ -37,7 +37,7 @@ struct FailedRow {
 struct Output {
   std::vector<Batch> batches;
   std::vector<FailedRow> failed_rows;
-  uint64_t untimed_rows = 0;  // in no window, because their time is NULL or infinite
+  uint64_t untimed_rows = 0;  // rows dropped because their time is NULL or infinite
   std::optional<uint32_t> last_untimed_row = {};
   uint64_t late_rows = 0;
   std::optional<uint32_t> last_late_row = {};  // index into the batch that was passed to change()
@@ -49,7 +49,7 @@ class Operator {
   virtual Step change(size_t input, const Batch& delta, Output& out) = 0;
   virtual Step finish_epoch(const Frontier& at, Output& out) { return Step::kDone; }
   virtual std::vector<Table*> tables() { return {}; }
-  // Memory outside the tables that is held until the epoch is settled.
+  // The memory used outside the tables until the epoch is finished.
   virtual size_t pending_bytes() const { return 0; }
 };
 

@@ -35,7 +35,7 @@ struct SourceDefinition {
   std::string topic;
   SchemaPtr schema;
   size_t declared = 0;                  // the number of columns that are decoded from the record
-  bool is_plain = false;                // the value is not JSON: it is the only declared column, a string
+  bool is_plain = false;                // the record value is a single string column instead of JSON
   columnar::EpochUnit time_unit{};      // the unit of timestamps that are written as numbers
   std::optional<size_t> time_column;    // the event time; nullopt for the record's timestamp
   int64_t delay_us = 0;                 // how far out of order the records of one partition may be
@@ -76,13 +76,13 @@ struct RankFunction {
   struct Frame {
     std::optional<int64_t> begin;  // relative to the current row; nullopt: UNBOUNDED PRECEDING
     std::optional<int64_t> end;    // nullopt: UNBOUNDED FOLLOWING
-    bool counts_rows = false;      // false (RANGE): a bound that is set is 0, and includes all peers
+    bool counts_rows = false;      // true for ROWS; for RANGE, a set bound is 0 and includes all peers
   };
   Kind kind = Kind::kRowNumber;
   std::optional<size_t> argument;  // a column of the input
   int64_t offset = 1;
   std::optional<size_t> otherwise;
-  std::optional<columnar::Aggregate> aggregate;  // its argument is `argument`
+  std::optional<columnar::Aggregate> aggregate;  // the aggregate's input is column `argument`
   Frame frame;
   columnar::Type type;
   std::string name;  // as written, for plan text: "row_number()"

@@ -155,7 +155,7 @@ class Readers {
 // Property: after every epoch, a view and a second view over it equal a full recomputation of their plans. This also holds after
 // a restart from the stored changes, whether they are stored every epoch or occasionally. Rows are inserted, retracted, late,
 // NULL or impossible to compute, and groups disappear. Fails if an aggregate mishandles a retraction, if an operator changes a
-// table row without marking it, or if a partially settled epoch is visible. --gtest_random_seed=N tries other plans.
+// table row without marking it, or if a partially finished epoch is visible. --gtest_random_seed=N tries other plans.
 TEST(RandomPlans, views_equal_a_recomputation) {
   const uint64_t others = static_cast<uint64_t>(GTEST_FLAG_GET(random_seed)) * 1000;
   for (uint64_t seed = others + 1; seed <= others + 60; ++seed) {

@@ -1,7 +1,7 @@
 // Converts between rows and the records of a topic. Performs no I/O.
 //
-// Format: the value is a JSON object with every column. A key of one column is the bare value (17, Ann, 2026-03-29), as other
-// producers write keys. A composite key, or of one column that is NULL, is a JSON object in key order:
+// Format: the value is a JSON object with every column. A single-column key is the bare value (17, Ann, 2026-03-29), as other
+// producers write keys. A composite key, or a single-column key that is NULL, is a JSON object in key order:
 // {"user_id":17,"product":"shoes"}. A key without columns is {}.
 //
 // Invariants: rows with equal keys have identical key bytes, or compaction would keep both. Types whose equal values can print
@@ -21,7 +21,8 @@ bool can_be_key(const columnar::Type& type);
 
 // Encodes the first row.size() columns of `schema`.
 std::string record_value(const columnar::Schema& schema, std::span<const columnar::Value> row);
-// Like record_value, for a table, which must read back exactly what it wrote: a JSON null is marked (columnar::kJsonNullsField).
+// Like record_value(), but marks JSON nulls (columnar::kJsonNullsField), because a table must read back exactly the values that
+// it wrote.
 std::string table_record_value(const columnar::Schema& schema, std::span<const columnar::Value> row);
 std::string record_key(const columnar::Schema& schema, std::span<const columnar::Value> row, std::span<const size_t> key);
 

@@ -1,4 +1,4 @@
-// The event-time progress of one source, or of several sources that meet in an operator or a dataflow.
+// The event-time progress of one source, or the combined progress of the sources of an operator or a dataflow.
 //
 // - Merging is associative and commutative. A default Watermark is the identity, and stands for no source.
 // - Windows close by the minimum over the sources with a WATERMARK clause, idle or not, so one source never makes the rows of

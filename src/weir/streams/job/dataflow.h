@@ -23,15 +23,16 @@ class Dataflow {
  public:
   virtual ~Dataflow() = default;
   virtual const std::string& name() const = 0;
-  // Identifies the stored state. State that was stored under a different text is not used, so the text must never change.
+  // Identifies the stored state. State is restored only if it was stored with the same text, so the text must never change.
   virtual std::string plan_text() const = 0;
-  // The names of the sources and views that it reads. A view precedes its readers in the job.
+  // The names of the sources and views that the dataflow reads. A view precedes its readers in the job.
   virtual const std::vector<std::string>& inputs() const = 0;
-  // False for source columns that it never reads. Those columns may be NULL in every row.
+  // Returns false for source columns that the dataflow never reads. Those columns may be NULL in every row.
   virtual bool reads_column(size_t input, size_t column) const { return true; }
 
   virtual Step change(size_t input, const Batch& delta) = 0;
-  // If the consumer of the result is slower than the job, the queue that is notified when the job may continue; otherwise null.
+  // If the consumer of the result is slower than the job, returns the queue that is notified when the job may continue. Otherwise
+  // returns null.
   virtual runtime::WaitQueue* backpressure() { return nullptr; }
   // The watermarks in `at` are those of this dataflow's own inputs.
   virtual Step finish_epoch(const Frontier& at) = 0;
@@ -44,7 +45,7 @@ class Dataflow {
   virtual std::vector<Table*> tables() = 0;
   virtual void on_restored() {}
 
-  // Memory outside the tables, plus what publishing this epoch will add to them.
+  // The memory used outside the tables, plus the amount by which they will grow when this epoch is published.
   virtual size_t pending_bytes() const { return 0; }
   // Sets the maximum size of each internal buffer. Called before the first epoch.
   virtual void limit_buffers(size_t bytes) {}
@@ -52,13 +53,14 @@ class Dataflow {
   virtual void release_state() {}
   // The size of the tables that release_state() frees.
   virtual size_t releasable_bytes() const { return 0; }
-  // Set while the backlog of unsent output is so large that the job should not read. The value grows as the backlog drains.
+  // Returns a value while the backlog of unsent output is so large that the job should pause reading. The value increases as the
+  // backlog drains.
   virtual std::optional<uint64_t> backlog_progress() const { return std::nullopt; }
 
-  // True if output of this epoch is waiting to leave the process, so that the epoch is synced immediately.
+  // Returns true if this epoch has output for an external system, in which case the job fsyncs the epoch immediately.
   virtual bool has_unsynced_output() const { return false; }
   virtual void on_durable(uint64_t epoch) {}
-  // True if an epoch is needed although no record has arrived, for example to store an acknowledgement or because a timer is due.
+  // Returns true if an epoch is needed even without new input, for example to store an acknowledgement or to fire a timer.
   virtual bool needs_epoch(TimestampUs now) const { return false; }
   // Running totals, such as Graph::dropped_rows(). The job stores their increases, so they may begin at zero after a restart.
   virtual DroppedRowCounts dropped_rows() const { return {}; }

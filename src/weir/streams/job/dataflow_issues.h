@@ -17,12 +17,12 @@ namespace weir::streams {
 class DataflowIssues {
  public:
   Table& table() { return table_; }
-  // Called after recovery with the dataflow's `dropped`. The dataflow's own stored count of failed rows may predate this table.
+  // Called after recovery with the dataflow's totals. The dataflow's own stored count of failed rows may predate this table.
   void on_restored(const DroppedRowCounts& dropped);
 
   // Adds records that were skipped in the current epoch.
   void add_skipped(const RowIssue& skipped);
-  // Whether publish() would add to a count from `dropped`, and therefore needs the locations.
+  // Whether any count in `dropped` has increased, in which case publish() needs the locations.
   bool has_new_issues(const DroppedRowCounts& dropped) const {
     return dropped.late.count > last_late_count_ || dropped.untimed.count > last_untimed_count_ ||
            dropped.failed.count > last_failed_count_;

@@ -17,7 +17,7 @@ namespace weir::streams {
 
 class DataflowMemory {
  public:
-  // A backlog without an acknowledgement for this long is stalled.
+  // A backlog is considered stalled after this long without an acknowledgement.
   static constexpr Duration kStallTimeout = 5s;
 
   // `dataflow` outlives this object. For `on_overrun`, see MemoryAccount.
@@ -32,7 +32,7 @@ class DataflowMemory {
     }
     update();
   }
-  // Like step(), for a call whose result cannot be discarded: no charge is denied.
+  // Like step(), but never denies a memory charge. For calls whose result cannot be discarded.
   template <typename Call>
   void uninterruptible_step(Call call) {
     {
@@ -49,9 +49,9 @@ class DataflowMemory {
   bool is_epoch_full(size_t record_bytes) const;
   bool is_near_limit() const;
   bool is_half_full() const { return account_.bytes() > account_.limits().effective() / 2; }
-  // The report for a dataflow that is half full and has a stalled backlog.
+  // Builds the error report for a dataflow that uses over half of its memory limit and has a stalled backlog.
   OverLimit stalled() const;
-  // The report for an account that is overrun.
+  // Builds the error report for a dataflow that has exceeded a memory limit.
   OverLimit over_limit() const;
 
   enum class Backlog : uint8_t { kNone, kDraining, kStalled };

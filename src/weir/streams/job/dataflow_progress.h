@@ -32,13 +32,13 @@ class DataflowProgress {
 
   void on_records_read(size_t source, PartitionIndex partition, Offset first, Offset last);
   void set_watermark(size_t source, Watermark watermark) { watermarks_[source] = watermark; }
-  // Sets the watermarks in `at` to those of the dataflow, which settles next.
+  // Sets the watermarks in `at` to those of the dataflow. Call it before the dataflow's finish_epoch().
   void prepare(size_t dataflow, Frontier& at);
   void publish(size_t dataflow);
   void end_epoch();
 
-  // `source_status` has the lag and failure of upstream_sources(). Adds the watermark, the issues, and the status of upstream
-  // views in other jobs.
+  // `source_status` holds the lag and error of upstream_sources(). Returns it with the watermark, the row issues, and the status
+  // of upstream views in other jobs added.
   DataflowStatus status(size_t dataflow, DataflowStatus source_status) const;
 
  private:

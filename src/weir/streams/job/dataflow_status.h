@@ -11,26 +11,26 @@
 
 namespace weir::streams {
 
-// The input rows that are missing from a result for one kind of reason.
+// Counts the input rows that were omitted from a result for one category of reasons.
 struct RowIssue {
   enum class Kind : uint8_t {
     kSkipped,  // records that do not match the source's schema, or have no time for a window
-    kLate,     // their windows were closed
-    kFailed,   // an expression failed on them
+    kLate,     // rows whose windows had already closed
+    kFailed,   // rows for which an expression raised an error
   };
   Kind kind = Kind::kSkipped;
   int64_t count = 0;
   std::string reason = {};    // why the last row was omitted; may quote the record
   std::string location = {};  // the last row's origin: "topic \"sales\", partition 0, offset 73"; empty if unknown
-  std::string view = {};      // the upstream view that it is inherited from; empty for the dataflow itself
+  std::string view = {};      // the upstream view that omitted the rows; empty for this dataflow
 };
 
 struct DataflowStatus {
   Watermark watermark = Watermark::unknown();
   std::vector<RowIssue> issues = {};  // the nonzero counts since the dataflow was created
-  int64_t records_lag = -1;           // the lag on its own topics; -1 if not known yet
+  int64_t records_lag = -1;           // the lag on the dataflow's topics; -1 if not known yet
   bool is_catching_up = true;         // the result has not reached the end offsets of a few seconds ago
-  std::optional<Error> failure = {};  // why it does not advance
+  std::optional<Error> failure = {};  // the error that blocks the dataflow
 };
 
 }  // namespace weir::streams

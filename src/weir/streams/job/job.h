@@ -13,8 +13,8 @@
 // - If a dataflow exceeds a memory limit, the current epoch is neither published nor stored, and the job ends.
 //
 // Errors: open() returns kLocked, kDiskError, or kMalformedFile for corruption other than a torn tail. run() returns
-// kOffsetOutOfRange if unread records were deleted or the log was truncated, and kUnknownTopicId if a topic was recreated, each
-// with the fix; for kOutputTooLarge see JobStatus::over_limit.
+// kOffsetOutOfRange if unread records were deleted or the log was truncated, and kUnknownTopicId if a topic was recreated; both
+// messages include a hint on how to recover. For kOutputTooLarge, see JobStatus::over_limit.
 #pragma once
 
 #include <memory>
@@ -44,7 +44,8 @@ struct JobOptions {
   std::string dir;               // if empty, no state is stored, and every start begins from scratch
   uint64_t memory_max = 0;       // per dataflow; 0 means no limit
   Duration idle_partition = 1s;  // a partition without records for this long does not hold back the watermark
-  Duration sync_interval = 1s;   // for epochs without pending output; also the minimum interval between stores while catching up
+  // The fsync interval when no output is pending; also the minimum interval between state writes during catch-up.
+  Duration sync_interval = 1s;
   std::string client_id = "weir-sql";
   MemoryBudget* budget = nullptr;  // shared by all jobs and queries; outlives the job; may be null
   JobInputs* inputs = nullptr;     // the upstream views in other jobs; outlives the job; may be null
@@ -60,11 +61,11 @@ struct StoppedDataflowStatus {
   std::string reason;  // a message for the user
 };
 
-// The dataflow that ended its job by exceeding a memory limit.
+// Describes the dataflow that stopped its job by exceeding a memory limit.
 struct OverLimit {
   std::string dataflow;
   std::string reason;            // a message for the user, from MemoryOverrun::describe()
-  uint64_t bytes = 0;            // the minimum that it needs to continue
+  uint64_t bytes = 0;            // the minimum memory that the dataflow needs to continue
   bool is_budget_limit = false;  // if false, the limit was JobOptions::memory_max
 };
 
@@ -79,11 +80,12 @@ struct JobStatus {
   int64_t records_lag = -1;     // the lag on all topics; -1 if not known yet
   uint64_t state_bytes = 0;
   std::vector<StoppedDataflowStatus> stopped;
-  std::optional<Error> failure;         // why the job does not advance
+  std::optional<Error> failure;         // the error that blocks the job
   std::optional<OverLimit> over_limit;  // published rows stay readable; a new Job continues from the last stored epoch
-  std::string failed_topic = {};        // the topic that ended run(), because it was recreated or lost unread records
-  bool is_catching_up = false;          // as in DataflowStatus
-  std::vector<RowIssue> issues = {};    // set only by status(dataflow)
+  // The topic that caused run() to fail, because it was recreated or its records were deleted before they were read.
+  std::string failed_topic = {};
+  bool is_catching_up = false;        // as in DataflowStatus
+  std::vector<RowIssue> issues = {};  // set only by status(dataflow)
 };
 
 class Job {
@@ -102,8 +104,8 @@ class Job {
   // Reads until `stop`, then makes everything durable. Transient errors of a topic are retried and reported in status(). An epoch
   // that is still being computed kStopGrace after `stop` is abandoned.
   Task<Result<void>> run(runtime::StopToken stop);
-  // Frees the operator state of a job that will not run again, and counts the rest against the budget. Published rows stay
-  // readable, and nothing changes on disk.
+  // Frees the operator state of a job that will not run again. The remaining memory still counts against the budget. Published
+  // rows stay readable, and nothing changes on disk.
   void release_state();
 
   JobStatus status() const;
@@ -115,13 +117,13 @@ class Job {
   // Returns the status as of the last published epoch. For an unknown name, returns the status of a dataflow that has read
   // nothing.
   DataflowStatus dataflow_status(std::string_view dataflow) const;
-  // An estimate of the memory that prefetched records occupy once the job has not read for a while.
+  // Estimates the memory that prefetched records occupy when the job has paused reading.
   uint64_t read_ahead_bytes() const;
-  // Resolves when an epoch after `epoch` is published. Errors: kDeadlineExceeded, kCancelled.
+  // Waits until an epoch after `epoch` is published. Errors: kDeadlineExceeded, kCancelled.
   Task<Result<void>> wait_published(uint64_t epoch, Deadline deadline, runtime::StopToken stop = {});
   // Returns the tracker through which downstream jobs wait for durable epochs.
   const std::shared_ptr<DurableEpochTracker>& durable_epoch_tracker() const;
-  // Requests an epoch although no record has arrived, because a dataflow has something to store.
+  // Forces an epoch even if there is no new input, so that a dataflow can persist pending state.
   void wake();
 
  private:

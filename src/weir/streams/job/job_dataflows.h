@@ -3,8 +3,8 @@
 // Owner: the job.
 //
 // Invariants:
-// - Dataflows are in dependency order: each settles after all of its inputs.
-// - A stopped dataflow keeps its last epoch and receives no more rows. Its readers stop too.
+// - Dataflows are in dependency order: each finishes an epoch only after all of its inputs have finished it.
+// - A stopped dataflow keeps the state of its last epoch and receives no more rows. Its downstream dataflows stop too.
 // - Memory is checked after every step of a dataflow. Once an epoch is abandoned, no dataflow is called again.
 #pragma once
 
@@ -35,7 +35,7 @@ class JobDataflows {
 
   size_t size() const { return members_.size(); }
   Dataflow& operator[](size_t dataflow) const { return *members_[dataflow].dataflow; }
-  // The tables that the epoch log stores for a dataflow: its own, then its row issues.
+  // The tables persisted in the epoch log for a dataflow: its state tables, followed by its table of row issue counts.
   std::vector<Table*> tables(size_t dataflow) const;
   DataflowProgress& progress() const { return *progress_; }
   // The sources that some dataflow reads, in ascending order.
@@ -45,7 +45,7 @@ class JobDataflows {
 
   // Called after recovery has filled the tables.
   void on_restored();
-  // The dataflows count against the budget from now on. An epoch still running kStopGrace after `stop` is abandoned.
+  // Starts charging the dataflows to the memory budget. An epoch still running kStopGrace after `stop` is abandoned.
   void start(runtime::StopToken stop);
 
   // The phases of one epoch. The coroutines yield to the shard at the end of each time slice.
@@ -54,7 +54,7 @@ class JobDataflows {
   void publish(const Frontier& at);
   void on_durable(uint64_t epoch);
 
-  // The current epoch must be neither published nor stored.
+  // If true, the current epoch must be neither published nor stored.
   bool is_abandoned() const { return over_limit_.has_value() || grace_period_expired_; }
   const std::optional<OverLimit>& over_limit() const { return over_limit_; }
   // Whether the epoch should end, because its `record_bytes` of input or a dataflow's per-epoch state is large relative to the
@@ -62,7 +62,7 @@ class JobDataflows {
   bool is_epoch_full(size_t record_bytes) const;
   // Whether the epoch must be stored now, because that frees memory or lets a sink send.
   bool needs_store() const;
-  // Whether reading should pause until a sink has drained its backlog. May abandon the epoch.
+  // Returns true if reading should pause until a sink has drained its backlog. May abandon the epoch.
   bool check_backpressure();
   // Frees operator state. Call it only after the job has stopped.
   void release_state();

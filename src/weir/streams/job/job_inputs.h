@@ -29,14 +29,14 @@ class View;
 struct UpstreamView {
   View* view = nullptr;  // null if there is no view to subscribe to
   const Job* job = nullptr;
-  std::optional<Error> stopped = {};  // why its job is not running
+  std::optional<Error> stopped = {};  // why the view's job is not running
 };
 
 class JobInputs {
  public:
   // How long a stopping job waits for its upstream jobs.
   static constexpr Duration kSyncWaitAtStop = 5s;
-  // Longer waits fail the job. This resolves the cycles that the previous versions of replaced views can form.
+  // A longer wait fails the job. This breaks deadlocks between jobs, which the previous versions of replaced views can cause.
   static constexpr Duration kSyncWaitMax = 60s;
 
   // `wake` is called when the job has new input.
@@ -54,10 +54,10 @@ class JobInputs {
   void detach(const Job& job);
   // Unsubscribes from all views, once the job has ended.
   void close();
-  // False while an input has neither stored rows nor a view, because the job would mistake it for an empty view.
+  // Returns false while an input has neither stored rows nor an attached view, because the job would treat the input as empty.
   bool can_start() const;
 
-  // Resolves when the changes consumed so far are durable upstream. Errors: kUnavailable; the job must then be reopened.
+  // Waits until the changes consumed so far are durable upstream. Errors: kUnavailable; the job must then be reopened.
   runtime::Task<Result<void>> wait_until_durable(runtime::Environment* env, runtime::StopToken stop);
   bool needs_reopen() const { return needs_reopen_; }
 

@@ -28,7 +28,7 @@ struct Job::State {
   DataflowStatus dataflow_status(size_t dataflow) const;
   bool is_stale(SourceFeed::Sources of) const;
 
-  // Runs one epoch: reads records, settles and publishes the dataflows, and writes the epoch's record. Errors are fatal.
+  // Runs one epoch: reads records, computes and publishes the results, and writes the epoch's record. Errors are fatal.
   Task<Result<void>> run_epoch(runtime::StopToken stop);
   Task<Result<void>> read_records(runtime::StopToken stop);
   Task<void> decode_slice(const SourceFeed::Slice* slice);
@@ -49,7 +49,7 @@ struct Job::State {
   void on_sync_request();
   static Task<void> sync_loop(State* self);
   Task<void> end();
-  // Ends a wait for records, or for a sink.
+  // Wakes the main loop if it is waiting for records or for a sink.
   void interrupt();
   void release_state();
 

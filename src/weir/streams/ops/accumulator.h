@@ -1,10 +1,10 @@
-// The incremental state of one aggregate of a GROUP BY: some bytes in each group's row, and for some aggregates a table of
-// values.
+// The incremental state of one aggregate of a GROUP BY: a fixed-size field in each group's row, and for some aggregates a table
+// of values.
 //
 // Owner: Group, or a window function (rank_values.cc).
 //
-// Invariants: the result depends only on the current rows of the group, not on the order of insertions and retractions. When the
-// group is empty, its bytes show that, and the table has no rows for it.
+// Invariants: the result depends only on the current rows of the group, not on the order of insertions and retractions. The state
+// field indicates whether the group is empty, and the table has no rows for an empty group.
 #pragma once
 
 #include <cstring>
@@ -38,11 +38,11 @@ struct GroupedRows {
 
 class Accumulator {
  public:
-  // `offset` is the position of its bytes in a group's row.
+  // `offset` is the position of the accumulator's state in a group's row.
   explicit Accumulator(size_t offset) : offset_(offset) {}
   virtual ~Accumulator() = default;
 
-  // The number of bytes that it needs in a group's row. They are initially zero.
+  // The size of the accumulator's state in a group's row. The state is initially zeroed.
   virtual size_t size() const = 0;
   // `values` is the argument, and is not NULL in any of `rows`. The pointer is null for count(*).
   virtual void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) = 0;

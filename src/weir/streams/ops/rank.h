@@ -40,7 +40,7 @@ class Rank final : public Operator {
   std::vector<RankFunction> functions_;
   uint64_t offset_;
   std::optional<uint64_t> limit_;
-  // Partition key, sort key, the row's bytes -> count, size of the sort key, the row.
+  // Maps (partition key, sort key, row bytes) to (count, sort key size, row).
   Table rows_;
   std::unordered_map<std::string, Results> touched_;  // the partitions changed in this epoch, with their previous results
   size_t touched_bytes_ = 0;

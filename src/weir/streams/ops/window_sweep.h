@@ -1,6 +1,6 @@
 // Deletes the state of expired windows from tables incrementally, so that a day's worth of groups does not stall an epoch.
 //
-// Owner: Group. The keys of its tables begin with the window.
+// Owner: Group. The keys of the group's tables begin with the window bound.
 #pragma once
 
 #include <cstdint>

@@ -8,13 +8,13 @@
 // Invariants:
 // - A batch is released only when the epoch that created it is durable, and never changes while the topic may contain it.
 // - Records of one key are sent in epoch order. Among waiting records, only the newest of each key is kept.
-// - About kInFlightBytesMax bytes at most are in batches. The rest waits as records.
+// - At most about kInFlightBytesMax bytes are in batches. The remaining records stay in the `waiting` table.
 //
 // Format: three tables.
 // - waiting: the record's key, or a sequence number if records have no key -> timestamp, '+' or '-', value.
 // - batches: batch number -> partition, batch.
-// - notes (metadata): "topic" -> the topic ID; 'p' and the partition -> the offset before which no batch of this sink is in
-//   doubt.
+// - notes (metadata): "topic" -> the topic ID; 'p' and the partition -> the offset from which recovery searches the partition for
+//   unacknowledged batches.
 #pragma once
 
 #include <deque>
@@ -55,7 +55,7 @@ class BatchOutbox final : public Outbox {
 
   // The rest of the public interface is for the sink writer.
   //
-  // The producer for new batches. Batches in flight are reassigned to it, so the topic must not contain any of them.
+  // The producer for new batches. Batches in flight are reassigned to this producer, so the topic must not contain any of them.
   struct Writer {
     client::ProducerIdentity identity;
     Uuid topic;

@@ -1,7 +1,7 @@
 // Writes the batches of a BatchOutbox to the sink's topic exactly once, across crashes.
 //
-// After a start, the batches that were in flight are handled first, under their original producer ID. The writer reads the topic
-// to find which of them it contains, and sends the others. Then it continues with a new producer ID.
+// After a restart, the batches that were in flight are handled first, under their original producer ID. The writer reads the
+// topic to determine which batches were already written, and resends the others. It then continues with a new producer ID.
 //
 // Owner: the object that owns the job.
 //
@@ -54,8 +54,8 @@ class IdempotentSinkWriter final : public SinkWriter {
   Job& job_;
   const bool planted_blind_;
   client::ReplayProducer producer_;
-  // The partitions that no longer accept the current producer, and the last batch that may have been sent before that was known.
-  // Once the other partitions have all batches up to that one, a new producer takes over the rest.
+  // The partitions that reject the current producer, and the last batch that may have been sent before the rejection. Once the
+  // other partitions have acknowledged all batches up to that one, a new producer sends the remaining batches.
   std::set<PartitionIndex> rejected_partitions_;
   uint64_t last_uncertain_batch_ = 0;
   int failures_ = 0;

@@ -38,13 +38,13 @@ class Outbox {
   // Visits the keys of those records, possibly more than once. Only for keyed records, and only between two epochs.
   virtual void for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const = 0;
 
-  // Memory outside the tables.
+  // The memory used outside the tables.
   virtual size_t pending_bytes() const = 0;
   // Limits the size of the records in flight.
   virtual void limit_in_flight(size_t bytes) {}
-  // Memory of the records that wait for earlier ones to be sent.
+  // The memory used by records that are queued behind those in flight.
   virtual size_t backlog_bytes() const = 0;
-  // Grows with each acknowledgement from a broker.
+  // A counter that increases with each acknowledgement from a broker.
   virtual uint64_t acknowledgements() const = 0;
 };
 

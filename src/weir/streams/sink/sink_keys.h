@@ -7,8 +7,8 @@
 // - keys: a record's key -> empty if this sink wrote it, "stale" if only a replaced sink did.
 // - key notes: "tracked" -> empty, present if `keys` has every key that this sink has written.
 //
-// Invariants: a sink that was stored without the "tracked" entry never tracks its keys, because it does not know the earlier
-// ones.
+// Invariants: a sink that was stored without the "tracked" entry never tracks its keys, because the keys that it wrote earlier
+// are unknown.
 #pragma once
 
 #include <string_view>

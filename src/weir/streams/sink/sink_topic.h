@@ -8,7 +8,8 @@
 
 namespace weir::streams {
 
-// `known` is the topic ID when the sink first wrote to it. Errors: kInvalidArgument, with the fix, if the ID has changed.
+// `known` is the ID that the topic had when the sink first wrote to it. Errors: kInvalidArgument if the ID has changed; the
+// message includes a hint on how to recover.
 runtime::Task<Result<client::TopicPtr>> lookup_sink_topic(client::Cluster& cluster, const SinkDefinition& sink,
                                                           std::optional<Uuid> known, client::Patience patience);
 

@@ -1,6 +1,6 @@
 // The dataflow of CREATE SINK: turns the changes of a plan's result into records of a topic.
 //
-// - With a key, each row is the newest record of its key, and a deleted row becomes a tombstone.
+// - If the sink has a key, an inserted or updated row is written as an upsert for that key, and a deleted row as a tombstone.
 // - Without a key, the result must be append-only, and each row is one record.
 // - A change that is undone within the same epoch produces no record.
 // - A sink that replaces another writes tombstones for the keys that only the old sink has written (sink_keys.h).
@@ -41,7 +41,7 @@ class TopicSink final : public Dataflow {
   // Takes over the keys that `replaced` has written, or had yet to write, to the same topic. Call it before the first epoch,
   // while the job of `replaced` is not running. Returns the same value as can_inherit().
   bool inherit(const TopicSink& replaced);
-  // False if rows of `replaced` may stay in the topic although the new query does not return them.
+  // Returns false if rows written by `replaced` could remain in the topic even if the new query does not return them.
   bool can_inherit(const TopicSink& replaced) const;
   // Called once the job has caught up. Inherited keys that the sink has not written by now get tombstones.
   void on_caught_up() { has_caught_up_ = true; }

@@ -2,7 +2,7 @@
 //
 // The number of each transaction is committed with its records, as the metadata of an offset commit. The group is named after the
 // transactional ID (weir-SINK-RANDOM). The committed offset is the end of partition 0, so that the group does not appear to lag.
-// After a start, this number shows whether the transaction in flight was committed.
+// After a restart, this number shows whether the transaction in flight was committed.
 //
 // Two limits apply. The offsets of idle groups expire (offsets.retention.minutes), so a sink that crashes between a commit and
 // storing its acknowledgement, and restarts only after the expiry, sends that transaction twice. A transaction that takes longer

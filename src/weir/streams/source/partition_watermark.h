@@ -9,7 +9,8 @@
 // - A partition is idle once brokers have confirmed for `idle_after` that it has no further records. A partition that is unread,
 //   paused or unreachable is not idle.
 // - When all partitions are idle, the watermark advances with the time between fetch responses, by at most kStepMax per response.
-// - When one of them resumes, all count as active again, because the rest of a burst may still be on its way to the others.
+// - When one of those idle partitions receives records, all count as active again, because the others may be about to receive
+//   records of the same burst.
 //
 // Owner: the job.
 #pragma once
@@ -41,9 +42,10 @@ class PartitionWatermark {
     future_times_since_ = kNoTime;
     observe(time);
   }
-  // Records when a broker confirmed that the partition is read to its end; nullopt if it is not, or that is unknown.
+  // Records when a broker confirmed that the consumer has reached the log end offset. Pass nullopt if there is no such
+  // confirmation.
   void set_log_end_confirmed(std::optional<MonoTime> confirmed_at);
-  // Records that records were read, so the partition is not idle.
+  // Marks the partition as not idle.
   void on_records_read() { at_log_end_since_.reset(); }
 
   TimestampUs newest() const { return newest_; }
@@ -59,7 +61,7 @@ class PartitionWatermark {
   int64_t delay_us_;
   TimestampUs newest_ = kNoTime;
   TimestampUs late_before_ = kNoTime;
-  TimestampUs future_times_since_ = kNoTime;  // all records from this timestamp on were ahead
+  TimestampUs future_times_since_ = kNoTime;  // since this timestamp, all event times were in the future
   std::optional<MonoTime> at_log_end_since_;
   MonoTime end_confirmed_at_;
 };

@@ -1,6 +1,6 @@
 // Decodes the keys and values of records into the declared columns of a source. Each record format is one implementation.
 //
-// Owner: SourceRows. Pure: a decoder cannot wait, so anything that it needs must be fetched before the call.
+// Owner: SourceRows. A decoder performs no I/O, so any data that it needs must be fetched before the call.
 //
 // Input: untrusted record bytes. A record or field that cannot be decoded is reported to the builder and never fails the call.
 #pragma once

@@ -85,7 +85,7 @@ class SourceBatchBuilder {
   uint64_t tombstones_ = 0;
 };
 
-// An event time further than this after the record's timestamp is invalid.
+// An event time that exceeds the record's timestamp by more than this is invalid.
 inline constexpr int64_t kEventTimeAheadMaxUs = int64_t{3600} * 1'000'000;
 
 }  // namespace weir::streams

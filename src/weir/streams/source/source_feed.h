@@ -62,7 +62,7 @@ class SourceFeed {
   std::vector<StoredPosition> positions() const;
   // Reports to the watermarks which partitions are confirmed to be read to their end.
   void report_log_ends();
-  // Records that everything that next() has returned is now visible to readers.
+  // Records that all records returned by next() are now reflected in the published results.
   void mark_published();
   // Whether the source's topic was found, or is known not to exist.
   bool has_partition_metadata(size_t source) const;
@@ -100,8 +100,8 @@ class SourceFeed {
     bool has_metadata = false;
     bool exists = false;
     std::map<PartitionIndex, PartitionState> partitions;
-    // A busy topic is never read to its end. Its end offsets are therefore recorded as a target, and the next target is set when
-    // that one is reached.
+    // The consumer may never reach the end of a busy topic. Catch-up is therefore measured against a snapshot of the end offsets
+    // (the target), which is renewed each time it is reached.
     std::optional<MonoTime> target_set_at;
     std::optional<MonoTime> reached_at;  // the target_set_at of the last target that was reached
 

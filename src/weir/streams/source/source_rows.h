@@ -5,7 +5,8 @@
 // - A record whose event time is more than kEventTimeAheadMaxUs after its timestamp is skipped and does not advance the
 //   watermark. Otherwise one event dated 2050 would close all windows.
 // - A record with an invalid field is skipped only for the dataflows that read that column, and a dataflow sees NULL in the
-//   columns that it does not read. The watermark follows every valid event time. No dataflow therefore depends on the others.
+//   columns that it does not read. Every valid event time advances the watermark. The result of a dataflow is therefore
+//   independent of the other dataflows.
 // - Late rows are not dropped here. Windows accept them until their state expires.
 //
 // Owner: the job.

@@ -28,7 +28,7 @@ namespace weir::streams {
 
 class EpochLog {
  public:
-  // The minimum size that an image is counted as, so that a small state does not start a new file every few seconds.
+  // Each image is accounted as at least this size, so that a job with little state does not start a new file every few seconds.
   static constexpr size_t kImageBytesMin = size_t{16} << 10;
 
   EpochLog(runtime::Environment& env, std::string dir, size_t image_bytes_min = kImageBytesMin)

@@ -104,8 +104,8 @@ struct EpochNumbers {
   uint64_t epoch = 0;
   uint64_t durable = 0;
 };
-// parse_epoch_numbers() parses the epoch numbers from the first kEpochNumbersBytesMax bytes of a body. It returns nullopt if the
-// body is not an epoch's.
+// parse_epoch_numbers() reads at most the first kEpochNumbersBytesMax bytes of a body. It returns nullopt if the frame is not an
+// epoch record.
 inline constexpr size_t kEpochNumbersBytesMax = 21;
 std::optional<EpochNumbers> parse_epoch_numbers(ByteView body);
 // Returns LogCatalog::epoch for a catalog frame, and nullopt for any other frame.

@@ -14,9 +14,9 @@
 namespace weir::streams {
 
 struct Entry {
-  uint32_t change = 0;  // its 1-based index in the change list; 0 if unchanged
+  uint32_t change = 0;  // the 1-based index in the change list; 0 if unchanged
   uint32_t key_size : 31;
-  uint32_t is_erased : 1;  // the change has not been taken yet
+  uint32_t is_erased : 1;  // erased, but not yet reported by take_changes()
   uint32_t row_size;
 
   std::string_view key() const { return {begin(), key_size}; }

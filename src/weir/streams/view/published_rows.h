@@ -8,8 +8,8 @@
 //
 // Invariants:
 // - The result of apply() depends only on the sum of the changes, not on their order.
-// - The first rows of a recently read order are cached and maintained incrementally, so a page that shows the first ten of a
-//   million rows scans them only once.
+// - The first rows of each recently requested sort order are cached and maintained incrementally, so repeated top-N reads scan
+//   the table only once.
 #pragma once
 
 #include <optional>
@@ -58,7 +58,7 @@ class PublishedRows {
   void update_cached_orders(std::string_view key, const Batch& batch, uint32_t row, bool is_present);
   std::optional<std::string> full_key(const RowOrder& order) const;
   RankedRows& ranked(const RowOrder& order, size_t limit);
-  // The first `charged` rows that are added are charged as memory.
+  // Calls charge_memory() for the first `charged` rows that are added.
   void rank_all(const RowOrder& order, RankedRows& into, size_t charged = 0) const;
   // Calls `visit` for the requested rows, in order, until it returns false.
   void for_each_row(const ReadRequest& request, FunctionRef<bool(std::string_view row, int64_t copies)> visit);
@@ -74,7 +74,7 @@ class PublishedRows {
   std::vector<uint32_t> rows_;
   KeyList keys_;
   std::string bytes_;    // the current row
-  std::string variant_;  // its key with the row appended, if needed
+  std::string variant_;  // the row's key with the row appended, if needed
   std::string scratch_;
 };
 

@@ -1,4 +1,4 @@
-// The first rows, in some order, of a large and changing set.
+// Maintains the top N rows of a large, changing set in a given sort order.
 //
 // Invariants:
 // - It holds at most `capacity` rows, each as a sort key: bytes that sort like the rows and end with the row's table key.

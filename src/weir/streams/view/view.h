@@ -2,7 +2,7 @@
 //
 // Owner: the job.
 //
-// Shard: runs on the job's shard. Readers on other shards must call into it.
+// Shard: runs on the job's shard. Readers on other shards must submit their calls to that shard.
 #pragma once
 
 #include <optional>
@@ -14,7 +14,7 @@ namespace weir::streams {
 
 // The filter, order and limit of a read.
 struct ReadRequest {
-  std::vector<std::pair<size_t, columnar::Value>> equals;  // column = value of its type; a full key is one lookup
+  std::vector<std::pair<size_t, columnar::Value>> equals;  // equality filters; a full key needs only one lookup
   struct Order {
     size_t column;
     bool descending = false;
@@ -48,7 +48,8 @@ class View final : public Dataflow {
   const columnar::Schema& schema() const;
   // The rows of the last published epoch, each as a vector of values.
   std::vector<std::vector<columnar::Value>> read(const ReadRequest& request) const;
-  // The same rows as batches, with duplicates as one weighted row. Calls charge_memory(); after a denial, rows are missing.
+  // Like read(), but returns batches, with duplicates as one weighted row. The result is incomplete if charge_memory() denies a
+  // charge.
   std::vector<Batch> snapshot(const ReadRequest& request) const;
   size_t rows() const;
   // The epoch that last changed a row.

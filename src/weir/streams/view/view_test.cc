@@ -79,7 +79,7 @@ TEST(View, equal_keys_are_one_group) {
 }
 
 // Property: an epoch becomes visible atomically, however many steps it takes, and unchanged rows are not emitted again. Fails if
-// a group's row is emitted before the epoch has settled, or if readers see the table while it is being written.
+// a group's row is emitted before the epoch has finished, or if readers see the table while it is being written.
 TEST(View, epochs_are_published_atomically) {
   constexpr int64_t kUsers = 20'000;
   const PlanPtr input = clicks();
