@@ -69,7 +69,7 @@ struct Graph::State {
   std::vector<Node> nodes;  // each node precedes its inputs
 
   std::vector<Delivery> deliveries;  // a stack; a delivery stays on it while its operator returns kMoreOutput
-  size_t settled = 0;                // the number of finished nodes, counted from the end
+  size_t finished_nodes = 0;         // the number of finished nodes, counted from the end
   Output result;                     // not yet taken
   std::map<std::pair<std::string, SqlState>, int64_t> faults;  // of this epoch
   DroppedRowCounts dropped;
@@ -112,7 +112,7 @@ struct Graph::State {
   }
 
   // `input`: the batch that the operator processed; null for finish_epoch().
-  void note_losses(const Output& output, const Batch* input) {
+  void count_dropped_rows(const Output& output, const Batch* input) {
     const auto record_of = [input](std::optional<uint32_t> row) {
       return input != nullptr && row ? record_position_of(*input, *row) : std::nullopt;
     };
@@ -180,7 +180,7 @@ struct Graph::State {
       const Node& node = nodes[*next.edge.node];
       Output output;
       const Step step = node.op->change(next.edge.input, next.batch, output);
-      note_losses(output, &next.batch);
+      count_dropped_rows(output, &next.batch);
       // The output so far is delivered before the operator continues.
       if (step == Step::kMoreOutput) {
         delivery_bytes += next.bytes;
@@ -193,17 +193,17 @@ struct Graph::State {
   }
 
   Step finish_epoch(const Frontier& at) {
-    if (settled == 0) set_watermarks(at);
+    if (finished_nodes == 0) set_watermarks(at);
     while (deliver() == Step::kDone && !is_memory_denied()) {
-      if (settled == nodes.size()) return Step::kDone;
-      const Node& node = nodes[nodes.size() - 1 - settled];
+      if (finished_nodes == nodes.size()) return Step::kDone;
+      const Node& node = nodes[nodes.size() - 1 - finished_nodes];
       Output output;
       const Step step =
           node.op->finish_epoch({.epoch = at.epoch, .positions = {}, .watermark = node.watermark, .now = at.now}, output);
-      note_losses(output, nullptr);
+      count_dropped_rows(output, nullptr);
       take(std::move(output), node.edge);
       if (step == Step::kMoreOutput) break;
-      ++settled;
+      ++finished_nodes;
     }
     return Step::kMoreOutput;
   }
@@ -215,7 +215,7 @@ Graph::~Graph() = default;
 const std::vector<std::string>& Graph::inputs() const { return state_->inputs; }
 
 Step Graph::change(size_t input, const Batch& delta) {
-  WEIR_ASSERT(input < state_->inputs.size() && state_->settled == 0, input, state_->settled);
+  WEIR_ASSERT(input < state_->inputs.size() && state_->finished_nodes == 0, input, state_->finished_nodes);
   if (delta.rows == 0) return Step::kDone;
   if (state_->deliveries.empty()) {
     for (const Leaf& leaf : state_->leaves) {
@@ -243,7 +243,7 @@ Step Graph::finish_epoch(const Frontier& at, Output& out) {
     if (weight != 0) out.failed_rows.push_back({fault.first, weight, fault.second});
   }
   state_->fault_bytes = 0;
-  state_->settled = 0;
+  state_->finished_nodes = 0;
   return Step::kDone;
 }
 

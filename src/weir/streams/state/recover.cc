@@ -101,7 +101,7 @@ class Recovery {
       if (!before) before = parse_catalog_epoch(*body);
       if (!before) co_return fail(ErrorCode::kMalformedFile, "file does not begin with a catalog frame");
       WEIR_CO_CHECK(replay_.apply(*body));
-      if (time_slice_.is_over()) co_await time_slice_.yield_turn();
+      if (time_slice_.is_expired()) co_await time_slice_.yield_turn();
     }
     if (is_first && before.value_or(0) > 0 && replay_.images() < kRanges) {
       co_return fail(ErrorCode::kMalformedFile, "earlier files of the epoch log are missing");

@@ -124,12 +124,12 @@ Step View::finish_epoch(const Frontier& at) {
   Output out;
   const Step step = state_->graph.finish_epoch(at, out);
   for (Batch& batch : out.batches) state_->add_change(std::move(batch));
-  std::ranges::move(out.failed_rows, std::back_inserter(state_->faults));
+  std::ranges::move(out.failed_rows, std::back_inserter(state_->failed_rows));
   return step;
 }
 
 void View::publish(const Frontier& at) {
-  state_->note(std::exchange(state_->faults, {}));
+  state_->note(std::exchange(state_->failed_rows, {}));
   if (state_->changes.empty()) return;
   const std::vector<Batch> changes = state_->take_changes();
   state_->published.apply(changes);
