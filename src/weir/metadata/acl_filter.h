@@ -24,7 +24,7 @@ inline constexpr int8_t kAclOperationMax = 15;
 struct AclFilter {
   int8_t resource_type = kAclAny;
   std::optional<std::string> name;  // nullopt matches every name
-  int8_t pattern_type = kAclAny;    // kPatternMatch: every ACL that applies to `name`
+  int8_t pattern_type = kAclAny;    // kPatternMatch selects every ACL that applies to `name`
   std::optional<std::string> principal;
   std::optional<std::string> host;
   int8_t operation = kAclAny;

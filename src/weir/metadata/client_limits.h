@@ -29,7 +29,7 @@ std::string_view name_of(Quota quota);
 
 struct ClientLimit {
   double rate = 0;          // bytes per second, percent of one thread, or partitions per second
-  std::string sharing_key;  // equal for all clients that share the quota
+  std::string sharing_key;  // identical for all clients that share the quota
   friend bool operator==(const ClientLimit&, const ClientLimit&) = default;
 };
 
@@ -42,8 +42,8 @@ std::optional<ClientLimit> client_limit(const QuotaTable& quotas, Quota quota, s
 std::optional<std::string> normalize_address(std::string_view text);
 // Returns the 4 or 16 bytes of an IP address. Falls back to 127.0.0.1 if `text` is not an IP address.
 Bytes address_bytes(std::string_view text);
-// Returns the limit on new connections per second for each address. The key "" holds the default, which applies to each other
-// address separately.
+// Returns the limit on new connections per second for each address. The key "" holds the default, which applies separately to
+// each address that has no limit of its own.
 std::map<std::string, double, std::less<>> connection_limits(const QuotaTable& quotas);
 
 }  // namespace weir::metadata

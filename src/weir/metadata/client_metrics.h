@@ -28,7 +28,7 @@ inline constexpr std::string_view kMetricsSelectors[] = {"client_instance_id",  
 // attribute.
 class MetricsMatch {
  public:
-  // Errors: kInvalidConfig.
+  // Parses a comma-separated list of selectors. Errors: kInvalidConfig.
   static Result<MetricsMatch> parse(std::string_view text);
   // An empty list matches every client.
   bool matches(const MetricsClient& client) const;
@@ -43,7 +43,7 @@ class MetricsMatch {
 
 struct MetricsSubscription {
   std::string name;
-  std::vector<std::string> metrics;  // name prefixes; "*" for all
+  std::vector<std::string> metrics;  // metric name prefixes; "*" matches all metrics
   int32_t interval_ms = 0;
   MetricsMatch match;
 };

@@ -1,4 +1,4 @@
-// Weir's own broker options, sorted by name. The columns are those of config_rows_broker.h.
+// Weir's own broker options, sorted by name. The rows have the same columns as in config_rows_broker.h.
 #pragma once
 
 #include "weir/metadata/config_rows.h"

@@ -1,15 +1,15 @@
 // The metadata controller. It is active while this node leads the metadata quorum, and then makes all changes to the cluster's
 // metadata.
 //
-// A request is decided by a function of the pending image (controller_requests.h). The resulting records are appended to the
-// quorum, and the response is returned once they are committed and every local subscriber has seen them (image_publisher.h).
-// Requests are decided one at a time, in order of arrival.
+// Each request is handled by a function (controller_requests.h) that reads the pending image, which includes uncommitted changes,
+// and returns metadata records. These records are appended to the quorum, and the response is returned once they are committed
+// and every local subscriber has seen them (image_publisher.h). Requests are handled one at a time, in order of arrival.
 //
 // Topics, configurations, features, ACLs and producer IDs are all held in the image, so the code for them is stateless. The
 // remaining state is divided among:
-// - WriteQueue: the pending image and the appends in progress, for one leadership.
-// - ClusterControl: the broker sessions, for one leadership.
-// - PendingChanges: the number of changes in progress, and shutdown.
+// - WriteQueue: the pending image and the appends in progress; recreated for each leader epoch.
+// - ClusterControl: the broker sessions; recreated for each leader epoch.
+// - PendingChanges: the number of changes in progress, and the shutdown flag.
 // - SelfRegistration: this controller's identity.
 //
 // Owner: MetadataService, which reports when this node gains and loses the leadership.
@@ -17,8 +17,8 @@
 // Shard: the metadata shard.
 //
 // Invariants:
-// - There is at most one current leadership. Its uncommitted changes are discarded when it ends.
-// - After an append has failed, every request in that leadership fails with kNotController.
+// - At most one Leadership (the state of one leader epoch) is current. Uncommitted changes are discarded when the epoch ends.
+// - After an append has failed, every request in that leader epoch fails with kNotController.
 #pragma once
 
 #include <memory>
@@ -43,7 +43,7 @@ struct ControllerOptions {
   BrokerId node_id;
   std::vector<raft::ListenerAddress> listeners;  // the listeners of this node's controller
   StaticConfig static_config;
-  std::string bootstrap_path;  // bootstrap.checkpoint: the first records of a cluster
+  std::string bootstrap_path;  // path of bootstrap.checkpoint, which holds the initial records of a cluster
 };
 
 class Controller {
@@ -51,16 +51,16 @@ class Controller {
   Controller(runtime::Environment& environment, raft::Quorum& quorum, ImagePublisher& images, ControllerOptions options);
   ~Controller();
 
-  // Called when this node gains and loses the leadership of the quorum.
+  // claim() is called when this node becomes the quorum leader, and renounce() when it stops being the leader.
   void claim();
   void renounce();
-  // Resolves when the current leadership serves requests. Errors: kNotController, kDeadlineExceeded, kCancelled; propagates
+  // Waits until this controller is active and serves requests. Errors: kNotController, kDeadlineExceeded, kCancelled; propagates
   // errors from activate_controller().
   runtime::Task<Result<void>> wait_until_active(rpc::Patience patience);
   bool is_active() const;
 
   // Handles a controller request. Errors: kNotController, kUnavailable (shutting down), kThrottlingQuotaExceeded (too many
-  // pending changes), kUnsupportedVersion (not a controller request); propagates errors from the decision and from
+  // pending changes), kUnsupportedVersion (not a controller request); propagates errors from the request's handler and from
   // WriteQueue::append().
   runtime::Task<Result<void>> handle(rpc::Call call);
   // registration() builds the request that registers this controller with the active one. is_registered() returns whether `image`
@@ -70,7 +70,8 @@ class Controller {
   // Called when a broker closes its connection, which may mean that the broker has failed.
   void on_connection_closed(BrokerId broker);
 
-  // Shutdown has two steps: reject new requests, then wait for the accepted ones. Closing the quorum in between completes them.
+  // Shutdown has two steps: reject new requests, then wait for the accepted ones. Close the quorum between the two steps, so that
+  // the accepted requests complete.
   void begin_shutdown() { changes_.close(); }
   runtime::Task<void> stop();
 
@@ -78,12 +79,13 @@ class Controller {
   struct Leadership;
   using LeadershipPtr = std::shared_ptr<Leadership>;
 
-  // Background tasks that run during one leadership. Each holds a reference that keeps the Leadership alive.
+  // Background tasks that run during one leader epoch. Each holds a reference that keeps the Leadership alive.
   static runtime::Task<void> activate(Controller* self, LeadershipPtr leadership);
   static runtime::Task<void> fence_expired_brokers(LeadershipPtr leadership);
   static runtime::Task<void> run_election_timer(Controller* self, LeadershipPtr leadership);
   static runtime::Task<void> expire_tokens(Controller* self, LeadershipPtr leadership);
 
+  // Returns the error with which a new request must be rejected, or nullopt if it can be accepted.
   std::optional<Error> admission_error() const;
   void on_broker_registration(const void* request, const ControllerResult& result);
 
@@ -92,7 +94,7 @@ class Controller {
   ImagePublisher& images_;
   const ControllerOptions options_;
   const SelfRegistration registration_;
-  BrokerId restarted_broker_;  // this node's broker, until it has registered since the process started
+  BrokerId restarted_broker_;  // the ID of this node's broker, until its first registration after startup
   LeadershipPtr leadership_;   // null unless this node is the leader
   runtime::WaitQueue activation_;
   PendingChanges changes_;

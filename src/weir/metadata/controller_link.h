@@ -1,5 +1,5 @@
 // Sends requests to the active controller, which may be in this process or on another Weir or Apache Kafka node. MetadataService
-// implements it.
+// implements this interface.
 //
 // Shard: the metadata shard.
 #pragma once

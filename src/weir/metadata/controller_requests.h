@@ -1,4 +1,4 @@
-// The table of the requests that the active controller handles, with the function that decides each.
+// Maps each API that the active controller handles to its handler function.
 #pragma once
 
 #include <optional>
@@ -9,7 +9,7 @@
 
 namespace weir::metadata {
 
-// The inputs of a decision other than its request.
+// The inputs of a handler, other than the request.
 struct DecisionInputs {
   const ControllerContext& context;
   BrokerSessions& sessions;
@@ -23,7 +23,7 @@ struct ControllerResult {
 };
 
 // Fills in `response` and returns the records to append. A failure is returned as an error only if the response has no top-level
-// error code; nothing is appended then.
+// error code; in that case no records are appended.
 using DecideFunction = Result<ControllerResult> (*)(DecisionInputs& inputs, const void* request, void* response);
 
 // Returns null if the controller does not handle the API.

@@ -31,8 +31,8 @@ runtime::Task<Result<typename Request::Response>> send_in_envelope(ControllerLin
   co_return response;
 }
 
-// Decides the wrapped request on the controller. Only delegation token requests are supported; all others are forwarded
-// without an Envelope.
+// Handles the wrapped request on the controller. Only delegation token requests are supported; all others are forwarded without
+// an Envelope.
 Result<ControllerResult> decide_envelope(DecisionInputs& inputs, const void* request, void* response);
 
 }  // namespace weir::metadata

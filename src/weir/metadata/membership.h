@@ -38,16 +38,17 @@ class Membership {
 
   Membership(runtime::Environment environment, MetadataService& metadata, RegistrationObserver& observer);
 
-  // Registers, retrying while a previous incarnation has a session, and returns when the local image contains the registration.
-  // Errors: kInconsistentClusterId, kUnsupportedVersion (of a feature) and kInvalidRegistration, each with a message; kCancelled,
-  // kDeadlineExceeded.
+  // Registers this broker, retrying while a previous incarnation has a session, and returns when the local image contains the
+  // registration. Errors: kInconsistentClusterId, kUnsupportedVersion (a feature level is not supported) and
+  // kInvalidRegistration, each with a message; kCancelled, kDeadlineExceeded.
   runtime::Task<Result<BrokerEpoch>> join(protocol::BrokerRegistrationRequest request, rpc::Patience patience);
   // Sets the offline and cordoned directories, which each heartbeat reports. A broker whose directories are all cordoned is
   // excluded from automatic placement.
   void set_directories(std::vector<Uuid> offline, std::optional<std::vector<Uuid>> cordoned);
-  // Resolves when the controller has unfenced this broker. Errors: kDeadlineExceeded, kCancelled.
+  // Asks the controller to unfence this broker, and waits until it has done so. Errors: kDeadlineExceeded, kCancelled.
   runtime::Task<Result<void>> unfence(rpc::Patience patience);
-  // Requests a controlled shutdown. Resolves when the controller has moved the leaders and granted it, or fails at the deadline.
+  // Requests a controlled shutdown. Waits until the controller has moved the leadership of this broker's partitions and granted
+  // the shutdown. Fails at the deadline.
   runtime::Task<Result<void>> leave(rpc::Patience patience);
   // Stops the heartbeats.
   runtime::Task<void> stop();
@@ -74,7 +75,7 @@ class Membership {
   bool is_fenced_ = true;
   bool shutdown_granted_ = false;
   bool is_unregistered_ = false;
-  runtime::WaitQueue changed_;  // the requested state or the directories changed
+  runtime::WaitQueue changed_;  // notified when the requested state or the directories change
   runtime::WaitQueue response_received_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;  // declared last because its task uses the other members

@@ -1,5 +1,5 @@
-// Revoked HTTP logins are stored in the metadata log as cluster-wide broker configurations, one per login. No broker knows these
-// names, and Apache Kafka nodes store them without interpreting them. See docs/formats/metadata-log.md.
+// Revoked HTTP logins are stored in the metadata log as cluster-wide broker configurations, one per login. These names are not
+// defined broker options, and Apache Kafka nodes store them without interpreting them. See docs/formats/metadata-log.md.
 #pragma once
 
 #include <string_view>

@@ -4,7 +4,7 @@
 //
 // Invariants:
 // - Every batch is applied once. A control batch only advances the state machine's offset.
-// - control() reflects the log up to end(), not the batches after it.
+// - control() reflects the log up to end(), and excludes later batches.
 #pragma once
 
 #include "weir/raft/control_records.h"
@@ -17,7 +17,8 @@ class Applier {
  public:
   explicit Applier(StateMachine& machine) : machine_(machine) {}
 
-  // Replaces everything before `id.end` with `snapshot`. The formatter's snapshot, which ends at 0, holds only voters.
+  // Replaces everything before `id.end` with `snapshot`. The bootstrap snapshot, which is written when the directory is formatted
+  // and ends at offset 0, holds only the voter set.
   Result<void> load_snapshot(SnapshotId id, const LoadedSnapshot& snapshot);
   // Applies whole batches, skipping those that end at or before end().
   Result<void> apply(ByteView batches);

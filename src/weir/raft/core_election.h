@@ -1,4 +1,4 @@
-// Elections: granting this node's vote, and collecting votes for it.
+// Leader election: decides whether to grant this node's vote, and collects votes when this node is a candidate.
 //
 // Owner: Core.
 //
@@ -7,7 +7,8 @@
 //
 // Invariants:
 // - At most one vote is granted per epoch, and none in an epoch that has a leader.
-// - A vote goes only to a log that is at least as up to date: a later last epoch, or the same epoch and at least as long.
+// - A vote is granted only to a candidate whose log is at least as up to date as the local log: its last epoch is higher, or is
+//   equal and its end offset is not lower.
 #pragma once
 
 #include <vector>
@@ -22,8 +23,8 @@ class Election {
 
   explicit Election(CoreState& state) : state_(state) {}
 
-  // Whether to grant `message`, which must be of the current epoch. `has_leader_contact` is true if this node is the leader, or
-  // its leader responds to fetches.
+  // Whether to grant the vote requested by `message`, which must belong to the current epoch. `has_leader_contact` is true if
+  // this node is the leader, or its leader responds to fetches.
   bool can_grant_vote(const VoteRequest& message, bool has_leader_contact) const;
 
   // Requests the votes of the other voters and sets deadline().
@@ -32,7 +33,7 @@ class Election {
   // Counts this node's own vote, once it is on disk.
   void record_own_vote();
   Outcome outcome() const;
-  // Retries the voters that have not responded.
+  // Resends the request to the voters that have not responded.
   void tick();
 
   MonoTime deadline() const { return deadline_; }

@@ -25,7 +25,7 @@ using RequestId = uint64_t;  // identifies an incoming request; assigned by the 
 
 struct VoteRequest {
   ReplicaKey candidate;
-  LeaderEpoch epoch;  // the current epoch for a pre-vote, otherwise the epoch to lead
+  LeaderEpoch epoch;  // the current epoch for a pre-vote, otherwise the candidate's new epoch
   LeaderEpoch last_epoch;
   Offset log_end;
   bool pre_vote = false;
@@ -36,8 +36,8 @@ struct FetchRequest {
   Offset offset;
   LeaderEpoch last_epoch;  // the epoch of the record before `offset`
   Offset high_watermark;
-  Duration wait = 500ms;  // the longest delay of an empty response
-  bool snapshot = false;  // a FetchSnapshot, which only shows that the replica is alive
+  Duration wait = 500ms;  // maximum time that the leader may wait for new records
+  bool snapshot = false;  // true for a FetchSnapshot request, which only shows that the replica is alive
 };
 struct BeginEpochRequest {
   BrokerId leader;
@@ -59,13 +59,13 @@ using Request = std::variant<VoteRequest, FetchRequest, BeginEpochRequest, EndEp
 
 // ---- Responses
 
-// Carries one of: records, the diverging epoch, or the snapshot to start from.
+// The result of a fetch. Contains either records, the diverging epoch, or the ID of the snapshot to fetch.
 struct FetchResult {
   Offset high_watermark;
   std::optional<EpochEnd> diverging;
   std::optional<SnapshotId> snapshot;
   // Whole batches from the fetch offset. The leader's driver reads them when it sends the response, unless the log was truncated
-  // since. The follower's driver lists the received batches here.
+  // in the meantime. The follower's driver lists the received batches here.
   std::vector<BatchOutline> batches;
 };
 struct CoreResponse {
@@ -90,7 +90,7 @@ struct ResponseReceived {
 };
 struct RequestFailed {  // a connection failure or a timeout
   CallId call;
-  bool connection_refused = false;  // connection refused: the process has exited
+  bool connection_refused = false;  // indicates that the peer's process has exited
 };
 struct ElectionStateSaved {};  // the oldest outstanding Actions::save is on disk
 // The leader's driver appended records in the current epoch.
@@ -119,7 +119,7 @@ using Event = std::variant<Tick, RequestReceived, ResponseReceived, RequestFaile
 // ---- Actions
 
 struct Send {
-  BrokerId to;  // kNoBroker: the next bootstrap or previously learned address
+  BrokerId to;  // kNoBroker selects the next bootstrap or previously learned address
   CallId call;
   Request message;
 };
@@ -129,23 +129,24 @@ struct Reply {
 };
 // A batch of control records written by the core.
 struct ControlAppend {
-  BatchOutline batch;          // LeaderChange (plus KRaftVersion and Voters, if `voters` is set), or Voters alone
+  BatchOutline batch;          // contains LeaderChange (plus KRaftVersion and Voters, if `voters` is set), or Voters alone
   bool leader_change = false;  // the first batch of the epoch
 };
 
 // The driver performs the actions in field order. The core withholds messages until the election state that they reflect is on
 // disk.
 struct Actions {
-  std::optional<ElectionState> save;         // write and sync this state, then report ElectionStateSaved
-  std::optional<SnapshotId> install;         // empty the log and continue after this fetched snapshot
-  std::optional<Offset> truncate;            // the new log end offset
-  size_t append_fetched = 0;                 // append this many fetched batches, sync, then report Synced
-  std::optional<ControlAppend> append;       // append this batch, sync, then report Synced
-  std::optional<SnapshotId> fetch_snapshot;  // download it; report progress, then SnapshotFetched or SnapshotFailed
-  std::optional<Offset> commit;              // the high watermark, exclusive
+  std::optional<ElectionState> save;    // write and sync this state, then report ElectionStateSaved
+  std::optional<SnapshotId> install;    // empty the log and continue after this fetched snapshot
+  std::optional<Offset> truncate;       // the new log end offset
+  size_t append_fetched = 0;            // append this many fetched batches, sync, then report Synced
+  std::optional<ControlAppend> append;  // append this batch, sync, then report Synced
+  // Download this snapshot; report progress, then SnapshotFetched or SnapshotFailed.
+  std::optional<SnapshotId> fetch_snapshot;
+  std::optional<Offset> commit;  // the high watermark, exclusive
   std::vector<Send> send;
   std::vector<Reply> reply;
-  // The quorum contradicts records committed here; this node must stop and report the error.
+  // Set if the leader's log conflicts with locally committed records; this node must then stop and report the error.
   std::optional<Error> failure;
 };
 

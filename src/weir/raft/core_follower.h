@@ -23,7 +23,7 @@ class Follower {
  public:
   explicit Follower(CoreState& state) : state_(state) {}
 
-  // Start fetching from the known leader, or discovering one. Both abandon the fetch in flight.
+  // follow() starts fetching from the known leader, and discover() starts looking for a leader. Both discard the fetch in flight.
   void follow();
   void discover();
   // Called when this node starts an election.
@@ -60,7 +60,7 @@ class Follower {
   std::optional<SnapshotId> downloading_snapshot_;  // the snapshot being fetched
   bool has_contact_ = false;                        // the current leader has responded
   MonoTime timeout_at_ = kFarFuture;                // when an unresponsive leader is presumed failed
-  MonoTime next_fetch_at_;                          // the next fetch, or the timeout of the one in flight
+  MonoTime next_fetch_at_;                          // time of the next fetch, or the timeout of the fetch in flight
   MonoTime next_voter_change_at_;
   size_t probe_count_ = 0;  // nodes tried during discovery
 };

@@ -1,12 +1,12 @@
 // The leader's state for one epoch.
 //
-// Owner: Core, which destroys it when the leadership ends.
+// Owner: Core, which destroys this object when the leadership ends.
 //
 // Format: KIP-595, KIP-853. The high watermark follows Raft's commit rules.
 //
 // Invariants:
 // - The high watermark covers only records that a majority has synced. That applies to the leader's own log too.
-// - Nothing commits before the first record of this epoch does.
+// - The high watermark does not advance until the first record of this epoch is committed.
 // - The fetch offset of a replica with a diverging log is not counted.
 #pragma once
 
@@ -31,9 +31,9 @@ class Leader {
   // Fails all waiting requests and sends EndQuorumEpoch to the voters, with the most up-to-date successor first.
   void resign();
 
-  // Whether the first record of this epoch is committed. Everything that earlier leaders committed precedes it.
+  // Whether the first record of this epoch is committed. All records that earlier leaders committed precede that record.
   bool is_serving() const { return state_.high_watermark > epoch_start_; }
-  // Whether no majority has fetched within quorum_timeout.
+  // Whether quorum_timeout has elapsed without fetches from a majority of the voters.
   bool quorum_lost() const { return state_.now >= quorum_lost_at(); }
   // Whether this node's removal from the voter set has committed.
   bool is_removed() const { return !state_.is_voter() && state_.log.voters_offset() < state_.high_watermark && is_serving(); }

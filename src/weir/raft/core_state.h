@@ -1,7 +1,7 @@
 // The state shared by the parts of the quorum's core: the epoch and vote, the log outline, the high watermark, and the actions of
 // the current step.
 //
-// Owner: Core. Its parts hold a reference.
+// Owner: Core. Election, Follower and Leader hold references to this state.
 //
 // Invariants:
 // - The epoch never decreases. Within an epoch, the vote and the leader are each set once.
@@ -14,7 +14,7 @@
 
 namespace weir::raft {
 
-// Deliberate bugs that verify the tests. Each disables one rule.
+// Fault injection switches that verify that the tests detect protocol violations. Each disables one safety rule.
 struct PlantedBugs {
   bool vote_before_sync = false;          // sends messages before the election state is on disk
   bool commit_old_epoch = false;          // commits records of older epochs before one of its own
@@ -26,7 +26,7 @@ struct PlantedBugs {
 struct CoreOptions {
   Voter self;
   bool controller = true;  // a controller may vote, so unlike a broker it syncs before it fetches
-  bool auto_join = false;  // requests to become a voter
+  bool auto_join = false;  // whether this node asks to be added as a voter
   int16_t kraft_version = kKraftVersionMax;
   uint64_t seed = 0;  // seeds the election jitter
 
@@ -34,7 +34,7 @@ struct CoreOptions {
   Duration election_timeout = 1s;
   Duration election_jitter_max = 1s;  // the maximum jitter added to election_timeout
   Duration quorum_timeout = 3s;       // maximum time without fetches from a majority
-  Duration fetch_wait = 500ms;        // the longest delay of an empty response
+  Duration fetch_wait = 500ms;        // maximum time that the leader may wait for new records
   Duration call_timeout = 1s;
   Duration retry_backoff = 50ms;
   PlantedBugs planted;
@@ -47,7 +47,7 @@ class CoreState {
   ReplicaKey self() const { return {options.self.id, options.self.directory_id}; }
   bool is_self(const Voter& voter) const { return voter.id == options.self.id && log.voters().contains(self()); }
   bool is_voter() const { return options.controller && log.voters().contains(self()); }
-  // Returns kNoBroker if the leader of this epoch has resigned.
+  // Returns the leader of this epoch, or kNoBroker if the leader is unknown or has resigned.
   BrokerId leader() const { return leader_resigned ? kNoBroker : election.leader; }
 
   // Moves to a later epoch, with no leader and no vote.
@@ -68,8 +68,8 @@ class CoreState {
   Actions take_actions();
 
   const CoreOptions options;
-  bool auto_join = options.auto_join;             // requests to become a voter
-  int16_t kraft_version = options.kraft_version;  // 0: a static voter set, not recorded in the log
+  bool auto_join = options.auto_join;             // whether this node asks to be added as a voter
+  int16_t kraft_version = options.kraft_version;  // 0 means a static voter set that is not recorded in the log
   MonoTime now;
   ElectionState election;
   bool leader_resigned = false;  // election.leader has resigned; it never leads this epoch again

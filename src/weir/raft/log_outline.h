@@ -1,10 +1,10 @@
 // The core's view of the log, without the records: the start, end and synced offsets, the start of each epoch, and the voter
 // sets.
 //
-// Owner: Core. The driver builds the first one while it reads the log at startup.
+// Owner: Core. The driver builds the initial outline while it reads the log at startup.
 //
 // Invariants:
-// - start() <= synced_end() <= end(), except that a snapshot may end beyond what was synced before it.
+// - start() <= synced_end() <= end(), except that a snapshot may end beyond the previously synced offset.
 // - Epochs increase with offsets.
 // - voters() is the latest VotersRecord, committed or not: a voter set takes effect when it is appended.
 #pragma once
@@ -32,7 +32,8 @@ struct BatchOutline {
 
 class LogOutline {
  public:
-  // An empty log after `snapshot`, whose voter set is `voters`. Without a snapshot, pass {0, 0} and the configured voters.
+  // Creates the outline of an empty log that starts after `snapshot`, whose voter set is `voters`. Without a snapshot, pass {0,
+  // 0} and the configured voters.
   explicit LogOutline(SnapshotId snapshot = {}, VoterSet voters = {});
 
   Offset start() const { return oldest_.end; }
@@ -43,12 +44,12 @@ class LogOutline {
   SnapshotId newest_snapshot() const { return newest_; }
 
   const VoterSet& voters() const { return voter_sets_.back().voters; }
-  // The offset of the batch with the current voter set; kNoOffset if it is not in the log.
+  // Returns the offset of the batch with the current voter set, or kNoOffset if that batch is not in the log.
   Offset voters_offset() const { return voter_sets_.back().offset; }
   // Whether `replica` is a voter, or was one before a change that may still be truncated. `committed` is the high watermark.
   bool may_be_voter(const ReplicaKey& replica, Offset committed) const;
 
-  // The latest epoch at or below `epoch`, and its end offset.
+  // Returns the latest epoch at or below `epoch`, and its end offset.
   EpochEnd end_of_epoch(LeaderEpoch epoch) const;
 
   void append(const BatchOutline& batch);

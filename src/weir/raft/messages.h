@@ -1,7 +1,8 @@
-// Converts between the core's messages and Kafka's requests and responses. Pure functions, used by Peers for outgoing requests
-// and by Replica for incoming ones.
+// Converts between the core's messages and Kafka's requests and responses. These pure functions are used by Peers for outgoing
+// requests and by Replica for incoming ones.
 //
-// Format: src/weir/protocol/schema 01, 52 to 54, 59, and 80 to 82. All refer to the single partition of __cluster_metadata.
+// Format: API keys 1, 52 to 54, 59, and 80 to 82 in src/weir/protocol/schema. All requests refer to the single partition of
+// __cluster_metadata.
 #pragma once
 
 #include <string>
@@ -39,19 +40,19 @@ protocol::FetchRequest to_wire(const FetchRequest& message, const Sender& sender
 protocol::VoteRequest to_wire(const VoteRequest& message, const Sender& sender, const ReplicaKey& to);
 protocol::BeginQuorumEpochRequest to_wire(const BeginEpochRequest& message, const Sender& sender, const ReplicaKey& to);
 protocol::EndQuorumEpochRequest to_wire(const EndEpochRequest& message, const Sender& sender, const VoterSet& voters);
-// Build the requests with which a node adds or updates itself as a voter.
+// These functions build the requests with which a node adds or updates itself as a voter.
 protocol::AddRaftVoterRequest make_add_voter_request(const Sender& sender, Duration timeout);
 protocol::UpdateRaftVoterRequest make_update_voter_request(const Sender& sender, LeaderEpoch epoch);
 protocol::FetchSnapshotRequest make_fetch_snapshot_request(const Sender& sender, LeaderEpoch epoch, SnapshotId id,
                                                            int64_t position);
 
-// A response in the core's terms, with the node endpoints that it lists.
+// A response converted to the core's types, with the node endpoints that it lists.
 struct DecodedResponse {
   CoreResponse response;
   std::vector<NodeEndpoint> nodes;
   SharedBytes records;  // the fetched records; response.fetch->batches describes their complete batches
 };
-// Errors: kCorruptMessage, kMalformedFile (records that must not be appended).
+// Decodes a response. Errors: kCorruptMessage or kMalformedFile if the fetched records are invalid and must not be appended.
 Result<DecodedResponse> from_wire(const protocol::FetchResponse& response);
 DecodedResponse from_wire(const protocol::VoteResponse& response);
 DecodedResponse from_wire(const protocol::BeginQuorumEpochResponse& response);
@@ -59,16 +60,18 @@ DecodedResponse from_wire(const protocol::EndQuorumEpochResponse& response);
 DecodedResponse from_wire(const protocol::AddRaftVoterResponse& response);
 DecodedResponse from_wire(const protocol::UpdateRaftVoterResponse& response);
 
-// Errors: the leader's error, or kMalformedFrame if the chunk is empty or does not start at `position`.
+// A part of a snapshot, received from the leader.
 struct SnapshotChunk {
   SharedBytes bytes;
   uint64_t size_bytes = 0;  // total size of the snapshot
 };
+// Extracts the chunk from a response. Errors: the error code in the response, or kMalformedFrame if the chunk is empty or does
+// not start at `position`.
 Result<SnapshotChunk> chunk_of(const protocol::FetchSnapshotResponse& response, uint64_t position);
 
 // ---- Incoming requests
 
-// Errors: kInvalidRequest (invalid fields, or not the metadata partition).
+// These functions decode a request. Errors: kInvalidRequest (invalid fields, or not the metadata partition).
 Result<FetchRequest> from_wire(const protocol::FetchRequest& request);
 Result<VoteRequest> from_wire(const protocol::VoteRequest& request);
 Result<BeginEpochRequest> from_wire(const protocol::BeginQuorumEpochRequest& request);
@@ -77,7 +80,7 @@ Result<VoterRequest> from_wire(const protocol::AddRaftVoterRequest& request);
 Result<VoterRequest> from_wire(const protocol::RemoveRaftVoterRequest& request);
 Result<VoterRequest> from_wire(const protocol::UpdateRaftVoterRequest& request);
 
-// `leader` holds the endpoint of the leader named in the response, if it is known.
+// These functions encode a response. `leader` holds the endpoint of the leader named in the response, if it is known.
 void to_wire(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader, protocol::VoteResponse& response);
 void to_wire(const CoreResponse& core_response, const std::vector<NodeEndpoint>& leader,
              protocol::BeginQuorumEpochResponse& response);

@@ -1,10 +1,10 @@
 // The addresses of the other quorum nodes, and the requests sent to them.
 //
-// Owner: Replica. Call shut_down() before destroying it.
+// Owner: Replica. Call shut_down() before destroying this object.
 //
 // Shard: the metadata shard.
 //
-// Invariants: a learned address is never forgotten, so the node can still find the quorum after its bootstrap nodes are gone.
+// Invariants: a learned address is never removed, so the node can still find the quorum after its bootstrap nodes are gone.
 #pragma once
 
 #include <map>
@@ -22,11 +22,11 @@ class Peers {
 
   void update_endpoints(const VoterSet& voters);
   void update_endpoints(BrokerId id, std::vector<ListenerAddress> endpoints);
-  // Records endpoints reported by another node, which may use a different listener than this one.
+  // Records endpoints reported by another node, which may use a different listener than this node.
   void update_endpoints(const std::vector<NodeEndpoint>& nodes);
-  // Returns nullopt if the address is unknown.
+  // Returns the address of a node, or nullopt if it is unknown.
   std::optional<runtime::Endpoint> find(BrokerId id) const;
-  // The addresses to probe while the leader is unknown.
+  // Returns the addresses to probe while the leader is unknown.
   std::vector<runtime::Endpoint> addresses() const;
   const Sender& sender() const { return sender_; }
 

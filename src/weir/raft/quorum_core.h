@@ -37,10 +37,10 @@ class Core {
   Core(CoreOptions options, ElectionState election, LogOutline log);
 
   Actions step(const Event& event, MonoTime now);
-  // The time of the next Tick.
+  // Returns the time at which the next Tick is due.
   MonoTime wake_at() const;
 
-  // From now on this node requests to become a voter.
+  // Makes this node request to be added as a voter.
   void enable_auto_join() { state_.auto_join = true; }
 
   Role role() const { return role_; }
@@ -49,10 +49,10 @@ class Core {
   Offset high_watermark() const { return state_.high_watermark; }  // the first uncommitted offset
   const LogOutline& log() const { return state_.log; }
   bool is_voter() const { return state_.is_voter(); }
-  // Whether this node is the leader and its high watermark covers all committed records. The controller may activate once it has
-  // applied them.
+  // Whether this node is the leader and its high watermark covers all committed records. The controller may activate once those
+  // records are applied.
   bool is_serving() const { return leader_ != nullptr && leader_->is_serving(); }
-  // The progress of the other replicas; null unless this node is the leader.
+  // Returns the progress of the other replicas, or null unless this node is the leader.
   const ReplicaTable* replicas() const { return leader_ == nullptr ? nullptr : &leader_->replicas(); }
 
  private:
@@ -84,7 +84,8 @@ class Core {
   void run_follower();
   void run_election();
 
-  // Also true for a node whose removal is uncommitted: if only its log has that record, no other node can win.
+  // Whether this node may start an election. This includes a node whose removal from the voter set is uncommitted: if only its
+  // log has the removal record, no other node can win.
   bool may_be_candidate() const {
     return state_.options.controller && !shutting_down_ && state_.log.may_be_voter(state_.self(), state_.high_watermark);
   }

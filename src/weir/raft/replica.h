@@ -1,7 +1,7 @@
 // One node of the metadata quorum, and the driver of its core: it feeds events to the core and performs the resulting actions.
 //
 // One task syncs the log and one applies committed batches. Each outgoing request and each snapshot fetch has its own task. The
-// code is in replica.cc (lifecycle, steps, actions), replica_leader.cc (appends, snapshots, description) and replica_requests.cc
+// code is in replica.cc (lifecycle, steps, actions), replica_leader.cc (appends, snapshots, describe()) and replica_requests.cc
 // (incoming requests).
 //
 // Owner: the caller of Quorum::open.
@@ -9,7 +9,7 @@
 // Shard: the metadata shard.
 //
 // Invariants:
-// - The actions of a step are performed before the next step; appends are at least queued.
+// - The actions of a step are performed before the next step; log appends have been queued by then, but not necessarily written.
 // - The state machine is called from one task only, never inside a step.
 // - After a log failure the node no longer votes, appends or applies.
 #pragma once
@@ -29,7 +29,7 @@ class Replica final : public Quorum, private runtime::Timer {
   Replica(storage::LogServices services, QuorumOptions options, StateMachine& machine);
 
   runtime::Task<Result<void>> start();
-  // Call it after a failed start(), so that no log task is running at destruction.
+  // Must be called after a failed start(), so that no log task is running at destruction.
   runtime::Task<void> abandon();
 
   runtime::Task<Result<void>> ready(rpc::Patience patience) override;
@@ -52,7 +52,7 @@ class Replica final : public Quorum, private runtime::Timer {
     Event event;
     SharedBytes records;
   };
-  // An append that waits to be committed and applied. It lives in its coroutine's frame.
+  // An append that is waiting to be committed and applied. Stored in the frame of the waiting coroutine.
   struct PendingAppend : ListHook {
     explicit PendingAppend(Offset end) : end(end) {}
     const Offset end;
@@ -64,7 +64,7 @@ class Replica final : public Quorum, private runtime::Timer {
       waiter.notify_all();
     }
   };
-  // An incoming request that waits for the core's response. It lives in its coroutine's frame.
+  // An incoming request that is waiting for the core's response. Stored in the frame of the waiting coroutine.
   struct PendingRequest : ListHook {
     explicit PendingRequest(RequestId id) : id(id) {}
     const RequestId id;
@@ -76,7 +76,7 @@ class Replica final : public Quorum, private runtime::Timer {
     LoadedSnapshot snapshot;
   };
 
-  // Counts an incoming request while it is handled, so that close() can wait for it.
+  // Counts an incoming request while it is handled, so that close() can wait for the request to complete.
   struct RequestScope {
     explicit RequestScope(Replica& replica) : replica(replica) { ++replica.active_requests_; }
     ~RequestScope() {
@@ -94,6 +94,7 @@ class Replica final : public Quorum, private runtime::Timer {
   std::string describe_not_ready_reason() const;
   void post_event(Event event, SharedBytes records = {});
   void process_inputs();
+  // Updates a queued event to match the current state of the store. Returns false if the event is obsolete.
   bool refresh_event(Event& event) const;
   void step(Input input);
   static runtime::Task<void> persist_then_perform(Replica* self, Actions actions);
@@ -153,11 +154,11 @@ class Replica final : public Quorum, private runtime::Timer {
   std::optional<LeaderEpoch> leader_epoch_;  // the epoch in which this node leads, as reported to the state machine
   std::pair<BrokerId, LeaderEpoch> notified_leader_{kNoBroker, kNoLeaderEpoch};  // the leader last reported to the state machine
   std::optional<Offset> leader_high_watermark_;  // the leader's high watermark at the first non-empty fetch
-  bool caught_up_ = false;                       // everything below that offset is applied
+  bool caught_up_ = false;                       // all records below leader_high_watermark_ are applied
   std::optional<Error> cluster_mismatch_;        // a peer reported another cluster ID
   std::optional<Error> last_failure_;            // the error from the last request
   runtime::WaitQueue changed_;                   // wakes the callers of ready()
-  runtime::WaitQueue operation_completed_;       // an append, a request or a resignation has completed
+  runtime::WaitQueue operation_completed_;       // notified when an append, request or resignation completes
   runtime::WaitQueue sync_needed_;
   runtime::WaitQueue apply_needed_;
 

@@ -1,6 +1,6 @@
-// The leader's record of each replica's fetch progress.
+// Tracks the fetch progress of each replica on the leader.
 //
-// Owner: Leader. It starts empty in every epoch.
+// Owner: Leader. The table starts empty in every epoch.
 #pragma once
 
 #include <vector>

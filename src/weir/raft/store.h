@@ -6,7 +6,7 @@
 //
 // Invariants:
 // - After open(), the whole log is synced.
-// - Every listed snapshot is complete and synced, and the log continues at or before its end.
+// - Every listed snapshot is complete and synced, and the log starts at or before the snapshot's end offset.
 #pragma once
 
 #include <memory>
@@ -33,7 +33,7 @@ class Store {
  public:
   Store(storage::LogServices services, const QuorumOptions& options);
 
-  // Errors: kMalformedFile (the message names the file), kDiskError.
+  // Opens the directory and recovers its state. Errors: kMalformedFile (the message names the file), kDiskError.
   runtime::Task<Result<RecoveredLog>> open();
 
   storage::Log& log() { return *log_; }
@@ -44,7 +44,7 @@ class Store {
   runtime::Task<Result<void>> save(ElectionState election, int16_t kraft_version);
   // Appends one whole batch unchanged, including its offset and epoch.
   Result<void> append(ByteView batch);
-  // Errors: kInvalidRequest if `end` is inside a batch.
+  // Truncates the log so that it ends at `end`. Errors: kInvalidRequest if `end` is inside a batch.
   runtime::Task<Result<void>> truncate(Offset end);
   // Empties the log and restarts it after `snapshot`, which must be complete and in this directory.
   runtime::Task<Result<void>> reset_to_snapshot(SnapshotId snapshot);
@@ -56,11 +56,12 @@ class Store {
   // Returns the oldest snapshot that ends at or after `from`, and the newest snapshot.
   std::optional<SnapshotsChanged> snapshots_from(Offset from) const;
 
-  // A chunk of a snapshot for another node. Errors: kSnapshotNotFound, kPositionOutOfRange, kDiskError.
+  // A chunk of a snapshot for another node.
   struct Chunk {
     SharedBytes bytes;
     uint64_t size_bytes = 0;  // total size of the snapshot
   };
+  // Reads up to `bytes_max` bytes of a snapshot. Errors: kSnapshotNotFound, kPositionOutOfRange, kDiskError.
   runtime::Task<Result<Chunk>> read_chunk(SnapshotId id, uint64_t position, size_t bytes_max);
   // A fetched snapshot is written to a temporary file, then validated and renamed.
   runtime::Task<Result<std::unique_ptr<runtime::File>>> begin_snapshot_download(SnapshotId id);
@@ -70,6 +71,7 @@ class Store {
   std::string path_of(SnapshotId id) const;
   bool has_snapshot(SnapshotId id) const;
   runtime::Task<Result<void>> check_topic_id();
+  // Whether this node must join an existing quorum rather than form a new one.
   runtime::Task<Result<bool>> starts_as_follower(ElectionState election);
   runtime::Task<Result<void>> open_log();
   runtime::Task<Result<void>> read_outline(RecoveredLog& recovered, ControlState control);

@@ -1,7 +1,7 @@
 // Adds, removes and updates voters on the leader. Each change is one VotersRecord, and the next waits until it has committed.
 //
-// Nodes that request to join grow a quorum from one voter to three. The first is added only when two are caught up, because two
-// voters tolerate no failure. Further nodes remain observers.
+// Automatic joining grows a quorum from one voter to three. The first joining node is added only when two joining nodes are
+// caught up, because a quorum of two cannot tolerate a failure. Further nodes remain observers.
 //
 // Owner: Leader.
 //
@@ -28,10 +28,11 @@ class VoterChanges {
   VoterChanges(CoreState& state, const ReplicaTable& replicas, Offset epoch_start)
       : state_(state), replicas_(replicas), epoch_start_(epoch_start) {}
 
-  // Errors: kDuplicateVoter, kVoterNotFound, kInvalidRequest (the last voter), kRequestTimedOut (retriable: another change is in
-  // progress, or the node is not caught up), kUnsupportedVersion (kraft.version 0 has a static voter set).
+  // Handles a voter change request. Errors: kDuplicateVoter, kVoterNotFound, kInvalidRequest (the last voter cannot be removed),
+  // kRequestTimedOut (retriable: another change is in progress, or the node is not caught up), kUnsupportedVersion (kraft.version
+  // 0 has a static voter set).
   void on_request(RequestId request, const VoterRequest& message);
-  // Call it after the high watermark or a replica has advanced.
+  // Must be called after the high watermark or a replica has advanced.
   void tick();
   // Fails the waiting requests when the leadership ends.
   void fail_pending();

@@ -1,4 +1,4 @@
-// The voters of the metadata quorum, and majority calculations over them. A value type.
+// The voters of the metadata quorum, and majority calculations over them. VoterSet is a value type.
 //
 // Format: VotersRecord (docs/formats/metadata-log.md). With kraft.version 0, voters have no directory IDs.
 #pragma once
@@ -39,7 +39,8 @@ class VoterSet {
   VoterSet with(const Voter& voter) const;
   VoterSet without(BrokerId id) const;
 
-  // The highest value that a majority has reached, where value_of(voter) is each voter's progress. The set must not be empty.
+  // Returns the highest value that a majority has reached, where value_of(voter) is each voter's progress. The set must not be
+  // empty.
   template <typename Value, typename ValueOf>
   Value majority_value(ValueOf value_of) const {
     std::vector<Value> values;

@@ -1,11 +1,12 @@
-// Reports the log directory of each local replica to the controller when the metadata disagrees: AssignReplicasToDirs (KIP-858).
+// Reports the log directory of each local replica to the controller when it differs from the metadata, using AssignReplicasToDirs
+// (KIP-858).
 //
 // Owner: Replication.
 //
 // Shard: the broker shard.
 //
 // Invariants:
-// - With a single log directory nothing is reported, because the controller knows it from the broker registration.
+// - With a single log directory nothing is reported, because the controller knows the directory from the broker registration.
 // - Directories are looked up when the request is built, so a replica that was deleted meanwhile is not reported.
 #pragma once
 

@@ -1,11 +1,11 @@
-// The follower side of the replication protocol: the next request, and the log changes that a response requires.
+// The follower side of the replication protocol: computes the next request, and the log changes that a response requires.
 //
 //   begin() -> next() -> leader -> handle_response() -> truncate or append; advance log start and high watermark -> next() ...
 //
 // Owner: FollowerState. The class does no I/O. The caller passes in the log's offsets and applies each LogChange completely
 // before the next call.
 //
-// Shard: runs on the partition's shard.
+// Shard: the shard that owns the partition.
 //
 // Format: Fetch (KIP-101, DivergingEpoch of KIP-595); ListOffsets only after OFFSET_OUT_OF_RANGE.
 //
@@ -30,7 +30,7 @@ struct FollowerLog {
   Offset end;
   Offset durable_end;
   Offset high_watermark;
-  LeaderEpoch latest_epoch;  // Log::latest_epoch()
+  LeaderEpoch latest_epoch;  // the result of Log::latest_epoch()
 };
 
 enum class RequestKind : uint8_t {
@@ -40,7 +40,7 @@ enum class RequestKind : uint8_t {
 
 struct FetchPosition {
   RequestKind kind = RequestKind::kRecords;
-  LeaderEpoch leader_epoch;  // current_leader_epoch
+  LeaderEpoch leader_epoch;  // sent as current_leader_epoch
   Offset offset;             // the local log end offset
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;
   friend bool operator==(const FetchPosition&, const FetchPosition&) = default;
@@ -55,7 +55,7 @@ struct FetchedBatch {
 
 // The leader's latest epoch that is not above the requested one.
 struct Divergence {
-  storage::EpochEnd leader;  // DivergingEpoch of the response
+  storage::EpochEnd leader;  // the DivergingEpoch field of the response
   storage::EpochEnd local;   // Log::end_offset_for_epoch(leader.leader_epoch) of this replica
 };
 
@@ -70,8 +70,8 @@ struct FetchOutcome {
 
 // The changes to apply to the log, in this order.
 struct LogChange {
-  std::optional<Offset> truncate_to;  // Log::truncate_to(); also caps the high watermark at the new end
-  std::optional<Offset> restart_at;   // Log::truncate_fully_and_start_at()
+  std::optional<Offset> truncate_to;  // argument of Log::truncate_to(); also caps the high watermark at the new end
+  std::optional<Offset> restart_at;   // argument of Log::truncate_fully_and_start_at()
   size_t append = 0;                  // the number of batches to append, from the start of the response
   std::optional<Offset> log_start;    // the new log start offset
   std::optional<Offset> high_watermark;
@@ -84,15 +84,16 @@ class FetchPlan {
 
   explicit FetchPlan(LeaderEpoch leader_epoch) : leader_epoch_(leader_epoch) {}
 
-  // Call before the first request. A log without leader epochs cannot be compared, so it is truncated to its high watermark.
+  // Call before the first request. A log without leader epochs cannot be compared with the leader's log, so it is truncated to
+  // its high watermark.
   LogChange begin(const FollowerLog& log) const;
 
-  // Returns nullopt before ready_at(), and with `synced_only` (see requires_sync()) until the whole log is fsynced, because the
-  // fetch offset acknowledges the records below it.
+  // Returns the position to fetch next, or nullopt before ready_at(). If `synced_only` is true (see requires_sync()), also
+  // returns nullopt until the whole log is fsynced, because the fetch offset acknowledges the records below it.
   std::optional<FetchPosition> next(const FollowerLog& log, bool synced_only, MonoTime now) const;
   MonoTime ready_at() const { return ready_at_; }
 
-  // Ignores the response if `requested` is no longer the current position.
+  // Returns the log changes that `response` requires. Ignores the response if `requested` is no longer the current position.
   LogChange handle_response(const FetchPosition& requested, const FetchOutcome& response, const FollowerLog& log, MonoTime now);
 
  private:

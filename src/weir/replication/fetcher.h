@@ -2,7 +2,7 @@
 //
 //   update changed positions -> Fetch (long poll) -> apply the responses -> wait for the write or fsync -> ...
 //
-// Owner: Replication, which has one for each leader.
+// Owner: Replication, which has one Fetcher for each leader.
 //
 // Shard: the broker shard.
 //
@@ -48,9 +48,9 @@ class Fetcher {
   Fetcher(runtime::Environment& environment, PartitionManager& partitions, rpc::Pool& pool, const ReplicaIdentity& self,
           BrokerId leader);
 
-  // Sets the leader's endpoint. Nothing is fetched while it is unknown.
+  // Sets the leader's endpoint. Nothing is fetched while the endpoint is unknown.
   void set_endpoint(std::optional<runtime::Endpoint> endpoint);
-  // Start or stop following this leader. Call follow() again for each new leader epoch.
+  // These functions start and stop fetching a partition from this leader. Call follow() again for each new leader epoch.
   void follow(const PartitionId& partition);
   void remove_partition(const PartitionId& partition);
 
@@ -62,7 +62,7 @@ class Fetcher {
     bool is_dirty = false;                   // the partition is listed in dirty_partitions_
     std::optional<FetchPosition> requested;  // the position in the leader's fetch session
   };
-  // The requests of one iteration.
+  // The requests for one iteration of the fetch loop.
   struct Round {
     protocol::FetchRequest fetch;
     std::vector<std::pair<PartitionId, FetchPosition>> ranges;

@@ -1,9 +1,10 @@
-// The state of a partition while this broker follows another: what to fetch next, and how a response must change the log.
+// The state of a partition while this broker is a follower: determines the next fetch position and the log changes that each
+// response requires.
 //
-// Owner: Partition, which creates a new one for each leader epoch. That can happen during any co_await, so this class only reads
-// the log, and Partition applies the changes.
+// Owner: Partition, which creates a new instance for each leader epoch. That can happen during any co_await, so this class only
+// reads the log, and Partition applies the changes.
 //
-// Shard: runs on the partition's shard.
+// Shard: the shard that owns the partition.
 //
 // Invariants:
 // - Nothing is fetched before the change from begin() has been applied.
@@ -49,7 +50,7 @@ class FollowerState {
   // Returns nullopt while the follower backs off until ready_at(), or waits for its log to be written or fsynced.
   std::optional<FetchPosition> next_fetch(Offset high_watermark) const;
   MonoTime ready_at() const { return plan_.ready_at(); }
-  // The update is empty if `requested` is out of date.
+  // Returns the log update that `response` requires. The update is empty if `requested` is out of date.
   LogUpdate handle_response(const FetchPosition& requested, const LeaderResponse& response, Offset high_watermark);
   // Backs off because the update for `requested` could not be applied.
   void on_update_failed(const FetchPosition& requested, ErrorCode error, Offset high_watermark);

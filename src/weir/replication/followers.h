@@ -1,11 +1,11 @@
 // The leader's view of the progress of its followers, derived from their fetch requests.
 //
-// Owner: LeaderState, so nothing carries over to the next leader epoch.
+// Owner: LeaderState, so no state carries over to the next leader epoch.
 //
-// Shard: runs on the partition's shard.
+// Shard: the shard that owns the partition.
 //
 // Invariants:
-// - A follower's end offset was sent by that follower in this epoch, and its log matches the leader's up to there.
+// - A follower's end offset was sent by that follower in this epoch, and its log matches the leader's up to that offset.
 // - The broker epoch of a follower never decreases.
 #pragma once
 
@@ -59,7 +59,7 @@ struct Follower {
   BrokerId id;
   BrokerEpoch epoch = kNoBrokerEpoch;      // the broker epoch in its last fetch
   Offset end = kNoOffset;                  // kNoOffset before its first fetch
-  std::optional<MonoTime> last_caught_up;  // when it last had all of the leader's records
+  std::optional<MonoTime> last_caught_up;  // when the follower last had all of the leader's records
   MonoTime last_fetch;
   Offset leader_end = kNoOffset;  // the leader's log end offset at its last fetch
 

@@ -6,7 +6,7 @@
 //
 // Owner: LeaderState. The class does no I/O; time and events are passed in.
 //
-// Shard: runs on the partition's shard.
+// Shard: the shard that owns the partition.
 //
 // Format: AlterPartition (KIP-497, KIP-903) carries the proposals.
 //
@@ -29,8 +29,8 @@
 namespace weir::replication {
 
 // Whether only fsynced offsets count toward the high watermark (weir.flush.on.ack). Followers pass the ISR size from the
-// metadata; the leader uses IsrState::requires_sync(). `auto` requires fsync below three in-sync replicas: with three, a power
-// failure on one loses nothing that the others do not have.
+// metadata; the leader uses IsrState::requires_sync(). `auto` requires fsync with fewer than three in-sync replicas; with three
+// or more, records lost in a power failure on one replica still exist on the others.
 bool requires_sync(metadata::FlushOnAck setting, size_t isr);
 
 // A snapshot of the inputs to the leader's decisions.
@@ -48,7 +48,7 @@ struct LeaderView {
 
 struct IsrMember {
   BrokerId id;
-  BrokerEpoch epoch;  // kNoBrokerEpoch before its first fetch; the controller then checks only the id
+  BrokerEpoch epoch;  // kNoBrokerEpoch before the replica's first fetch; the controller then checks only the ID
   friend bool operator==(const IsrMember&, const IsrMember&) = default;
 };
 
@@ -65,7 +65,7 @@ class IsrState {
   // `state` must name `leader` as its leader.
   IsrState(const metadata::Partition& state, IsrMember leader);
 
-  // Applies metadata of the same leader epoch. Ignores it unless its partition epoch is newer.
+  // Applies metadata of the same leader epoch. Ignores `state` unless its partition epoch is newer.
   void apply(const metadata::Partition& state);
 
   // Returns the next proposal for the controller. Returns nullopt while a proposal is in flight or waits for metadata. Also
@@ -78,7 +78,7 @@ class IsrState {
   const std::vector<BrokerId>& committed() const { return committed_; }
   bool is_in_maximal_isr(BrokerId broker) const { return broker == joining_replica_ || contains_broker(committed_, broker); }
   bool is_pending() const { return pending_.has_value(); }
-  // Whether the leader must fsync at once and counts only its durable records. Uses the smaller of the committed and proposed
+  // Whether the leader must fsync immediately and count only its durable records. Uses the smaller of the committed and proposed
   // ISR.
   bool requires_sync(metadata::FlushOnAck setting) const;
 
@@ -100,7 +100,7 @@ class IsrState {
   std::optional<IsrProposal> pending_;
   size_t target_size_ = 0;                // the size of the proposed or upcoming ISR
   BrokerId joining_replica_ = kNoBroker;  // the replica that the pending proposal adds
-  BrokerId last_rejected_ = kNoBroker;    // rejected by the controller; other candidates go first
+  BrokerId last_rejected_ = kNoBroker;    // last replica that the controller rejected; others are tried first
   bool must_retry_ = false;               // the outcome of the pending proposal is unknown
   uint64_t attempts_ = 0;
 };

@@ -1,8 +1,8 @@
-// The state of a partition while this broker leads it and it has other replicas: follower progress and the ISR.
+// The state of a partition on its leader, if the partition has other replicas: follower progress and the ISR.
 //
-// Owner: Partition, which creates a new one for each leader epoch.
+// Owner: Partition, which creates a new instance for each leader epoch.
 //
-// Shard: runs on the partition's shard.
+// Shard: the shard that owns the partition.
 //
 // Invariants:
 // - high_watermark() never returns less than the current high watermark.
@@ -51,7 +51,7 @@ class LeaderState {
 
   // See IsrState::propose(). The result can change requires_sync().
   std::optional<IsrProposal> propose_isr(Offset high_watermark) { return isr_.propose(view(high_watermark)); }
-  // Call this after propose_isr(), once the flush option of the log follows requires_sync().
+  // Call this after propose_isr(), once the log's flush mode has been updated to match requires_sync().
   void update_shrink_awaiting_sync(bool has_proposed, Offset high_watermark);
   // Whether a smaller ISR may be proposed as soon as the committed records are durable.
   bool is_shrink_awaiting_sync() const { return is_shrink_awaiting_sync_; }
@@ -71,7 +71,7 @@ class LeaderState {
   Offset epoch_start_;
   Offset written_end_;  // the written offset at the last on_written()
   bool is_shrink_awaiting_sync_ = false;
-  std::optional<MonoTime> late_request_deadline_;  // the controller may process a timed-out request until then
+  std::optional<MonoTime> late_request_deadline_;  // the controller may process a timed-out request until this time
 };
 
 }  // namespace weir::replication

@@ -5,11 +5,11 @@
 // Shard: the broker shard.
 //
 // Invariants:
-// - A partition has at most one target, the last one requested. It is cleared when the move completes or fails, or the log is
-//   deleted.
+// - A partition has at most one target directory, the last one requested. The target is cleared when the move completes or fails,
+//   or the log is deleted.
 // - At most num.replica.alter.log.dirs.threads moves run at a time, by default one per directory. Together they stay within
 //   replica.alter.log.dirs.io.max.bytes.per.second.
-// - A shutdown leaves the copies on disk, and the next run resumes them.
+// - A shutdown leaves the copies on disk, and the moves resume after a restart.
 #pragma once
 
 #include <map>
@@ -30,13 +30,13 @@ class LogMoves {
  public:
   static constexpr size_t kConcurrentMovesMax = 16;
   static constexpr size_t kStepBytes = size_t{1} << 20;          // bytes copied between yields
-  static constexpr size_t kUnsyncedBytesMax = size_t{16} << 20;  // target limit on unsynced bytes at the switch
+  static constexpr size_t kUnsyncedBytesMax = size_t{16} << 20;  // target for unsynced bytes when the copy replaces the log
   static constexpr int kFlushesMax = 20;                         // flushes after which that limit is waived
 
   LogMoves(runtime::Environment& environment, PartitionManager& partitions, storage::LogManager& logs, Replication& replication);
 
   // Requests a move to the directory `path`. Requesting the current directory cancels a move in progress. For a partition that is
-  // not on this broker, the directory is remembered for its creation.
+  // not on this broker, the directory is recorded and used when the partition is created.
   //
   // Errors: kInvalidTopicException (the topic name is too long for the copy's directory name), kLogDirNotFound,
   // kKafkaStorageError (a directory is offline), and the result of PartitionManager::absence().
@@ -44,7 +44,7 @@ class LogMoves {
   // The running and queued moves, each with the index of its target directory.
   const std::map<storage::TopicPartition, size_t>& targets() const { return targets_; }
 
-  // Resumes the moves that the previous run left unfinished.
+  // Resumes the moves that were unfinished at the last shutdown.
   void resume_interrupted();
   // Stops permanently. Returns when no move is running.
   runtime::Task<void> stop();

@@ -1,4 +1,4 @@
-// The local replica of a partition: its role, its high watermark, and the requests that wait for it to advance.
+// The local replica of a partition: its role, its high watermark, and the requests that wait for the high watermark to advance.
 // - partition.cc: the code common to all roles.
 // - partition_leader.cc: a leader with followers; see also LeaderState.
 // - partition_follower.cc: a follower; see also FollowerState.
@@ -85,7 +85,7 @@ class PartitionWatch : public ListHook {
  public:
   // Called when the high watermark, log start offset, role, epoch or health changes. Must not destroy any watch.
   virtual void on_progress() = 0;
-  // Called instead when only the high watermark has advanced.
+  // Called instead of on_progress() when only the high watermark has advanced.
   virtual void on_committed(const Partition& partition);
 
  protected:
@@ -94,7 +94,7 @@ class PartitionWatch : public ListHook {
 
 struct FetchedRecords {
   std::vector<SharedBytes> slices;  // whole batches
-  std::optional<FileRange> file;    // instead of `slices`: a file range to send without reading it
+  std::optional<FileRange> file;    // if set, replaces `slices`: a file range to send without reading it
   size_t bytes = 0;
   Offset high_watermark;
   Offset last_stable_offset;
@@ -102,7 +102,7 @@ struct FetchedRecords {
   std::optional<std::vector<storage::AbortedTransaction>> aborted;  // set only for kReadCommitted
 };
 
-// Keeps a partition and its log from being destroyed while a request uses them; hold one across every co_await.
+// Keeps a partition and its log from being destroyed while a request uses them; hold a PartitionRef across every co_await.
 class PartitionRef {
  public:
   PartitionRef() = default;
@@ -125,7 +125,7 @@ class PartitionRef {
 
 class Partition final : private storage::LogObserver {
  public:
-  // `proposer` must outlive the partition. Without one, the ISR never changes.
+  // `proposer` must outlive the partition. If it is null, the ISR never changes.
   Partition(runtime::Environment& environment, storage::TopicPartition name, Uuid topic_id, storage::Log& log,
             IsrProposer* proposer = nullptr);
   ~Partition();
@@ -172,19 +172,19 @@ class Partition final : private storage::LogObserver {
   Offset log_end_offset() const;
   Offset high_watermark() const { return high_watermark_; }
   Offset last_stable_offset() const;
-  // The first offset that is not yet visible at that isolation level.
+  // Returns the first offset that is not yet visible at the given isolation level.
   Offset readable_end(Isolation isolation) const;
 
-  // Advances the log start offset to `target` (kNoOffset: the high watermark) and returns it. A lower target changes nothing. The
-  // new offset is durable after storage::LogManager::save_start_offsets().
+  // Advances the log start offset to `target` (kNoOffset means the high watermark) and returns the new log start offset. A lower
+  // target changes nothing. The new offset is durable after storage::LogManager::save_start_offsets().
   //
   // Errors: kPolicyViolation (cleanup.policy is only compact), kOffsetOutOfRange, kKafkaStorageError, kRequestTimedOut (other
   // operations hold the log until `deadline`); propagates errors from check_leader().
   Task<Result<Offset>> delete_records(Offset target, Deadline deadline);
 
-  // Reads whole batches from `from` that are visible at that isolation level; the result is empty at the end of the log. A gap
-  // that extends to the end is returned as one empty batch, so that the reader can reach the end. With `allow_file_range`, the
-  // result can be a file range instead of slices.
+  // Reads whole batches from `from` that are visible at the given isolation level; the result is empty at the end of the log. A
+  // gap that extends to the end is returned as one empty batch, so that the reader can reach the end. With `allow_file_range`,
+  // the result can be a file range instead of slices.
   //
   // Errors: kOffsetOutOfRange, kKafkaStorageError, kCorruptMessage.
   Task<Result<FetchedRecords>> fetch(Offset from, Isolation isolation, size_t bytes_max, bool at_least_one_batch,
@@ -194,8 +194,8 @@ class Partition final : private storage::LogObserver {
                 at_least_one_batch);
   }
 
-  // --- Leader with followers ---
-  // Errors: kOffsetNotAvailable (a new leader does not know yet which of its records are committed).
+  // --- Leader with followers --- Fails with kOffsetNotAvailable while a new leader does not yet know which of its records are
+  // committed.
   Result<void> check_high_watermark_known() const;
   bool has_followers() const { return leader_state_ != nullptr; }
   // Replicas that a reassignment is adding do not count as missing (KIP-352).
@@ -207,7 +207,7 @@ class Partition final : private storage::LogObserver {
   Result<std::optional<storage::EpochEnd>> on_follower_fetch(const FollowerFetch& fetch);
   // Reads whole batches from `from` up to the written end. Returns the same errors as fetch().
   Task<Result<FetchedRecords>> fetch_for_follower(Offset from, size_t bytes_max, bool at_least_one_batch);
-  // Forward to IsrState::propose() and IsrState::on_response().
+  // These functions delegate to IsrState::propose() and IsrState::on_response().
   std::optional<IsrProposal> propose_isr();
   void on_isr_response(const IsrProposal& requested, ErrorCode error, bool has_response);
 
@@ -242,7 +242,7 @@ class Partition final : private storage::LogObserver {
   Result<void> check_usable() const;
   Result<void> check_leader_in_epoch(LeaderEpoch epoch) const;
   bool meets_min_isr() const;
-  // A read returns batches below `below`. Those below `file_range_end` may be returned as a file range.
+  // A read returns batches below `end`. Batches below `file_range_end` may be returned as a file range.
   struct ReadBounds {
     Offset end;
     Offset file_range_end;
@@ -264,7 +264,7 @@ class Partition final : private storage::LogObserver {
   BrokerId leader_ = kNoBroker;
   LeaderEpoch leader_epoch_ = kNoLeaderEpoch;
   size_t replica_count_ = 1;
-  size_t adding_replica_count_ = 0;  // the replicas that a reassignment is adding
+  size_t adding_replica_count_ = 0;  // replicas that a reassignment is adding
   size_t isr_size_ = 1;
   CommitRules commit_rules_;
   record::ValidationRules rules_;

@@ -32,10 +32,11 @@ class Replication {
 
   void start(metadata::ControllerLink& controller, BrokerEpoch epoch);
   runtime::Task<void> stop();
-  // Replaces stop() when the whole node is destroyed at once. Destroys the tasks that wait for the controller.
+  // Called instead of stop() when the whole node is destroyed at once. Destroys the tasks that wait for the controller.
   void abandon() { tasks_.abandon(); }
 
-  // Call after `partition` has applied `state`, which belongs to `image`.
+  // Updates the fetchers and background tasks for `partition`. Call after the partition has applied `state`, which belongs to
+  // `image`.
   void follow(Partition& partition, const metadata::Partition& state, const metadata::MetadataImage& image);
   // Call after the partition's log has moved to another directory.
   void on_log_dir_changed(const PartitionId& partition);

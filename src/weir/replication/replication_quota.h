@@ -1,7 +1,7 @@
-// Throttles replicas that are catching up (KIP-73). A broker has one quota for what it sends as a leader and one for what it
-// fetches.
+// Throttles replicas that are catching up (KIP-73). A broker has one quota for the data that it sends as a leader and one for the
+// data that it fetches as a follower.
 //
-// Owner: PartitionManager, which passes on the configuration. Time is passed in and never decreases.
+// Owner: PartitionManager, which passes on the configuration. The caller supplies the current time, which never decreases.
 //
 // Shard: the broker shard.
 //

@@ -15,7 +15,7 @@
 
 namespace weir::metadata {
 
-// The referenced objects must outlive the activation.
+// The dependencies of activate_controller(). The referenced objects must outlive the call.
 struct ActivationContext {
   runtime::Disk& disk;
   raft::Quorum& quorum;

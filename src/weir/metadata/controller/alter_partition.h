@@ -11,8 +11,8 @@ namespace weir::metadata {
 // - kUnknownTopicId, kUnknownTopicOrPartition.
 // - kNotController: the leader has a later epoch than this controller knows.
 // - kFencedLeaderEpoch, kInvalidUpdateVersion: the leader epoch or the partition epoch is stale.
-// - kInvalidRequest: the sender is not the leader, the ISR omits it or contains a non-replica, or the ISR has several members
-//   during recovery.
+// - kInvalidRequest: the sender is not the leader, the ISR omits the leader or contains a non-replica, or the ISR has several
+//   members during recovery.
 // - kIneligibleReplica: a member is fenced, is shutting down, or has restarted.
 // - kNewLeaderElected: the change completed a reassignment that removes the leader.
 Result<Decision<protocol::AlterPartitionResponse>> alter_partition(const ControllerContext& context,

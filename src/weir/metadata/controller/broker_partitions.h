@@ -1,5 +1,5 @@
-// The partition changes that follow when a broker is fenced, unfenced or restarted. Each function adds records to `draft` and is
-// idempotent.
+// Computes the partition changes that are required when a broker is fenced, unfenced or restarted. Each function adds records to
+// `draft` and is idempotent.
 #pragma once
 
 #include <vector>
@@ -14,20 +14,21 @@ enum class RemovalReason : uint8_t {
   kUncleanRestart,  // the broker may have lost unsynced records, so it also leaves the ELR
 };
 
-// Removes the broker from every ISR and leadership. Without eligible leader replicas (ELR, KIP-966) there are two exceptions. The
-// last ISR member stays in the ISR. A partition with a single replica keeps its leader across a restart, and while no other
-// broker is unfenced; an unclean restart only bumps its leader epoch.
+// Removes the broker from every ISR and moves the leadership of its partitions to other replicas. Two exceptions apply if
+// eligible leader replicas (ELR, KIP-966) are disabled. The last ISR member stays in the ISR. A partition with a single replica
+// keeps its leader across a restart, and while no other broker is unfenced; an unclean restart only bumps its leader epoch.
 void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason);
 // Like remove_from_partitions(), but only for the broker's replicas in `directories`.
 void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uuid>& directories);
-// Elects leaders for leaderless partitions, treating `arriving` as unfenced.
+// Elects leaders for leaderless partitions, treating the broker `unfencing` as unfenced.
 void elect_missing_leaders(Draft& draft, BrokerId unfencing = kNoBroker);
 
 // Recomputes the ELRs for the current min.insync.replicas. A partition with enough in-sync replicas has an empty ELR.
 void recompute_elr(Draft& draft);
 
-// Change the broker's state and its partitions. The broker's own record comes last when fencing and first when unfencing. If only
-// a prefix is committed, the next controller fences the broker again or calls elect_missing_leaders().
+// These functions fence or unfence the broker and update its partitions. The broker's own record comes last when fencing and
+// first when unfencing. If only a prefix of the records is committed, the next controller fences the broker again or calls
+// elect_missing_leaders().
 void fence(Draft& draft, const Broker& broker);
 void unfence(Draft& draft, const Broker& broker);
 

@@ -1,13 +1,14 @@
-// The active controller's record of broker heartbeats. It is not stored in the log: a new controller starts a session for every
-// unfenced broker.
+// Tracks broker heartbeats on the active controller. This state is not stored in the log: a new controller starts a session for
+// every unfenced broker.
 //
-// A session expires broker.session.timeout.ms after the last heartbeat. For a broker that registered with kQuickSessions it
-// expires early:
+// A session expires broker.session.timeout.ms after the last heartbeat. If the broker registered with the kQuickSessions feature,
+// its session expires early:
 // - after 2 s without a heartbeat;
-// - 500 ms after its connection closed, once the next heartbeat is overdue;
-// - after 1 s if it has not contacted this controller but a majority of the brokers has.
+// - 500 ms after the broker's connection closed, once the next heartbeat is overdue;
+// - after 1 s if the broker has not contacted this controller but a majority of the brokers has.
 //
-// An incarnation expires early at most once per minute, so that an unreliable network does not make leaders flap.
+// The session of a broker incarnation expires early at most once per minute, so that an unreliable network does not make leaders
+// flap.
 //
 // Owner: ClusterControl.
 //
@@ -49,15 +50,15 @@ class BrokerSessions {
   // registered since the process started; its new incarnation need not wait for the old session to expire.
   void begin(const MetadataImage& image, MonoTime now, BrokerId restarted = kNoBroker);
 
-  // Errors: kDuplicateBrokerRegistration while another incarnation has a session; propagates errors from
-  // metadata::register_broker().
+  // Handles a BrokerRegistration request. Errors: kDuplicateBrokerRegistration while another incarnation has a session;
+  // propagates errors from metadata::register_broker().
   Result<Decision<protocol::BrokerRegistrationResponse>> register_broker(const ControllerContext& context,
                                                                          const protocol::BrokerRegistrationRequest& request,
                                                                          MonoTime now);
 
   // Renews the session and applies the requested state change (heartbeat.cc). A broker is unfenced once it has applied its own
-  // registration. Shutdown is granted once all other brokers have seen its leaders move. Errors: kStaleBrokerEpoch (replaced or
-  // unregistered).
+  // registration. Shutdown is granted once all other brokers have applied the records that moved the leadership of its
+  // partitions. Errors: kStaleBrokerEpoch (the broker was replaced or unregistered).
   Result<Decision<protocol::BrokerHeartbeatResponse>> heartbeat(const ControllerContext& context,
                                                                 const protocol::BrokerHeartbeatRequest& request, MonoTime now);
 
@@ -65,9 +66,9 @@ class BrokerSessions {
   // when the next heartbeat is overdue.
   void on_connection_closed(BrokerId broker, MonoTime now);
 
-  // Closes the expired sessions and returns their brokers, which the caller must fence. Call it again at wake_at().
+  // Closes the expired sessions and returns their brokers, which the caller must fence. Call this function again at wake_at().
   std::vector<ExpiredSession> expire_sessions(MonoTime now);
-  MonoTime wake_at() const;  // kFarFuture if no session is open
+  MonoTime wake_at() const;  // time of the next expiry; kFarFuture if no session is open
 
  private:
   struct Session {
@@ -75,14 +76,14 @@ class BrokerSessions {
     bool open = false;
     bool supports_early_expiry = false;
     bool has_contact = false;  // the broker has contacted this controller
-    bool replaceable = false;
+    bool replaceable = false;  // a new incarnation may register before the session expires
     MonoTime last_contact;
-    std::optional<MonoTime> disconnected_at;
-    std::optional<MonoTime> grace_deadline;
+    std::optional<MonoTime> disconnected_at;        // when the heartbeat connection closed
+    std::optional<MonoTime> grace_deadline;         // the extended expiry time after a controller stall
     std::optional<MonoTime> last_early_expiry;      // time of the most recent early expiry
     Offset registration_offset = kNoOffset;         // offset of the broker's latest registration record
-    Offset applied_offset = kNoOffset;              // the metadata offset in its last heartbeat
-    Offset controlled_shutdown_offset = kNoOffset;  // offset of the last record that moved its leaders for shutdown
+    Offset applied_offset = kNoOffset;              // metadata offset in the broker's last heartbeat
+    Offset controlled_shutdown_offset = kNoOffset;  // offset of the last leader change for its shutdown
   };
   class Heartbeat;
 
@@ -93,7 +94,7 @@ class BrokerSessions {
   bool all_brokers_have_applied(const MetadataImage& image, Offset offset) const;
 
   Duration timeout_;
-  std::map<BrokerId, Session> sessions_;  // one for each broker seen in this leadership
+  std::map<BrokerId, Session> sessions_;  // one for each broker seen in this leader epoch
 };
 
 }  // namespace weir::metadata

@@ -1,10 +1,10 @@
-// Broker liveness during one leadership: holds the broker sessions and fences the brokers whose sessions expire.
+// Tracks broker liveness during one controller epoch: holds the broker sessions and fences the brokers whose sessions expire.
 //
-// Owner: the controller's leadership. Sessions are not stored in the log; each leadership starts them again.
+// Owner: Controller::Leadership. Sessions are not stored in the log; each newly elected controller recreates them.
 //
 // Shard: the metadata shard.
 //
-// Invariants: activate() is called once, and sessions are used only after it.
+// Invariants: activate() is called once, and sessions are used only after that call.
 #pragma once
 
 #include "weir/base/error.h"

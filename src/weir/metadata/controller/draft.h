@@ -1,5 +1,5 @@
-// The records of a decision in progress, and the image that results from them. Each step sees the earlier ones, so a request that
-// changes a partition twice, or a broker and its partitions, behaves like a sequence of requests.
+// Accumulates the records for one request and maintains the image that results from them. Each step sees the effects of earlier
+// steps, so a request that changes a partition twice, or a broker and its partitions, behaves like a sequence of requests.
 #pragma once
 
 #include <memory>
@@ -16,13 +16,13 @@ class Draft {
   explicit Draft(const ControllerContext& context)
       : context_(context), delta_(std::make_shared<const MetadataImage>(context.image)) {}
 
-  // The image with the records so far applied. References into it are valid until the next add().
+  // Returns the image with all added records applied. References into the image are valid until the next add().
   const MetadataImage& image() const { return delta_.after(); }
   ControllerContext context() const { return {image(), context_.fixed, context_.node, context_.random, next_offset()}; }
-  // The offset of the next record.
+  // Returns the offset that the next record will have.
   Offset next_offset() const { return Offset(context_.next_offset.value() + static_cast<int64_t>(records_.size())); }
 
-  // The record must be applicable to image().
+  // Adds a record, which must be applicable to image().
   void add(MetadataRecord record);
   size_t size() const { return records_.size(); }
   std::vector<MetadataRecord> take() && { return std::move(records_); }

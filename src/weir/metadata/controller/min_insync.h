@@ -1,5 +1,6 @@
 // min.insync.replicas and the eligible leader replicas (ELR, KIP-966) that depend on it. A replica that leaves the ISR is
-// eligible only if nothing can commit without it, which this setting determines.
+// eligible for leadership only if the remaining ISR is smaller than this setting, because no further record can be committed
+// then.
 #pragma once
 
 #include <vector>
@@ -9,8 +10,8 @@
 
 namespace weir::metadata {
 
-// Finalizes the ELR feature. From then on min.insync.replicas is set only for the cluster or per topic: `everywhere` becomes the
-// cluster-wide value unless one exists, and per-broker values are deleted.
+// Finalizes the ELR feature. From then on min.insync.replicas is set only for the cluster or per topic: `cluster_default` becomes
+// the cluster-wide value unless one exists, and per-broker values are deleted.
 void enable_elr(Draft& draft, int64_t cluster_default);
 
 // If `joining` will be the cluster's third broker, raises min.insync.replicas to 2 and enables ELR where supported. Topics with
@@ -22,7 +23,8 @@ void prepare_for_third_broker(Draft& draft, const protocol::BrokerRegistrationRe
 // unsafe with the new value.
 std::vector<MetadataRecord> elr_changes_for(const ControllerContext& context, const std::vector<MetadataRecord>& changes);
 
-// Errors: kInvalidConfig if ELR is enabled and `change` sets a per-broker value or deletes the cluster-wide one.
+// Validates a change of min.insync.replicas. Errors: kInvalidConfig if ELR is enabled and `change` sets a per-broker value or
+// deletes the cluster-wide one.
 Result<void> check_min_insync(const MetadataImage& image, const protocol::ConfigRecord& change);
 
 }  // namespace weir::metadata

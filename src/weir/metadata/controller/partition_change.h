@@ -1,18 +1,19 @@
 // Computes the next state of one partition, as a PartitionChangeRecord, when brokers fail or return, replicas lag, or the
 // partition is reassigned.
 //
-// A broker may lead if it is unfenced, is not shutting down, and has the replica's directory online. The leader is, in order of
-// preference:
+// A broker is an acceptable leader if it is unfenced, is not shutting down, and has the replica's directory online. The leader
+// is, in order of preference:
 // - the current leader;
 // - the first replica in the ISR;
 // - if the ISR is empty, the first eligible leader replica (ELR, KIP-966);
 // - if the ELR is empty too, the last known leader;
 // - if unclean elections are allowed, any replica.
 //
-// The last two may lack records, so they become the only ISR member, in the RECOVERING state.
+// A leader chosen by one of the last two rules may be missing committed records, so it becomes the only ISR member, in the
+// RECOVERING state.
 //
-// Nothing commits while the ISR is smaller than min.insync.replicas, so a replica that leaves the ISR then has all committed
-// records. It stays in the ELR until the ISR is large enough again, or until it restarts uncleanly.
+// No record is committed while the ISR is smaller than min.insync.replicas, so a replica that leaves the ISR then has all
+// committed records. Such a replica stays in the ELR until the ISR is large enough again, or until it restarts uncleanly.
 //
 // Every change bumps the partition epoch. A new leader or a removed replica also bumps the leader epoch. A reassignment completes
 // with the change that puts all adding replicas in the ISR.
@@ -28,9 +29,9 @@
 namespace weir::metadata {
 
 enum class Election : uint8_t {
-  kOnline,     // keep the current leader if it may lead
-  kPreferred,  // elect the first replica if it may lead
-  kUnclean,    // elect any available replica, even if it lacks records
+  kOnline,     // keep the current leader if it is acceptable
+  kPreferred,  // elect the first replica if it is acceptable
+  kUnclean,    // elect any available replica, even if it is missing committed records
 };
 
 // The requested changes. Unset fields keep their value.
@@ -41,7 +42,7 @@ struct PartitionUpdate {
   std::optional<std::vector<BrokerId>> isr;
   std::optional<LeaderRecoveryState> recovery_state;
   std::optional<std::pair<BrokerId, Uuid>> directory;  // the new directory of this broker's replica
-  BrokerId unclean_restart = kNoBroker;                // may have lost unsynced records; leaves the ISR and ELR
+  BrokerId unclean_restart = kNoBroker;                // a broker that may have lost unsynced records; it leaves the ISR and ELR
   bool lost_all_records = false;                       // the replica of `unclean_restart` has lost all its records
   Election election = Election::kOnline;
   bool bump_leader_epoch = false;  // bump the leader epoch even if the leader stays
@@ -59,11 +60,11 @@ struct PartitionRules {
 };
 PartitionRules partition_rules(const ControllerContext& context, const Topic& topic);
 
-// Returns nullopt if nothing changes.
+// Returns the record that applies `update` to the partition, or nullopt if nothing changes.
 std::optional<protocol::PartitionChangeRecord> change_partition(const PartitionRules& rules, Uuid topic, PartitionIndex index,
                                                                 const Partition& current, const PartitionUpdate& update);
 
 bool is_reassigning(const Partition& partition);
-bool is_elr_enabled(const MetadataImage& image);  // eligible.leader.replicas.version is finalized
+bool is_elr_enabled(const MetadataImage& image);  // whether eligible.leader.replicas.version is finalized
 
 }  // namespace weir::metadata

@@ -1,11 +1,11 @@
 // Counts the metadata changes in progress, so that the controller can limit them and drain them at shutdown. The count spans
-// leaderships: a change may complete after the leadership that began it has ended.
+// leader epochs: a change may complete after the epoch in which it began has ended.
 //
 // Owner: Controller.
 //
 // Shard: the metadata shard.
 //
-// Invariants: the count equals the number of live guards; once closed, it stays closed.
+// Invariants: the count equals the number of live guards; close() cannot be undone.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ class PendingChanges {
   // Requests beyond this limit are rejected. The controller's own changes, such as fencing, are counted but not limited.
   static constexpr size_t kMax = 1'000;
 
-  // Counts one change for its lifetime.
+  // Counts one change as pending for the lifetime of the guard.
   class Guard {
    public:
     explicit Guard(PendingChanges& changes) : changes_(changes) { ++changes_.count_; }
@@ -42,7 +42,7 @@ class PendingChanges {
   // Marks the start of shutdown: no further requests are accepted.
   void close() { is_closed_ = true; }
 
-  // Waits until no change is in progress. Requires close().
+  // Waits until no change is in progress. close() must have been called.
   runtime::Task<void> drain(runtime::Executor& executor) {
     WEIR_ASSERT(is_closed_);
     while (count_ > 0) (void)co_await idle_.wait(executor);

@@ -1,5 +1,5 @@
 // Changes that the active controller makes on a timer. Each task holds only its timers and runs until `stop` is requested; the
-// other arguments must outlive it.
+// other arguments must outlive the task.
 //
 // Shard: the metadata shard.
 #pragma once

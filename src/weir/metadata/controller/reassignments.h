@@ -1,7 +1,7 @@
 // Partition reassignment. KIP-455, 860.
 //
-// During a reassignment the replica list holds both the target replicas and those being removed. change_partition() completes it
-// when all adding replicas are in sync.
+// During a reassignment the replica list holds both the target replicas and those being removed. change_partition() completes the
+// reassignment when all adding replicas are in sync.
 #pragma once
 
 #include "weir/metadata/controller/decision.h"
@@ -11,12 +11,13 @@
 namespace weir::metadata {
 
 // Starts, replaces or, with null replicas, cancels reassignments. Errors per partition: kUnknownTopicOrPartition,
-// kInvalidReplicaAssignment (see check_assignment; or canceling would lose records), kInvalidReplicationFactor (it would change,
-// and the request forbids that), kNoReassignmentInProgress, kPolicyViolation (more than kRecordsPerChangeMax).
+// kInvalidReplicaAssignment (check_assignment() failed, or canceling would lose records), kInvalidReplicationFactor (the
+// replication factor would change, and the request forbids that), kNoReassignmentInProgress, kPolicyViolation (more than
+// kRecordsPerChangeMax records).
 Result<Decision<protocol::AlterPartitionReassignmentsResponse>> alter_partition_reassignments(
     const ControllerContext& context, const protocol::AlterPartitionReassignmentsRequest& request);
 
-// Lists the reassignments in progress, for all topics or the given partitions. Any node can serve this.
+// Lists the reassignments in progress, for all topics or the given partitions. Any node can serve this request.
 protocol::ListPartitionReassignmentsResponse list_partition_reassignments(
     const MetadataImage& image, const protocol::ListPartitionReassignmentsRequest& request);
 

@@ -1,6 +1,6 @@
 // The registration of this node's controller: its ID, incarnation, listeners and supported features.
 //
-// Owner: Controller. Immutable; the incarnation lasts as long as the process.
+// Owner: Controller. The object is immutable; the incarnation ID is fixed for the lifetime of the process.
 #pragma once
 
 #include <vector>
@@ -18,8 +18,8 @@ class SelfRegistration {
   SelfRegistration(BrokerId node, Uuid incarnation, std::vector<raft::ListenerAddress> listeners);
 
   protocol::ControllerRegistrationRequest request() const;
-  // Whether `image` has the current listeners and features, or its metadata.version has no controller registrations. The
-  // incarnation is not compared, which saves a write at every start.
+  // Whether `image` has the current listeners and features, or its metadata.version does not support controller registrations.
+  // The incarnation is not compared, which saves a write at every start.
   bool is_current(const MetadataImage& image) const;
 
  private:

@@ -16,12 +16,13 @@ namespace weir::metadata {
 
 inline constexpr size_t kTokenRemovalsPerPass = 1'000;
 
-// The value of delegation.token.secret.key. If it is empty, tokens are disabled.
+// Returns the value of delegation.token.secret.key. If it is empty, tokens are disabled.
 std::string_view token_key(const StaticConfig& config);
 Bytes token_hmac(std::string_view key, std::string_view id);
 
-// Errors are returned in the response. All three requests: kDelegationTokenAuthDisabled. Create: kInvalidPrincipalType. Renew and
-// expire: kDelegationTokenNotFound, kDelegationTokenOwnerMismatch, kDelegationTokenExpired.
+// Errors are returned in the response. All three requests can fail with kDelegationTokenAuthDisabled. Creation can also fail with
+// kInvalidPrincipalType; renewal and expiry with kDelegationTokenNotFound, kDelegationTokenOwnerMismatch or
+// kDelegationTokenExpired.
 //
 // The owner of a new token is the one in the request, or the caller by default.
 Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(const ControllerContext& context,
@@ -30,13 +31,13 @@ Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(const 
 Decision<protocol::RenewDelegationTokenResponse> renew_delegation_token(const ControllerContext& context,
                                                                         const auth::Principal& caller,
                                                                         const protocol::RenewDelegationTokenRequest& request);
-// A negative period removes the token immediately.
+// A negative expiry period removes the token immediately.
 Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(const ControllerContext& context,
                                                                           const auth::Principal& caller,
                                                                           const protocol::ExpireDelegationTokenRequest& request);
 
 // remove_expired_tokens() returns removal records for at most kTokenRemovalsPerPass expired tokens. remove_tokens_of() returns
-// them for all tokens that `user` owns or requested.
+// removal records for all tokens that `user` owns or requested.
 std::vector<MetadataRecord> remove_expired_tokens(const ControllerContext& context);
 std::vector<MetadataRecord> remove_tokens_of(const MetadataImage& image, std::string_view user);
 

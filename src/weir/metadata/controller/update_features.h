@@ -6,10 +6,10 @@
 
 namespace weir::metadata {
 
-// The updates are atomic: the first invalid one fails the request with kInvalidUpdateVersion. The causes are a level that some
-// node does not support, a downgrade that was not requested as one or would lose records, a missing dependency, and any update of
-// kraft.version, which the quorum upgrades itself. The per-feature results exist only in versions 0 and 1; omit them from version
-// 2.
+// The updates are atomic: the first invalid one fails the request with kInvalidUpdateVersion. An update is invalid if a node does
+// not support the level, if it is a downgrade that was not explicitly requested or would lose records, if a dependency is
+// missing, or if it changes kraft.version, which the quorum upgrades itself. The per-feature results exist only in versions 0 and
+// 1; the caller must omit them from a version 2 response.
 Result<Decision<protocol::UpdateFeaturesResponse>> update_features(const ControllerContext& context,
                                                                    const protocol::UpdateFeaturesRequest& request);
 

@@ -1,13 +1,13 @@
-// The write path of one leadership: applies the records of each decision to the pending image, appends them to the quorum, and
-// tracks them until they are committed and published.
+// The controller's write path for one leader epoch: applies the records of each decision to the pending image, appends them to
+// the quorum, and tracks them until they are committed and published.
 //
-// Owner: the controller's leadership. An uncommitted change is discarded with the queue.
+// Owner: Controller::Leadership. An uncommitted change is discarded with the queue.
 //
 // Shard: the metadata shard.
 //
 // Invariants:
 // - The pending image is the committed image at start() plus every change appended since, committed or not.
-// - append() updates the pending image and hands the records to the quorum before it first suspends, so the log has the changes
+// - append() updates the pending image and passes the records to the quorum before it first suspends, so the log has the changes
 //   in the order in which they were decided.
 // - The first failure is permanent, and nothing is appended after it: the pending image may hold records that never commit.
 #pragma once
@@ -34,23 +34,25 @@ class WriteQueue {
   WriteQueue(runtime::Environment& environment, raft::Quorum& quorum, ImagePublisher& images, const StaticConfig& static_config,
              BrokerId node);
 
-  // Takes the committed image as the pending image. Call it once, outside a metadata transaction, before the first decision.
+  // Takes the committed image as the pending image. Must be called once, outside a metadata transaction, before the first
+  // decision.
   void start();
 
-  // References into the pending image, including those in the two contexts, are valid until the next append().
+  // References into the pending image, including those held by the results of configs() and context(), are valid until the next
+  // append().
   const ImageRef& pending() const;
   ConfigContext configs() const;
   ControllerContext context() const;
   // Whether `broker` is registered and no uncommitted change affects its registration.
   bool is_registration_committed(BrokerId broker) const;
 
-  // Resolves when `records`, and all earlier ones, are committed and published on this node. `records` must not be empty. If
-  // `atomic`, they must fit in one batch.
+  // Appends `records` and waits until they and all earlier records are committed and published on this node. `records` must not
+  // be empty. If `atomic` is true, they must fit in one batch.
   //
   // Errors: kPolicyViolation (too large for one batch); returns failure() if it is set, and propagates errors from
   // MetadataDelta::apply() and Quorum::append_all().
   runtime::Task<Result<void>> append(std::vector<MetadataRecord> records, bool atomic);
-  // Resolves when every change appended so far is committed and published. Returns failure() if the queue has failed.
+  // Waits until every change appended so far is committed and published. Returns failure() if the queue has failed.
   runtime::Task<Result<void>> wait_for_earlier_changes();
 
   // Fails all later appends and wakes the waiters. An earlier failure is kept.
@@ -69,7 +71,7 @@ class WriteQueue {
   ImageRef pending_;  // null before start()
   std::optional<Error> failure_;
   uint64_t appends_started_ = 0;
-  uint64_t appends_completed_ = 0;  // committed and published, or failed
+  uint64_t appends_completed_ = 0;  // appends that were committed and published, or that failed
   runtime::WaitQueue completed_;
 };
 
