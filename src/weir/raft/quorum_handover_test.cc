@@ -19,7 +19,7 @@ std::optional<Duration> time_to_lead(QuorumModel& model, int not_this, Duration 
   return std::nullopt;
 }
 
-QuorumModel::Settings three_voters(int seed) {
+QuorumModel::Settings three_voter_settings(int seed) {
   return {.seed = static_cast<uint64_t>(seed), .nodes = 3, .initial_voters = model_voters({0, 1, 2}), .slow_sync_percent = 0};
 }
 
@@ -27,7 +27,7 @@ QuorumModel::Settings three_voters(int seed) {
 // split votes persist.
 TEST(QuorumHandover, replaces_a_leader_that_crashed) {
   for (int seed = 1; seed <= kHandovers; ++seed) {
-    QuorumModel model(three_voters(seed));
+    QuorumModel model(three_voter_settings(seed));
     ASSERT_TRUE(time_to_lead(model, -1, 10s).has_value()) << "seed " << seed;
     const int leader = model.serving_leader();
     model.run_until(model.now() + 1s);
@@ -41,7 +41,7 @@ TEST(QuorumHandover, replaces_a_leader_that_crashed) {
 TEST(QuorumHandover, replaces_a_resigning_leader_faster) {
   Duration all{0};
   for (int seed = 1; seed <= kHandovers; ++seed) {
-    QuorumModel model(three_voters(seed));
+    QuorumModel model(three_voter_settings(seed));
     ASSERT_TRUE(time_to_lead(model, -1, 10s).has_value()) << "seed " << seed;
     const int leader = model.serving_leader();
     model.run_until(model.now() + 1s);
@@ -57,7 +57,7 @@ TEST(QuorumHandover, replaces_a_resigning_leader_faster) {
 // itself toward the majority, or no voter takes over.
 TEST(QuorumHandover, removes_the_leader) {
   for (int seed = 1; seed <= kHandovers; ++seed) {
-    QuorumModel model(three_voters(seed));
+    QuorumModel model(three_voter_settings(seed));
     ASSERT_TRUE(time_to_lead(model, -1, 10s).has_value()) << "seed " << seed;
     const int leader = model.serving_leader();
     model.request_voter_change(leader, VoterRequest::Kind::kRemove, leader);
@@ -73,7 +73,7 @@ TEST(QuorumHandover, removes_the_leader) {
 // Property: a partitioned voter rejoins without ending the leadership. Fails if it bumped its epoch while it was isolated.
 TEST(QuorumHandover, keeps_the_leader_when_a_voter_comes_back) {
   for (int seed = 1; seed <= kHandovers; ++seed) {
-    QuorumModel model(three_voters(seed));
+    QuorumModel model(three_voter_settings(seed));
     ASSERT_TRUE(time_to_lead(model, -1, 10s).has_value()) << "seed " << seed;
     model.run_until(model.now() + 1s);
     const int leader = model.serving_leader();
