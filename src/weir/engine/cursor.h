@@ -6,9 +6,9 @@
 // Shard: runs on the engine's shard.
 #pragma once
 
-#include "weir/engine/found_rows.h"
 #include "weir/engine/prepared_queries.h"
 #include "weir/engine/query_run.h"
+#include "weir/engine/result_chunk.h"
 #include "weir/runtime/event.h"
 
 namespace weir::engine {

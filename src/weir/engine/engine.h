@@ -29,8 +29,8 @@
 #include "weir/client/cluster.h"
 #include "weir/engine/authorizer.h"
 #include "weir/engine/cluster_membership.h"
-#include "weir/engine/found_rows.h"
 #include "weir/engine/object_change.h"
+#include "weir/engine/result_chunk.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/view/view.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
-#include "weir/streams/lost_rows.h"
+#include "weir/streams/dropped_rows.h"
 #include "weir/streams/operator.h"
 #include "weir/streams/plan.h"
 

@@ -5,7 +5,7 @@
 
 #include <deque>
 
-#include "weir/console/node_facts.h"
+#include "weir/console/node_info.h"
 #include "weir/engine/engine.h"
 #include "weir/runtime/disk.h"
 

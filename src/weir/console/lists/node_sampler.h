@@ -4,7 +4,7 @@
 #pragma once
 
 #include "weir/console/lists/node_history.h"
-#include "weir/console/node_facts.h"
+#include "weir/console/node_info.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/task_group.h"
 #include "weir/runtime/wait_queue.h"

@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-#include "weir/console/node_facts.h"
+#include "weir/console/node_info.h"
 #include "weir/node/auth/service_security.h"
 #include "weir/node/broker.h"
 #include "weir/node/component.h"

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "weir/console/engine_reader.h"
-#include "weir/console/node_facts.h"
+#include "weir/console/node_info.h"
 #include "weir/console/sql_routes.h"
 #include "weir/node/component.h"
 #include "weir/node/node_context.h"

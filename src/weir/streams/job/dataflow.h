@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "weir/runtime/wait_queue.h"
+#include "weir/streams/dropped_rows.h"
 #include "weir/streams/job/dataflow_status.h"
-#include "weir/streams/lost_rows.h"
 #include "weir/streams/operator.h"
 
 namespace weir::streams {

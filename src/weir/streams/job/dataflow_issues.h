@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "weir/streams/dropped_rows.h"
 #include "weir/streams/job/dataflow_status.h"
-#include "weir/streams/lost_rows.h"
 #include "weir/streams/state/table.h"
 
 namespace weir::streams {

@@ -18,7 +18,7 @@
 #include "weir/base/callback.h"
 #include "weir/runtime/environment.h"
 #include "weir/streams/job/dataflow.h"
-#include "weir/streams/job/durability.h"
+#include "weir/streams/job/durable_epoch_tracker.h"
 #include "weir/streams/view/view_layout.h"
 
 namespace weir::streams {

@@ -16,7 +16,7 @@
 #include "weir/columnar/batch.h"
 #include "weir/columnar/json/json_reader.h"
 #include "weir/record/record.h"
-#include "weir/streams/lost_rows.h"
+#include "weir/streams/dropped_rows.h"
 #include "weir/streams/plan.h"
 
 namespace weir::streams {

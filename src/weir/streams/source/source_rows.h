@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "weir/record/record.h"
+#include "weir/streams/dropped_rows.h"
 #include "weir/streams/job/dataflow_status.h"
-#include "weir/streams/lost_rows.h"
 #include "weir/streams/plan.h"
 #include "weir/streams/source/partition_watermark.h"
 #include "weir/streams/source/row_decoder.h"

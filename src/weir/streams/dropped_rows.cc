@@ -1,4 +1,4 @@
-#include "weir/streams/lost_rows.h"
+#include "weir/streams/dropped_rows.h"
 
 #include <fmt/core.h>
 
