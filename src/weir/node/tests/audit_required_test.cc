@@ -65,7 +65,7 @@ class AuditRequired : public DataPath {
   static std::string tell(security::AuditChainVerifier& check, std::string_view value) {
     if (const Result<void> taken = check.verify(value); !taken) return "BROKEN: " + taken.error().message();
     const auto record = security::parse_audit_record(value);
-    return fmt::format("{}: {}", record->entry.to, record->entry.outcome.empty() ? "done" : record->entry.outcome);
+    return fmt::format("{}: {}", record->entry.resource, record->entry.outcome.empty() ? "done" : record->entry.outcome);
   }
 };
 
