@@ -254,7 +254,7 @@ def transactions_weir_produce(t):
     done = t.weir(
         "produce", topic, "--input", "json", "--transactional-id", name, "--transaction-size", 10, input=wrong, check=False
     )
-    assert done.returncode and "line 16 of standard input" in done.err and "tail -n +11 " in done.err, done.err
+    assert done.returncode and "line 16 of standard input" in done.err and "tail -n +11\n" in done.err, done.err
     assert t.weir("consume", topic, "--read-committed").out == lines + "".join(f"{index}\n" for index in range(10))
     assert len(t.weir("consume", topic).out.splitlines()) >= 35
     t.until(lambda: visible(t, topic) == [*map(str, range(25)), *map(str, range(10))])
