@@ -65,7 +65,7 @@ describe('login', { skip: program ? false : 'weir is not built' }, () => {
     assert.equal(await page.title(), 'Log in - Weir');
     await log_in(page, 'alice', 'wrong');
     await until(page, () => document.querySelector('[role=alert]'), 'the login is rejected');
-    assert.match(await text(page, '[role=alert]'), /invalid user name or password/);
+    assert.match(await text(page, '[role=alert]'), /Invalid user name or password/);
     await page.keyboard.type('secret of alice'); // the field's text is selected
     await page.keyboard.press('Enter');
     await until(page, () => document.querySelector('main table tbody tr'), 'the topics are listed');

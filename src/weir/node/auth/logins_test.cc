@@ -314,7 +314,9 @@ TEST(Logins, clients_reauthenticate_under_load) {
 // Issues a sequence of tokens, each valid for ten seconds.
 struct ShortTokens final : auth::TokenSource {
   explicit ShortTokens(const runtime::Environment& environment) : environment(environment) {}
-  std::shared_ptr<TokenSource> on(const runtime::Environment& from) const override { return std::make_shared<ShortTokens>(from); }
+  std::shared_ptr<TokenSource> bind(const runtime::Environment& from) const override {
+    return std::make_shared<ShortTokens>(from);
+  }
   Task<Result<auth::Secret>> next(Deadline, runtime::StopToken) override {
     ++given;
     co_return oauth::unsigned_token(R"("sub":"job")", environment.clock.wall_ms(), 10s);
