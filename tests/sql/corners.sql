@@ -117,9 +117,9 @@ SELECT ARRAY[id] FROM shoppers WHERE id = 1 UNION ALL SELECT CASE WHEN id = 1 TH
 --> {0.5}
 --> {1}
 --> {2}
-SELECT - (-2147483648), - - -2147483648, pg_typeof(- - -2147483648)
+SELECT - (-2147483648), - - -2147483648, pg_typeof(- - -2147483648);
 --> 2147483648|-2147483648|integer
-SELECT quote_ident('user'), quote_ident('left'), quote_ident('name'), format('%I', 'true')
+SELECT quote_ident('user'), quote_ident('left'), quote_ident('name'), format('%I', 'true');
 --> "user"|"left"|name|"true"
-SELECT jsonb_build_object(true, 1, timestamp '2020-03-01 10:02:00', 2)
+SELECT jsonb_build_object(true, 1, timestamp '2020-03-01 10:02:00', 2);
 --> {"true": 1, "2020-03-01T10:02:00": 2}
