@@ -25,6 +25,8 @@ ROOT = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "weir/clang-tidy"
 RETENTION_SECONDS = 30 * 24 * 3600
 FILES_PER_UNIT = 64
+# In a combined unit, this check compares declarations of files that never include each other.
+SKIPPED_CHECKS = "--checks=-bugprone-forward-declaration-namespace"
 
 
 class Unit(NamedTuple):
@@ -97,7 +99,7 @@ def check(build: Path, unit: Unit, linted: set[str], rules: str) -> str:
         return ""
     # Headers are checked where a source of their module is.
     lines = json.dumps([{"name": name} for name in sorted(linted)])
-    command = ["clang-tidy-19", "--quiet", f"--line-filter={lines}", str(unit.file), "--", *unit.flags]
+    command = ["clang-tidy-19", "--quiet", SKIPPED_CHECKS, f"--line-filter={lines}", str(unit.file), "--", *unit.flags]
     done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
     if done.returncode != 0:
         return done.stdout + done.stderr

@@ -29,6 +29,7 @@ std::optional<AbortedTransaction> apply_to_producers(ProducerState& producers, c
 Task<Result<void>> replay_producers(ProducerState& producers, const SegmentList& list, Offset up_to) {
   const Offset from = producers.map_end();
   WEIR_ASSERT(from <= up_to, from, up_to);
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the copy keeps the segments alive across co_await
   const SegmentList::Segments segments = list.all();
   for (size_t i = list.index_of(from); i < segments.size() && segments[i]->base_offset() < up_to; ++i) {
     Segment& segment = *segments[i];

@@ -89,20 +89,20 @@ std::vector<Offset> as_consumers_read(const std::vector<Sent>& all, Offset from,
   return read;
 }
 
-struct Writer {
+struct TxnWriter {
   int16_t epoch = 0;
   int32_t sequence = 0;
   bool is_open = false;
 };
 
-void write_something(Log& log, Prng& prng, std::array<Writer, kTransactional>& writers) {
+void write_something(Log& log, Prng& prng, std::array<TxnWriter, kTransactional>& writers) {
   const size_t writer_index = prng.below(kTransactional + 1);
   const int records = static_cast<int>(prng.between(1, 4));
   if (writer_index == kTransactional) {
     EXPECT_TRUE(log.append(make_batch({.records = records, .value_bytes = prng.below(200)}), client()));
     return;
   }
-  Writer& writer = writers[writer_index];
+  TxnWriter& writer = writers[writer_index];
   const ProducerId id(static_cast<int64_t>(writer_index));
   if (writer.is_open && prng.chance(40)) {
     const bool is_version_2 = prng.chance(50);
@@ -148,7 +148,7 @@ Task<void> live_with_transactions(runtime::Environment& env, uint64_t seed) {
   LogKit kit(env);
   auto log = co_await kit.open({.segment_bytes = 2000});
   EXPECT_TRUE(log);
-  std::array<Writer, kTransactional> writers;
+  std::array<TxnWriter, kTransactional> writers;
   Offset high_watermark(0);
   for (int i = 0; i < kStepsPerLog && log; ++i) {
     write_something(**log, prng, writers);
