@@ -125,6 +125,7 @@ DIFFERENCES = [
         r"jsonb_set",
         lambda theirs, ours: not theirs.state and all(row == (None,) for row in theirs.rows) and ours.state == "22023",
     ),
+    Difference("`right(text, -2147483648)`", r"right\(.*-2147483648", lambda _, ours: ours.rows == [("",)]),
     Difference("PostgreSQL 15 lets the fields wrap around", r"make_interval", rejected("22008")),
 ]
 
