@@ -42,7 +42,10 @@ function(weir_add_module module floors)
     add_executable(weir_${module}_test ${tests})
     target_link_libraries(weir_${module}_test PRIVATE weir_${module} ${WEIR_TEST_LIBRARIES_${module}} GTest::gmock GTest::gtest_main Threads::Threads)
     # Optimizing test code takes longer than it saves; the libraries under test keep the flags of the preset.
-    target_compile_options(weir_${module}_test PRIVATE -O0)
+    # Under sanitizers, unoptimized tests run too slowly.
+    if(NOT WEIR_SANITIZE)
+      target_compile_options(weir_${module}_test PRIVATE -O0)
+    endif()
     target_compile_definitions(weir_${module}_test PRIVATE WEIR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
     if(WEIR_UNITY)
       set_target_properties(weir_${module}_test PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 8)
