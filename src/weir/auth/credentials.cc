@@ -14,9 +14,9 @@ ScramKeys keys_or_mock(const Credentials& credentials, Hash hash, std::string_vi
   // Copy the parameters of a stored credential, always the same one for this name. The HMAC input must not change.
   const Bytes secret = credentials.server_secret();
   const Bytes choice = hmac(hash, secret, as_bytes(fmt::format("look of {}", user)));
-  std::string near;
-  for (size_t i = 0; i < 4; ++i) near += static_cast<char>('a' + std::to_integer<int>(choice[i]) % 26);
-  return make_mock_keys(hash, secret, user, credentials.parameters_near(hash, near));
+  std::string start_name;
+  for (size_t i = 0; i < 4; ++i) start_name += static_cast<char>('a' + std::to_integer<int>(choice[i]) % 26);
+  return make_mock_keys(hash, secret, user, credentials.mock_parameters(hash, start_name));
 }
 
 }  // namespace weir::auth

@@ -28,9 +28,9 @@ class Credentials {
   virtual std::optional<Secret> plain_password(std::string_view user) const = 0;
   // Returns a stable secret from which the mock credentials of nonexistent users are derived.
   virtual Bytes server_secret() const = 0;
-  // Returns the SCRAM parameters of the first user at or after `near` in name order (wrapping around) for this hash. Mock
+  // Returns the SCRAM parameters of the first user at or after `start_name` in name order (wrapping around) for this hash. Mock
   // credentials imitate them.
-  virtual ScramParameters parameters_near(Hash /*hash*/, std::string_view /*near*/) const { return {}; }
+  virtual ScramParameters mock_parameters(Hash /*hash*/, std::string_view /*start_name*/) const { return {}; }
   // Identifies a user across password changes. A user who is deleted and created again gets a new ID. Zero if the user has no ID,
   // like those in the configuration; nullopt if the user does not exist.
   virtual std::optional<Uuid> user_id(std::string_view user) const;

@@ -64,9 +64,9 @@ runtime::Task<int> connect_and_list(runtime::Environment& plain, const Connectio
 
 }  // namespace
 
-std::vector<std::string> fetch_cluster_names(const ClusterArgs& where, ClusterNames kind, const std::string& resource) {
+std::vector<std::string> fetch_cluster_names(const ClusterArgs& cluster_args, ClusterNames kind, const std::string& resource) {
   std::vector<std::string> names;
-  const Result<ConnectionOptions> connection = resolve_connection(where);
+  const Result<ConnectionOptions> connection = resolve_connection(cluster_args);
   if (!connection) return names;
   runtime::RealProcess process({.log_level = LogLevel::kError});
   (void)process.run(connect_and_list, &*connection, kind, resource, &names);

@@ -16,9 +16,9 @@ std::optional<auth::ScramKeys> ImageCredentials::scram_keys(auth::Hash hash, std
   return auth::ScramKeys{found->salt, found->stored_key, found->server_key, found->iterations};
 }
 
-auth::ScramParameters ImageCredentials::parameters_near(auth::Hash hash, std::string_view near) const {
+auth::ScramParameters ImageCredentials::mock_parameters(auth::Hash hash, std::string_view start_name) const {
   const int8_t number = number_of_hash(hash);
-  for (const std::string_view from : {near, std::string_view()}) {
+  for (const std::string_view from : {start_name, std::string_view()}) {
     const auto found = image_.scram.lower_bound(metadata::ScramKey{number, std::string(from)});
     if (found == image_.scram.end() || found->key.mechanism != number) continue;
     return auth::parameters_of({found->value.salt, {}, {}, found->value.iterations});
@@ -48,9 +48,9 @@ std::optional<auth::ScramKeys> StoredCredentials::scram_keys(auth::Hash hash, st
   return ImageCredentials(*image, token_key_).scram_keys(hash, user);
 }
 
-auth::ScramParameters StoredCredentials::parameters_near(auth::Hash hash, std::string_view near) const {
+auth::ScramParameters StoredCredentials::mock_parameters(auth::Hash hash, std::string_view start_name) const {
   const metadata::ImageRef image = metadata_.image();
-  return ImageCredentials(*image, token_key_).parameters_near(hash, near);
+  return ImageCredentials(*image, token_key_).mock_parameters(hash, start_name);
 }
 
 std::optional<Uuid> StoredCredentials::user_id(std::string_view user) const {

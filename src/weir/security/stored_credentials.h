@@ -17,7 +17,7 @@ class ImageCredentials final : public auth::Credentials {
   // PLAIN passwords are stored in each listener's configuration.
   std::optional<auth::Secret> plain_password(std::string_view /*user*/) const override { return std::nullopt; }
   Bytes server_secret() const override { return {}; }
-  auth::ScramParameters parameters_near(auth::Hash hash, std::string_view near) const override;
+  auth::ScramParameters mock_parameters(auth::Hash hash, std::string_view start_name) const override;
   std::optional<Uuid> user_id(std::string_view user) const override;
   std::optional<auth::TokenLogin> token(std::string_view id) const override;
 
@@ -40,7 +40,7 @@ class StoredCredentials final : public auth::Credentials {
   std::optional<auth::ScramKeys> scram_keys(auth::Hash hash, std::string_view user) const override;
   std::optional<auth::Secret> plain_password(std::string_view /*user*/) const override { return std::nullopt; }
   Bytes server_secret() const override { return secret_; }
-  auth::ScramParameters parameters_near(auth::Hash hash, std::string_view near) const override;
+  auth::ScramParameters mock_parameters(auth::Hash hash, std::string_view start_name) const override;
   std::optional<Uuid> user_id(std::string_view user) const override;
   std::optional<auth::TokenLogin> token(std::string_view id) const override;
 

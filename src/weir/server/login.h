@@ -49,8 +49,8 @@ class ListenerCredentials final : public auth::Credentials {
     return static_users_.contains(user) ? std::optional(kZeroUuid) : cluster_.user_id(user);
   }
   Bytes server_secret() const override { return cluster_.server_secret(); }
-  auth::ScramParameters parameters_near(auth::Hash hash, std::string_view near) const override {
-    return cluster_.parameters_near(hash, near);
+  auth::ScramParameters mock_parameters(auth::Hash hash, std::string_view start_name) const override {
+    return cluster_.mock_parameters(hash, start_name);
   }
   std::optional<auth::TokenLogin> token(std::string_view id) const override { return cluster_.token(id); }
 

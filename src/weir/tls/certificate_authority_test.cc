@@ -98,7 +98,7 @@ Task<std::string> greet(runtime::Environment env, Settings server, Settings clie
   const std::string heard = co_await read_text(ends.server.get());
   (void)co_await group.join();
   if (heard != "hello") co_return heard;
-  co_return is_node_certificate(ends.server->peer_certificate()) ? "a node" : "somebody";
+  co_return is_node_certificate(ends.server->peer_certificate()) ? "a node" : "not a node";
 }
 
 // Property: a node with a copy of the CA issues certificates that the first node recognizes as a node's. A client with no
@@ -123,15 +123,15 @@ TEST(TlsNodes, authenticate_each_other) {
     const std::string as_node = co_await greet(env, server, (*second)->node());
     EXPECT_EQ(as_node, "a node");
     const std::string without = co_await greet(env, server, (*first)->client());
-    EXPECT_EQ(without, "somebody");
+    EXPECT_EQ(without, "not a node");
     Settings client = (*first)->client();
     client.certificate.text = (*first)->sign("Weir node", {});
     const std::string as_client = co_await greet(env, server, client);
-    EXPECT_EQ(as_client, "somebody");
+    EXPECT_EQ(as_client, "not a node");
     Settings stranger = (*other)->node();
     stranger.trusted = (*first)->client().trusted;
     const std::string as_stranger = co_await greet(env, server, stranger);
-    EXPECT_EQ(as_stranger, "somebody");
+    EXPECT_EQ(as_stranger, "not a node");
   };
   world.run(node, body(node.environment()));
 }
@@ -148,7 +148,7 @@ TEST(TlsNodes, trust_a_ca_by_its_fingerprint) {
     (void)co_await (*other)->renew(kHostNames);
     const Settings knows{.pinned = std::string(as_text((*ours)->digest()).substr(0, kPinBytes))};
     const std::string right = co_await greet(env, (*ours)->node_server(), knows);
-    EXPECT_EQ(right, "somebody");
+    EXPECT_EQ(right, "not a node");
     const std::string wrong = co_await greet(env, (*other)->node_server(), knows);
     EXPECT_THAT(wrong, testing::HasSubstr("error"));
   };

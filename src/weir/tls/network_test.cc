@@ -226,10 +226,10 @@ TEST(TlsNetwork, a_valid_server_is_accepted) {
 // the cause and the fix. Fails if any of these checks is disabled.
 TEST(TlsNetwork, an_invalid_server_is_rejected) {
   const TestCa ca;
-  const TestCa stranger("Somebody Else");
+  const TestCa stranger("Untrusted CA");
   const GreetingResult foreign = exchange_greetings(stranger.server(), ca.client());
   EXPECT_THAT(foreign.at_client,
-              AllOf(HasSubstr("signed by untrusted CA \"CN = Somebody Else\""), HasSubstr("ssl.truststore.location")));
+              AllOf(HasSubstr("signed by untrusted CA \"CN = Untrusted CA\""), HasSubstr("ssl.truststore.location")));
   EXPECT_THAT(foreign.at_server, HasSubstr("rejected our certificate"));
   EXPECT_THAT(foreign.log, ElementsAre(HasSubstr("rejected our certificate")));
 
@@ -271,7 +271,7 @@ TEST(TlsNetwork, an_expired_server_is_rejected) {
 // Fails if an unverified certificate reaches peer_certificate(), or a missing one is accepted although it is required.
 TEST(TlsNetwork, client_certificates_are_verified) {
   const TestCa ca;
-  const TestCa stranger("Somebody Else");
+  const TestCa stranger("Untrusted CA");
   Settings server = ca.server();
   server.trusted.text = ca.pem();
   server.client_certificate = ClientCertificate::kRequired;
@@ -287,7 +287,7 @@ TEST(TlsNetwork, client_certificates_are_verified) {
   server.client_certificate = ClientCertificate::kRequested;
   EXPECT_EQ(exchange_greetings(server, ca.client()).at_server, "hello from the client");
   client.certificate.text = stranger.identity({.common_name = "carol", .not_before = 0, .not_after = TestCa::kFarMs});
-  EXPECT_THAT(exchange_greetings(server, client).at_server, HasSubstr("signed by untrusted CA \"CN = Somebody Else\""));
+  EXPECT_THAT(exchange_greetings(server, client).at_server, HasSubstr("signed by untrusted CA \"CN = Untrusted CA\""));
   client.certificate.text = ca.identity({.common_name = "", .not_before = 0, .not_after = TestCa::kFarMs});
   EXPECT_THAT(exchange_greetings(server, client).at_server, HasSubstr("has an empty subject"));
 }

@@ -170,7 +170,7 @@ struct OneUser final : auth::Credentials {
   }
   std::optional<auth::Secret> plain_password(std::string_view) const override { return std::nullopt; }
   Bytes server_secret() const override { return to_bytes("secret"); }
-  auth::ScramParameters parameters_near(auth::Hash, std::string_view) const override {
+  auth::ScramParameters mock_parameters(auth::Hash, std::string_view) const override {
     return {.salt_bytes = 26, .iterations = 8192};
   }
 };
