@@ -18,7 +18,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kGroupWhyPage = R"(weir group why: show the cause and duration of a group's recent rebalances
+constexpr std::string_view kGroupRebalancesPage = R"(weir group why: show the cause and duration of a group's recent rebalances
 
 usage: weir group why NAME [options]
 
@@ -33,7 +33,7 @@ example
   weir group why billing
 )";
 
-struct GroupWhyArgs {
+struct GroupRebalancesArgs {
   NodeArgs node;
   std::string name;
 };
@@ -49,7 +49,7 @@ std::string text_in(const codec::JsonValue& row, std::string_view name) {
   return field == nullptr || field->is_null() ? "" : printable(field->text);
 }
 
-Task<Result<void>> why(NodeClient& node, const GroupWhyArgs& args) {
+Task<Result<void>> show_rebalances(NodeClient& node, const GroupRebalancesArgs& args) {
   WEIR_CO_TRY(const codec::JsonValue response, co_await node.get("/rebalances?group=" + query_text(args.name)));
   if (args.node.json) {
     fmt::print("{}\n", codec::json_text_of(response));
@@ -73,16 +73,17 @@ Task<Result<void>> why(NodeClient& node, const GroupWhyArgs& args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_group_why(OptionList& options) {
-  const auto args = std::make_shared<GroupWhyArgs>();
+std::function<int()> declare_group_rebalances(OptionList& options) {
+  const auto args = std::make_shared<GroupRebalancesArgs>();
   options.text("name", args->name).required();
   options.flag("--json", args->node.json);
   command::add_node_options(options, args->node);
-  return [args] { return command::run_node_command(args->node, [args](NodeClient& node) { return why(node, *args); }); };
+  return
+      [args] { return command::run_node_command(args->node, [args](NodeClient& node) { return show_rebalances(node, *args); }); };
 }
 
 }  // namespace
 
-extern constinit const Command kGroupWhyCommand{"group why", kGroupWhyPage, &declare_group_why};
+extern constinit const Command kGroupRebalancesCommand{"group why", kGroupRebalancesPage, &declare_group_rebalances};
 
 }  // namespace weir::cli

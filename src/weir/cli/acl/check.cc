@@ -24,7 +24,7 @@ using security::Permission;
 
 namespace {
 
-constexpr std::string_view kAclWhyPage = R"(weir acl why: check a permission and show the rule that decides it
+constexpr std::string_view kAclCheckPage = R"(weir acl why: check a permission and show the rule that decides it
 
 usage: weir acl why USER OPERATION TYPE NAME [options]
 
@@ -39,7 +39,7 @@ examples
   weir acl why alice create cluster
 )";
 
-struct AclWhyArgs {
+struct AclCheckArgs {
   ClusterArgs cluster;
   RuleArgs rule;
 };
@@ -104,7 +104,7 @@ Task<Result<Verdict>> find_verdict(ClientContext& context, const AclBinding& req
   co_return verdict;
 }
 
-Task<Result<void>> explain_access(ClientContext& context, AclWhyArgs args) {
+Task<Result<void>> explain_access(ClientContext& context, AclCheckArgs args) {
   WEIR_CO_TRY(const std::vector<AclBinding> rules, args.rule.rules(Permission::kAllow));
   if (rules.size() != 1) co_return fail(ErrorCode::kInvalidArgument, "only one operation can be checked at a time");
   const AclBinding& request = rules.front();
@@ -134,8 +134,8 @@ Task<Result<void>> explain_access(ClientContext& context, AclWhyArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_acl_why(OptionList& options) {
-  const auto args = std::make_shared<AclWhyArgs>();
+std::function<int()> declare_acl_check(OptionList& options) {
+  const auto args = std::make_shared<AclCheckArgs>();
   args->rule.declare(options);
   options.cluster(args->cluster);
   return [args] { return run_client(*args, args->cluster, &explain_access); };
@@ -143,6 +143,6 @@ std::function<int()> declare_acl_why(OptionList& options) {
 
 }  // namespace
 
-extern constinit const Command kAclWhyCommand{"acl why", kAclWhyPage, &declare_acl_why};
+extern constinit const Command kAclCheckCommand{"acl why", kAclCheckPage, &declare_acl_check};
 
 }  // namespace weir::cli

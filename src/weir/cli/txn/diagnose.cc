@@ -27,7 +27,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kTxnWhyPage = R"(weir txn why: show which transaction blocks read_committed consumers
+constexpr std::string_view kTxnDiagnosePage = R"(weir txn why: show which transaction blocks read_committed consumers
 
 usage: weir txn why ID|TOPIC-PARTITION [options]
 
@@ -45,7 +45,7 @@ examples
   weir txn why billing-1
 )";
 
-struct TxnWhyArgs {
+struct TxnDiagnoseArgs {
   ClusterArgs cluster;
   std::string target;
 };
@@ -134,7 +134,7 @@ Task<Result<void>> explain_id(ClientContext& context, TransactionDescription one
   co_return Result<void>();
 }
 
-Task<Result<void>> explain_wait(ClientContext& context, TxnWhyArgs args) {
+Task<Result<void>> explain_wait(ClientContext& context, TxnDiagnoseArgs args) {
   WEIR_CO_TRY(TxnTarget target, co_await find_txn_target(context, args.target));
   if (target.transaction) co_return co_await explain_id(context, std::move(*target.transaction), args.cluster.json);
   const PartitionKey key = *target.partition;
@@ -149,8 +149,8 @@ Task<Result<void>> explain_wait(ClientContext& context, TxnWhyArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_txn_why(OptionList& options) {
-  const auto args = std::make_shared<TxnWhyArgs>();
+std::function<int()> declare_txn_diagnose(OptionList& options) {
+  const auto args = std::make_shared<TxnDiagnoseArgs>();
   options.cluster(args->cluster);
   options.single_argument("subject", args->target);
   return [args] { return run_client(*args, args->cluster, &explain_wait); };
@@ -158,6 +158,6 @@ std::function<int()> declare_txn_why(OptionList& options) {
 
 }  // namespace
 
-extern constinit const Command kTxnWhyCommand{"txn why", kTxnWhyPage, &declare_txn_why};
+extern constinit const Command kTxnDiagnoseCommand{"txn why", kTxnDiagnosePage, &declare_txn_diagnose};
 
 }  // namespace weir::cli
