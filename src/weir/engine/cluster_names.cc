@@ -1,6 +1,7 @@
 #include "weir/engine/cluster_names.h"
 
 #include "weir/base/sql_state.h"
+#include "weir/sql/planning_cancel.h"
 
 namespace weir::engine {
 namespace {
@@ -14,10 +15,13 @@ ClaimedObject claimed(const ObjectEntry& entry, const std::string& address) { re
 }  // namespace
 
 Task<Result<std::vector<sql::Prepared>>> ClusterNames::prepare(std::string_view sql, sql::Catalog* catalog,
-                                                               const auth::Caller* caller,
+                                                               const auth::Caller* caller, const Request* request,
                                                                std::vector<columnar::Type>* parameters,
                                                                columnar::TimestampUs now) {
-  Result<std::vector<sql::Prepared>> prepared = sql::prepare(sql, *catalog, parameters, now);
+  Result<std::vector<sql::Prepared>> prepared = [&] {
+    const sql::PlanningCancelScope cancel(request->is_cancelled);
+    return sql::prepare(sql, *catalog, parameters, now);
+  }();
   if (prepared || !cluster_catalog_.has_other_nodes() || prepared.error().sql_state() != SqlState::kUndefinedTable)
     co_return prepared;
   const Redirects redirects = co_await redirects_for(caller);

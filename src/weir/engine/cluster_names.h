@@ -10,6 +10,7 @@
 
 #include "weir/engine/cluster_catalog.h"
 #include "weir/engine/privileges.h"
+#include "weir/engine/request.h"
 
 namespace weir::engine {
 
@@ -27,9 +28,9 @@ class ClusterNames {
   void set_nodes(std::set<BrokerId> nodes) { cluster_catalog_.set_nodes(std::move(nodes)); }
   bool has_other_nodes() const { return cluster_catalog_.has_other_nodes(); }
 
-  // Calls sql::prepare. If that fails on a name that another node owns, the error names that node.
+  // Calls sql::prepare, which `request` can cancel. If that fails on a name that another node owns, the error names that node.
   Task<Result<std::vector<sql::Prepared>>> prepare(std::string_view sql, sql::Catalog* catalog, const auth::Caller* caller,
-                                                   std::vector<columnar::Type>* parameters = nullptr,
+                                                   const Request* request, std::vector<columnar::Type>* parameters = nullptr,
                                                    columnar::TimestampUs now = 0);
   // Returns the names owned only by other nodes that the caller may describe. The result is empty if the cluster does not respond
   // in time.

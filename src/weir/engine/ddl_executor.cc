@@ -14,6 +14,7 @@
 #include "weir/engine/unit_name.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/binder/statements.h"
+#include "weir/sql/planning_cancel.h"
 
 namespace weir::engine {
 namespace {
@@ -78,7 +79,7 @@ Task<bool> has_lost_records(client::Cluster* cluster, std::string topic, client:
 // Redacts an error that occurs only against the full catalog, because it concerns objects that the caller may not see. A
 // duplicate name is still reported: the caller is allowed to create that name.
 Error without_names(const Error& error) {
-  if (error.sql_state() == SqlState::kDuplicateTable) return error;
+  if (error.sql_state() == SqlState::kDuplicateTable || error.code() == ErrorCode::kCancelled) return error;
   return {ErrorCode::kTopicAuthorizationFailed,
           "permission denied: the change affects objects that you are not authorized to describe"};
 }
@@ -101,10 +102,10 @@ Task<Result<void>> DdlExecutor::create_topics(CheckedText* text) {
 
 // Prepares and authorizes the text against the catalog that the caller may see, so that no error reveals a hidden object.
 Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::string* sql, const RemainingObjects* rest,
-                                                                   const auth::Caller* caller) {
+                                                                   const auth::Caller* caller, const Request* request) {
   sql::Catalog known = co_await privileges_.catalog_for(caller);
   for (const ObjectEntry& entry : rest->removed) known.remove(entry.name);
-  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await names_.prepare(*sql, &known, caller));
+  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await names_.prepare(*sql, &known, caller, request));
   std::vector<RequiredPrivilege> required = required_privileges(prepared, rest->catalog);
   for (const ObjectEntry& entry : rest->removed) {
     const sql::ObjectPtr again = known.find(entry.name);
@@ -116,14 +117,14 @@ Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::st
 }
 
 Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string* sql, RemainingObjects* rest,
-                                                               const auth::Caller* caller) {
+                                                               const auth::Caller* caller, const Request* request) {
   const bool is_restricted = privileges_.is_restricted(*caller);
   std::vector<sql::Prepared> seen;
   if (is_restricted) {
-    WEIR_CO_TRY(seen, co_await check_change(sql, rest, caller));
+    WEIR_CO_TRY(seen, co_await check_change(sql, rest, caller, request));
   }
   const sql::Catalog whole = is_restricted ? rest->catalog : sql::Catalog();
-  Result<std::vector<sql::Prepared>> prepared = co_await names_.prepare(*sql, &rest->catalog, caller);
+  Result<std::vector<sql::Prepared>> prepared = co_await names_.prepare(*sql, &rest->catalog, caller, request);
   if (!prepared) co_return fail(is_restricted ? without_names(prepared.error()) : prepared.error());
   // CASCADE may drop more than the caller sees.
   if (is_restricted) {
@@ -152,14 +153,21 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   options.unit = unit.name;
   const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;
   RemainingObjects rest = without_unit(store_.objects(), options.unit, owner, creates);
-  WEIR_CO_TRY(CheckedText text, co_await check_text(&sql, &rest, caller));
+  WEIR_CO_TRY(CheckedText text, co_await check_text(&sql, &rest, caller, options.request.get()));
   const auto is_text_only = [](const sql::Prepared& one) { return std::holds_alternative<sql::TextResult>(one.what); };
   if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);
 
   WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, caller));
   const Names defined = apply_statements(text.prepared, options, owners, rest);
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
-  Result<ChangePlan> plan = plan_change(store_.objects(), std::move(rest.file), defined, context_.env.clock.wall_ms() * 1000);
+  Result<ChangePlan> plan = [&]() -> Result<ChangePlan> {
+    const sql::PlanningCancelScope cancel(options.request->is_cancelled);
+    Result<ChangePlan> planned =
+        plan_change(store_.objects(), std::move(rest.file), defined, context_.env.clock.wall_ms() * 1000);
+    // Objects whose planning was canceled appear invalid, so the plan must be discarded.
+    WEIR_CHECK(sql::PlanningCancelScope::check());
+    return planned;
+  }();
   if (!plan) co_return fail(privileges_.is_restricted(*caller) ? without_names(plan.error()) : plan.error());
   WEIR_CO_CHECK(check_new_alerts(*plan, store_.objects()));
   if (!defined.empty()) WEIR_CO_CHECK(store_.check_size(plan->next.file));

@@ -22,6 +22,7 @@ class DdlExecutor {
   DdlExecutor(EngineContext& context, ObjectStore& store, Privileges& privileges, ClusterNames& names, JobManager& jobs)
       : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
 
+  // `options.request` is not null. It can cancel the change until planning has finished.
   Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options, const auth::Caller* caller);
   // Performs periodic work under the DDL lock: supervises jobs, publishes names and checks the permissions of owners. Skipped
   // while the lock is held.
@@ -37,9 +38,10 @@ class DdlExecutor {
 
   Task<Result<std::vector<StatementResult>>> execute_locked(std::string sql, ExecuteOptions options, const auth::Caller* caller);
   // Prepares the SQL text against `rest`, updates `rest->catalog`, and checks the caller's permissions.
-  Task<Result<CheckedText>> check_text(const std::string* sql, RemainingObjects* rest, const auth::Caller* caller);
+  Task<Result<CheckedText>> check_text(const std::string* sql, RemainingObjects* rest, const auth::Caller* caller,
+                                       const Request* request);
   Task<Result<std::vector<sql::Prepared>>> check_change(const std::string* sql, const RemainingObjects* rest,
-                                                        const auth::Caller* caller);
+                                                        const auth::Caller* caller, const Request* request);
   Task<void> mark_lost_records(ChangePlan* plan);
   // Removes the objects that the caller may not describe.
   Task<void> hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* caller);

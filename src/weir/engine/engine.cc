@@ -76,6 +76,7 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
   if (!queries.statements.empty() && options.dry_run)
     co_return fail(SqlState::kFeatureNotSupported, "a dry run applies only to statements that create, alter or drop objects");
   if (!queries.statements.empty()) co_return co_await state_->queries.execute_all(&queries, queries.request->stop.token());
+  options.request = queries.request;
   co_return co_await state_->ddl.execute(std::move(sql), std::move(options), &caller);
 }
 

@@ -80,10 +80,12 @@ columnar::Schema text_columns(std::string_view tag) {
 Task<Result<StatementDescription>> QueryService::describe(std::string sql, std::vector<columnar::Type> parameters,
                                                           auth::Caller caller, RequestPtr request) {
   sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
-  catalog.set_session(session_of(request != nullptr ? request : std::make_shared<Request>()));
+  if (request == nullptr) request = std::make_shared<Request>();
+  catalog.set_session(session_of(request));
   WEIR_CO_CHECK(co_await add_topics(sql::outline_of(sql).topics, &catalog, &caller));
   StatementDescription described{.columns = std::nullopt, .parameters = std::move(parameters)};
-  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await names_.prepare(sql, &catalog, &caller, &described.parameters));
+  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared,
+              co_await names_.prepare(sql, &catalog, &caller, request.get(), &described.parameters));
   for (columnar::Type& type : described.parameters) {
     if (type.kind == columnar::TypeKind::kUnknown) type.kind = columnar::TypeKind::kText;
   }
@@ -149,7 +151,8 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, con
   sql::Catalog catalog = co_await privileges_.catalog_for(caller);
   catalog.set_session(session_of(queries.request));
   WEIR_CO_TRY(queries.topics, co_await add_topics(outline.topics, &catalog, caller));
-  WEIR_CO_TRY(queries.statements, co_await names_.prepare(sql, &catalog, caller, nullptr, context_.env.clock.wall_ms() * 1000));
+  WEIR_CO_TRY(queries.statements, co_await names_.prepare(sql, &catalog, caller, queries.request.get(), nullptr,
+                                                          context_.env.clock.wall_ms() * 1000));
   if (privileges_.is_restricted(*caller)) {
     sql::Catalog all = store_.objects().catalog;
     for (const streams::SourceDefinition& topic : queries.topics) all.add(object_of(topic));
@@ -175,7 +178,7 @@ Task<Result<void>> QueryService::check_read_only(std::string_view sql, const Pre
   if (queries->statements.empty()) {
     const auth::Caller* const caller = &queries->request->caller;
     sql::Catalog catalog = co_await privileges_.catalog_for(caller);
-    WEIR_CO_TRY(definitions, co_await names_.prepare(sql, &catalog, caller));
+    WEIR_CO_TRY(definitions, co_await names_.prepare(sql, &catalog, caller, queries->request.get()));
   }
   for (const sql::Prepared& statement : queries->statements.empty() ? definitions : queries->statements) {
     if (std::holds_alternative<sql::SelectRows>(statement.what) || std::holds_alternative<sql::TextResult>(statement.what))
@@ -355,7 +358,7 @@ Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefer
   WEIR_CO_TRY(PreparedQueries queries, co_await prepare_queries(sql, &caller, std::move(request)));
   if (queries.statements.empty()) {  // the text is invalid, or is DDL
     sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
-    WEIR_CO_CHECK(co_await names_.prepare(sql, &catalog, &caller));
+    WEIR_CO_CHECK(co_await names_.prepare(sql, &catalog, &caller, queries.request.get()));
   }
   if (queries.statements.size() != 1 || !std::holds_alternative<sql::SelectRows>(queries.statements.front().what))
     co_return fail(ErrorCode::kInvalidArgument, "expected a single query");

@@ -4,6 +4,7 @@
 // afterwards reads it only as the comments below allow.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <vector>
 
@@ -20,6 +21,8 @@ struct Request {
   bool is_read_only = false;  // statements that change anything fail with 25006
   // Cancels the statement. Used on the engine's shard only.
   runtime::StopSource stop;
+  // Set from the session's shard before it requests `stop`, which the engine's shard does not receive while it is planning.
+  std::atomic<bool> is_cancelled = false;
   // The permissions that a query must keep while its rows are fetched. Constant once the call has returned.
   auth::Caller caller = internal_caller();
   std::vector<RequiredPrivilege> required;

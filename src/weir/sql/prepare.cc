@@ -9,6 +9,7 @@
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/planner/explain_format.h"
 #include "weir/sql/planner/planning_budget.h"
+#include "weir/sql/planning_cancel.h"
 
 namespace weir::sql {
 
@@ -91,6 +92,8 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
     };
     Result<Prepared> bound = bind();
     if (!bound && statement->is_explain && convert_to_ad_hoc(*statement)) bound = bind();
+    // The binder may have reworded or ignored the error of a cancellation.
+    WEIR_CHECK(PlanningCancelScope::check());
     if (!bound) return fail(bound.error());
     Prepared prepared = std::move(*bound);
     if (const ObjectPtr object = object_of(prepared); object != nullptr && !prepared.is_skipped) prepared.reads = object->reads;
@@ -102,7 +105,9 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
       return source.error_at(statement->at, SqlState::kProgramLimitExceeded,
                              fmt::format("the output of EXPLAIN and SHOW exceeds {} MiB", kTextResultBytesMax >> 20),
                              "send the statements separately");
-    WEIR_CHECK(apply(context, prepared, after));
+    const Result<void> applied = apply(context, prepared, after);
+    WEIR_CHECK(PlanningCancelScope::check());
+    WEIR_CHECK(applied);
     all.push_back(std::move(prepared));
   }
   catalog = std::move(after);

@@ -29,6 +29,9 @@ CancelLink::CancelLink(runtime::Shard& engine_shard, engine::RequestPtr request,
     attach(stop);
 }
 
-void CancelLink::cancel() { engine_shard_.post(*new CancelMessage(request_)); }
+void CancelLink::cancel() {
+  request_->is_cancelled.store(true, std::memory_order_relaxed);
+  engine_shard_.post(*new CancelMessage(request_));
+}
 
 }  // namespace weir::node

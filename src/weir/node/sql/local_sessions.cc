@@ -30,7 +30,8 @@ class EngineBackend final : public pgwire::Backend {
   Task<void> close_cursor(uint64_t cursor) override { co_await engine_.close_cursor(cursor); }
   Task<Result<engine::StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
                                                       pgwire::CallContext call_context) override {
-    co_return co_await engine_.describe(std::move(sql), std::move(parameters), std::move(call_context.request));
+    CancelLink link(host_.engine_shard(), call_context.request, call_context.stop);
+    co_return co_await engine_.describe(std::move(sql), std::move(parameters), call_context.request);
   }
 
  private:

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/optimizer/steps.h"
+#include "weir/sql/planning_cancel.h"
 
 namespace weir::sql {
 
@@ -51,6 +52,7 @@ PlanSize size_of_plan(const PlanNode& plan, std::unordered_map<const PlanNode*, 
 }
 
 Result<void> spend_work(const SourceText& text, Span at, uint64_t work) {
+  WEIR_CHECK(PlanningCancelScope::check());
   if (text.budget()->try_consume(work)) return {};
   return text.error_at(at, SqlState::kStatementTooComplex, "statement is too complex to plan",
                        "nest fewer subqueries, or send fewer statements at a time");

@@ -6,7 +6,7 @@
 // Invariants: the limits depend only on the statement and the catalog, so a stored statement is still within them after a
 // restart.
 //
-// Errors: kStatementTooComplex.
+// Errors: kStatementTooComplex; kCancelled (sql/planning_cancel.h).
 #pragma once
 
 #include <cstdint>

@@ -4,10 +4,13 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <string>
 
 #include <fmt/format.h>
 
+#include "weir/sql/parser/source_text.h"
+#include "weir/sql/planning_cancel.h"
 #include "weir/sql/prepare.h"
 
 namespace weir::sql {
@@ -117,6 +120,33 @@ TEST(PlanningBudget, large_constants) {
   const std::string table = "CREATE TABLE t (a text); INSERT INTO t VALUES ('')";
   EXPECT_EQ(planning_outcome(table + ", (repeat('x', 900000000))"), "54000");
   EXPECT_EQ(planning_outcome(wrapped(table, "{0}, (repeat('x', 10000000))", 1000)), "54000");
+}
+
+// Property: a cancellation ends planning at the next unit of work, with 57014 and an unchanged catalog, and only within its
+// scope. Fails if the flag is checked only between statements, or if it affects the planning of stored objects afterwards.
+TEST(PlanningBudget, cancellation) {
+  std::atomic<bool> is_cancelled = false;
+  {
+    const PlanningCancelScope scope(is_cancelled);
+    EXPECT_EQ(planning_outcome(doubling_with(8)), "planned");
+    PlanningBudget budget(1);
+    budget.begin_statement(1);
+    SourceText text("1");
+    text.set_budget(&budget);
+    const columnar::ExpressionPtr one = columnar::make_literal({{columnar::TypeKind::kInteger}, int64_t{1}});
+    EXPECT_TRUE(check_expression(text, {0, 1}, *one, 1));
+    is_cancelled = true;
+    EXPECT_FALSE(check_expression(text, {0, 1}, *one, 1));
+    for (const std::string& statement :
+         {doubling_with(60), std::string("EXPLAIN SELECT 1"), std::string("CREATE TABLE t (x int)")}) {
+      Catalog catalog;
+      const auto prepared = prepare(statement, catalog);
+      ASSERT_FALSE(prepared) << statement;
+      EXPECT_EQ(sql_state_of(prepared.error()), SqlState::kQueryCanceled) << statement;
+      EXPECT_TRUE(catalog.all().empty());
+    }
+  }
+  EXPECT_EQ(planning_outcome(doubling_with(8)), "planned");
 }
 
 }  // namespace
