@@ -102,6 +102,11 @@ class Consumer {
   // When a broker last said that nothing lies behind position(). None: something does, or nobody has said yet.
   std::optional<MonoTime> end_heard(const std::string& topic, PartitionIndex partition) const;
 
+  // The size of the fetched batches that poll has not finished with.
+  size_t buffered_bytes() const { return stock_bytes_; }
+  // Changes ConsumerOptions::prefetch_bytes, which must be positive. Batches that were fetched already are kept.
+  void set_prefetch_bytes(size_t bytes) { options_.prefetch_bytes = bytes; }
+
   // A poll that waits returns none now; without one, the next poll does.
   void interrupt() {
     interrupted_ = true;

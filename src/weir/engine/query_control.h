@@ -49,6 +49,8 @@ class QueryControl {
   // Sets the size of prefetched records. They count only against the global budget, because their size does not depend on the
   // query.
   void set_read_ahead_bytes(uint64_t bytes) { read_ahead_.update(bytes); }
+  // Sets the size of the fetch buffers of a query that is reading. Unlike read-ahead bytes, they never cancel it.
+  void set_buffer_bytes(uint64_t bytes) { read_ahead_.set_buffer_bytes(bytes); }
   // Prevents the memory budget from canceling the query until its memory usage next changes. Called once the query has begun to
   // write.
   void exempt_from_budget() { account_.set_idle(account_.bytes()); }

@@ -201,6 +201,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
     has_all = status.records_lag == 0;
     if (status.failure || has_all || rows_.is_limit_reached() || control_.is_stopped()) break;
     control_.set_read_ahead_bytes(is_backpressured() ? job.read_ahead_bytes() : 0);
+    control_.set_buffer_bytes(is_backpressured() ? 0 : job.buffer_bytes());
     if (is_backpressured())
       (void)co_await wait_for_change(Deadline::at(env_.executor.now() + kBackpressurePollInterval));
     else
@@ -214,6 +215,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
   const streams::JobStatus status = job.status();
   records_ = status.records;
   control_.set_read_ahead_bytes(0);
+  control_.set_buffer_bytes(0);
   WEIR_CO_CHECK(control_.check());
   if (failure) co_return fail(*failure);
   if (!ended) co_return ended;

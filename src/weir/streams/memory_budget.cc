@@ -132,6 +132,7 @@ MemoryAccount::MemoryAccount(MemoryLimits limits, Activity owner, Callback<> on_
 MemoryAccount::~MemoryAccount() {
   if (limits_.budget == nullptr) return;
   count(0);
+  set_buffer_bytes(0);
   std::vector<MemoryAccount*>& accounts = limits_.budget->accounts_;
   WEIR_ASSERT(accounts.at(index_) == this, index_);
   accounts.back()->index_ = index_;
@@ -152,6 +153,20 @@ void MemoryAccount::set_idle(uint64_t bytes) {
 }
 
 bool MemoryAccount::allows(uint64_t bytes) { return try_reserve(measured_ + bytes); }
+
+void MemoryAccount::set_buffer_bytes(uint64_t bytes) {
+  if (limits_.budget != nullptr) {
+    uint64_t& total = limits_.budget->usage_.buffer_bytes;
+    total = total - buffer_bytes_ + bytes;
+  }
+  buffer_bytes_ = bytes;
+}
+
+uint64_t MemoryAccount::buffer_allowance() const {
+  if (limits_.budget == nullptr || limits_.budget->bytes_max() == 0) return UINT64_MAX;
+  const uint64_t available = limits_.budget->available();
+  return available - std::min(available, limits_.budget->usage_.buffer_bytes - buffer_bytes_);
+}
 
 uint64_t MemoryAccount::releasable() const { return retained_ ? counted_ - std::min(counted_, retained_()) : counted_; }
 

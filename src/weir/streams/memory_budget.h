@@ -13,6 +13,7 @@
 //   object's size, so that the largest object stops while there is still room for the others.
 // - An overrun account is charged only for the memory that it retains, because its owner is about to free the rest.
 // - An idle account is charged to the budget but is never overrun.
+// - I/O buffers never stop an account. They use the part of the budget that is free, and their owners reduce them as it shrinks.
 // - The first few megabytes used by queries are not charged, so that the catalog can be read when the budget is exhausted.
 #pragma once
 
@@ -36,6 +37,7 @@ struct MemoryUsage {
   uint64_t budget_bytes = 0;  // 0 means no limit
   uint64_t object_bytes = 0;  // memory used by views, sinks and alerts
   uint64_t query_bytes = 0;
+  uint64_t buffer_bytes = 0;     // fetched records, and epoch records that are being written
   uint64_t object_overruns = 0;  // total since startup
   uint64_t query_overruns = 0;
 };
@@ -114,6 +116,10 @@ class MemoryAccount final : public MemoryLimit {
   // Records that the owner holds `bytes` and is not running, until the next update().
   void set_idle(uint64_t bytes);
   bool allows(uint64_t bytes) override;
+  // Records the size of the owner's I/O buffers, which is separate from bytes().
+  void set_buffer_bytes(uint64_t bytes);
+  // The part of the budget that neither accounts nor the buffers of other owners use. UINT64_MAX without a limit.
+  uint64_t buffer_allowance() const;
 
   uint64_t bytes() const { return measured_; }
   const MemoryLimits& limits() const { return limits_; }
@@ -137,7 +143,8 @@ class MemoryAccount final : public MemoryLimit {
   uint64_t peak_ = 0;
   uint64_t measured_ = 0;  // the size at the last update
   uint64_t counted_ = 0;   // the size in the budget, including the charges of the current step
-  size_t index_ = 0;       // the position in MemoryBudget::accounts_
+  uint64_t buffer_bytes_ = 0;
+  size_t index_ = 0;  // the position in MemoryBudget::accounts_
   bool is_idle_ = false;
   std::optional<MemoryOverrun> overrun_;
 };

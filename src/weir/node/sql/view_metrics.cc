@@ -30,6 +30,7 @@ void add_sql_memory_metrics(std::string& text, const streams::MemoryUsage& usage
   MetricRows used(text, "weir_sql_memory_used_bytes", "gauge", "Memory counted against the budget.");
   used.add(R"(kind="objects")", usage.object_bytes);
   used.add(R"(kind="queries")", usage.query_bytes);
+  used.add(R"(kind="buffers")", usage.buffer_bytes);
   MetricRows exceeded(text, "weir_sql_memory_limit_exceeded_total", "counter", "Objects and queries stopped by a memory limit.");
   exceeded.add(R"(kind="objects")", usage.object_overruns);
   exceeded.add(R"(kind="queries")", usage.query_overruns);

@@ -146,6 +146,8 @@ uint64_t Job::read_ahead_bytes() const {
   return std::min<uint64_t>(chunks * static_cast<uint64_t>(consumer.partition_bytes_max), consumer.prefetch_bytes);
 }
 
+uint64_t Job::buffer_bytes() const { return state_->buffer_bytes(); }
+
 Task<Result<void>> Job::store_initial_state() {
   WEIR_ASSERT(state_->frontier.epoch == 0 && !state_->options.dir.empty(), state_->frontier.epoch);
   state_->log.prepare({.epoch = 1, .now = state_->wall_us(), .positions = {}, .stopped = {}});

@@ -119,6 +119,8 @@ class Job {
   DataflowStatus dataflow_status(std::string_view dataflow) const;
   // Estimates the memory that prefetched records occupy when the job has paused reading.
   uint64_t read_ahead_bytes() const;
+  // The current size of the fetch buffers and of the epoch log's write buffer.
+  uint64_t buffer_bytes() const;
   // Waits until an epoch after `epoch` is published. Errors: kDeadlineExceeded, kCancelled.
   Task<Result<void>> wait_published(uint64_t epoch, Deadline deadline, runtime::StopToken stop = {});
   // Returns the tracker through which downstream jobs wait for durable epochs.

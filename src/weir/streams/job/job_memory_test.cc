@@ -176,5 +176,41 @@ TEST(JobMemory, a_stalled_sink_continues_alone) {
   drain_sink(at, *sink, kSinkRecords);
 }
 
+// Property: fetched records and the epoch log's record are counted while they are held, and a job prefetches less when the budget
+// is short. Fails if buffers are not counted, ignore the budget, stop a view that fits, or stay counted afterwards.
+TEST(JobMemory, counts_buffers_and_prefetches_within_the_budget) {
+  constexpr size_t kPartitions = 16;
+  constexpr size_t kBatches = 12;
+  const auto peak_buffer_bytes = [](uint64_t budget_bytes) {
+    MemoryBudget budget(budget_bytes);
+    JobWorld at;
+    at.server.create("shop", kPartitions);
+    const std::vector<std::string> batch(100, fmt::format(R"({{"user": 7, "note": "{}"}})", std::string(kWideNoteBytes, 'x')));
+    for (size_t i = 0; i < kPartitions * kBatches; ++i) at.server.append("shop", i % kPartitions, batch);
+    // A sink that cannot send pauses reading, so the consumer prefetches as much as it may.
+    start_with<TopicSink>(at, copying_sink(false), {.dir = "/job", .memory_max = kDataflowLimit, .budget = &budget});
+    uint64_t peak = 0;
+    at.wait([&] { return (peak = std::max(peak, budget.usage().buffer_bytes)) == UINT64_MAX; }, 4s);
+    EXPECT_FALSE(at.status().failure);
+    EXPECT_TRUE(at.stop());
+    EXPECT_EQ(budget.usage().buffer_bytes, 0U);
+    return peak;
+  };
+  const uint64_t unlimited = peak_buffer_bytes(0);
+  const uint64_t limited = peak_buffer_bytes(kDataflowLimit);
+  EXPECT_GT(limited, 1U << 20);
+  EXPECT_LT(limited + (1 << 20), unlimited);
+
+  // The records of this view are small, and its epoch record is large.
+  MemoryBudget budget(0);
+  JobWorld at;
+  at.server.create("shop");
+  append_notes(at, 100, 1);
+  const ViewDefinition pairs{.name = "pairs", .plan = pairs_by_first_column(event_columns({"user", "_offset"})), .key = {}};
+  start_with<View>(at, pairs, {.dir = "/job", .budget = &budget});
+  EXPECT_TRUE(at.wait([&] { return budget.usage().buffer_bytes > 200'000; }));
+  EXPECT_TRUE(at.wait([&] { return budget.usage().buffer_bytes < 50'000; }));
+}
+
 }  // namespace
 }  // namespace weir::streams

@@ -41,6 +41,7 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
 // Syncs everything that was written, unless a sync has failed: the result of another would be meaningless.
 Task<void> Job::State::end() {
   co_await feed.close();
+  count_buffers();
   is_ending = true;
   sync_wakeups.notify_all();
   (void)co_await tasks.join();
@@ -59,8 +60,14 @@ void Job::State::release_state() {
   dataflows.release_state();
 }
 
+void Job::State::count_buffers() {
+  buffers.set_buffer_bytes(buffer_bytes());
+  feed.limit_prefetch(buffers.buffer_allowance());
+}
+
 Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
   notify_durable();
+  count_buffers();
   Result<void> gathered = co_await read_records(stop);
   // The records that were read before the error are still processed.
   is_last_epoch = !gathered;
@@ -220,6 +227,7 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
   }
   for (const SourceWatermark& of_source : watermarks) head.source_watermarks.push_back(of_source.watermark());
   log.prepare(std::move(head));
+  count_buffers();
   if (options.inputs != nullptr) WEIR_CO_CHECK(co_await options.inputs->wait_until_durable(&env, stop));
   for (;;) {
     const Result<void> written = co_await log.write();

@@ -11,6 +11,7 @@
 #include "weir/streams/job/durable_epoch_tracker.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/job/job_dataflows.h"
+#include "weir/streams/memory_budget.h"
 #include "weir/streams/source/source_feed.h"
 #include "weir/streams/source/source_rows.h"
 #include "weir/streams/state/epoch_log.h"
@@ -52,6 +53,9 @@ struct Job::State {
   // Wakes the main loop if it is waiting for records or for a sink.
   void interrupt();
   void release_state();
+  uint64_t buffer_bytes() const { return feed.buffered_bytes() + log.buffered_bytes(); }
+  // Reports the size of the buffers to the budget, and limits prefetching to what the budget has left.
+  void count_buffers();
 
   TimestampUs wall_us() const { return env.clock.wall_ms() * 1000; }
   MonoTime now() const { return env.executor.now(); }
@@ -83,6 +87,7 @@ struct Job::State {
   MonoTime bad_records_logged_at;
 
   EpochLog log;
+  MemoryAccount buffers{{.account_max = 0, .budget = options.budget}, {}};  // counts only buffers
   const std::shared_ptr<DurableEpochTracker> durable_epoch_tracker =
       std::make_shared<DurableEpochTracker>([this] { on_sync_request(); });
   uint64_t notified_durable_epoch = 0;

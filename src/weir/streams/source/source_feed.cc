@@ -176,6 +176,16 @@ Task<Result<std::optional<SourceFeed::Slice>>> SourceFeed::next(size_t records_m
   }
 }
 
+size_t SourceFeed::buffered_bytes() const {
+  const size_t decoded = batch_ ? batch_->scratch.capacity() + batch_->records.capacity() * sizeof(record::Record) : 0;
+  return consumer_.buffered_bytes() + decoded;
+}
+
+void SourceFeed::limit_prefetch(uint64_t bytes) {
+  constexpr uint64_t kPrefetchBytesMin = 1 << 20;
+  consumer_.set_prefetch_bytes(std::clamp<uint64_t>(bytes, kPrefetchBytesMin, client::ConsumerOptions().prefetch_bytes));
+}
+
 // Drops the records of batch_ that are past the end of the scan range.
 void SourceFeed::trim_batch_to_range() {
   Topic& of = topic(batch_->topic);

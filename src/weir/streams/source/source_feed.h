@@ -58,6 +58,11 @@ class SourceFeed {
   runtime::Task<Result<std::optional<Slice>>> next(size_t records_max, client::Patience patience);
   void interrupt() { consumer_.interrupt(); }
 
+  // The memory of the fetched records, including the decompressed form of the current batch.
+  size_t buffered_bytes() const;
+  // Stops fetching while `bytes` are buffered. The limit is raised to a minimum, so that reading always continues.
+  void limit_prefetch(uint64_t bytes);
+
   // The positions after the last returned slice.
   std::vector<StoredPosition> positions() const;
   // Reports to the watermarks which partitions are confirmed to be read to their end.

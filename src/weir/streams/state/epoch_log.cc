@@ -123,7 +123,7 @@ Task<Result<void>> EpochLog::write() {
   size_bytes_ += prepared_.size();
   written_bytes_ += prepared_.size();
   written_epoch_ = prepared_epoch_;
-  prepared_.clear();
+  prepared_ = Bytes();  // clear() would keep the memory while the job is idle
   co_return Result<void>();
 }
 

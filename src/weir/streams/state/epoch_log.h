@@ -47,6 +47,8 @@ class EpochLog {
   uint64_t written_epoch() const { return written_epoch_; }
   uint64_t durable_epoch() const { return durable_epoch_; }
   uint64_t written_bytes() const { return written_bytes_; }
+  // The memory of the prepared record; 0 once it is written.
+  size_t buffered_bytes() const { return prepared_.capacity(); }
 
  private:
   struct LogFile {
