@@ -84,7 +84,15 @@ class SqlLoad(NodeTest):
     def test_a_script_gets_a_warning_and_no_prompt(self):
         done = self.node.run("sql", "load", self.load_and_lose_records())
         self.assertRegex(done.stderr, '^warning: rebuilding materialized view "total"')
-        self.assertEqual(done.stdout, "CREATE SOURCE\nCREATE MATERIALIZED VIEW\n")
+        self.assertEqual(done.stdout, "source shop is unchanged\nCREATE MATERIALIZED VIEW\n")
+
+    def test_unchanged_objects_are_reported_as_unchanged(self):
+        """Property: only a new or changed object prints its tag. Fails if a line is attributed to another statement."""
+        self.assertEqual(self.load("shop.sql", views("shop", "total")), "CREATE SOURCE\nCREATE MATERIALIZED VIEW\n")
+        self.assertEqual(
+            self.load("shop.sql", views("shop", "more", "total")),
+            "source shop is unchanged\nCREATE MATERIALIZED VIEW\nmaterialized view total is unchanged\n",
+        )
 
 
 if __name__ == "__main__":

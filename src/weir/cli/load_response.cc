@@ -1,5 +1,7 @@
 #include "weir/cli/load_response.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
@@ -23,6 +25,14 @@ std::string line_of_change(const LoadResponse::Change& change) {
                      change.loses_records ? " from a topic whose older records were deleted" : "");
 }
 
+bool is_create(const LoadResponse::Statement& statement) { return statement.tag.starts_with("CREATE "); }
+
+// Null unless the script left the object as it was.
+const LoadResponse::Change* kept_object(const LoadResponse& response, const std::string& name) {
+  const auto change = std::ranges::find(response.changes, name, &LoadResponse::Change::name);
+  return change != response.changes.end() && change->action == "kept" ? &*change : nullptr;
+}
+
 }  // namespace
 
 Result<LoadResponse> parse_load_response(std::string_view json) {
@@ -44,13 +54,19 @@ Result<LoadResponse> parse_load_response(std::string_view json) {
   return response;
 }
 
-std::string output_of(const LoadResponse& response) {
+std::string output_of(const LoadResponse& response, std::span<const std::string> created) {
+  // The counts differ if the server accepts syntax that this version cannot parse.
+  const bool has_names = std::ranges::count_if(response.statements, is_create) == std::ssize(created);
+  size_t next_name = 0;
   std::string out;
-  for (const auto& [tag, text] : response.statements) {
+  for (const LoadResponse::Statement& statement : response.statements) {
+    const auto& [tag, text] = statement;
+    const LoadResponse::Change* const kept =
+        has_names && is_create(statement) ? kept_object(response, created[next_name++]) : nullptr;
     if (!text.empty())
       out += text.ends_with('\n') ? text : text + "\n";
     else if (!tag.empty() && !response.is_dry_run)
-      out += tag + "\n";
+      out += kept != nullptr ? fmt::format("{} {} is unchanged\n", kept->kind, command::printable(kept->name)) : tag + "\n";
   }
   if (!response.is_dry_run) return out;
   for (const LoadResponse::Change& change : response.changes) out += line_of_change(change);

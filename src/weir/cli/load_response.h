@@ -1,6 +1,7 @@
 // The response to POST /sql (docs/http.md), and what `weir sql load` prints for it. Performs no I/O.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,8 +30,9 @@ struct LoadResponse {
 // Errors: kMalformedFrame, or a JSON parse error.
 Result<LoadResponse> parse_load_response(std::string_view json);
 
-// Returns one line per statement or, for a dry run, per object.
-std::string output_of(const LoadResponse& response);
+// Returns one line per statement or, for a dry run, per object. `created` has the names in the script's CREATE statements, in
+// order; a statement whose object was kept is reported as unchanged instead of by its tag.
+std::string output_of(const LoadResponse& response, std::span<const std::string> created);
 
 // Returns the objects that are rebuilt from a topic whose older records were deleted.
 std::vector<std::string> rebuilt_with_loss(const LoadResponse& response);

@@ -93,16 +93,16 @@ Task<Result<bool>> supports_dry_run(NodeClient& node) {
   co_return response.is_dry_run;
 }
 
-void print_response(const LoadResponse& response) {
+void print_response(const LoadRequest& request, const LoadResponse& response) {
   for (const std::string& warning : response.warnings) command::report_warning(warning);
-  fmt::print("{}", command::text_for_output(output_of(response)));
+  fmt::print("{}", command::text_for_output(output_of(response, sql::outline_of(request.sql).creates)));
 }
 
 Task<Result<void>> preview(NodeClient& node, const LoadRequest& request) {
   WEIR_CO_TRY(const bool is_supported, co_await supports_dry_run(node));
   if (!is_supported) co_return fail(ErrorCode::kInvalidArgument, "this server does not support --dry-run; nothing was changed");
   WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, request, true));
-  print_response(response);
+  print_response(request, response);
   co_return Result<void>();
 }
 
@@ -117,7 +117,7 @@ Task<Result<void>> find_views_at_risk(NodeClient& node, const LoadRequest& reque
 
 Task<Result<void>> load(NodeClient& node, const LoadRequest& request) {
   WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, request, false));
-  print_response(response);
+  print_response(request, response);
   co_return Result<void>();
 }
 
