@@ -5,8 +5,11 @@
 #include <array>
 #include <deque>
 #include <map>
+#include <memory>
 
 #include "weir/base/prng.h"
+#include "weir/streams/job/job_fixture_test.h"
+#include "weir/streams/view/view.h"
 
 namespace weir::streams {
 namespace {
@@ -115,6 +118,54 @@ TEST(Upsert, keys_that_move_between_partitions) {
   for (const auto& row : expected) expected_weights[row] = 1;
   EXPECT_EQ(weights, expected_weights);
   EXPECT_LT(upsert.tables().at(1)->size(), 2000U);
+}
+
+// Property: a tombstone still hides an older row of another partition after a crash or a clean restart, and a newer row still
+// replaces it. Fails if the table of tombstones is not stored, or if a tombstone loses its timestamp or partition.
+TEST(Upsert, tombstones_survive_a_crash_and_a_restart) {
+  SourceDefinition source = counted_source("users", "shop");
+  source.key = {0};
+  PlanNode node{.kind = PlanNode::Kind::kUpsert, .schema = source.schema};
+  node.inputs = {
+      std::make_shared<const PlanNode>(PlanNode{.kind = PlanNode::Kind::kSource, .schema = source.schema, .name = "users"})};
+  node.key = {0};
+  const PlanPtr plan = std::make_shared<const PlanNode>(std::move(node));
+  for (uint64_t seed = 1; seed <= 6; ++seed) {
+    SCOPED_TRACE(seed);
+    JobWorld at(seed);
+    at.server.create("shop", 2);
+    const int64_t now_ms = at.machine.clock().wall_ms();
+    // Restarts the job, lets it read `records` new records durably, and returns the keys of the view.
+    const auto keys_after_restart = [&](uint64_t records) {
+      std::vector<std::unique_ptr<Dataflow>> dataflows;
+      auto owned = std::make_unique<View>(ViewDefinition{.name = "latest", .plan = plan, .key = {0}});
+      const View* const view = owned.get();
+      dataflows.push_back(std::move(owned));
+      at.start({source}, std::move(dataflows));
+      at.world.run_for(5s);
+      EXPECT_EQ(at.status().records, records);
+      std::string keys;
+      for (const auto& row : view->read({.order = {{0, false}}, .limit = SIZE_MAX})) keys += text_of(row[0]);
+      if (seed % 2 == 0)
+        at.crash();
+      else
+        EXPECT_TRUE(at.stop());
+      return keys;
+    };
+    constexpr std::string_view kRow = R"({"note": "a"})";
+    for (const std::string_view key : {"1", "2", "3"}) at.server.append_keyed("shop", 1, now_ms, key, "");
+    EXPECT_EQ(keys_after_restart(3), "");
+
+    at.server.append_keyed("shop", 0, now_ms - 1, "1", kRow);
+    at.server.append_keyed("shop", 0, now_ms, "2", kRow);  // at the same time, the higher partition wins
+    at.server.append_keyed("shop", 0, now_ms + 1, "3", kRow);
+    at.server.append_keyed("shop", 0, now_ms - 1, "4", kRow);
+    EXPECT_EQ(keys_after_restart(4), "34");
+
+    at.server.append_keyed("shop", 0, now_ms - 1, "1", kRow);
+    at.server.append_keyed("shop", 1, now_ms - 1, "2", kRow);  // within a partition, the offset decides
+    EXPECT_EQ(keys_after_restart(2), "234");
+  }
 }
 
 }  // namespace

@@ -64,6 +64,16 @@ class SourceServer {
     log.batches[first] = {log.end, SharedBytes::copy_of(*std::move(builder).build(codecs_))};
     wakeups_.notify_all();
   }
+  // Appends one record with a key and a timestamp. An empty value becomes a tombstone.
+  void append_keyed(const std::string& topic, size_t partition, int64_t timestamp_ms, std::string_view key,
+                    std::string_view value) {
+    Log& log = topics_.at(topic).partitions.at(partition);
+    record::BatchBuilder builder({.base_offset = Offset(log.end), .leader_epoch = log.epoch});
+    builder.add(timestamp_ms, as_bytes(key), value.empty() ? std::nullopt : std::optional(as_bytes(value)));
+    const int64_t first = log.end++;
+    log.batches[first] = {log.end, SharedBytes::copy_of(*std::move(builder).build(codecs_))};
+    wakeups_.notify_all();
+  }
 
  private:
   static runtime::Task<void> listen(SourceServer* self) {
