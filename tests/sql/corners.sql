@@ -123,3 +123,12 @@ SELECT quote_ident('user'), quote_ident('left'), quote_ident('name'), format('%I
 --> "user"|"left"|name|"true"
 SELECT jsonb_build_object(true, 1, timestamp '2020-03-01 10:02:00', 2);
 --> {"true": 1, "2020-03-01T10:02:00": 2}
+-- Property: the variance of tiny or equal doubles is 0. Fails if a square or the quotient underflows, or rounds to below zero.
+SELECT stddev(x), var_pop(x), stddev(DISTINCT x) FROM (VALUES (1e-300::float8), (3e-300::float8), (-1e-300::float8)) AS v (x);
+--> 0|0|0
+SELECT var_pop(x) FROM (VALUES (1e-300::float8), (2::float8)) AS v (x);
+--> 1
+SELECT var_pop(CASE WHEN n = 1 THEN 2e-162::float8 ELSE 0 END) FROM generate_series(1, 100) AS n;
+--> 0
+SELECT stddev(x) < 1e-7 FROM (VALUES (0.1::float8), (0.1::float8), (0.1::float8)) AS v (x);
+--> t

@@ -58,3 +58,8 @@ SELECT pg_size_pretty(5);
 --> error: function pg_size_pretty(integer) is not unique
 SELECT - 'a';
 --> error: operator is not unique: - unknown
+-- Property: jsonb and an array do not match in VALUES, in either order. Fails if the column is taken as jsonb.
+SELECT * FROM (VALUES ('1'::jsonb), (ARRAY[true])) AS v (x) WHERE x = ARRAY[true];
+--> error: VALUES types jsonb and boolean[] cannot be matched
+SELECT * FROM (VALUES (ARRAY[true]), ('1'::jsonb)) AS v (x);
+--> error: VALUES types boolean[] and jsonb cannot be matched

@@ -1,5 +1,6 @@
 // Binds aggregate calls: those that columnar implements, and those that are composed of them.
 #include <algorithm>
+#include <limits>
 
 #include <fmt/format.h>
 
@@ -22,6 +23,17 @@ constexpr std::string_view kCompositeAggregates[] = {
 };
 
 ExpressionPtr number(int64_t value) { return columnar::make_literal({{TypeKind::kInteger}, value}); }
+ExpressionPtr double_number(double value) { return columnar::make_literal({{TypeKind::kFloat8}, value}); }
+
+// A factor for squaring `value`. The operator * rejects a product that underflows, while PostgreSQL's variance takes it as 0. The
+// factor is therefore 0 for such a value, except in a stored plan, which must not change.
+Result<ExpressionPtr> square_factor(const ExpressionPtr& value, const BindContext* context) {
+  if (value->type().kind != TypeKind::kFloat8 || context == nullptr || !context->is_ad_hoc()) return value;
+  constexpr double kSquareUnderflowsBelow = 1.6e-162;
+  WEIR_TRY(ExpressionPtr size, columnar::make_call("abs", {value}));
+  WEIR_TRY(ExpressionPtr is_tiny, columnar::make_call("<", {std::move(size), double_number(kSquareUnderflowsBelow)}));
+  return columnar::make_case({{std::move(is_tiny), double_number(0)}}, value);
+}
 
 }  // namespace
 
@@ -240,15 +252,16 @@ Result<ExpressionPtr> Binder::sum_of_squares(const Expr& expr, const ExpressionP
   const auto sum = [&](ExpressionPtr of) {
     return add_aggregate(expr, columnar::make_aggregate("sum", std::move(of), expr.is_distinct, filter));
   };
+  WEIR_TRY(const ExpressionPtr factor, square_factor(value, context_));
   if (!expr.is_distinct || is_planner_v1()) {
-    WEIR_TRY(ExpressionPtr square, columnar::make_call("*", {value, value}));
+    WEIR_TRY(ExpressionPtr square, columnar::make_call("*", {factor, value}));
     return sum(std::move(square));
   }
   // -1 and 1 are distinct, but their squares are not: each sign has a sum of its own.
   std::vector<ExpressionPtr> sums;
   for (const std::string_view side : {"greatest", "least"}) {
     WEIR_TRY(const ExpressionPtr part, columnar::make_call(side, {value, number(0)}));
-    WEIR_TRY(ExpressionPtr square, columnar::make_call("*", {part, value}));
+    WEIR_TRY(ExpressionPtr square, columnar::make_call("*", {part, factor}));
     WEIR_TRY(ExpressionPtr total, sum(std::move(square)));
     sums.push_back(std::move(total));
   }
@@ -283,16 +296,22 @@ Result<ExpressionPtr> Binder::variance(const Expr& expr) {
     return call(expr, name.at, sign, {std::move(a), std::move(b)});
   };
   WEIR_TRY(ExpressionPtr left, apply("*", wide, squares));
-  WEIR_TRY(ExpressionPtr right, apply("*", sum, sum));
+  WEIR_TRY(ExpressionPtr factor, square_factor(sum, context_));
+  WEIR_TRY(ExpressionPtr right, apply("*", std::move(factor), sum));
   WEIR_TRY(const ExpressionPtr numerator, apply("-", std::move(left), std::move(right)));
   WEIR_TRY(ExpressionPtr others, apply("-", wide, number(is_population ? 0 : 1)));
-  WEIR_TRY(ExpressionPtr denominator, apply("*", wide, std::move(others)));
-  WEIR_TRY(ExpressionPtr result, apply("/", numerator, std::move(denominator)));
+  WEIR_TRY(const ExpressionPtr denominator, apply("*", wide, std::move(others)));
+  WEIR_TRY(ExpressionPtr result, apply("/", numerator, denominator));
   if (name.text.starts_with("std")) {
     WEIR_TRY(result, call(expr, name.at, "sqrt", {std::move(result)}));
   }
   WEIR_TRY(const ExpressionPtr has_enough, apply(">", std::move(count), number(is_population ? 0 : 1)));
   WEIR_TRY(ExpressionPtr is_same, apply("=", numerator, number(0)));  // a numeric 0 then has no fractional digits
+  if (kind == TypeKind::kFloat8 && context_ != nullptr && context_->is_ad_hoc()) {
+    // The result is also 0 if the quotient would underflow, or if rounding has made the numerator negative.
+    WEIR_TRY(ExpressionPtr least, apply("*", denominator, double_number(std::numeric_limits<double>::denorm_min())));
+    WEIR_TRY(is_same, apply("<", numerator, std::move(least)));
+  }
   WEIR_TRY(is_same, apply("and", has_enough, std::move(is_same)));
   return locate_error(expr, name.at,
                       columnar::make_case({{std::move(is_same), number(0)}, {has_enough, std::move(result)}}, nullptr));
