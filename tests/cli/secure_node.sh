@@ -17,7 +17,8 @@ if find_port && start host.log --host "$name" --data-dir secure --override "weir
   says "the missing permission and its fix" 1 'lacks the "write" permission' "weir acl allow alice write topic salaries" \
     -- "$weir" produce salaries "${alice[@]}"
   says "a client without credentials" 1 "--command-config" -- "$weir" topic list --bootstrap-server "$name:$port"
-  says "acl why" 0 orders -- "$weir" acl why alice write topic orders "${owner[@]}"
+  says "acl check" 0 orders -- "$weir" acl check alice write topic orders "${owner[@]}"
+  says "why is an alias of check" 0 orders -- "$weir" acl why alice write topic orders "${owner[@]}"
   says "acl list" 0 alice "orders*" -- "$weir" acl list "${owner[@]}"
   says "user add --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --expire-tokens "${owner[@]}"
   says "--end-tokens is an alias of --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --end-tokens "${owner[@]}"

@@ -274,12 +274,12 @@ def transactions_weir_txn(t):
     assert [(row["state"], row["producer"]) for row in listed] == [("Ongoing", one.id)], listed
     told = json.loads(t.weir("txn", "describe", name, "--json").out)
     assert told["partitions"] == [{"topic": topic, "partition": 1}] and told["timeout_ms"] == 60000, told
-    why = json.loads(t.weir("txn", "why", f"{topic}-1", "--json").out)
+    why = json.loads(t.weir("txn", "diagnose", f"{topic}-1", "--json").out)
     assert (why["stable"], why["end"], why["open"]) == (3, 9, 1), why
     assert (why["held_by"]["id"], why["held_by"]["started"]) == (name, told["started"]), why
-    said = t.weir("txn", "why", f"{topic}-1").out
+    said = t.weir("txn", "diagnose", f"{topic}-1").out
     assert f"held by transactional id {name}" in said and "times out in" in said and f"weir txn abort {name}" in said, said
-    assert "no open transaction" in t.weir("txn", "why", f"{topic}-0").out
+    assert "no open transaction" in t.weir("txn", "diagnose", f"{topic}-0").out
     assert json.loads(t.weir("txn", "why", name, "--json").out)["partitions"] == [why]
     t.weir("txn", "abort", f"{topic}-1")
     assert visible(t, topic, 1) == [f"value {index}" for index in (0, 1, 2, 0, 1, 2, 3)]
@@ -296,9 +296,9 @@ def transactions_weir_txn_orphan(t):
     one = Open(t, name)
     old = wire.now_ms() - 20 * 60 * 1000
     assert one.write(topic, b"late", at=old) == 0  # the partition was never added to the transaction
-    why = json.loads(t.weir("txn", "why", f"{topic}-0", "--json").out)
+    why = json.loads(t.weir("txn", "diagnose", f"{topic}-0", "--json").out)
     assert (why["stable"], why["held_by"]["id"], why["held_by"]["producer"]) == (0, None, one.id), why
-    assert "no coordinator knows" in t.weir("txn", "why", f"{topic}-0").out
+    assert "no coordinator knows" in t.weir("txn", "diagnose", f"{topic}-0").out
     other = t.topic("young")
     assert Open(t, name + "-young").write(other, b"late") == 0
     refused = t.weir("txn", "abort", f"{other}-0", check=False)

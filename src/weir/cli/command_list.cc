@@ -47,16 +47,16 @@ clients and administration (Weir or Kafka clusters)
   topic COMMAND               manage topics: list, describe, create, delete, alter, delete-records
   produce TOPIC               write lines of standard input to a topic
   consume TOPIC               print the records of a topic, optionally in a consumer group
-  group COMMAND               manage consumer groups: list, describe, why, reset, delete
+  group COMMAND               manage consumer groups: list, describe, rebalances, reset, delete
   config get|set              configure topics, brokers, groups and client metrics
-  txn COMMAND                 manage transactions: list, describe, why, abort
+  txn COMMAND                 manage transactions: list, describe, diagnose, abort
   quota list|set|delete       manage client quotas
   cluster [COMMAND]           show cluster status, or: invite, wait, balance, remove
 
 security
   login HOST                  save credentials for later commands; logout deletes them
   user add|list|remove        manage users
-  acl COMMAND                 manage ACLs: allow, deny, list, remove, why
+  acl COMMAND                 manage ACLs: allow, deny, list, remove, check
   cert COMMAND                manage TLS certificates: show, issue, import, trust
   audit [verify]              show or verify the audit log
 

@@ -27,6 +27,7 @@ void CommandTree::add(const Command& command, int64_t started_ns) {
     name.remove_prefix(space + 1);
   }
   CLI::App* const app = parent->add_subcommand(std::string(name));
+  if (command.alias != nullptr) app->alias(command.alias);
   set_page(*app, command.page);
   app->fallthrough(false);
   if (command.declare == nullptr) {

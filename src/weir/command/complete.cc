@@ -100,7 +100,7 @@ Typed read_typed(const CLI::App& root, const std::vector<std::string>& words) {
     }
     const CLI::App* below = nullptr;
     for (const CLI::App* one : typed.app->get_subcommands([](const CLI::App*) { return true; })) {
-      if (one->get_name() == word) below = one;
+      if (one->check_name(word)) below = one;
     }
     if (below != nullptr && typed.positional.empty()) typed.app = below;
     else typed.positional.push_back(word);

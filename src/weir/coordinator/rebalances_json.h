@@ -1,4 +1,4 @@
-// Formats the rebalance history of a group as JSON for `weir group why`.
+// Formats the rebalance history of a group as JSON for `weir group rebalances`.
 #pragma once
 
 #include <string>

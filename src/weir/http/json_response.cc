@@ -12,7 +12,7 @@ std::string_view message_of(const Error& error) {
   if (!error.message().empty() && !error.message().contains(name)) return error.message();
   switch (error.code()) {
     case ErrorCode::kTopicAuthorizationFailed:
-      return "topic does not exist or permission denied; weir acl why shows the missing permission";
+      return "topic does not exist or permission denied; weir acl check shows the missing permission";
     case ErrorCode::kGroupAuthorizationFailed: return "group does not exist or permission denied";
     case ErrorCode::kClusterAuthorizationFailed: return "permission denied for this cluster operation";
     default: return error.message().empty() ? name : std::string_view(error.message());

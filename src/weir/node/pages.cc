@@ -75,7 +75,7 @@ http::Response Pages::front_page() const {
       "/metrics   counters and gauges for Prometheus\n"
       "/healthz   200 while the process is alive\n"
       "/readyz    200 while the node is ready, otherwise 503\n"
-      "/rebalances?group=NAME   why a group rebalanced (weir group why)\n",
+      "/rebalances?group=NAME   why a group rebalanced (weir group rebalances)\n",
       kVersion, built_commit(), of_.options.server.node_id, of_.options.server.cluster_id, image.topics_by_name.size(), of_.partitions.size(), kafka_addresses(of_.options));
   return response;
 }

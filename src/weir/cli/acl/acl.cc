@@ -15,13 +15,13 @@ usage: weir acl COMMAND [options]
   deny USER OPERATION TYPE NAME      add a deny rule, which overrides allow rules
   list [USER]                        list ACLs
   remove USER [OPERATION TYPE NAME]  remove ACLs
-  why USER OPERATION TYPE NAME       check a permission and show the rule that decides it
+  check USER OPERATION TYPE NAME     check a permission and show the rule that decides it
 
 ACLs are enforced only if the cluster has an authorizer; see docs/security.md.
 
 examples
   weir acl allow alice read topic 'orders.*'
-  weir acl why alice write topic invoices
+  weir acl check alice write topic invoices
 )";
 
 }  // namespace

@@ -1,4 +1,4 @@
-// weir acl why.
+// weir acl check.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -24,9 +24,9 @@ using security::Permission;
 
 namespace {
 
-constexpr std::string_view kAclCheckPage = R"(weir acl why: check a permission and show the rule that decides it
+constexpr std::string_view kAclCheckPage = R"(weir acl check: check a permission and show the rule that decides it
 
-usage: weir acl why USER OPERATION TYPE NAME [options]
+usage: weir acl check USER OPERATION TYPE NAME [options]
 
   --host ADDRESS              check for a client at this IP address
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
@@ -35,8 +35,8 @@ usage: weir acl why USER OPERATION TYPE NAME [options]
   --json                      print one JSON object
 
 examples
-  weir acl why alice write topic invoices
-  weir acl why alice create cluster
+  weir acl check alice write topic invoices
+  weir acl check alice create cluster
 )";
 
 struct AclCheckArgs {
@@ -143,6 +143,6 @@ std::function<int()> declare_acl_check(OptionList& options) {
 
 }  // namespace
 
-extern constinit const Command kAclCheckCommand{"acl why", kAclCheckPage, &declare_acl_check};
+extern constinit const Command kAclCheckCommand{"acl check", kAclCheckPage, &declare_acl_check, "why"};
 
 }  // namespace weir::cli

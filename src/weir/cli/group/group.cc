@@ -11,7 +11,7 @@ constexpr std::string_view kGroupPage = R"(weir group: manage consumer groups
 
 usage: weir group list               list groups
        weir group describe NAME...   show members, committed offsets and lag
-       weir group why NAME           show the cause and duration of recent rebalances
+       weir group rebalances NAME    show the cause and duration of recent rebalances
        weir group reset NAME         reset committed offsets
        weir group delete NAME...     delete groups or their committed offsets
 )";

@@ -1,4 +1,4 @@
-// weir group why.
+// weir group rebalances.
 #include <fmt/format.h>
 
 #include "weir/command/command.h"
@@ -18,9 +18,10 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kGroupRebalancesPage = R"(weir group why: show the cause and duration of a group's recent rebalances
+constexpr std::string_view kGroupRebalancesPage =
+    R"(weir group rebalances: show the cause and duration of a group's recent rebalances
 
-usage: weir group why NAME [options]
+usage: weir group rebalances NAME [options]
 
   --json                      print one JSON object
   --url URL                   HTTP address of the group's coordinator (default http://localhost:8080)
@@ -30,7 +31,7 @@ usage: weir group why NAME [options]
 The group's coordinator keeps the last 32 rebalances in memory.
 
 example
-  weir group why billing
+  weir group rebalances billing
 )";
 
 struct GroupRebalancesArgs {
@@ -84,6 +85,7 @@ std::function<int()> declare_group_rebalances(OptionList& options) {
 
 }  // namespace
 
-extern constinit const Command kGroupRebalancesCommand{"group why", kGroupRebalancesPage, &declare_group_rebalances};
+extern constinit const Command kGroupRebalancesCommand{"group rebalances", kGroupRebalancesPage, &declare_group_rebalances,
+                                                       "why"};
 
 }  // namespace weir::cli

@@ -40,7 +40,7 @@ usage: weir txn abort ID|TOPIC-PARTITION [options]
   --json                      print one JSON object
 
 Aborts the transaction in all of its partitions and fences its producer, which must then be reinitialized. Given a
-partition, aborts the oldest open transaction in it (see weir txn why). A hanging transaction, which no coordinator
+partition, aborts the oldest open transaction in it (see weir txn diagnose). A hanging transaction, which no coordinator
 knows, is aborted only in that partition, and only once it is older than transaction.max.timeout.ms.
 
 examples

@@ -1,4 +1,4 @@
-// weir txn why.
+// weir txn diagnose.
 #include <fmt/format.h>
 
 #include "weir/cli/txn/target.h"
@@ -27,9 +27,9 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kTxnDiagnosePage = R"(weir txn why: show which transaction blocks read_committed consumers
+constexpr std::string_view kTxnDiagnosePage = R"(weir txn diagnose: show which transaction blocks read_committed consumers
 
-usage: weir txn why ID|TOPIC-PARTITION [options]
+usage: weir txn diagnose ID|TOPIC-PARTITION [options]
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --command-config FILE       client.properties file with credentials and TLS settings
@@ -41,8 +41,8 @@ transaction begins. Given a partition, shows that transaction's producer, start 
 transactional ID, shows the partitions of its transaction and the transaction that blocks each of them.
 
 examples
-  weir txn why orders-3
-  weir txn why billing-1
+  weir txn diagnose orders-3
+  weir txn diagnose billing-1
 )";
 
 struct TxnDiagnoseArgs {
@@ -158,6 +158,6 @@ std::function<int()> declare_txn_diagnose(OptionList& options) {
 
 }  // namespace
 
-extern constinit const Command kTxnDiagnoseCommand{"txn why", kTxnDiagnosePage, &declare_txn_diagnose};
+extern constinit const Command kTxnDiagnoseCommand{"txn diagnose", kTxnDiagnosePage, &declare_txn_diagnose, "why"};
 
 }  // namespace weir::cli

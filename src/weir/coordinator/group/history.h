@@ -1,4 +1,4 @@
-// The cause and duration of a group's recent rebalances, shown by `weir group why`.
+// The cause and duration of a group's recent rebalances, shown by `weir group rebalances`.
 //
 // Owner: GroupEntry.
 //
