@@ -100,7 +100,7 @@ void Producer::expire(const QueuePtr& queue, MonoTime& look_again) {
     if (batch->base_sequence >= 0) queue->gap = true;
     const std::string why = batch->refusal == ErrorCode::kNone ? "" : fmt::format(": {}", reason_of(batch->refusal));
     finish(*queue, batch, fail(ErrorCode::kDeadlineExceeded,
-                              fmt::format("{}-{}: not stored within the delivery timeout{}", queue->topic->name, queue->index, why)));
+                              fmt::format("{}-{}: delivery timed out before the broker acknowledged the records{}", queue->topic->name, queue->index, why)));
   }
 }
 

@@ -122,8 +122,8 @@ Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, 
     const bool may = co_await context_.options.authorizer->may_alter_cluster(*caller);
     if (!may) {
       co_return fail(ErrorCode::kTopicAuthorizationFailed,
-                     fmt::format("permission denied: {} is not authorized to alter the cluster, which is required to assign "
-                                 "objects to or from other users",
+                     fmt::format("permission denied: {} is not authorized to alter the cluster, which is required to transfer "
+                                 "ownership to or from another user",
                                  caller->principal.text()));
     }
   }
