@@ -8,7 +8,7 @@
 // - Reads stay within the written bytes of the .log file.
 // - Index files have no checksums, so an entry read from a file is verified against its batch before it is used. After a
 //   mismatch, reads scan from the start of the segment until the indexes are rebuilt.
-// - has_live_range_beyond() accounts for every file range that is still in use.
+// - While a reader holds a file range from find_range(), has_live_range_beyond() is true for every position before its end.
 #pragma once
 
 #include <cstddef>
@@ -38,8 +38,9 @@ class SegmentReader {
 
   // See Log::read(). The result is empty if this segment has no such batch.
   Task<Result<SegmentRead>> read(Offset from, Offset below, size_t bytes_max, bool at_least_one_batch);
-  // Locates the same batches as a file range of `bytes_min` to `bytes_max` bytes, without reading them. `written_end` is the
-  // offset after the last written batch of this segment, and at least `below`. Returns nullopt if the caller must use read().
+  // The zero-copy variant of read(): returns the position and length of the batches in the file, from `bytes_min` to `bytes_max`
+  // bytes, without reading them. `written_end` is the offset after the last batch written to this segment, and must be at least
+  // `below`. Returns nullopt if the caller must use read() instead.
   Task<Result<std::optional<LogRange>>> find_range(Offset from, Offset below, Offset written_end, size_t bytes_max,
                                                    size_t bytes_min);
   // Scans to the end of the written data, starting no later than the batch with `offset`. kNoOffset starts at the first batch.
@@ -49,15 +50,17 @@ class SegmentReader {
   Task<Result<Offset>> offset_before(TimestampMs target);
   // Scans the whole segment. Returns the largest timestamp and the last offset of its batch.
   Task<Result<TimestampOffset>> find_largest_timestamp();
-  // Whether the batch that `entry` refers to exists and has that timestamp.
+  // Checks a time index entry against the log: whether the batch that it refers to exists and has that timestamp.
   Task<Result<bool>> verify(TimeEntry entry);
-  // Also checks that no batch after the last offset index entry has a later timestamp.
+  // Like verify(), for the last time index entry. Also checks that no batch after the last offset index entry has a later
+  // timestamp.
   Task<Result<bool>> verify_newest(TimeEntry newest);
 
   bool indexes_damaged() const { return indexes_damaged_; }
   // Call this when the indexes have been reset or rebuilt.
   void clear_indexes_damaged() { indexes_damaged_ = false; }
-  // Whether a range from find_range() that extends beyond `position` may still be in use.
+  // Whether a file range from find_range() that extends beyond byte `position` may still be in use, for example by a fetch
+  // response that is being sent.
   bool has_live_range_beyond(int64_t position) const { return range_token_.use_count() > 1 && live_ranges_end_ > position; }
 
  private:
@@ -72,8 +75,8 @@ class SegmentReader {
   Task<Result<std::optional<record::BatchSpan>>> verified_span(OffsetEntry entry);
 
   SegmentData& data_;
-  std::shared_ptr<const void> range_token_;  // shared with every range in use
-  int64_t live_ranges_end_ = 0;              // the furthest end of a range since none was in use
+  std::shared_ptr<const void> range_token_;  // each range holds a copy, so use_count() > 1 while any is in use
+  int64_t live_ranges_end_ = 0;              // the highest end position of those ranges; an upper bound
   bool indexes_damaged_ = false;
 };
 

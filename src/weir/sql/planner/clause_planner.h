@@ -1,5 +1,6 @@
-// Plans the subqueries, window functions and set-returning functions in the expressions of one clause. Each becomes a column that
-// is appended to the plan.
+// Plans the subqueries, window functions and set-returning functions in one clause, such as the select list or WHERE. These
+// cannot be evaluated from a single row, so binding replaces each with a placeholder. apply() then adds plan nodes that compute
+// their values as additional columns, and points the placeholders to those columns.
 //
 // Owner: QueryPlanner, while it binds the clause.
 //
@@ -31,14 +32,16 @@ class ClausePlanner final : public BindContext {
   Result<ExpressionPtr> catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) override;
   Result<ExpressionPtr> catalog_cast(const ExpressionPtr& value, std::string_view type) override;
 
-  // `by` maps the columns that the expressions were bound to onto the columns of `plan`. Window functions are also partitioned by
-  // `outer_columns`, which are columns of `plan`.
+  // Returns `plan` extended with a column for each placeholder. `by[i]` is the expression over `plan` that replaces input column
+  // i of the bound expressions. In a correlated subquery, `outer_columns` are the columns of `plan` that hold values of the outer
+  // query; they are added to every PARTITION BY, so that a window never spans different outer values.
   PlanPtr apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns = {});
   // Whether one input row can produce several.
   bool has_set_returning_calls() const { return !set_returning_calls_.empty(); }
   bool is_empty() const { return subqueries_.empty() && windows_.empty() && set_returning_calls_.empty(); }
 
  private:
+  // The target of a placeholder. It is empty until apply() stores the expression that reads the computed column.
   using Slot = std::shared_ptr<ExpressionPtr>;
 
   struct Subquery {
@@ -46,8 +49,8 @@ class ClausePlanner final : public BindContext {
     bool is_condition;
     Query query;
     OuterReferences outer;
-    std::string domain;  // the name of the plan leaf that supplies the outer columns to the subquery
-    ExpressionPtr left;  // value IN (query): both sides cast to one type; `right` is bound in the subquery
+    std::string domain;  // if correlated, the plan leaf that supplies the distinct outer values
+    ExpressionPtr left;  // for `left IN (SELECT right ...)`, both cast to a common type
     ExpressionPtr right;
     columnar::Type type;  // the result type
     Slot slot;
@@ -67,12 +70,12 @@ class ClausePlanner final : public BindContext {
   static bool has_same_window(const Window& a, const Window& b);
   ExpressionPtr placeholder(const columnar::Type& type, std::string text, Slot slot) const;
   Result<void> bind_in(const Expr& expr, Binder& binder, Subquery& subquery) const;
-  // clause_subquery.cc
-  // `outer_rows` is a plan with the leading columns of `plan` and at least its rows.
+  // Joins the subquery's result to `plan`. A correlated subquery takes its outer values from `outer_rows`, which must contain
+  // every row of `plan`, with the same leading columns. Defined in clause_subquery.cc.
   PlanPtr attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by, Subquery& subquery) const;
   PlanPtr attach_in_subquery(PlanPtr plan, Subquery& subquery, const std::vector<streams::JoinKey>& keys,
                              const std::vector<ExpressionPtr>& by) const;
-  // clause_window.cc
+  // Defined in clause_window.cc.
   Result<void> bind_function(const Expr& expr, Binder& binder, Window& window) const;
   PlanPtr rank(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns,
                std::vector<Window*> windows);
