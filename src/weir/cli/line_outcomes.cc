@@ -75,4 +75,11 @@ std::optional<Error> LineOutcomes::first_failure() const {
   return Error(error_->code(), fmt::format("{}: {}\n{}", range_text(rejected_), reason, stored_summary()));
 }
 
+Error LineOutcomes::unknown_commit_error(LinePosition first, uint64_t records) const {
+  return Error(ErrorCode::kDeadlineExceeded,
+               fmt::format("interrupted: the outcome of the last commit is unknown; weir txn describe shows its state\n"
+                           "committed: {}; in doubt (all or none stored): {}, starting at {}",
+                           counted(stored_, "record"), counted(records, "record"), range_text({first, first})));
+}
+
 }  // namespace weir::cli

@@ -35,6 +35,9 @@ class LineOutcomes {
   uint64_t stored_count() const { return stored_; }
   // Returns the first error with a summary of what was stored, or nullopt if no record was rejected.
   std::optional<Error> first_failure() const;
+  // The error for a commit that got no response. The transaction has `records` records, starting at `first`; none of them may
+  // have been passed to on_stored() or on_failed().
+  Error unknown_commit_error(LinePosition first, uint64_t records) const;
 
  private:
   // A range of consecutive records.

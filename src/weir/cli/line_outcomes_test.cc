@@ -44,5 +44,18 @@ TEST(LineOutcomes, reports_a_stored_prefix_or_the_gaps) {
   EXPECT_EQ(nothing.first_failure()->message(), "line 1 of standard input: too large\nnothing was stored");
 }
 
+// Property: the records of a commit with an unknown outcome are reported as neither stored nor lost. Fails if the summary counts
+// them as stored, or names a line from which to resume.
+TEST(LineOutcomes, reports_an_unknown_commit_as_in_doubt) {
+  LineOutcomes committed({"a.txt"}, true);
+  committed.on_stored({0, 1});
+  committed.on_stored({0, 2});
+  const Error error = committed.unknown_commit_error({0, 3}, 2);
+  EXPECT_EQ(error.code(), ErrorCode::kDeadlineExceeded);
+  EXPECT_EQ(error.message(),
+            "interrupted: the outcome of the last commit is unknown; weir txn describe shows its state\n"
+            "committed: 2 records; in doubt (all or none stored): 2 records, starting at line 3 of a.txt");
+}
+
 }  // namespace
 }  // namespace weir::cli

@@ -142,6 +142,7 @@ class LineProducer {
     if (producer_) co_await producer_->close();
     else co_await transaction_->close();
     progress_.finish();
+    if (is_commit_unknown_) co_return fail(committed_.unknown_commit_error(first_, static_cast<uint64_t>(in_transaction_)));
     // Why a line was not taken: the broker said so, or it is no record.
     if (!read && read.error().code() != ErrorCode::kCancelled) outcomes_.on_failed(lines_.place(), read.error());
     if (!read) outcomes_.on_input_abandoned();
@@ -222,7 +223,8 @@ class LineProducer {
     // Ctrl-C came while the answer was on its way: what was asked for is asked again.
     if (transaction_->state() == client::TransactionState::kUndecided && co_await commit(after_interrupt())) co_return read;
     if (transaction_->state() == client::TransactionState::kUndecided) {
-      co_return fail(ErrorCode::kDeadlineExceeded, "interrupted: it is not known whether the last transaction was committed");
+      is_commit_unknown_ = in_transaction_ > 0;  // the outcome of an empty transaction does not matter
+      co_return read;
     }
     // Where this fails, the cluster does it after the timeout.
     if (transaction_->state() != client::TransactionState::kFatal) (void)co_await transaction_->abort(after_interrupt());
@@ -319,6 +321,7 @@ class LineProducer {
   std::optional<int64_t> retention_ms_;
   bool knows_retention_ = false;
   bool has_warned_ = false;
+  bool is_commit_unknown_ = false;
 };
 
 Task<Result<void>> produce(ClientContext& context, ProduceArgs args) {
