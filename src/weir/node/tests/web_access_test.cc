@@ -124,6 +124,16 @@ class WebAccess : public testing::Test {
   runtime::SimNode& neighbour_ = broker_.world.add_node("127.0.0.2");  // plaintext passwords are rejected from other machines
 };
 
+// Property: a path that does not exist is 404 for every method, and 405 is only for a path that exists. Fails if a POST to a
+// misspelled path is told to use GET.
+TEST_F(WebAccess, post_to_an_unknown_path_is_not_found) {
+  const http::Response unknown = ask("admin", "POST", "/topic/seen", "{}");
+  EXPECT_EQ(unknown.status, 404);
+  EXPECT_EQ(unknown.body, "not found; / lists the available paths\n");
+  EXPECT_EQ(get("admin", "/topic/seen").status, 404);
+  EXPECT_EQ(ask("admin", "POST", "/metrics", "{}").status, 405);
+}
+
 // Property: for a user without permissions, no route changes anything or reveals a name, and a hidden topic gets the same
 // response as a nonexistent one. Fails if any route, including a new one, exceeds the user's permissions.
 TEST_F(WebAccess, no_route_exceeds_the_users_permissions) {
