@@ -67,7 +67,7 @@ std::string text_of_field(const codec::JsonValue& object, std::string_view name)
   return field->kind == codec::JsonValue::Kind::kText ? field->text : codec::json_text_of(*field);
 }
 
-// Formats a field that holds milliseconds since 1970.
+// Formats a field that holds milliseconds since 1970. Callers use the former field names, which older nodes also send.
 std::string time_of_field(const codec::JsonValue& object, std::string_view name) {
   const std::string text = text_of_field(object, name);
   int64_t ms = 0;

@@ -41,7 +41,7 @@ Task<void> Console::publish_samples(Console* self) {
   const runtime::StopToken stop = self->stop_.token();
   while (co_await self->sampler_.next(stop)) {
     self->live_.list_changed("~about");
-    self->live_.list_changed("~flow");
+    self->live_.list_changed("~throughput");
   }
 }
 

@@ -95,9 +95,10 @@ TEST_F(ConsoleTest, firings) {
   firing.topics = {"shop.events"};
   engine.fired = {firing};
   const std::string columns =
-      "{\"id\":\"fedcba9876543210\",\"alert\":\"slow\",\"row\":{\"user_id\":7},\"state\":\"sent\",\"appeared\":5000,\"due\":null,"
-      "\"settled\":null,"
-      "\"attempts\":0,\"error\":null,\"to\":\"a@b.example\",\"subject\":\"Hi\"";
+      "{\"id\":\"fedcba9876543210\",\"alert\":\"slow\",\"row\":{\"user_id\":7},\"state\":\"sent\",\"triggered_at\":5000,\"due\":"
+      "null,"
+      "\"updated_at\":null,"
+      "\"attempts\":0,\"error\":null,\"to\":\"a@b.example\",\"subject\":\"Hi\",\"appeared\":5000,\"settled\":null";
   EXPECT_EQ(get("/api/firings?alert=slow").body, "{\"firings\":[\n" + columns + "}]}\n");
   EXPECT_EQ(get("/api/firings?alert=other").body, "{\"firings\":[]}\n");
   const MonoTime began = world.now();
@@ -116,7 +117,15 @@ TEST_F(ConsoleTest, firings) {
 // Property: /api/about reports the usage of the data directory's disk.
 TEST_F(ConsoleTest, reports_disk_usage) {
   node_info.now.directories = {"/"};
-  EXPECT_THAT(get("/api/about").body, HasSubstr("\"disk_used\":0,\"disk_total\":1099511627776}"));
+  EXPECT_THAT(get("/api/about").body, HasSubstr("\"disk_used\":0,\"disk_total\":1099511627776,"));
+}
+
+// Property: /api/about names the SMTP server under both the standard and the former key.
+TEST_F(ConsoleTest, reports_the_smtp_server) {
+  node_info.now.mail = "smtp.example";
+  const std::string about = get("/api/about").body;
+  EXPECT_THAT(about, HasSubstr("\"smtp_server\":\"smtp.example\""));
+  EXPECT_THAT(about, HasSubstr("\"mail\":\"smtp.example\""));
 }
 
 }  // namespace

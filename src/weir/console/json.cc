@@ -72,7 +72,7 @@ std::string reason_of(const engine::ObjectStatus& object) {
 }
 
 engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings) {
-  ListRows rows({"id", "alert", "row", "state", "appeared", "due", "settled", "attempts", "error", "to", "subject"});
+  ListRows rows({"id", "alert", "row", "state", "triggered_at", "due", "updated_at", "attempts", "error", "to", "subject"});
   for (const alert::Firing& firing : firings) {
     const alert::Message* const first = firing.messages.empty() ? nullptr : &firing.messages.front();
     rows.text(fmt::format("{:016x}", firing.id))
@@ -82,7 +82,7 @@ engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings) {
     rows.time(firing.appeared).time(firing.due).time(firing.updated_at).integer(firing.attempts).text_or_null(firing.last_error);
     rows.text_or_null(first == nullptr ? "" : first->to).text_or_null(first == nullptr ? "" : first->subject);
   }
-  return std::move(rows).take();
+  return std::move(rows).take({{"triggered_at", "appeared"}, {"updated_at", "settled"}});
 }
 
 }  // namespace weir::console

@@ -137,7 +137,7 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
   WEIR_CO_TRY(const auto bytes, co_await sizes());
   co_await refresh_retention(&topics);
 
-  ListRows rows({"name", "partitions", "records", "bytes", "rate", "keeps"});
+  ListRows rows({"name", "partitions", "records", "bytes", "rate", "retention_ms"});
   std::set<std::string> names;
   for (const TopicPtr& topic : topics) {
     names.insert(topic->name);
@@ -167,7 +167,7 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
       rows.integer_or_null(-1);
   }
   std::erase_if(topic_states_, [&](const auto& topic) { return !names.contains(topic.first); });
-  co_return std::move(rows).take();
+  co_return std::move(rows).take({{"retention_ms", "keeps"}});
 }
 
 void ClusterLists::record_end_offsets(const Offsets& ends) {
@@ -206,24 +206,24 @@ Task<Result<engine::ViewRows>> ClusterLists::groups() {
   WEIR_CO_TRY(const Offsets ends, co_await offsets(&topics, client::kLatest));
   record_end_offsets(ends);
 
-  ListRows rows({"name", "state", "members", "lag", "behind"});
+  ListRows rows({"name", "state", "members", "lag", "lag_ms"});
   for (const client::ListedGroup& group : groups) {
     const auto described = co_await admin.describe(group.name, patience());
     int64_t lag = 0;
-    int64_t behind = 0;
+    int64_t max_lag_ms = 0;
     for (const auto& [partition, position] : committed[group.name]) {
       const auto end = ends.find(partition);
       if (end == ends.end()) continue;
       lag += std::max<int64_t>(end->second.value() - position.offset.value(), 0);
       const int64_t here = lag_ms(partition, position.offset);
-      behind = here < 0 || behind < 0 ? -1 : std::max(behind, here);
+      max_lag_ms = here < 0 || max_lag_ms < 0 ? -1 : std::max(max_lag_ms, here);
     }
     rows.text(group.name)
         .text(described ? described->state : group.state)
         .integer(described ? static_cast<int64_t>(described->members.size()) : 0);
-    rows.integer(lag).integer_or_null(behind);
+    rows.integer(lag).integer_or_null(max_lag_ms);
   }
-  co_return std::move(rows).take();
+  co_return std::move(rows).take({{"lag_ms", "behind"}});
 }
 
 }  // namespace weir::console

@@ -13,16 +13,17 @@ namespace weir::console {
 namespace {
 
 constexpr ListKind kListKinds[] = {
-    {"~about", 0s, false, false},  {"~flow", 0s, false, false},  {"~topics", 2s, false, false},   {"~groups", 2s, false, false},
-    {"~objects", 1s, true, false}, {"~alerts", 1s, true, false}, {"~firings", 250ms, true, true},
+    {"~about", 0s, false, false},    {"~throughput", 0s, false, false}, {"~topics", 2s, false, false},
+    {"~groups", 2s, false, false},   {"~objects", 1s, true, false},     {"~alerts", 1s, true, false},
+    {"~firings", 250ms, true, true},
 };
 // The most firings that are scanned for counts and filters.
 constexpr size_t kCountedMax = 10'000;
 constexpr int64_t kDayUs = 86'400'000'000;
 
 struct FiringCounts {
-  int64_t today = 0;
-  int64_t waiting = 0;
+  int64_t sent_today = 0;
+  int64_t pending = 0;
   int64_t failed = 0;
 };
 
@@ -34,7 +35,7 @@ Task<Result<engine::ViewRows>> Lists::read(engine::Engine::ReadQuery query) {
   Result<engine::ViewRows> all = fail(ErrorCode::kNotFound, fmt::format("list \"{}\" does not exist", query.view));
   if (query.view == "~about")
     all = history_.info_rows(user_.can_describe_cluster());
-  else if (query.view == "~flow")
+  else if (query.view == "~throughput")
     all = user_.can_describe_cluster() ? history_.ingest_rates() : NodeHistory().ingest_rates();
   else if (query.view == "~topics")
     all = co_await cluster_lists_.topics();
@@ -68,29 +69,30 @@ Task<Result<engine::ViewRows>> Lists::alerts() {
   for (const alert::Firing& firing : firings) {
     using enum alert::Firing::State;
     FiringCounts& of_alert = counts[firing.alert];
-    of_alert.today += firing.state == kSent && firing.updated_at >= midnight ? 1 : 0;
-    of_alert.waiting += firing.state == kPending ? 1 : 0;
+    of_alert.sent_today += firing.state == kSent && firing.updated_at >= midnight ? 1 : 0;
+    of_alert.pending += firing.state == kPending ? 1 : 0;
     of_alert.failed += firing.state == kFailed ? 1 : 0;
   }
-  ListRows rows({"name", "text", "then", "today", "waiting", "failed"});
+  ListRows rows({"name", "text", "notifications", "sent_today", "pending", "failed"});
   for (const engine::ObjectStatus& object : objects) {
     if (object.kind != "alert") continue;
     const FiringCounts& of_alert = counts[object.name];
     rows.text(object.name)
         .text(object.sql)
         .text_or_null(notification_summary(object.sql))
-        .integer(of_alert.today)
-        .integer(of_alert.waiting)
+        .integer(of_alert.sent_today)
+        .integer(of_alert.pending)
         .integer(of_alert.failed);
   }
-  co_return std::move(rows).take();
+  co_return std::move(rows).take({{"notifications", "then"}, {"sent_today", "today"}, {"pending", "waiting"}});
 }
 
 Task<Result<engine::ViewRows>> Lists::firings(engine::Engine::ReadQuery query) {
   // The engine returns the newest firings, of one alert or of all. Any other filter or order needs a longer scan.
   std::string alert;
+  const auto is_trigger_time = [](std::string_view column) { return column == "triggered_at" || column == "appeared"; };
   const bool is_newest_first =
-      query.order.empty() || (query.order.front().descending && query.order.front().column == "appeared");
+      query.order.empty() || (query.order.front().descending && is_trigger_time(query.order.front().column));
   size_t limit = is_newest_first ? query.limit : kCountedMax;
   for (const auto& [column, text] : query.equals) {
     if (column == "alert")

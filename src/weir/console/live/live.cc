@@ -93,8 +93,9 @@ Task<http::Response> Live::open(http::Request request) {
     if (spec->is_list() && !lists_due_.contains(spec->query.view)) {
       co_return http::json_error(
           404,
-          fmt::format("list \"{}\" does not exist; available lists: ~about, ~flow, ~topics, ~groups, ~objects, ~alerts, ~firings",
-                      spec->query.view));
+          fmt::format(
+              "list \"{}\" does not exist; available lists: ~about, ~throughput, ~topics, ~groups, ~objects, ~alerts, ~firings",
+              spec->query.view));
     }
     specs.push_back(std::move(*spec));
   }
@@ -153,7 +154,9 @@ std::string Live::status_json(const ClientPanels& shown) const {
   const bool has_health = health != health_.end();
   codec::JsonWriter json;
   json.begin_object().field("epoch", frontier.epoch).field("watermark", milliseconds_or_null(frontier.watermark));
-  json.field("published", milliseconds_or_null(frontier.now)).field("behind", has_health ? health->lag : 0);
+  json.field("published", milliseconds_or_null(frontier.now));
+  const int64_t lag = has_health ? health->lag : 0;
+  json.field("lag", lag).field("behind", lag);  // "behind" is the former name
   return json.field("stopped", has_health ? null_if_empty(health->stopped) : std::nullopt).end_object().take();
 }
 

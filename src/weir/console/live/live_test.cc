@@ -27,13 +27,15 @@ struct TestBrowser {
     events.push_back(now);
     last_id = event.substr(4, event.find('\n') - 4);
     stopped = json->field("stopped")->text;
+    EXPECT_EQ(json->field("lag")->text, json->field("behind")->text);
     for (const auto& [id, panel] : json->field("panels")->fields) {
       auto& rows = panels[id];
       if (panel.field("reset") != nullptr) {
         rows.clear();
         resets.push_back(id);
       }
-      for (const auto& key : panel.field("gone")->items) rows.erase(key.text);
+      EXPECT_EQ(codec::json_text_of(*panel.field("deleted")), codec::json_text_of(*panel.field("gone")));
+      for (const auto& key : panel.field("deleted")->items) rows.erase(key.text);
       for (const auto& row : panel.field("rows")->items) rows[row.items[0].text] = codec::json_text_of(row.items[1]);
     }
   }
@@ -233,12 +235,31 @@ TEST_F(LiveTest, disconnects_a_stalled_browser) {
   close(quick);
 }
 
+// Property: lists and their columns can be selected by their standard and former names, and rows have both. Fails if a client of
+// an earlier release stops working.
+TEST_F(LiveTest, accepts_former_names) {
+  alert::Firing firing{.id = 1, .alert = "slow"};
+  firing.appeared = 5'000'000;
+  engine.fired = {firing};
+  TestBrowser browser;
+  open(browser,
+       "/api/live?panel=t%3D~throughput&panel=f%3D~flow&panel=new%3D~firings%3Border%3D-triggered_at"
+       "&panel=old%3D~firings%3Border%3D-appeared%3Bwhere%3Dappeared:5000");
+  world.run_for(3500ms);
+  EXPECT_GE(browser.panels["f"].size(), 3u);
+  EXPECT_EQ(browser.panels["f"], browser.panels["t"]);
+  EXPECT_THAT(browser.panels["new"]["0000000000000001"], HasSubstr("\"triggered_at\":5000"));
+  EXPECT_EQ(browser.panels["old"], browser.panels["new"]);
+  close(browser);
+}
+
 // Property: the reason why a view stopped reaches its pages, lists and views can share a stream, and an invalid panel gets a
 // helpful error.
 TEST_F(LiveTest, streams_lists_and_reports_errors) {
   set(1, 1);
   TestBrowser browser;
-  open(browser, "/api/live?panel=u%3Dusers&panel=a%3D~about&panel=f%3D~flow%3Blimit%3D5&panel=o%3D~objects&panel=m%3Dmissing");
+  open(browser,
+       "/api/live?panel=u%3Dusers&panel=a%3D~about&panel=f%3D~throughput%3Blimit%3D5&panel=o%3D~objects&panel=m%3Dmissing");
   world.run_for(3s);
   EXPECT_THAT(browser.panels["a"]["1"],
               StartsWith("{\"node\":1,\"version\":\"1.2\",\"cluster\":\"c\",\"kafka\":\"broker:9092\""));

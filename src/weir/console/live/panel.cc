@@ -85,12 +85,13 @@ std::string Panel::changes_since(uint64_t seen) const {
   std::ranges::sort(changed_rows, {}, [](const auto* row) { return row->second.index; });
   json.key("rows").begin_array();
   for (const auto* const row : changed_rows) json.begin_array().value(row->first).raw(row->second.json).end_array();
-  json.end_array().key("gone").begin_array();
-  for (auto gone = deletions_.rbegin(); !is_reset && gone != deletions_.rend() && gone->first > seen; ++gone) {
-    if (rows_.contains(gone->second)) continue;  // reinserted since
-    json.value(gone->second);
-  }
   json.end_array();
+  std::vector<std::string_view> deleted;
+  for (auto deletion = deletions_.rbegin(); !is_reset && deletion != deletions_.rend() && deletion->first > seen; ++deletion) {
+    if (rows_.contains(deletion->second)) continue;  // reinserted since
+    deleted.emplace_back(deletion->second);
+  }
+  json.key("deleted").array(deleted).key("gone").array(deleted);  // "gone" is the former name
   if (!error_.empty()) json.field("error", error_);
   return json.end_object().take();
 }

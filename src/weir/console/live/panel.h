@@ -25,7 +25,7 @@ class Panel {
   bool update(const engine::ViewRows& result, uint64_t revision);
   // Replaces the rows with an error message.
   bool set_error(std::string message, uint64_t revision);
-  // The changes after revision `seen`, such as {"reset":true,"rows":[["412",{...}]],"gone":[]}. Empty if there are none.
+  // The changes after revision `seen`, such as {"reset":true,"rows":[["412",{...}]],"deleted":[]}. Empty if there are none.
   std::string changes_since(uint64_t seen) const;
 
   // The frontier of the last read.

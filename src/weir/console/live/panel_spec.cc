@@ -31,7 +31,7 @@ Result<PanelSpec> parse_panel(std::string_view text) {
     rest.remove_prefix(std::min(end + 1, rest.size()));
     if (is_first) {
       if (part.empty()) return invalid_panel(text);
-      spec.query.view = part;
+      spec.query.view = part == "~flow" ? "~throughput" : part;  // "~flow" is the former name
     } else if (part.starts_with("order=")) {
       const bool descending = part.substr(6).starts_with('-');
       spec.query.order.push_back({.column = std::string(part.substr(descending ? 7 : 6)), .descending = descending});

@@ -317,7 +317,8 @@ Task<http::Response> AuthHandler::log_in(http::Request request) {
   const std::string secret = for_console ? ticket.key : ticket.text + "." + ticket.key;
   codec::JsonWriter json;
   add_user_fields(json.begin_object(), *caller);
-  json.field(for_console ? "key" : "token", secret).field("until", ticket.until).end_object();
+  json.field(for_console ? "key" : "token", secret).field("expires_at", ticket.until);
+  json.field("until", ticket.until).end_object();  // the former name of "expires_at"
   http::Response response = http::json_response(json.take());
   response.fields.push_back({"Cache-Control", "no-store"});
   if (for_console) response.fields.push_back(cookie(request, ticket.text, Tickets::kLifetimeMs / 1000));

@@ -56,7 +56,8 @@ void QueryLines::add(engine::ResultChunk chunk) {
   const engine::QueryProgress& progress = chunk.progress;
   codec::JsonWriter json;
   json.begin_object().key("progress").begin_object().field("read", progress.records);
-  json.field("left", progress.remaining_records < 0 ? std::nullopt : std::optional(progress.remaining_records));
+  const auto remaining = progress.remaining_records < 0 ? std::nullopt : std::optional(progress.remaining_records);
+  json.field("remaining", remaining).field("left", remaining);  // "left" is the former name
   parts_.emplace_back(json.end_object().end_object().take_line());
   if (chunk.is_last) add_end(fmt::format("SELECT {}", rows_), "", chunk.warning);
 }

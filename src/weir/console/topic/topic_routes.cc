@@ -109,9 +109,10 @@ Task<Result<PartitionOffsets>> TopicRoutes::offsets_at(std::string topic, Timest
 // A histogram of record counts over equal time intervals.
 Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, const OffsetRanges* spans,
                                                          const http::Request* request) {
-  const std::string* const requested = request->parameter("parts");
+  const std::string* requested = request->parameter("buckets");
+  if (requested == nullptr) requested = request->parameter("parts");  // the former name
   if (requested == nullptr) co_return "null";
-  WEIR_CO_TRY(const size_t parts, parse_limit(*requested, kBucketsMax));
+  WEIR_CO_TRY(const size_t buckets, parse_limit(*requested, kBucketsMax));
   client::Admin admin(cluster_);
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> oldest, co_await admin.list_offsets(topic, {}, 0, patience()));
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> newest,
@@ -128,15 +129,15 @@ Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, cons
     WEIR_CO_TRY(const int64_t time, parse_number("until", *text));
     until = std::min(until, time);
   }
-  if (since >= until || parts == 0) co_return "null";
+  if (since >= until || buckets == 0) co_return "null";
   std::vector<int64_t> counts;
   int64_t before = 0;
-  for (size_t part = 0; part <= parts; ++part) {
-    const TimestampMs edge = since + (until - since) * static_cast<int64_t>(part) / static_cast<int64_t>(parts);
+  for (size_t bucket = 0; bucket <= buckets; ++bucket) {
+    const TimestampMs edge = since + (until - since) * static_cast<int64_t>(bucket) / static_cast<int64_t>(buckets);
     WEIR_CO_TRY(const PartitionOffsets offsets, co_await offsets_at(topic, edge, spans));
     int64_t passed = 0;
     for (const auto& [partition, offset] : offsets) passed += offset.value() - spans->at(partition).begin.value();
-    if (part > 0) counts.push_back(std::max<int64_t>(passed - before, 0));
+    if (bucket > 0) counts.push_back(std::max<int64_t>(passed - before, 0));
     before = passed;
   }
   codec::JsonWriter json;
@@ -151,14 +152,15 @@ Task<http::Response> TopicRoutes::topic(http::Request request) {
   if (const std::string* const only = request.parameter("partition")) {
     std::erase_if(counted, [&](const auto& one) { return fmt::format("{}", one.first) != *only; });
   }
-  const Result<std::string> over_time = co_await records_over_time(name, &counted, &request);
-  if (!over_time) co_return http::json_error(over_time.error());
+  const Result<std::string> histogram = co_await records_over_time(name, &counted, &request);
+  if (!histogram) co_return http::json_error(histogram.error());
   codec::JsonWriter json;
   json.begin_object().field("topic", name).key("partitions").begin_array();
   for (const auto& [partition, span] : *found) {
     json.begin_object().field("partition", partition).field("first", span.begin).field("next", span.end).end_object();
   }
-  co_return http::json_response(json.end_array().key("over_time").raw(*over_time).end_object().take());
+  json.end_array().key("histogram").raw(*histogram).key("over_time").raw(*histogram);  // "over_time" is the former name
+  co_return http::json_response(json.end_object().take());
 }
 
 // Newest first, unless the request gives a starting point.
@@ -226,7 +228,8 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
   if (is_backward) {
     json.field("before", scanned->is_exhausted ? std::nullopt : std::optional(next)).field("from", format_offsets(ends));
   } else {
-    json.field("from", next).field("is_over", scanned->is_exhausted);
+    json.field("from", next).field("end_reached", scanned->is_exhausted);
+    json.field("is_over", scanned->is_exhausted);  // the former name of "end_reached"
   }
   co_return http::json_response(json.end_object().take());
 }

@@ -122,7 +122,7 @@ TEST_F(HttpQuotasTest, live_events_continue_while_throttled) {
       [](runtime::Environment env, size_t* events) -> Task<void> {
         const auto stream = co_await env.network.connect({"broker", 8080}, Deadline::at(env.executor.now() + 5s));
         if (!stream) co_return;
-        const std::string request = "GET /api/live?panel=a%3D~flow HTTP/1.1\r\nHost: broker\r\n\r\n";
+        const std::string request = "GET /api/live?panel=a%3D~throughput HTTP/1.1\r\nHost: broker\r\n\r\n";
         const ByteView part = as_bytes(request);
         (void)co_await (*stream)->write_all({&part, 1});
         Bytes buffer(10'000);
