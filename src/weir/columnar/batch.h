@@ -51,7 +51,11 @@ class BatchBuilder {
   const SchemaPtr& schema() const { return schema_; }
   uint32_t rows() const { return rows_; }
   bool is_full() const { return rows_ >= kBatchRowsMax || has_reached_byte_limit(); }
-  // Add one value to each column, then end the row.
+  // Makes these columns NULL in every row of this and all later batches. No values may be added to them. Requires an empty
+  // builder.
+  void omit(std::span<const size_t> columns);
+  bool has_omitted_columns() const { return !omitted_.empty(); }
+  // Add one value to each column that is not omitted, then end the row.
   ColumnBuilder& column(size_t index) { return columns_[index]; }
   void end_row(int64_t weight = 1);
   void add_row(const Batch& from, uint32_t row, int64_t weight);
@@ -65,6 +69,8 @@ class BatchBuilder {
 
   SchemaPtr schema_;
   std::vector<ColumnBuilder> columns_;
+  std::vector<size_t> variable_width_;  // the columns that count toward kBatchTextBytesMax
+  std::vector<ColumnPtr> omitted_;      // empty, or for each omitted column its latest NULLs, which batches of equal size share
   std::vector<int64_t> weights_;
   bool has_weights_ = false;  // a weight other than 1 was given
   uint32_t rows_ = 0;

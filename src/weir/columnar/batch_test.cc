@@ -91,5 +91,27 @@ TEST(Row, round_trips) {
   for (uint32_t row = 0; row < batch.rows; ++row) EXPECT_EQ(shown(again, row), shown(batch, row));
 }
 
+// Property: an omitted column is NULL in every row of batches of any size, also after pick(), and a column with one value among
+// NULLs keeps it. Fails if a shared column of NULLs has the size of an earlier batch.
+TEST(Batch, omitted_columns_are_null) {
+  BatchBuilder builder(purchases());
+  builder.omit(std::vector<size_t>{1, 2});
+  for (const uint32_t rows : {3U, 64U, 64U, 130U, 1U}) {
+    for (uint32_t row = 0; row < rows; ++row) {
+      builder.column(0).add(int64_t{row});
+      row + 1 == rows ? builder.column(3).add(int32_t{7}) : builder.column(3).add_null();
+      builder.end_row();
+    }
+    const Batch batch = builder.finish();
+    const Batch last = pick(batch, std::vector<uint32_t>{rows - 1});
+    for (const size_t column : {1U, 2U}) {
+      ASSERT_EQ(batch.columns[column]->rows, rows);
+      for (uint32_t row = 0; row < rows; ++row) EXPECT_TRUE(batch.columns[column]->is_null(row));
+      EXPECT_TRUE(last.columns[column]->is_null(0));
+    }
+    EXPECT_EQ(text_of(last.columns[3]->value(0)), "7");
+  }
+}
+
 }  // namespace
 }  // namespace weir::columnar

@@ -248,7 +248,6 @@ Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder&
       if (into.column(column).rows() == into.rows()) into.column(column).add_null();
     }
   }
-  for (const size_t column : unwanted) into.column(column).add_null();
   if (!json_nulls.empty()) set_json_nulls(json_nulls, into);
   return {};
 }
@@ -289,6 +288,7 @@ JsonReader::~JsonReader() = default;
 Result<void> JsonReader::read(std::string_view record, BatchBuilder& into, std::vector<FieldError>* field_errors) {
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   if (record.starts_with(kByteOrderMark)) record.remove_prefix(kByteOrderMark.size());
+  if (!state_->unwanted.empty() && !into.has_omitted_columns()) into.omit(state_->unwanted);
   const uint32_t row = into.rows();
   state_->field_errors = field_errors;
   auto read = state_->read_fields(record, into);

@@ -39,7 +39,8 @@ inline constexpr std::string_view kJsonNullsField = "_json_nulls";
 class JsonReader {
  public:
   // Reads the first `columns` columns of `schema`; the caller fills the others and ends the row. If `projection` is given, only
-  // those columns are parsed, which is faster; the others are NULL and their fields are not validated.
+  // those columns are parsed, which is faster; the others are NULL and their fields are not validated. They are omitted from
+  // the builder (BatchBuilder::omit), which must not be used with another projection.
   JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit = EpochUnit::kNone,
              std::optional<std::vector<size_t>> projection = {});
   ~JsonReader();
