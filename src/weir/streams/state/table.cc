@@ -148,8 +148,10 @@ class Range {
     if (entries > 0) old.resize(std::max<size_t>(kSlotsMin, std::bit_ceil(entries * 2)));
     old.swap(slots_);
     used_ = live_;
-    for (const uint64_t slot : old) {
-      if (slot <= kDeleted) continue;
+    std::erase_if(old, [](uint64_t slot) { return slot <= kDeleted; });
+    for (size_t at = 0; at < old.size(); ++at) {
+      if (at + kSlotsAhead < old.size()) __builtin_prefetch(entry_of(old[at + kSlotsAhead]));
+      const uint64_t slot = old[at];
       uint32_t i = hash_of(entry_of(slot)->key()) & mask();
       while (slots_[i] != kEmpty) i = (i + 1) & mask();
       slots_[i] = slot;
@@ -341,7 +343,14 @@ void Table::scan_range(size_t range, Visit visit) const {
 }
 
 void Table::take_changes(VisitChange visit) {
-  for (Entry* entry : rows_->changed) {
+  const std::vector<Entry*>& changed = rows_->changed;
+  for (size_t i = 0; i < changed.size(); ++i) {
+    if (i + 2 * kSlotsAhead < changed.size()) __builtin_prefetch(changed[i + 2 * kSlotsAhead], 1);
+    if (i + kSlotsAhead < changed.size() && changed[i + kSlotsAhead]->is_erased) {
+      const uint64_t ahead = hash_of(changed[i + kSlotsAhead]->key());
+      rows_->ranges[range_of_hash(ahead)].prefetch_slot(ahead);
+    }
+    Entry* entry = changed[i];
     entry->change = 0;
     if (!entry->is_erased) {
       visit(entry->key(), entry->row());
