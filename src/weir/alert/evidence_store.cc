@@ -6,7 +6,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/reader.h"
-#include "weir/base/writer.h"
+#include "weir/base/varint.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/map.h"
 
@@ -38,19 +38,23 @@ void keep_window(std::vector<Evidence>& records, const Lineage::Window& window, 
 
 // Offsets and times are delta-encoded.
 std::string bytes_of(const std::vector<Evidence>& records) {
-  Writer writer;
+  std::string bytes(records.size() * (kVarintBytesMax + 2 * kVarlongBytesMax), '\0');
+  auto* const begin = reinterpret_cast<std::byte*>(bytes.data());
+  std::byte* end = begin;
   Evidence last{};
   for (const Evidence& record : records) {
-    writer.varint(record.partition.value());
-    writer.varlong(record.offset.value() - last.offset.value());
-    writer.varlong(record.time - last.time);
+    end = put_unsigned_varint(end, zigzag(record.partition.value()));
+    end = put_unsigned_varint(end, zigzag(record.offset.value() - last.offset.value()));
+    end = put_unsigned_varint(end, zigzag(record.time - last.time));
     last = record;
   }
-  return std::string(as_text(writer.view()));
+  bytes.resize(static_cast<size_t>(end - begin));
+  return bytes;
 }
 
 std::vector<Evidence> parse_evidence(std::string_view bytes) {
   std::vector<Evidence> records;
+  records.reserve(std::min(bytes.size() / 3, kEvidenceMax) + 1);  // a record takes at least three bytes, and add() inserts one
   Reader reader(as_bytes(bytes));
   Evidence last{};
   while (reader.remaining() > 0) {
