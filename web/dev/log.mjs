@@ -79,11 +79,11 @@ export const handle_topic = (log, url) => {
   }
   const spans = log.spans().filter((span) => asked.partition == null || span.partition === Number(asked.partition));
   if (!records) {
-    const parts = Number(asked.parts ?? 0);
+    const buckets = Number(asked.buckets ?? 0);
     const [since, until] = [log.begin, Date.now()];
-    const edge = (part) => log.offset_at(since + ((until - since) * part) / parts) * spans.length;
-    const counts = Array.from({ length: parts }, (_, part) => edge(part + 1) - edge(part));
-    return { topic, partitions: log.spans(), over_time: parts ? { since, until, records: counts } : null };
+    const edge = (part) => log.offset_at(since + ((until - since) * part) / buckets) * spans.length;
+    const counts = Array.from({ length: buckets }, (_, part) => edge(part + 1) - edge(part));
+    return { topic, partitions: log.spans(), histogram: buckets ? { since, until, records: counts } : null };
   }
   const places = (text) => new Map(text.split(',').map((place) => place.split(':').map(Number)));
   const text_of = (at) => [...at].map((place) => place.join(':')).join(',');
@@ -107,5 +107,5 @@ export const handle_topic = (log, url) => {
   const over = [...at].every(([partition, offset]) => (is_back ? offset <= 0 : offset >= ends.get(partition)));
   return is_back
     ? { records: found, before: over ? null : text_of(at), from: text_of(ends) }
-    : { records: found, from: text_of(at), is_over: over };
+    : { records: found, from: text_of(at), end_reached: over };
 };

@@ -84,7 +84,7 @@ export class MockNode {
             version: '0.1.0',
             cluster: 'mock',
             kafka: 'localhost:9092',
-            mail: this.mail,
+            smtp_server: this.mail,
             started: this.started,
             cpu: 0.22,
             memory: 1.9 * 2 ** 30,
@@ -92,7 +92,7 @@ export class MockNode {
             disk_total: 120 * 2 ** 30,
           },
         ]),
-      '~flow': () => (empty ? [] : keyed('second', [...shop.seconds.values()])),
+      '~throughput': () => (empty ? [] : keyed('second', [...shop.seconds.values()])),
       '~topics': () => (empty ? [] : keyed('name', topics(shop))),
       '~groups': () => (empty ? [] : keyed('name', groups(this.epoch))),
       '~objects': () =>
@@ -107,9 +107,9 @@ export class MockNode {
               {
                 name: 'hesitant_shopper',
                 text: this.statements.at(-1).sql,
-                then: 'email to shopper-{{user_id}}@shop.example',
-                today: seen.filter(({ state }) => state === 'sent').length,
-                waiting: seen.filter(({ state }) => state === 'pending').length,
+                notifications: 'email to shopper-{{user_id}}@shop.example',
+                sent_today: seen.filter(({ state }) => state === 'sent').length,
+                pending: seen.filter(({ state }) => state === 'pending').length,
                 failed: 0,
               },
             ]),
@@ -146,20 +146,20 @@ export class MockNode {
 const sum = (rows, column) => Math.round(rows.reduce((total, row) => total + row[column], 0) * 100) / 100;
 const topics = (shop) => {
   const rate = [...shop.seconds.values()].at(-2)?.records ?? 0;
-  const topic = (name, part, gib, keeps) => ({
+  const topic = (name, part, gib, retention_ms) => ({
     name,
     partitions: 6,
     records: Math.round((gib * 2 ** 30) / 290),
     bytes: Math.round(gib * 2 ** 30),
     rate: Math.round(rate * part),
-    keeps,
+    retention_ms,
   });
   return [topic('shop.events', 0.18, 48.2, -1), topic('sensors.raw', 0.48, 31, 604_800_000), topic('shop.orders', 0.34, 9.4, -1)];
 };
 const groups = (epoch) => [
-  { name: 'billing', state: 'stable', members: 2, lag: 27_720 + epoch, behind: 252_000 },
-  { name: 'search-index', state: 'stable', members: 3, lag: 310, behind: 1400 },
-  { name: 'weir.views', state: 'stable', members: 1, lag: 12, behind: 100 },
+  { name: 'billing', state: 'stable', members: 2, lag: 27_720 + epoch, lag_ms: 252_000 },
+  { name: 'search-index', state: 'stable', members: 3, lag: 310, lag_ms: 1400 },
+  { name: 'weir.views', state: 'stable', members: 1, lag: 12, lag_ms: 100 },
 ];
 
 const stream = (mock, request, response, url) => {
@@ -176,17 +176,17 @@ const stream = (mock, request, response, url) => {
       const before = sent.get(id);
       const now = new Map(rows.map(([key, row]) => [key, JSON.stringify(row)]));
       const changed = rows.filter(([key]) => before?.get(key) !== now.get(key));
-      const gone = before ? [...before.keys()].filter((key) => !now.has(key)) : [];
+      const deleted = before ? [...before.keys()].filter((key) => !now.has(key)) : [];
       sent.set(id, now);
-      if (!before) changes[id] = { reset: true, rows, gone: [] };
-      else if (changed.length || gone.length) changes[id] = { rows: changed, gone };
+      if (!before) changes[id] = { reset: true, rows, deleted: [] };
+      else if (changed.length || deleted.length) changes[id] = { rows: changed, deleted };
     }
     const stopped = mock.state === 'stopped' ? 'shop.events: partition 4 is offline' : null;
     const event = {
       epoch: mock.epoch,
       watermark: mock.published - 5000,
       published: mock.published,
-      behind: 0,
+      lag: 0,
       stopped,
       panels: changes,
     };
@@ -227,7 +227,7 @@ export const handle_request = (mock, request, response) => {
     return found ? json(found) : json({ error: 'topic or record does not exist' }, 404);
   }
   if (url.pathname === '/api/firings')
-    return json({ firings: mock.panel('~firings;order=-appeared;order=-id').map(([, row]) => row) });
+    return json({ firings: mock.panel('~firings;order=-triggered_at;order=-id').map(([, row]) => row) });
   if (url.pathname.startsWith('/api/firings/')) {
     const firing = mock.shop.firings.find(({ id }) => String(id) === url.pathname.slice(13));
     return firing ? json({ messages: [], ...firing }) : json({ error: 'firing does not exist' }, 404);

@@ -105,7 +105,7 @@ const answer_select = async (query, tell, is_gone) => {
     if (!query.order && given >= query.limit) break;
     if (looked % kRecordsPerChunk) continue;
     flush();
-    tell({ progress: { read: looked, left: Math.max(0, all - looked) } });
+    tell({ progress: { read: looked, remaining: Math.max(0, all - looked) } });
     await new Promise((done) => setTimeout(done, kChunkInterval));
     if (is_gone()) return;
   }
@@ -114,7 +114,7 @@ const answer_select = async (query, tell, is_gone) => {
     found.sort((a, b) => (a[query.order] < b[query.order] ? -1 : a[query.order] > b[query.order] ? 1 : 0) * sign).forEach(give);
   if (counts) fresh.push([String(total)]);
   flush();
-  tell({ progress: { read: query.source.rows ? 0 : looked, left: 0 } });
+  tell({ progress: { read: query.source.rows ? 0 : looked, remaining: 0 } });
   tell({ end: { tag: `SELECT ${counts ? 1 : given}`, text: null, warning: null } });
 };
 

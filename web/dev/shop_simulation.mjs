@@ -172,9 +172,9 @@ export class ShopSimulation {
         alert: 'hesitant_shopper',
         row: { user_id: user, product_id: product + 1, product: names[product], looks: 0 },
         state: 'watched',
-        appeared: 0,
+        triggered_at: 0,
         due: 0,
-        settled: 0,
+        updated_at: 0,
         attempts: 0,
         error: null,
         records: [],
@@ -182,10 +182,10 @@ export class ShopSimulation {
       this.firings.push(firing);
     }
     if (event === 'view') ++firing.row.looks;
-    if (event === 'purchase' && firing.state === 'waiting') [firing.state, firing.settled] = ['cancelled', Math.round(at)];
+    if (event === 'purchase' && firing.state === 'waiting') [firing.state, firing.updated_at] = ['cancelled', Math.round(at)];
     else firing.records.push(record);
     if (firing.state === 'watched' && firing.row.looks === kLooks)
-      [firing.state, firing.appeared, firing.due] = ['waiting', Math.round(at), Math.round(at + kDelay)];
+      [firing.state, firing.triggered_at, firing.due] = ['waiting', Math.round(at), Math.round(at + kDelay)];
   }
 
   #settle(firing, now) {
@@ -193,7 +193,7 @@ export class ShopSimulation {
     if (firing.state !== 'pending') return;
     const { row } = firing;
     firing.attempts ||= 1;
-    firing.settled ||= Math.round(Math.min(now, firing.due + 5000));
+    firing.updated_at ||= Math.round(Math.min(now, firing.due + 5000));
     firing.to = `shopper-${row.user_id}@shop.example`;
     firing.subject = `Still thinking about the ${row.product}?`;
     firing.messages = [

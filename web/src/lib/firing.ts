@@ -8,9 +8,9 @@ export interface Firing {
   alert: string;
   row: Row;
   state: string;
-  appeared: number;
+  triggered_at: number;
   due: number;
-  settled: number | null;
+  updated_at: number | null;
   attempts: number;
   error: string | null;
   to: string | null;
@@ -42,9 +42,9 @@ export const firing_of = (row: Row): Firing => ({
   alert: String(row.alert),
   row: row.row && typeof row.row === 'object' && !Array.isArray(row.row) ? row.row : {},
   state: String(row.state),
-  appeared: number_of(row.appeared) ?? 0,
+  triggered_at: number_of(row.triggered_at) ?? 0,
   due: number_of(row.due) ?? 0,
-  settled: number_of(row.settled) || null,
+  updated_at: number_of(row.updated_at) || null,
   attempts: number_of(row.attempts) ?? 0,
   error: text_or_null(row.error),
   to: text_or_null(row.to),

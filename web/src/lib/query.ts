@@ -8,7 +8,7 @@ export interface Column {
 export type Cell = string | null;
 export interface Progress {
   read: number; // records
-  left: number | null;
+  remaining: number | null;
 }
 export interface End {
   tag: string; // "SELECT 12", "CREATE VIEW"

@@ -17,7 +17,7 @@ export interface Messages {
   records: Message[];
   before?: string | null; // newest first: the cursor for older records, or null if none exist
   from: string; // the cursor for newer records
-  is_over?: boolean; // oldest first: the end of the topic was reached
+  end_reached?: boolean; // oldest first: the end of the topic was reached
 }
 export interface Histogram {
   since: number;
@@ -27,13 +27,13 @@ export interface Histogram {
 export interface Topic {
   topic: string;
   partitions: { partition: number; first: number; next: number }[];
-  over_time: Histogram | null;
+  histogram: Histogram | null;
 }
 
 const path = (topic: string) => '/api/topics/' + encodeURIComponent(topic);
 // `partition` restricts the histogram to one partition; "" counts all of them.
-export const fetch_topic = (topic: string, parts: number, partition = ''): Promise<ApiResult<Topic>> =>
-  get_json(`${path(topic)}?parts=${parts}${partition && '&partition=' + partition}`);
+export const fetch_topic = (topic: string, buckets: number, partition = ''): Promise<ApiResult<Topic>> =>
+  get_json(`${path(topic)}?buckets=${buckets}${partition && '&partition=' + partition}`);
 export const fetch_messages = (topic: string, options: Record<string, string>): Promise<ApiResult<Messages>> =>
   get_json(`${path(topic)}/records?${new URLSearchParams(options).toString()}`);
 export const fetch_message = (topic: string, place: string): Promise<ApiResult<FullMessage>> =>

@@ -8,7 +8,7 @@ export type Rows = Map<string, Row>;
 export interface Change {
   reset?: boolean;
   rows?: [key: string, row: Row][];
-  gone?: string[];
+  deleted?: string[];
   error?: string; // why the panel is empty
 }
 
@@ -17,7 +17,7 @@ export interface Epoch {
   epoch: number;
   watermark: number | null;
   published: number | null;
-  behind: number | null;
+  lag: number | null;
   stopped: string | null;
 }
 export interface Event extends Epoch {
@@ -25,11 +25,11 @@ export interface Event extends Epoch {
 }
 
 // Throughput per second, for the whole period that the node retains.
-export const kFlow = '~flow;order=-second;limit=1200';
+export const kFlow = '~throughput;order=-second;limit=1200';
 
 export const apply = (rows: Rows, change: Change): void => {
   if (change.reset) rows.clear();
-  for (const key of change.gone ?? []) rows.delete(key);
+  for (const key of change.deleted ?? []) rows.delete(key);
   for (const [key, row] of change.rows ?? []) rows.set(key, row);
 };
 

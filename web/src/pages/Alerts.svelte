@@ -14,7 +14,7 @@
   import FiringDetails from './alerts/FiringDetails.svelte';
 
   const kAlerts = '~alerts';
-  const kNewest = '~firings;order=-appeared;order=-id;limit=100';
+  const kNewest = '~firings;order=-triggered_at;order=-id;limit=100';
   $effect(() => live.subscribe([kAlerts, kNewest]));
 
   const rules = $derived(live.rows(kAlerts));
@@ -25,7 +25,7 @@
   let chosen = $state<string | null>(null);
   const opened = $derived(newest.find(({ id }) => id === route.id));
   const rule = $derived(chosen ?? opened?.alert ?? (rules?.[0] ? String(rules[0].name) : null));
-  const panel = $derived(rule && `~firings;where=alert:${rule};order=-appeared;order=-id;limit=15`);
+  const panel = $derived(rule && `~firings;where=alert:${rule};order=-triggered_at;order=-id;limit=15`);
   $effect(() => (panel ? live.subscribe([panel]) : undefined));
   const firings = $derived(panel ? live.rows(panel)?.map(firing_of) : undefined);
 
@@ -36,7 +36,7 @@
   });
   const selected = $derived(route.id ?? first);
   const stuck = $derived(newest.filter(({ state, error }) => state === 'pending' && error));
-  const [today, failed] = $derived([sum('today'), sum('failed')]);
+  const [today, failed] = $derived([sum('sent_today'), sum('failed')]);
 
   const choose = (name: string) => {
     chosen = name;

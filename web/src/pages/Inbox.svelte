@@ -14,7 +14,7 @@
 
   const kMore = 20;
   let shown = $state(kMore);
-  const panel = $derived(`~firings;order=-appeared;order=-id;limit=${2 * shown}`); // allows for firings that sent nothing
+  const panel = $derived(`~firings;order=-triggered_at;order=-id;limit=${2 * shown}`); // allows for firings that sent nothing
   $effect(() => live.subscribe([panel, '~alerts']));
   const letters = $derived(
     live
@@ -23,8 +23,8 @@
       .filter(({ state, to }) => to && state !== 'waiting' && state !== 'cancelled')
       .slice(0, shown),
   );
-  const today = $derived((live.rows('~alerts') ?? []).reduce((sum, alert) => sum + (number_of(alert.today) ?? 0), 0));
-  const server = $derived(login.sees_node ? live.rows('~about')?.[0]?.mail : undefined); // null if no mail server is configured
+  const today = $derived((live.rows('~alerts') ?? []).reduce((sum, alert) => sum + (number_of(alert.sent_today) ?? 0), 0));
+  const server = $derived(login.sees_node ? live.rows('~about')?.[0]?.smtp_server : undefined); // null if no mail server is configured
 
   let first = $state<string | null>(null);
   $effect(() => {
@@ -72,7 +72,7 @@
             <tr class="pick" class:on={letter.id === selected} onclick={() => choose(letter.id)}>
               <td class="pad">
                 <button class="l" aria-current={letter.id === selected || undefined} onkeydown={(event) => step(event, ids, selected, open)}>
-                  {moment(letter.settled ?? letter.due, live.now)}
+                  {moment(letter.updated_at ?? letter.due, live.now)}
                 </button>
               </td>
               <td class="w">

@@ -15,7 +15,7 @@
   import Objects from './overview/Objects.svelte';
   import Consumers from './overview/Consumers.svelte';
 
-  const [kAbout, kTopics, kGroups, kAlerts] = ['~about', '~topics;order=-rate;order=name', '~groups;order=-behind;order=-lag', '~alerts'];
+  const [kAbout, kTopics, kGroups, kAlerts] = ['~about', '~topics;order=-rate;order=name', '~groups;order=-lag_ms;order=-lag', '~alerts'];
   $effect(() => live.subscribe([kAbout, kTopics, kGroups, kObjects, kAlerts]));
 
   const node = $derived(live.rows(kAbout)?.[0]);

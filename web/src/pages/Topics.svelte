@@ -14,8 +14,8 @@
   $effect(() => live.subscribe([kTopicNames]));
   const topics = $derived(live.rows(kTopicNames));
   const rate = $derived((topics ?? []).reduce((sum, topic) => sum + (number_of(topic.rate) ?? 0), 0));
-  const retention = ({ keeps }: Row) => {
-    const ms = number_of(keeps);
+  const retention = ({ retention_ms }: Row) => {
+    const ms = number_of(retention_ms);
     return ms == null ? '-' : ms < 0 ? 'unlimited' : duration(ms);
   };
 </script>

@@ -11,7 +11,7 @@
     const at = epoch?.watermark ? epoch.watermark + (live.lost == null && epoch.published ? Math.max(0, live.now - epoch.published) : 0) : live.now;
     return Math.max(0, firing.due - at);
   });
-  const share = $derived(Math.min(1, left / Math.max(1, firing.due - firing.appeared)));
+  const share = $derived(Math.min(1, left / Math.max(1, firing.due - firing.triggered_at)));
 </script>
 
 <svg class="drain" width="16" height="14" aria-hidden="true">

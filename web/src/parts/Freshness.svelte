@@ -18,7 +18,7 @@
   <p class="fresh dead"><b>{duration(age)}</b> old</p>
 {:else if age != null}
   <p class="fresh">
-    {#if epoch?.behind}<b>Catching up</b>{:else if age > kIdleAfter}<b>Up to date</b>{:else}<b>{duration(age)}</b> old{/if}
+    {#if epoch?.lag}<b>Catching up</b>{:else if age > kIdleAfter}<b>Up to date</b>{:else}<b>{duration(age)}</b> old{/if}
     {#if until}· complete up to <time title={utc(until)}>{live.now - until < kDay ? time(until, 1) : moment(until, live.now)}</time>{/if}
   </p>
 {/if}

@@ -8,7 +8,7 @@
 
   let { firing }: { firing: Evidence } = $props();
 
-  const has_server = $derived(!login.sees_node || live.rows('~about')?.[0]?.mail !== null);
+  const has_server = $derived(!login.sees_node || live.rows('~about')?.[0]?.smtp_server !== null);
   const taken = $derived.by(() => {
     if (!is_mail(firing)) return 'accepted by the endpoint.';
     return has_server ? 'accepted by the mail server.' : 'stored in the inbox; no mail server is configured.';
@@ -31,7 +31,7 @@
     {/if}
     <li>
       {#if firing.state === 'sent'}<Icon name="tick" />{:else if firing.state === 'pending'}<Icon name="wait" />{:else}<Icon name="bad" tone="bad" />{/if}
-      <span>{firing.settled ? time(firing.settled, 1) : ''}</span>
+      <span>{firing.updated_at ? time(firing.updated_at, 1) : ''}</span>
       <span>
         {#if firing.state === 'sent'}{taken}{:else if firing.state === 'pending'}{firing.error ? 'retrying automatically.' : 'sending.'}
         {:else if firing.state === 'missed'}not sent, because it was more than an hour overdue.{:else}permanently rejected.{/if}

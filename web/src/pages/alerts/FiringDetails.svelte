@@ -26,7 +26,7 @@
 
   const times = $derived((shown?.records ?? []).map(({ time }) => time).filter((time) => time != null));
   const span = $derived(times.length ? Math.max(...times) - Math.min(...times) : 0);
-  const delay = $derived(shown ? shown.due - shown.appeared : 0);
+  const delay = $derived(shown ? shown.due - shown.triggered_at : 0);
   const looks = $derived(shown && is_shop(shown) ? text_of(shown.row.looks) : null);
   // An alert over an existing view has no records: its evidence is the row.
   const cause = $derived(shown?.records.length ? plural(shown.records.length, 'record') : 'This row');

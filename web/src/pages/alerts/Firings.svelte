@@ -28,7 +28,7 @@
           <tr class="pick" class:on={firing.id === selected} onclick={() => choose(firing.id)}>
             <td class="pad">
               <button class="l" aria-current={firing.id === selected || undefined} onkeydown={(event) => step(event, ids, selected, open)}>
-                {moment(firing.appeared, live.now)}
+                {moment(firing.triggered_at, live.now)}
               </button>
             </td>
             <td title={details_of(firing)}>{title_of(firing)}</td>

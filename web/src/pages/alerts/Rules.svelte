@@ -11,7 +11,7 @@
     const about = object(String(rule.name));
     if (about && about.state !== 'up to date') return { text: String(about.state), tone: about.state === 'stopped' ? 'bad' : '' };
     if (number_of(rule.failed)) return { text: `${count(rule.failed)} could not be sent`, tone: 'bad' };
-    return { text: number_of(rule.waiting) ? `on, ${count(rule.waiting)} waiting` : 'on', tone: '' };
+    return { text: number_of(rule.pending) ? `on, ${count(rule.pending)} waiting` : 'on', tone: '' };
   };
 </script>
 
@@ -25,8 +25,8 @@
         <tr class="pick" class:on={name === selected} onclick={() => choose(name)}>
           <td class="pad"><button class="l m" aria-current={name === selected || undefined}>{name}</button></td>
           <td class="opt w">{fires_when(String(rule.text ?? ''))}</td>
-          <td class="opt w">{rule.then ?? 'no notification'}</td>
-          <td class="n">{count(rule.today)}</td>
+          <td class="opt w">{rule.notifications ?? 'no notification'}</td>
+          <td class="n">{count(rule.sent_today)}</td>
           <td class={state(rule).tone}>{state(rule).text}</td>
         </tr>
       {/each}

@@ -10,21 +10,22 @@
   let width = $state(0);
 
   const marks = $derived(firing.records.map(({ time: at }) => at).filter((at) => at != null).slice(-kMarks));
-  const first = $derived(Math.min(firing.appeared, ...marks));
-  const end = $derived(Math.max(firing.appeared, firing.state === 'cancelled' && firing.settled ? Math.min(firing.settled, firing.due) : firing.due));
+  const first = $derived(Math.min(firing.triggered_at, ...marks));
+  const end = $derived(Math.max(firing.triggered_at, firing.state === 'cancelled' && firing.updated_at ? Math.min(firing.updated_at, firing.due) : firing.due));
   const margin = $derived(Math.max(1, end - first) * 0.04);
   const x = $derived((at: number) => ((at - first + margin) / (end - first + 2 * margin)) * width);
   const crowded = $derived(marks.length > 12);
   const word = $derived(firing.state === 'cancelled' ? 'resolved' : status_of(firing).text);
   const description = $derived(
-    `${marks.length} records from ${time(first)}, condition met at ${time(firing.appeared)}, delay of ${duration(end - firing.appeared)}, status: ${word}`,
+    `${marks.length} records from ${time(first)}, condition met at ${time(firing.triggered_at)}, ` +
+      `delay of ${duration(end - firing.triggered_at)}, status: ${word}`,
   );
   const height = (i: number) => 8 + ((i + 1) / marks.length) * 36;
 </script>
 
 <div bind:clientWidth={width}>
   {#if width}
-    {@const [left, right] = [x(firing.appeared), x(end)]}
+    {@const [left, right] = [x(firing.triggered_at), x(end)]}
     <svg class="tl" {width} height="104" role="img" aria-label={description}>
       <rect x={x(first)} y="30" width={Math.max(0, left - x(first))} height={base - 30} fill="var(--water-2)" opacity=".5" />
       <path d="M{left} {base}V30H{right}V{base}" fill="none" stroke="var(--water)" stroke-dasharray="2 3" />
@@ -36,8 +37,8 @@
       <path d="M{right} {base}V18" stroke="var(--plate)" stroke-width="2" />
       <text x={right} y="12" text-anchor="end" class="b">{word}</text>
       <text x={x(first)} y={base + 18}>{time(first)}</text>
-      {#if left - x(first) > 130}<text x={left - 5} y={base + 18} text-anchor="end">{time(firing.appeared)}</text>{/if}
-      {#if right - left > 36}<text x={right} y={base + 18} text-anchor="end">{duration(end - firing.appeared)}</text>{/if}
+      {#if left - x(first) > 130}<text x={left - 5} y={base + 18} text-anchor="end">{time(firing.triggered_at)}</text>{/if}
+      {#if right - left > 36}<text x={right} y={base + 18} text-anchor="end">{duration(end - firing.triggered_at)}</text>{/if}
     </svg>
   {/if}
 </div>

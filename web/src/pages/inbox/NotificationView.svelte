@@ -30,8 +30,8 @@
         {#if message.subject}<dt>Subject</dt><dd>{message.subject}</dd>{/if}
         <dt>{firing.state === 'sent' ? 'Sent' : 'State'}</dt>
         <dd>
-          {#if firing.state === 'sent' && firing.settled}
-            <time title={utc(firing.settled)}>{moment(firing.settled, live.now)}</time>
+          {#if firing.state === 'sent' && firing.updated_at}
+            <time title={utc(firing.updated_at)}>{moment(firing.updated_at, live.now)}</time>
           {:else}{status_of(firing).text}{/if}
           {#if firing.error}<span class="bad">{firing.error}</span>{/if}
         </dd>

@@ -6,13 +6,13 @@
 
   const kShown = 8;
   const kLate = 60_000; // ms
-  const late = (group: Row) => (number_of(group.behind) ?? 0) >= kLate;
+  const late = (group: Row) => (number_of(group.lag_ms) ?? 0) >= kLate;
   const how = $derived.by(() => {
     const far = groups.filter(late).length;
     return far ? `, ${count(far)} lagging` : groups.length ? ', none lagging' : '';
   });
   const behind = (group: Row) => {
-    const ms = number_of(group.behind);
+    const ms = number_of(group.lag_ms);
     const lag = number_of(group.lag);
     return ms != null ? duration(ms) : lag === 0 ? 'none' : lag == null ? '-' : plural(lag, 'record');
   };

@@ -3,7 +3,7 @@
   import { minute } from '../../lib/format.js';
   import { live } from '../../live/live.svelte.js';
 
-  const panel = '~firings;order=-appeared;order=-id;limit=5';
+  const panel = '~firings;order=-triggered_at;order=-id;limit=5';
   $effect(() => live.subscribe([panel]));
   const firings = $derived((live.rows(panel) ?? []).map(firing_of));
 </script>
@@ -14,7 +14,7 @@
     <ol id="feed">
       {#each firings as firing (firing.id)}
         <li>
-          <time>{minute(firing.appeared)}</time><span><a href="/alerts/{encodeURIComponent(firing.id)}">{title_of(firing)}</a>: {status_of(firing).text}</span>
+          <time>{minute(firing.triggered_at)}</time><span><a href="/alerts/{encodeURIComponent(firing.id)}">{title_of(firing)}</a>: {status_of(firing).text}</span>
         </li>
       {/each}
     </ol>

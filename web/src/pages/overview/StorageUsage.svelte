@@ -9,7 +9,7 @@
   const kShown = 4;
   const largest = $derived([...topics].sort((a, b) => (number_of(b.bytes) ?? 0) - (number_of(a.bytes) ?? 0)).slice(0, kShown));
   const retention = (topic: Row) => {
-    const ms = number_of(topic.keeps);
+    const ms = number_of(topic.retention_ms);
     return ms == null ? '-' : ms < 0 ? 'unlimited' : duration(ms);
   };
 

@@ -21,7 +21,7 @@ const of_disk = (node: Row | undefined): Issue[] => {
 };
 
 const of_group = (group: Row): Issue[] => {
-  const behind = number_of(group.behind);
+  const behind = number_of(group.lag_ms);
   if (behind == null || behind < kBehind) return [];
   const members = number_of(group.members) ?? 0;
   const remedy = members

@@ -7,12 +7,12 @@
   import { live } from '../../live/live.svelte.js';
   import { has } from '../../live/objects.svelte.js';
 
-  const panel = '~firings;where=alert:hesitant_shopper;order=-appeared;order=-id;limit=5';
+  const panel = '~firings;where=alert:hesitant_shopper;order=-triggered_at;order=-id;limit=5';
   $effect(() => live.subscribe([panel]));
   const firings = $derived((live.rows(panel) ?? []).map(firing_of));
 
   const ended = (firing: Firing): string => {
-    const ago = firing.settled ? ` ${seconds(live.now - firing.settled)} ago` : '';
+    const ago = firing.updated_at ? ` ${seconds(live.now - firing.updated_at)} ago` : '';
     if (firing.state === 'sent') return `10 % off emailed${ago}`;
     if (firing.state === 'cancelled') return 'Purchased, no email sent';
     if (firing.state === 'pending') return firing.error ? 'Waiting for the mail server' : 'Sending the email';

@@ -46,7 +46,7 @@
     const type = form === 'CSV' ? 'text/csv' : 'application/json';
     save(`rows.${form.toLowerCase()}`, type, text());
   };
-  const total = $derived(session.progress?.left == null ? null : session.progress.read + session.progress.left);
+  const total = $derived(session.progress?.remaining == null ? null : session.progress.read + session.progress.remaining);
 </script>
 
 <section aria-label="Output">

@@ -14,7 +14,7 @@
 
   const draw = () => {
     const sheet = canvas && fit(canvas);
-    const over = search.over_time;
+    const over = search.histogram;
     if (!sheet || !over) return;
     const { context, width } = sheet;
     const span = over.until - over.since;
@@ -49,7 +49,7 @@
     }
   };
   $effect(() => {
-    void [search.over_time, search.found, search.reached, search.params, theme.dark];
+    void [search.histogram, search.found, search.reached, search.params, theme.dark];
     draw();
   });
   $effect(() => {
@@ -59,7 +59,7 @@
   });
 
   const start = ({ offsetX }: MouseEvent) => {
-    const over = search.over_time;
+    const over = search.histogram;
     if (over) choose(Math.round(over.since + ((over.until - over.since) * offsetX) / canvas!.clientWidth));
   };
 </script>

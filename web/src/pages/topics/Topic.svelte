@@ -43,7 +43,7 @@
   const choose = (at: number) => route.go(url_of(name, search.params, place_of(search.found[at]!)), true);
 
   const day = 86_400_000; // ms
-  const many_days = $derived(search.over_time != null && search.over_time.until - search.over_time.since > day);
+  const many_days = $derived(search.histogram != null && search.histogram.until - search.histogram.since > day);
   const when = (at: number | null) => {
     if (at == null) return '-';
     return many_days ? new Date(at).toLocaleDateString('en-GB', { day: 'numeric', month: 'short' }) + ' ' + time(at) : time(at, 1);
@@ -72,7 +72,7 @@
   const older = () => {
     if (!finds && search.more && !search.running) void search.load_more();
   };
-  const is_empty = $derived(!search.running && search.over_time == null && search.error == null && !search.found.length);
+  const is_empty = $derived(!search.running && search.histogram == null && search.error == null && !search.found.length);
   const looked_at = $derived.by(() => {
     const is_all = !search.running && !search.more && search.done >= search.total;
     return `${is_all ? 'all' : `${short(search.done)} of`} ${short(search.total)}`;

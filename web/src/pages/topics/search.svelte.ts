@@ -50,13 +50,13 @@ export class Search {
   error = $state<string | null>(null);
   done = $state(0); // records scanned
   took = $state(0); // ms
-  over_time = $state.raw<Histogram | null>(null);
+  histogram = $state.raw<Histogram | null>(null);
   reached = $state<number | null>(null); // newest first: all records from this time on have been scanned
 
   #stop = new AbortController();
   #older: string | null = null;
   #newer: string | null = null;
-  #part = 0; // an index into `over_time`; earlier buckets have not been scanned
+  #part = 0; // an index into `histogram`; earlier buckets have not been scanned
   #returned = 0; // rows already returned from the range that ends at `#part`
   #shown = new SeenRecords();
   #follows_from = 0;
@@ -66,7 +66,7 @@ export class Search {
   }
 
   get total(): number {
-    return (this.over_time?.records ?? []).reduce((sum, count) => sum + count, 0);
+    return (this.histogram?.records ?? []).reduce((sum, count) => sum + count, 0);
   }
 
   async begin(params: SearchParams): Promise<void> {
@@ -92,8 +92,8 @@ export class Search {
       [this.running, this.error] = [false, topic.error];
       return;
     }
-    this.over_time = topic.value.over_time;
-    [this.#part, this.#returned] = [this.over_time?.records.length ?? 0, 0];
+    this.histogram = topic.value.histogram;
+    [this.#part, this.#returned] = [this.histogram?.records.length ?? 0, 0];
     await this.load_more();
   }
 
@@ -160,13 +160,13 @@ export class Search {
       this.error = result.error;
       return;
     }
-    const { records, before, from, is_over } = result.value;
+    const { records, before, from, end_reached } = result.value;
     this.#add(records);
     this.#older = before ?? null;
     if (start !== 'newest' || !this.#newer) this.#newer = from;
     this.done += records.length;
     this.full = this.found.length >= kRecordsMax;
-    this.more = !this.full && (start === 'newest' ? before != null : !is_over);
+    this.more = !this.full && (start === 'newest' ? before != null : !end_reached);
     this.reached = start === 'newest' ? (this.more ? (this.found.at(-1)?.time ?? null) : 0) : null;
   }
 
@@ -192,7 +192,7 @@ export class Search {
           count += rows.length;
           if (this.found.length + fresh.length >= kRecordsMax) end();
         },
-        progress: ({ read, left }) => left != null && !stop.aborted && progress(read / Math.max(1, read + left)),
+        progress: ({ read, remaining }) => remaining != null && !stop.aborted && progress(read / Math.max(1, read + remaining)),
       },
       query.signal,
     );
@@ -206,7 +206,7 @@ export class Search {
   }
 
   async #search_backward(stop: AbortSignal): Promise<void> {
-    const { since, until, records } = this.over_time ?? { since: 0, until: 0, records: [] };
+    const { since, until, records } = this.histogram ?? { since: 0, until: 0, records: [] };
     const edge = (part: number) => since + Math.floor(((until - since) * part) / records.length);
     const enough = this.found.length + kPageSize;
     this.reached ??= until;
