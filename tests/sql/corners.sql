@@ -130,5 +130,5 @@ SELECT var_pop(x) FROM (VALUES (1e-300::float8), (2::float8)) AS v (x);
 --> 1
 SELECT var_pop(CASE WHEN n = 1 THEN 2e-162::float8 ELSE 0 END) FROM generate_series(1, 100) AS n;
 --> 0
-SELECT stddev(x) < 1e-7 FROM (VALUES (0.1::float8), (0.1::float8), (0.1::float8)) AS v (x);
+SELECT stddev(0.7::float8) < 1e-7 FROM generate_series(1, 5);
 --> t
