@@ -42,8 +42,9 @@ configure_file(demo/shop_sql.cc.in ${WEIR_GENERATED_demo} @ONLY)
 weir_read_floors()
 weir_finish_protocol()
 
-# It shares a name in an anonymous namespace with runtime/sim/network_test.cc.
-set_source_files_properties(runtime/real/network_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# Each shares a name in an anonymous namespace with another test of its module.
+set_source_files_properties(runtime/real/network_test.cc storage/log_swap_test.cc storage/read_committed_test.cc
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # The commit goes into one small file, which is compiled by itself: a new commit compiles nothing else.
 set(WEIR_COMMIT_DIR ${CMAKE_BINARY_DIR}/generated/commit)
