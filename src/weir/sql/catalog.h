@@ -43,7 +43,7 @@ using ObjectPtr = std::shared_ptr<const Object>;
 
 // Stored objects are planned by the version of the planner that created them, so that their state stays valid. A change to the
 // plan of a statement that an earlier version accepted applies only from a new version on.
-inline constexpr int kPlannerVersion = 3;
+inline constexpr int kPlannerVersion = 4;
 
 struct SessionContext;
 

@@ -26,9 +26,9 @@ ExpressionPtr number(int64_t value) { return columnar::make_literal({{TypeKind::
 ExpressionPtr double_number(double value) { return columnar::make_literal({{TypeKind::kFloat8}, value}); }
 
 // A factor for squaring `value`. The operator * rejects a product that underflows, while PostgreSQL's variance takes it as 0. The
-// factor is therefore 0 for such a value, except in a stored plan, which must not change.
+// factor is therefore 0 for such a value, from planner version 4 on.
 Result<ExpressionPtr> square_factor(const ExpressionPtr& value, const BindContext* context) {
-  if (value->type().kind != TypeKind::kFloat8 || context == nullptr || !context->is_ad_hoc()) return value;
+  if (value->type().kind != TypeKind::kFloat8 || context == nullptr || context->planner_version() < 4) return value;
   constexpr double kSquareUnderflowsBelow = 1.6e-162;
   WEIR_TRY(ExpressionPtr size, columnar::make_call("abs", {value}));
   WEIR_TRY(ExpressionPtr is_tiny, columnar::make_call("<", {std::move(size), double_number(kSquareUnderflowsBelow)}));
@@ -307,7 +307,7 @@ Result<ExpressionPtr> Binder::variance(const Expr& expr) {
   }
   WEIR_TRY(const ExpressionPtr has_enough, apply(">", std::move(count), number(is_population ? 0 : 1)));
   WEIR_TRY(ExpressionPtr is_same, apply("=", numerator, number(0)));  // a numeric 0 then has no fractional digits
-  if (kind == TypeKind::kFloat8 && context_ != nullptr && context_->is_ad_hoc()) {
+  if (kind == TypeKind::kFloat8 && context_ != nullptr && !is_planner_before(4)) {
     // The result is also 0 if the quotient would underflow, or if rounding has made the numerator negative.
     WEIR_TRY(ExpressionPtr least, apply("*", denominator, double_number(std::numeric_limits<double>::denorm_min())));
     WEIR_TRY(is_same, apply("<", numerator, std::move(least)));

@@ -48,8 +48,6 @@ class BindContext {
   virtual Result<ExpressionPtr> outer_column(const Expr& name) = 0;
   // The planner version whose behavior to reproduce, including its bugs. The state of a stored object depends on that plan.
   virtual int planner_version() const = 0;
-  // Whether the plan is never stored, so that it may change without a new planner version.
-  virtual bool is_ad_hoc() const = 0;
   // Functions and casts that read the catalog, such as pg_get_viewdef() and ::regclass. They return null for any other name.
   virtual Result<ExpressionPtr> catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) = 0;
   virtual Result<ExpressionPtr> catalog_cast(const ExpressionPtr& value, std::string_view type) = 0;

@@ -92,6 +92,15 @@ TEST(PlanningBudget, correlated_subqueries) {
   EXPECT_GT(plan_lines(1, query(4)), 27 * plan_lines(1, query(1)));
 }
 
+// Property: planner version 3 keeps its definition of stddev(). Fails if the guards of version 4 enter the plan of a stored view.
+TEST(PlanningBudget, earlier_planner_versions_keep_their_stddev) {
+  const auto explain = [](int version) {
+    return std::get<TextResult>(prepared_by(version, "EXPLAIN SELECT stddev(x::float8) AS d FROM s").value().back().what).text;
+  };
+  EXPECT_FALSE(explain(3).contains("abs(")) << explain(3);
+  EXPECT_TRUE(explain(4).contains("abs(")) << explain(4);
+}
+
 // Property: planner versions 1 and 2 keep their definition of initcap(). Fails if the plan text of a stored view changes.
 TEST(PlanningBudget, earlier_planner_versions_keep_their_initcap) {
   const auto explain = [](int version) {

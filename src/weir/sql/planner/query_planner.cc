@@ -51,7 +51,6 @@ Result<Query> QueryPlanner::plan(const Select& query) {
 }
 
 Result<QueryPlanner::AdHocQuery> QueryPlanner::plan_ad_hoc(const SelectStatement& statement) {
-  is_ad_hoc_ = true;
   ad_hoc_ = {};
   WEIR_TRY(ad_hoc_.query, plan_select(statement.query, QueryRole::kAdHoc));
   WEIR_TRY(ad_hoc_.query.plan, with_oids_as_names(catalog_, std::move(ad_hoc_.query.plan), ad_hoc_.query.visible));

@@ -68,7 +68,6 @@ class QueryPlanner {
   const SourceText& text() const { return text_; }
   const Catalog& catalog() const { return catalog_; }
   bool is_planner_v1() const { return catalog_.planner_version() == 1; }
-  bool is_ad_hoc() const { return is_ad_hoc_; }
   // A unique name for a generated column. These names are part of the stored plan text.
   std::string generate_column_name(std::string_view prefix);
 
@@ -136,7 +135,6 @@ class QueryPlanner {
   const SourceText& text_;
   const Catalog& catalog_;
   AdHocQuery ad_hoc_;
-  bool is_ad_hoc_ = false;
   std::vector<std::string> reads_;
   std::vector<std::pair<std::string_view, Input>> with_;       // the WITH queries in scope, innermost last
   const std::vector<columnar::Type>* target_types_ = nullptr;  // the types for the untyped columns of the next query to plan
