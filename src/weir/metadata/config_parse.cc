@@ -194,7 +194,9 @@ std::string allowed_text(const ConfigOption& option) {
       return check.max >= std::numeric_limits<float>::max() ? fmt::format("{} or more", check.min)
                                                             : fmt::format("{} .. {}", check.min, check.max);
     case ConfigCheck::Kind::kOneOf:
-    case ConfigCheck::Kind::kOneOfAnyCase: return fmt::format("one of {}", fmt::join(split(check.members, ','), ", "));
+    case ConfigCheck::Kind::kOneOfAnyCase:
+      if (check.members.starts_with(',')) return fmt::format("empty or {}", fmt::join(split(check.members.substr(1), ','), ", "));
+      return fmt::format("one of {}", fmt::join(split(check.members, ','), ", "));
     case ConfigCheck::Kind::kList:
       return check.members.empty() ? std::string() : fmt::format("a list of {}", fmt::join(split(check.members, ','), ", "));
     case ConfigCheck::Kind::kNotEmpty: return "not empty";

@@ -110,7 +110,7 @@ const Case kCases[] = {
     {ConfigScope::kBroker, "ssl.key.password", "secret", ""},
     {ConfigScope::kBroker, "authorizer.class.name", "", ""},
     {ConfigScope::kBroker, "authorizer.class.name", "x.Y",
-     "invalid value \"x.Y\" for authorizer.class.name: expected one of , org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
+     "invalid value \"x.Y\" for authorizer.class.name: expected empty or org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
 };
 
 // Property: a value is taken or refused with the sentence that its writer needs.
