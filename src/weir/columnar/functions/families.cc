@@ -4,7 +4,7 @@ namespace weir::columnar {
 
 std::span<const std::span<const Function>> function_families() {
   static const std::span<const Function> kFamilies[] = {
-      comparison_functions(),     arithmetic_functions(), truth_functions(),
+      comparison_functions(),     arithmetic_functions(), boolean_functions(),
       null_functions(),           number_casts(),         text_casts(),
       text_functions(),           like_functions(),       math_functions(),
       power_functions(),          time_functions(),       time_part_functions(),

@@ -9,7 +9,7 @@ namespace weir::columnar {
 
 std::span<const Function> arithmetic_functions();
 std::span<const Function> comparison_functions();
-std::span<const Function> truth_functions();
+std::span<const Function> boolean_functions();
 std::span<const Function> null_functions();
 std::span<const Function> number_casts();
 std::span<const Function> text_casts();

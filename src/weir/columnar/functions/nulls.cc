@@ -91,7 +91,7 @@ constexpr auto kForEachType = [] {
 
 }  // namespace
 
-std::span<const Function> truth_functions() { return kTruth; }
+std::span<const Function> boolean_functions() { return kTruth; }
 std::span<const Function> null_functions() { return kForEachType; }
 
 }  // namespace weir::columnar

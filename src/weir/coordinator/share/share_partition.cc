@@ -290,7 +290,7 @@ void SharePartition::update_log_start_offset(Offset offset) {
 void SharePartition::advance_start() {
   while (!runs_.empty() && !must_save_all_) {
     const Run& run = runs_.begin()->second;
-    const bool passes = is_completed(run.state) || (planted_.start_passes_unsettled && run.state == RecordState::kAcquired);
+    const bool passes = is_completed(run.state) || (planted_.start_offset_skips_acquired && run.state == RecordState::kAcquired);
     if (!passes || run.save != 0) return;
     start_ = run.last.next();
     runs_.erase(runs_.begin());
@@ -301,7 +301,7 @@ RecordState SharePartition::state_after(const Run& run, uint64_t number) {
   return !is_awaiting_ack(run) && run.state == RecordState::kAcquired && run.save == number ? run.pending_state : run.state;
 }
 
-StateUpdate SharePartition::begin_save() {
+StateUpdate SharePartition::begin_state_write() {
   WEIR_ASSERT(!is_saving_);
   is_saving_ = true;
   has_changed_ = false;
@@ -309,7 +309,7 @@ StateUpdate SharePartition::begin_save() {
   StateUpdate update{.start = start_};
   for (const auto& [first, run] : runs_) {
     const RecordState after = state_after(run, number);
-    const bool passes = is_completed(after) || (planted_.start_passes_unsettled && after == RecordState::kAcquired);
+    const bool passes = is_completed(after) || (planted_.start_offset_skips_acquired && after == RecordState::kAcquired);
     if (passes && first == update.start) {
       update.start = run.last.next();
       continue;
@@ -327,7 +327,7 @@ StateUpdate SharePartition::begin_save() {
   return update;
 }
 
-uint64_t SharePartition::end_save(bool is_saved) {
+uint64_t SharePartition::end_state_write(bool is_saved) {
   WEIR_ASSERT(is_saving_);
   is_saving_ = false;
   const uint64_t number = next_save_ - 1;

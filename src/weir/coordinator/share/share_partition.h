@@ -18,7 +18,7 @@
 // - The runs cover start() to end() without gaps or overlaps. A record that is neither acquired nor completed can be acquired.
 // - start() never passes a record that is not completed, or whose completion has not been saved.
 // - Every acquired record has a lock that expires, even if its acknowledgement could not be saved.
-// - At most one save is in progress. An acknowledgement waits for the save whose number acknowledge() returned.
+// - At most one save is in progress. An acknowledgement waits for the state write whose number acknowledge() returned.
 #pragma once
 
 #include <cstdint>
@@ -57,7 +57,7 @@ struct StateBatch {
   friend bool operator==(const StateBatch&, const StateBatch&) = default;
 };
 
-// One save: the start offset and the changes after it.
+// One state write: the start offset and the changes after it.
 struct StateUpdate {
   Offset start;
   int32_t delivery_complete_count = 0;  // completed records after `start`
@@ -88,8 +88,8 @@ struct Acknowledgement {
 
 // Injected bugs that the model test must detect. They cannot be set by configuration.
 struct PlantedBugs {
-  bool lock_lost_on_reload = false;     // records acquired before a reload stay acquired without a holder
-  bool start_passes_unsettled = false;  // the start offset passes acquired records
+  bool lock_lost_on_reload = false;          // records acquired before a reload stay acquired without a holder
+  bool start_offset_skips_acquired = false;  // the start offset passes acquired records
 };
 
 class SharePartition {
@@ -117,7 +117,7 @@ class SharePartition {
   std::vector<Acquired> acquire(const AcquireParams& acquire_params, Offset from, std::span<const LogBatch> batches,
                                 const Limits& limits, MonoTime now);
 
-  // Applies all acknowledgements or none. Returns the number of the save to wait for, or 0 if there is none. Records below
+  // Applies all acknowledgements or none. Returns the number of the state write to wait for, or 0 if there is none. Records below
   // start() are skipped. Errors: kInvalidRequest (never acquired, overlapping batches, unknown type), kInvalidRecordState (not
   // acquired by `holder`, or already acknowledged).
   Result<uint64_t> acknowledge(Holder holder, std::span<const Acknowledgement> batches, const Limits& limits, MonoTime now);
@@ -132,9 +132,9 @@ class SharePartition {
 
   bool must_save() const { return !is_saving_ && (has_changed_ || must_save_all_); }
   // Must not be called while a save is in progress. After a failed save, the next one contains the full state.
-  StateUpdate begin_save();
-  // Returns the number of the save that has ended.
-  uint64_t end_save(bool is_saved);
+  StateUpdate begin_state_write();
+  // Returns the number of the state write that has ended.
+  uint64_t end_state_write(bool is_saved);
 
  private:
   struct Run {

@@ -163,12 +163,12 @@ Task<void> SharePartitionDriver::save(std::shared_ptr<SharePartitionDriver> self
   runtime::Executor& executor = self->services_.environment.executor;
   while (!self->is_closed() && self->state_->must_save()) {
     const std::shared_ptr<Save> outcome = std::exchange(self->next_save_, std::make_shared<Save>());
-    StateUpdate update = self->state_->begin_save();
+    StateUpdate update = self->state_->begin_state_write();
     const rpc::Patience patience{Deadline::at(executor.now() + kSaveTimeout), {}};
     const Result<void> written =
         co_await self->services_.persister.write(self->key_, self->state_epoch_, self->epoch_, std::move(update), patience);
     if (!written) outcome->error = written.error().code();
-    (void)self->state_->end_save(written.has_value());
+    (void)self->state_->end_state_write(written.has_value());
     outcome->done.set();
     if (self->is_closed()) break;
     if (!written && is_fenced(written.error().code())) {

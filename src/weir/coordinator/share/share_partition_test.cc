@@ -140,10 +140,10 @@ class Model {
   // A failed save may still have been written.
   void save(bool fails) {
     if (!partition_->must_save()) return;
-    const StateUpdate update = partition_->begin_save();
+    const StateUpdate update = partition_->begin_state_write();
     const bool is_written = !fails || random_.below(2) == 0;
     if (is_written) saved_.apply(update);
-    const uint64_t number = partition_->end_save(!fails);
+    const uint64_t number = partition_->end_state_write(!fails);
     for (const Waiting& one : std::exchange(waiting_, {})) {
       if (one.save > number) waiting_.push_back(one);
       if (one.save != number) continue;
@@ -184,10 +184,10 @@ TEST(SharePartition, every_record_is_eventually_settled) {
 
 // Property: the model detects both injected bugs. Fails if it misses one.
 TEST(SharePartition, planted_bugs_are_found) {
-  for (const PlantedBugs planted : {PlantedBugs{.lock_lost_on_reload = true}, PlantedBugs{.start_passes_unsettled = true}}) {
+  for (const PlantedBugs planted : {PlantedBugs{.lock_lost_on_reload = true}, PlantedBugs{.start_offset_skips_acquired = true}}) {
     int found = 0;
     for (uint64_t seed = 1; seed <= 50; ++seed) found += run(seed, planted).empty() ? 0 : 1;
-    EXPECT_GT(found, 0) << (planted.lock_lost_on_reload ? "lock_lost_on_reload" : "start_passes_unsettled");
+    EXPECT_GT(found, 0) << (planted.lock_lost_on_reload ? "lock_lost_on_reload" : "start_offset_skips_acquired");
   }
 }
 
