@@ -41,6 +41,7 @@ struct Request {
   std::vector<Field> path_values = {};  // what stands in the place of a route's {names}, decoded: likewise
   // Stops when the client disconnects while the handler runs; not before the handler has run for a second, and never with `reader`.
   runtime::StopToken gone = {};
+  std::string base_path = {};  // "/weir" if a reverse proxy publishes the server below that path; not part of `target`
 
   // The target without its query.
   std::string_view path() const { return std::string_view(target).substr(0, target.find('?')); }

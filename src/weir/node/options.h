@@ -17,6 +17,7 @@
 #include "weir/coordinator/options.h"
 #include "weir/coordinator/txn/options.h"
 #include "weir/engine/engine.h"
+#include "weir/http/proxy_options.h"
 #include "weir/metadata/service.h"
 #include "weir/metadata/static_config.h"
 #include "weir/runtime/child_process.h"
@@ -59,6 +60,7 @@ struct HttpOptions {
   bool next_free_port = false;  // when the port is taken, the next one is tried
   bool is_encrypted = false;    // speaks TLS from the first byte; SQL's clients ask for it later
   std::string told_host = {};   // by which people reach it, where it is not that of `bind`
+  http::ProxyOptions proxy = {};
 };
 
 // Where views and alerts run: on a shard of their own, so that a heavy query does not hold up sessions.

@@ -26,7 +26,8 @@ struct HttpServiceOptions {
   auth::BearerTokenValidator* provider = nullptr;    // validates the tokens of an identity provider
   console::RevokedLogins* revoked_logins = nullptr;  // logouts, shared by all nodes
   server::Services* quotas = nullptr;                // provides the client quotas
-  runtime::Network* tls_network = nullptr;           // the TLS network to listen on; null: the environment's network
+  http::ProxyOptions proxy = {};
+  runtime::Network* tls_network = nullptr;  // the TLS network to listen on; null: the environment's network
 };
 
 class HttpService {
