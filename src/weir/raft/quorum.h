@@ -49,6 +49,14 @@ struct Voter {
   friend bool operator==(const Voter&, const Voter&) = default;
 };
 
+// A registered broker, as far as the choice of voters depends on it.
+struct Member {
+  BrokerId id;
+  std::string rack;               // empty without broker.rack
+  std::vector<Uuid> directories;  // empty if the cluster does not record them
+  friend bool operator==(const Member&, const Member&) = default;
+};
+
 // Everything below `end` is in the snapshot; `epoch` is that of the last record it holds.
 struct SnapshotId {
   Offset end{0};
@@ -136,6 +144,8 @@ class Quorum {
 
   // From now on this node asks to be made a voter while there are fewer than three; else it only follows.
   virtual void seek_vote() = 0;
+  // Reports the registered brokers, from which a leader chooses voters (voter_changes.h).
+  virtual void set_members(const std::vector<Member>& members) {}
 
   // Between on_leading() and on_leading_ended().
   virtual bool leads() const = 0;
