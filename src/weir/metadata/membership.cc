@@ -121,9 +121,27 @@ Task<void> Membership::send_heartbeat() {
   request.offline_log_dirs = offline_dirs_;
   request.cordoned_log_dirs = cordoned_dirs_;
   const Deadline deadline = Deadline::at(environment_.executor.now() + kHeartbeatTimeout);
+  const MonoTime sent = environment_.executor.now();
   const auto response = co_await metadata_.send(std::move(request), {deadline, stop_.token()});
+  if (response) update_lease(*response, sent);
   if (response) handle_response(*response);
   response_received_.notify_all();
+}
+
+void Membership::update_lease(const protocol::BrokerHeartbeatResponse& response, MonoTime sent) {
+  if (response.error_code != ErrorCode::kNone) return;
+  const MonoTime now = environment_.executor.now();
+  if (response.is_fenced) return lease_.revoke(now);
+  lease_.renew({.sent = sent,
+                .received = now,
+                .applied_end = metadata_.image()->offset.next(),
+                .committed_end = metadata_.quorum().describe().high_watermark});
+}
+
+// An isolated controller renews the lease of its own broker until it resigns, so the lease alone would end too late.
+bool Membership::has_session() const {
+  const raft::Quorum& quorum = metadata_.quorum();
+  return lease_.is_valid(environment_.executor.now()) && (quorum.leads() || quorum.leader_endpoint().has_value());
 }
 
 void Membership::handle_response(const protocol::BrokerHeartbeatResponse& response) {

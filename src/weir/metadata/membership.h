@@ -14,6 +14,7 @@
 #include <optional>
 
 #include "weir/metadata/service.h"
+#include "weir/metadata/session_lease.h"
 #include "weir/protocol/broker_heartbeat.h"
 #include "weir/protocol/broker_registration.h"
 #include "weir/runtime/stop.h"
@@ -35,6 +36,7 @@ class Membership {
   static constexpr Duration kHeartbeatInterval = 500ms;  // short, so that a Weir controller detects a failure quickly
   static constexpr Duration kFastHeartbeatInterval = 10ms;
   static constexpr Duration kRegistrationBackoff = 250ms;
+  static constexpr Duration kSessionLease = 2s;  // after which a Weir controller fences a silent broker
 
   Membership(runtime::Environment environment, MetadataService& metadata, RegistrationObserver& observer);
 
@@ -54,10 +56,13 @@ class Membership {
   runtime::Task<void> stop();
 
   BrokerEpoch epoch() const { return epoch_; }
+  // False if the controller may have fenced this broker and moved its partitions without the local image showing it.
+  bool has_session() const;
 
  private:
   static runtime::Task<void> heartbeat_loop(Membership* self);
   runtime::Task<void> send_heartbeat();
+  void update_lease(const protocol::BrokerHeartbeatResponse& response, MonoTime sent);
   void handle_response(const protocol::BrokerHeartbeatResponse& response);
   bool has_pending_state_change() const {
     return (unfence_requested_ && is_fenced_) || (shutdown_requested_ && !shutdown_granted_);
@@ -75,6 +80,7 @@ class Membership {
   bool is_fenced_ = true;
   bool shutdown_granted_ = false;
   bool is_unregistered_ = false;
+  SessionLease lease_{kSessionLease};
   runtime::WaitQueue changed_;  // notified when the requested state or the directories change
   runtime::WaitQueue response_received_;
   runtime::StopSource stop_;

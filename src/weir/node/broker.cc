@@ -243,6 +243,7 @@ Task<Result<void>> Broker::join_cluster() {
   metadata::MetadataService& metadata = controller_.metadata();
   const rpc::Patience patience{Deadline::never(), context_.abort_source.token()};
   membership_ = std::make_unique<metadata::Membership>(context_.named("membership"), metadata, *this);
+  services_->membership = membership_.get();
   if (metadata::is_led_by_weir(*metadata.image()) == false) cordon();
   report_directories();
   WEIR_CO_TRY(epoch_, co_await membership_->join(registration(), patience));

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include "weir/protocol/response_errors.h"
+
 namespace weir::protocol {
 namespace {
 
@@ -65,6 +67,8 @@ class Encoder {
     return value.is_null || write_struct(*field.type, value.first);
   }
 
+  bool has_errors() const { return has_errors_; }
+
   Error error(const Message& message) const {
     return Error(code_, fmt::format("{} v{}: {}: {}", message.name, version_, path_, why_));
   }
@@ -86,7 +90,12 @@ class Encoder {
         out_.integer(id.low);
         return true;
       }
-      case Kind::kError: out_.integer(to_wire(as<ErrorCode>(member))); return true;
+      case Kind::kError: {
+        const ErrorCode code = as<ErrorCode>(member);
+        if (code != ErrorCode::kNone) has_errors_ = true;
+        out_.integer(code == ErrorCode::kNone ? int16_t{0} : to_wire(code));
+        return true;
+      }
       case Kind::kString: {
         const bool compact = flexible_ && !field.fixed;
         const std::string* text = &as<std::string>(member);
@@ -203,6 +212,7 @@ class Encoder {
   Sink& out_;
   int16_t version_;
   bool flexible_;
+  bool has_errors_ = false;  // an error field other than kNone was written
   ErrorCode code_ = ErrorCode::kNone;
   std::string_view why_;
   std::string path_;
@@ -211,6 +221,11 @@ class Encoder {
 }  // namespace
 
 Result<void> encode_from(const Message& message, int16_t version, const void* instance, FrameWriter& out) {
+  WEIR_CHECK(encode_detecting_errors(message, version, instance, out));
+  return {};
+}
+
+Result<bool> encode_detecting_errors(const Message& message, int16_t version, const void* instance, FrameWriter& out) {
   if (!message.versions.has(version)) {
     return fail(ErrorCode::kUnsupportedVersion, fmt::format("{} supports versions {}-{}, not {}", message.name, message.versions.first,
                                                             message.versions.last, version));
@@ -219,7 +234,7 @@ Result<void> encode_from(const Message& message, int16_t version, const void* in
   if (!encoder.write_struct(*message.root, static_cast<const std::byte*>(instance))) return fail(encoder.error(message));
   // A frame's length is an int32.
   if (out.size() > INT32_MAX) return fail(ErrorCode::kOutputTooLarge, fmt::format("{} has {} bytes, which exceeds the maximum frame size", message.name, out.size()));
-  return {};
+  return encoder.has_errors();
 }
 
 size_t size_of(const Message& message, int16_t version, const void* instance) {

@@ -43,7 +43,8 @@ class Persister;
 
 namespace weir::metadata {
 struct ConfigContext;
-}
+class Membership;
+}  // namespace weir::metadata
 
 namespace weir::server {
 
@@ -80,6 +81,7 @@ struct Services {
   const security::Authorizer& authorizer;
   security::AuditTrail& audit;
   metadata::Endpoint owner = {};  // by which the node's owner reaches it; not in the metadata
+  const metadata::Membership* membership = nullptr;  // null until the broker registers
 };
 
 // What somebody asked for and may not do.

@@ -4,6 +4,7 @@
 
 #include "weir/server/audit/changes.h"
 #include "weir/server/preferred_read_replica.h"
+#include "weir/server/stale_leader.h"
 
 namespace weir::server {
 namespace {
@@ -114,7 +115,10 @@ Task<void> FetchPass::look_at(FetchedPartition& one, size_t room) {
     one.answer = std::move(*read_now);
     bytes_ += one.answer.records.size();
   } else {
-    one.answer = refused_fetch(cached.wish.key.partition, read_now.error().code());
+    // An offset below the log start offset is out of range on any leader.
+    const bool may_be_ahead = !replica_ && cached.wish.fetch_offset >= (*partition)->log_start_offset();
+    const Error error = may_be_ahead ? unless_stale(context_, **partition, read_now.error()) : read_now.error();
+    one.answer = refused_fetch(cached.wish.key.partition, error.code());
   }
   if (!read_now || has_diverged(one.answer) || one.answer.preferred_read_replica != kNoBroker) must_answer_now_ = true;
 }

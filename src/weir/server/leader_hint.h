@@ -3,6 +3,7 @@
 
 #include "weir/replication/partition.h"
 #include "weir/server/context.h"
+#include "weir/server/stale_leader.h"
 
 namespace weir::server {
 
@@ -17,6 +18,7 @@ template <typename CurrentLeader, typename NodeEndpoint>
 void hint_leader(const HandlerContext& context, LeaderHintVersions first, const replication::Partition& partition,
                  CurrentLeader& current_leader, std::vector<NodeEndpoint>& endpoints) {
   if (context.version() < first.leader) return;
+  if (partition.is_leader() && may_be_replaced(context, partition)) return;  // it must not name itself
   current_leader.leader_id = partition.leader();
   current_leader.leader_epoch = partition.leader_epoch();
   if (context.version() < first.endpoint) return;

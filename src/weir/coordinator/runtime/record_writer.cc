@@ -34,7 +34,7 @@ Task<Result<void>> RecordWriter::wait_committed(Offset offset, runtime::StopToke
     const Result<void> woken = co_await state->waiters.wait(executor, deadline, stop);
     if (woken || state->committed >= offset) continue;
     const bool is_late = woken.error().code() == ErrorCode::kDeadlineExceeded;
-    co_return fail(is_late ? ErrorCode::kCoordinatorNotAvailable : woken.error().code());
+    co_return fail(is_late ? ErrorCode::kCoordinatorNotAvailable : ErrorCode::kNotCoordinator);
   }
   co_return Result<void>();
 }

@@ -31,7 +31,8 @@ class RecordWriter final : public PartitionWriter<RecordWrite>::Listener {
   // errors from PartitionWriter::append().
   Result<Offset> write(SharedBytes batch);
   // Waits until the record at `offset` is committed. A response waits for the last write of its key even if the request wrote
-  // nothing. Errors: kCoordinatorNotAvailable (timed out; the record may still be committed), kNotCoordinator, kCancelled.
+  // nothing. Errors: kCoordinatorNotAvailable (timed out; the record may still be committed), kNotCoordinator (closed or
+  // stopped).
   Task<Result<void>> wait_committed(Offset offset, runtime::StopToken stop = {});
   bool is_committed(Offset offset) const { return offset <= state_->committed; }
 

@@ -19,6 +19,7 @@
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/transactional.h"
 #include "weir/server/leader_hint.h"
+#include "weir/server/stale_leader.h"
 
 namespace weir::server {
 namespace {
@@ -122,7 +123,7 @@ std::optional<Pending> append(HandlerContext& context, const replication::Partit
   const storage::AppendInfo info{.now = now, .origin = storage::AppendOrigin::kClient, .guard = leave.guard};
   const Result<storage::AppendResult> appended = partition->append(std::move(validated->bytes), info, acks);
   if (!appended) {
-    refuse(response, appended.error());
+    refuse(response, unless_stale(context, *partition, appended.error()));
     tell_log_start(*partition, response);
     return std::nullopt;
   }

@@ -9,6 +9,7 @@
 #include "weir/base/internal_topics.h"
 #include "weir/protocol/delete_records.h"
 #include "weir/server/handlers/handlers.h"
+#include "weir/server/stale_leader.h"
 
 namespace weir::server {
 namespace {
@@ -21,6 +22,7 @@ constexpr int64_t kNoLowWatermark = -1;
 Task<Result<Offset>> delete_before(HandlerContext& context, std::string topic, PartitionIndex index, Offset target, Deadline deadline) {
   WEIR_CO_TRY(const PartitionRef partition, context.partition(topic, index));
   if (is_internal_topic(topic)) co_return fail(ErrorCode::kInvalidTopicException);
+  if (target > partition->high_watermark() && may_be_replaced(context, *partition)) co_return fail(ErrorCode::kNotLeaderOrFollower);
   co_return co_await partition->delete_records(target, deadline);
 }
 

@@ -2,6 +2,7 @@
 //   An epoch that this log does not know yet: epoch -1, offset -1, no error. The caller's view of leadership is checked first.
 #include "weir/protocol/offset_for_leader_epoch.h"
 #include "weir/server/handlers/handlers.h"
+#include "weir/server/stale_leader.h"
 
 namespace weir::server {
 namespace {
@@ -12,6 +13,8 @@ Result<storage::EpochEnd> find_end(const HandlerContext& context, const std::str
                                    const OffsetForLeaderEpochRequest::OffsetForLeaderPartition& wanted) {
   WEIR_TRY(const replication::PartitionRef partition, context.partition(topic, wanted.partition));
   WEIR_CHECK(partition->check_leader(wanted.current_leader_epoch));
+  // A newer leader may have started that epoch. Clients take an undefined end offset for a truncation.
+  if (wanted.leader_epoch > partition->leader_epoch() && may_be_replaced(context, *partition)) return fail(ErrorCode::kNotLeaderOrFollower);
   return partition->log().end_offset_for_epoch(wanted.leader_epoch);
 }
 
