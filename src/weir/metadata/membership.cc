@@ -78,6 +78,12 @@ void Membership::set_directories(std::vector<Uuid> offline, std::optional<std::v
   changed_.notify_all();
 }
 
+void Membership::set_full_directories(std::vector<Uuid> full) {
+  if (full_dirs_ == full) return;
+  full_dirs_ = std::move(full);
+  changed_.notify_all();
+}
+
 Task<Result<void>> Membership::unfence(rpc::Patience patience) {
   unfence_requested_ = true;
   changed_.notify_all();
@@ -119,6 +125,7 @@ Task<void> Membership::send_heartbeat() {
   request.want_fence = !unfence_requested_;
   request.want_shut_down = shutdown_requested_;
   request.offline_log_dirs = offline_dirs_;
+  request.weir_full_log_dirs = full_dirs_;
   request.cordoned_log_dirs = cordoned_dirs_;
   const Deadline deadline = Deadline::at(environment_.executor.now() + kHeartbeatTimeout);
   const MonoTime sent = environment_.executor.now();

@@ -47,6 +47,8 @@ class Membership {
   // Sets the offline and cordoned directories, which each heartbeat reports. A broker whose directories are all cordoned is
   // excluded from automatic placement.
   void set_directories(std::vector<Uuid> offline, std::optional<std::vector<Uuid>> cordoned);
+  // Sets the directories without space for records. A Weir controller moves leaderships away from them; Kafka ignores them.
+  void set_full_directories(std::vector<Uuid> full);
   // Asks the controller to unfence this broker, and waits until it has done so. Errors: kDeadlineExceeded, kCancelled.
   runtime::Task<Result<void>> unfence(rpc::Patience patience);
   // Requests a controlled shutdown. Waits until the controller has moved the leadership of this broker's partitions and granted
@@ -74,6 +76,7 @@ class Membership {
   BrokerId broker_ = kNoBroker;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
   std::vector<Uuid> offline_dirs_;
+  std::vector<Uuid> full_dirs_;
   std::optional<std::vector<Uuid>> cordoned_dirs_;
   bool unfence_requested_ = false;
   bool shutdown_requested_ = false;

@@ -20,6 +20,8 @@ constexpr Duration kHandOverMax = 10s;
 constexpr int kFreePortTries = 20;
 // Interval between checks for failed log directories.
 constexpr Duration kDirectoryCheck = 5s;
+// Interval between checks for full log directories.
+constexpr Duration kDiskSpaceCheck = 1s;
 
 Task<void> serve_recovered(storage::LogManager* logs, replication::PartitionManager* partitions, runtime::StopToken stop) {
   for (;;) {
@@ -203,6 +205,7 @@ Task<Result<void>> Broker::serve() {
   server_->accept(false);
   background_.spawn(&serve_recovered, &directories_.logs(), &directories_.partitions(), background_stop_.token());
   background_.spawn(&Broker::expire_records, this);
+  background_.spawn(&Broker::watch_disk_space, this);
   if (cleaner_config_.is_enabled()) background_.spawn(&compact, cleaner_.get(), background_stop_.token());
   co_return Result<void>();
 }
@@ -239,6 +242,20 @@ void Broker::report_directories() {
   membership_->set_directories(std::move(offline), is_cordoned_ ? std::optional(std::move(all)) : std::nullopt);
 }
 
+void Broker::report_full_directories() {
+  std::vector<Uuid> full;
+  for (const storage::DirectoryInfo& directory : directories_.logs().directories()) {
+    if (directory.is_full && !directory.failure) full.push_back(directory.id);
+  }
+  membership_->set_full_directories(std::move(full));
+}
+
+Task<void> Broker::watch_disk_space(Broker* self) {
+  runtime::Executor& executor = self->context_.environment.executor;
+  const runtime::StopToken stop = self->background_stop_.token();
+  while (co_await runtime::sleep_until(executor, executor.now() + kDiskSpaceCheck, stop)) self->report_full_directories();
+}
+
 Task<Result<void>> Broker::join_cluster() {
   metadata::MetadataService& metadata = controller_.metadata();
   const rpc::Patience patience{Deadline::never(), context_.abort_source.token()};
@@ -246,6 +263,7 @@ Task<Result<void>> Broker::join_cluster() {
   services_->membership = membership_.get();
   if (metadata::is_led_by_weir(*metadata.image()) == false) cordon();
   report_directories();
+  report_full_directories();
   WEIR_CO_TRY(epoch_, co_await membership_->join(registration(), patience));
   directories_.set_broker_epoch(epoch_);
   co_await metadata.subscribe(*authorizer_);  // before any request is served

@@ -45,12 +45,14 @@ class Broker final : public Component, public metadata::RegistrationObserver {
   Task<Result<void>> init_authentication();
   void cordon();
   void report_directories();
+  void report_full_directories();
   Task<Result<void>> join_cluster();
   Task<void> controlled_shutdown();
   void on_registration_lost(Error why) override;
   Task<void> drain_requests();
   static Task<void> expire_records(Broker* self);
   static Task<void> watch_directories(Broker* self);
+  static Task<void> watch_disk_space(Broker* self);
 
   NodeContext& context_;
   Directories& directories_;

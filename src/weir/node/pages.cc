@@ -84,7 +84,8 @@ runtime::Task<std::string> Pages::metrics_text() const {
   std::string text = of_.metrics.prometheus_text();
   if (of_.options.process != nullptr) add_process_metrics(text, of_.options.process->stats());
   replication::add_metrics(text, of_.partitions);
-  metadata::add_metrics(text, *of_.metadata.image(), of_.options.server.node_id);
+  const raft::QuorumDescription quorum = of_.metadata.quorum().describe();
+  metadata::add_metrics(text, *of_.metadata.image(), of_.options.server.node_id, quorum.has_leader_contact ? quorum.leader : kNoBroker);
   storage::add_recovery_metrics(text, of_.partitions.logs());
   storage::add_cleaner_metrics(text, of_.cleaner, of_.environment.executor.now());
   of_.telemetry.add_metrics(text, of_.environment.executor.now());

@@ -23,7 +23,7 @@ struct PageSources {
   const NodeOptions& options;
   const runtime::Event& ready;
   const MetricRegistry& metrics;
-  const metadata::MetadataService& metadata;
+  metadata::MetadataService& metadata;
   const replication::PartitionManager& partitions;
   const coordinator::GroupCoordinator& groups;
   const coordinator::share::ShareCoordinator& share_states;

@@ -122,6 +122,8 @@ struct QuorumDescription {
   std::vector<ReplicaDescription> voters;
   std::vector<ReplicaDescription> observers;
   std::vector<Voter> voter_set;  // with the endpoints of each
+  // This node leads or receives responses from the leader. If not, `leader` may name a node that has failed.
+  bool has_leader_contact = false;
 };
 
 class Quorum {

@@ -91,8 +91,7 @@ ErrorCode Core::validate_epoch(LeaderEpoch epoch) const {
 void Core::on_request(RequestId request, const VoteRequest& message) {
   maybe_transition(kNoBroker, message.epoch);
   if (const ErrorCode wrong = validate_epoch(message.epoch); wrong != ErrorCode::kNone) return state_.reply(request, wrong);
-  const bool has_leader_contact = role_ == Role::kLeader || (role_ == Role::kFollower && follower_.has_leader_contact());
-  const bool granted = election_.can_grant_vote(message, has_leader_contact);
+  const bool granted = election_.can_grant_vote(message, has_leader_contact());
   if (granted && !message.pre_vote && state_.election.voted == kNoBroker) {
     state_.election.voted = message.candidate.id;
     state_.election.voted_directory = message.candidate.directory_id;

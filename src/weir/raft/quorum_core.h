@@ -46,6 +46,9 @@ class Core {
   Role role() const { return role_; }
   LeaderEpoch epoch() const { return state_.election.epoch; }
   BrokerId leader() const { return state_.leader(); }
+  bool has_leader_contact() const {
+    return role_ == Role::kLeader || (role_ == Role::kFollower && follower_.has_leader_contact());
+  }
   Offset high_watermark() const { return state_.high_watermark; }  // the first uncommitted offset
   const LogOutline& log() const { return state_.log; }
   bool is_voter() const { return state_.is_voter(); }

@@ -85,6 +85,7 @@ std::optional<runtime::Endpoint> Replica::leader_endpoint() const {
 QuorumDescription Replica::describe() const {
   QuorumDescription description;
   description.leader = core_->leader();
+  description.has_leader_contact = core_->has_leader_contact();
   description.epoch = core_->epoch();
   description.kraft_version = applier_.control().kraft_version;
   description.high_watermark = core_->high_watermark();

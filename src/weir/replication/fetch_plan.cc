@@ -22,7 +22,9 @@ LogChange FetchPlan::begin(const FollowerLog& log) const {
   return change;
 }
 
-FetchPosition FetchPlan::position(const FollowerLog& log) const { return {kind_, leader_epoch_, log.end, log.latest_epoch}; }
+FetchPosition FetchPlan::position(const FollowerLog& log) const {
+  return {log.is_paused ? RequestKind::kOffsetRange : kind_, leader_epoch_, log.end, log.latest_epoch};
+}
 
 std::optional<FetchPosition> FetchPlan::next(const FollowerLog& log, bool synced_only, MonoTime now) const {
   WEIR_ASSERT(log.latest_epoch <= leader_epoch_, log.latest_epoch, leader_epoch_);
@@ -38,7 +40,7 @@ void FetchPlan::back_off(MonoTime now) {
 LogChange FetchPlan::handle_response(const FetchPosition& requested, const FetchOutcome& response, const FollowerLog& log,
                                      MonoTime now) {
   if (requested != position(log)) return {};
-  if (response.error == ErrorCode::kOffsetOutOfRange && kind_ == RequestKind::kRecords) {
+  if (response.error == ErrorCode::kOffsetOutOfRange && requested.kind == RequestKind::kRecords) {
     kind_ = RequestKind::kOffsetRange;
     return {};
   }
@@ -46,6 +48,7 @@ LogChange FetchPlan::handle_response(const FetchPosition& requested, const Fetch
     back_off(now);
     return {};
   }
+  if (log.is_paused) return follow_log_start(response, log, now);
   if (kind_ == RequestKind::kOffsetRange) return handle_offset_range(response, log, now);
   if (response.diverging) {
     // Truncate even if no record is removed, to drop a local epoch that has no records.
@@ -61,6 +64,14 @@ LogChange FetchPlan::handle_offset_range(const FetchOutcome& response, const Fol
   if (response.log_end < log.end) return {.truncate_to = response.log_end};
   back_off(now);  // the offset is in range by now
   return {};
+}
+
+LogChange FetchPlan::follow_log_start(const FetchOutcome& response, const FollowerLog& log, MonoTime now) {
+  ready_at_ = now + kPausedPollInterval;
+  if (response.log_start > log.end) return {.restart_at = response.log_start, .high_watermark = response.log_start};
+  // Records above the high watermark have not been compared with the leader's log.
+  const Offset start = std::min(response.log_start, log.high_watermark);
+  return start > log.start ? LogChange{.log_start = start} : LogChange{};
 }
 
 LogChange FetchPlan::handle_records(const FetchOutcome& response, const FollowerLog& log, MonoTime now) {

@@ -7,7 +7,7 @@
 //
 // Shard: the shard that owns the partition.
 //
-// Format: Fetch (KIP-101, DivergingEpoch of KIP-595); ListOffsets only after OFFSET_OUT_OF_RANGE.
+// Format: Fetch (KIP-101, DivergingEpoch of KIP-595); ListOffsets only after OFFSET_OUT_OF_RANGE and while paused.
 //
 // Invariants:
 // - Below the local high watermark, the log is identical to the leader's.
@@ -31,6 +31,9 @@ struct FollowerLog {
   Offset durable_end;
   Offset high_watermark;
   LeaderEpoch latest_epoch;  // the result of Log::latest_epoch()
+  // The replica is outside the ISR and its disk is full. It sends no Fetch, because the leader would then wait for it and add it
+  // to the ISR. It only follows the leader's log start offset, which can free space.
+  bool is_paused = false;
 };
 
 enum class RequestKind : uint8_t {
@@ -81,6 +84,7 @@ class FetchPlan {
  public:
   static constexpr Duration kInitialBackoff = 50ms;
   static constexpr Duration kMaxBackoff = 1s;
+  static constexpr Duration kPausedPollInterval = 2s;
 
   explicit FetchPlan(LeaderEpoch leader_epoch) : leader_epoch_(leader_epoch) {}
 
@@ -100,6 +104,7 @@ class FetchPlan {
   FetchPosition position(const FollowerLog& log) const;
   void back_off(MonoTime now);
   LogChange handle_offset_range(const FetchOutcome& response, const FollowerLog& log, MonoTime now);
+  LogChange follow_log_start(const FetchOutcome& response, const FollowerLog& log, MonoTime now);
   LogChange handle_records(const FetchOutcome& response, const FollowerLog& log, MonoTime now);
 
   LeaderEpoch leader_epoch_;

@@ -28,7 +28,8 @@ size_t bytes_of(ByteView records, size_t batches) {
 }  // namespace
 
 FollowerLog FollowerState::view(Offset high_watermark) const {
-  return {log_.start_offset(), log_.end_offset(), log_.durable_end(), high_watermark, log_.latest_epoch()};
+  return {log_.start_offset(), log_.end_offset(),   log_.durable_end(),
+          high_watermark,      log_.latest_epoch(), !is_required_ && log_.is_disk_full()};
 }
 
 LogChange FollowerState::begin(Offset high_watermark) const {

@@ -47,6 +47,9 @@ class FollowerState {
   void mark_initialized() { is_initialized_ = true; }
   bool is_initialized() const { return is_initialized_; }
 
+  // A follower that is not required stops fetching while its disk is full; see FollowerLog::is_paused.
+  void set_required(bool is_required) { is_required_ = is_required; }
+
   // Returns nullopt while the follower backs off until ready_at(), or waits for its log to be written or fsynced.
   std::optional<FetchPosition> next_fetch(Offset high_watermark) const;
   MonoTime ready_at() const { return plan_.ready_at(); }
@@ -63,6 +66,7 @@ class FollowerState {
   LeaderEpoch epoch_;
   FetchPlan plan_;
   bool is_initialized_ = false;
+  bool is_required_ = true;
 };
 
 }  // namespace weir::replication

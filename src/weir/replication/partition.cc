@@ -35,6 +35,7 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
   replica_count_ = state.replicas.size();
   adding_replica_count_ = state.adding_replicas.size();
   isr_size_ = state.isr.size();
+  is_in_isr_ = contains_broker(state.isr, self);
   const bool has_new_role = led_before != is_leader() || epoch_before != leader_epoch_;
   environment_.log.debug("{}-{}: leader {}, leader epoch {}, ISR {}, log end offset {}", name_.topic, name_.partition, leader_,
                          leader_epoch_, fmt::join(state.isr, ","), log_.written_end());
@@ -50,6 +51,7 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
   } else if (leader_ != kNoBroker && follower_state_ == nullptr) {
     follower_state_ = std::make_unique<FollowerState>(environment_.executor, log_, leader_epoch_);
   }
+  if (follower_state_ != nullptr) follower_state_->set_required(is_required_follower());
   update_flush_mode();
   advance_high_watermark();
   WEIR_ASSERT(leader_state_ == nullptr || follower_state_ == nullptr, name_.topic, name_.partition);
@@ -64,6 +66,7 @@ void Partition::configure(const PartitionConfig& config) {
   rules_ = config.rules;
   commit_rules_.min_insync_replicas = config.min_insync_replicas;
   commit_rules_.lag_max = config.lag_max;
+  if (follower_state_ != nullptr) follower_state_->set_required(is_required_follower());
   update_flush_mode();
   advance_high_watermark();
 }

@@ -251,6 +251,8 @@ class Partition final : private storage::LogObserver {
   Task<Result<FetchedRecords>> read(Offset from, ReadBounds bounds, size_t bytes_max, bool at_least_one_batch);
   void raise_high_watermark(Offset offset);
   void update_flush_mode();
+  // Whether writes with acks=all depend on this follower: it is in the ISR, or the ISR is too small.
+  bool is_required_follower() const { return is_in_isr_ || !meets_min_isr(); }
   void apply_leader_state(const metadata::Partition& state, bool is_new_epoch);
   void schedule_isr_check();
   Task<Result<void>> update_log(LogUpdate update);
@@ -272,6 +274,7 @@ class Partition final : private storage::LogObserver {
   IsrProposer* proposer_;
   std::unique_ptr<LeaderState> leader_state_;
   std::unique_ptr<FollowerState> follower_state_;
+  bool is_in_isr_ = true;
   bool truncating_ = false;
   bool retired_ = false;
   ErrorCode retired_reason_ = ErrorCode::kNone;

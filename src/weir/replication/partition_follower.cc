@@ -1,13 +1,22 @@
 // The entry points of a partition that follows another broker. FollowerState makes the decisions, and this file applies them to
 // the log. The leader epoch can change during any co_await.
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/base/internal_topics.h"
 #include "weir/replication/follower_state.h"
 #include "weir/replication/partition.h"
 
 namespace weir::replication {
+namespace {
+
+bool is_coordinator_topic(std::string_view topic) {
+  return topic == kOffsetsTopic || topic == kTransactionsTopic || topic == kShareStateTopic;
+}
+
+}  // namespace
 
 bool Partition::must_begin_following() const {
   return follower_state_ != nullptr && !follower_state_->is_initialized() && !truncating_;
@@ -37,8 +46,11 @@ Task<void> Partition::apply_response(FetchPosition requested, LeaderResponse res
   const LeaderEpoch epoch = leader_epoch_;
   const Result<void> done = co_await update_log(std::move(update));
   if (done || follower_state_ == nullptr || epoch != leader_epoch_) co_return;
-  environment_.log.warning("cannot replicate {}-{} from broker {}: {}", name_.topic, name_.partition, leader_,
-                           done.error().describe());
+  // The log directory reports a full disk once, for all its partitions.
+  if (done.error().code() != ErrorCode::kKafkaStorageError || !log_.is_disk_full()) {
+    environment_.log.warning("cannot replicate {}-{} from broker {}: {}", name_.topic, name_.partition, leader_,
+                             done.error().describe());
+  }
   follower_state_->on_update_failed(requested, done.error().code(), high_watermark_);
 }
 
@@ -47,7 +59,11 @@ Task<Result<void>> Partition::update_log(LogUpdate update) {
   const LogChange& change = update.change;
   if (change.truncate_to) WEIR_CO_CHECK(co_await truncate(*change.truncate_to, false));
   if (change.restart_at) WEIR_CO_CHECK(co_await truncate(*change.restart_at, true));
-  if (!update.records.empty()) WEIR_CO_CHECK(log_.append_replicated(std::move(update.records), leader_epoch_));
+  if (!update.records.empty()) {
+    // Coordinators write to the disk reserve on the leader, so the followers that they wait for must do the same.
+    const bool may_use_reserve = is_required_follower() && is_coordinator_topic(name_.topic);
+    WEIR_CO_CHECK(log_.append_replicated(std::move(update.records), leader_epoch_, may_use_reserve));
+  }
   if (change.high_watermark) raise_high_watermark(*change.high_watermark);
   if (change.log_start) WEIR_CO_CHECK(co_await log_.advance_start_offset(*change.log_start, high_watermark_));
   co_return Result<void>();

@@ -35,8 +35,8 @@ Result<AppendResult> Log::append(SharedBytes batch, const AppendInfo& info) { re
 std::optional<TransactionGuard> Log::guard_transaction(const TransactionOpening& opening, TimestampMs now) {
   return core_->producers().guard(opening, now);
 }
-Result<Offset> Log::append_replicated(SharedBytes batches, LeaderEpoch current) {
-  return core_->append_replicated(std::move(batches), current);
+Result<Offset> Log::append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve) {
+  return core_->append_replicated(std::move(batches), current, may_use_reserve);
 }
 
 void Log::begin_epoch(LeaderEpoch epoch) { core_->epochs().assign(epoch, core_->context().offsets.end); }
@@ -51,6 +51,7 @@ Offset Log::oldest_segment() const { return core_->segments().first_base_offset(
 const std::string& Log::path() const { return core_->context().path(); }
 LeaderEpoch Log::latest_epoch() const { return core_->epochs().cache().latest(); }
 const std::optional<Error>& Log::failure() const { return core_->context().status.failure(); }
+bool Log::is_disk_full() const { return core_->context().services.directory.is_full(); }
 
 Task<Result<void>> Log::written(Offset offset, Deadline deadline) {
   return ask([=](Core& core) { return core.writer().wait_written(offset, deadline); });

@@ -152,8 +152,8 @@ class Log {
   // Queues whole batches that the leader of epoch `current` sent, byte for byte with its offsets and epochs, and returns the new
   // end_offset(). Offsets rise, with gaps where the leader's log has some; sequences of producers are noted and not checked.
   // Errors, which leave no trace of any of them: kCorruptMessage (cut short, a wrong CRC, offsets that go back, or an epoch above
-  // `current`), kKafkaStorageError as above.
-  Result<Offset> append_replicated(SharedBytes batches, LeaderEpoch current);
+  // `current`), kKafkaStorageError as above. With `may_use_reserve`, only a disk without any space rejects them.
+  Result<Offset> append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve = false);
 
   // Notes that leadership in `epoch` begins at end_offset(): what a new leader does before it serves, so that questions about
   // the epoch are answered before its first record.
@@ -169,6 +169,7 @@ class Log {
   const std::string& path() const;
   LeaderEpoch latest_epoch() const; // of the newest batch, kNoLeaderEpoch in an empty log
   const std::optional<Error>& failure() const;
+  bool is_disk_full() const;        // see LogDirectory::is_full()
 
   // Resolve when every offset below `offset` is written, or durable; durable() asks for a flush where none is under way.
   // Errors: kKafkaStorageError, kDeadlineExceeded.

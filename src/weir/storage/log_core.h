@@ -44,7 +44,7 @@ class Log::Core final {
   void start_empty();
 
   Result<AppendResult> append(SharedBytes batch, const AppendInfo& info);
-  Result<Offset> append_replicated(SharedBytes batches, LeaderEpoch current);
+  Result<Offset> append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve);
   Task<Result<void>> advance_start_offset(Offset offset, Offset high_watermark, Deadline deadline);
   Task<Result<int>> apply_retention(Offset high_watermark, TimestampMs now);
   Task<Result<void>> truncate_to(Offset offset);

@@ -78,6 +78,8 @@ class LogDirectory {
   void note_stalled(const Error& cause);
   void note_going_on();
   int stalled() const { return stalled_; }
+  // Whether records from clients are rejected for lack of space.
+  bool is_full() const { return below_reserve_ || refused_ || stalled_ > 0; }
 
   // nullptr where recovery points are not kept (the quorum's log, tests).
   RecoveryPointWriter* recovery_points = nullptr;

@@ -74,6 +74,7 @@ struct DirectoryInfo {
   int64_t previous_broker_epoch = -1;  // of .kafka_cleanshutdown; -1 when unknown or not clean
   bool has_lost_records = false;       // load() found a log that ends below its high watermark
   std::optional<Error> failure;        // offline
+  bool is_full = false;                // records from clients are rejected for lack of space
 };
 
 class LogManager {

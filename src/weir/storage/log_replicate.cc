@@ -30,11 +30,11 @@ Result<void> check_replicated(ByteView batches, Offset end, LeaderEpoch current)
 
 }  // namespace
 
-Result<Offset> Log::Core::append_replicated(SharedBytes batches, LeaderEpoch current) {
+Result<Offset> Log::Core::append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve) {
   WEIR_CHECK(check_appendable());
   if (writer_.is_stalled()) return fail(writer_.stalled_error());
   WEIR_CHECK(check_replicated(batches.view(), context_.offsets.end, current));
-  WEIR_CHECK(reserve_space(batches.size()));
+  if (!may_use_reserve) WEIR_CHECK(reserve_space(batches.size()));
   const TimestampMs now = context_.wall_ms();
   record::Batches rest(batches.view());
   for (;;) {

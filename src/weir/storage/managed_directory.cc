@@ -32,9 +32,13 @@ ManagedDirectory::ManagedDirectory(runtime::Environment& environment, const LogM
 }
 
 DirectoryInfo ManagedDirectory::info() const {
-  return {
-      path(),           properties_.directory_id, previous_shutdown_.found, previous_shutdown_.broker_epoch, has_lost_records_,
-      health_.failure()};
+  return {path(),
+          properties_.directory_id,
+          previous_shutdown_.found,
+          previous_shutdown_.broker_epoch,
+          has_lost_records_,
+          health_.failure(),
+          health_.is_full()};
 }
 
 std::string ManagedDirectory::path_of(const TopicPartition& partition) const {

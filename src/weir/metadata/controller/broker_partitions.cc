@@ -89,6 +89,28 @@ void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uu
   });
 }
 
+void remove_full_replicas(Draft& draft, BrokerId broker) {
+  const auto topics = draft.image().topics_by_id;
+  for (const auto& [id, topic] : topics) {
+    std::optional<PartitionRules> known;
+    for (const auto& [index, partition] : topic->partitions) {
+      if (partition->isr.size() < 2 || !is_listed(partition->isr, broker)) continue;
+      const PartitionRules& rules = known ? *known : known.emplace(partition_rules(draft.context(), *topic));
+      const auto has_space = [&](BrokerId other) {
+        return !rules.is_full(*partition, other) && rules.is_acceptable_leader(*partition, other);
+      };
+      if (!rules.is_full(*partition, broker) || std::ranges::none_of(partition->isr, has_space)) continue;
+      PartitionUpdate update;
+      if (static_cast<int64_t>(partition->isr.size()) > rules.min_insync_replicas) {
+        update = isr_without(*partition, broker);
+        // Within an epoch, the leader waits for a replica that was caught up recently, and proposes to add it again.
+        update.bump_leader_epoch = true;
+      }
+      if (auto change = change_partition(rules, id, index, *partition, update)) draft.add(std::move(*change));
+    }
+  }
+}
+
 void elect_missing_leaders(Draft& draft, BrokerId unfencing) {
   change_where(draft, kNoBroker, unfencing, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
     if (partition.leader != kNoBroker || (unfencing != kNoBroker && !is_listed(partition.replicas, unfencing)))

@@ -20,6 +20,9 @@ enum class RemovalReason : uint8_t {
 void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason);
 // Like remove_from_partitions(), but only for the broker's replicas in `directories`.
 void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uuid>& directories);
+// Handles the broker's replicas in full log directories, for partitions that have an in-sync replica with space. The leadership
+// moves to that replica, and the full one leaves the ISR unless the ISR would fall below min.insync.replicas.
+void remove_full_replicas(Draft& draft, BrokerId broker);
 // Elects leaders for leaderless partitions, treating the broker `unfencing` as unfenced.
 void elect_missing_leaders(Draft& draft, BrokerId unfencing = kNoBroker);
 

@@ -70,6 +70,8 @@ class BrokerSessions {
   std::vector<ExpiredSession> expire_sessions(MonoTime now);
   MonoTime wake_at() const;  // time of the next expiry; kFarFuture if no session is open
 
+  const FullDirectories& full_directories() const { return full_; }
+
  private:
   struct Session {
     BrokerEpoch epoch = kNoBrokerEpoch;
@@ -94,6 +96,7 @@ class BrokerSessions {
   bool all_brokers_have_applied(const MetadataImage& image, Offset offset) const;
 
   Duration timeout_;
+  FullDirectories full_;
   std::map<BrokerId, Session> sessions_;  // one for each broker seen in this leader epoch
 };
 

@@ -17,6 +17,7 @@ ClusterControl::ClusterControl(runtime::Environment& environment, WriteQueue& wr
 void ClusterControl::activate(BrokerId restarted) {
   WEIR_ASSERT(!is_active_ && !writes_.failure());
   sessions_.begin(*writes_.pending(), environment_.executor.now(), restarted);
+  writes_.set_full_directories(sessions_.full_directories());
   is_active_ = true;
 }
 

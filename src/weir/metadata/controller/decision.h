@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/metadata/controller/full_directories.h"
 #include "weir/metadata/image.h"
 #include "weir/metadata/records.h"
 #include "weir/metadata/topic_config.h"
@@ -25,6 +26,7 @@ struct ControllerContext {
   runtime::Random& random;
   Offset next_offset;  // of the first record decided here
   TimestampMs wall_ms = 0;
+  const FullDirectories* full = nullptr;  // null if no directory is known to be full
 
   ConfigContext configs() const { return {image, fixed, node}; }
 };

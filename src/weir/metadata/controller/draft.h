@@ -18,7 +18,9 @@ class Draft {
 
   // Returns the image with all added records applied. References into the image are valid until the next add().
   const MetadataImage& image() const { return delta_.after(); }
-  ControllerContext context() const { return {image(), context_.fixed, context_.node, context_.random, next_offset()}; }
+  ControllerContext context() const {
+    return {image(), context_.fixed, context_.node, context_.random, next_offset(), context_.wall_ms, context_.full};
+  }
   // Returns the offset that the next record will have.
   Offset next_offset() const { return Offset(context_.next_offset.value() + static_cast<int64_t>(records_.size())); }
 

@@ -28,6 +28,8 @@ class BrokerSessions::Heartbeat {
     } else {
       when_unfenced();
     }
+    // On every such heartbeat, because another replica may have caught up since the last one.
+    if (!request_.weir_full_log_dirs.empty() && !broker().fenced) remove_full_replicas(draft_, request_.broker_id);
     response_.is_fenced = broker().fenced;
     return {std::move(draft_).take(), response_, false};
   }
@@ -122,7 +124,10 @@ Result<Decision<protocol::BrokerHeartbeatResponse>> BrokerSessions::heartbeat(co
   session.disconnected_at.reset();
   session.grace_deadline.reset();
   session.applied_offset = std::max(session.applied_offset, request.current_metadata_offset);
-  return Heartbeat(*this, session, context, request).decide();
+  full_.set(request.broker_id, request.weir_full_log_dirs);
+  ControllerContext current = context;
+  current.full = &full_;
+  return Heartbeat(*this, session, current, request).decide();
 }
 
 }  // namespace weir::metadata

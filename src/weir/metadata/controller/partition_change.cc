@@ -85,7 +85,10 @@ class NextState {
   bool is_acceptable_leader(BrokerId id) const { return id != update_.unclean_restart && rules_.is_acceptable_leader(now_, id); }
 
   BrokerId complete_leader() const {
-    const auto fits = [&](BrokerId id) { return is_complete(id) && is_acceptable_leader(id); };
+    const auto qualifies = [&](BrokerId id) { return is_complete(id) && is_acceptable_leader(id); };
+    const auto has_space = [&](BrokerId id) { return qualifies(id) && !rules_.is_full(now_, id); };
+    const bool any_has_space = std::ranges::any_of(next_.replicas, has_space);
+    const auto fits = [&](BrokerId id) { return any_has_space ? has_space(id) : qualifies(id); };
     if (update_.election == Election::kPreferred && fits(next_.replicas.front())) return next_.replicas.front();
     if (fits(now_.leader)) return now_.leader;
     const auto found = std::ranges::find_if(next_.replicas, fits);
@@ -185,9 +188,17 @@ bool PartitionRules::is_acceptable_leader(const Partition& partition, BrokerId i
          has_directory(*broker, partition.directories.at(static_cast<size_t>(at - partition.replicas.begin())));
 }
 
+bool PartitionRules::is_full(const Partition& partition, BrokerId id) const {
+  const Broker* broker = image.broker(id);
+  if (full == nullptr || broker == nullptr) return false;
+  const auto at = std::ranges::find(partition.replicas, id);
+  if (at == partition.replicas.end()) return full->is_full(*broker);
+  return full->is_full(*broker, partition.directories.at(static_cast<size_t>(at - partition.replicas.begin())));
+}
+
 PartitionRules partition_rules(const ControllerContext& context, const Topic& topic) {
   const ConfigMap& overrides = context.image.topic_config(topic.name);
-  PartitionRules rules{.image = context.image};
+  PartitionRules rules{.image = context.image, .full = context.full};
   rules.min_insync_replicas = effective_topic_number(context.configs(), overrides, "min.insync.replicas");
   rules.unclean_election = effective_topic_number(context.configs(), overrides, "unclean.leader.election.enable") != 0;
   return rules;

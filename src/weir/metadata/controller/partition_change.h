@@ -9,6 +9,8 @@
 // - if the ELR is empty too, the last known leader;
 // - if unclean elections are allowed, any replica.
 //
+// Under the first three rules, a replica in a full log directory leads only if no other replica qualifies.
+//
 // A leader chosen by one of the last two rules may be missing committed records, so it becomes the only ISR member, in the
 // RECOVERING state.
 //
@@ -55,8 +57,11 @@ struct PartitionRules {
   bool unclean_election = false;
   BrokerId fencing = kNoBroker;    // treated as fenced, regardless of the image
   BrokerId unfencing = kNoBroker;  // treated as unfenced
+  const FullDirectories* full = nullptr;
 
   bool is_acceptable_leader(const Partition& partition, BrokerId broker) const;
+  // Whether the broker's replica is in a full log directory.
+  bool is_full(const Partition& partition, BrokerId broker) const;
 };
 PartitionRules partition_rules(const ControllerContext& context, const Topic& topic);
 

@@ -54,7 +54,7 @@ const ImageRef& WriteQueue::pending() const {
 ConfigContext WriteQueue::configs() const { return {*pending(), static_config_, node_}; }
 
 ControllerContext WriteQueue::context() const {
-  return {*pending(), static_config_, node_, environment_.random, quorum_.next_offset(), environment_.clock.wall_ms()};
+  return {*pending(), static_config_, node_, environment_.random, quorum_.next_offset(), environment_.clock.wall_ms(), full_};
 }
 
 bool WriteQueue::is_registration_committed(BrokerId broker) const {

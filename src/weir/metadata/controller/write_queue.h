@@ -43,6 +43,8 @@ class WriteQueue {
   const ImageRef& pending() const;
   ConfigContext configs() const;
   ControllerContext context() const;
+  // `full` becomes part of each context(), and must outlive its use.
+  void set_full_directories(const FullDirectories& full) { full_ = &full; }
   // Whether `broker` is registered and no uncommitted change affects its registration.
   bool is_registration_committed(BrokerId broker) const;
 
@@ -69,6 +71,7 @@ class WriteQueue {
   const BrokerId node_;
 
   ImageRef pending_;  // null before start()
+  const FullDirectories* full_ = nullptr;
   std::optional<Error> failure_;
   uint64_t appends_started_ = 0;
   uint64_t appends_completed_ = 0;  // appends that were committed and published, or that failed
