@@ -34,6 +34,7 @@ struct Session {
   std::string principal = auth::Principal().text();  // whom access rules are for
   bool by_token = false;                    // logged in with a delegation token
   bool is_this_node = false;                // a part of this process or another node of the cluster, which may everything
+  bool is_assigning = false;                // a classic group's leader, between its JoinGroup and its SyncGroup
   std::shared_ptr<QuotaAccounts> accounts;  // once something was charged to its client
 };
 

@@ -4,6 +4,7 @@
 //   A named unknown topic is created when the client and auto.create.topics.enable allow it; this answer still says
 //   UNKNOWN_TOPIC_OR_PARTITION, the client asks again. An impossible name: INVALID_TOPIC_EXCEPTION. Of internal topics only
 //   __consumer_offsets is made, by the coordinator.
+//   A group leader that is computing an assignment gets the new topic's partitions instead (decision 30).
 //   Fenced brokers are left out; a leader that this listener cannot show: LISTENER_NOT_FOUND (6+), LEADER_NOT_AVAILABLE.
 #include <set>
 
@@ -28,6 +29,8 @@ using TopicAnswer = MetadataResponse::MetadataResponseTopic;
 constexpr int16_t kFirstVersionWithAutoCreateFlag = 4;
 constexpr int16_t kFirstVersionWithListenerNotFound = 6;
 constexpr int16_t kFirstVersionByTopicId = 12;
+constexpr Duration kNewTopicWaitMax = 2s;
+constexpr Duration kNewTopicPollInterval = 5ms;
 
 void add_partitions(const HandlerContext& context, const metadata::Topic& topic, TopicAnswer& answer) {
   const metadata::MetadataImage& image = context.image();
@@ -62,7 +65,7 @@ Task<protocol::CreateTopicsResponse> ask_to_create(HandlerContext& context, cons
 }
 
 // The name is legal and the topic does not exist: have it made, as one of the broker's defaults. An internal one is its
-// coordinator's alone to make.
+// coordinator's alone to make. Returns kNone if the controller has the topic now.
 Task<ErrorCode> create_automatically(HandlerContext& context, std::string name) {
   if (name == kOffsetsTopic) co_await context.services().groups.ensure_topic();
   if (is_internal_topic(name)) co_return ErrorCode::kUnknownTopicOrPartition;
@@ -87,9 +90,20 @@ Task<ErrorCode> create_automatically(HandlerContext& context, std::string name) 
     const protocol::CreateTopicsResponse created = co_await audit::audited(context, create, &ask_to_create);
     error = error_of(created);
   }
+  if (error == ErrorCode::kNone || error == ErrorCode::kTopicAlreadyExists) co_return ErrorCode::kNone;
   if (error == ErrorCode::kInvalidTopicException) co_return error;
   if (error == ErrorCode::kInvalidReplicationFactor) co_return error;
   co_return ErrorCode::kUnknownTopicOrPartition;
+}
+
+// Waits until this broker's metadata has a topic that the controller has created.
+Task<void> wait_for_new_topic(HandlerContext& context, std::string name) {
+  const MonoTime latest = context.now() + kNewTopicWaitMax;
+  while (context.image().topic(name) == nullptr && context.now() < latest) {
+    const Result<void> slept =
+        co_await runtime::sleep_until(context.executor(), context.now() + kNewTopicPollInterval, context.request().stop);
+    if (!slept) co_return;
+  }
 }
 
 bool may_describe(const HandlerContext& context, std::string_view topic) {
@@ -135,6 +149,13 @@ Task<TopicAnswer> answer_topic(HandlerContext& context, const MetadataRequest& r
   } else if (may_create) {
     error = co_await create_automatically(context, *wanted.name);
   }
+  if (error == ErrorCode::kNone && context.request().session->is_assigning) {
+    co_await wait_for_new_topic(context, *wanted.name);
+    topic = context.image().topic(*wanted.name);
+    if (topic != nullptr) co_return describe(context, request, *topic);
+    error = ErrorCode::kLeaderNotAvailable;  // the leader retries, whereas it would assign nothing of an unknown topic
+  }
+  if (error == ErrorCode::kNone) error = ErrorCode::kUnknownTopicOrPartition;
   co_return unknown(context, request, wanted.name, kZeroUuid, error);
 }
 

@@ -32,6 +32,7 @@ Task<protocol::JoinGroupResponse> join_group(HandlerContext& context, const prot
   event.visibility = &visibility;
   coordinator::group::JoinReply reply =
       co_await context.services().groups.join(request.group_id, std::move(event), context.request().stop);
+  context.request().session->is_assigning = reply.error == ErrorCode::kNone && reply.leader == reply.member_id;
   protocol::JoinGroupResponse response;
   response.error_code = reply.error;
   response.generation_id = reply.generation;

@@ -11,6 +11,7 @@ constexpr int16_t kFirstSyncWithProtocol = 5;
 }  // namespace
 
 Task<protocol::SyncGroupResponse> sync_group(HandlerContext& context, const protocol::SyncGroupRequest& request) {
+  context.request().session->is_assigning = false;
   protocol::SyncGroupResponse response;
   if (context.version() >= kFirstSyncWithProtocol && (!request.protocol_type || !request.protocol_name)) {
     response.error_code = ErrorCode::kInconsistentGroupProtocol;
