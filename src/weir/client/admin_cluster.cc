@@ -138,14 +138,24 @@ Task<Result<void>> ClusterAdmin::reassign_batch(std::vector<Placement> assignmen
   co_return Result<void>();
 }
 
-Task<Result<size_t>> ClusterAdmin::count_reassignments(Patience patience) {
+Task<Result<std::vector<Reassignment>>> ClusterAdmin::reassignments(Patience patience) {
   protocol::ListPartitionReassignmentsRequest request;
   request.topics.reset();
   request.timeout_ms = kMoveTimeoutMs;
   WEIR_CO_TRY(const auto response, co_await call_controller(cluster_, std::move(request), patience));
-  size_t count = 0;
-  for (const auto& topic : response.topics) count += topic.partitions.size();
-  co_return count;
+  std::vector<Reassignment> running;
+  for (const auto& topic : response.topics) {
+    for (const auto& partition : topic.partitions) {
+      running.push_back({{topic.name, partition.partition_index, partition.replicas}, partition.adding_replicas});
+      for (const BrokerId removed : partition.removing_replicas) std::erase(running.back().target.replicas, removed);
+    }
+  }
+  co_return running;
+}
+
+Task<Result<size_t>> ClusterAdmin::count_reassignments(Patience patience) {
+  WEIR_CO_TRY(const std::vector<Reassignment> running, co_await reassignments(patience));
+  co_return running.size();
 }
 
 Task<Result<void>> ClusterAdmin::elect_preferred_leaders(Patience patience) {

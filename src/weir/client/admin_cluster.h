@@ -47,6 +47,12 @@ struct Placement {
   friend bool operator==(const Placement&, const Placement&) = default;
 };
 
+// A reassignment in progress.
+struct Reassignment {
+  Placement target;
+  std::vector<BrokerId> adding;  // the replicas of `target` that are new
+};
+
 class ClusterAdmin {
  public:
   static constexpr size_t kMovesPerRequestMax = 1000;
@@ -58,6 +64,7 @@ class ClusterAdmin {
   Task<Result<QuorumState>> quorum(Patience patience);
   // Starts the reassignments and returns once the controller has accepted them all. Those accepted before an error continue.
   Task<Result<void>> reassign(std::vector<Placement> assignments, Patience patience);
+  Task<Result<std::vector<Reassignment>>> reassignments(Patience patience);
   // Returns the number of partitions being reassigned.
   Task<Result<size_t>> count_reassignments(Patience patience);
   // Elects the preferred leader of every partition whose preferred leader is in the ISR.

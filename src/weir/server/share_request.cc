@@ -45,9 +45,14 @@ bool may_read_topic_id(const HandlerContext& context, Uuid topic) {
   return found == nullptr || context.may(security::Operation::kRead, security::topic(found->name));
 }
 
-Result<void> check_empty_share_group(const HandlerContext& context, const std::string& group) {
+Result<void> check_empty_share_group(const HandlerContext& context, const std::string& group, bool may_be_new) {
   if (!share_groups_enabled(context)) return fail(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled));
-  WEIR_TRY(const coordinator::share::ShareGroup* const found, context.services().groups.share_groups().find(group));
+  if (group.empty()) return fail(ErrorCode::kInvalidGroupId);
+  WEIR_TRY(const coordinator::GroupEntry* const entry, context.services().groups.find(group));
+  if (entry == nullptr && may_be_new) return {};
+  if (entry == nullptr) return fail(ErrorCode::kGroupIdNotFound, fmt::format("Group {} not found.", group));
+  const auto* const found = coordinator::group_as<coordinator::share::ShareGroup>(entry);
+  if (found == nullptr) return fail(ErrorCode::kGroupIdNotFound, fmt::format("Group {} is not a share group.", group));
   if (found->member_count() > 0) return fail(ErrorCode::kNonEmptyGroup, fmt::format("Group {} is not empty.", group));
   return {};
 }
@@ -79,7 +84,8 @@ Task<std::vector<Error>> acknowledge_all(HandlerContext& context, const coordina
       continue;
     }
     if (has_renewals(acks[i]) && (!is_renewal || !(*shared)->settings().may_renew)) {
-      end(Error(ErrorCode::kInvalidRequest, "RENEW acknowledgements require IsRenewAck and a group that allows lock renewal"));
+      end(is_renewal ? Error(ErrorCode::kInvalidRecordState, "Renewing acquisition locks is not enabled for the group.")
+                     : Error(ErrorCode::kInvalidRequest, "RENEW acknowledgements require IsRenewAck"));
       continue;
     }
     auto save = (*shared)->acknowledge(session.holder, acks[i].batches);

@@ -18,9 +18,9 @@ inline constexpr std::string_view kShareGroupsDisabled = "Share groups are not e
 // True if the caller has READ on the topic, or the topic ID is unknown.
 bool may_read_topic_id(const HandlerContext& context, Uuid topic);
 
-// Checks that `group` is an empty share group. Errors: kUnsupportedVersion, kGroupIdNotFound, kNonEmptyGroup, and coordinator
-// errors.
-Result<void> check_empty_share_group(const HandlerContext& context, const std::string& group);
+// Checks that `group` is an empty share group or, if `may_be_new`, does not exist. Errors: kUnsupportedVersion, kInvalidGroupId,
+// kGroupIdNotFound, kNonEmptyGroup, and coordinator errors.
+Result<void> check_empty_share_group(const HandlerContext& context, const std::string& group, bool may_be_new);
 
 // The acknowledgements for one partition. They point into the request.
 struct PartitionAcks {

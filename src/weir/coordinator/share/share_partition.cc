@@ -28,16 +28,22 @@ struct SharePartition::Acquisition {
   MonoTime lock_deadline;
   int64_t taken = 0;
   bool is_done = false;
+  bool is_range_full = false;
   std::vector<Acquired> ranges;
 
   int64_t room() const { return acquire_params.is_strict_limit ? acquire_params.records_max - taken : INT64_MAX; }
+  void begin_batch() {
+    is_range_full = !acquire_params.is_strict_limit && acquire_params.batch_size > 0 && !ranges.empty() &&
+                    records_in(ranges.back().first, ranges.back().last) >= acquire_params.batch_size;
+  }
   void add(Offset first, Offset last, int16_t deliveries) {
     taken += records_in(first, last);
     const bool is_contiguous = !ranges.empty() && ranges.back().last.next() == first && ranges.back().deliveries == deliveries;
-    if (is_contiguous)
+    if (is_contiguous && !is_range_full)
       ranges.back().last = last;
     else
       ranges.push_back({first, last, deliveries});
+    is_range_full = false;
   }
 };
 
@@ -169,6 +175,7 @@ std::vector<Acquired> SharePartition::acquire(const AcquireParams& acquire_param
     if (acquisition.is_done || acquisition.taken >= acquire_params.records_max || is_full) break;
     const Offset begin = std::max(batch.first, next);
     complete_available(next, begin.prev());
+    acquisition.begin_batch();
     if (batch.is_deliverable)
       acquire_range(acquisition, begin, batch.last);
     else

@@ -94,11 +94,13 @@ struct PlantedBugs {
 
 class SharePartition {
  public:
-  // Acquires at most `records_max` records if `is_strict_limit`; otherwise completes the batch that reaches the limit.
+  // Acquires at most `records_max` records if `is_strict_limit`; otherwise completes the batch that reaches the limit, and
+  // ends each acquired range at the first batch boundary at which it has `batch_size` records.
   struct AcquireParams {
     Holder holder = kNoHolder;
     int32_t records_max = 500;
     bool is_strict_limit = false;
+    int32_t batch_size = 0;  // 0 or less: ranges are not split
   };
 
   // Restores the saved state. Without batches, all records from `start` on are available.

@@ -20,6 +20,19 @@ bool is_fenced(ErrorCode code) {
 
 }  // namespace
 
+Result<replication::PartitionRef> find_led_partition(const ShareServices& services, const ShareKey& key) {
+  replication::PartitionRef partition = services.partitions.find(key.topic, key.partition);
+  if (partition) {
+    WEIR_CHECK(partition->check_leader(kNoLeaderEpoch));
+    return partition;
+  }
+  const metadata::Topic* const topic = services.metadata.image()->topic(key.topic);
+  if (topic == nullptr) return fail(ErrorCode::kUnknownTopicId);
+  const ErrorCode code = services.partitions.absence(key.topic, key.partition);
+  const bool is_elsewhere = code == ErrorCode::kUnknownTopicOrPartition && topic->partition(key.partition) != nullptr;
+  return fail(is_elsewhere ? ErrorCode::kNotLeaderOrFollower : code);
+}
+
 SharePartitionDriver::SharePartitionDriver(ShareServices services, runtime::TaskGroup& tasks, ShareKey key, LeaderEpoch epoch,
                                            PlantedBugs planted)
     : services_(services), tasks_(tasks), key_(std::move(key)), epoch_(epoch), planted_(planted) {}
@@ -35,9 +48,7 @@ GroupSettings SharePartitionDriver::settings() const {
 
 Result<replication::PartitionRef> SharePartitionDriver::leader_partition() {
   if (is_closed()) return fail(close_reason_);
-  replication::PartitionRef partition = services_.partitions.find(key_.topic, key_.partition);
-  if (!partition) return fail(services_.partitions.absence(key_.topic, key_.partition));
-  WEIR_CHECK(partition->check_leader(kNoLeaderEpoch));
+  WEIR_TRY(replication::PartitionRef partition, find_led_partition(services_, key_));
   if (partition->leader_epoch() != epoch_) return fail(ErrorCode::kNotLeaderOrFollower);
   if (std::exchange(watched_, &*partition) != &*partition || !replication::PartitionWatch::is_linked()) {
     replication::PartitionWatch::unlink();
@@ -122,8 +133,10 @@ Task<Result<void>> SharePartitionDriver::read_and_acquire(const FetchParams& par
     if (!fetched) co_return fail(fetched.error());
     if (fetched->slices.empty()) break;
     WEIR_CO_TRY(const FetchedBatches read, parse_batches(*fetched));
-    const SharePartition::AcquireParams acquire_params{
-        .holder = params.holder, .records_max = params.records_max, .is_strict_limit = params.is_strict_limit};
+    const SharePartition::AcquireParams acquire_params{.holder = params.holder,
+                                                       .records_max = params.records_max,
+                                                       .is_strict_limit = params.is_strict_limit,
+                                                       .batch_size = params.batch_size};
     result.acquired = state_->acquire(acquire_params, *from, read.batches, current.limits, now());
     save_if_needed();  // records over the delivery limit were archived
     result.records = bytes_of(read, fetched->slices, result.acquired);

@@ -31,6 +31,10 @@ struct ShareServices {
   BrokerId self;
 };
 
+// Returns the partition of `key` if this broker leads it. Errors: kUnknownTopicId, kUnknownTopicOrPartition (the topic has no
+// such partition), kNotLeaderOrFollower (also on a broker without a replica), kKafkaStorageError.
+Result<replication::PartitionRef> find_led_partition(const ShareServices& services, const ShareKey& key);
+
 // A fetch request that waits for records from several partitions. A partition wakes one waiter at a time, which must either fetch
 // or wake the next.
 struct Waiter {
@@ -56,6 +60,7 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
     Holder holder = kNoHolder;
     int32_t records_max = 500;
     bool is_strict_limit = false;
+    int32_t batch_size = 0;
     size_t bytes_max = 0;
     bool at_least_one_batch = false;
   };

@@ -71,9 +71,7 @@ Task<void> SharePartitionManager::evict_group(SharePartitionManager* self, std::
 
 Result<SharePartitionManager::Ref> SharePartitionManager::find(const ShareKey& key) {
   if (resigned_) return fail(ErrorCode::kNotLeaderOrFollower);
-  const replication::PartitionRef partition = services_.partitions.find(key.topic, key.partition);
-  if (!partition) return fail(services_.partitions.absence(key.topic, key.partition));
-  WEIR_CHECK(partition->check_leader(kNoLeaderEpoch));
+  WEIR_TRY(const replication::PartitionRef partition, find_led_partition(services_, key));
   Ref& known = partitions_[key];
   if (known && !known->is_closed() && known->epoch() == partition->leader_epoch()) return known;
   if (known) known->close(ErrorCode::kNotLeaderOrFollower);

@@ -14,6 +14,7 @@
 #include "weir/metadata/topic_config.h"
 #include "weir/protocol/create_topics.h"
 #include "weir/protocol/metadata.h"
+#include "weir/runtime/wait_queue.h"
 #include "weir/server/audit/audited.h"
 #include "weir/server/cluster_operations.h"
 #include "weir/server/handlers/handlers.h"

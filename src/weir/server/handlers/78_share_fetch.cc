@@ -3,6 +3,8 @@
 // - Waits up to max_wait_ms for an available record. min_bytes does not extend the wait, because the acquisition locks are
 //   already running.
 // - max_records is rounded up to whole batches, or met exactly with share_acquire_mode 1 (version 2).
+// - batch_size splits the acquired ranges at batch boundaries. It has no effect with share_acquire_mode 1.
+// - A broker that does not lead a partition returns NOT_LEADER_OR_FOLLOWER and the leader; a deleted topic is UNKNOWN_TOPIC_ID.
 // - is_renew_ack (version 2) renews locks and fetches nothing; all fetch limits must then be 0.
 // - The response lists the partitions with records, errors or acknowledgements, and those new to the session.
 #include <deque>
@@ -105,6 +107,7 @@ class ShareFetchPass {
     const share::SharePartitionDriver::FetchParams limits{.holder = session_.holder,
                                                           .records_max = request_.max_records - records_,
                                                           .is_strict_limit = request_.share_acquire_mode == kExactRecords,
+                                                          .batch_size = request_.batch_size,
                                                           .bytes_max = room,
                                                           .at_least_one_batch = bytes_ == 0};
     WEIR_CO_TRY(row.taken, co_await row.shared->fetch(limits));

@@ -2,8 +2,8 @@
 // persisted.
 // - It uses the ShareFetch session and cannot open one. Epoch -1 closes the session and releases the member's records.
 // - One type per batch or per record: 0 gap, 1 accept, 2 release, 3 reject, 4 renew (version 2, with is_renew_ack).
-// - Errors are per partition: INVALID_REQUEST (never acquired), INVALID_RECORD_STATE (not held by the member, or the lock
-//   expired).
+// - Errors are per partition: INVALID_REQUEST (never acquired), INVALID_RECORD_STATE (not held by the member, the lock
+//   expired, or the group does not allow renewal), UNKNOWN_TOPIC_ID, NOT_LEADER_OR_FOLLOWER with the leader.
 #include "weir/protocol/share_acknowledge.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/share_request.h"

@@ -1,6 +1,6 @@
 // DescribeShareGroupOffsets 0-1: returns a share group's start offset in each partition and, from version 1, its lag.
-// - A null topic list means all topics of the group. The offset is -1 for a partition that was never consumed.
-// - GROUP_ID_NOT_FOUND for a group; UNKNOWN_TOPIC_OR_PARTITION for a partition.
+// - A null topic list means all topics of the group. Only such a request must be sent to the group's coordinator.
+// - The offset is -1, without an error, for a partition that was never consumed, also if the group or topic does not exist.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/coordinator/share/persister.h"
 #include "weir/protocol/describe_share_group_offsets.h"
@@ -56,13 +56,18 @@ Task<void> describe_one(HandlerContext* context, coordinator::share::ShareKey ke
   if (end) row->lag = std::max<int64_t>(0, *end - state->start - state->delivery_complete_count);
 }
 
-// The requested topics, or all topics of the group.
-std::vector<DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestTopic> wanted_topics(
-    const DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestGroup& requested,
-    const coordinator::share::GroupState& group) {
+// The requested topics, or all existing topics of the group.
+Result<std::vector<DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestTopic>> wanted_topics(
+    const HandlerContext& context, const DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestGroup& requested) {
+  if (!share_groups_enabled(context)) return fail(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled));
   if (requested.topics) return *requested.topics;
   std::vector<DescribeShareGroupOffsetsRequest::DescribeShareGroupOffsetsRequestTopic> all;
-  for (const auto& [id, topic] : group.initialized) all.push_back({.topic_name = topic.name, .partitions = topic.partitions});
+  WEIR_TRY(const coordinator::GroupEntry* const entry, context.services().groups.find(requested.group_id));
+  const auto* const group = coordinator::group_as<coordinator::share::ShareGroup>(entry);
+  if (group == nullptr) return all;
+  for (const auto& [id, topic] : group->group().initialized) {
+    if (context.image().topic(id) != nullptr) all.push_back({.topic_name = topic.name, .partitions = topic.partitions});
+  }
   return all;
 }
 
@@ -76,15 +81,14 @@ Task<DescribeShareGroupOffsetsResponse> describe_share_group_offsets(HandlerCont
   for (const auto& requested : request.groups) {
     auto& result = response.groups.emplace_back();
     result.group_id = requested.group_id;
-    const auto group = context.services().groups.share_groups().find(requested.group_id);
-    if (!group) {
-      result.error_code = group.error().code();
-      result.error_message = error_message_of(group.error());
+    const auto wanted = wanted_topics(context, requested);
+    if (!wanted) {
+      result.error_code = wanted.error().code();
+      result.error_message = error_message_of(wanted.error());
       continue;
     }
-    const auto wanted = wanted_topics(requested, (*group)->group());
-    result.topics.reserve(wanted.size());
-    for (const auto& topic : wanted) {
+    result.topics.reserve(wanted->size());
+    for (const auto& topic : *wanted) {
       const bool is_hidden = !can_describe_topic(context, topic.topic_name);
       if (is_hidden && !requested.topics) continue;
       auto& row = result.topics.emplace_back();
@@ -100,10 +104,7 @@ Task<DescribeShareGroupOffsetsResponse> describe_share_group_offsets(HandlerCont
           access::deny(partition, access::kTopicDenied);
           continue;
         }
-        if (known == nullptr || known->partition(index) == nullptr) {
-          partition.error_code = ErrorCode::kUnknownTopicOrPartition;
-          continue;
-        }
+        if (known == nullptr || known->partition(index) == nullptr) continue;
         asking.spawn(&describe_one, &context, coordinator::share::ShareKey{requested.group_id, known->id, index},
                      topic.topic_name, &partition);
       }

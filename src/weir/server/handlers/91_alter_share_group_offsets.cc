@@ -1,6 +1,7 @@
-// AlterShareGroupOffsets 0: sets the start offsets of an empty share group and discards its delivery state.
+// AlterShareGroupOffsets 0: sets the start offsets of an empty share group and discards its delivery state. A group that does
+// not exist is created.
 //
-// Errors: NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND; UNKNOWN_TOPIC_OR_PARTITION for a partition.
+// Errors: NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND (a group of another type); UNKNOWN_TOPIC_OR_PARTITION for a partition.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/coordinator/share/persister.h"
 #include "weir/protocol/alter_share_group_offsets.h"
@@ -33,7 +34,7 @@ Task<void> alter_one(HandlerContext* context, coordinator::share::ShareKey key, 
 Task<AlterShareGroupOffsetsResponse> alter_share_group_offsets(HandlerContext& context,
                                                                const protocol::AlterShareGroupOffsetsRequest& request) {
   AlterShareGroupOffsetsResponse response;
-  const Result<void> may = check_empty_share_group(context, request.group_id);
+  const Result<void> may = check_empty_share_group(context, request.group_id, /*may_be_new=*/true);
   if (!may) {
     response.error_code = may.error().code();
     response.error_message = error_message_of(may.error());

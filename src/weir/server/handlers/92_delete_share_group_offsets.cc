@@ -1,7 +1,7 @@
 // DeleteShareGroupOffsets 0: deletes an empty share group's state for the given topics, which it then consumes as a new group
 // would.
 //
-// Errors: NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND; UNKNOWN_TOPIC_OR_PARTITION for a topic.
+// Errors: NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND; UNKNOWN_TOPIC_OR_PARTITION for a topic that does not exist or has no offsets.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/delete_share_group_offsets.h"
 #include "weir/server/error_message.h"
@@ -13,7 +13,7 @@ namespace weir::server {
 Task<protocol::DeleteShareGroupOffsetsResponse> delete_share_group_offsets(
     HandlerContext& context, const protocol::DeleteShareGroupOffsetsRequest& request) {
   protocol::DeleteShareGroupOffsetsResponse response;
-  const Result<void> may = check_empty_share_group(context, request.group_id);
+  const Result<void> may = check_empty_share_group(context, request.group_id, /*may_be_new=*/false);
   if (!may) {
     response.error_code = may.error().code();
     response.error_message = error_message_of(may.error());
@@ -26,6 +26,16 @@ Task<protocol::DeleteShareGroupOffsetsResponse> delete_share_group_offsets(
     if (known == nullptr) {
       result.error_code = ErrorCode::kUnknownTopicOrPartition;
       result.error_message = "This server does not host this topic-partition.";
+      continue;
+    }
+    const auto group = context.services().groups.share_groups().find(request.group_id);
+    if (!group) {
+      result.error_code = group.error().code();
+      continue;
+    }
+    if (!(*group)->group().initialized.contains(known->id)) {
+      result.error_code = ErrorCode::kUnknownTopicOrPartition;
+      result.error_message = "There is no offset information to delete.";
       continue;
     }
     result.topic_id = known->id;
