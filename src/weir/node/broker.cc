@@ -261,6 +261,7 @@ Task<Result<void>> Broker::join_cluster() {
   const rpc::Patience patience{Deadline::never(), context_.abort_source.token()};
   membership_ = std::make_unique<metadata::Membership>(context_.named("membership"), metadata, *this);
   services_->membership = membership_.get();
+  cleaner_config_.set_membership(*membership_);
   if (metadata::is_led_by_weir(*metadata.image()) == false) cordon();
   report_directories();
   report_full_directories();

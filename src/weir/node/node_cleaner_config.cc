@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "weir/metadata/membership.h"
 #include "weir/metadata/topic_config.h"
 #include "weir/replication/partition_config.h"
 
@@ -52,6 +53,15 @@ std::optional<storage::CleaningRules> NodeCleanerConfig::rules_of(std::string_vi
   const metadata::ConfigOption& policy = *metadata::find_option(metadata::ConfigScope::kTopic, "cleanup.policy");
   if (!metadata::effective_topic_value(context, overrides, policy).value_or("").contains("compact")) return std::nullopt;
   return replication::partition_config(context, *found).cleaning;
+}
+
+bool NodeCleanerConfig::are_replicas_in_sync(const storage::TopicPartition& partition) const {
+  const metadata::ImageRef image = controller_.metadata().image();
+  const metadata::Topic* const topic = image->topic(std::string_view(partition.topic));
+  const metadata::Partition* const state = topic == nullptr ? nullptr : topic->partition(partition.partition);
+  if (state == nullptr || state->isr.size() < state->replicas.size()) return false;
+  // Without a session, the ISR may have shrunk although the image does not show it.
+  return state->replicas.size() == 1 || (membership_ != nullptr && membership_->has_session());
 }
 
 }  // namespace weir::node

@@ -75,7 +75,7 @@ LogChange FetchPlan::follow_log_start(const FetchOutcome& response, const Follow
 }
 
 LogChange FetchPlan::handle_records(const FetchOutcome& response, const FollowerLog& log, MonoTime now) {
-  LogChange change;
+  LogChange change{.is_accepted = true};
   Offset end = log.end;
   for (const FetchedBatch& batch : response.batches) {
     // A deposed leader can return records that its successor wrote. They are fetched again in the next leader epoch.

@@ -78,6 +78,7 @@ struct LogChange {
   size_t append = 0;                  // the number of batches to append, from the start of the response
   std::optional<Offset> log_start;    // the new log start offset
   std::optional<Offset> high_watermark;
+  bool is_accepted = false;  // the change comes from a successful Fetch response that continues the local log
 };
 
 class FetchPlan {

@@ -33,9 +33,14 @@ LeaderResponse response_of(FetchResponse::PartitionData data) {
 
 }  // namespace
 
-Fetcher::Fetcher(runtime::Environment& environment, PartitionManager& partitions, rpc::Pool& pool, const ReplicaIdentity& self,
-                 BrokerId leader)
-    : environment_(environment), partitions_(partitions), pool_(pool), self_(self), leader_(leader) {}
+Fetcher::Fetcher(runtime::Environment& environment, PartitionManager& partitions, rpc::Pool& pool,
+                 StartOffsetSaver& start_offsets, const ReplicaIdentity& self, BrokerId leader)
+    : environment_(environment),
+      partitions_(partitions),
+      pool_(pool),
+      start_offsets_(start_offsets),
+      self_(self),
+      leader_(leader) {}
 
 void Fetcher::set_endpoint(std::optional<runtime::Endpoint> endpoint) {
   if (endpoint == endpoint_) return;
@@ -156,7 +161,13 @@ void Fetcher::add_to_round(Round& round, const PartitionId& id, PartitionFetchSt
     mark_dirty(id, followed);
     return;
   }
-  if (followed.requested == position) return;
+  const Offset start = partition->saved_start_offset();
+  if (partition->has_unsaved_start_offset()) {
+    start_offsets_.schedule(id);
+    mark_dirty(id, followed);
+  }
+  if (followed.requested == position && followed.reported_start == start && start >= followed.leader_start) return;
+  followed.reported_start = start;
   if (!followed.requested) ++session_size_;
   followed.requested = position;
   if (round.fetch.topics.empty() || round.fetch.topics.back().topic_id != id.topic_id) {
@@ -166,7 +177,7 @@ void Fetcher::add_to_round(Round& round, const PartitionId& id, PartitionFetchSt
                                                   .current_leader_epoch = position->leader_epoch,
                                                   .fetch_offset = position->offset,
                                                   .last_fetched_epoch = position->last_fetched_epoch,
-                                                  .log_start_offset = partition->log_start_offset(),
+                                                  .log_start_offset = start,
                                                   .partition_max_bytes = kPartitionBytesMax});
 }
 
@@ -202,6 +213,7 @@ Task<bool> Fetcher::fetch(rpc::Connection& connection, FetchRequest request, run
 
 Task<void> Fetcher::process_response(FetchResponse response) {
   std::vector<PartitionRef> grown;
+  bool has_new_start = false;
   for (auto& topic : response.responses) {
     for (FetchResponse::PartitionData& data : topic.partitions) {
       const PartitionId id{topic.topic_id, data.partition_index};
@@ -209,16 +221,23 @@ Task<void> Fetcher::process_response(FetchResponse response) {
       partitions_.fetched().count(id, data.records.size(), environment_.executor.now());
       if (found == followed_.end() || !found->second.requested) continue;
       mark_dirty(id, found->second);
+      found->second.leader_start = data.log_start_offset;
       const FetchPosition requested = *found->second.requested;
       PartitionRef partition = partitions_.find(id.topic_id, id.index);
       if (!partition) continue;
       const bool has_records = !data.records.empty();
       co_await partition->apply_response(requested, response_of(std::move(data)));
+      if (partition->has_unsaved_start_offset()) {
+        start_offsets_.schedule(id);
+        has_new_start = true;
+      }
       if (has_records) grown.push_back(std::move(partition));
     }
   }
   const Deadline deadline = Deadline::at(environment_.executor.now() + kSyncTimeout);
   for (const PartitionRef& partition : grown) (void)co_await partition->wait_persisted(deadline);
+  // Otherwise the new log start offset would be reported only after the next long poll.
+  if (has_new_start) co_await start_offsets_.wait_idle(deadline);
 }
 
 Task<void> Fetcher::fetch_offset_ranges(rpc::Connection& connection, std::vector<std::pair<PartitionId, FetchPosition>> ranges,

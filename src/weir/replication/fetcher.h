@@ -11,6 +11,8 @@
 // Invariants:
 // - A partition that cannot be fetched now is removed from the fetch session, so the leader sends nothing for a stale position.
 // - A fetch offset never acknowledges records that a local crash could lose (see requires_sync()).
+// - The log start offset in a request is durable. The leader assumes that a partition which the next request omits has adopted
+//   the log start offset of the response, so the partition is repeated until it has.
 #pragma once
 
 #include <map>
@@ -21,6 +23,7 @@
 #include "weir/protocol/fetch.h"
 #include "weir/replication/follower_state.h"
 #include "weir/replication/partition.h"
+#include "weir/replication/start_offset_saver.h"
 #include "weir/rpc/pool.h"
 #include "weir/runtime/event.h"
 
@@ -45,8 +48,8 @@ class Fetcher {
   static constexpr Duration kThrottleBackoff = 100ms;     // delay before a throttled replica is checked again
   static constexpr Duration kSyncTimeout = 500ms;         // how long a slow disk may delay other partitions
 
-  Fetcher(runtime::Environment& environment, PartitionManager& partitions, rpc::Pool& pool, const ReplicaIdentity& self,
-          BrokerId leader);
+  Fetcher(runtime::Environment& environment, PartitionManager& partitions, rpc::Pool& pool, StartOffsetSaver& start_offsets,
+          const ReplicaIdentity& self, BrokerId leader);
 
   // Sets the leader's endpoint. Nothing is fetched while the endpoint is unknown.
   void set_endpoint(std::optional<runtime::Endpoint> endpoint);
@@ -61,6 +64,8 @@ class Fetcher {
     bool is_assigned = true;
     bool is_dirty = false;                   // the partition is listed in dirty_partitions_
     std::optional<FetchPosition> requested;  // the position in the leader's fetch session
+    Offset reported_start = kNoOffset;       // the log start offset that was sent with it
+    Offset leader_start = kNoOffset;         // the log start offset in the last response
   };
   // The requests for one iteration of the fetch loop.
   struct Round {
@@ -83,6 +88,7 @@ class Fetcher {
   runtime::Environment& environment_;
   PartitionManager& partitions_;
   rpc::Pool& pool_;
+  StartOffsetSaver& start_offsets_;
   const ReplicaIdentity& self_;
   BrokerId leader_;
   std::optional<runtime::Endpoint> endpoint_;

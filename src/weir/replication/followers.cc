@@ -74,6 +74,7 @@ Result<std::optional<storage::EpochEnd>> Followers::on_fetch(const FollowerFetch
     follower->last_caught_up = std::max(follower->last_caught_up.value_or(follower->last_fetch), follower->last_fetch);
   }
   follower->epoch = fetch.broker_epoch;
+  follower->start = std::max(fetch.log_start, Offset(0));
   follower->end = fetch.offset;
   follower->last_fetch = now;
   follower->leader_end = log.end;

@@ -53,6 +53,7 @@ struct FollowerFetch {
   BrokerEpoch broker_epoch;
   Offset offset;                                    // the follower's log end offset
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;  // the epoch of its last record; kNoLeaderEpoch for an empty log
+  Offset log_start{0};                              // the follower's log start offset
 };
 
 struct Follower {
@@ -62,6 +63,7 @@ struct Follower {
   std::optional<MonoTime> last_caught_up;  // when the follower last had all of the leader's records
   MonoTime last_fetch;
   Offset leader_end = kNoOffset;  // the leader's log end offset at its last fetch
+  Offset start = kNoOffset;       // its log start offset; kNoOffset before its first fetch
 
   // Whether the follower has all records, or had them within `lag_max` (replica.lag.time.max.ms).
   bool is_caught_up(Offset log_end, MonoTime now, Duration lag_max) const;

@@ -9,6 +9,8 @@ namespace weir::replication {
 namespace {
 
 constexpr size_t kIsrSizeWithoutSync = 3;
+// A follower outside the ISR that is silent for longer does not delay DeleteRecords. Its disk may be full or offline.
+constexpr Duration kFetchingTimeout = 5s;
 
 // Whether the proposal was accepted or is obsolete. Either way, a metadata update will follow.
 bool awaits_image(ErrorCode error) {
@@ -72,6 +74,8 @@ BrokerId IsrState::next_joining_replica(const LeaderView& view) const {
   for (const Follower& follower : view.followers.all()) {
     if (contains_broker(committed_, follower.id) || !view.eligible.contains(follower.id, follower.epoch)) continue;
     if (follower.end < view.high_watermark || follower.end < view.epoch_start) continue;
+    // A replica that missed a DeleteRecords request would serve the deleted records if it were elected.
+    if (follower.start < view.log_start) continue;
     if (!follower.is_caught_up(view.written_end, view.now, view.lag_max)) continue;
     if (found == kNoBroker || found == last_rejected_) found = follower.id;
   }
@@ -137,6 +141,16 @@ Offset IsrState::high_watermark(const LeaderView& view, int min_insync_replicas)
     if (is_in_maximal_isr(follower.id) || about_to_join) end = std::min(end, follower.end);
   }
   return std::max(end, view.high_watermark);
+}
+
+Offset IsrState::low_watermark(const LeaderView& view) const {
+  Offset start = view.log_start;
+  for (const Follower& follower : view.followers.all()) {
+    const bool is_fetching = follower.start != kNoOffset && view.eligible.contains(follower.id, follower.epoch) &&
+                             view.now - follower.last_fetch <= kFetchingTimeout;
+    if (is_in_maximal_isr(follower.id) || is_fetching) start = std::min(start, follower.start);
+  }
+  return start;
 }
 
 }  // namespace weir::replication

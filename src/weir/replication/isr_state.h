@@ -44,6 +44,7 @@ struct LeaderView {
   metadata::FlushOnAck flush;
   MonoTime now;
   Duration lag_max = 30s;  // replica.lag.time.max.ms
+  Offset log_start{0};
 };
 
 struct IsrMember {
@@ -86,6 +87,9 @@ class IsrState {
   bool meets_min_isr(int min_insync_replicas) const;
   // Returns the new high watermark, which is never below view.high_watermark.
   Offset high_watermark(const LeaderView& view, int min_insync_replicas) const;
+  // Returns the lowest log start offset among the leader, the maximal ISR and the other followers that are fetching. Returns
+  // kNoOffset until each ISR member has fetched.
+  Offset low_watermark(const LeaderView& view) const;
 
  private:
   std::vector<BrokerId> isr_without_lagging_replicas(const LeaderView& view) const;

@@ -39,7 +39,8 @@ LeaderView LeaderState::view(Offset high_watermark) const {
           .high_watermark = high_watermark,
           .flush = rules_.flush_on_ack,
           .now = executor_.now(),
-          .lag_max = rules_.lag_max};
+          .lag_max = rules_.lag_max,
+          .log_start = log_.start_offset()};
 }
 
 void LeaderState::on_written(Offset written_end) {

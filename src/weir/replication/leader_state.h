@@ -48,6 +48,9 @@ class LeaderState {
   Offset epoch_start() const { return epoch_start_; }
   // Computes the new high watermark.
   Offset high_watermark(Offset current) const { return isr_.high_watermark(view(current), rules_.min_insync_replicas); }
+  // See IsrState::low_watermark().
+  Offset low_watermark(Offset high_watermark) const { return isr_.low_watermark(view(high_watermark)); }
+  const Followers& followers() const { return followers_; }
 
   // See IsrState::propose(). The result can change requires_sync().
   std::optional<IsrProposal> propose_isr(Offset high_watermark) { return isr_.propose(view(high_watermark)); }

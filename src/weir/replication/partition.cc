@@ -13,7 +13,12 @@ void PartitionWatch::on_committed(const Partition& /*partition*/) { on_progress(
 
 Partition::Partition(runtime::Environment& environment, storage::TopicPartition name, Uuid topic_id, storage::Log& log,
                      IsrProposer* proposer)
-    : environment_(environment), name_(std::move(name)), topic_id_(topic_id), log_(log), proposer_(proposer) {
+    : environment_(environment),
+      name_(std::move(name)),
+      topic_id_(topic_id),
+      log_(log),
+      saved_start_offset_(log.start_offset()),
+      proposer_(proposer) {
   log_.observe(this);
 }
 
@@ -29,6 +34,7 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
   const bool led_before = is_leader();
   const LeaderEpoch epoch_before = leader_epoch_;
   const size_t isr_before = isr_size_;
+  const bool is_first_state = self_ == kNoBroker;
   self_ = self;
   leader_ = state.leader;
   leader_epoch_ = state.leader_epoch;
@@ -45,6 +51,7 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
   }
   // Restore the high watermark that was checkpointed before the last shutdown.
   high_watermark_ = std::max(high_watermark_, std::min(log_.noted_high_watermark(), log_.written_end()));
+  update_initial_copy(state, is_first_state);
   if (is_leader()) {
     if (has_new_role) log_.begin_epoch(leader_epoch_);
     apply_leader_state(state, has_new_role);
@@ -221,6 +228,19 @@ Task<Result<Offset>> Partition::delete_records(Offset target, Deadline deadline)
   co_return log_start_offset();
 }
 
+Task<Result<Offset>> Partition::wait_low_watermark(Offset target, LeaderEpoch epoch, Deadline deadline, runtime::StopToken stop) {
+  constexpr Duration kRecheckInterval = 1s;  // nothing notifies the waiters when a follower becomes silent
+  runtime::Executor& executor = environment_.executor;
+  for (;;) {
+    WEIR_CO_CHECK(check_leader_in_epoch(epoch));
+    const Offset lowest = leader_state_ ? leader_state_->low_watermark(high_watermark_) : log_start_offset();
+    if (lowest >= target) co_return lowest;
+    if (stop.stop_requested() || executor.now() >= deadline.when) co_return fail(ErrorCode::kRequestTimedOut);
+    const Deadline recheck = Deadline::at(std::min(deadline.when, executor.now() + kRecheckInterval));
+    (void)co_await low_watermark_waiters_.wait(executor, recheck, stop);
+  }
+}
+
 void Partition::on_written(Offset written_end) {
   if (leader_state_) {
     leader_state_->on_written(written_end);
@@ -253,13 +273,19 @@ void Partition::raise_high_watermark(Offset offset) {
   if (offset <= high_watermark_) return;
   high_watermark_ = offset;
   WEIR_ASSERT(high_watermark_ <= log_.end_offset(), high_watermark_, log_.end_offset());
-  log_.note_high_watermark(high_watermark_);
+  note_high_watermark();
   progress_.notify_all();
   watches_.for_each([this](PartitionWatch& watch) { watch.on_committed(*this); });
   follower_watches_.for_each([](PartitionWatch& watch) { watch.on_progress(); });
 }
 
+// An unfinished initial copy of a compacted log checkpoints no high watermark, which identifies it after a restart.
+void Partition::note_high_watermark() {
+  log_.note_high_watermark(initial_copy_.is_active() && rules_.keys_required ? Offset(0) : high_watermark_);
+}
+
 void Partition::wake_all() {
+  low_watermark_waiters_.notify_all();
   progress_.notify_all();
   watches_.for_each([](PartitionWatch& watch) { watch.on_progress(); });
   follower_watches_.for_each([](PartitionWatch& watch) { watch.on_progress(); });

@@ -27,6 +27,7 @@
 #include "weir/metadata/image.h"
 #include "weir/record/validate.h"
 #include "weir/replication/fetch_plan.h"
+#include "weir/replication/initial_copy.h"
 #include "weir/replication/leader_state.h"
 #include "weir/replication/partition_config.h"
 #include "weir/runtime/environment.h"
@@ -181,6 +182,11 @@ class Partition final : private storage::LogObserver {
   // Errors: kPolicyViolation (cleanup.policy is only compact), kOffsetOutOfRange, kKafkaStorageError, kRequestTimedOut (other
   // operations hold the log until `deadline`); propagates errors from check_leader().
   Task<Result<Offset>> delete_records(Offset target, Deadline deadline);
+  // Waits until the log start offset of every live replica has reached `target`, and returns the lowest of them.
+  //
+  // Errors: kRequestTimedOut (also on `stop`), kNotLeaderOrFollower (`epoch` has ended), kKafkaStorageError; the reason given to
+  // retire().
+  Task<Result<Offset>> wait_low_watermark(Offset target, LeaderEpoch epoch, Deadline deadline, runtime::StopToken stop);
 
   // Reads whole batches from `from` that are visible at the given isolation level; the result is empty at the end of the log. A
   // gap that extends to the end is returned as one empty batch, so that the reader can reach the end. With `allow_file_range`,
@@ -205,6 +211,8 @@ class Partition final : private storage::LogObserver {
   void set_eligible(EligibleBrokers eligible);
   // Handles a follower's fetch, which can advance the high watermark. See Followers::on_fetch().
   Result<std::optional<storage::EpochEnd>> on_follower_fetch(const FollowerFetch& fetch);
+  // The log start offset in the follower's last fetch; kNoOffset if there was none.
+  Offset follower_start_offset(BrokerId follower) const;
   // Reads whole batches from `from` up to the written end. Returns the same errors as fetch().
   Task<Result<FetchedRecords>> fetch_for_follower(Offset from, size_t bytes_max, bool at_least_one_batch);
   // These functions delegate to IsrState::propose() and IsrState::on_response().
@@ -222,6 +230,10 @@ class Partition final : private storage::LogObserver {
   Task<void> apply_response(FetchPosition requested, LeaderResponse response);
   // Waits until the whole log may be acknowledged to the leader. Errors: kDeadlineExceeded; propagates errors from the log.
   Task<Result<void>> wait_persisted(Deadline deadline);
+  // The log start offset that is known to survive a crash; see StartOffsetSaver.
+  Offset saved_start_offset() const { return saved_start_offset_; }
+  bool has_unsaved_start_offset() const { return saved_start_offset_ < log_start_offset(); }
+  void on_start_offset_saved(Offset start);
 
   void watch(PartitionWatch& watch) { watches_.push_back(watch); }
   // A follower's watch is also notified when records are written.
@@ -250,6 +262,8 @@ class Partition final : private storage::LogObserver {
   };
   Task<Result<FetchedRecords>> read(Offset from, ReadBounds bounds, size_t bytes_max, bool at_least_one_batch);
   void raise_high_watermark(Offset offset);
+  void note_high_watermark();
+  void update_initial_copy(const metadata::Partition& state, bool is_first_state);
   void update_flush_mode();
   // Whether writes with acks=all depend on this follower: it is in the ISR, or the ISR is too small.
   bool is_required_follower() const { return is_in_isr_ || !meets_min_isr(); }
@@ -271,6 +285,8 @@ class Partition final : private storage::LogObserver {
   CommitRules commit_rules_;
   record::ValidationRules rules_;
   Offset high_watermark_{0};
+  Offset saved_start_offset_;
+  InitialCopy initial_copy_;
   IsrProposer* proposer_;
   std::unique_ptr<LeaderState> leader_state_;
   std::unique_ptr<FollowerState> follower_state_;
@@ -281,6 +297,7 @@ class Partition final : private storage::LogObserver {
   PartitionTraffic traffic_;
   size_t references_ = 0;
   runtime::WaitQueue progress_;
+  runtime::WaitQueue low_watermark_waiters_;
   runtime::WaitQueue unreferenced_;
   runtime::WaitQueue truncation_waiters_;
   IntrusiveList<PartitionWatch> watches_;

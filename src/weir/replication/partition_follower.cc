@@ -18,6 +18,18 @@ bool is_coordinator_topic(std::string_view topic) {
 
 }  // namespace
 
+// A replica that a reassignment is adding may have found a log from an earlier assignment, for which nothing was retained.
+void Partition::update_initial_copy(const metadata::Partition& state, bool is_first_state) {
+  if (is_leader()) {
+    if (!initial_copy_.is_active()) return;
+    initial_copy_.finish();
+    note_high_watermark();
+  } else if (is_first_state &&
+             (log_.noted_high_watermark() <= log_.start_offset() || contains_broker(state.adding_replicas, self_))) {
+    initial_copy_.begin();
+  }
+}
+
 bool Partition::must_begin_following() const {
   return follower_state_ != nullptr && !follower_state_->is_initialized() && !truncating_;
 }
@@ -44,7 +56,22 @@ Task<void> Partition::apply_response(FetchPosition requested, LeaderResponse res
   if (follower_state_ == nullptr || truncating_ || !check_usable()) co_return;
   LogUpdate update = follower_state_->handle_response(requested, response, high_watermark_);
   const LeaderEpoch epoch = leader_epoch_;
+  const BrokerId leader = leader_;
+  const auto progress = [&] {
+    return InitialCopy::Response{leader, response.high_watermark, log_.start_offset(), log_.end_offset()};
+  };
+  bool is_copying = initial_copy_.is_active() && update.change.is_accepted;
+  if (is_copying && rules_.keys_required && initial_copy_.must_restart(progress())) {
+    environment_.log.info("{}-{}: restarting the initial copy from broker {}, because a compacted log must come from one replica",
+                          name_.topic, name_.partition, leader_);
+    update = {{.restart_at = log_.start_offset()}, {}};
+    is_copying = false;
+  }
   const Result<void> done = co_await update_log(std::move(update));
+  if (is_copying) {
+    initial_copy_.on_copied(progress());
+    note_high_watermark();
+  }
   if (done || follower_state_ == nullptr || epoch != leader_epoch_) co_return;
   // The log directory reports a full disk once, for all its partitions.
   if (done.error().code() != ErrorCode::kKafkaStorageError || !log_.is_disk_full()) {
@@ -59,13 +86,18 @@ Task<Result<void>> Partition::update_log(LogUpdate update) {
   const LogChange& change = update.change;
   if (change.truncate_to) WEIR_CO_CHECK(co_await truncate(*change.truncate_to, false));
   if (change.restart_at) WEIR_CO_CHECK(co_await truncate(*change.restart_at, true));
+  Result<Offset> appended = log_.end_offset();
   if (!update.records.empty()) {
     // Coordinators write to the disk reserve on the leader, so the followers that they wait for must do the same.
     const bool may_use_reserve = is_required_follower() && is_coordinator_topic(name_.topic);
-    WEIR_CO_CHECK(log_.append_replicated(std::move(update.records), leader_epoch_, may_use_reserve));
+    appended = log_.append_replicated(std::move(update.records), leader_epoch_, may_use_reserve);
   }
-  if (change.high_watermark) raise_high_watermark(*change.high_watermark);
-  if (change.log_start) WEIR_CO_CHECK(co_await log_.advance_start_offset(*change.log_start, high_watermark_));
+  // The log start offset advances even if the append has failed, because deleting records is how a full disk gets space.
+  if (change.high_watermark) raise_high_watermark(std::min(*change.high_watermark, log_.end_offset()));
+  if (change.log_start) {
+    WEIR_CO_CHECK(co_await log_.advance_start_offset(std::min(*change.log_start, high_watermark_), high_watermark_));
+  }
+  if (!appended) co_return fail(appended.error());
   co_return Result<void>();
 }
 
@@ -80,11 +112,14 @@ Task<Result<void>> Partition::truncate(Offset offset, bool restart) {
     done = co_await log_.truncate_to(offset);
   }
   high_watermark_ = std::clamp(high_watermark_, log_.start_offset(), log_.end_offset());
-  log_.note_high_watermark(high_watermark_);
+  saved_start_offset_ = std::min(saved_start_offset_, log_.start_offset());
+  note_high_watermark();
   truncating_ = false;
   truncation_waiters_.notify_all();
   co_return done;
 }
+
+void Partition::on_start_offset_saved(Offset start) { saved_start_offset_ = std::min(start, log_.start_offset()); }
 
 Task<Result<void>> Partition::wait_persisted(Deadline deadline) {
   const Offset end = log_.end_offset();

@@ -20,6 +20,7 @@ void Partition::apply_leader_state(const metadata::Partition& state, bool is_new
     leader_state_->apply(state);
   }
   if (leader_state_ != nullptr && isr_size_ < replica_count_) schedule_isr_check();
+  low_watermark_waiters_.notify_all();
 }
 
 void Partition::schedule_isr_check() {
@@ -35,6 +36,7 @@ void Partition::set_eligible(EligibleBrokers eligible) {
   if (leader_state_ == nullptr) return;
   leader_state_->set_eligible(std::move(eligible));
   advance_high_watermark();
+  low_watermark_waiters_.notify_all();
   schedule_isr_check();
 }
 
@@ -46,8 +48,14 @@ Result<std::optional<storage::EpochEnd>> Partition::on_follower_fetch(const Foll
   WEIR_TRY(const std::optional<storage::EpochEnd> diverging, leader_state_->on_follower_fetch(fetch));
   if (diverging) return diverging;
   advance_high_watermark();
+  low_watermark_waiters_.notify_all();
   if (!leader_state_->is_in_isr(fetch.broker)) schedule_isr_check();
   return std::nullopt;
+}
+
+Offset Partition::follower_start_offset(BrokerId follower) const {
+  const Follower* const found = leader_state_ == nullptr ? nullptr : leader_state_->followers().find(follower);
+  return found == nullptr ? kNoOffset : found->start;
 }
 
 // Only committed records are sent as file ranges. Truncating a range that is being sent would force a copy of the segment.
@@ -65,6 +73,7 @@ std::optional<IsrProposal> Partition::propose_isr() {
 
 void Partition::on_isr_response(const IsrProposal& requested, ErrorCode error, bool has_response) {
   if (leader_state_ != nullptr && leader_state_->on_isr_response(requested, error, has_response)) advance_high_watermark();
+  low_watermark_waiters_.notify_all();
 }
 
 }  // namespace weir::replication

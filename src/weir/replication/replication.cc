@@ -7,7 +7,7 @@ namespace weir::replication {
 
 using runtime::Task;
 
-Replication::Replication(runtime::Environment& environment, PartitionManager& partitions, const storage::LogManager& logs,
+Replication::Replication(runtime::Environment& environment, PartitionManager& partitions, storage::LogManager& logs,
                          const metadata::StaticConfig& config, BrokerId self, std::shared_ptr<const auth::Identity> identity)
     : environment_(environment),
       partitions_(partitions),
@@ -15,6 +15,7 @@ Replication::Replication(runtime::Environment& environment, PartitionManager& pa
       self_{.id = self},
       isr_changes_(environment, partitions, self),
       assignments_(environment, partitions, logs, self),
+      start_offsets_(environment, partitions, logs),
       identity_(std::move(identity)),
       tasks_(environment.executor) {}
 
@@ -34,6 +35,7 @@ void Replication::start_needed_tasks() {
   for (auto& [id, peer] : peers_) {
     if (!std::exchange(peer.is_running, true)) tasks_.spawn(&run_fetcher, peer.fetcher.get(), stop_.token());
   }
+  if (!peers_.empty() && !std::exchange(start_offsets_running_, true)) tasks_.spawn(&run_start_offsets, this, stop_.token());
   if (was_leader_with_followers_ && !std::exchange(leader_tasks_running_, true)) {
     tasks_.spawn(&run_isr_changes, this, stop_.token());
     tasks_.spawn(&check_follower_lag, this, stop_.token());
@@ -55,6 +57,7 @@ Task<void> Replication::run_isr_changes(Replication* self, runtime::StopToken st
 Task<void> Replication::run_assignments(Replication* self, runtime::StopToken stop) {
   co_await self->assignments_.run(*self->controller_, stop);
 }
+Task<void> Replication::run_start_offsets(Replication* self, runtime::StopToken stop) { co_await self->start_offsets_.run(stop); }
 
 Task<void> Replication::check_follower_lag(Replication* self, runtime::StopToken stop) {
   runtime::Executor& executor = self->environment_.executor;
@@ -76,7 +79,7 @@ Fetcher& Replication::fetcher_of(BrokerId leader, const metadata::MetadataImage&
   }
   Peer& peer = peers_[leader];
   if (peer.fetcher == nullptr) {
-    peer.fetcher = std::make_unique<Fetcher>(environment_, partitions_, *pool_, self_, leader);
+    peer.fetcher = std::make_unique<Fetcher>(environment_, partitions_, *pool_, start_offsets_, self_, leader);
     peer.fetcher->set_endpoint(endpoint_of(leader, image));
   }
   return *peer.fetcher;

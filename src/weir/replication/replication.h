@@ -1,4 +1,5 @@
-// Runs the background work of replication: one Fetcher per leader, ISR changes and directory assignments.
+// Runs the background work of replication: one Fetcher per leader, ISR changes, directory assignments and checkpoints of log
+// start offsets.
 //
 // Owner: PartitionManager, which passes on the changes of the metadata image.
 //
@@ -17,6 +18,7 @@
 #include "weir/replication/directory_assignments.h"
 #include "weir/replication/fetcher.h"
 #include "weir/replication/isr_changes.h"
+#include "weir/replication/start_offset_saver.h"
 #include "weir/runtime/task_group.h"
 
 namespace weir::replication {
@@ -26,7 +28,7 @@ class Replication {
   // How often leaders check for lagging followers: half of replica.lag.time.max.ms.
   static constexpr Duration kLagCheckInterval = 15s;
 
-  Replication(runtime::Environment& environment, PartitionManager& partitions, const storage::LogManager& logs,
+  Replication(runtime::Environment& environment, PartitionManager& partitions, storage::LogManager& logs,
               const metadata::StaticConfig& config, BrokerId self, std::shared_ptr<const auth::Identity> identity);
   ~Replication();
 
@@ -54,6 +56,7 @@ class Replication {
   static runtime::Task<void> run_fetcher(Fetcher* fetcher, runtime::StopToken stop);
   static runtime::Task<void> run_isr_changes(Replication* self, runtime::StopToken stop);
   static runtime::Task<void> run_assignments(Replication* self, runtime::StopToken stop);
+  static runtime::Task<void> run_start_offsets(Replication* self, runtime::StopToken stop);
   static runtime::Task<void> check_follower_lag(Replication* self, runtime::StopToken stop);
 
   struct Peer {
@@ -68,6 +71,7 @@ class Replication {
   metadata::ControllerLink* controller_ = nullptr;  // set between start() and stop()
   IsrChanges isr_changes_;
   DirectoryAssignments assignments_;
+  StartOffsetSaver start_offsets_;
   const std::shared_ptr<const auth::Identity> identity_;  // used to authenticate to other brokers
   std::unique_ptr<rpc::Pool> pool_;
   std::map<BrokerId, Peer> peers_;
@@ -75,6 +79,7 @@ class Replication {
   bool was_leader_with_followers_ = false;   // this broker has led a partition with followers
   bool leader_tasks_running_ = false;
   bool assignments_running_ = false;
+  bool start_offsets_running_ = false;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

@@ -9,6 +9,7 @@
 namespace weir::server {
 namespace {
 
+constexpr int16_t kFirstFetchFromFollower = 11;
 constexpr int16_t kFirstPassByTopicId = 13;
 constexpr Offset kNoHighWatermark{-1};
 
@@ -121,6 +122,15 @@ Task<void> FetchPass::look_at(FetchedPartition& one, size_t room) {
     one.answer = refused_fetch(cached.wish.key.partition, error.code());
   }
   if (!read_now || has_diverged(one.answer) || one.answer.preferred_read_replica != kNoBroker) must_answer_now_ = true;
+  // A DeleteRecords request may be waiting for this follower.
+  if (fetch_.is_incremental && has_new_start_for_follower(one) && !cached.was_told_start(one.answer.log_start_offset)) {
+    must_answer_now_ = true;
+  }
+}
+
+bool FetchPass::has_new_start_for_follower(const FetchedPartition& one) const {
+  return replica_ && one.answer.error_code == ErrorCode::kNone && !has_diverged(one.answer) &&
+         one.answer.log_start_offset > std::max(one.cached->wish.log_start_offset, Offset(0));
 }
 
 // Asked each time, for a session may outlive a right; and before the topic is looked up, so that a hidden one is like one that is not there.
@@ -155,8 +165,9 @@ Result<std::optional<storage::EpochEnd>> FetchPass::divergence(replication::Part
 // A follower serves what it knows to be committed. While its log is being cut it is no better than a broker without a copy.
 Result<void> FetchPass::check_role(const replication::Partition& partition, LeaderEpoch expected) const {
   const Result<void> leads = partition.check_leader(expected);
-  const bool is_follower = !leads && leads.error().code() == ErrorCode::kNotLeaderOrFollower && partition.leader() != kNoBroker;
-  if (rack_.empty() || !is_follower || partition.is_retired() || partition.is_truncating()) return leads;
+  const bool is_follower = !leads && leads.error().code() == ErrorCode::kNotLeaderOrFollower && !partition.is_leader();
+  const bool may_read_follower = !replica_ && context_.version() >= kFirstFetchFromFollower;
+  if (!may_read_follower || !is_follower || partition.is_retired() || partition.is_truncating()) return leads;
   return {};
 }
 
@@ -165,7 +176,10 @@ BrokerId FetchPass::nearer_copy(const replication::Partition& partition, Offset 
   if (rack_.empty() || !partition.is_leader()) return kNoBroker;
   if (wanted < partition.log_start_offset() || wanted > partition.high_watermark()) return kNoBroker;
   const metadata::Partition* const state = context_.image().partition(partition.topic_id(), partition.name().partition);
-  return state == nullptr ? kNoBroker : preferred_read_replica(context_.image(), *state, rack_, context_.request().session->listener->name);
+  if (state == nullptr) return kNoBroker;
+  const BrokerId nearer = preferred_read_replica(context_.image(), *state, rack_, context_.request().session->listener->name);
+  // A follower whose own retention has removed the offset would send the consumer back, again and again.
+  return partition.follower_start_offset(nearer) > wanted ? kNoBroker : nearer;
 }
 
 Offset FetchPass::end_for_reader(const replication::Partition& partition) const {
@@ -229,6 +243,12 @@ void FetchPass::give_back() {
 std::vector<FetchedPartition> FetchPass::finish() {
   for (FetchedPartition& one : partitions_) {
     one.must_answer = one.cached->must_answer(fetch_.is_incremental, outcome_of(one.answer));
+    if (has_new_start_for_follower(one)) {
+      // Followers of earlier Weir releases adopt the log start offset without reporting it. Any other follower names the
+      // partition in its next request, which replaces this value before it is recorded.
+      one.cached->wish.log_start_offset = one.answer.log_start_offset;
+      fetch_.session->give_back(*one.cached);
+    }
     if (one.answer.records.empty()) continue;
     if (replica_) {
       context_.services().partitions.sent().count(one.partition->id(), one.answer.records.size(), context_.now());

@@ -32,8 +32,8 @@ struct FetchedPartition {
 
 class FetchPass {
  public:
-  // With a `replica` everything that is written is read, whatever the isolation. A consumer that says its `rack` may read any copy, and is
-  // told of one that is nearer (preferred_read_replica.h).
+  // With a `replica` everything that is written is read, whatever the isolation. A consumer that gives its `rack` is
+  // redirected to a replica in that rack (preferred_read_replica.h).
   FetchPass(HandlerContext& context, const FetchContext& fetch, replication::Isolation isolation,
             std::optional<FetchingReplica> replica = std::nullopt, std::string_view rack = {})
       : context_(context), fetch_(fetch), isolation_(isolation), replica_(replica), rack_(rack) {}
@@ -64,6 +64,7 @@ class FetchPass {
   Result<replication::PartitionRef> resolve(const FetchKey& key) const;
   Result<std::optional<storage::EpochEnd>> divergence(replication::Partition& partition, const FetchWish& wish) const;
   Offset end_for_reader(const replication::Partition& partition) const;
+  bool has_new_start_for_follower(const FetchedPartition& one) const;
   bool is_settled(const FetchedPartition& one) const;
   void return_unsettled() const;
 

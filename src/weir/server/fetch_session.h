@@ -78,6 +78,7 @@ class CachedPartition final : public replication::PartitionWatch, public std::en
   bool was_told(Offset high_watermark, Offset log_start) const {
     return told_high_watermark_ == high_watermark && told_log_start_ == log_start;
   }
+  bool was_told_start(Offset log_start) const { return told_log_start_ == log_start; }
 
   FetchWish wish;
   bool was_known = false;   // its topic existed when it was last looked at

@@ -23,7 +23,8 @@ Result<std::optional<storage::EpochEnd>> record_follower_fetch(const HandlerCont
   return partition.on_follower_fetch({.broker = replica.id,
                                       .broker_epoch = replica.epoch,
                                       .offset = position.fetch_offset,
-                                      .last_fetched_epoch = position.last_fetched_epoch});
+                                      .last_fetched_epoch = position.last_fetched_epoch,
+                                      .log_start = position.log_start_offset});
 }
 
 }  // namespace weir::server

@@ -1,12 +1,12 @@
-// Fetch 4-18: reads record batches from partitions this broker leads.
+// Fetch 4-18: reads record batches from partitions on this broker.
 //   Waits until min_bytes are there, a partition has an error (one that is not here does not end the wait of the others, but its
 //   deletion meanwhile does), or max_wait_ms is over (long poll on the high watermark or, for read_committed, on the last stable
 //   offset). max_bytes and partition_max_bytes are soft: the first batch of the first partition that has any is whole. Offsets
 //   inside a batch give the whole batch. While answers that nobody takes fill the budget of answers, max_bytes shrinks to what is
 //   left of it.
 //   7+ has sessions (fetch_session.h); 12+ finds where a follower's or consumer's log diverged; 13+ names topics by id.
-//   11+ a consumer that says its rack is sent to a copy there, and a follower serves it (KIP-392), where replica.selector.class names
-//   Kafka's RackAwareReplicaSelector.
+//   11+ a follower serves any consumer, including the debug replica ID -2, up to its own high watermark (KIP-392). The leader redirects
+//   a consumer to a replica in its rack if replica.selector.class names Kafka's RackAwareReplicaSelector.
 //   A fetch of another broker (replica id >= 0) copies all that is written: replica_fetch.h.
 #include <algorithm>
 #include <optional>

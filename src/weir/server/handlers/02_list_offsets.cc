@@ -3,8 +3,8 @@
 //   earliest on local disk: as -2, nothing is tiered. -5 (9+) latest tiered and -6 (11+) earliest pending upload: none, offset
 //   -1. A mark that the version lacks, or that is none: UNSUPPORTED_VERSION for the partition. By time: the first record at or
 //   after it with its own timestamp; none: offset -1, timestamp -1, no error. A partition named twice: one INVALID_REQUEST.
-//   A leader that has just begun answers -1, and times beyond what it knows to be committed, with OFFSET_NOT_AVAILABLE. A replica's
-//   latest (replica id >= 0) is the end of the log.
+//   A leader that has just begun answers -1, and times beyond what it knows to be committed, with OFFSET_NOT_AVAILABLE. Any replica ID
+//   but -1 sees the whole log, including uncommitted records. Followers respond only to the debug replica ID -2.
 #include <map>
 
 #include "weir/protocol/list_offsets.h"
@@ -21,6 +21,9 @@ constexpr int16_t kFirstOffsetsWithEpoch = 4;
 constexpr int16_t kFirstOffsetsNotAvailable = 5;
 constexpr int16_t kInNoVersion = INT16_MAX;
 constexpr int64_t kWrittenMs = 30'000;  // for the record with the largest timestamp, which may wait for space
+
+constexpr BrokerId kConsumerReplicaId{-1};
+constexpr BrokerId kDebugReplicaId{-2};
 
 constexpr int64_t kLatest = -1;
 constexpr int64_t kEarliest = -2;
@@ -47,7 +50,19 @@ storage::TimestampOffset at(const replication::Partition& partition, Offset offs
 struct OffsetReader {
   Isolation isolation;
   bool is_replica;
+  bool may_read_follower;
+
+  Offset end(const replication::Partition& partition) const {
+    return is_replica ? partition.log().written_end() : partition.readable_end(isolation);
+  }
 };
+
+Result<void> check_offsets_role(const replication::Partition& partition, LeaderEpoch expected, OffsetReader reader) {
+  Result<void> leads = partition.check_leader(expected);
+  if (leads || !reader.may_read_follower || leads.error().code() != ErrorCode::kNotLeaderOrFollower) return leads;
+  if (partition.is_retired() || partition.is_truncating()) return leads;
+  return {};
+}
 
 Task<Result<storage::TimestampOffset>> find(HandlerContext& context, replication::PartitionRef partition, int64_t timestamp, OffsetReader reader) {
   codec::Codecs& codecs = context.services().codecs;
@@ -55,9 +70,8 @@ Task<Result<storage::TimestampOffset>> find(HandlerContext& context, replication
   switch (timestamp) {
     case kLatest: {
       if (!reader.is_replica) WEIR_CO_CHECK(partition->check_high_watermark_known());
-      const Offset end = reader.is_replica ? partition->log().written_end() : partition->readable_end(reader.isolation);
-      storage::TimestampOffset latest = at(*partition, end);
-      latest.leader_epoch = partition->log().latest_epoch();
+      storage::TimestampOffset latest = at(*partition, reader.end(*partition));
+      latest.leader_epoch = partition->is_leader() ? partition->log().latest_epoch() : partition->leader_epoch();
       co_return latest;
     }
     case kEarliest:
@@ -69,16 +83,16 @@ Task<Result<storage::TimestampOffset>> find(HandlerContext& context, replication
       if (!largest && largest.error().code() == ErrorCode::kDeadlineExceeded) co_return fail(ErrorCode::kRequestTimedOut);
       WEIR_CO_TRY(found, largest);
       // What a reader of that isolation cannot see is not there, as in Kafka.
-      if (found && found->offset >= partition->readable_end(reader.isolation)) found.reset();
+      if (found && found->offset >= reader.end(*partition)) found.reset();
       break;
     }
     default: {
-      WEIR_CO_TRY(found, co_await partition->log().offset_for_timestamp(timestamp, partition->readable_end(reader.isolation), codecs));
+      WEIR_CO_TRY(found, co_await partition->log().offset_for_timestamp(timestamp, reader.end(*partition), codecs));
       break;
     }
   }
   // It may be among the records that are not known to be committed yet.
-  if (!found) WEIR_CO_CHECK(partition->check_high_watermark_known());
+  if (!found && !reader.is_replica) WEIR_CO_CHECK(partition->check_high_watermark_known());
   co_return found.value_or(storage::TimestampOffset());
 }
 
@@ -86,7 +100,7 @@ Task<Result<storage::TimestampOffset>> look_up(HandlerContext& context, const st
                                                const ListOffsetsRequest::ListOffsetsPartition& wanted, OffsetReader reader) {
   if (context.version() < first_version_of(wanted.timestamp)) co_return fail(ErrorCode::kUnsupportedVersion);
   WEIR_CO_TRY(const replication::PartitionRef partition, context.partition(topic, wanted.partition_index));
-  WEIR_CO_CHECK(partition->check_leader(wanted.current_leader_epoch));
+  WEIR_CO_CHECK(check_offsets_role(*partition, wanted.current_leader_epoch, reader));
   co_return co_await find(context, partition, wanted.timestamp, reader);
 }
 
@@ -104,7 +118,7 @@ std::map<std::pair<std::string_view, PartitionIndex>, size_t> count_names(const 
 Task<ListOffsetsResponse> list_offsets(HandlerContext& context, const ListOffsetsRequest& request) {
   ListOffsetsResponse response;
   const OffsetReader reader{request.isolation_level == 1 ? Isolation::kReadCommitted : Isolation::kReadUncommitted,
-                            request.replica_id >= BrokerId(0)};
+                            request.replica_id != kConsumerReplicaId, request.replica_id == kDebugReplicaId};
   auto unanswered = count_names(request);
   for (const auto& topic : request.topics) {
     auto& answered = response.topics.emplace_back();

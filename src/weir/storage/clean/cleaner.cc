@@ -89,8 +89,10 @@ Task<void> Cleaner::load_timestamps(const CompactedLog& found) {
 Task<std::optional<Cleaner::CompactedLog>> Cleaner::choose_next() {
   std::erase_if(retry_at_, [&](const auto& row) { return row.second <= environment_.executor.now(); });
   std::erase_if(failures_, [&](const auto& row) { return logs_.find(row.first.topic, row.first.partition) == nullptr; });
+  std::erase_if(reported_awaiting_replicas_, [&](const auto& one) { return logs_.find(one.topic, one.partition) == nullptr; });
   const std::vector<CompactedLog> all = co_await compacted();
   std::vector<Candidate> candidates;
+  int64_t awaiting_replicas = 0;
   for (const CompactedLog& found : all) {
     if (candidates.size() % kCandidatesPerTurn == kCandidatesPerTurn - 1) co_await runtime::yield(environment_.executor);
     co_await load_timestamps(found);
@@ -99,7 +101,9 @@ Task<std::optional<Cleaner::CompactedLog>> Cleaner::choose_next() {
     const bool may_be_cleaned =
         log != nullptr && !log->failure() && !retry_at_.contains(found.partition) && !logs_.has_copy(found.partition);
     candidates.push_back(may_be_cleaned ? candidate_of(found, *log) : Candidate{});
+    if (log != nullptr && !config_.are_replicas_in_sync(found.partition)) ++awaiting_replicas;
   }
+  stats_.awaiting_replicas = awaiting_replicas;
   stats_.last_scan = environment_.executor.now();
   stats_.max_dirty_ratio = 0;
   stats_.overdue_ms = 0;
@@ -114,6 +118,8 @@ Task<std::optional<Cleaner::CompactedLog>> Cleaner::choose_next() {
 Task<Result<void>> Cleaner::clean(CompactedLog next, CleanerOptions options, runtime::StopToken stop) {
   runtime::Executor& executor = environment_.executor;
   options.pass.rules = next.rules;
+  options.pass.replicas_in_sync = config_.are_replicas_in_sync(next.partition);
+  report_replica_state(next.partition, options.pass.replicas_in_sync);
   const MonoTime begun = executor.now();
   const auto pass = std::make_shared<CleaningPass>(options.pass, throttle_);
   Log* log = logs_.find(next.partition.topic, next.partition.partition);
@@ -133,6 +139,18 @@ Task<Result<void>> Cleaner::clean(CompactedLog next, CleanerOptions options, run
   if (!saved) environment_.log.warning("checkpoint: {}", saved.error().describe());
   if (pass->counts.bytes_read == 0) co_return fail(ErrorCode::kCancelled, "nothing to compact");
   co_return Result<void>();
+}
+
+void Cleaner::report_replica_state(const TopicPartition& partition, bool replicas_in_sync) {
+  if (!replicas_in_sync && reported_awaiting_replicas_.insert(partition).second) {
+    environment_.log.warning(
+        "{}-{}: compaction retains all tombstones and transaction markers, because not all replicas are known to be in sync; "
+        "start or reassign the missing replicas",
+        partition.topic, partition.partition);
+  } else if (replicas_in_sync && reported_awaiting_replicas_.erase(partition) > 0) {
+    environment_.log.info("{}-{}: all replicas are in sync, so tombstones and transaction markers expire again", partition.topic,
+                          partition.partition);
+  }
 }
 
 void Cleaner::record_failure(const TopicPartition& partition, const Error& error) {

@@ -8,6 +8,7 @@
 // - One log is compacted at a time, within log.cleaner.io.max.bytes.per.second. See cleaning_pass.h for memory limits.
 // - Internal topics have priority.
 // - A log whose compaction fails is skipped for a while and does not delay other logs.
+// - Tombstones and transaction markers expire only in a pass that began while all replicas of the partition were in sync.
 // - cleaner-offset-checkpoint lists an offset only when everything below it is durably compacted.
 #pragma once
 
@@ -34,6 +35,8 @@ class CleanerConfig {
   virtual CleanerOptions options() const = 0;
   // Returns nullopt if the topic is not compacted.
   virtual std::optional<CleaningRules> rules_of(std::string_view topic) const = 0;
+  // Whether all assigned replicas are known to have every record below the high watermark.
+  virtual bool are_replicas_in_sync(const TopicPartition& partition) const = 0;
 
  protected:
   ~CleanerConfig() = default;
@@ -48,9 +51,10 @@ struct CleanerStats {
   uint64_t bytes_reclaimed = 0;
   PassCounts last;
   Duration last_duration{};
-  double max_dirty_ratio = 0;  // the dirty ratio of the dirtiest log
-  int64_t overdue_ms = 0;      // the longest time by which a log exceeds max.compaction.lag.ms
-  MonoTime last_scan;          // when the cleaner last checked for work
+  double max_dirty_ratio = 0;     // the dirty ratio of the dirtiest log
+  int64_t overdue_ms = 0;         // the longest time by which a log exceeds max.compaction.lag.ms
+  int64_t awaiting_replicas = 0;  // compacted logs whose tombstones and markers cannot expire
+  MonoTime last_scan;             // when the cleaner last checked for work
 };
 
 class Cleaner {
@@ -78,6 +82,7 @@ class Cleaner {
   Task<std::optional<CompactedLog>> choose_next();
   Task<void> load_timestamps(const CompactedLog& found);
   Task<Result<void>> clean(CompactedLog next, CleanerOptions options, runtime::StopToken stop);
+  void report_replica_state(const TopicPartition& partition, bool replicas_in_sync);
   void record_failure(const TopicPartition& partition, const Error& error);
   void record_pass(const CompactedLog& cleaned, const CleaningPass& pass, Duration duration);
 
@@ -88,6 +93,7 @@ class Cleaner {
   std::map<TopicPartition, Error> failures_;
   std::map<TopicPartition, MonoTime> retry_at_;  // logs to skip until the given time
   std::set<TopicPartition> partially_cleaned_;
+  std::set<TopicPartition> reported_awaiting_replicas_;  // the logs whose last pass could not expire tombstones
   CleanerStats stats_;
 };
 

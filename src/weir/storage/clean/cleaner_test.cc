@@ -109,6 +109,7 @@ class AllCompacted final : public CleanerConfig {
   std::optional<CleaningRules> rules_of(std::string_view topic) const override {
     return topic == "kept" ? std::nullopt : std::optional(CleaningRules{});
   }
+  bool are_replicas_in_sync(const TopicPartition& /*partition*/) const override { return true; }
 };
 
 Task<void> run_cleaner(Cleaner* cleaner, runtime::StopToken stop) { co_await cleaner->run(stop); }

@@ -114,6 +114,8 @@ Task<Result<void>> CleaningPass::clean(CleanableLog& log) {
   const FilterRules rules{.end = end,
                           .now = now,
                           .delete_retention_ms = options_.rules.delete_retention_ms,
+                          .replicas_in_sync = options_.replicas_in_sync,
+                          .cleaned_end = dirty,
                           .planted_marker_before_data = options_.planted_marker_before_data};
   RecordFilter filter(rules, keys, producers, TransactionTracker(aborted), codecs_);
   const auto count = std::ranges::count_if(infos, [&](const SegmentToClean& one) { return one.base_offset < end; });

@@ -22,6 +22,7 @@ namespace weir::storage {
 
 struct PassOptions {
   CleaningRules rules;
+  bool replicas_in_sync = true;  // see FilterRules
   size_t key_bytes_max = 48 << 20;
   double key_load = 0.9;
   size_t buffer_bytes = 1 << 20;

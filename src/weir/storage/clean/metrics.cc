@@ -46,6 +46,9 @@ void add_cleaner_metrics(std::string& text, const Cleaner& cleaner, MonoTime now
   gauge("kafka_log_logcleaner_max_clean_time_secs", "Duration of the last compaction.", stats.last_duration / 1s);
   gauge("kafka_log_logcleaner_max_compaction_delay_secs", "Longest time by which a log exceeds max.compaction.lag.ms.",
         stats.overdue_ms / 1000);
+  gauge("weir_cleaner_partitions_awaiting_replicas",
+        "Compacted partitions that retain their tombstones and transaction markers until all replicas are in sync.",
+        stats.awaiting_replicas);
   add_failures(text, cleaner);
   const auto counter = [&](std::string_view name, std::string_view help, uint64_t value) {
     add_metric(text, name, "counter", help, value);

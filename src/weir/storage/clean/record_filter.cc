@@ -120,7 +120,8 @@ bool RecordFilter::should_retain(const record::BatchView& batch, const RawRecord
     return false;
   }
   if (offset < keys_.last(key)) return false;
-  return record.has_value || !batch.has_delete_horizon() || rules_.now < batch.base_timestamp();
+  if (record.has_value || !rules_.replicas_in_sync || offset >= rules_.cleaned_end) return true;
+  return !batch.has_delete_horizon() || rules_.now < batch.base_timestamp();
 }
 
 Result<bool> RecordFilter::select_retained(const record::BatchView& batch) {
@@ -156,7 +157,8 @@ Result<std::optional<RetainedBatch>> RecordFilter::add_data(const record::BatchV
   // A batch that extends beyond the end gets its horizon in the next pass, because older records of its keys may remain until
   // then.
   const bool has_tombstones = std::ranges::any_of(retained_, [](const RawRecord& record) { return !record.has_value; });
-  const bool sets_horizon = has_tombstones && !batch.has_delete_horizon() && batch.next_offset() <= rules_.end;
+  const bool sets_horizon =
+      has_tombstones && rules_.replicas_in_sync && !batch.has_delete_horizon() && batch.next_offset() <= rules_.end;
   if (is_whole && !sets_horizon) return write_unchanged(batch, out);
   return write_retained(batch, sets_horizon, out);
 }
@@ -170,14 +172,15 @@ Result<std::optional<RetainedBatch>> RecordFilter::add_control(const record::Bat
   }
   counts_.records += batch.record_count();
   const bool has_data = transactions_.on_marker(batch) && !rules_.planted_marker_before_data;
-  const bool is_expired = !has_data && batch.has_delete_horizon() && rules_.now >= batch.base_timestamp();
+  const bool is_needed = has_data || !rules_.replicas_in_sync;
+  const bool is_expired = !is_needed && batch.has_delete_horizon() && rules_.now >= batch.base_timestamp();
   if (is_expired && !must_retain) return std::nullopt;
   counts_.retained += batch.record_count();
   if (has_data) {
     const AbortedTransaction* ended = transactions_.find_by_marker(batch.producer_id(), batch.base_offset());
     if (ended != nullptr) aborted_.push_back(*ended);
   }
-  if (has_data || batch.has_delete_horizon()) return write_unchanged(batch, out);
+  if (is_needed || batch.has_delete_horizon()) return write_unchanged(batch, out);
   WEIR_TRY(RawRecords records, RawRecords::open(batch, codecs_, scratch_));
   WEIR_TRY(const std::optional<RawRecord> only, records.next());
   retained_.assign(1, *only);

@@ -9,6 +9,7 @@
 // - The last record of each key is retained. A tombstone gets a delete horizon when it is first copied, at which point no older
 //   record of its key remains, and is retained until then.
 // - Records of aborted transactions are removed at once. A marker gets a delete horizon once no data of its transaction remains.
+// - While replicas are out of sync, no tombstone or marker gets a delete horizon or expires.
 // - The last batch of an active producer is retained, empty if necessary. So is the last batch of a file, which records its end
 //   offset.
 // - Messages with magic 0 or 1 are converted to batches with magic 2.
@@ -26,6 +27,10 @@ struct FilterRules {
   Offset end;  // the end of the section in `keys`; later records are copied unchanged
   TimestampMs now = kNoTimestamp;
   int64_t delete_retention_ms = 0;
+  bool replicas_in_sync = true;  // if false, a replica may still need the tombstones and markers
+  // Where the previous pass ended. A tombstone beyond it can have a horizon from the leader, while this log still has older
+  // records of its key, which a new replica may be copying.
+  Offset cleaned_end{INT64_MAX};
   bool planted_marker_before_data = false;  // a planted bug, which the tests must detect
 };
 
