@@ -19,7 +19,8 @@ Options options_from(const metadata::StaticConfig& fixed) {
   options.retention_check_ms = number("offsets.retention.check.interval.ms");
   options.load_bytes = static_cast<int32_t>(number("offsets.load.buffer.size"));
   options.topic_partitions = static_cast<int32_t>(number("offsets.topic.num.partitions"));
-  options.topic_replicas = static_cast<int16_t>(number("offsets.topic.replication.factor"));
+  if (fixed.contains("offsets.topic.replication.factor"))
+    options.topic_replicas = static_cast<int16_t>(number("offsets.topic.replication.factor"));
   options.topic_segment_bytes = static_cast<int32_t>(number("offsets.topic.segment.bytes"));
   options.fixed = fixed;
   options.compression = static_cast<record::Compression>(number("offsets.topic.compression.codec"));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "weir/coordinator/group/machine.h"
 #include "weir/metadata/static_config.h"
@@ -28,7 +29,7 @@ struct Options {
   int64_t retention_check_ms = 600'000;           // offsets.retention.check.interval.ms
   int32_t load_bytes = 5 << 20;                   // offsets.load.buffer.size
   int32_t topic_partitions = 50;                  // offsets.topic.num.partitions
-  int16_t topic_replicas = 3;                     // offsets.topic.replication.factor
+  std::optional<int16_t> topic_replicas = {};  // offsets.topic.replication.factor, if set
   int32_t topic_segment_bytes = 100 << 20;        // offsets.topic.segment.bytes
   record::Compression compression = record::Compression::kNone;  // offsets.topic.compression.codec: of what is appended
   metadata::StaticConfig fixed;  // what groups of the new protocols read while the broker runs (group.consumer.*)

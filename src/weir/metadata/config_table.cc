@@ -113,7 +113,6 @@ std::string_view reason_of(ConfigEffect effect) {
     case ConfigEffect::kNoPurgatory: return "completed requests are removed immediately, so nothing needs purging";
     case ConfigEffect::kMetadataRolls: return "metadata segments roll by size only; snapshots limit retention";
     case ConfigEffect::kRequestsByBytes: return "queued requests are limited by size, not by count";
-    case ConfigEffect::kNoCordon: return "cordoning is not supported yet; a new log goes to the directory with the fewest logs";
     case ConfigEffect::kNoAuthorizer: return "the order in which listeners start is fixed";
     case ConfigEffect::kDoneOtherwise: return "Weir implements this differently";
     case ConfigEffect::kRefusedPlugin: return "Java classes cannot be loaded";

@@ -54,7 +54,6 @@ enum class ConfigEffect : uint8_t {
   kNoPurgatory,
   kMetadataRolls,
   kRequestsByBytes,
-  kNoCordon,
   kNoAuthorizer,
   kDoneOtherwise,
   // Any value but the default is refused:

@@ -71,6 +71,12 @@ Task<Result<BrokerEpoch>> Membership::join(protocol::BrokerRegistrationRequest r
   co_return epoch_;
 }
 
+void Membership::set_heartbeat_interval(Duration interval, Duration session_timeout) {
+  WEIR_ASSERT(epoch_ == kNoBrokerEpoch && interval > 0ms, epoch_);
+  heartbeat_interval_ = interval;
+  if (interval > kHeartbeatInterval) lease_ = SessionLease(session_timeout);
+}
+
 void Membership::set_directories(std::vector<Uuid> offline, std::optional<std::vector<Uuid>> cordoned) {
   if (offline_dirs_ == offline && cordoned_dirs_ == cordoned) return;
   offline_dirs_ = std::move(offline);
@@ -112,7 +118,8 @@ Task<void> Membership::heartbeat_loop(Membership* self) {
   const runtime::StopToken stop = self->stop_.token();
   while (!stop.stop_requested() && !self->is_unregistered_) {
     co_await self->send_heartbeat();
-    const MonoTime next = executor.now() + (self->has_pending_state_change() ? kFastHeartbeatInterval : kHeartbeatInterval);
+    const MonoTime next =
+        executor.now() + (self->has_pending_state_change() ? kFastHeartbeatInterval : self->heartbeat_interval_);
     (void)co_await self->changed_.wait(executor, Deadline::at(next), stop);
   }
 }

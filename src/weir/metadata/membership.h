@@ -7,7 +7,7 @@
 //
 // Shard: the metadata shard.
 //
-// Invariants: from join() to stop() a heartbeat is sent every kHeartbeatInterval, or every kFastHeartbeatInterval while a state
+// Invariants: from join() to stop() a heartbeat is sent every heartbeat interval, or every kFastHeartbeatInterval while a state
 // change is pending.
 #pragma once
 
@@ -39,6 +39,10 @@ class Membership {
   static constexpr Duration kSessionLease = 2s;  // after which a Weir controller fences a silent broker
 
   Membership(runtime::Environment environment, MetadataService& metadata, RegistrationObserver& observer);
+
+  // Replaces kHeartbeatInterval. Call it before join(). With a longer interval, the broker must register without kQuickSessions,
+  // and its session then lasts `session_timeout`.
+  void set_heartbeat_interval(Duration interval, Duration session_timeout);
 
   // Registers this broker, retrying while a previous incarnation has a session, and returns when the local image contains the
   // registration. Errors: kInconsistentClusterId, kUnsupportedVersion (a feature level is not supported) and
@@ -73,6 +77,7 @@ class Membership {
   runtime::Environment environment_;
   MetadataService& metadata_;
   RegistrationObserver& observer_;
+  Duration heartbeat_interval_ = kHeartbeatInterval;
   BrokerId broker_ = kNoBroker;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
   std::vector<Uuid> offline_dirs_;

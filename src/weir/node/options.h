@@ -88,6 +88,7 @@ struct WayToNodes {
   // None: in the clear. Without a certificate: with the one that our own authority makes for nodes.
   std::optional<tls::Settings> tls;
   std::shared_ptr<const auth::Identity> identity;  // for those that ask who comes by SASL
+  std::string listener = {};                       // the listener whose ssl.* options `tls` has
 };
 
 struct NodeOptions {
@@ -113,6 +114,7 @@ struct NodeOptions {
   runtime::ChildLauncher* sql_launcher = nullptr;  // starts the SQL process; null: this node has no SQL. Outlives the node
   coordinator::PlantedBugs planted_groups;  // tests of the tests
   coordinator::txn::PlantedBugs planted_transactions;
+  Duration heartbeat_interval = 500ms;      // broker.heartbeat.interval.ms
   Duration drain = 5s;                      // how long a stop waits for requests under way
   Duration first_retention_check = 30s;     // after the start; then every retention_check
   Duration retention_check = std::chrono::minutes(5);

@@ -43,6 +43,10 @@ Result<void> LogMoves::move(const storage::TopicPartition& partition, std::strin
   const auto named = std::ranges::find(directories, path, &storage::DirectoryInfo::path);
   if (named == directories.end()) return fail(ErrorCode::kLogDirNotFound, fmt::format("{} is not listed in log.dirs", path));
   if (named->failure) return fail(ErrorCode::kKafkaStorageError, named->failure->message());
+  if (named->is_cordoned) {
+    return fail(ErrorCode::kInvalidReplicaAssignment,
+                fmt::format("log directory {} is cordoned; remove it from cordoned.log.dirs", path));
+  }
   const bool is_valid_name = is_topic_name(partition.topic) && partition.partition >= PartitionIndex(0);
   if (!is_valid_name) return fail(ErrorCode::kUnknownTopicOrPartition);
   const auto directory = static_cast<size_t>(named - directories.begin());

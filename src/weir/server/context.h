@@ -53,6 +53,7 @@ using runtime::Task;
 inline constexpr int64_t kControllerPatienceMs = 30'000;
 
 class ClientTelemetry;
+class ConfigValidator;
 
 struct Services {
   runtime::Environment& environment;
@@ -80,6 +81,7 @@ struct Services {
   const auth::Credentials& credentials;
   const security::Authorizer& authorizer;
   security::AuditTrail& audit;
+  ConfigValidator* config_validator = nullptr;
   metadata::Endpoint owner = {};  // by which the node's owner reaches it; not in the metadata
   const metadata::Membership* membership = nullptr;  // null until the broker registers
 };

@@ -157,6 +157,7 @@ std::vector<DirectoryInfo> LogManager::directories() const {
   return rows;
 }
 
+void LogManager::set_cordoned(size_t directory, bool is_cordoned) { core_->directories[directory].set_cordoned(is_cordoned); }
 void LogManager::set_recoveries_in_parallel(int most) { core_->options.recoveries_in_parallel_max = most; }
 Task<Result<void>> LogManager::load() { return core_->load(); }
 

@@ -75,6 +75,7 @@ struct DirectoryInfo {
   bool has_lost_records = false;       // load() found a log that ends below its high watermark
   std::optional<Error> failure;        // offline
   bool is_full = false;                // records from clients are rejected for lack of space
+  bool is_cordoned = false;            // listed in cordoned.log.dirs
 };
 
 class LogManager {
@@ -93,6 +94,8 @@ class LogManager {
   LogServices services(size_t directory = 0);
   const std::string& cluster_id() const;
   std::vector<DirectoryInfo> directories() const;
+  // A cordoned directory gets a new log only if no other directory is online.
+  void set_cordoned(size_t directory, bool is_cordoned);
 
   // Opens the logs of all partitions: cheaply after a clean stop, else with recovery, so many at a time. Starts the periodic
   // checkpoints. Half-finished deletions (-delete) are taken up again; directories that are no logs are named in the log and

@@ -38,7 +38,8 @@ DirectoryInfo ManagedDirectory::info() const {
           previous_shutdown_.broker_epoch,
           has_lost_records_,
           health_.failure(),
-          health_.is_full()};
+          health_.is_full(),
+          is_cordoned_};
 }
 
 std::string ManagedDirectory::path_of(const TopicPartition& partition) const {

@@ -50,6 +50,8 @@ class ManagedDirectory final : private RecoveryPointWriter {
 
   const std::string& path() const { return health_.path(); }
   bool is_offline() const { return health_.is_offline(); }
+  bool is_cordoned() const { return is_cordoned_; }
+  void set_cordoned(bool is_cordoned) { is_cordoned_ = is_cordoned; }
   LogDirectory& health() { return health_; }
   // Whether the previous run shut down cleanly.
   bool was_clean() const { return previous_shutdown_.found; }
@@ -99,6 +101,7 @@ class ManagedDirectory final : private RecoveryPointWriter {
   SpareFile spare_;
   CleanShutdown previous_shutdown_;
   bool has_lost_records_ = false;
+  bool is_cordoned_ = false;
   std::map<std::string_view, Checkpoint> checkpoints_;  // by file name
   Checkpoint missing_;
   runtime::Semaphore checkpointing_{1};

@@ -1,5 +1,6 @@
 // Creating logs, many at a time.
 #include <algorithm>
+#include <tuple>
 
 #include <fmt/format.h>
 
@@ -25,15 +26,20 @@ std::vector<size_t> ShardLogs::count_logs() const {
   return counts;
 }
 
-// Returns the preferred directory, or else the online one with the fewest logs. Returns the number of directories if all are
-// offline.
+// Returns the preferred directory, or else the online one with the fewest logs. Cordoned directories are the last resort, and
+// full ones come before them. Returns the number of directories if all are offline.
 size_t ShardLogs::choose_dir(const TopicPartition& partition, const std::vector<size_t>& counts) const {
-  const auto preferred = preferred_.find(partition);
-  if (preferred != preferred_.end() && !directories_[preferred->second].is_offline()) return preferred->second;
+  if (const auto preferred = preferred_.find(partition); preferred != preferred_.end()) {
+    const ManagedDirectory& directory = directories_[preferred->second];
+    if (!directory.is_offline() && !directory.is_cordoned()) return preferred->second;
+  }
+  const auto rank = [&](size_t i) {
+    return std::tuple(directories_[i].is_cordoned(), directories_[i].health().is_full(), counts[i]);
+  };
   size_t best = directories_.size();
   for (size_t i = 0; i < directories_.size(); ++i) {
     if (directories_[i].is_offline()) continue;
-    if (best == directories_.size() || counts[i] < counts[best]) best = i;
+    if (best == directories_.size() || rank(i) < rank(best)) best = i;
   }
   return best;
 }

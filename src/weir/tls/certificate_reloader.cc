@@ -78,7 +78,40 @@ runtime::Task<void> CertificateReloader::watch(runtime::StopToken stop) {
   }
 }
 
+runtime::Task<Result<void>> CertificateReloader::validate(Settings settings, RotationRules rules) {
+  WEIR_CO_TRY(const std::unique_ptr<CertificateReloader> candidate, co_await open(env_, side_, std::move(settings)));
+  WEIR_CO_CHECK(co_await busy_.acquire(env_.executor));
+  const runtime::HeldPermit held(busy_);
+  const CertificateReloader* const next = candidate.get();
+  const TimestampMs now = env_.clock.wall_ms();
+  co_return co_await env_.offload.run(env_.executor, [this, next, rules, now] {
+    return check_rotation(settings_, *last_material_, next->settings_, *next->last_material_, rules, now);
+  });
+}
+
+runtime::Task<Result<void>> CertificateReloader::reconfigure(Settings settings) {
+  WEIR_CO_CHECK(co_await busy_.acquire(env_.executor));
+  const runtime::HeldPermit held(busy_);
+  Result<std::unique_ptr<CertificateReloader>> opened = co_await open(env_, side_, std::move(settings));
+  if (!opened) {
+    ++rejections_;
+    co_return fail(opened.error());
+  }
+  CertificateReloader& next = **opened;
+  settings_ = std::move(next.settings_);
+  last_material_ = std::move(next.last_material_);
+  context_ = std::move(next.context_);
+  active_override_ = std::move(next.active_override_);
+  was_rejected_ = next.was_rejected_;
+  logged_error_.clear();
+  ++reloads_;
+  co_return Result<void>();
+}
+
 runtime::Task<void> CertificateReloader::check() {
+  const Result<void> acquired = co_await busy_.acquire(env_.executor);
+  if (!acquired) co_return;
+  const runtime::HeldPermit held(busy_);
   Result<Material> found = co_await read();
   if (!found) {
     if (logged_error_ != found.error().message()) {

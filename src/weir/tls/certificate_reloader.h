@@ -13,8 +13,10 @@
 #include <optional>
 
 #include "weir/runtime/environment.h"
+#include "weir/runtime/semaphore.h"
 #include "weir/runtime/stop.h"
 #include "weir/tls/context.h"
+#include "weir/tls/rotation.h"
 #include "weir/tls/settings.h"
 
 namespace weir::tls {
@@ -34,6 +36,13 @@ class CertificateReloader {
   runtime::Task<void> watch(runtime::StopToken stop);
   // Checks the files once.
   runtime::Task<void> check();
+
+  const Settings& settings() const { return settings_; }
+  // Checks that `settings` can replace the current ones under `rules`, without changing anything. Errors: as for open() and
+  // check_rotation().
+  runtime::Task<Result<void>> validate(Settings settings, RotationRules rules);
+  // Uses `settings` for new connections and watches their files. Errors: as for open(); the current settings then remain.
+  runtime::Task<Result<void>> reconfigure(Settings settings);
 
   uint64_t reloads() const { return reloads_; }        // number of reloads since startup
   uint64_t rejections() const { return rejections_; }  // number of invalid changes
@@ -55,6 +64,7 @@ class CertificateReloader {
   std::string override_error_;  // the last error from reading the override certificate
   std::string logged_error_;    // the logged read error, while it persists
   bool was_rejected_ = false;   // seen_ was invalid
+  runtime::Semaphore busy_{1};  // serializes check() and reconfigure()
   uint64_t reloads_ = 0;
   uint64_t rejections_ = 0;
 };

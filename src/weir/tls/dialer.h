@@ -26,6 +26,9 @@ class Dialer final : public runtime::Network {
   // Reloads changed certificates until `stop`. Returns at once without TLS.
   runtime::Task<void> watch(runtime::StopToken stop);
 
+  // Null without TLS.
+  CertificateReloader* reloader() const { return reloader_.get(); }
+
   // The underlying environment, with this object as its network.
   runtime::Environment environment();
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <string_view>
 
 #include <fmt/core.h>
 
@@ -79,6 +80,32 @@ Result<Settings> settings_of(const Options& options) {
   WEIR_CHECK(read_client_auth(options, settings));
   WEIR_CHECK(read_name_check(options, settings));
   WEIR_CHECK(read_versions(options, settings));
+  return settings;
+}
+
+Result<Settings> with_options(Settings settings, const Options& options) {
+  WEIR_TRY(const Settings given, settings_of(options));
+  const auto take = [&](std::string_view name, auto& field, const auto& value) {
+    if (options.contains(name)) field = value;
+  };
+  take("ssl.keystore.location", settings.certificate.file, given.certificate.file);
+  take("ssl.keystore.certificate.chain", settings.certificate.text, given.certificate.text);
+  take("ssl.keystore.password", settings.certificate.password, given.certificate.password);
+  take("ssl.keystore.key", settings.key.text, given.key.text);
+  take("ssl.key.password", settings.key.password, given.key.password);
+  take("ssl.truststore.location", settings.trusted.file, given.trusted.file);
+  take("ssl.truststore.certificates", settings.trusted.text, given.trusted.text);
+  take("ssl.truststore.password", settings.trusted.password, given.trusted.password);
+  take("ssl.cipher.suites", settings.ciphers, given.ciphers);
+  take("ssl.enabled.protocols", settings.min_version, given.min_version);
+  take("ssl.enabled.protocols", settings.max_version, given.max_version);
+  const auto check_one_source = [&](const Store& store, std::string_view file, std::string_view text) -> Result<void> {
+    const bool is_changed = options.contains(file) || options.contains(text);
+    if (!is_changed || store.file.empty() || store.text.empty()) return {};
+    return fail(ErrorCode::kInvalidArgument, fmt::format("both {} and {} are set; set one to an empty value", file, text));
+  };
+  WEIR_CHECK(check_one_source(settings.certificate, "ssl.keystore.location", "ssl.keystore.certificate.chain"));
+  WEIR_CHECK(check_one_source(settings.trusted, "ssl.truststore.location", "ssl.truststore.certificates"));
   return settings;
 }
 

@@ -21,6 +21,12 @@ constexpr std::string_view kAnyKey = "weir:AAAAAAAAAAAAAAAAAAAAAQ:0";  // a vali
 
 int8_t key_type_of(std::string_view topic) { return topic == kOffsetsTopic ? 0 : topic == kTransactionsTopic ? 1 : 2; }
 
+std::string_view replication_option_of(std::string_view topic) {
+  if (topic == kOffsetsTopic) return "offsets.topic.replication.factor";
+  return topic == kTransactionsTopic ? "transaction.state.log.replication.factor"
+                                     : "share.coordinator.state.topic.replication.factor";
+}
+
 }  // namespace
 
 class CoordinatorRuntime::Loader final : public ReplayListener {
@@ -89,13 +95,11 @@ Task<void> CoordinatorRuntime::create_topic_via(BrokerId delegate) {
 
 Task<void> CoordinatorRuntime::create_topic() {
   if (const BrokerId other = choose_delegate(); other != kNoBroker) co_return co_await create_topic_via(other);
-  const std::vector<metadata::PlacementBroker> brokers = metadata::placement_brokers(*services_.metadata.image());
-  const auto alive = static_cast<int16_t>(std::ranges::count(brokers, false, &metadata::PlacementBroker::fenced));
   protocol::CreateTopicsRequest request;
   auto& topic = request.topics.emplace_back();
   topic.name = topic_.name;
   topic.num_partitions = topic_.partitions;
-  topic.replication_factor = std::min(topic_.replicas, alive);
+  topic.replication_factor = topic_.replicas.value_or(metadata::automatic_replication_factor(*services_.metadata.image()));
   for (const auto& [name, value] : topic_.configs) topic.configs.push_back({.name = name, .value = value});
   const auto created = co_await services_.metadata.send(std::move(request), controller_deadline());
   Error error(ErrorCode::kNone);
@@ -104,7 +108,14 @@ Task<void> CoordinatorRuntime::create_topic() {
   else if (!created->topics.empty())
     error = Error(created->topics[0].error_code, created->topics[0].error_message.value_or(""));
   if (error.code() == ErrorCode::kNone || error.code() == ErrorCode::kTopicAlreadyExists) co_return;
-  services_.environment.log.warning("could not create topic {}: {}", topic_.name, error.describe());
+  // Clients retry several times a second, and each retry is a new attempt.
+  const MonoTime now = services_.environment.executor.now();
+  if (now < next_creation_warning_) co_return;
+  next_creation_warning_ = now + kRetryPause;
+  const bool lacks_brokers = error.code() == ErrorCode::kInvalidReplicationFactor && topic_.replicas.has_value();
+  services_.environment.log.warning("could not create topic {}: {}{}{}", topic_.name, error.describe(),
+                                    lacks_brokers ? "; add brokers or lower " : "",
+                                    lacks_brokers ? replication_option_of(topic_.name) : "");
 }
 
 // Applies the internal topic's configuration to a topic that a user created, whose records retention would delete. The partition

@@ -12,6 +12,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,7 +30,7 @@ class Peers;
 struct InternalTopicSpec {
   std::string name;
   int32_t partitions = 50;
-  int16_t replicas = 3;  // limited to the number of unfenced brokers
+  std::optional<int16_t> replicas;  // nullopt: three, or one per broker in a smaller cluster
   std::vector<std::pair<std::string, std::string>> configs;
   Duration commit_timeout = 5s;
   size_t load_bytes = 5 << 20;
@@ -138,6 +139,7 @@ class CoordinatorRuntime {
   bool resigned_ = false;
   bool has_repaired_topic_ = false;
   runtime::Semaphore creating_topic_{1};
+  MonoTime next_creation_warning_;
   std::map<PartitionIndex, std::shared_ptr<Entry>> entries_;
   std::map<PartitionIndex, Failure> failures_;  // removed after a successful load
   runtime::StopSource stop_;

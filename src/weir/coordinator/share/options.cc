@@ -29,7 +29,8 @@ Options options_from(const metadata::StaticConfig& fixed) {
   const auto time = [&](std::string_view name) { return Duration(std::chrono::milliseconds(number(name))); };
   Options options;
   options.topic_partitions = static_cast<int32_t>(number("share.coordinator.state.topic.num.partitions"));
-  options.topic_replicas = static_cast<int16_t>(number("share.coordinator.state.topic.replication.factor"));
+  if (fixed.contains("share.coordinator.state.topic.replication.factor"))
+    options.topic_replicas = static_cast<int16_t>(number("share.coordinator.state.topic.replication.factor"));
   options.topic_min_isr = static_cast<int16_t>(number("share.coordinator.state.topic.min.isr"));
   options.topic_segment_bytes = static_cast<int32_t>(number("share.coordinator.state.topic.segment.bytes"));
   options.load_bytes = static_cast<size_t>(number("share.coordinator.load.buffer.size"));

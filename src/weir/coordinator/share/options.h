@@ -1,6 +1,7 @@
 // The broker-wide and per-group configuration of share groups.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -11,15 +12,15 @@ namespace weir::coordinator::share {
 
 // Broker-wide settings, read at startup. Names and defaults are the same as in Kafka.
 struct Options {
-  int32_t topic_partitions = 50;            // share.coordinator.state.topic.num.partitions
-  int16_t topic_replicas = 3;               // share.coordinator.state.topic.replication.factor
-  int16_t topic_min_isr = 2;                // share.coordinator.state.topic.min.isr
-  int32_t topic_segment_bytes = 100 << 20;  // share.coordinator.state.topic.segment.bytes
-  size_t load_bytes = 5 << 20;              // share.coordinator.load.buffer.size
-  Duration write_timeout = 5s;              // share.coordinator.write.timeout.ms
-  int32_t updates_per_snapshot = 500;       // share.coordinator.snapshot.update.records.per.snapshot
-  Duration prune_interval = 5min;           // share.coordinator.state.topic.prune.interval.ms
-  size_t sessions_max = 2'000;              // group.share.max.share.sessions
+  int32_t topic_partitions = 50;               // share.coordinator.state.topic.num.partitions
+  std::optional<int16_t> topic_replicas = {};  // share.coordinator.state.topic.replication.factor, if set
+  int16_t topic_min_isr = 2;                   // share.coordinator.state.topic.min.isr
+  int32_t topic_segment_bytes = 100 << 20;     // share.coordinator.state.topic.segment.bytes
+  size_t load_bytes = 5 << 20;                 // share.coordinator.load.buffer.size
+  Duration write_timeout = 5s;                 // share.coordinator.write.timeout.ms
+  int32_t updates_per_snapshot = 500;          // share.coordinator.snapshot.update.records.per.snapshot
+  Duration prune_interval = 5min;              // share.coordinator.state.topic.prune.interval.ms
+  size_t sessions_max = 2'000;                 // group.share.max.share.sessions
   PlantedBugs planted;
 };
 Options options_from(const metadata::StaticConfig& fixed);

@@ -15,7 +15,8 @@ Options options_from(const metadata::StaticConfig& fixed) {
   options.retention_check_ms = number("transaction.remove.expired.transaction.cleanup.interval.ms");
   options.load_bytes = static_cast<int32_t>(number("transaction.state.log.load.buffer.size"));
   options.topic_partitions = static_cast<int32_t>(number("transaction.state.log.num.partitions"));
-  options.topic_replicas = static_cast<int16_t>(number("transaction.state.log.replication.factor"));
+  if (fixed.contains("transaction.state.log.replication.factor"))
+    options.topic_replicas = static_cast<int16_t>(number("transaction.state.log.replication.factor"));
   options.topic_min_isr = static_cast<int32_t>(number("transaction.state.log.min.isr"));
   options.topic_segment_bytes = static_cast<int32_t>(number("transaction.state.log.segment.bytes"));
   return options;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "weir/metadata/static_config.h"
 
@@ -21,7 +22,7 @@ struct Options {
   int64_t retention_check_ms = 3'600'000;         // transaction.remove.expired.transaction.cleanup.interval.ms
   int32_t load_bytes = 5 << 20;                   // transaction.state.log.load.buffer.size
   int32_t topic_partitions = 50;                  // transaction.state.log.num.partitions
-  int16_t topic_replicas = 3;                     // transaction.state.log.replication.factor
+  std::optional<int16_t> topic_replicas = {};     // transaction.state.log.replication.factor, if set
   int32_t topic_min_isr = 2;                      // transaction.state.log.min.isr
   int32_t topic_segment_bytes = 100 << 20;        // transaction.state.log.segment.bytes
   PlantedBugs planted;

@@ -86,8 +86,7 @@ std::vector<PlacementBroker> placement_brokers(const MetadataImage& image) {
                          std::ranges::all_of(broker->log_dirs, [&](const Uuid& dir) {
                            return std::ranges::find(*cordoned, dir) != cordoned->end();
                          });
-    const bool leaves = broker->in_controlled_shutdown && !broker->fenced;
-    if (!no_room && !leaves) brokers.push_back({id, broker->rack, broker->fenced});
+    if (!no_room) brokers.push_back({id, broker->rack, broker->fenced || broker->in_controlled_shutdown});
   }
   return brokers;
 }
@@ -116,11 +115,14 @@ Result<std::vector<std::vector<BrokerId>>> place_replicas(const std::vector<Plac
   return placed;
 }
 
+int16_t automatic_replication_factor(const MetadataImage& image) {
+  constexpr size_t kReplicas = 3;
+  return static_cast<int16_t>(std::clamp<size_t>(placement_brokers(image).size(), 1, kReplicas));
+}
+
 int64_t default_replication_factor(const ControllerContext& context) {
-  constexpr int64_t kCopies = 3;
   if (const auto set = broker_number_set(context.configs(), "default.replication.factor")) return *set;
-  const int64_t live = std::ranges::count(placement_brokers(context.image), false, &PlacementBroker::fenced);
-  return std::clamp<int64_t>(live, 1, kCopies);
+  return automatic_replication_factor(context.image);
 }
 
 Uuid default_directory(const MetadataImage& image, BrokerId broker) {

@@ -25,7 +25,8 @@ struct PlacementBroker {
   bool fenced = false;
 };
 
-// Every registered broker that may hold new replicas: not those that shut down or whose directories are all cordoned.
+// Every registered broker that may hold new replicas: not those whose directories are all cordoned. One that is
+// shutting down counts as fenced.
 std::vector<PlacementBroker> placement_brokers(const MetadataImage& image);
 
 // Replicas of `count` partitions, preferred leader first.
@@ -33,7 +34,10 @@ std::vector<PlacementBroker> placement_brokers(const MetadataImage& image);
 Result<std::vector<std::vector<BrokerId>>> place_replicas(const std::vector<PlacementBroker>& brokers, int32_t count,
                                                           int16_t replication_factor, runtime::Random& random);
 
-// default.replication.factor where somebody has set it; else three, or as many as there are live brokers with room.
+// Three, or the number of placement_brokers() if that is smaller. Brokers that are down count.
+int16_t automatic_replication_factor(const MetadataImage& image);
+
+// default.replication.factor if it is set, otherwise automatic_replication_factor().
 int64_t default_replication_factor(const ControllerContext& context);
 
 // The directory a new replica is recorded with: the broker's only one, else kDirectoryUnassigned (it chooses and tells).

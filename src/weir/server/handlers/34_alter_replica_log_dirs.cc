@@ -3,6 +3,7 @@
 // - A later destination replaces an earlier one, also within a request. Naming the current directory cancels a move.
 // - For a replica that is not on this broker: REPLICA_NOT_AVAILABLE, or UNKNOWN_TOPIC_OR_PARTITION if the partition does not
 //   exist. The directory is still used if the replica is created later.
+// - INVALID_REPLICA_ASSIGNMENT for a cordoned directory.
 // - LOG_DIR_NOT_FOUND; KAFKA_STORAGE_ERROR for an offline directory; INVALID_TOPIC_EXCEPTION if the topic name is too long for
 //   the directory name of the future replica.
 #include <map>
