@@ -28,6 +28,9 @@ class ScramExchange final : public Exchange {
   Result<ExchangeStep> step(ByteView from_client) override {
     if (proof_.kind == CredentialRef::Kind::kPermanent) return begin(as_text(from_client));
     const Result<std::string> signature = server_.finish(as_text(from_client));
+    // This failure does not depend on the user or the password, so its reason reveals nothing.
+    if (!signature && signature.error().code() == ErrorCode::kUnsupportedVersion)
+      return authentication_failed(fmt::format("Authentication failed: {}", signature.error().message()));
     if (!signature) return wrong_password();
     return ExchangeStep{
         .reply = to_bytes(*signature), .principal = principal_, .expires_at = expires_at_, .credential = std::move(proof_)};

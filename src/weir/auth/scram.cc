@@ -19,6 +19,12 @@ std::unexpected<Error> scram_failed(std::string why) { return fail(ErrorCode::kS
 
 std::string joined(std::string_view a, char between, std::string_view b) { return fmt::format("{}{}{}", a, between, b); }
 
+// Whether `sent` is the client's nonce followed by `combined`, which already starts with it.
+bool repeats_client_nonce(std::string_view sent, std::string_view combined) {
+  return sent.size() > combined.size() && sent.ends_with(combined) &&
+         combined.starts_with(sent.substr(0, sent.size() - combined.size()));
+}
+
 Bytes exclusive_or(ByteView a, ByteView b) {
   WEIR_ASSERT(a.size() == b.size(), a.size(), b.size());
   Bytes result(a.begin(), a.end());
@@ -195,6 +201,11 @@ Result<std::string> ScramServer::finish(std::string_view client_final) const {
   const std::optional<std::string_view> channel = parts.value('c');
   const std::optional<std::string_view> nonce = parts.value('r');
   if (!channel || !is_channel_binding_valid(*channel)) return scram_failed("SCRAM channel binding check failed");
+  if (nonce && repeats_client_nonce(*nonce, nonce_)) {
+    return fail(ErrorCode::kUnsupportedVersion,
+                "the SCRAM client-final-message repeats the client nonce, a bug of librdkafka before 2.6.1; upgrade librdkafka, "
+                "or use sasl.mechanism=PLAIN with SASL_SSL");
+  }
   if (!nonce || *nonce != nonce_) return scram_failed("SCRAM nonce does not match");
   if (!proof || proof->size() != digest_bytes(hash_)) return scram_failed("malformed SCRAM proof");
   const std::string message = joined(auth_message_prefix_, ',', without_proof);

@@ -71,7 +71,8 @@ class ScramServer {
   // Errors, here and in finish(): kSaslAuthenticationFailed.
   Result<ClientFirst> begin(std::string_view client_first);
   std::string challenge(const ScramKeys& keys);
-  // Returns the server-final-message, which proves that the server has the user's keys.
+  // Returns the server-final-message, which proves that the server has the user's keys. Also fails with
+  // kUnsupportedVersion, if the client repeats its nonce as librdkafka did before 2.6.1.
   Result<std::string> finish(std::string_view client_final) const;
 
  private:

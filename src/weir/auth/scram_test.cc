@@ -86,6 +86,16 @@ TEST(Scram, replayed_proofs_are_rejected) {
   EXPECT_FALSE(same.finish(rebound).has_value());
 }
 
+// Property: the repeated client nonce of old librdkafka versions has its own error code, and no other wrong nonce has it. Fails
+// if those clients are told that their password is wrong, or are authenticated.
+TEST(Scram, a_repeated_client_nonce_is_recognized) {
+  ScramServer server(Hash::kSha256, {}, "server");
+  ASSERT_TRUE(server.begin("n,,n=user,r=client").has_value());
+  (void)server.challenge(keys_of("pencil"));
+  EXPECT_EQ(server.finish("c=biws,r=clientclientserver,p=AAAA").error().code(), ErrorCode::kUnsupportedVersion);
+  EXPECT_EQ(server.finish("c=biws,r=otherclientserver,p=AAAA").error().code(), ErrorCode::kSaslAuthenticationFailed);
+}
+
 // Property: if the server offers channel binding, a client that claims it was not offered is rejected, and a client that uses it
 // must bind to the server's certificate. Fails if a man in the middle can downgrade the exchange.
 TEST(Scram, channel_binding_cannot_be_downgraded) {

@@ -251,6 +251,8 @@ void Connection::finish(Outbox::Place& place, Result<Answer> answer) {
   unanswered_.give_back(place.request_bytes);
   last_active_ = services_.environment.executor.now();
   has_last_answer_ |= !answer || answer->close_connection;
+  if (answer && answer->close_connection && session_.login != nullptr && !session_.login->failure().empty())
+    refusals_.say(last_active_, fmt::format("closing {}: {}", peer().text(), session_.login->failure()));
   if (!answer) say_closing(answer.error());
   else if (answer->rest > 0ms) rests_until_ = std::max(rests_until_, last_active_ + answer->rest);
   outbox_.put(place, std::move(answer));

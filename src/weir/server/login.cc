@@ -113,6 +113,7 @@ Task<Result<Login::Reply>> Login::authenticate(Bytes message, runtime::Environme
   Result<Reply> reply = next ? complete(std::move(*next), environment) : Result<Reply>(fail(next.error()));
   if (reply) co_return reply;
   phase_ = Phase::kFailed;
+  failure_ = reply.error().message();
   const MonoTime now = environment.executor.now();
   const Duration wait = limits_.failures.count(address_, exchange_->claimed_user(), failure_delay, now);
   (void)co_await runtime::sleep_until(environment.executor, now + wait, stop);

@@ -75,6 +75,8 @@ class Login {
   // Whether the client has authenticated. Remains true during re-authentication.
   bool is_authenticated() const { return principal_.has_value(); }
   bool has_failed() const { return phase_ == Phase::kFailed; }
+  // Why authenticate() failed, for the log; empty if it has not.
+  const std::string& failure() const { return failure_; }
   bool is_in_progress() const { return phase_ == Phase::kExchange; }
   // Whether the next frame is a raw SASL message without a request header.
   bool expects_raw_token() const { return phase_ == Phase::kExchange && is_raw_; }
@@ -110,6 +112,7 @@ class Login {
   Phase phase_ = Phase::kStart;
   bool is_raw_ = false;
   std::string mechanism_;
+  std::string failure_;
   std::unique_ptr<auth::Exchange> exchange_;
   // The authenticated session.
   std::optional<auth::Principal> principal_;
