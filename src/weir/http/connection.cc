@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "weir/http/content_encoding.h"
 #include "weir/http/json_response.h"
 
 namespace weir::http {
@@ -25,6 +26,7 @@ std::string_view reason_phrase(int status) {
     case 201: return "Created";
     case 204: return "No Content";
     case 304: return "Not Modified";
+    case 308: return "Permanent Redirect";
     case 400: return "Bad Request";
     case 401: return "Unauthorized";
     case 403: return "Forbidden";
@@ -174,7 +176,7 @@ Task<Response> Connection::respond(Exchange& exchange) {
     request.gone = disconnected_.token();
     reading_ahead_.spawn(&Connection::read_ahead, this, handled.token());
   }
-  Response response = co_await server_.handler_.handle(std::move(request));
+  Response response = co_await handle_decoded(&executor_, &server_.handler_, std::move(request));
   is_handling_ = false;
   handled.request_stop();
   if (response.source != nullptr && exchange.sends_body && server_.streams_ >= Server::kStreamsMax) {

@@ -64,6 +64,17 @@ std::string sanitize_utf8(std::string_view text) {
 
 std::string_view trimmed(std::string_view text) { return trim(text, " \t"); }
 
+std::vector<std::string_view> list_elements(const std::vector<Field>& fields, std::string_view name) {
+  std::vector<std::string_view> elements;
+  for (const Field& field : fields) {
+    if (!equals_ignore_case(field.name, name)) continue;
+    for (std::string_view rest = field.value; !rest.empty();) {
+      if (const std::string_view element = trimmed(next_part(rest, ',')); !element.empty()) elements.push_back(element);
+    }
+  }
+  return elements;
+}
+
 std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_space) {
   std::string out;
   out.reserve(text.size());

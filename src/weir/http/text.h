@@ -18,6 +18,9 @@ std::string sanitize_utf8(std::string_view text);
 // Removes leading and trailing spaces and tabs.
 std::string_view trimmed(std::string_view text);
 
+// The non-empty elements of all comma-separated header fields called `name`, in order. They point into `fields`.
+std::vector<std::string_view> list_elements(const std::vector<Field>& fields, std::string_view name);
+
 // Decodes "%7B" as "{". Set `plus_is_space` for query strings. Returns nullopt if a "%" is not followed by two hexadecimal
 // digits.
 std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_space = false);
