@@ -1,13 +1,13 @@
 #include "weir/alert/outbound.h"
 
 #include "weir/base/text.h"
+#include "weir/http/ip_address.h"
 
 #include <algorithm>
 #include <charconv>
 #include <cstring>
 #include <optional>
 
-#include <arpa/inet.h>
 #include <fmt/core.h>
 #include <netinet/in.h>
 
@@ -16,44 +16,14 @@ namespace {
 
 constexpr size_t kRulesMax = 256;
 
-// 16 bytes in network order; IPv4 as ::ffff:a.b.c.d.
-using IpBytes = std::string;
-
-constexpr std::string_view kMapped("\0\0\0\0\0\0\0\0\0\0\xff\xff", 12);
-
-IpBytes of_ipv4(const void* bytes) { return IpBytes(kMapped) + std::string(static_cast<const char*>(bytes), 4); }
-
-bool is_within(std::string_view address, std::string_view network, int bits) {
-  const auto whole = static_cast<size_t>(bits / 8);
-  if (address.substr(0, whole) != network.substr(0, whole)) return false;
-  const int rest = bits % 8;
-  return rest == 0 || ((static_cast<uint8_t>(address[whole]) ^ static_cast<uint8_t>(network[whole])) >> (8 - rest)) == 0;
-}
-
-std::optional<IpBytes> parse_address(std::string_view text) {
-  const std::string terminated(text);
-  char bytes[16];
-  if (::inet_pton(AF_INET, terminated.c_str(), bytes) == 1) return of_ipv4(bytes);
-  if (::inet_pton(AF_INET6, terminated.c_str(), bytes) == 1) return IpBytes(bytes, 16);
-  return std::nullopt;
-}
-
-std::string text_of(const IpBytes& address) {
-  char text[INET6_ADDRSTRLEN] = "";
-  if (address.starts_with(kMapped)) {
-    ::inet_ntop(AF_INET, address.data() + 12, text, sizeof text);
-  } else {
-    ::inet_ntop(AF_INET6, address.data(), text, sizeof text);
-  }
-  return text;
-}
+using http::IpBytes;
 
 struct Range {
   const char* network;
   int bits;
   bool contains(std::string_view address) const {
-    const IpBytes parsed = *parse_address(network);
-    return is_within(address, parsed, parsed.starts_with(kMapped) ? 96 + bits : bits);
+    const IpBytes parsed = http::parse_ip(network).value_or(IpBytes());
+    return http::IpNetwork{parsed, http::is_ipv4(parsed) ? 96 + bits : bits}.contains(address);
   }
 };
 
@@ -70,7 +40,7 @@ constexpr struct {
 
 IpBytes unpacked(const IpBytes& address) {
   for (const auto& carrier : kCarriers) {
-    if (carrier.range.contains(address)) return of_ipv4(address.data() + carrier.at);
+    if (carrier.range.contains(address)) return http::ip_from_ipv4(address.data() + carrier.at);
   }
   return address;
 }
@@ -108,8 +78,8 @@ std::optional<std::string> parse_endpoint(std::string_view word) {
   const bool is_bracketed = host.starts_with('[') && host.ends_with(']');
   if (!port || *port == 0) return std::nullopt;
   const std::string plain = plain_host(host);
-  if (const auto address = parse_address(plain); address && (is_bracketed || address->starts_with(kMapped))) {
-    return fmt::format("{}:{}", text_of(*address), *port);
+  if (const auto address = http::parse_ip(plain); address && (is_bracketed || http::is_ipv4(*address))) {
+    return fmt::format("{}:{}", http::ip_text(*address), *port);
   }
   if (plain.empty() || is_bracketed || plain.find_first_of(" :[]@/") != std::string::npos) return std::nullopt;
   return fmt::format("{}:{}", plain, *port);
@@ -137,8 +107,8 @@ Result<OutboundRules> OutboundRules::parse(std::string_view text) {
       rules.loopback_ = true;
     } else if (name == "link-local") {
       rules.link_local_ = true;
-    } else if (const auto address = parse_address(word.substr(0, slash))) {
-      const int before = address->starts_with(kMapped) ? 96 : 0;
+    } else if (const auto address = http::parse_ip(word.substr(0, slash))) {
+      const int before = http::is_ipv4(*address) ? 96 : 0;
       const auto bits = slash == word.size() ? 128 - before : parse_number(word.substr(slash + 1), 128 - before);
       if (!bits)
         return fail(ErrorCode::kInvalidArgument,
@@ -162,22 +132,22 @@ bool OutboundRules::lists_endpoint(std::string_view host, uint16_t port) const {
 std::string OutboundRules::denial_reason(const sockaddr& to, std::string_view host, uint16_t port, bool is_local_address) const {
   IpBytes address;
   if (to.sa_family == AF_INET) {
-    address = of_ipv4(&reinterpret_cast<const sockaddr_in&>(to).sin_addr);
+    address = http::ip_from_ipv4(&reinterpret_cast<const sockaddr_in&>(to).sin_addr);
   } else if (to.sa_family == AF_INET6) {
     address = IpBytes(reinterpret_cast<const char*>(&reinterpret_cast<const sockaddr_in6&>(to).sin6_addr), 16);
   } else {
     return "unsupported address family: expected IPv4 or IPv6";
   }
   address = unpacked(address);
-  const std::string shown = text_of(address);
+  const std::string shown = http::ip_text(address);
   if (lists_endpoint(shown, port)) return {};
   if (is_in(address, kMetadata)) {
-    const std::string name = address.starts_with(kMapped) ? shown : "[" + shown + "]";
+    const std::string name = http::is_ipv4(address) ? shown : "[" + shown + "]";
     return fmt::format("{} is a cloud metadata service; to allow it, list it in weir.outbound.allow as {}:{}", shown, name, port);
   }
   if (lists_endpoint(host, port)) return {};
   for (const Network& network : networks_) {
-    if (is_within(address, network.address, network.bits)) return {};
+    if (http::IpNetwork{network.address, network.bits}.contains(address)) return {};
   }
 
   const auto unless = [&](bool allowed, std::string_view kind) {

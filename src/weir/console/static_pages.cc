@@ -41,6 +41,15 @@ std::string_view header_of(const http::Request& request, std::string_view field)
   return value == nullptr ? std::string_view() : std::string_view(*value);
 }
 
+// The page refers to its files as "./assets/...", so that it works below any base path. A page such as /topics/NAME is one
+// directory deeper.
+std::string page_for_subdirectory(std::string_view page) {
+  constexpr std::string_view kReference = "\"./";
+  std::string text(page);
+  for (size_t at = text.find(kReference); at != std::string::npos; at = text.find(kReference, at + 1)) text.insert(at + 1, ".");
+  return text;
+}
+
 }  // namespace
 
 void StaticPages::add_routes(http::Router& router) {
@@ -79,6 +88,10 @@ http::Response StaticPages::serve_asset(const http::Request& request, std::strin
                           .body = {}};
   if (names_etag(header_of(request, "If-None-Match"), asset.etag)) {
     response.status = 304;
+    return response;
+  }
+  if (path == kPage && std::ranges::count(request.path(), '/') > 1) {
+    response.body = page_for_subdirectory(asset.bytes);
     return response;
   }
   const std::string_view encodings = header_of(request, "Accept-Encoding");

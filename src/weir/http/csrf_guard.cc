@@ -34,8 +34,8 @@ Result<void> CsrfGuard::check_host(const Request& request) const {
   if (!named || !is_allowed_host(named->host, request.local)) {
     return fail(
         ErrorCode::kPermissionDenied,
-        fmt::format("Host header \"{}\" is not allowed; use localhost, {}{}", *host,
-                    names_.empty() || names_.front() == "localhost" ? "" : names_.front() + " or ", request.local.text()));
+        fmt::format("Host header \"{}\" is not allowed; use localhost, {}{}, or set weir.http.public.url for a reverse proxy",
+                    *host, names_.empty() || names_.front() == "localhost" ? "" : names_.front() + " or ", request.local.text()));
   }
   return {};
 }
@@ -45,7 +45,9 @@ Result<void> CsrfGuard::check(const Request& request) const {
   const std::string* const host = request.field("Host");
   const std::string* const origin = request.field("Origin");
   if (origin != nullptr && !equals_ignore_case(*origin, "http://" + *host) && !equals_ignore_case(*origin, "https://" + *host)) {
-    return fail(ErrorCode::kPermissionDenied, fmt::format("cross-origin request from \"{}\" denied", *origin));
+    return fail(
+        ErrorCode::kPermissionDenied,
+        fmt::format("cross-origin request from \"{}\" denied; behind a reverse proxy, set weir.http.public.url", *origin));
   }
   const std::string* const site = request.field("Sec-Fetch-Site");
   if (site != nullptr && !equals_ignore_case(*site, "same-origin") && !equals_ignore_case(*site, "none")) {

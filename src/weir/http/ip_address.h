@@ -12,6 +12,7 @@ using IpBytes = std::string;
 
 // `bytes` points to the 4 bytes of an IPv4 address in network order.
 IpBytes ip_from_ipv4(const void* bytes);
+bool is_ipv4(std::string_view address);
 // Parses "10.0.0.1" or "fd00::1".
 std::optional<IpBytes> parse_ip(std::string_view text);
 std::string ip_text(const IpBytes& address);

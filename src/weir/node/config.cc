@@ -257,7 +257,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
   const bool is_loopback_only =
       std::ranges::all_of(options.server.listeners,
                           [](const server::ListenerOptions& one) { return is_loopback(one.bind.host); }) &&
-      (!options.http || is_loopback(options.http->bind.host));
+      (!options.http || (is_loopback(options.http->bind.host) && !options.http->proxy.url));
   options.engine =
       read_engine_options(settings, input, state_dir, is_loopback_only, problems);
   if (!problems.empty()) return std::unexpected(std::move(problems));

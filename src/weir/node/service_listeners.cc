@@ -20,6 +20,11 @@ constexpr Kind kHttp{"weir.http.listener", kDefaultHttpPort, 2, "http://{} is re
 constexpr Kind kPostgres{"weir.postgres.listener", kDefaultPostgresPort, 3,
                          "the SQL listener {} is reachable from other machines", false};
 constexpr std::string_view kAuditRequired = "weir.audit.required";
+constexpr std::string_view kPublicUrl = "weir.http.public.url";
+constexpr std::string_view kTrustedProxies = "weir.http.trusted.proxies";
+// The node keeps serving these at the root, so a base path that starts with one would be ambiguous.
+constexpr std::string_view kOwnPathSegments[] = {"alerts", "api",        "assets", "healthz", "inbox",  "metrics", "overview",
+                                                 "readyz", "rebalances", "shop",   "sql",     "topics", "views"};
 constexpr std::string_view kPlainScheme = "http://";
 constexpr std::string_view kTlsScheme = "https://";
 
@@ -36,7 +41,9 @@ class ServiceListenerChooser {
                      fmt::format("{}=true requires a listener that authenticates clients; the audit log is disabled without one",
                                  kAuditRequired)));
     }
+    read_proxy();
     chosen_.http = choose(kHttp);
+    add_proxy();
     chosen_.postgres = choose(kPostgres);
     const auto reached = [](const std::optional<HttpOptions>& listener) { return listener && !is_loopback(listener->bind.host); };
     const bool wants_tls = (chosen_.http && chosen_.http->is_encrypted) || (chosen_.security.asks && reached(chosen_.postgres));
@@ -45,6 +52,47 @@ class ServiceListenerChooser {
   }
 
  private:
+  void reject(std::string_view option, std::string_view value, std::string_view reason) {
+    problems_.push_back(
+        problem_at(where_set(settings_, option), fmt::format("invalid value \"{}\" for {}: {}", value, option, reason)));
+  }
+
+  void read_proxy() {
+    for (const std::string& text : list_of(settings_, kTrustedProxies)) {
+      if (auto network = http::IpNetwork::parse(text)) {
+        proxy_.trusted.push_back(std::move(*network));
+      } else {
+        reject(kTrustedProxies, text, "expected an IP address or a CIDR range");
+      }
+    }
+    const std::string text = text_of(settings_, kPublicUrl);
+    if (text.empty()) return;
+    Result<http::PublicUrl> url = http::PublicUrl::parse(text);
+    if (!url) return reject(kPublicUrl, text, url.error().message());
+    for (const std::string_view segment : kOwnPathSegments) {
+      if ((url->path + "/").starts_with(fmt::format("/{}/", segment)))
+        return reject(kPublicUrl, text,
+                      fmt::format("/{} is one of the node's own paths; choose another, such as /weir", segment));
+    }
+    proxy_.url = std::move(*url);
+  }
+
+  void add_proxy() {
+    if (!chosen_.http) return;
+    chosen_.http->proxy = proxy_;
+    if (!proxy_.url) return;
+    const std::string published = proxy_.url->origin + proxy_.url->path;
+    const auto warn_that = [&](const std::string& text) {
+      chosen_.warnings.push_back(problem_at(where_set(settings_, kPublicUrl), text));
+    };
+    if (!chosen_.security.asks) {
+      warn_that(fmt::format("{} does not require authentication unless the proxy does; see docs/security.md", published));
+    } else if (proxy_.trusted.empty()) {
+      warn_that(fmt::format("ACLs, login throttling and the audit log see the proxy's address for all clients of {}; set {}",
+                            published, kTrustedProxies));
+    }
+  }
+
   std::optional<HttpOptions> choose(const Kind& kind) {
     if (!settings_.contains(kind.option)) return by_default(kind);
     const std::string text = text_of(settings_, kind.option);
@@ -58,8 +106,7 @@ class ServiceListenerChooser {
     }
     const auto endpoint = runtime::Endpoint::parse(address);
     if (!endpoint) {
-      problems_.push_back(problem_at(where_set(settings_, kind.option),
-                                     fmt::format("invalid value \"{}\" for {}: expected host:port", text, kind.option)));
+      reject(kind.option, text, "expected host:port");
       return std::nullopt;
     }
     HttpOptions listener{.bind = *endpoint};
@@ -84,7 +131,7 @@ class ServiceListenerChooser {
     if (!chosen_.security.asks) {
       chosen_.warnings.push_back(
           problem_at(where_set(settings_, kind.option), reached + " and does not require authentication; see docs/security.md"));
-    } else if (kind.has_tls_scheme && !listener.is_encrypted) {
+    } else if (kind.has_tls_scheme && !listener.is_encrypted && proxy_.trusted.empty()) {
       chosen_.warnings.push_back(
           problem_at(where_set(settings_, kind.option),
                      reached + " without TLS, so passwords from those machines are rejected; use https://"));
@@ -105,6 +152,7 @@ class ServiceListenerChooser {
   const ConfigInput& input_;
   const ChosenListeners& listeners_;
   Problems& problems_;
+  http::ProxyOptions proxy_;
   ServiceListeners chosen_;
 };
 

@@ -30,12 +30,16 @@ bool is_loopback(std::string_view address) {
 // Whether the request cannot have been read by another machine.
 bool is_secure(const http::Request& request) { return request.is_encrypted || is_loopback(request.peer.host); }
 
-// Browsers accept a cookie with the __Host- prefix only over HTTPS, and from no other host.
-std::string_view cookie_name(const http::Request& request) { return request.is_encrypted ? "__Host-weir" : "weir"; }
+// Browsers accept a cookie with the __Host- prefix only over HTTPS, and from no other host. That prefix requires
+// Path=/, which would send the cookie to the other applications behind a reverse proxy.
+std::string_view cookie_name(const http::Request& request) {
+  if (!request.is_encrypted) return "weir";
+  return request.base_path.empty() ? "__Host-weir" : "__Secure-weir";
+}
 
 http::Field cookie(const http::Request& request, std::string_view ticket, int64_t seconds) {
-  return {"Set-Cookie", fmt::format("{}={}; Path=/; Max-Age={}; HttpOnly; SameSite=Strict{}", cookie_name(request), ticket,
-                                    seconds, request.is_encrypted ? "; Secure" : "")};
+  return {"Set-Cookie", fmt::format("{}={}; Path={}/; Max-Age={}; HttpOnly; SameSite=Strict{}", cookie_name(request), ticket,
+                                    request.base_path, seconds, request.is_encrypted ? "; Secure" : "")};
 }
 
 std::string_view cookie_of(const http::Request& request) {
@@ -80,7 +84,9 @@ std::unexpected<Error> session_expired() {
   return fail(ErrorCode::kSaslAuthenticationFailed, "the session has expired or was revoked; log in again");
 }
 std::unexpected<Error> https_required() {
-  return fail(ErrorCode::kPermissionDenied, "credentials from remote clients are accepted only over HTTPS");
+  return fail(ErrorCode::kPermissionDenied,
+              "credentials from remote clients are accepted only over HTTPS; if a reverse proxy terminates TLS, list it in "
+              "weir.http.trusted.proxies and send X-Forwarded-Proto");
 }
 
 }  // namespace

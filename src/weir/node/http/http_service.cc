@@ -11,6 +11,12 @@ std::optional<StartGate> start_gate_for(const HttpServiceOptions& options, http:
   return std::optional<StartGate>(std::in_place, *options.ready, pages);
 }
 
+console::HostNames allowed_host_names(const HttpServiceOptions& options) {
+  console::HostNames names = options.names;
+  if (options.proxy.url) names.push_back(options.proxy.url->host);
+  return names;
+}
+
 }  // namespace
 
 HttpService::HttpService(runtime::Environment environment, const HttpServiceOptions& options)
@@ -20,12 +26,13 @@ HttpService::HttpService(runtime::Environment environment, const HttpServiceOpti
                             environment.disk,     environment.offload,
                             environment.log},
       sampler_(environment_, options.node_info),
-      users_({environment_, options.access_control, options.backends, sampler_, options.fallback, options.names}),
-      auth_handler_(environment_, options.access_control, http::CsrfGuard(options.names), authenticated_handler(options.quotas),
-                    options.fallback, options.provider, options.revoked_logins),
+      users_({environment_, options.access_control, options.backends, sampler_, options.fallback, allowed_host_names(options)}),
+      auth_handler_(environment_, options.access_control, http::CsrfGuard(allowed_host_names(options)),
+                    authenticated_handler(options.quotas), options.fallback, options.provider, options.revoked_logins),
       start_gate_(start_gate_for(options, auth_handler_)),
       owner_start_gate_(start_gate_for(options, owner_handler_)),
-      server_(listener_environment_, start_gate_ ? static_cast<http::Handler&>(*start_gate_) : auth_handler_),
+      proxied_(options.proxy, start_gate_ ? static_cast<http::Handler&>(*start_gate_) : auth_handler_),
+      server_(listener_environment_, proxied_),
       serving_(environment.executor) {}
 
 console::AuthenticatedHandler& HttpService::authenticated_handler(server::Services* quotas) {

@@ -8,6 +8,7 @@
 
 #include "weir/console/login/auth_handler.h"
 #include "weir/console/user_context_cache.h"
+#include "weir/http/proxied_handler.h"
 #include "weir/http/server.h"
 #include "weir/node/http/http_quotas.h"
 #include "weir/node/options.h"
@@ -65,6 +66,7 @@ class HttpService {
   OwnerHandler owner_handler_{users_};
   std::optional<StartGate> start_gate_;
   std::optional<StartGate> owner_start_gate_;
+  http::ProxiedHandler proxied_;
   http::Server server_;
   std::optional<http::Server> owner_server_;
   runtime::TaskGroup serving_;

@@ -49,6 +49,7 @@ Task<Result<void>> Web::open() {
                          .provider = security_.access_control.provider(),
                          .revoked_logins = logouts_.get(),
                          .quotas = &broker_.services(),
+                         .proxy = options.http->proxy,
                          .tls_network = options.http->is_encrypted ? security_.encryption.service_network() : nullptr});
   WEIR_CO_CHECK(co_await http_service_->listen(*options.http));
   if (security_.access_control.requires_authentication()) co_await listen_for_owner();

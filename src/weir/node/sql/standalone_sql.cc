@@ -93,8 +93,9 @@ Task<Result<void>> StandaloneSql::run(runtime::StopToken stop) {
   CallerEngine engine(host);
   SqlPages pages(environment_, options_, ready, host);
   const AllowAll access_control;
-  HttpService http_service(environment_,
-                           {.access_control = access_control, .backends = pages, .node_info = pages, .fallback = pages});
+  HttpService http_service(
+      environment_,
+      {.access_control = access_control, .backends = pages, .node_info = pages, .fallback = pages, .proxy = options_.http.proxy});
   LocalSessions sessions(environment_, host, nullptr);
   PgService pg_service(environment_, options_.postgres, sessions);
   Result<void> outcome = co_await http_service.listen(options_.http);
