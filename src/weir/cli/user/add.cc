@@ -1,11 +1,13 @@
 // weir user add.
 #include <algorithm>
+#include <filesystem>
 
 #include <fmt/format.h>
 
 #include "weir/auth/digest.h"
 #include "weir/base/text.h"
 #include "weir/cli/acl/rule.h"
+#include "weir/cli/user/librdkafka_file.h"
 #include "weir/client/admin_users.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
@@ -38,6 +40,7 @@ usage: weir user add NAME [options]
   --write TOPIC               allow writing to the topic; repeatable
   --group GROUP               allow using the consumer group; repeatable (default with --read: all groups whose
                               names start with NAME)
+  --format FORMAT             java (default), or librdkafka for kcat -F and the clients built on that library
   --expire-tokens             when changing a password, also expire the user's delegation tokens
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --command-config FILE       client.properties file with credentials and TLS settings
@@ -48,13 +51,18 @@ Kafka clients can use the output unchanged. If the user exists, the new password
 open connections are closed within a second. Delegation tokens remain valid so that applications keep running; use
 --expire-tokens if the password was compromised.
 
+The librdkafka format refers to the CA certificate by its path; copy that file along with the output. It uses PLAIN
+over TLS, because SCRAM requires librdkafka 2.6.1 or newer.
+
 examples
   weir user add alice > alice.properties
   weir user add alice --read 'orders.*' --write invoices > alice.properties
+  weir user add alice --format librdkafka > kcat.conf
 )";
 
 constexpr size_t kCaFileBytesMax = 64 << 10;
 constexpr size_t kGeneratedPasswordBytes = 18;  // 24 characters
+constexpr std::string_view kLibrdkafkaFormat = "librdkafka";
 constexpr std::string_view kMechanism = "SCRAM-SHA-512";
 
 struct UserAddArgs {
@@ -62,6 +70,7 @@ struct UserAddArgs {
   std::string name;
   std::string password_file;
   std::vector<std::string> reads, writes, groups;
+  std::string format = "java";
   bool expire_tokens = false;
 };
 
@@ -98,6 +107,8 @@ auth::Secret generate_password(runtime::Random& random) {
 struct LoginListener {
   std::string protocol = "SASL_PLAINTEXT";
   std::string address;  // empty if unknown
+  std::string name = {};
+  std::string mechanisms = {};  // its sasl.enabled.mechanisms
 };
 
 std::string option_value(const std::vector<client::ConfigEntry>& options, std::string_view name) {
@@ -117,7 +128,7 @@ LoginListener login_listener_in(std::string_view listeners, std::string_view pro
       const std::string_view name = one.substr(0, mark);
       const std::string mapped = fmt::format(",{}:{},", name, wanted);
       if (name == wanted || fmt::format(",{},", protocols).find(mapped) != std::string::npos)
-        return {std::string(wanted), std::string(one.substr(mark + 3))};
+        return {std::string(wanted), std::string(one.substr(mark + 3)), std::string(name)};
     }
   }
   return listener;
@@ -125,8 +136,31 @@ LoginListener login_listener_in(std::string_view listeners, std::string_view pro
 
 Task<LoginListener> find_login_listener(ClientContext& context) {
   const std::vector<client::ConfigEntry> options = co_await command::broker_options(context);
-  co_return login_listener_in(option_value(options, "advertised.listeners"),
-                              option_value(options, "listener.security.protocol.map"));
+  LoginListener listener =
+      login_listener_in(option_value(options, "advertised.listeners"), option_value(options, "listener.security.protocol.map"));
+  listener.mechanisms =
+      option_value(options, fmt::format("listener.name.{}.sasl.enabled.mechanisms", ascii_lower(listener.name)));
+  if (listener.mechanisms.empty()) listener.mechanisms = option_value(options, "sasl.enabled.mechanisms");
+  co_return listener;
+}
+
+// `state_dir` is empty unless the command is connected as the owner of a local node. Only then is the CA known.
+std::string client_configuration(const UserAddArgs& args, const auth::Secret& password, const LoginListener& listener,
+                                 const std::string& state_dir) {
+  const std::string ca_file = !state_dir.empty() && listener.protocol == "SASL_SSL" ? command::trusted_file(state_dir) : "";
+  const std::string ca_pem = ca_file.empty() ? "" : command::read_text_file(ca_file, kCaFileBytesMax).value_or("");
+  auth::Identity identity{.mechanism = std::string(kMechanism), .user = args.name, .password = password};
+  const command::ClientFile file{
+      .bootstrap = listener.address, .protocol = listener.protocol, .identity = &identity, .ca_pem = ca_pem};
+  if (args.format != kLibrdkafkaFormat) return command::text_of(file);
+  identity.mechanism = librdkafka_mechanism(listener.protocol, listener.address, listener.mechanisms);
+  if (identity.mechanism != "PLAIN") {
+    fmt::print(stderr,
+               "weir: {} requires librdkafka 2.6.1 or newer; older versions need a SASL_SSL listener with PLAIN enabled\n",
+               identity.mechanism);
+  }
+  std::error_code ignored;
+  return librdkafka_text(file, ca_pem.empty() ? "" : std::filesystem::absolute(ca_file, ignored).string());
 }
 
 Task<Result<void>> add_user(ClientContext& context, UserAddArgs args) {
@@ -138,6 +172,10 @@ Task<Result<void>> add_user(ClientContext& context, UserAddArgs args) {
   if (!args.password_file.empty()) {
     WEIR_CO_TRY(password, command::read_password(args.password_file));
   }
+  if (args.format == kLibrdkafkaFormat) {
+    WEIR_CO_CHECK(check_librdkafka_value("user name", args.name));
+    WEIR_CO_CHECK(check_librdkafka_value("password", password.reveal()));
+  }
   // Create the ACLs first: without an authorizer this fails before anything has changed.
   std::vector<client::AclBinding> rules = rules_of(args);
   if (!rules.empty()) WEIR_CO_CHECK(co_await client::create_acls(context.cluster, std::move(rules), context.patience()));
@@ -145,13 +183,7 @@ Task<Result<void>> add_user(ClientContext& context, UserAddArgs args) {
               co_await client::set_password(context.cluster, args.name, password, context.patience(), args.expire_tokens));
   report_tokens(args, tokens_left);
   const LoginListener listener = co_await find_login_listener(context);
-  std::string ca_pem;  // known only when connected as the owner of a local node
-  if (!context.state_dir.empty() && listener.protocol == "SASL_SSL") {
-    ca_pem = command::read_text_file(command::trusted_file(context.state_dir), kCaFileBytesMax).value_or("");
-  }
-  const auth::Identity identity{.mechanism = std::string(kMechanism), .user = args.name, .password = password};
-  const std::string properties =
-      command::text_of({.bootstrap = listener.address, .protocol = listener.protocol, .identity = &identity, .ca_pem = ca_pem});
+  const std::string properties = client_configuration(args, password, listener, context.state_dir);
   if (args.cluster.json) {
     command::print_json_line(
         codec::JsonWriter().begin_object().field("user", args.name).field("properties", properties).end_object());
@@ -168,6 +200,7 @@ std::function<int()> declare_user_add(OptionList& options) {
   options.texts("--read", args->reads);
   options.texts("--write", args->writes);
   options.texts("--group", args->groups);
+  options.one_of("--format", args->format, {"java", std::string(kLibrdkafkaFormat)});
   options.flag("--expire-tokens,--end-tokens", args->expire_tokens);
   options.cluster(args->cluster);
   return [args] { return run_client(*args, args->cluster, &add_user); };
