@@ -11,6 +11,7 @@ const wait_for_script: Plugin = {
 };
 
 export default defineConfig({
+  base: './', // the console works below any path; see src/lib/base_path.ts
   plugins: [svelte(), wait_for_script],
   build: {
     target: 'es2022',

@@ -246,7 +246,10 @@ export const serve = async (mock, dist, port = 0) => {
     const path = normalize(new URL(request.url, 'http://localhost').pathname);
     const file = path.startsWith('/assets/') ? path : '/index.html';
     try {
-      const bytes = gzipSync(readFileSync(join(dist, file)));
+      let content = readFileSync(join(dist, file));
+      // Like the node, adjusts the relative URLs for a page such as /topics/NAME.
+      if (file === '/index.html' && path.lastIndexOf('/') > 0) content = content.toString().replaceAll('"./', '"../');
+      const bytes = gzipSync(content);
       response.writeHead(200, {
         'content-type': types[extname(file)],
         'content-encoding': 'gzip',

@@ -1,5 +1,6 @@
 // The login session; see docs/http.md, "Logins". The browser holds an HttpOnly cookie, and this module holds the matching key,
 // which is sent with every request. All tabs of a browser share the session.
+import { base_path } from './base_path.js';
 import { stored_key } from './session_key.js';
 
 const kField = 'Weir-Login';
@@ -84,7 +85,7 @@ class Login {
 
   async #request(method: string, body?: unknown): Promise<Response | null> {
     try {
-      return await fetch('/api/login', {
+      return await fetch(base_path + '/api/login', {
         method,
         headers: this.headers(body ? { 'content-type': 'application/json' } : {}),
         signal: AbortSignal.timeout(kTimeout),
@@ -103,7 +104,7 @@ export const authorized_fetch = async (
   path: string,
   how: RequestInit & { headers?: Record<string, string> } = {},
 ): Promise<Response> => {
-  const response = await fetch(path, { ...how, headers: login.headers(how.headers) });
+  const response = await fetch(base_path + path, { ...how, headers: login.headers(how.headers) });
   if (response.status === 401) login.ended();
   return response;
 };

@@ -1,4 +1,6 @@
 // Client-side routing. The server returns the same document for every console path.
+import { base_path } from './base_path.js';
+
 export type PageName = 'overview' | 'topics' | 'sql' | 'shop' | 'alerts' | 'inbox';
 
 export const pages: { name: PageName; title: string; key: string }[] = [
@@ -16,8 +18,10 @@ interface Place {
   rest: string; // the URL fragment: page state, which is not sent to the server
 }
 
+const local_path = (pathname: string): string => (pathname.startsWith(base_path + '/') ? pathname.slice(base_path.length) : '');
+
 const read = (): Place => {
-  const [name, id] = location.pathname.split('/').filter(Boolean);
+  const [name, id] = local_path(location.pathname).split('/').filter(Boolean);
   const page = pages.find((p) => p.name === name);
   const rest = location.hash.slice(1);
   return page ? { page: page.name, id: id ? decodeURIComponent(id) : null, rest } : { page: 'shop', id: null, rest };
@@ -38,7 +42,8 @@ class Route {
 
   // `instead` replaces the current history entry, as for a selection within a page.
   go(path: string, instead = false): void {
-    if (path !== location.pathname + location.hash) history[instead ? 'replaceState' : 'pushState'](null, '', path);
+    const url = base_path + path;
+    if (url !== location.pathname + location.hash) history[instead ? 'replaceState' : 'pushState'](null, '', url);
     const before = this.#at.page;
     this.#at = read();
     if (before !== this.#at.page) scrollTo(0, 0);
@@ -51,10 +56,11 @@ class Route {
       const to = (event.target as Element).closest('a');
       if (!to || event.defaultPrevented || event.button || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey)
         return;
-      const known = to.origin === location.origin && pages.some((p) => p.name === to.pathname.split('/')[1]);
+      const path = local_path(to.pathname);
+      const known = to.origin === location.origin && pages.some((p) => p.name === path.split('/')[1]);
       if (!known || to.target || to.hasAttribute('download')) return;
       event.preventDefault();
-      this.go(to.pathname + to.hash);
+      this.go(path + to.hash);
     });
   }
 }

@@ -1,6 +1,8 @@
 // Stores the session key for as long as a tab of this origin is open. Each tab has its own copy and sends it to new tabs on
 // request.
-const kStorageKey = 'weir-login';
+import { scoped_name } from './base_path.js';
+
+const kStorageKey = scoped_name('weir-login');
 const kTimeout = 250; // ms to wait for other tabs
 
 type TabMessage = { request_key: true } | { key: string } | { left: true };

@@ -4,6 +4,7 @@
 // Invariants:
 // - The client reconnects with Last-Event-ID for as long as the set of panels is unchanged.
 // - Unused panels stay in the set, up to kPanelsMax, so that switching between pages does not open a new stream.
+import { base_path } from '../lib/base_path.js';
 import { EventClient } from './event_client.js';
 import { apply, type Change, type Epoch, type Event, type Rows } from './panels.js';
 
@@ -96,7 +97,7 @@ export class Stream {
       // Retry after any other failure, such as a response that is not a stream.
       if (!this.#rejected) this.#retry_timer = setTimeout(() => this.#open(), kRetryDelay);
     };
-    this.#source = new EventClient('/api/live?' + query.toString(), this.#headers, {
+    this.#source = new EventClient(base_path + '/api/live?' + query.toString(), this.#headers, {
       open: () => this.#set_connected(true),
       event: (name, data) => name === 'panels' && this.#handle(JSON.parse(data) as Event),
       disconnected: () => this.#set_connected(false),
@@ -132,7 +133,7 @@ export class Stream {
   // Checks the server's health after a period of silence, because a network failure does not close the connection.
   async #check_health(): Promise<void> {
     if (!this.#connected || Date.now() - this.#last_contact < kIdleTimeout) return;
-    const is_healthy = await fetch('/healthz', { signal: AbortSignal.timeout(kIdleTimeout / 2) }).then(
+    const is_healthy = await fetch(base_path + '/healthz', { signal: AbortSignal.timeout(kIdleTimeout / 2) }).then(
       (response) => response.ok,
       () => false,
     );

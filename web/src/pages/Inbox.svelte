@@ -3,6 +3,7 @@
 <script lang="ts">
   import Freshness from '../parts/Freshness.svelte';
   import Icon from '../parts/Icon.svelte';
+  import { base_path } from '../lib/base_path.js';
   import { firing_of, is_mail, type Firing } from '../lib/firing.js';
   import { count, moment, number_of } from '../lib/format.js';
   import { login } from '../lib/login.svelte.js';
@@ -91,6 +92,6 @@
   <div class="blank">
     <p>Notifications from alerts appear here exactly as sent, even without a mail server. To see an example, run:</p>
     <Command text="weir demo run" />
-    <p class="muted">Or <a href="/alerts">create an alert</a> of your own.</p>
+    <p class="muted">Or <a href="{base_path}/alerts">create an alert</a> of your own.</p>
   </div>
 {/if}

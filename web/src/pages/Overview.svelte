@@ -3,6 +3,7 @@
   import Command from '../parts/Command.svelte';
   import Freshness from '../parts/Freshness.svelte';
   import Icon from '../parts/Icon.svelte';
+  import { base_path } from '../lib/base_path.js';
   import { number_of } from '../lib/format.js';
   import { login } from '../lib/login.svelte.js';
   import { live } from '../live/live.svelte.js';
@@ -64,7 +65,7 @@
           <p>Or connect your own applications.</p>
           <dl class="kv">
             <dt>Kafka clients</dt><dd><code>{node?.kafka ?? 'localhost:9092'}</code></dd>
-            <dt>HTTP</dt><dd><code>{location.host}/topics/NAME</code></dd>
+            <dt>HTTP</dt><dd><code>{location.host}{base_path}/topics/NAME</code></dd>
           </dl>
         </div>
       </li>
@@ -78,7 +79,7 @@
         <div class="ask">
           <Icon name={issue.tone} tone={issue.tone} />
           <div><p><strong>{issue.problem}</strong></p><p>{issue.remedy}</p></div>
-          {#if issue.link}<a class="b" href={issue.link.to}>{issue.link.text}</a>{/if}
+          {#if issue.link}<a class="b" href={base_path + issue.link.to}>{issue.link.text}</a>{/if}
         </div>
       {:else}
         <p class="muted">No issues. Consumer lag, low disk space, stopped views and failed notifications are listed here.</p>

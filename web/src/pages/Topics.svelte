@@ -1,6 +1,7 @@
 <!-- The Topics page. /topics/NAME shows the records of one topic. -->
 <script lang="ts">
   import Command from '../parts/Command.svelte';
+  import { base_path } from '../lib/base_path.js';
   import { curl } from '../lib/curl.js';
   import { bytes, count, duration, number_of, plural } from '../lib/format.js';
   import { login } from '../lib/login.svelte.js';
@@ -40,7 +41,8 @@
         <tbody>
           {#each topics as topic (topic.name)}
             <tr>
-              <td class="m"><a href={url_of(String(topic.name), kDefaultSearch)}>{topic.name}</a></td><td class="n opt">{count(topic.partitions)}</td>
+              <td class="m"><a href={base_path + url_of(String(topic.name), kDefaultSearch)}>{topic.name}</a></td>
+              <td class="n opt">{count(topic.partitions)}</td>
               <td class="n">{count(topic.records)}</td><td class="n">{count(topic.rate)}</td><td class="n opt">{bytes(topic.bytes)}</td>
               <td class="opt muted">{retention(topic)}</td>
             </tr>

@@ -1,5 +1,6 @@
 <!-- The top bar: navigation, throughput, Pause and the theme switch. -->
 <script lang="ts">
+  import { base_path } from '../lib/base_path.js';
   import { count } from '../lib/format.js';
   import { login } from '../lib/login.svelte.js';
   import { pages, route } from '../lib/route.svelte.js';
@@ -17,14 +18,14 @@
 </script>
 
 <header class="bar">
-  <a class="mark" href="/shop" aria-label="Weir, start page">
+  <a class="mark" href="{base_path}/shop" aria-label="Weir, start page">
     <svg width="24" height="16" viewBox="0 0 24 16" aria-hidden="true">
       <path d="M0 5h24v3h-6.2L15.4 14H8.6L6.2 8H0z" fill="currentColor" opacity=".38" /><path d="M0 7.5h6.5L9 14h6l2.5-6.5H24" fill="none" stroke="currentColor" stroke-width="2" />
     </svg>weir</a>
   {#if login.is_logged_in}
     <nav class="nav" aria-label="Pages">
       {#each pages as page (page.name)}
-        <a href="/{page.name}" aria-current={route.page === page.name ? 'page' : undefined}>{page.title}</a>
+        <a href="{base_path}/{page.name}" aria-current={route.page === page.name ? 'page' : undefined}>{page.title}</a>
       {/each}
     </nav>
   {/if}

@@ -1,6 +1,7 @@
 <!-- The delivery status of a firing: when it was sent and how the destination responded. -->
 <script lang="ts">
   import Icon from '../../parts/Icon.svelte';
+  import { base_path } from '../../lib/base_path.js';
   import { is_mail, type Evidence } from '../../lib/firing.js';
   import { plural, time } from '../../lib/format.js';
   import { login } from '../../lib/login.svelte.js';
@@ -35,7 +36,7 @@
       <span>
         {#if firing.state === 'sent'}{taken}{:else if firing.state === 'pending'}{firing.error ? 'retrying automatically.' : 'sending.'}
         {:else if firing.state === 'missed'}not sent, because it was more than an hour overdue.{:else}permanently rejected.{/if}
-        {#if firing.messages.length}<a class="nb" href="/inbox/{encodeURIComponent(firing.id)}">{link}</a>{/if}
+        {#if firing.messages.length}<a class="nb" href="{base_path}/inbox/{encodeURIComponent(firing.id)}">{link}</a>{/if}
       </span>
     </li>
   </ol>

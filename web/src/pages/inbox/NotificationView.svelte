@@ -1,6 +1,7 @@
 <!-- One notification as it was sent. Its content is always rendered as plain text. -->
 <script lang="ts">
   import { get_json, type ApiResult } from '../../lib/api.js';
+  import { base_path } from '../../lib/base_path.js';
   import { status_of, firing_of, type Firing, type Message } from '../../lib/firing.js';
   import { moment, utc } from '../../lib/format.js';
   import type { Row } from '../../live/panels.js';
@@ -23,7 +24,9 @@
 
 <section class="s letter" aria-labelledby="i2">
   {#if firing}
-    <header><h2 id="i2">{messages[0]?.subject || firing.alert}</h2><a class="note" href="/alerts/{encodeURIComponent(firing.id)}">Show me why</a></header>
+    <header>
+      <h2 id="i2">{messages[0]?.subject || firing.alert}</h2><a class="note" href="{base_path}/alerts/{encodeURIComponent(firing.id)}">Show me why</a>
+    </header>
     {#each messages as message (message.id)}
       <dl class="kv">
         <dt>To</dt><dd>{message.to}</dd>

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { base_path } from '../../lib/base_path.js';
   import { status_of, firing_of, title_of } from '../../lib/firing.js';
   import { minute } from '../../lib/format.js';
   import { live } from '../../live/live.svelte.js';
@@ -9,12 +10,13 @@
 </script>
 
 <section class="s feed" aria-labelledby="h2">
-  <header><h2 id="h2">Recent firings</h2><a class="note" href="/alerts">Alerts</a></header>
+  <header><h2 id="h2">Recent firings</h2><a class="note" href="{base_path}/alerts">Alerts</a></header>
   {#if firings.length}
     <ol id="feed">
       {#each firings as firing (firing.id)}
         <li>
-          <time>{minute(firing.triggered_at)}</time><span><a href="/alerts/{encodeURIComponent(firing.id)}">{title_of(firing)}</a>: {status_of(firing).text}</span>
+          <time>{minute(firing.triggered_at)}</time><span><a
+            href="{base_path}/alerts/{encodeURIComponent(firing.id)}">{title_of(firing)}</a>: {status_of(firing).text}</span>
         </li>
       {/each}
     </ol>

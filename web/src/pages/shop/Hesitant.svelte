@@ -2,6 +2,7 @@
 <script lang="ts">
   import Countdown from '../../parts/Countdown.svelte';
   import Icon from '../../parts/Icon.svelte';
+  import { base_path } from '../../lib/base_path.js';
   import { status_of, firing_of, text_of, details_of, title_of, type Firing } from '../../lib/firing.js';
   import { seconds } from '../../lib/format.js';
   import { live } from '../../live/live.svelte.js';
@@ -21,7 +22,9 @@
 </script>
 
 <section class="s hesitant" aria-labelledby="h-al">
-  <header><h2 id="h-al">Viewed often, did not buy</h2><span class="note"><a href="/inbox">Inbox</a> · <a href="/alerts">All alerts</a></span></header>
+  <header>
+    <h2 id="h-al">Viewed often, did not buy</h2><span class="note"><a href="{base_path}/inbox">Inbox</a> · <a href="{base_path}/alerts">All alerts</a></span>
+  </header>
   {#if firings.length}
     <ol id="alerts">
       {#each firings as firing (firing.id)}
@@ -31,7 +34,7 @@
           <p>Viewed {text_of(firing.row.looks)} times{firing.state === 'cancelled' ? '.' : ', did not buy.'}</p>
           <p class="out">
             {#if waits}<Countdown {firing} />{:else}<Icon name={status_of(firing).icon} tone={status_of(firing).tone} />{ended(firing)}{/if}
-            <a href="/alerts/{firing.id}" aria-label="Show me why: {title_of(firing)}">Show me why</a>
+            <a href="{base_path}/alerts/{firing.id}" aria-label="Show me why: {title_of(firing)}">Show me why</a>
           </p>
         </li>
       {/each}

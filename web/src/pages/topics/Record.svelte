@@ -1,6 +1,7 @@
 <!-- One record in full: its value as produced, key, headers, partition and offset. -->
 <script lang="ts">
   import type { ApiResult } from '../../lib/api.js';
+  import { base_path } from '../../lib/base_path.js';
   import { bytes, count, time, utc } from '../../lib/format.js';
   import { pieces_of_json } from '../../lib/json.js';
   import { copy } from '../../lib/save.js';
@@ -34,7 +35,7 @@
     <span class="push"></span>
     {#if record}
       <button class="b" onclick={() => take(value ?? '', 'The value was')}>Copy</button>
-      <button class="b" onclick={() => take(`${location.origin}/topics/${encodeURIComponent(topic)}#record=${place}`, 'The link was')}>Link</button>
+      <button class="b" onclick={() => take(`${location.origin}${base_path}/topics/${encodeURIComponent(topic)}#record=${place}`, 'The link was')}>Link</button>
     {/if}
   </header>
   {#if record}

@@ -4,6 +4,7 @@
   import Command from '../../parts/Command.svelte';
   import SqlError from '../../parts/SqlError.svelte';
   import VirtualTable from '../../parts/VirtualTable.svelte';
+  import { base_path } from '../../lib/base_path.js';
   import { curl } from '../../lib/curl.js';
   import { count, duration, number_of, plural, short, time } from '../../lib/format.js';
   import { parse_error_position } from '../../lib/error_position.js';
@@ -83,8 +84,8 @@
 <svelte:window bind:innerWidth={width} />
 
 <div class="head">
-  <h1><a href="/topics">Topics</a> / <code>{name}</code></h1>
-  <div class="row"><a class="b" href="/sql#{encodeURIComponent(editable_sql_of(name, search.params))}">Open in SQL</a></div>
+  <h1><a href="{base_path}/topics">Topics</a> / <code>{name}</code></h1>
+  <div class="row"><a class="b" href="{base_path}/sql#{encodeURIComponent(editable_sql_of(name, search.params))}">Open in SQL</a></div>
   {#if now && number_of(now.records)}<p class="say"><b>{count(now.rate)}</b> records per second, {short(now.records)} retained.</p>
   {:else if is_empty}<p class="say">This topic has no records yet.</p>
   {:else}<p class="say">Records of <code>{name}</code></p>{/if}
