@@ -82,7 +82,7 @@ TEST(Node, pages) {
   for (const char* name : {"kafka_controller_kafkacontroller_globaltopiccount", "kafka_controller_kafkacontroller_globalpartitioncount",
                            "kafka_controller_kafkacontroller_offlinepartitionscount", "kafka_log_logmanager_remaininglogstorecover",
                            "kafka_log_logmanager_remainingsegmentstorecover", "kafka_log_logcleanermanager_uncleanable_partitions_count",
-                           "kafka_log_logcleanermanager_max_dirty_percent", "weir_cleaner_passes_total 0"}) {
+                           "kafka_log_logcleanermanager_max_dirty_percent", "weir_cleaner_passes_total 0", "weir_cleaner_partitions_awaiting_replicas 0"}) {
     EXPECT_NE(metrics.find(std::string("\n") + name), std::string::npos) << name;
   }
   // Before the first request: a rate can be taken of what begins at 0 only.

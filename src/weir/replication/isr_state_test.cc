@@ -72,6 +72,33 @@ TEST(IsrState, adds_a_caught_up_follower) {
   }
 }
 
+// Property: the low watermark covers the ISR and the other followers that are fetching, and a follower joins only with the
+// leader's log start offset. Fails if deleted records can return with a new leader, or a silent replica blocks DeleteRecords.
+TEST(IsrState, tracks_the_log_start_offsets_of_followers) {
+  LeaderOfThree leader({1, 2});
+  const auto view = [&] {
+    LeaderView result = leader.view();
+    result.log_start = Offset(30);
+    return result;
+  };
+  const auto report = [&](int32_t id, int64_t start) {
+    const FollowerFetch fetch{BrokerId(id), kFirstStart, leader.end, kNoLeaderEpoch, Offset(start)};
+    ASSERT_TRUE(leader.followers.on_fetch(fetch, {}, {Offset(30), leader.end}, leader.now));
+  };
+  EXPECT_EQ(leader.isr_state.low_watermark(view()), kNoOffset);
+  report(2, 20);
+  EXPECT_EQ(leader.isr_state.low_watermark(view()), Offset(20));
+  report(3, 10);
+  EXPECT_EQ(leader.isr_state.low_watermark(view()), Offset(10));
+  EXPECT_FALSE(leader.isr_state.propose(view()));
+  leader.now = at(10s);
+  EXPECT_EQ(leader.isr_state.low_watermark(view()), Offset(20));
+  report(2, 35);
+  report(3, 30);
+  EXPECT_EQ(leader.isr_state.low_watermark(view()), Offset(30));
+  EXPECT_TRUE(leader.isr_state.propose(view()));
+}
+
 // Property: all followers that have lagged for 30 s leave together, and the leader never leaves. Fails if the limit is ignored,
 // or a follower gets no time for its first fetch.
 TEST(IsrState, removes_lagging_followers) {

@@ -77,6 +77,11 @@ class ScriptedController {
     for (metadata::Partition& state : partitions_) elect(state, wanted);
     commit();
   }
+  void configure(std::string option, std::string value) {
+    changes_.emplace_back().emplace_back(protocol::ConfigRecord{static_cast<int8_t>(metadata::ConfigResourceType::kTopic),
+                                                                std::string(kReplicatedTopic), std::move(option),
+                                                                std::move(value)});
+  }
   // Applies a completed reassignment.
   void assign(size_t index, std::vector<BrokerId> replicas) {
     metadata::Partition& state = partitions_[index];

@@ -97,8 +97,12 @@ class RecordFilterTest : public ::testing::Test {
     ProducerLastBatches producers = producers_;
     KeyScan scan(Offset(0), keys, TransactionTracker(aborted_), producers, codecs_);
     for_each([&](const record::AnyBatch& batch, bool) { EXPECT_TRUE(scan.add(batch).value()); });
-    RecordFilter filter({.end = end_, .now = now, .delete_retention_ms = kRetention}, keys, producers,
-                        TransactionTracker(aborted_), codecs_);
+    RecordFilter filter({.end = end_,
+                         .now = now,
+                         .delete_retention_ms = kRetention,
+                         .replicas_in_sync = replicas_in_sync_,
+                         .cleaned_end = cleaned_end_},
+                        keys, producers, TransactionTracker(aborted_), codecs_);
     Bytes out;
     for_each([&](const record::AnyBatch& batch, bool) { EXPECT_TRUE(filter.add(batch, out)); });
     (void)filter.end_file(out);
@@ -134,6 +138,8 @@ class RecordFilterTest : public ::testing::Test {
   using Lines = std::vector<std::string>;
   Bytes log_;
   Offset end_{0};
+  bool replicas_in_sync_ = true;
+  Offset cleaned_end_{INT64_MAX};
   std::vector<AbortedTransaction> aborted_;
   ProducerLastBatches producers_;
   codec::Codecs codecs_;
@@ -184,6 +190,46 @@ TEST_F(RecordFilterTest, a_marker_outlives_its_data) {
   EXPECT_TRUE(aborted_.empty());
   clean(kNow + 11 * kRetention);
   EXPECT_EQ(records(), (Lines{"0 a=1 at 0", "3 z=9 at 0"}));
+}
+
+// Property: while a replica is out of sync, superseded and aborted records are removed, but tombstones and markers neither start
+// their retention time nor expire. Fails if a replica that returns late can miss a deletion or an abort.
+TEST_F(RecordFilterTest, tombstones_and_markers_wait_for_replicas) {
+  const ProducerId id(7);
+  add({.records = {{"a", "1"}}});
+  add({.records = {{"b", "1"}},
+       .producer_id = id,
+       .producer_epoch = ProducerEpoch(0),
+       .base_sequence = 0,
+       .is_transactional = true});
+  place(make_marker(record::ControlType::kAbort, id, ProducerEpoch(0)));
+  add({.records = {{"a", std::nullopt}}});
+  add({.records = {{"z", "9"}}});
+  aborted_ = {{id, Offset(1), Offset(2), Offset(3)}};
+  TimestampMs now = kNow;
+  for (const bool in_sync : {false, false, false, true, false}) {
+    replicas_in_sync_ = in_sync;
+    now += 10 * kRetention;
+    clean(now);
+    EXPECT_EQ(records(), (Lines{"2 marker", "3 a=- at 0", "4 z=9 at 0"})) << now - kNow;
+  }
+  replicas_in_sync_ = true;
+  clean(now);
+  EXPECT_EQ(records(), (Lines{"4 z=9 at 0"}));
+}
+
+// Property: a tombstone that arrives with an expired horizon survives the first pass of this log. Fails if one pass removes a
+// record and its tombstone, between which a new replica may be copying.
+TEST_F(RecordFilterTest, a_copied_tombstone_survives_the_first_pass) {
+  add({.records = {{"a", std::nullopt}}});
+  add({.records = {{"z", "9"}}});
+  clean(kNow);
+  cleaned_end_ = Offset(0);
+  clean(kNow + kRetention);
+  EXPECT_EQ(records(), (Lines{"0 a=- at 0", "1 z=9 at 0"}));
+  cleaned_end_ = end_;
+  clean(kNow + kRetention);
+  EXPECT_EQ(records(), (Lines{"1 z=9 at 0"}));
 }
 
 // Property: the last batch of an active producer and the last batch of the file are retained as empty batches. Fails if a
