@@ -1,5 +1,7 @@
 #include "weir/metadata/membership.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 namespace weir::metadata {
@@ -11,6 +13,8 @@ namespace {
 constexpr Duration kRegistrationTimeout = 5s;  // per attempt
 constexpr Duration kHeartbeatTimeout = 2s;
 constexpr Duration kWaitingLogInterval = 5s;
+// Another incarnation whose session lasts this long is running. Kafka's initial.broker.registration.timeout.ms has this default.
+constexpr Duration kDuplicateTimeout = 60s;
 
 // Explains a registration error to the operator.
 std::string registration_error_message(ErrorCode code, const protocol::BrokerRegistrationRequest& request) {
@@ -23,6 +27,11 @@ std::string registration_error_message(ErrorCode code, const protocol::BrokerReg
       return "the cluster uses a feature level that this version of Weir does not support; see kafka-features.sh describe";
     case ErrorCode::kInvalidRegistration:
       return fmt::format("the controller rejected the registration of broker {}; see the controller's log", id);
+    case ErrorCode::kDuplicateBrokerRegistration:
+      return fmt::format(
+          "another node is registered as broker {}; stop it, or start this node with an empty data directory and "
+          "another node.id",
+          id);
     default: return fmt::format("broker {} cannot register", id);
   }
 }
@@ -41,6 +50,7 @@ Task<Result<BrokerEpoch>> Membership::join(protocol::BrokerRegistrationRequest r
   WEIR_ASSERT(epoch_ == kNoBrokerEpoch, epoch_);
   runtime::Executor& executor = environment_.executor;
   MonoTime next_log = executor.now();
+  MonoTime rejected_until = kFarFuture;  // when to give up while another incarnation has a session
   for (;;) {
     rpc::Patience once = patience;
     once.deadline.when = std::min(once.deadline.when, executor.now() + kRegistrationTimeout);
@@ -50,12 +60,14 @@ Task<Result<BrokerEpoch>> Membership::join(protocol::BrokerRegistrationRequest r
       epoch_ = response->broker_epoch;
       break;
     }
-    if (is_final(code)) {
+    const bool is_duplicate = code == ErrorCode::kDuplicateBrokerRegistration;
+    rejected_until = is_duplicate ? std::min(rejected_until, executor.now() + kDuplicateTimeout) : kFarFuture;
+    if (is_final(code) || executor.now() >= rejected_until) {
       co_return fail(code, response || response.error().message().empty() ? registration_error_message(code, request)
                                                                           : response.error().message());
     }
     if (executor.now() >= next_log) {
-      environment_.log.info("{}", code == ErrorCode::kDuplicateBrokerRegistration
+      environment_.log.info("{}", is_duplicate
                                       ? "waiting for the previous session of this broker to expire"
                                       : fmt::format("waiting for a controller to register with ({})", Error(code).describe()));
       next_log = executor.now() + kWaitingLogInterval;

@@ -46,7 +46,8 @@ class Membership {
 
   // Registers this broker, retrying while a previous incarnation has a session, and returns when the local image contains the
   // registration. Errors: kInconsistentClusterId, kUnsupportedVersion (a feature level is not supported) and
-  // kInvalidRegistration, each with a message; kCancelled, kDeadlineExceeded.
+  // kInvalidRegistration, kDuplicateBrokerRegistration (the other session does not end), each with a message; kCancelled,
+  // kDeadlineExceeded.
   runtime::Task<Result<BrokerEpoch>> join(protocol::BrokerRegistrationRequest request, rpc::Patience patience);
   // Sets the offline and cordoned directories, which each heartbeat reports. A broker whose directories are all cordoned is
   // excluded from automatic placement.

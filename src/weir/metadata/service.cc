@@ -139,6 +139,7 @@ class Service final : public MetadataService {
     while (!stop.stop_requested()) {
       co_await self->images_.publish_next(stop);
       self->snapshots_->on_committed();
+      self->report_members();
       // A quorum of Apache Kafka's gets no voters unasked.
       if (self->may_vote_ && is_led_by_weir(*self->images_.published()) == true) {
         self->may_vote_ = false;
@@ -146,6 +147,12 @@ class Service final : public MetadataService {
       }
       if (self->must_register()) co_await self->register_controller();
     }
+  }
+
+  void report_members() {
+    std::vector<raft::Member> members;
+    for (const auto& [id, broker] : images_.published()->brokers) members.push_back({id, broker->rack.value_or(""), broker->log_dirs});
+    quorum_->set_members(members);
   }
 
   // A voter that does not lead tells the leader where it is reached.

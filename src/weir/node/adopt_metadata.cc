@@ -6,99 +6,12 @@
 
 #include "weir/base/internal_topics.h"
 #include "weir/metadata/controller/features.h"
-#include "weir/metadata/delta.h"
-#include "weir/metadata/format.h"
-#include "weir/metadata/records.h"
 #include "weir/node/adopt_parts.h"
+#include "weir/node/metadata_replay.h"
 #include "weir/raft/quorum_state.h"
-#include "weir/raft/snapshot.h"
-#include "weir/storage/segment_files.h"
 
 namespace weir::node {
 namespace {
-
-constexpr uint64_t kMetadataFileBytesMax = uint64_t{4} << 30;
-
-// What the metadata log comes to.
-struct Replayed {
-  metadata::ImageRef image;
-  raft::ControlState control;
-  Offset end{0};
-};
-
-class Replay {
- public:
-  Replay() : delta_(std::make_shared<const metadata::MetadataImage>()) {}
-
-  Result<void> take_values(const std::vector<ByteView>& values, Offset at) {
-    for (const ByteView value : values) {
-      WEIR_TRY(const metadata::MetadataRecord record, metadata::decode_record(value));
-      WEIR_CHECK(delta_.apply(record, at));
-      at = at.next();
-    }
-    return {};
-  }
-  Result<void> load_snapshot(const raft::LoadedSnapshot& snapshot, Offset end) {
-    control = snapshot.control;
-    this->end = end;
-    return raft::visit_snapshot(snapshot, [&](const std::vector<ByteView>& values) { return take_values(values, end); });
-  }
-  // A segment. The last batch may be torn: nobody was told of it.
-  Result<void> take_segment(ByteView bytes) {
-    record::Batches batches(bytes);
-    for (;;) {
-      const Result<std::optional<record::AnyBatch>> batch = batches.next();
-      if (!batch || !*batch || (*batch)->v2() == nullptr || !(*batch)->crc_matches()) return {};
-      const record::BatchView& v2 = *(*batch)->v2();
-      if ((*batch)->next_offset() <= end) continue;
-      if (v2.is_control()) {
-        WEIR_CHECK(raft::read_control_batch(v2, control));
-      } else {
-        Bytes scratch;
-        WEIR_TRY(const std::vector<ByteView> values, raft::read_data_batch(v2, scratch));
-        WEIR_CHECK(take_values(values, v2.base_offset()));
-      }
-      end = (*batch)->next_offset();
-    }
-  }
-  metadata::ImageRef finish() const { return delta_.finish(); }
-
-  raft::ControlState control;
-  Offset end{0};
-
- private:
-  metadata::MetadataDelta delta_;
-};
-
-Task<Result<Replayed>> replay(runtime::Disk& disk, std::string dir) {
-  Replay replay;
-  const std::string log_dir = fmt::format("{}/{}", dir, kMetadataLogName);
-  auto files = co_await disk.list(log_dir);
-  if (!files && files.error().code() != ErrorCode::kNotFound) co_return fail(files.error());
-  std::optional<raft::SnapshotId> newest;
-  std::vector<std::string> segments;  // sorted, as the list is
-  for (const runtime::DirEntry& entry : files.value_or(std::vector<runtime::DirEntry>())) {
-    if (const auto id = raft::parse_snapshot_file_name(entry.name); id && (!newest || newest->end < id->end)) newest = id;
-    const auto name = storage::parse_segment_file_name(entry.name);
-    if (name && name->suffix == storage::kLogSuffix && name->mark.empty()) segments.push_back(entry.name);
-  }
-  if (newest) {
-    WEIR_CO_TRY(const raft::LoadedSnapshot snapshot, co_await raft::load_snapshot_file(disk, fmt::format("{}/{}", log_dir, raft::snapshot_file_name(*newest))));
-    WEIR_CO_CHECK(replay.load_snapshot(snapshot, newest->end));
-  }
-  for (const std::string& name : segments) {
-    WEIR_CO_TRY(const Bytes bytes, co_await runtime::read_file(disk, fmt::format("{}/{}", log_dir, name), kMetadataFileBytesMax));
-    WEIR_CO_CHECK(replay.take_segment(bytes));
-  }
-  if (replay.finish()->features.empty()) {
-    // Formatted and never started: what the first start writes into the log lies beside it.
-    const std::string path = fmt::format("{}/{}", dir, raft::kBootstrapCheckpoint);
-    const auto bootstrap = co_await raft::load_snapshot_file(disk, path);
-    if (!bootstrap && bootstrap.error().code() != ErrorCode::kNotFound) co_return fail(bootstrap.error());
-    if (bootstrap) WEIR_CO_CHECK(replay.load_snapshot(*bootstrap, replay.end));
-  }
-  co_return Replayed{replay.finish(), replay.control, replay.end};
-}
 
 void judge_topics(const metadata::MetadataImage& image, AdoptReport& report) {
   std::vector<std::string> tiered;
@@ -130,7 +43,7 @@ void note_kept(const metadata::MetadataImage& image, AdoptReport& report) {
 }  // namespace
 
 Task<Result<void>> inspect_metadata(runtime::Environment& environment, std::string dir, Uuid directory_id, AdoptReport* report) {
-  const Result<Replayed> replayed = co_await replay(environment.disk, dir);
+  const Result<ReplayedMetadata> replayed = co_await replay_metadata(environment.disk, dir);
   if (!replayed) {
     if (replayed.error().code() != ErrorCode::kUnsupportedVersion) co_return fail(replayed.error().within("cannot read the metadata log"));
     report->problems.push_back({fmt::format("the metadata log contains records from a newer Kafka version: {}", replayed.error().message()),

@@ -23,6 +23,11 @@ constexpr Duration kDirectoryCheck = 5s;
 // Interval between checks for full log directories.
 constexpr Duration kDiskSpaceCheck = 1s;
 
+// The errors with which the metadata quorum rejects a copy of a running node, and a node that a recovery left behind.
+bool excludes_node(ErrorCode code) {
+  return code == ErrorCode::kDuplicateBrokerRegistration || code == ErrorCode::kFencedLeaderEpoch;
+}
+
 Task<void> serve_recovered(storage::LogManager* logs, replication::PartitionManager* partitions, runtime::StopToken stop) {
   for (;;) {
     const std::optional<storage::TopicPartition> partition = co_await logs->next_recovered(stop);
@@ -294,11 +299,14 @@ Task<void> Broker::expire_records(Broker* self) {
 }
 
 // The first directory holds the metadata log. Without it the node could only reject requests, and startup would hang, so its
-// failure stops the node. Otherwise, logs that could not be created on a full disk are retried.
+// failure stops the node, as does exclusion from the metadata quorum. Otherwise, logs that could not be created on a full disk
+// are retried.
 Task<void> Broker::watch_directories(Broker* self) {
   runtime::Executor& executor = self->context_.environment.executor;
   const runtime::StopToken stop = self->background_stop_.token();
   while (co_await runtime::sleep_until(executor, executor.now() + kDirectoryCheck, stop)) {
+    const Result<void> member = co_await self->controller_.metadata().quorum().ready({Deadline::at(executor.now()), stop});
+    if (!member && excludes_node(member.error().code())) co_return self->context_.fail(member.error());
     const storage::DirectoryInfo first = self->directories_.logs().directories().front();
     if (!first.failure) {
       if (!self->context_.ready.is_set()) continue;

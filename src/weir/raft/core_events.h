@@ -38,6 +38,7 @@ struct FetchRequest {
   Offset high_watermark;
   Duration wait = 500ms;  // maximum time that the leader may wait for new records
   bool snapshot = false;  // true for a FetchSnapshot request, which only shows that the replica is alive
+  Incarnation incarnation = {};
 };
 struct BeginEpochRequest {
   BrokerId leader;
@@ -146,7 +147,8 @@ struct Actions {
   std::optional<Offset> commit;  // the high watermark, exclusive
   std::vector<Send> send;
   std::vector<Reply> reply;
-  // Set if the leader's log conflicts with locally committed records; this node must then stop and report the error.
+  // Set if this node must stop and report the error: the leader's log conflicts with locally committed records, another process
+  // uses a copy of this directory (kDuplicateBrokerRegistration), or the cluster was recovered without it (kFencedLeaderEpoch).
   std::optional<Error> failure;
 };
 

@@ -50,7 +50,8 @@ void Follower::fetch() {
                                        .offset = state_.log.end(),
                                        .last_epoch = state_.log.last_epoch(),
                                        .high_watermark = state_.high_watermark,
-                                       .wait = state_.options.fetch_wait});
+                                       .wait = state_.options.fetch_wait,
+                                       .incarnation = {state_.options.incarnation_id, state_.now - state_.started_at}});
   next_fetch_at_ = state_.now + state_.options.call_timeout;
 }
 

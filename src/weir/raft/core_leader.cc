@@ -81,17 +81,24 @@ void Leader::on_fetch(RequestId request, const FetchRequest& message) {
     replicas_.touch(message.replica, state_.now);
     return reply_fetch(request);
   }
+  const uint32_t process = message.incarnation.id;
+  const bool is_own_copy = message.replica == state_.self() && process != 0 && process != state_.options.incarnation_id;
+  const Admission admission =
+      is_own_copy ? Admission::kDuplicate : replicas_.admit(message.replica, message.incarnation, state_.now);
+  if (admission == Admission::kDuplicate) return state_.reply(request, ErrorCode::kDuplicateBrokerRegistration);
+  const bool counts = admission == Admission::kCounted;
   if (std::optional<FetchResult> other = find_divergence(message)) {
-    replicas_.touch(message.replica, state_.now);
+    if (counts) replicas_.touch(message.replica, state_.now);
     return reply_fetch(request, std::move(*other));
   }
-  replicas_.on_fetch(message.replica, message.offset, state_.log.end(), state_.now);
+  if (counts) replicas_.on_fetch(message.replica, message.offset, state_.log.end(), state_.now);
   std::erase_if(delayed_fetches_, [&](const DelayedFetch& waiting) {
-    if (waiting.replica != message.replica) return false;
+    if (waiting.replica != message.replica || waiting.incarnation_id != process) return false;
     reply_fetch(waiting.request);
     return true;
   });
-  delayed_fetches_.push_back({request, message.replica, message.offset, message.high_watermark, state_.now + message.wait});
+  delayed_fetches_.push_back(
+      {request, message.replica, process, message.offset, message.high_watermark, state_.now + message.wait});
 }
 
 void Leader::complete_delayed_fetches() {

@@ -7,7 +7,7 @@
 // Invariants:
 // - The high watermark covers only records that a majority has synced. That applies to the leader's own log too.
 // - The high watermark does not advance until the first record of this epoch is committed.
-// - The fetch offset of a replica with a diverging log is not counted.
+// - The fetch offset of a replica with a diverging log is not counted, nor that of a copy of a running replica.
 #pragma once
 
 #include <vector>
@@ -44,6 +44,7 @@ class Leader {
   struct DelayedFetch {
     RequestId request;
     ReplicaKey replica;
+    uint32_t incarnation_id;
     Offset offset;
     Offset high_watermark;  // the high watermark known to the replica
     MonoTime deadline;
@@ -62,7 +63,7 @@ class Leader {
   const MonoTime elected_at_;
   ReplicaTable replicas_;
   VoterChanges changes_;
-  std::vector<DelayedFetch> delayed_fetches_;  // at most one per replica
+  std::vector<DelayedFetch> delayed_fetches_;  // at most one per process
   MonoTime next_announcement_at_;
 };
 

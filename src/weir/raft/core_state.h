@@ -11,6 +11,7 @@
 
 #include "weir/base/prng.h"
 #include "weir/raft/core_events.h"
+#include "weir/raft/members.h"
 
 namespace weir::raft {
 
@@ -28,7 +29,8 @@ struct CoreOptions {
   bool controller = true;  // a controller may vote, so unlike a broker it syncs before it fetches
   bool auto_join = false;  // whether this node asks to be added as a voter
   int16_t kraft_version = kKraftVersionMax;
-  uint64_t seed = 0;  // seeds the election jitter
+  uint64_t seed = 0;            // seeds the election jitter
+  uint32_t incarnation_id = 0;  // see Incarnation
 
   Duration fetch_timeout = 2s;  // maximum time without a response from the leader
   Duration election_timeout = 1s;
@@ -71,6 +73,8 @@ class CoreState {
   bool auto_join = options.auto_join;             // whether this node asks to be added as a voter
   int16_t kraft_version = options.kraft_version;  // 0 means a static voter set that is not recorded in the log
   MonoTime now;
+  MonoTime started_at;  // the time of the first step
+  Members members;
   ElectionState election;
   bool leader_resigned = false;  // election.leader has resigned; it never leads this epoch again
   LogOutline log;

@@ -12,6 +12,19 @@ namespace {
 
 constexpr PartitionIndex kOnlyPartition{0};
 
+// An incarnation is sent as the replica epoch of a Fetch request, which Kafka's metadata quorum sets to -1 and does not read.
+constexpr int64_t kIncarnationIds = int64_t{Incarnation::kIdMax} + 1;
+constexpr int64_t kUptimeMaxMs = int64_t{1} << 40;
+
+BrokerEpoch replica_epoch_of(const Incarnation& incarnation) {
+  if (incarnation.id == 0) return kNoBrokerEpoch;
+  return BrokerEpoch(std::min<int64_t>(incarnation.uptime / 1ms, kUptimeMaxMs) * kIncarnationIds + incarnation.id);
+}
+Incarnation incarnation_of(BrokerEpoch epoch) {
+  if (epoch.value() <= 0) return {};
+  return {static_cast<uint32_t>(epoch.value() % kIncarnationIds), std::min(epoch.value() / kIncarnationIds, kUptimeMaxMs) * 1ms};
+}
+
 template <typename Listener>
 std::vector<Listener> wire_listeners(const Voter& voter) {
   std::vector<Listener> listeners;
@@ -126,6 +139,7 @@ Result<std::vector<BatchOutline>> outline_of(ByteView records) {
 protocol::FetchRequest to_wire(const FetchRequest& message, const Sender& sender) {
   auto request = metadata_log_request<protocol::FetchRequest>(sender);
   request.replica_state.replica_id = message.replica.id;
+  request.replica_state.replica_epoch = replica_epoch_of(message.incarnation);
   request.max_wait_ms = static_cast<int32_t>(message.wait / 1ms);
   request.max_bytes = kFetchBytesMax;
   request.topics[0].topic = std::string(kMetadataTopic);
@@ -285,7 +299,8 @@ Result<FetchRequest> from_wire(const protocol::FetchRequest& request) {
                       .offset = partition->fetch_offset,
                       .last_epoch = partition->last_fetched_epoch,
                       .high_watermark = partition->high_watermark,
-                      .wait = request.max_wait_ms * 1ms};
+                      .wait = request.max_wait_ms * 1ms,
+                      .incarnation = incarnation_of(request.replica_state.replica_epoch)};
 }
 
 Result<VoteRequest> from_wire(const protocol::VoteRequest& request) {

@@ -2,12 +2,30 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "weir/base/assert.h"
+#include "weir/base/internal_topics.h"
 
 namespace weir::raft {
 namespace {
 
-constexpr int32_t kEpochJumpMax = 1'000'000;
+// The reason why a response shows that this node may not take part in the quorum, if it does.
+std::optional<Error> exclusion_in(const CoreResponse& response, const CoreState& state) {
+  if (response.error == ErrorCode::kDuplicateBrokerRegistration) {
+    return Error(response.error, fmt::format("node {} is already running, and this data directory is a copy of its directory; to "
+                                             "add a node, start it with an empty data directory and --join",
+                                             state.options.self.id));
+  }
+  const LeaderEpoch own = state.election.epoch;
+  const bool is_recovered = response.error == ErrorCode::kFencedLeaderEpoch && own != LeaderEpoch(0) && response.epoch > own &&
+                            response.epoch - own > kEpochJumpMax;
+  if (!is_recovered) return std::nullopt;
+  return Error(response.error,
+               fmt::format("the cluster was recovered with weir cluster recover, so the metadata log of node {} is "
+                           "obsolete; delete {} in its first log directory, then start it with --join",
+                           state.options.self.id, kMetadataLogName));
+}
 
 }  // namespace
 
@@ -19,6 +37,7 @@ Actions Core::step(const Event& event, MonoTime now) {
   state_.now = now;
   if (!started_) {
     started_ = true;
+    state_.started_at = now;
     const bool alone = state_.log.voters().is_only_voter(state_.self());
     if (state_.leader() != kNoBroker && !alone) {
       become_follower(state_.leader());
@@ -51,6 +70,8 @@ void Core::on(const RequestReceived& received) {
 }
 
 void Core::on(const ResponseReceived& received) {
+  state_.out.failure = exclusion_in(received.response, state_);
+  if (state_.out.failure) return;
   maybe_transition(received.response.leader, received.response.epoch);
   if (follower_.on_response(received)) {
     // A leader that has resigned never leads the same epoch again.

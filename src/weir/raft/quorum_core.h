@@ -43,6 +43,8 @@ class Core {
   // Makes this node request to be added as a voter.
   void enable_auto_join() { state_.auto_join = true; }
 
+  void set_members(const std::vector<Member>& members) { state_.members.update(members); }
+
   Role role() const { return role_; }
   LeaderEpoch epoch() const { return state_.election.epoch; }
   BrokerId leader() const { return state_.leader(); }

@@ -18,6 +18,9 @@ namespace weir::raft {
 
 inline constexpr std::string_view kQuorumStateFile = "quorum-state";
 
+// A node that has an epoch ignores epochs that are further ahead than this.
+inline constexpr int32_t kEpochJumpMax = 1'000'000;
+
 struct ElectionState {
   LeaderEpoch epoch{0};
   BrokerId leader = kNoBroker;

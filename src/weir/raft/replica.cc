@@ -47,6 +47,7 @@ Task<Result<void>> Replica::start() {
   core.auto_join = options_.wants_vote;
   core.kraft_version = kraft_version_;
   core.seed = environment_.random.word();
+  core.incarnation_id = static_cast<uint32_t>(core.seed % Incarnation::kIdMax) + 1;
   core.call_timeout = kCallTimeout;
   core_ = std::make_unique<Core>(std::move(core), std::move(found.election), std::move(found.outline));
   tasks_.spawn(&Replica::sync_loop, this);

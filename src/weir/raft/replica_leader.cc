@@ -12,7 +12,8 @@ using runtime::Task;
 
 namespace {
 
-constexpr Duration kObserverSession = 5min;  // an observer is not listed after this long without a fetch
+constexpr Duration kObserverSession = 5min;        // an observer is not listed after this long without a fetch
+constexpr Duration kReplacedObserverSession = 3s;  // the same for an observer with the ID of a voter
 
 // Errors: kRecordListTooLarge.
 Result<Bytes> encoded_batch(const BatchPlace& place, const std::vector<Bytes>& values) {
@@ -104,7 +105,9 @@ QuorumDescription Replica::describe() const {
   for (const Voter& voter : description.voter_set) description.voters.push_back(describe_one(key_of(voter)));
   if (replicas == nullptr) return description;
   for (const ReplicaProgress& progress : replicas->all()) {
-    const bool silent = now - progress.last_fetch > kObserverSession;
+    // A voter's former directory is not an observer.
+    const bool shares_id = core_->log().voters().find(progress.replica.id) != nullptr;
+    const bool silent = now - progress.last_fetch > (shares_id ? kReplacedObserverSession : kObserverSession);
     if (!silent && !core_->log().voters().contains(progress.replica)) {
       description.observers.push_back(describe_one(progress.replica));
     }

@@ -21,6 +21,36 @@ ReplicaProgress& ReplicaTable::get_or_create(const ReplicaKey& replica) {
   return replicas_.back();
 }
 
+Admission ReplicaTable::admit(const ReplicaKey& replica, const Incarnation& incarnation, MonoTime now) {
+  if (replica.id == kNoBroker || incarnation.id == 0) return Admission::kCounted;
+  ReplicaProcesses& known = get_or_create(replica).processes;
+  if (incarnation.id == known.current) {
+    known.seen_at = now;
+    if (known.rival != 0 && known.overlaps < kOverlapsMin && now - known.overlap_at >= kOverlapSpacing) {
+      ++known.overlaps;
+      known.overlap_at = now;
+    }
+    return Admission::kCounted;
+  }
+  const bool is_earlier = incarnation.uptime > now - known.started_at;
+  if (known.current == 0 || is_earlier || now - known.seen_at >= kTakeoverSilence) {
+    known = {.current = incarnation.id, .started_at = now + -incarnation.uptime, .seen_at = now};
+    return Admission::kCounted;
+  }
+  if (incarnation.id != known.rival) {
+    known.rival = incarnation.id;
+    known.overlaps = 0;
+    known.overlap_at = now;
+  }
+  known.rival_seen_at = now;
+  return known.overlaps >= kOverlapsMin ? Admission::kDuplicate : Admission::kUncounted;
+}
+
+bool ReplicaTable::is_contested(const ReplicaKey& replica, MonoTime now) const {
+  const ReplicaProgress* progress = find(replica);
+  return progress != nullptr && progress->processes.rival != 0 && now - progress->processes.rival_seen_at < 2 * kTakeoverSilence;
+}
+
 void ReplicaTable::on_fetch(const ReplicaKey& replica, Offset offset, Offset leader_end, MonoTime now) {
   if (replica.id == kNoBroker) return;
   ReplicaProgress& progress = get_or_create(replica);

@@ -125,7 +125,8 @@ Task<Result<void>> Replica::handle_election_request(rpc::Call call, runtime::Sto
     if constexpr (requires { request.leader_endpoints; }) {
       std::vector<ListenerAddress> endpoints;
       for (const auto& one : request.leader_endpoints) endpoints.push_back({one.name, one.host, one.port});
-      peers_.update_endpoints(message->leader, std::move(endpoints));
+      // The ID of an obsolete leader may belong to another node by now.
+      if (message->epoch >= core_->epoch()) peers_.update_endpoints(message->leader, std::move(endpoints));
     }
     WEIR_CO_TRY(core_response, co_await submit(*message, stop));
   }

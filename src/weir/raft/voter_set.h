@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "weir/base/time.h"
 #include "weir/raft/quorum.h"
 
 namespace weir::raft {
@@ -19,6 +20,13 @@ struct ReplicaKey {
     return id == other.id && (directory_id.is_zero() || other.directory_id.is_zero() || directory_id == other.directory_id);
   }
   friend bool operator==(const ReplicaKey&, const ReplicaKey&) = default;
+};
+
+// One run of a node. It tells apart two processes that use copies of the same directory.
+struct Incarnation {
+  static constexpr uint32_t kIdMax = (1u << 22) - 1;
+  uint32_t id = 0;  // random; 0 if the node does not report it
+  Duration uptime{0};
 };
 
 inline ReplicaKey key_of(const Voter& voter) { return {voter.id, voter.directory_id}; }

@@ -16,11 +16,12 @@ Uuid DirectoryAssignments::directory_of(const Partition& partition) const {
 }
 
 void DirectoryAssignments::check_assignment(const Partition& partition, const metadata::Partition& state) {
-  if (!has_multiple_dirs_) return;
   const auto own = std::ranges::find(state.replicas, self_);
   const auto place = static_cast<size_t>(own - state.replicas.begin());
   if (place >= state.directories.size()) return;
-  if (state.directories[place] == directory_of(partition)) return remove_partition(partition.id());
+  const Uuid recorded = state.directories[place];
+  if (!has_multiple_dirs_ && (recorded == metadata::kDirectoryMigrating || recorded == metadata::kDirectoryUnassigned)) return;
+  if (recorded == directory_of(partition)) return remove_partition(partition.id());
   on_log_dir_changed(partition.id());
 }
 

@@ -6,7 +6,8 @@
 // Shard: the broker shard.
 //
 // Invariants:
-// - With a single log directory nothing is reported, because the controller knows the directory from the broker registration.
+// - With a single log directory, which the controller knows from the broker registration, only replicas of a replaced disk are
+//   reported.
 // - Directories are looked up when the request is built, so a replica that was deleted meanwhile is not reported.
 #pragma once
 

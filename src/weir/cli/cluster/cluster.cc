@@ -36,6 +36,7 @@ usage: weir cluster [options]
   wait                        wait until all replicas are in sync, as during a rolling restart
   balance                     add missing replicas and distribute replicas and leaders evenly
   remove ID                   decommission a node
+  recover                     rebuild the cluster from one node after the controller quorum is lost permanently
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --command-config FILE       client.properties file with credentials and TLS settings

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -47,6 +48,20 @@ Task<Result<size_t>> fetch_default_replication_factor(ClientContext& context, co
   if (factor != options.end() && factor->value)
     std::from_chars(factor->value->data(), factor->value->data() + factor->value->size(), replica_count);
   co_return replica_count;
+}
+
+// The new directory of a voter is an observer. Between the removal of the old directory and its own addition, both are.
+std::set<BrokerId> nodes_awaiting_vote(const client::QuorumState& quorum) {
+  std::set<BrokerId> ids;
+  for (const client::QuorumReplica& observer : quorum.observers) {
+    const client::QuorumReplica* const voter = quorum.voter(observer.id);
+    const bool is_awaiting =
+        voter != nullptr
+            ? observer.last_caught_up > voter->last_caught_up
+            : quorum.voters.size() % 2 == 0 && std::ranges::count(quorum.observers, observer.id, &client::QuorumReplica::id) > 1;
+    if (is_awaiting) ids.insert(observer.id);
+  }
+  return ids;
 }
 
 }  // namespace
@@ -134,6 +149,8 @@ std::string sync_problems(const ClusterState& state) {
       missing.push_back(
           fmt::format("voter {} lags by {}", voter.id, counted(static_cast<uint64_t>(state.quorum.lag_of(voter)), "record")));
   }
+  for (const BrokerId id : nodes_awaiting_vote(state.quorum))
+    missing.push_back(fmt::format("node {} has a new disk and is not a voter yet", id));
   std::string text;
   for (const std::string& one : missing) text += (text.empty() ? "" : ", ") + one;
   return text;

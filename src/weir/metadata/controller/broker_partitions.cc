@@ -111,6 +111,18 @@ void remove_full_replicas(Draft& draft, BrokerId broker) {
   }
 }
 
+void mark_unassigned_replicas_lost(Draft& draft, BrokerId broker) {
+  change_where(draft, broker, kNoBroker, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
+    const auto at = std::ranges::find(partition.replicas, broker);
+    if (at == partition.replicas.end() || partition.replicas.size() == 1) return std::nullopt;
+    const Uuid directory = partition.directories.at(static_cast<size_t>(at - partition.replicas.begin()));
+    if (directory != kDirectoryUnassigned && directory != kDirectoryMigrating) return std::nullopt;
+    PartitionUpdate update;
+    update.directory = {broker, kDirectoryLost};
+    return update;
+  });
+}
+
 void elect_missing_leaders(Draft& draft, BrokerId unfencing) {
   change_where(draft, kNoBroker, unfencing, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
     if (partition.leader != kNoBroker || (unfencing != kNoBroker && !is_listed(partition.replicas, unfencing)))

@@ -23,6 +23,8 @@ void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uu
 // Handles the broker's replicas in full log directories, for partitions that have an in-sync replica with space. The leadership
 // moves to that replica, and the full one leaves the ISR unless the ISR would fall below min.insync.replicas.
 void remove_full_replicas(Draft& draft, BrokerId broker);
+// For a broker whose directories were all replaced. A replica whose directory was never reported would otherwise count as intact.
+void mark_unassigned_replicas_lost(Draft& draft, BrokerId broker);
 // Elects leaders for leaderless partitions, treating the broker `unfencing` as unfenced.
 void elect_missing_leaders(Draft& draft, BrokerId unfencing = kNoBroker);
 

@@ -10,13 +10,19 @@
 namespace weir::metadata {
 namespace {
 
-// A Weir node locks its log directories, so a registration with the same directories proves that the old process has exited.
+// Whether the request comes from the same Weir node after a restart, or from a copy of its directories.
 bool has_its_directories(const Broker& known, const protocol::BrokerRegistrationRequest& request) {
   using Feature = protocol::BrokerRegistrationRequest::Feature;
   const bool locks = std::ranges::find(request.features, kQuickSessions, &Feature::name) != request.features.end();
   return locks && known.features.contains(std::string(kQuickSessions)) &&
          std::ranges::any_of(known.log_dirs,
                              [&](const Uuid& dir) { return std::ranges::find(request.log_dirs, dir) != request.log_dirs.end(); });
+}
+
+bool has_its_endpoints(const Broker& known, const protocol::BrokerRegistrationRequest& request) {
+  return std::ranges::equal(known.endpoints, request.listeners, [](const Endpoint& endpoint, const auto& listener) {
+    return endpoint.host == listener.host && endpoint.port == listener.port;
+  });
 }
 
 }  // namespace
@@ -108,8 +114,11 @@ Result<Decision<protocol::BrokerRegistrationResponse>> BrokerSessions::register_
   const Broker* known = context.image.broker(request.broker_id);
   if (known != nullptr && known->incarnation_id != request.incarnation_id) {
     const Session& session = session_of(*known);
-    const bool is_over = session.replaceable || has_its_directories(*known, request);
-    if (session.open && !is_over && now < expiration_time(session)) {
+    // A process that exits closes its connection. A node at another address must also give the old process time to reconnect.
+    const bool is_connected = session.has_contact && !session.disconnected_at;
+    const bool has_restarted = !is_connected && has_its_directories(*known, request) &&
+                               (has_its_endpoints(*known, request) || now - session.last_contact >= kNoContactTimeout);
+    if (session.open && !session.replaceable && !has_restarted) {
       return fail(ErrorCode::kDuplicateBrokerRegistration,
                   fmt::format("another incarnation of broker {} has an active session; after a restart, wait for it to expire",
                               request.broker_id));

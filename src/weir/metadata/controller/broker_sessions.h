@@ -10,6 +10,8 @@
 // The session of a broker incarnation expires early at most once per minute, so that an unreliable network does not make leaders
 // flap.
 //
+// A new incarnation waits for the session to expire, unless it has the broker's directories and the old one is not connected.
+//
 // Owner: ClusterControl.
 //
 // Shard: the metadata shard.

@@ -11,6 +11,14 @@
 namespace weir::metadata {
 namespace {
 
+bool has_intact_replica(const MetadataImage& image, const Partition& partition) {
+  for (size_t i = 0; i < partition.replicas.size(); ++i) {
+    const Broker* broker = image.broker(partition.replicas[i]);
+    if (broker != nullptr && has_directory(*broker, partition.directories.at(i))) return true;
+  }
+  return false;
+}
+
 ErrorCode assign_one(Draft& draft, BrokerId id, Uuid directory, Uuid topic_id, PartitionIndex index) {
   const TopicRef* found = draft.image().topics_by_id.find(topic_id);
   if (found == nullptr) return ErrorCode::kUnknownTopicId;
@@ -29,10 +37,17 @@ ErrorCode assign_one(Draft& draft, BrokerId id, Uuid directory, Uuid topic_id, P
     std::erase(*update.isr, id);
     rules.fencing = id;
   } else if (!has_directory(broker, before)) {
+    // The lost directory keeps the empty replica from being elected, even uncleanly, in place of one that has records. The broker
+    // reports the new directory again when the partition gets a leader.
+    if (partition->leader == kNoBroker && has_intact_replica(draft.image(), *partition)) return ErrorCode::kNone;
     update.unclean_restart = id;
     update.lost_all_records = true;
   }
   if (auto change = change_partition(rules, topic_id, index, *partition, update)) draft.add(std::move(*change));
+  if (!update.lost_all_records) return ErrorCode::kNone;
+  // The replica is an acceptable leader from now on.
+  const Partition assigned = *draft.image().partition(topic_id, index);
+  if (auto change = change_partition(rules, topic_id, index, assigned, {})) draft.add(std::move(*change));
   return ErrorCode::kNone;
 }
 

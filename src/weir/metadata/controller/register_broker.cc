@@ -62,11 +62,15 @@ Result<void> check_broker_features(const MetadataImage& image, const BrokerRegis
   return {};
 }
 
+bool has_only_new_directories(const Broker& known, const BrokerRegistrationRequest& request) {
+  const auto is_known_dir = [&](const Uuid& dir) { return std::ranges::find(known.log_dirs, dir) != known.log_dirs.end(); };
+  return !known.log_dirs.empty() && std::ranges::none_of(request.log_dirs, is_known_dir);
+}
+
 // Rejects another machine that claims a registered ID: it shares neither a directory nor an address with the registered broker.
 // The same machine keeps its address after a disk replacement, and its directories after an address change.
 Result<void> check_same_machine(const Broker& known, const BrokerRegistrationRequest& request) {
-  const auto is_known_dir = [&](const Uuid& dir) { return std::ranges::find(known.log_dirs, dir) != known.log_dirs.end(); };
-  if (known.log_dirs.empty() || std::ranges::any_of(request.log_dirs, is_known_dir)) return {};
+  if (!has_only_new_directories(known, request)) return {};
   for (const auto& listener : request.listeners) {
     const auto same = [&](const Endpoint& endpoint) { return endpoint.host == listener.host && endpoint.port == listener.port; };
     if (std::ranges::any_of(known.endpoints, same)) return {};
@@ -127,6 +131,7 @@ Result<Decision<BrokerEpoch>> register_broker(const ControllerContext& context, 
     const bool clean = known != nullptr && known->epoch == BrokerEpoch(request.previous_broker_epoch);
     prepare_for_third_broker(draft, request);
     remove_from_partitions(draft, request.broker_id, clean ? RemovalReason::kCleanRestart : RemovalReason::kUncleanRestart);
+    if (known != nullptr && has_only_new_directories(*known, request)) mark_unassigned_replicas_lost(draft, request.broker_id);
     record.broker_epoch = BrokerEpoch(draft.next_offset().value());
   }
   Decision<BrokerEpoch> decision;

@@ -22,6 +22,8 @@ int16_t protocol_number(const server::ListenerOptions& listener) {
 
 constexpr Duration kRegistrationRetryPause = 200ms;
 constexpr Duration kRegistrationTimeout = 5s;
+// How long a node with a new disk waits for the session of its previous process to expire.
+constexpr Duration kPreviousSessionTimeout = 20s;
 
 // Tries the controllers in turn until the active one responds.
 Task<Result<BrokerRegistrationResponse>> register_with_leader(NodeContext& context, rpc::Pool& pool,
@@ -77,6 +79,8 @@ Task<Result<void>> register_new_node(NodeContext& context, DiscoveredCluster& cl
   options.server.cluster_id = cluster.cluster_id;
   rpc::Pool pool(context.to_controllers.environment(), {.connection = {.identity = options.to_controllers.identity}});
   Result<void> taken;
+  runtime::Executor& executor = context.environment.executor;
+  const MonoTime session_over = executor.now() + kPreviousSessionTimeout;
   for (;;) {
     if (!options.has_node_id) set_node_id(options, next_free_id(cluster));
     const auto response = co_await register_with_leader(context, pool, cluster, registration(context, log_dirs, -1));
@@ -85,7 +89,17 @@ Task<Result<void>> register_new_node(NodeContext& context, DiscoveredCluster& cl
       cluster.brokers.insert(options.server.node_id);
       continue;
     }
-    if (code != ErrorCode::kNone) {
+    if (code == ErrorCode::kDuplicateBrokerRegistration) {
+      if (executor.now() < session_over) {
+        taken = co_await runtime::sleep_until(executor, executor.now() + kRegistrationRetryPause, context.stop);
+        if (taken) continue;
+        break;
+      }
+      taken = fail(code,
+                   fmt::format("node.id {0} belongs to a node that is running or has another address; to replace its disk, stop "
+                               "it and use its address, or else choose another node.id or run weir cluster remove {0}",
+                               options.server.node_id));
+    } else if (code != ErrorCode::kNone) {
       taken = fail(code, fmt::format("node {} cannot join the cluster {}: {}", options.server.node_id, cluster.cluster_id,
                                      Error(code).describe()));
     }
