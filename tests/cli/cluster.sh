@@ -8,6 +8,8 @@ clustered() {  # --bootstrap-server ADDRESS
   says "cluster wait" 0 "all replicas are in sync" -- "$weir" cluster wait --timeout 20s "${at[@]}"
   says "cluster balance" 0 "nothing to do" -- "$weir" cluster balance "${at[@]}"
   says "cluster balance with too few brokers" 2 "--replicas 3 exceeds the number of available brokers (1)" -- "$weir" cluster balance --replicas 3 "${at[@]}"
+  says "cluster balance with a throttle and no moves" 0 "nothing to do" -- "$weir" cluster balance --throttle 50m "${at[@]}"
+  says "a throttle without its unit" 2 "--throttle" "below the minimum of 1024 bytes per second" -- "$weir" cluster remove 1 --throttle 50 "${at[@]}"
   says "--copies is an alias of --replicas" 2 "--replicas 3 exceeds" -- "$weir" cluster balance --copies 3 "${at[@]}"
   says "cluster remove of the last voter" 1 "cannot remove node 1: it is the only voter" "--join" -- "$weir" cluster remove 1 --yes "${at[@]}"
   says "cluster remove of an unknown node" 2 "node 7 does not exist; the cluster's brokers are 1" -- "$weir" cluster remove 7 --yes "${at[@]}"

@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/cluster/moves.h"
 #include "weir/cli/cluster/state.h"
+#include "weir/cli/cluster/throttle.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
@@ -32,6 +34,7 @@ if they are configured, with as few moves as possible. Finally balances partitio
 its plan and asks for confirmation.
 
   --replicas N                minimum replication factor (default: that of new topics; 1 adds no replicas)
+  --throttle RATE             limit replication to RATE bytes per second and broker during the moves, such as 50m
   --yes                       do not ask for confirmation
   --dry-run                   print the plan and change nothing
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
@@ -41,6 +44,7 @@ its plan and asks for confirmation.
 
 examples
   weir cluster balance
+  weir cluster balance --throttle 50m
   weir cluster balance --replicas 1 --yes
 )";
 
@@ -50,18 +54,20 @@ constexpr size_t kReplicasOfPairs = 2;
 struct ClusterBalanceArgs {
   ClusterArgs cluster;
   std::optional<int16_t> replica_count;
+  uint64_t throttle = 0;
   bool yes = false;
   bool dry_run = false;
 };
 
 struct BalancePlan {
   PlacementPlan placement;
+  Moves moves;
   size_t replica_count = 1;         // minimum replication factor
   std::vector<std::string> raised;  // topics below it
   std::vector<std::string> pairs;   // raised topics with two replicas and min.insync.replicas=1
   size_t new_leaders = 0;           // partitions whose leader changes
 
-  bool has_work() const { return !placement.reassignments.empty() || new_leaders > 0; }
+  bool has_work() const { return !placement.reassignments.empty() || new_leaders > 0 || moves.takes_over_running(); }
 };
 
 std::vector<std::string> topics_to_raise(const ClusterState& state, size_t replica_count) {
@@ -104,7 +110,8 @@ Task<Result<std::vector<std::string>>> find_pairs(ClientContext& context, Cluste
   co_return found;
 }
 
-Task<Result<BalancePlan>> make_plan(ClientContext& context, ClusterState state, std::optional<int16_t> replica_count) {
+Task<Result<BalancePlan>> make_plan(ClientContext& context, ClusterState state, Moves moves,
+                                    std::optional<int16_t> replica_count) {
   const std::vector<PlacementNode> nodes = co_await exclude_cordoned(context, state.unfenced_nodes());
   BalancePlan plan;
   plan.replica_count =
@@ -113,7 +120,10 @@ Task<Result<BalancePlan>> make_plan(ClientContext& context, ClusterState state, 
     co_return fail(ErrorCode::kInvalidArgument,
                    fmt::format("--replicas {} exceeds the number of available brokers ({})", *replica_count, nodes.size()));
   }
-  plan.placement = plan_balance(nodes, state.placements(), plan.replica_count);
+  moves.current = state.placements();
+  plan.placement = plan_balance(nodes, target_placements(moves.current, moves.running), plan.replica_count);
+  moves.planned = plan.placement.reassignments;
+  plan.moves = std::move(moves);
   plan.raised = topics_to_raise(state, plan.replica_count);
   plan.new_leaders = count_new_leaders(state, plan.placement);
   WEIR_CO_TRY(plan.pairs, co_await find_pairs(context, std::move(state), plan.raised));
@@ -128,14 +138,14 @@ void show_plan(const BalancePlan& plan) {
   if (plan.placement.new_replicas > 0)
     fmt::print("create {} on other brokers\n", counted(plan.placement.new_replicas, "replica"));
   if (plan.new_leaders > 0) fmt::print("change the leader of {}\n", counted(plan.new_leaders, "partition"));
-  if (plan.has_work() && plan.new_leaders == 0 && plan.placement.new_replicas == 0)
+  if (!plan.placement.reassignments.empty() && plan.new_leaders == 0 && plan.placement.new_replicas == 0)
     fmt::print("make the current leader the preferred leader of {}\n", counted(plan.placement.reassignments.size(), "partition"));
+  show_throttle_plan(plan.moves);
 }
 
 Task<Result<void>> execute_balance(ClientContext& context, BalancePlan plan) {
   client::ClusterAdmin admin(context.cluster);
-  WEIR_CO_CHECK(co_await admin.reassign(std::move(plan.placement.reassignments), context.patience()));
-  WEIR_CO_CHECK(co_await wait_for_reassignments(context));
+  WEIR_CO_CHECK(co_await run_moves(context, std::move(plan.moves)));
   for (const std::string& topic : plan.pairs) {
     std::vector<client::ConfigChange> change{{std::string(kMinInSync), std::nullopt}};
     const client::Resource resource{client::ResourceType::kTopic, topic};
@@ -145,14 +155,17 @@ Task<Result<void>> execute_balance(ClientContext& context, BalancePlan plan) {
 }
 
 Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs args) {
+  WEIR_CO_TRY(Moves moves, co_await fetch_unfinished_moves(context, args.throttle));
   WEIR_CO_TRY(ClusterState state, co_await fetch_cluster_state(context, context.patience()));
-  WEIR_CO_TRY(const BalancePlan plan, co_await make_plan(context, std::move(state), args.replica_count));
+  WEIR_CO_TRY(const BalancePlan plan, co_await make_plan(context, std::move(state), std::move(moves), args.replica_count));
   const bool is_done = plan.has_work() && !args.dry_run;
   if (!args.cluster.json) show_plan(plan);
   if (is_done) {
     WEIR_CO_TRY(const bool is_wanted, command::confirm("Proceed?", args.yes));
     if (!is_wanted) co_return Result<void>();
     WEIR_CO_CHECK(co_await execute_balance(context, plan));
+  } else if (plan.moves.has_earlier_throttle && !args.dry_run) {
+    WEIR_CO_CHECK(co_await remove_earlier_throttle(context));
   }
   if (args.cluster.json) {
     codec::JsonWriter json;
@@ -171,9 +184,10 @@ std::function<int()> declare_cluster_balance(OptionList& options) {
   const auto args = std::make_shared<ClusterBalanceArgs>();
   options.cluster(args->cluster);
   options.number("--replicas,--copies", args->replica_count, 1, INT16_MAX);
+  declare_throttle(options, args->throttle);
   options.flag("--yes", args->yes);
   options.flag("--dry-run", args->dry_run);
-  return [args] { return run_client(*args, args->cluster, &balance_cluster); };
+  return [args] { return run_client(*args, args->cluster, &balance_cluster, on_interrupt_with_throttle(args->throttle)); };
 }
 
 }  // namespace

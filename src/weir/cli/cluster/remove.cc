@@ -3,7 +3,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/cluster/moves.h"
 #include "weir/cli/cluster/state.h"
+#include "weir/cli/cluster/throttle.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
@@ -30,6 +32,7 @@ Moves the node's replicas to other brokers, removes it from the controller quoru
 works for a node that has failed permanently: its partitions are replicated from the remaining replicas. The command
 changes nothing if a partition would lose a replica or the controller quorum would lose its majority.
 
+  --throttle RATE             limit replication to RATE bytes per second and broker during the moves, such as 50m
   --yes                       do not ask for confirmation
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --command-config FILE       client.properties file with credentials and TLS settings
@@ -49,6 +52,7 @@ constexpr Duration kMetadataPollInterval = 200ms;
 struct ClusterRemoveArgs {
   ClusterArgs cluster;
   int32_t id = -1;
+  uint64_t throttle = 0;
   bool yes = false;
 };
 
@@ -139,10 +143,9 @@ Task<Result<void>> await_empty(ClientContext& context, BrokerId id) {
   }
 }
 
-Task<Result<void>> execute_removal(ClientContext& context, PlacementPlan plan, BrokerId id, bool is_broker, bool is_voter) {
+Task<Result<void>> execute_removal(ClientContext& context, Moves moves, BrokerId id, bool is_broker, bool is_voter) {
   client::ClusterAdmin admin(context.cluster);
-  WEIR_CO_CHECK(co_await admin.reassign(std::move(plan.reassignments), context.patience()));
-  WEIR_CO_CHECK(co_await wait_for_reassignments(context));
+  WEIR_CO_CHECK(co_await run_moves(context, std::move(moves)));
   WEIR_CO_CHECK(co_await await_empty(context, id));
   if (is_voter) WEIR_CO_CHECK(co_await remove_vote(context, id));
   if (is_broker) WEIR_CO_CHECK(co_await admin.unregister(id, context.patience()));
@@ -152,21 +155,25 @@ Task<Result<void>> execute_removal(ClientContext& context, PlacementPlan plan, B
 
 Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
   const BrokerId id(args.id);
+  WEIR_CO_TRY(Moves moves, co_await fetch_unfinished_moves(context, args.throttle));
   WEIR_CO_TRY(const ClusterState state, co_await fetch_cluster_state(context, context.patience()));
   WEIR_CO_CHECK(check_member(state, id));
   WEIR_CO_CHECK(check_vote(state, id));
   const std::vector<PlacementNode> others = co_await exclude_cordoned(context, state.unfenced_nodes(id));
-  const PlacementPlan plan = plan_removal(others, state.placements(), id);
+  moves.current = state.placements();
+  const PlacementPlan plan = plan_removal(others, target_placements(moves.current, moves.running), id);
+  moves.planned = plan.reassignments;
   WEIR_CO_CHECK(check_replicas(state, plan, id));
   const bool is_voter = state.quorum.voter(id) != nullptr;
   if (!args.cluster.json) {
     fmt::print("move {} from node {} to other brokers\n", counted(plan.new_replicas, "partition"), id);
+    show_throttle_plan(moves);
     if (is_voter && state.quorum.voters.size() == kFaultTolerantVoters)
       fmt::print("only 2 voters will remain; the quorum cannot tolerate a failure until a third joins\n");
   }
   WEIR_CO_TRY(const bool is_wanted, command::confirm(fmt::format("Remove node {}?", id), args.yes));
   if (!is_wanted) co_return Result<void>();
-  WEIR_CO_CHECK(co_await execute_removal(context, plan, id, state.broker(id) != nullptr, is_voter));
+  WEIR_CO_CHECK(co_await execute_removal(context, std::move(moves), id, state.broker(id) != nullptr, is_voter));
   if (args.cluster.json) {
     command::print_json_line(
         codec::JsonWriter().begin_object().field("removed", id).field("replicas_copied", plan.new_replicas).end_object());
@@ -180,8 +187,9 @@ std::function<int()> declare_cluster_remove(OptionList& options) {
   const auto args = std::make_shared<ClusterRemoveArgs>();
   options.cluster(args->cluster);
   options.number("id", args->id, 0, INT32_MAX).required();
+  declare_throttle(options, args->throttle);
   options.flag("--yes", args->yes);
-  return [args] { return run_client(*args, args->cluster, &remove_node); };
+  return [args] { return run_client(*args, args->cluster, &remove_node, on_interrupt_with_throttle(args->throttle)); };
 }
 
 }  // namespace

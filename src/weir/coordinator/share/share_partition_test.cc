@@ -191,5 +191,25 @@ TEST(SharePartition, planted_bugs_are_found) {
   }
 }
 
+// Property: an acquired range ends at the first batch boundary at which it has batch_size records, except with a strict limit.
+// Fails if batch_size is ignored, splits a batch, or changes which records are acquired.
+TEST(SharePartition, batch_size_splits_acquired_ranges) {
+  const std::vector<LogBatch> log{{Offset(0), Offset(0)}, {Offset(1), Offset(1)}, {Offset(2), Offset(6)}, {Offset(7), Offset(7)}};
+  const auto ranges = [&](int32_t batch_size, bool is_strict_limit) {
+    SharePartition partition(Offset(0), {});
+    const SharePartition::AcquireParams params{.holder = 1, .is_strict_limit = is_strict_limit, .batch_size = batch_size};
+    std::string text;
+    for (const Acquired& range : partition.acquire(params, Offset(0), log, {}, MonoTime()))
+      text += fmt::format("{}-{} ", range.first, range.last);
+    return text;
+  };
+  EXPECT_EQ(ranges(1, false), "0-0 1-1 2-6 7-7 ");
+  EXPECT_EQ(ranges(2, false), "0-1 2-6 7-7 ");
+  EXPECT_EQ(ranges(3, false), "0-6 7-7 ");
+  EXPECT_EQ(ranges(8, false), "0-7 ");
+  EXPECT_EQ(ranges(0, false), "0-7 ");
+  EXPECT_EQ(ranges(1, true), "0-7 ");
+}
+
 }  // namespace
 }  // namespace weir::coordinator::share
