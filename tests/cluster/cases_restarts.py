@@ -215,4 +215,6 @@ def paused_leader_returns_retriable_errors(cluster, _):
     cluster.weir("cluster", "wait")
     create_topic(paused, "later", [paused, *others])
     until("an offset beyond the end is rejected", lambda: fetch(paused, "later", 9)["ErrorCode"] == OFFSET_OUT_OF_RANGE)
+    until("the follower has the partition", lambda: fetch(others[0], "later", 0)["ErrorCode"] == 0)
+    assert (code := fetch(others[0], "later", 9)["ErrorCode"]) == NOT_LEADER_OR_FOLLOWER, f"error {code} from a follower"
     until("the first producer is fenced", lambda: any(add_offsets(node, first) == PRODUCER_FENCED for node in cluster.nodes))

@@ -119,7 +119,9 @@ Task<void> FetchPass::look_at(FetchedPartition& one, size_t room) {
     // An offset below the log start offset is out of range on any leader.
     const bool may_be_ahead = !replica_ && cached.wish.fetch_offset >= (*partition)->log_start_offset();
     const Error error = may_be_ahead ? unless_stale(context_, **partition, read_now.error()) : read_now.error();
-    one.answer = refused_fetch(cached.wish.key.partition, error.code());
+    // A consumer without a rack takes this broker for the leader, and would reset its position because a follower lags.
+    const bool is_misdirected = may_be_ahead && error.code() == ErrorCode::kOffsetOutOfRange && rack_.empty() && !(*partition)->is_leader();
+    one.answer = refused_fetch(cached.wish.key.partition, is_misdirected ? ErrorCode::kNotLeaderOrFollower : error.code());
   }
   if (!read_now || has_diverged(one.answer) || one.answer.preferred_read_replica != kNoBroker) must_answer_now_ = true;
   // A DeleteRecords request may be waiting for this follower.
