@@ -12,6 +12,7 @@ constexpr size_t kUntilBytes = 4;
 constexpr size_t kHashBytes = 16;  // for both fingerprint and proof; enough to prevent forgery
 constexpr size_t kInvitationBytes = kUntilBytes + 2 * kHashBytes;
 constexpr int64_t kSecondMs = 1000;
+constexpr std::string_view kSharedSecretPrefix = "shared:";  // an invitation contains no colon
 
 std::unexpected<Error> invitation_rejected(std::string why) { return fail(ErrorCode::kSaslAuthenticationFailed, std::move(why)); }
 
@@ -67,7 +68,46 @@ Invitation invite(ByteView key, ByteView fingerprint, TimestampMs expires_at) {
   return made;
 }
 
+std::optional<SharedSecret> SharedSecret::parse(const Secret& text) {
+  const std::string_view plain = text.reveal();
+  // A hexadecimal secret can have the length of an invitation.
+  const bool is_hexadecimal = plain.find_first_not_of("0123456789abcdefABCDEF") == std::string_view::npos;
+  if (plain.size() < kCharactersMin || (!is_hexadecimal && Invitation::parse(plain))) return std::nullopt;
+  return SharedSecret(text);
+}
+
+Bytes SharedSecret::sign(std::string_view purpose, ByteView message) const {
+  return hmac(Hash::kSha256, hmac(Hash::kSha256, as_bytes(text_.reveal()), as_bytes(purpose)), message);
+}
+
+std::string SharedSecret::ca_request() const { return std::string(kSharedSecretPrefix) + base64url_encode(sign("request", {})); }
+
+Bytes SharedSecret::ca_response(ByteView fingerprint) const {
+  Bytes response(fingerprint.begin(), fingerprint.end());
+  const Bytes proof = sign("ca", fingerprint);
+  response.insert(response.end(), proof.begin(), proof.end());
+  return response;
+}
+
+std::optional<std::string> SharedSecret::verify_ca(ByteView response) const {
+  const size_t size = digest_bytes(Hash::kSha256);
+  if (response.size() != 2 * size || !constant_time_equal(ca_response(response.first(size)), response)) return std::nullopt;
+  return std::string(as_text(response.first(size)));
+}
+
+std::string SharedSecret::join_request(ByteView fingerprint) const {
+  return std::string(kSharedSecretPrefix) + base64url_encode(sign("join", fingerprint));
+}
+
 Result<Bytes> Invitations::accept(std::string_view text) const {
+  if (text.starts_with(kSharedSecretPrefix)) {
+    if (secret_ && constant_time_equal(as_bytes(secret_->ca_request()), as_bytes(text)))
+      return secret_->ca_response(fingerprint_);
+    if (secret_ && constant_time_equal(as_bytes(secret_->join_request(fingerprint_)), as_bytes(text))) return shared_;
+    return invitation_rejected(
+        "invalid join secret: it is neither a complete invitation nor the secret that the contacted node was started with; use "
+        "that secret, or run weir cluster invite");
+  }
   const Result<Invitation> shown = Invitation::parse(text);
   if (!shown) return invitation_rejected("invalid join secret: " + std::string(shown.error().message()));
   if (!constant_time_equal(as_bytes(invite(key_, fingerprint_, shown->expires_at).text().reveal()), as_bytes(text))) {

@@ -34,8 +34,8 @@ configuration (Kafka's property names and defaults; later sources override earli
   --port N                  port for Kafka clients; the controller uses N+1, and HTTP the next free port
 
 clustering
-  --join HOST[:PORT],...    join the Weir or Kafka cluster of these nodes; needed only on the first start
-  --secret-file FILE        with --join, the secret from weir cluster invite; or set WEIR_JOIN_SECRET
+  --join HOST[:PORT],...    join the Weir or Kafka cluster of these nodes; new nodes that all list each other form one
+  --secret-file FILE        the secret from weir cluster invite, or one that all nodes share; or set WEIR_JOIN_SECRET
   --host NAME               accept remote clients and advertise NAME; enables TLS and authentication (weir user add)
   --insecure                with --host, disable TLS and authentication; must be the same on all nodes
 
@@ -54,6 +54,7 @@ examples
   weir serve server.properties --override log.retention.hours=24
   weir serve --host kafka1.corp                                 accept remote clients
   weir serve --host n2 --join n1 --secret-file secret           join n1, after: n1$ weir cluster invite > secret
+  weir serve --host n1 --join n1,n2,n3 --secret-file secret     form a cluster; n2 and n3 differ only in --host
   weir serve --port 9192 --data-dir d2 --join localhost:9092    run a second node on this machine
 )";
 

@@ -22,7 +22,7 @@ inline constexpr ConfigOption kWeirRows[] = {
     {"weir.http.trusted.proxies", kString, "", any(), kRestart,
      kHonoured, "Addresses or CIDR ranges of the reverse proxies whose X-Forwarded-For and X-Forwarded-Proto headers identify the client."},
     {"weir.join.secret", kPassword, kNull, any(), kRestart,
-     kHonoured, "Secret printed by weir cluster invite, with which a new node joins the cluster. weir serve --secret-file reads it from a file."},
+     kHonoured, "Secret with which a new node joins the cluster: one printed by weir cluster invite, or one of at least 32 characters that all nodes share. weir serve --secret-file reads it from a file."},
     {"weir.outbound.allow", kString, "", any(), kRestart,
      kHonoured, "Allowed destinations of webhooks and email: public, private, loopback, link-local, a CIDR range or host:port. If empty: public and private, plus loopback if this node listens only on loopback."},
     {"weir.postgres.listener", kString, "localhost:5433", any(), kRestart,

@@ -9,6 +9,7 @@
 #include "weir/metadata/topic_config.h"
 #include "weir/node/auth/login_secret.h"
 #include "weir/node/join/registration.h"
+#include "weir/node/quorum_waits.h"
 
 namespace weir::node {
 namespace {
@@ -203,6 +204,7 @@ Task<Result<void>> Broker::serve() {
   server_->accept(true);
   background_.spawn(&Broker::watch_directories, this);
   WEIR_CO_CHECK(co_await metadata.ready({Deadline::never(), context_.abort_source.token()}));
+  if (!options.is_broker) co_return co_await serve_as_controller();
   // Dynamic broker configuration applies from here on.
   const metadata::ConfigContext configured{*metadata.image(), options.static_config, options.server.node_id};
   WEIR_CO_CHECK(co_await directories_.load(broker_number_set(configured, "num.recovery.threads.per.data.dir")));
@@ -212,6 +214,28 @@ Task<Result<void>> Broker::serve() {
   background_.spawn(&Broker::expire_records, this);
   background_.spawn(&Broker::watch_disk_space, this);
   if (cleaner_config_.is_enabled()) background_.spawn(&compact, cleaner_.get(), background_stop_.token());
+  co_await wait_for_seeds(&context_, &metadata.quorum());
+  co_return Result<void>();
+}
+
+// A dedicated controller does not register as a broker, so it has no partitions and no coordinators.
+Task<Result<void>> Broker::serve_as_controller() {
+  metadata::MetadataService& metadata = controller_.metadata();
+  const BrokerId self = context_.options.server.node_id;
+  if (const metadata::Broker* broker = metadata.image()->broker(self)) {
+    const Uuid directory = directories_.logs().directories().front().id;
+    if (std::ranges::find(broker->log_dirs, directory) == broker->log_dirs.end()) {
+      co_return fail(
+          ErrorCode::kDuplicateBrokerRegistration,
+          fmt::format("node.id {} belongs to a broker; start this controller with another ID and an empty directory", self));
+    }
+    context_.environment.log.warning(
+        "this node is still registered as a broker, and its replicas are offline; run weir cluster remove {}", self);
+  }
+  co_await metadata.subscribe(*authorizer_);
+  co_await metadata.subscribe(*server_);
+  server_->accept(false);  // the owner's socket
+  co_await wait_for_seeds(&context_, &metadata.quorum());
   co_return Result<void>();
 }
 
@@ -309,7 +333,7 @@ Task<void> Broker::watch_directories(Broker* self) {
     if (!member && excludes_node(member.error().code())) co_return self->context_.fail(member.error());
     const storage::DirectoryInfo first = self->directories_.logs().directories().front();
     if (!first.failure) {
-      if (!self->context_.ready.is_set()) continue;
+      if (!self->context_.ready.is_set() || !self->context_.options.is_broker) continue;
       self->report_directories();
       co_await self->directories_.partitions().try_failed_again();
       continue;
@@ -327,8 +351,10 @@ Task<void> Broker::controlled_shutdown() {
   for (const auto& [id, broker] : image.brokers) others += id != context_.options.server.node_id && !broker->fenced ? 1 : 0;
   if (others == 0) co_return;
   const Deadline deadline = Deadline::at(context_.environment.executor.now() + kHandOverMax);
-  const Result<void> left = co_await membership_->leave({deadline, {}});
-  if (!left)
+  const Result<void> left = co_await leave_cluster(&context_, membership_.get(), &controller_.metadata().quorum(), deadline);
+  if (!left && left.error().code() == ErrorCode::kUnavailable)
+    context_.environment.log.info("stopping without moving partition leadership: {}", left.error().message());
+  else if (!left)
     context_.environment.log.warning("controlled shutdown failed; stopping before partition leadership has moved: {}",
                                      left.error().describe());
   co_await membership_->stop();
@@ -354,6 +380,7 @@ Task<void> Broker::drain_requests() {
 
 Task<Result<void>> Broker::stop() {
   if (epoch_ != kNoBrokerEpoch) co_await controlled_shutdown();
+  if (!context_.options.is_broker && server_ != nullptr) co_await controller_.metadata().quorum().hand_over();
   background_stop_.request_stop();
   if (server_ != nullptr) controller_.metadata().unsubscribe(*server_);
   if (server_ != nullptr) co_await drain_requests();

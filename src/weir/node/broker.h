@@ -47,6 +47,7 @@ class Broker final : public Component, public metadata::RegistrationObserver {
   void report_directories();
   void report_full_directories();
   Task<Result<void>> join_cluster();
+  Task<Result<void>> serve_as_controller();
   Task<void> controlled_shutdown();
   void on_registration_lost(Error why) override;
   Task<void> drain_requests();

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "weir/client/bootstrap.h"
+#include "weir/node/join/cluster_config.h"
 #include "weir/node/sql/engine_config.h"
 #include "weir/node/service_listeners.h"
 #include "weir/node/listeners.h"
@@ -25,6 +25,8 @@ std::string absolute(std::string_view path, std::string_view working_dir) {
 // The log directories, the metadata log's first.
 std::vector<std::string> choose_directories(const Settings& settings, const ConfigInput& input, Problems& problems) {
   if (input.data_dir) return {absolute(*input.data_dir, input.working_dir) + "/log"};
+  const std::string metadata_dir = text_of(settings, "metadata.log.dir");
+  if (is_controller_only(settings) && !metadata_dir.empty()) return {absolute(metadata_dir, input.working_dir)};
   std::vector<std::string> dirs;
   const std::string_view option = settings.contains("log.dirs") ? "log.dirs" : "log.dir";
   if (!settings.contains(option)) {
@@ -37,7 +39,6 @@ std::vector<std::string> choose_directories(const Settings& settings, const Conf
       problems.push_back(problem_at(where_set(settings, option), fmt::format("{} lists {} twice", option, dirs[i])));
     }
   }
-  const std::string metadata_dir = text_of(settings, "metadata.log.dir");
   if (!metadata_dir.empty()) {
     const auto at = std::ranges::find(dirs, absolute(metadata_dir, input.working_dir));
     if (at == dirs.end()) {
@@ -77,75 +78,6 @@ BrokerId choose_node_id(const Settings& settings, Problems& problems) {
   }
   if (has_node_id) return BrokerId(static_cast<int32_t>(number_of(settings, "node.id")));
   return BrokerId(has_broker_id ? static_cast<int32_t>(number_of(settings, "broker.id")) : 1);
-}
-
-void check_roles(const Settings& settings, bool has_others, Problems& problems) {
-  const std::vector<std::string> roles = list_of(settings, "process.roles");
-  const auto has = [&](std::string_view role) { return std::ranges::find(roles, role) != roles.end(); };
-  if (roles.empty() || (has("broker") && has("controller"))) return;
-  if (is_broker_only(settings)) {
-    if (has_others) return;
-    problems.push_back(problem_at(where_set(settings, "process.roles"),
-                                  "process.roles = \"broker\" requires controllers on other nodes\n"
-                                  "specify them with --join HOST:PORT or controller.quorum.bootstrap.servers, or set "
-                                  "process.roles=broker,controller"));
-    return;
-  }
-  problems.push_back(problem_at(
-      where_set(settings, "process.roles"),
-      fmt::format("process.roles = \"{}\" is not supported: every node is a broker, and optionally also a controller\n"
-                  "set process.roles=broker,controller",
-                  fmt::join(roles, ","))));
-}
-
-// "1@a:9093,2@b:9093": voters that are written down. Ours are in the metadata log.
-void check_voters(const Settings& settings, BrokerId self, Problems& problems) {
-  const std::vector<std::string> voters = list_of(settings, "controller.quorum.voters");
-  const std::string mark = fmt::format("{}@", self);
-  if (voters.size() < 2 && (voters.empty() || voters.front().starts_with(mark))) return;
-  std::string servers;
-  for (const std::string& voter : voters) {
-    const std::string_view address = std::string_view(voter).substr(voter.find('@') + 1);
-    servers += fmt::format("{}{}", servers.empty() ? "" : ",", address);
-  }
-  problems.push_back(problem_at(where_set(settings, "controller.quorum.voters"),
-                                fmt::format("controller.quorum.voters = \"{}\" is not supported: voters are stored in the metadata log (dynamic quorum)\n"
-                                            "set controller.quorum.bootstrap.servers={} to join it",
-                                            fmt::join(voters, ","), servers)));
-}
-
-// The nodes to join: --join, or the controllers of the configuration without this node itself.
-std::vector<runtime::Endpoint> choose_others(const Settings& settings, const ConfigInput& input, const ChosenListeners& ours,
-                                             Configuration& chosen, Problems& problems) {
-  constexpr std::string_view kServers = "controller.quorum.bootstrap.servers";
-  const std::string text = input.join ? *input.join : text_of(settings, kServers);
-  if (text.empty() && !input.join) return {};
-  const std::string from = input.join ? "--join" : where_set(settings, kServers);
-  auto named = client::parse_bootstrap(text);
-  if (!named) {
-    problems.push_back(problem_at(from, named.error().message()));
-    return {};
-  }
-  std::vector<runtime::Endpoint> others = *named;
-  std::erase_if(others, [&](const runtime::Endpoint& there) { return is_own(there, ours, input); });
-  if (input.join) {
-    if (others.empty()) {
-      problems.push_back(fmt::format("--join {} is the address of this node\nspecify another node; the first node of a cluster starts without --join",
-                                     text));
-    }
-    return others;
-  }
-  // A machine has names that we do not know: one controller on our own port was always taken for this node.
-  const bool may_be_self = named->size() == 1 && !is_broker_only(settings) &&
-                           std::ranges::any_of(ours.listeners, [&](const server::ListenerOptions& listener) {
-                             return listener.serves_controller && listener.bind.port == named->front().port;
-                           });
-  if (!may_be_self) return others;
-  if (!others.empty()) {
-    chosen.warnings.push_back(problem_at(
-        from, fmt::format("{} = \"{}\" is assumed to be this node; to join a cluster at that address, use --join {}", kServers, text, text)));
-  }
-  return {};
 }
 
 void fill_server(const Settings& settings, server::ServerOptions& server) {
@@ -200,7 +132,7 @@ metadata::StaticConfig static_config_of(const Settings& settings, const ConfigIn
     if (listener.serves_controller) controllers += (controllers.empty() ? "" : ",") + listener.name;
   }
   values["node.id"] = fmt::format("{}", options.server.node_id);
-  values["process.roles"] = is_broker_only(settings) ? "broker" : "broker,controller";
+  values["process.roles"] = is_broker_only(settings) ? "broker" : options.is_broker ? "broker,controller" : "controller";
   if (!controllers.empty()) values["controller.listener.names"] = controllers;
   if (opens_securely(settings, input)) {
     values.try_emplace("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
@@ -227,7 +159,6 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
   options.logs.node_id = options.server.node_id;
   options.has_node_id = settings.contains("node.id") || number_of(settings, "broker.id") >= 0;
   options.logs.dirs = choose_directories(settings, input, problems);
-  check_voters(settings, options.server.node_id, problems);
   const std::string chosen_dir = text_of(settings, "weir.state.dir");
   const std::string state_dir =
       chosen_dir.empty() ? default_state_dir(settings, input, options.logs.dirs) : absolute(chosen_dir, input.working_dir);
@@ -239,10 +170,8 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
     options.http = std::move(doors.http);
     options.postgres = std::move(doors.postgres);
     options.doors = std::move(doors.security);
-    options.join = choose_others(settings, input, *listeners, chosen, problems);
-    check_roles(settings, !options.join.empty(), problems);
+    choose_cluster(settings, *listeners, chosen, problems);
     if (!options.join.empty()) std::ranges::move(listeners->missing, std::back_inserter(problems));
-    options.quorum.wants_vote = !is_broker_only(settings);
     options.server.listeners = std::move(listeners->listeners);
     options.advertised = std::move(listeners->advertised);
     options.tls = std::move(listeners->tls);

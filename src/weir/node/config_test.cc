@@ -435,8 +435,13 @@ TEST(Config, bad_values_are_sentences) {
   EXPECT_THAT(bad("node.id=1\nbroker.id=2"), ElementsAre(HasSubstr("differ")));
   EXPECT_THAT(bad("log.dirs=/a,/a"), ElementsAre(HasSubstr("twice")));
   EXPECT_THAT(bad("log.dirs=/a\nmetadata.log.dir=/b"), ElementsAre(HasSubstr("must be one of log.dirs")));
-  EXPECT_THAT(bad("controller.quorum.voters=1@a:9093,2@b:9093"),
-              ElementsAre(HasSubstr("set controller.quorum.bootstrap.servers=a:9093,b:9093")));
+  EXPECT_THAT(bad("controller.quorum.voters=1@a:9093,2@b:9093"), ElementsAre(HasSubstr("requires node.id")));
+  EXPECT_THAT(bad("node.id=3\ncontroller.quorum.voters=1@a:9093,2@b:9093"), ElementsAre(HasSubstr("does not contain node.id 3")));
+  EXPECT_THAT(bad("node.id=1\ncontroller.quorum.voters=1@a:9093,1@b:9093"), ElementsAre(HasSubstr("node 1 twice")));
+  EXPECT_THAT(bad("node.id=1\ncontroller.quorum.voters=1@a:9093,b:9093"), ElementsAre(HasSubstr("expected id@host:port")));
+  EXPECT_THAT(bad("process.roles=controller"), ElementsAre(HasSubstr("requires node.id")));
+  EXPECT_THAT(bad("process.roles=controller\nnode.id=1\nlisteners=PLAINTEXT://localhost:9092"),
+              ElementsAre(HasSubstr("serves no clients")));
   EXPECT_EQ(bad("log.retention.hours=x\nlog.segment.bytes=y").size(), 2u);
   ConfigInput input = input_of("");
   input.overrides = {"nonsense"};

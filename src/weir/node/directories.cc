@@ -1,8 +1,13 @@
 #include "weir/node/directories.h"
 
+#include <algorithm>
+
 #include <fmt/ranges.h>
 
+#include "weir/base/internal_topics.h"
+#include "weir/node/join/join_wait_log.h"
 #include "weir/node/join/registration.h"
+#include "weir/node/join/seeds.h"
 #include "weir/raft/snapshot.h"
 #include "weir/storage/clean_shutdown.h"
 
@@ -11,6 +16,8 @@ namespace {
 
 // How long a restarting node waits for a --join address to report newer controllers than its own metadata log has.
 constexpr Duration kRediscoveryTimeout = 2s;
+constexpr Duration kSeedRetryPause = 250ms;
+constexpr size_t kAutomaticVoters = 3;
 
 // True for files that an unformatted log directory may contain, such as those left by a crash during formatting.
 bool is_format_leftover(const std::string& name) {
@@ -21,6 +28,49 @@ bool is_format_leftover(const std::string& name) {
 ClusterAccess cluster_access(NodeContext& context) {
   return {{context.to_brokers.environment(), context.options.to_brokers.identity},
           {context.to_controllers.environment(), context.options.to_controllers.identity}};
+}
+
+Task<Result<bool>> has_entry(runtime::Disk* disk, std::string dir, std::string_view name) {
+  const Result<runtime::DirEntry> entry = co_await disk->stat(fmt::format("{}/{}", dir, name));
+  if (!entry && entry.error().code() != ErrorCode::kNotFound) co_return fail(entry.error());
+  co_return entry.has_value();
+}
+
+// The addresses in --join may be client listeners, which do not serve before the quorum has a leader. The controller then usually
+// listens on the next port, or on the same port as this node's.
+std::vector<runtime::Endpoint> controller_candidates(const NodeOptions& options) {
+  const auto& listeners = options.server.listeners;
+  const auto controller = std::ranges::find(listeners, true, &server::ListenerOptions::serves_controller);
+  const uint16_t own_port = controller == listeners.end() ? 0 : controller->bind.port;
+  const bool has_own_ports = controller == listeners.end() || own_port != listeners.front().bind.port + 1;
+  std::vector<runtime::Endpoint> candidates;
+  const auto add = [&](const std::string& host, int port) {
+    const runtime::Endpoint at{host, static_cast<uint16_t>(port)};
+    if (at.port != 0 && std::ranges::find(candidates, at) == candidates.end()) candidates.push_back(at);
+  };
+  for (const runtime::Endpoint& node : options.join) {
+    if (node.port == own_port) continue;
+    add(node.host, has_own_ports && node.port == listeners.front().bind.port && own_port != 0 ? own_port : node.port + 1);
+  }
+  for (const runtime::Endpoint& node : options.join) add(node.host, node.port);
+  return candidates;
+}
+
+// Retries until a cluster can be joined, or this node must form it.
+Task<Result<void>> join_or_form(NodeContext* context, SeedWait* seeds) {
+  WEIR_CO_CHECK(co_await seeds->start());
+  runtime::Executor& executor = context->environment.executor;
+  JoinWaitLog line(context->environment);
+  for (;;) {
+    const Result<DiscoveredCluster> found =
+        co_await try_find_cluster(cluster_access(*context), context->options.join, {Deadline::never(), context->stop});
+    if (found) co_return Result<void>();
+    if (context->stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    const Result<void> formed = co_await seeds->try_form(found.error());
+    if (formed) co_return Result<void>();
+    line.report(formed.error());
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kSeedRetryPause, context->stop));
+  }
 }
 
 }  // namespace
@@ -39,7 +89,41 @@ Task<Result<void>> Directories::check() {
     if (!properties) continue;
     WEIR_CO_TRY(const auto lock, co_await disk.lock(fmt::format("{}/{}", dir, storage::kLockFile)));
   }
+  co_return co_await check_new_seed();
+}
+
+// A seed is new if its directories are empty, or were formatted by `weir format` or Kafka's tool and have never been used.
+Task<Result<void>> Directories::check_new_seed() {
+  NodeOptions& options = context_.options;
+  if (options.seeds.addresses.empty()) co_return Result<void>();
+  runtime::Disk& disk = context_.environment.disk;
+  const std::string& dir = options.logs.dirs.front();
+  WEIR_CO_TRY(const bool formatted, co_await is_formatted());
+  if (formatted) {
+    WEIR_CO_TRY(const auto properties, co_await storage::read_meta_properties(disk, dir));
+    WEIR_CO_TRY(const bool has_log, co_await has_entry(&disk, dir, kMetadataLogName));
+    WEIR_CO_TRY(const bool can_bootstrap, co_await has_entry(&disk, dir, raft::kBootstrapCheckpoint));
+    if (!properties || has_log || !can_bootstrap) {
+      options.seeds.addresses.clear();
+      co_return Result<void>();
+    }
+    options.logs.cluster_id = properties->cluster_id;
+    if (!options.has_node_id && properties->node_id >= BrokerId(0)) set_node_id(options, properties->node_id);
+    options.has_node_id = true;
+  }
+  const size_t listed = options.quorum.voter_count;
+  const size_t seeds = options.seeds.addresses.size();
+  options.seeds.voters_awaited = listed > 0 ? listed : seeds >= kAutomaticVoters ? kAutomaticVoters : 0;
   co_return Result<void>();
+}
+
+Task<Result<void>> Directories::wait_for_cluster() {
+  const SeedOptions& options = context_.options.seeds;
+  if (options.addresses.empty() || options.forms_cluster) co_return Result<void>();
+  SeedWait seeds(context_);
+  const Result<void> outcome = co_await join_or_form(&context_, &seeds);
+  co_await seeds.stop();
+  co_return outcome;
 }
 
 Task<Result<bool>> Directories::is_formatted() {
@@ -78,7 +162,11 @@ Task<Result<void>> Directories::join_cluster() {
   WEIR_CO_TRY(DiscoveredCluster cluster, co_await find_cluster(cluster_access(context_), options.join, context_.stop));
   metadata::FormatOptions format{.cluster_id = cluster.cluster_id, .begins_cluster = false};
   for (size_t i = 0; i < options.logs.dirs.size(); ++i) format.directory_ids.push_back(context_.environment.random.uuid());
-  WEIR_CO_CHECK(co_await register_new_node(context_, cluster, format.directory_ids));
+  // Dedicated controllers do not register as brokers, and the listed ones may not have joined yet: leave their usual IDs free.
+  if (cluster.is_weir == true && !options.quorum.wants_vote) {
+    for (size_t id = 1; id <= options.join.size(); ++id) cluster.voters.emplace(static_cast<int32_t>(id));
+  }
+  if (options.is_broker) WEIR_CO_CHECK(co_await register_new_node(context_, cluster, format.directory_ids));
   format.node_id = options.server.node_id;
   WEIR_CO_TRY(formatted_, co_await metadata::format(context_.environment, options.logs.dirs, std::move(format)));
   options.quorum.bootstrap = cluster.controllers;
@@ -93,12 +181,24 @@ Task<Result<void>> Directories::rejoin_cluster() {
               co_await storage::read_meta_properties(context_.environment.disk, options.logs.dirs.front()));
   if (!properties) co_return Result<void>();
   if (!options.has_node_id && properties->node_id >= BrokerId(0)) set_node_id(options, properties->node_id);
-  if (options.join.empty()) co_return Result<void>();
+  if (options.join.empty() || options.seeds.forms_cluster) co_return Result<void>();
+  const std::string& dir = options.logs.dirs.front();
+  WEIR_CO_TRY(const bool has_log, co_await has_entry(&context_.environment.disk, dir, kMetadataLogName));
+  if (!has_log) {
+    // Without a leader to follow, this node would form a second cluster with the same cluster ID.
+    WEIR_CO_TRY(const DiscoveredCluster found, co_await find_cluster(cluster_access(context_), options.join, context_.stop));
+    options.quorum.bootstrap = found.controllers;
+    co_return check_same_cluster(found, properties->cluster_id, dir);
+  }
+  options.quorum.candidates = controller_candidates(options);
   const Deadline soon = Deadline::at(context_.environment.executor.now() + kRediscoveryTimeout);
   const auto cluster = co_await try_find_cluster(cluster_access(context_), options.join, {soon, context_.stop});
   if (!cluster) co_return Result<void>();
-  WEIR_CO_CHECK(check_same_cluster(*cluster, properties->cluster_id, options.logs.dirs.front()));
-  options.quorum.bootstrap = cluster->controllers;
+  if (cluster->cluster_id == properties->cluster_id) {
+    options.quorum.bootstrap = cluster->controllers;
+  } else {
+    foreign_cluster_ = *cluster;
+  }
   co_return Result<void>();
 }
 
@@ -106,9 +206,10 @@ Task<Result<void>> Directories::open() {
   NodeOptions& options = context_.options;
   const std::vector<std::string>& dirs = options.logs.dirs;
   WEIR_CO_TRY(const bool formatted, co_await is_formatted());
+  WEIR_CO_CHECK(co_await wait_for_cluster());
   if (formatted) {
     WEIR_CO_CHECK(co_await rejoin_cluster());
-  } else if (options.join.empty()) {
+  } else if (options.join.empty() || options.seeds.forms_cluster) {
     WEIR_CO_CHECK(co_await format_new_cluster());
   } else {
     WEIR_CO_CHECK(co_await join_cluster());

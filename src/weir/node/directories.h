@@ -3,10 +3,12 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "weir/metadata/format.h"
 #include "weir/node/component.h"
+#include "weir/node/join/join.h"
 #include "weir/node/node_context.h"
 #include "weir/replication/partition_manager.h"
 #include "weir/storage/log_manager.h"
@@ -25,11 +27,15 @@ class Directories final : public Component {
   // and record the broker epoch.
   Task<Result<void>> load(std::optional<int64_t> recoveries_in_parallel);
   void set_broker_epoch(BrokerEpoch epoch) { broker_epoch_ = epoch; }
+  // The cluster that --join led to, if it is not the cluster of the directories.
+  const std::optional<DiscoveredCluster>& foreign_cluster() const { return foreign_cluster_; }
   storage::LogManager& logs() const { return *logs_; }
   replication::PartitionManager& partitions() const { return *partitions_; }
 
  private:
   Task<Result<bool>> is_formatted();
+  Task<Result<void>> check_new_seed();
+  Task<Result<void>> wait_for_cluster();
   Task<Result<void>> format_new_cluster();
   Task<Result<void>> join_cluster();
   Task<Result<void>> rejoin_cluster();
@@ -38,6 +44,7 @@ class Directories final : public Component {
   runtime::Environment storage_environment_;
   runtime::Environment replication_environment_;
   std::vector<storage::MetaProperties> formatted_;  // one for each directory
+  std::optional<DiscoveredCluster> foreign_cluster_;
   std::unique_ptr<storage::LogManager> logs_;
   std::unique_ptr<replication::PartitionManager> partitions_;
   BrokerEpoch broker_epoch_ = kNoBrokerEpoch;

@@ -13,6 +13,7 @@ inline size_t inter_broker_listener(const std::vector<server::ListenerOptions>& 
   const auto chosen =
       named == config.end() ? listeners.end() : std::ranges::find(listeners, named->second, &server::ListenerOptions::name);
   const auto first = std::ranges::find(listeners, false, &server::ListenerOptions::serves_controller);
+  if (first == listeners.end()) return 0;  // a dedicated controller
   return static_cast<size_t>((chosen != listeners.end() ? chosen : first) - listeners.begin());
 }
 

@@ -64,6 +64,7 @@ class Chooser {
     }
     find_controller(listeners);
     asks_clients_ = std::ranges::any_of(listeners, [&](const auto& l) { return !is_controller(l.name) && knows_clients(l.name); });
+    if (is_controller_only(settings_)) drop_client_listeners(listeners);
     move_ports(listeners);
     open_to_others(listeners);
     for (const NamedEndpoint& listener : listeners) check_protocol(listener.name);
@@ -130,7 +131,17 @@ class Chooser {
       }
     }
     const bool has_client = std::ranges::any_of(listeners, [&](const auto& l) { return !is_controller(l.name); });
-    if (!listeners.empty() && !has_client) problem("listeners", "listeners contains only controller listeners; add a listener for clients");
+    if (!listeners.empty() && !has_client && !is_controller_only(settings_)) problem("listeners", "listeners contains only controller listeners; add a listener for clients");
+  }
+
+  void drop_client_listeners(std::vector<NamedEndpoint>& listeners) {
+    const auto client = first_of(listeners, false);
+    if (client != listeners.end() && settings_.contains("listeners")) {
+      problem("listeners", fmt::format("listeners contains {}, but process.roles=controller serves no clients; remove it, or add it to "
+                                       "controller.listener.names",
+                                       client->name));
+    }
+    std::erase_if(listeners, [&](const NamedEndpoint& listener) { return !is_controller(listener.name); });
   }
 
   std::vector<NamedEndpoint>::iterator first_of(std::vector<NamedEndpoint>& listeners, bool controller) const {
@@ -358,7 +369,7 @@ class Chooser {
       return chosen;
     };
     chosen_.to_controllers = way(controller_names_.front(), "sasl.mechanism.controller.protocol");
-    chosen_.to_brokers = way(name_among_brokers(), "sasl.mechanism.inter.broker.protocol");
+    chosen_.to_brokers = is_controller_only(settings_) ? chosen_.to_controllers : way(name_among_brokers(), "sasl.mechanism.inter.broker.protocol");
   }
 
   std::string name_among_brokers() {
@@ -413,6 +424,8 @@ bool opens_securely(const Settings& settings, const ConfigInput& input) {
 bool is_own(const runtime::Endpoint& there, const ChosenListeners& ours, const ConfigInput& input) {
   for (size_t i = 0; i < ours.listeners.size(); ++i) {
     if (there.port != ours.listeners[i].bind.port && there.port != ours.advertised[i].port) continue;
+    const std::string& bound = ours.listeners[i].bind.host;
+    if (there.host.starts_with("127.") && bound.starts_with("127.") && there.host != bound) continue;
     if (is_loopback(there.host) || there.host == input.host_name || there.host == ours.listeners[i].bind.host) return true;
     if (std::ranges::find(ours.advertised, there.host, &runtime::Endpoint::host) != ours.advertised.end()) return true;
   }

@@ -20,6 +20,7 @@ constexpr Duration kStartGrace = 2s;  // for a start that somebody wants to end:
 
 Node::Node(runtime::Environment environment, NodeOptions options)
     : around_(environment, std::move(options)), constructed_(environment.executor.now()), tasks_(environment.executor) {
+  if (!around_.options.is_broker) around_.options.sql_launcher = nullptr;
   const Encryption& encryption = add<Encryption>(around_);
   directories_ = &add<Directories>(around_);
   controller_ = &add<Controller>(around_, *directories_);

@@ -32,7 +32,8 @@ void name_listeners(NodeOptions& options) {
 
 runtime::Endpoint address_for_clients(const NodeOptions& options) {
   const auto& listeners = options.server.listeners;
-  const auto first = std::ranges::find(listeners, false, &server::ListenerOptions::serves_controller);
+  const auto first = std::ranges::find_if(
+      listeners, [&](const server::ListenerOptions& one) { return !one.is_of_owner && one.serves_controller != options.is_broker; });
   return options.advertised.at(static_cast<size_t>(first - listeners.begin()));
 }
 

@@ -91,11 +91,21 @@ struct WayToNodes {
   std::string listener = {};                       // the listener whose ssl.* options `tls` has
 };
 
+// Set if the list of nodes to join includes this node (join/seeds.h).
+struct SeedOptions {
+  std::vector<runtime::Endpoint> addresses;  // all seeds; cleared at startup if this node already belongs to a cluster
+  size_t position = 0;                       // of this node in `addresses`
+  bool forms_cluster = false;                // set at startup: this is the first seed, and all seeds are new
+  size_t voters_awaited = 0;                 // set at startup: a new seed is ready when the quorum has this many voters
+};
+
 struct NodeOptions {
   server::ServerOptions server;               // node id and listeners among it; cluster_id is filled in at the start
   bool has_node_id = false;                   // somebody chose it; else a formatted directory's counts, or a free one (join.h)
   std::vector<runtime::Endpoint> join;        // nodes of the cluster that a fresh directory joins; none: it begins a cluster
   auth::Secret join_secret;                   // by which it is let in (enrolment.h)
+  SeedOptions seeds;
+  bool is_broker = true;  // false for a dedicated controller (process.roles=controller)
   WayToNodes to_controllers;
   WayToNodes to_brokers;
   std::vector<runtime::Endpoint> advertised;  // as long as server.listeners; port 0 becomes the port really listened on

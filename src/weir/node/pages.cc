@@ -112,8 +112,13 @@ runtime::Task<void> Pages::add_disk_metrics(std::string& text) const {
 runtime::Task<http::Response> StartGate::handle(http::Request request) {
   const std::string_view path = request.path();
   const bool is_watched = path == "/metrics" || path == "/healthz" || path == "/readyz";
-  if (is_watched || ready_.is_set()) co_return co_await pages_.handle(std::move(request));
+  if (is_watched || (has_console_ && ready_.is_set())) co_return co_await pages_.handle(std::move(request));
   http::Response response;
+  if (!has_console_) {
+    response.status = 404;
+    response.body = "a dedicated controller serves only /metrics, /healthz and /readyz; use a broker for the console and the API\n";
+    co_return response;
+  }
   response.status = 503;
   response.fields.push_back({"Retry-After", "1"});
   response.body = "not serving yet; /metrics shows the progress of recovery\n";

@@ -52,7 +52,9 @@ class Pages final : public http::Handler {
 class StartGate final : public http::Handler {
  public:
   // Both outlive the gate.
-  StartGate(const runtime::Event& ready, http::Handler& pages) : ready_(ready), pages_(pages) {}
+  // Without a console, as on a dedicated controller, the other pages are never served.
+  StartGate(const runtime::Event& ready, http::Handler& pages, bool has_console = true)
+      : ready_(ready), pages_(pages), has_console_(has_console) {}
 
   runtime::Task<http::Response> handle(http::Request request) override;
   http::BodyRule body_rule(const http::Request& head) const override { return pages_.body_rule(head); }
@@ -60,6 +62,7 @@ class StartGate final : public http::Handler {
  private:
   const runtime::Event& ready_;
   http::Handler& pages_;
+  const bool has_console_;
 };
 
 }  // namespace weir::node

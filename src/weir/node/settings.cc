@@ -277,6 +277,11 @@ std::string name_for(const Settings& settings, std::string_view listener, std::s
   return {};
 }
 
+bool is_controller_only(const Settings& settings) {
+  const std::vector<std::string> roles = list_of(settings, "process.roles");
+  return roles.size() == 1 && roles.front() == "controller";
+}
+
 bool is_broker_only(const Settings& settings) {
   const std::vector<std::string> roles = list_of(settings, "process.roles");
   return roles.size() == 1 && roles.front() == "broker";

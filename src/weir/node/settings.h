@@ -37,5 +37,7 @@ std::string_view option_behind(std::string_view name);
 
 // process.roles=broker: the controllers are other nodes.
 bool is_broker_only(const Settings& settings);
+// process.roles=controller: a dedicated controller.
+bool is_controller_only(const Settings& settings);
 
 }  // namespace weir::node

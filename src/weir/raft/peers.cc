@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/raft/voter_changes.h"
+
 namespace weir::raft {
 
 using runtime::Task;
@@ -13,13 +15,17 @@ namespace {
 // Fetches wait at the leader and snapshot chunks are large, so both use their own connections and cannot delay a vote.
 constexpr rpc::Lane kFetchLane = rpc::Lane::kOwn;
 constexpr auto kSnapshotLane = static_cast<rpc::Lane>(static_cast<uint32_t>(rpc::Lane::kOwn) + 1);
+constexpr auto kLocateLane = static_cast<rpc::Lane>(static_cast<uint32_t>(rpc::Lane::kOwn) + 2);
 constexpr Duration kConnectTimeout = 1s;
 
 }  // namespace
 
 Peers::Peers(runtime::Environment env, const QuorumOptions& options)
-    : sender_{options.cluster_id, {options.node_id, options.directory_id, options.listeners}},
+    : environment_(env),
+      sender_{options.cluster_id, {options.node_id, options.directory_id, options.listeners}},
       bootstrap_(options.bootstrap),
+      candidates_(options.candidates),
+      voter_count_(options.voter_count),
       pool_(env, {.connection = {.client_id = fmt::format("raft-client-{}", options.node_id), .identity = options.identity},
                   .connect_timeout = kConnectTimeout,
                   .backoff = {.first = 20ms, .max = 250ms}}) {}
@@ -35,7 +41,12 @@ runtime::Endpoint Peers::select_endpoint(const std::vector<ListenerAddress>& end
 }
 
 void Peers::update_endpoints(const VoterSet& voters) {
-  for (const Voter& voter : voters.voters()) update_endpoints(voter.id, voter.endpoints);
+  for (const Voter& voter : voters.voters()) {
+    std::vector<ListenerAddress>& recorded = recorded_[voter.id];
+    if (recorded == voter.endpoints) continue;
+    recorded = voter.endpoints;
+    update_endpoints(voter.id, voter.endpoints);
+  }
 }
 
 void Peers::update_endpoints(BrokerId id, std::vector<ListenerAddress> endpoints) {
@@ -62,7 +73,7 @@ std::optional<runtime::Endpoint> Peers::find(BrokerId id) const {
 }
 
 std::vector<runtime::Endpoint> Peers::addresses() const {
-  std::vector<runtime::Endpoint> all = bootstrap_;
+  std::vector<runtime::Endpoint> all = bootstrap_.empty() ? candidates_ : bootstrap_;
   for (const auto& [id, at] : endpoints_) {
     if (id != sender_.self.id && std::find(all.begin(), all.end(), at) == all.end()) all.push_back(at);
   }
@@ -105,7 +116,37 @@ Task<Result<DecodedResponse>> Peers::send_request(Send send, VoterSet voters, rp
     co_return co_await exchange(*to, rpc::Lane::kQuick, make_update_voter_request(sender_, change.epoch), patience);
   }
   WEIR_ASSERT(change.kind == VoterRequest::Kind::kJoin);
-  co_return co_await exchange(*to, rpc::Lane::kQuick, make_add_voter_request(sender_, kConnectTimeout), patience);
+  protocol::AddRaftVoterRequest request = make_add_voter_request(sender_, kConnectTimeout);
+  // Automatic joining only grows a quorum from one voter to three. For other sizes the node asks as an operator would.
+  const bool is_automatic =
+      voter_count_ >= VoterChanges::kAutoJoinTargetVoters && voters.size() < VoterChanges::kAutoJoinTargetVoters;
+  request.ack_when_committed = !is_automatic && voters.size() < voter_count_ && voters.find(sender_.self.id) == nullptr;
+  co_return co_await exchange(*to, rpc::Lane::kQuick, std::move(request), patience);
+}
+
+Task<void> Peers::locate(ReplicaKey voter, VoteRequest pre_vote, runtime::StopToken stop) {
+  WEIR_ASSERT(pre_vote.pre_vote);  // a vote would change the state of the node that receives it
+  if (candidates_.empty() || !locating_.insert(voter.id).second) co_return;
+  const std::optional<runtime::Endpoint> known = find(voter.id);
+  for (const runtime::Endpoint& at : candidates_) {
+    if (stop.stop_requested() || find(voter.id) != known) break;
+    if (at == known) continue;
+    const rpc::Patience patience{Deadline::at(environment_.executor.now() + kConnectTimeout), stop};
+    const Result<DecodedResponse> decoded = co_await exchange(at, kLocateLane, to_wire(pre_vote, sender_, voter), patience);
+    if (!decoded) continue;
+    if (decoded->response.error == ErrorCode::kFencedLeaderEpoch) {
+      // Apache Kafka checks the epoch before the voter, so this response does not identify the node.
+      pre_vote.epoch = decoded->response.epoch;
+      const Result<DecodedResponse> again = co_await exchange(at, kLocateLane, to_wire(pre_vote, sender_, voter), patience);
+      if (!again || again->response.error != ErrorCode::kNone) continue;
+    } else if (decoded->response.error != ErrorCode::kNone) {
+      continue;
+    }
+    environment_.log.info("found node {} of the metadata quorum at {}", voter.id, at.text());
+    endpoints_[voter.id] = at;
+    break;
+  }
+  locating_.erase(voter.id);
 }
 
 Task<Result<protocol::FetchSnapshotResponse>> Peers::fetch_snapshot(BrokerId leader, protocol::FetchSnapshotRequest request,

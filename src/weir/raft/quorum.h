@@ -64,6 +64,15 @@ struct SnapshotId {
   friend auto operator<=>(const SnapshotId&, const SnapshotId&) = default;
 };
 
+// Notified of each request in which a node of another cluster treats this node as one of its voters.
+class ForeignClusterObserver {
+ public:
+  virtual void on_foreign_request(const std::string& cluster_id, BrokerId sender) = 0;
+
+ protected:
+  ~ForeignClusterObserver() = default;
+};
+
 struct QuorumOptions {
   std::string dir;  // the metadata log directory: holds __cluster_metadata-0
   BrokerId node_id;
@@ -78,6 +87,10 @@ struct QuorumOptions {
   uint64_t segment_bytes = 1ull << 30;      // metadata.log.segment.bytes
   uint64_t retention_bytes = 100ull << 20;  // metadata.max.retention.bytes: of snapshots and log together
   int64_t retention_ms = 7ll * 86'400'000;  // metadata.max.retention.ms
+  // Addresses at which a voter is searched for if it does not respond at its recorded address.
+  std::vector<runtime::Endpoint> candidates = {};
+  size_t voter_count = 0;                              // the size of a quorum that the operator listed; 0: automatic
+  ForeignClusterObserver* foreign_observer = nullptr;  // outlives the quorum
 };
 
 // Records committed together. The views live only during the call they are given to.

@@ -16,6 +16,7 @@ constexpr size_t kApplyBytes = 1u << 20;         // per read
 constexpr Duration kCallTimeout = 1s;            // for a request to another node
 constexpr Duration kSnapshotTimeout = 5s;        // per chunk
 constexpr Duration kResignationTimeout = 500ms;  // for EndQuorumEpoch to reach the other voters
+constexpr Duration kMismatchWarningInterval = 60s;
 
 }  // namespace
 
@@ -274,6 +275,30 @@ Task<void> Replica::send(Replica* self, Send send) {
     self->operation_completed_.notify_all();
   }
   self->on_response(send, decoded);
+  const auto* vote = std::get_if<VoteRequest>(&send.message);
+  if (vote == nullptr || !vote->pre_vote || self->core_stopped_) co_return;
+  const bool is_reached = decoded && decoded->response.error != ErrorCode::kInvalidVoterKey &&
+                          decoded->response.error != ErrorCode::kInconsistentClusterId;
+  const Voter* voter = self->core_->log().voters().find(send.to);
+  if (!is_reached && voter != nullptr) co_await self->peers_.locate(key_of(*voter), *vote, self->stop_.token());
+}
+
+// A member of a quorum keeps running: the other cluster has only taken the address of one of its nodes.
+void Replica::on_cluster_mismatch(BrokerId peer) {
+  if (core_->log().voters().size() == 0) {
+    cluster_mismatch_ = Error(ErrorCode::kInconsistentClusterId,
+                              fmt::format("the configured controllers belong to a different cluster than {}, the cluster "
+                                          "of directory {}",
+                                          options_.cluster_id, options_.dir));
+    return changed_.notify_all();
+  }
+  const std::optional<runtime::Endpoint> at = peers_.find(peer);
+  if (!at || environment_.executor.now() < next_mismatch_warning_) return;
+  next_mismatch_warning_ = environment_.executor.now() + kMismatchWarningInterval;
+  environment_.log.warning(
+      "the node at {}, the address of voter {}, belongs to a different cluster than {}; stop it, and start it with an empty "
+      "data directory and --join",
+      at->text(), peer, options_.cluster_id);
 }
 
 void Replica::on_response(const Send& send, const Result<DecodedResponse>& decoded) {
@@ -285,13 +310,7 @@ void Replica::on_response(const Send& send, const Result<DecodedResponse>& decod
   last_failure_.reset();
   peers_.update_endpoints(decoded->nodes);
   const CoreResponse& response = decoded->response;
-  if (response.error == ErrorCode::kInconsistentClusterId) {
-    cluster_mismatch_ =
-        Error(response.error, fmt::format("the configured controllers belong to a different cluster than {}, the cluster "
-                                          "of directory {}",
-                                          options_.cluster_id, options_.dir));
-    changed_.notify_all();
-  }
+  if (response.error == ErrorCode::kInconsistentClusterId) on_cluster_mismatch(send.to);
   const bool records = response.fetch && !response.fetch->diverging && !response.fetch->snapshot;
   if (records && !leader_high_watermark_) leader_high_watermark_ = response.fetch->high_watermark;
   post_event(ResponseReceived{send.call, send.to, response}, decoded->records);

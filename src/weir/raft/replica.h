@@ -106,6 +106,7 @@ class Replica final : public Quorum, private runtime::Timer {
   void on_fire() override { post_event(Tick()); }
   static runtime::Task<void> send(Replica* self, Send send);
   void on_response(const Send& send, const Result<DecodedResponse>& decoded);
+  void on_cluster_mismatch(BrokerId peer);
   static runtime::Task<void> fetch_snapshot(Replica* self, SnapshotId id, uint64_t attempt);
   runtime::Task<Result<LoadedSnapshot>> receive_snapshot(SnapshotId id, uint64_t attempt);
   static runtime::Task<void> sync_loop(Replica* self);
@@ -118,6 +119,7 @@ class Replica final : public Quorum, private runtime::Timer {
   void deliver_replies(std::vector<Reply>& replies);
   std::vector<NodeEndpoint> leader_endpoints_for(const CoreResponse& response) const;
   bool has_wrong_cluster_id(const std::optional<std::string>& cluster_id) const;
+  void report_foreign_request(const std::optional<std::string>& cluster_id, BrokerId sender) const;
   template <typename Wire>
   bool has_wrong_voter_key(const Wire& request) const;
   template <typename Wire>
@@ -157,9 +159,10 @@ class Replica final : public Quorum, private runtime::Timer {
   std::optional<Offset> leader_high_watermark_;  // the leader's high watermark at the first non-empty fetch
   bool caught_up_ = false;                       // all records below leader_high_watermark_ are applied
   std::optional<Error> cluster_mismatch_;        // a peer reported another cluster ID
-  std::optional<Error> last_failure_;            // the error from the last request
-  runtime::WaitQueue changed_;                   // wakes the callers of ready()
-  runtime::WaitQueue operation_completed_;       // notified when an append, request or resignation completes
+  MonoTime next_mismatch_warning_;
+  std::optional<Error> last_failure_;       // the error from the last request
+  runtime::WaitQueue changed_;              // wakes the callers of ready()
+  runtime::WaitQueue operation_completed_;  // notified when an append, request or resignation completes
   runtime::WaitQueue sync_needed_;
   runtime::WaitQueue apply_needed_;
 

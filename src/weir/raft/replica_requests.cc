@@ -98,6 +98,11 @@ bool Replica::has_wrong_cluster_id(const std::optional<std::string>& cluster_id)
   return cluster_id && *cluster_id != options_.cluster_id;
 }
 
+void Replica::report_foreign_request(const std::optional<std::string>& cluster_id, BrokerId sender) const {
+  if (options_.foreign_observer == nullptr || !cluster_id || *cluster_id == options_.cluster_id) return;
+  options_.foreign_observer->on_foreign_request(*cluster_id, sender);
+}
+
 // Whether the request was meant for another voter, such as a replaced node with the same address or ID.
 template <typename Wire>
 bool Replica::has_wrong_voter_key(const Wire& request) const {
@@ -115,6 +120,11 @@ Task<Result<void>> Replica::handle_election_request(rpc::Call call, runtime::Sto
   const Wire& request = request_of<Wire>(call);
   typename Wire::Response& response = response_of<Wire>(call);
   const auto message = from_wire(request);
+  if constexpr (requires { message->candidate; }) {
+    if (message) report_foreign_request(request.cluster_id, message->candidate.id);
+  } else {
+    if (message) report_foreign_request(request.cluster_id, message->leader);
+  }
   if (has_wrong_cluster_id(request.cluster_id))
     response.error_code = ErrorCode::kInconsistentClusterId;
   else if (!message)
@@ -170,6 +180,8 @@ Task<Result<void>> Replica::handle_voter_change(rpc::Call call, runtime::StopTok
 Task<Result<void>> Replica::handle_fetch(const protocol::FetchRequest& request, protocol::FetchResponse& response,
                                          runtime::StopToken stop) {
   const Result<FetchRequest> message = from_wire(request);
+  // A node with an empty log has only been configured with this address.
+  if (message && message->offset > Offset(0)) report_foreign_request(request.cluster_id, message->replica.id);
   if (has_wrong_cluster_id(request.cluster_id))
     response.error_code = ErrorCode::kInconsistentClusterId;
   else if (!message)

@@ -60,7 +60,8 @@ const metadata::Endpoint* HandlerContext::endpoint_of(const metadata::Broker* br
   // The owner's socket leads to this node alone: others are reached as by everybody.
   const auto& listeners = services_.options.listeners;
   const auto open = std::ranges::find_if(listeners, [](const auto& one) { return !one.is_of_owner && !one.serves_controller; });
-  return open == listeners.end() ? nullptr : broker->endpoint(open->name);
+  if (open != listeners.end()) return broker->endpoint(open->name);
+  return broker->endpoints.empty() ? nullptr : &broker->endpoints.front();  // on a dedicated controller
 }
 
 }  // namespace weir::server

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/tls/settings.h"
+
 namespace weir::tls {
 namespace {
 
@@ -97,6 +99,7 @@ bool is_http(ByteView first) { return std::isupper(static_cast<unsigned char>(fi
 // True if `ca` is untrusted but matches the pinned fingerprint.
 bool is_pinned(int error, X509* ca, const std::string& pinned) {
   if (pinned.empty() || error != X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN) return false;
+  if (pinned == kAnyCa) return true;
   unsigned char hash[EVP_MAX_MD_SIZE];
   unsigned size = 0;
   X509_digest(ca, EVP_sha256(), hash, &size);

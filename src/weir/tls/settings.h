@@ -24,6 +24,9 @@ enum class ClientCertificate : uint8_t { kNone, kIfTrusted, kRequested, kRequire
 // The minimum length of a pinned fingerprint: enough to prevent forging a CA with the same prefix.
 inline constexpr size_t kPinBytes = 16;
 
+// As Settings::pinned, accepts every CA. The server is then not authenticated, so the caller must verify what it receives.
+inline constexpr char kAnyCa[] = "any certificate authority";
+
 enum class Version : uint8_t { k12, k13 };
 
 struct Settings {

@@ -108,8 +108,9 @@ Task<Result<void>> Encryption::enable_node_authentication(server::ListenerOption
   if (invitations_ == nullptr) {
     (void)co_await login_secret(context_);  // creates the file if necessary
     WEIR_CO_TRY(Bytes shared, co_await read_shared_files(environment_.disk, context_.options.state_dir));
-    invitations_ = std::make_unique<auth::Invitations>(environment_.clock, ca_->secret_for(auth::kJoinMechanism), ca_->digest(),
-                                                       std::move(shared));
+    invitations_ =
+        std::make_unique<auth::Invitations>(environment_.clock, ca_->secret_for(auth::kJoinMechanism), ca_->digest(),
+                                            std::move(shared), auth::SharedSecret::parse(context_.options.join_secret));
   }
   listener.invitations = invitations_.get();
   co_return Result<void>();

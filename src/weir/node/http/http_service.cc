@@ -8,7 +8,7 @@ namespace {
 
 std::optional<StartGate> start_gate_for(const HttpServiceOptions& options, http::Handler& pages) {
   if (options.ready == nullptr) return std::nullopt;
-  return std::optional<StartGate>(std::in_place, *options.ready, pages);
+  return std::optional<StartGate>(std::in_place, *options.ready, pages, options.has_console);
 }
 
 console::HostNames allowed_host_names(const HttpServiceOptions& options) {

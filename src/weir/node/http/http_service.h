@@ -24,6 +24,7 @@ struct HttpServiceOptions {
   http::Handler& fallback;  // serves paths that the console does not, and / for non-browser clients
   console::HostNames names = {};
   const runtime::Event* ready = nullptr;             // until it is set, only health checks and metrics are served
+  bool has_console = true;                           // false: only health checks and metrics are ever served
   auth::BearerTokenValidator* provider = nullptr;    // validates the tokens of an identity provider
   console::RevokedLogins* revoked_logins = nullptr;  // logouts, shared by all nodes
   server::Services* quotas = nullptr;                // provides the client quotas

@@ -46,6 +46,7 @@ Task<Result<void>> Web::open() {
                          .fallback = *pages_,
                          .names = names(),
                          .ready = &context_.ready,
+                         .has_console = options.is_broker,
                          .provider = security_.access_control.provider(),
                          .revoked_logins = logouts_.get(),
                          .quotas = &broker_.services(),

@@ -1,11 +1,14 @@
 #include "weir/node/join/enrollment.h"
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "weir/base/reader.h"
 #include "weir/node/join/join_wait_log.h"
+#include "weir/node/join/seeds.h"
 #include "weir/protocol/sasl_authenticate.h"
 #include "weir/protocol/sasl_handshake.h"
 #include "weir/rpc/network_connection.h"
@@ -87,28 +90,53 @@ Task<Result<SharedBytes>> request_shared_files(runtime::Environment environment,
   co_return fail(response.error().code(), why.find(to.text()) == std::string::npos ? fmt::format("{}: {}", to.text(), why) : why);
 }
 
-bool is_final(ErrorCode code) { return code == ErrorCode::kSaslAuthenticationFailed || code == ErrorCode::kCancelled; }
+Task<Result<SharedBytes>> request_with_pin(runtime::Environment environment, std::string pin, runtime::Endpoint to,
+                                           std::string text, runtime::StopToken stop) {
+  tls::Dialer dialer(environment);
+  WEIR_CO_CHECK(co_await dialer.secure({.pinned = std::move(pin)}));
+  co_return co_await request_shared_files(dialer.environment(), std::move(to), std::move(text), std::move(stop));
+}
 
-Task<Result<SharedBytes>> request_from_any_node(NodeContext& context, const auth::Invitation& invitation) {
-  tls::Dialer dialer(context.environment);
-  WEIR_CO_CHECK(co_await dialer.secure({.pinned = invitation.ca_fingerprint}));
-  const std::string text(invitation.text().reveal());
-  JoinWaitLog line(context.environment);
+// Errors: kSaslAuthenticationFailed and kInvalidConfig if the secret is not that of the node's cluster; others are retriable.
+Task<Result<SharedBytes>> request_from_node(NodeContext* context, runtime::Endpoint node) {
+  const auth::Secret& secret = context->options.join_secret;
+  if (const std::optional<auth::SharedSecret> shared = auth::SharedSecret::parse(secret)) {
+    WEIR_CO_TRY(const SharedBytes ca,
+                co_await request_with_pin(context->environment, tls::kAnyCa, node, shared->ca_request(), context->stop));
+    const std::optional<std::string> pin = shared->verify_ca(ca.view());
+    if (!pin) co_return fail(ErrorCode::kSaslAuthenticationFailed, fmt::format("{} does not know the join secret", node.text()));
+    co_return co_await request_with_pin(context->environment, *pin, node, shared->join_request(as_bytes(*pin)), context->stop);
+  }
+  WEIR_CO_TRY(const auth::Invitation invitation, auth::Invitation::parse(secret.reveal()));
+  Result<SharedBytes> response = co_await request_with_pin(context->environment, invitation.ca_fingerprint, node,
+                                                           std::string(invitation.text().reveal()), context->stop);
+  if (response || response.error().code() != ErrorCode::kPermissionDenied) co_return response;
+  co_return fail(
+      ErrorCode::kInvalidConfig,
+      fmt::format("{}\nthe join secret belongs to another cluster; run `weir cluster invite` on a node of the cluster to join",
+                  response.error().message()));
+}
+
+// Returns nullopt if this node forms the cluster instead.
+Task<Result<std::optional<SharedBytes>>> request_from_any_node(NodeContext* context, SeedWait* seeds) {
+  WEIR_CO_CHECK(co_await seeds->start());
+  JoinWaitLog line(context->environment);
   for (;;) {
-    for (const runtime::Endpoint& node : context.options.join) {
-      Result<SharedBytes> response = co_await request_shared_files(dialer.environment(), node, text, context.stop);
-      if (!response && response.error().code() == ErrorCode::kPermissionDenied) {
-        co_return fail(
-            ErrorCode::kInvalidConfig,
-            fmt::format(
-                "{}\nthe join secret belongs to another cluster; run `weir cluster invite` on a node of the cluster to join",
-                response.error().message()));
-      }
-      if (response || is_final(response.error().code())) co_return response;
-      line.report(response.error());
+    Error last(ErrorCode::kUnavailable);
+    std::optional<Error> rejection;  // final only if no other node accepts: nodes differ while a shared secret is replaced
+    for (const runtime::Endpoint& node : context->options.join) {
+      Result<SharedBytes> response = co_await request_from_node(context, node);
+      if (response) co_return std::optional(std::move(*response));
+      last = response.error();
+      if (last.code() == ErrorCode::kCancelled) co_return fail(last);
+      if (last.code() == ErrorCode::kSaslAuthenticationFailed || last.code() == ErrorCode::kInvalidConfig) rejection = last;
     }
-    const MonoTime again = context.environment.executor.now() + kEnrollmentRetryPause;
-    WEIR_CO_CHECK(co_await runtime::sleep_until(context.environment.executor, again, context.stop));
+    if (rejection) co_return fail(*rejection);
+    const Result<void> formed = co_await seeds->try_form(std::move(last));
+    if (formed) co_return std::optional<SharedBytes>();
+    line.report(formed.error());
+    const MonoTime again = context->environment.executor.now() + kEnrollmentRetryPause;
+    WEIR_CO_CHECK(co_await runtime::sleep_until(context->environment.executor, again, context->stop));
   }
 }
 
@@ -138,7 +166,7 @@ Task<Result<Bytes>> read_shared_files(runtime::Disk& disk, std::string state_dir
 }
 
 Task<Result<void>> enroll(NodeContext& context) {
-  const NodeOptions& options = context.options;
+  NodeOptions& options = context.options;
   const std::string file = fmt::format("{}/{}", options.state_dir, tls::CertificateAuthority::kFile);
   const Result<Bytes> own = co_await runtime::read_file(context.environment.disk, file, kSharedFileBytesMax);
   if (!own && own.error().code() != ErrorCode::kNotFound) co_return fail(own.error());
@@ -147,15 +175,33 @@ Task<Result<void>> enroll(NodeContext& context) {
     co_return fail(
         ErrorCode::kInvalidConfig,
         "a new node needs a secret to join; run `weir cluster invite` on an existing node and pass the secret with "
-        "--secret-file\n"
+        "--secret-file, or start all nodes with the same secret of at least 32 characters\n"
         "use --insecure to join a cluster that was started with --insecure, or an Apache Kafka cluster that uses PLAINTEXT");
   }
-  auto invitation = auth::Invitation::parse(options.join_secret.reveal());
-  if (!invitation)
-    co_return fail(ErrorCode::kInvalidConfig, fmt::format("invalid join secret: {}", invitation.error().message()));
-  if (own) co_return co_await check_ca_matches(context, *invitation);
-  WEIR_CO_TRY(SharedBytes shared, co_await request_from_any_node(context, *invitation));
-  WEIR_CO_CHECK(co_await store_shared_files(context.environment.disk, options.state_dir, std::move(shared)));
+  if (auth::SharedSecret::parse(options.join_secret)) {
+    // A new seed may have the CA of an earlier cluster, so it enrolls again.
+    if (own && options.seeds.addresses.empty()) co_return Result<void>();
+  } else {
+    const auto invitation = auth::Invitation::parse(options.join_secret.reveal());
+    if (!invitation) {
+      co_return fail(ErrorCode::kInvalidConfig,
+                     fmt::format("invalid join secret: {}; a secret that all nodes share needs at least {} characters",
+                                 invitation.error().message(), auth::SharedSecret::kCharactersMin));
+    }
+    if (!std::exchange(options.seeds.addresses, {}).empty()) {
+      context.environment.log.info(
+          "the join secret has the format of an invitation, so this node only joins an existing cluster; to form one, use a "
+          "secret such as that of `openssl rand -hex 32`");
+    }
+    if (own) co_return co_await check_ca_matches(context, *invitation);
+  }
+  SeedWait seeds(context);
+  Result<std::optional<SharedBytes>> response = co_await request_from_any_node(&context, &seeds);
+  co_await seeds.stop();
+  WEIR_CO_TRY(std::optional<SharedBytes> shared, std::move(response));
+  if (!shared) co_return Result<void>();
+  options.seeds.addresses.clear();  // the cluster exists
+  WEIR_CO_CHECK(co_await store_shared_files(context.environment.disk, options.state_dir, std::move(*shared)));
   context.environment.log.info("enrolled in the cluster; stored the cluster CA in {}", file);
   co_return Result<void>();
 }

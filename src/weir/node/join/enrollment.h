@@ -4,6 +4,8 @@
 // 2. It connects with TLS and verifies that the server's CA matches the invitation before it sends anything.
 // 3. It presents the invitation and receives the files that all nodes of the cluster share.
 //
+// With a secret that all nodes share, the node first obtains the CA's fingerprint from the server (auth::SharedSecret).
+//
 // The node then issues its own certificate, as every node does.
 #pragma once
 
@@ -20,7 +22,8 @@ inline constexpr std::string_view kSharedFiles[] = {"authority.pem", "login.secr
 runtime::Task<Result<Bytes>> read_shared_files(runtime::Disk& disk, std::string state_dir);
 
 // Called before a joining node issues its certificate. Does nothing if the shared files exist. Otherwise contacts the nodes in
-// options.join until one responds, and logs the reason for waiting.
+// options.join until one responds, and logs the reason for waiting. A seed that forms the cluster (seeds.h) returns without
+// files.
 //
 // Errors, with messages for the operator: kInvalidConfig (the invitation is missing, is malformed, or does not match the cluster
 // of the local files or of the contacted nodes), kSaslAuthenticationFailed (a node rejected the invitation), kCancelled, and disk
