@@ -306,6 +306,35 @@ TEST(Registrations, one_incarnation_at_a_time) {
   EXPECT_EQ(members.sessions.heartbeat(members.context(), old, members.now).error().code(), ErrorCode::kStaleBrokerEpoch);
 }
 
+// Property: a node with the broker's directories is rejected while the old process is connected, and accepted as soon as that has
+// closed its connection. Fails if a copy of a disk evicts the running broker, or a restart waits for the session to expire.
+TEST(Registrations, a_copy_waits_for_the_original_to_exit) {
+  Members members(1, true);
+  for (int i = 0; i < 30; ++i) {
+    members.heartbeat(members.of(1));
+    EXPECT_THAT(members.lost_after(500ms), IsEmpty());
+    EXPECT_EQ(members.registered(1, Uuid{4, 4}).error().code(), ErrorCode::kDuplicateBrokerRegistration);
+  }
+  members.sessions.on_connection_closed(BrokerId(1), members.now);
+  EXPECT_TRUE(members.registered(1, Uuid{4, 4}).has_value());
+}
+
+// Property: after a controller failover, a copy at another address does not register before the original can have reconnected.
+TEST(Registrations, a_copy_does_not_profit_from_a_failover) {
+  Members members(1, true);
+  RegisterBrokerRecord record;
+  record.broker_id = BrokerId(1);
+  record.broker_epoch = BrokerEpoch(1);
+  record.fenced = false;
+  record.log_dirs = {Uuid{1000, 1}};
+  record.features.push_back({std::string(kQuickSessions), 0, 1});
+  record.end_points.push_back({"PLAINTEXT", "original", 9092, 0});
+  members.apply({record});
+  EXPECT_EQ(members.registered(1, Uuid{4, 4}).error().code(), ErrorCode::kDuplicateBrokerRegistration);
+  members.now = members.now + BrokerSessions::kNoContactTimeout;
+  EXPECT_TRUE(members.registered(1, Uuid{4, 4}).has_value());
+}
+
 // Property: this node's own broker does not wait for the session of the previous process to expire.
 TEST(Registrations, a_restarted_node_registers_at_once) {
   Members members(1);

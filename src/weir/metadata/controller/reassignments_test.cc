@@ -144,6 +144,51 @@ TEST(Directories, a_replica_on_a_new_disk_is_not_elected) {
   EXPECT_EQ(single().leader, kNoBroker) << "only an unclean election may elect it";
 }
 
+// Property: a broker that was the last in-sync replica and returns with a new disk is not elected in place of a replica that has
+// records, even by an unclean election and even if its directory was never reported. Afterward, its new directory is recorded.
+TEST(Directories, an_empty_replica_yields_to_one_with_records) {
+  for (const bool has_elr : {false, true}) {
+    for (const Uuid old_directory : {Uuid{1000, 1}, kDirectoryUnassigned}) {
+      MoveCluster cluster;
+      if (has_elr) cluster.apply({FeatureLevelRecord{std::string(kElrFeature), 1}});
+      const Uuid topic = cluster.image->topic("t")->id;
+      PartitionChangeRecord change;
+      change.topic_id = topic;
+      change.partition_id = PartitionIndex(0);
+      change.isr = brokers_of({1});
+      change.directories = {old_directory, Uuid{1000, 2}, Uuid{1000, 3}};
+      cluster.apply({change});
+      for (const int id : {3, 2, 1}) cluster.apply(*set_broker_fenced(cluster.context(), BrokerId(id), BrokerEpoch(id), true));
+      RegisterBrokerRecord old;
+      old.broker_id = BrokerId(1);
+      old.broker_epoch = BrokerEpoch(1);
+      old.log_dirs = {Uuid{1000, 1}};
+      old.end_points.push_back({"PLAINTEXT", "n1", 9092, 0});
+      cluster.apply({old, ConfigRecord{2, "t", "unclean.leader.election.enable", "true"}});
+
+      BrokerRegistrationRequest request;
+      request.broker_id = BrokerId(1);
+      request.incarnation_id = Uuid{4, 4};
+      request.listeners.push_back({"PLAINTEXT", "n1", 9092, 0});
+      request.features = {{"metadata.version", 7, 30}, {std::string(kElrFeature), 0, 1}};
+      request.log_dirs = {Uuid{2000, 1}};
+      const Decision<BrokerEpoch> registered = register_broker(cluster.context(), request).value();
+      cluster.apply(registered.records);
+      AssignReplicasToDirsRequest assignment = assignment_to(Uuid{2000, 1}, topic);
+      assignment.broker_epoch = registered.response;
+      cluster.apply(assign_replicas_to_dirs(cluster.context(), assignment)->records);
+      cluster.apply(*set_broker_fenced(cluster.context(), BrokerId(1), registered.response, false));
+      EXPECT_EQ(cluster.now().leader, kNoBroker);
+
+      cluster.apply(*set_broker_fenced(cluster.context(), BrokerId(2), BrokerEpoch(2), false));
+      EXPECT_EQ(cluster.now().leader, BrokerId(2));
+      cluster.apply(assign_replicas_to_dirs(cluster.context(), assignment)->records);
+      EXPECT_EQ(cluster.now().directories.front(), (Uuid{2000, 1}));
+      EXPECT_EQ(cluster.now().isr, brokers_of({2}));
+    }
+  }
+}
+
 // Property: an unregistered broker loses its leaderships, and leaves every ISR that has other members.
 TEST(Brokers, unregistering_moves_leadership) {
   MoveCluster cluster;
