@@ -76,7 +76,9 @@ int64_t QuorumState::lag_of(const QuorumReplica& replica) const {
 bool QuorumState::is_caught_up(const QuorumReplica& replica) const {
   const QuorumReplica* const first = voter(leader);
   if (first == nullptr) return false;
-  if (replica.id == leader || lag_of(replica) == 0) return true;
+  if (replica.id == leader) return true;
+  // A voter that has failed has no lag either while the log is idle, so the offsets decide only if there are no timestamps.
+  if (first->last_caught_up == kNoTimestamp) return lag_of(replica) == 0;
   return replica.last_caught_up != kNoTimestamp && first->last_caught_up - replica.last_caught_up <= kCaughtUpWithinMs;
 }
 

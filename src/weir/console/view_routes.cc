@@ -95,7 +95,16 @@ Task<http::Response> ViewRoutes::list(http::Request request) {
     codec::JsonWriter line;
     line.begin_object().field("name", object.name).field("kind", object.kind).field("unit", object.unit).field("sql", object.sql);
     line.key("warnings").array(object.warnings).field("rows", object.rows).field("state", state_of(object));
-    line.field("reason", null_if_empty(reason_of(object))).end_object();
+    line.field("reason", null_if_empty(reason_of(object)));
+    if (!object.job.frontier.positions.empty()) {
+      line.key("offsets").begin_array();
+      for (const streams::Position& position : object.job.frontier.positions) {
+        line.begin_object().field("topic_id", fmt::to_string(position.topic)).field("partition", position.partition);
+        line.field("offset", position.next).end_object();
+      }
+      line.end_array();
+    }
+    line.end_object();
     json.raw("\n" + line.take());  // one object per line
   }
   co_return http::json_response(json.end_array().end_object().take());

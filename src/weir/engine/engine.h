@@ -104,6 +104,7 @@ struct ObjectStatus {
   void redact_sources() {
     job.last_bad_record.clear();
     job.failed_topic.clear();
+    job.frontier.positions.clear();
     job.issues.clear();
     if (job.failure) job.failure = Error(job.failure->code(), "stopped; the reason is visible to its owner");
   }

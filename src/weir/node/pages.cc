@@ -107,6 +107,10 @@ runtime::Task<void> Pages::add_disk_metrics(std::string& text) const {
   for (const auto& [labels, space] : disks) total.add(labels, space.total_bytes);
   MetricRows usable(text, "weir_disk_usable_bytes", "gauge", "Usable bytes on the file system that holds the log directory.");
   for (const auto& [labels, space] : disks) usable.add(labels, space.usable_bytes);
+  MetricRows full(text, "weir_disk_full", "gauge", "1 while the log directory rejects records for lack of space.");
+  for (const storage::DirectoryInfo& directory : of_.partitions.logs().directories()) {
+    full.add(fmt::format("dir=\"{}\"", escaped_label(directory.path)), directory.is_full ? 1 : 0);
+  }
 }
 
 runtime::Task<http::Response> StartGate::handle(http::Request request) {

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "weir/cli/cluster/state.h"
+#include "weir/cli/doctor/findings.h"
 #include "weir/client/admin_brokers.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
@@ -43,16 +44,20 @@ usage: weir cluster [options]
   --data-dir DIR              connect as the owner of the local node that uses this data directory
   --json                      print one JSON object
 
+exit codes: 0 the state is current, 1 no active controller or the cluster is unreachable, 2 usage error
+
 examples
   weir cluster --bootstrap-server kafka1:9092
   weir cluster wait --timeout 5m
 )";
 
 constexpr size_t kPartitionsShownMax = 20;
+constexpr Duration kReachabilityTimeout = 2s;
 
 struct BrokerFacts {
   std::string features;
   std::vector<client::LogDir> dirs;
+  Options options;
 };
 
 // Fields that the broker does not report are left empty.
@@ -63,7 +68,11 @@ Task<BrokerFacts> fetch_broker_facts(ClientContext& context, BrokerId id) {
   auto versions = co_await client::describe_versions(*connection, context.cluster.one_attempt(context.patience()));
   if (versions) facts.features = std::move(versions->features);
   auto dirs = co_await client::describe_log_dirs(*connection, true, context.cluster.one_attempt(context.patience()));
-  if (dirs) facts.dirs = std::move(*dirs);
+  if (!dirs) co_return facts;
+  facts.dirs = std::move(*dirs);
+  const client::Resource resource{client::ResourceType::kBroker, fmt::to_string(id)};
+  const auto entries = co_await context.admin.describe_configs(resource, context.cluster.one_attempt(context.patience()));
+  if (entries) facts.options = options_of(*entries);
   co_return facts;
 }
 
@@ -92,6 +101,7 @@ void write_broker(codec::JsonWriter& json, const ClusterReport& report, const cl
   json.field("leads", counts.leads).field("replicas", counts.replica_count).key("log_dirs").begin_array();
   for (const client::LogDir& dir : report.facts.at(broker.id).dirs) {
     json.begin_object().field("dir", dir.path).field("offline", dir.is_offline).field("cordoned", dir.is_cordoned);
+    json.field("full", is_disk_full(dir, report.facts.at(broker.id).options));
     json.field("bytes", dir.bytes).field("total_bytes", dir.total_bytes).field("usable_bytes", dir.usable_bytes).end_object();
   }
   json.end_array().end_object();
@@ -100,7 +110,7 @@ void write_broker(codec::JsonWriter& json, const ClusterReport& report, const cl
 void print_json(const ClusterReport& report) {
   const ClusterState& state = report.state;
   codec::JsonWriter json;
-  json.begin_object().field("cluster", report.cluster_id).field("controller", report.controller);
+  json.begin_object().field("cluster", report.cluster_id).field("controller", report.controller).field("quorum", true);
   json.field("features", report.features).field("topics", state.topics.size()).field("partitions", report.partitions);
   json.key("brokers").begin_array();
   for (const client::RegisteredBroker& broker : state.brokers) write_broker(json, report, broker);
@@ -165,9 +175,10 @@ void print_dirs(const ClusterReport& report) {
       has_dirs = true;
       const auto size = [](int64_t bytes) { return bytes < 0 ? std::string("-") : bytes_text(static_cast<double>(bytes)); };
       dirs.add({fmt::to_string(id), dir.path, size(dir.bytes), size(dir.usable_bytes), size(dir.total_bytes),
-                dir.is_offline    ? "offline"
-                : dir.is_cordoned ? "cordoned"
-                                  : "ok"});
+                dir.is_offline                     ? "offline"
+                : is_disk_full(dir, facts.options) ? "full"
+                : dir.is_cordoned                  ? "cordoned"
+                                                   : "ok"});
     }
   }
   if (!has_dirs) return;
@@ -196,9 +207,37 @@ void print_problems(const ClusterState& state) {
              counted(few.size(), "topic"), state.default_replication_factor, abbreviated_list(few));
 }
 
+// Without a controller the metadata is stale, so only the reachability of the last known brokers is shown.
+Task<void> print_without_quorum(ClientContext* context, bool as_json) {
+  Table table({">NODE", "ADDRESS", "RACK", "STATE"});
+  codec::JsonWriter json;
+  json.begin_object().field("cluster", context->cluster.cluster_id()).field("controller", kNoBroker).field("quorum", false);
+  json.key("brokers").begin_array();
+  const std::vector<client::Broker> brokers = context->cluster.brokers();
+  for (const client::Broker& broker : brokers) {
+    const client::Patience patience{Deadline::at(context->env.executor.now() + kReachabilityTimeout), context->stop};
+    const auto connection = co_await context->cluster.broker(broker.id, rpc::Lane::kQuick, patience);
+    table.add(
+        {fmt::to_string(broker.id), broker.endpoint.text(), broker.rack.value_or("-"), connection ? "reachable" : "unreachable"});
+    json.begin_object().field("id", broker.id).field("host", broker.endpoint.host).field("port", broker.endpoint.port);
+    json.field("rack", broker.rack).field("reachable", connection.has_value()).end_object();
+  }
+  if (as_json) {
+    command::print_json_line(json.end_array().end_object());
+    co_return;
+  }
+  fmt::print("cluster {}: no controller quorum\ncontroller none\n", context->cluster.cluster_id());
+  table.print();
+}
+
 Task<Result<void>> describe_cluster(ClientContext& context, ClusterArgs args) {
   ClusterReport report;
-  WEIR_CO_TRY(report.state, co_await fetch_cluster_state(context, context.patience()));
+  Result<ClusterState> state = co_await fetch_cluster_state(context, context.patience());
+  if (!state) {
+    if (state.error().code() == ErrorCode::kNotController) co_await print_without_quorum(&context, args.json);
+    co_return fail(state.error());
+  }
+  report.state = std::move(*state);
   report.cluster_id = context.cluster.cluster_id();
   // Metadata responses name an arbitrary broker as the controller, because admin requests go to brokers.
   const BrokerId leader = report.state.quorum.leader;

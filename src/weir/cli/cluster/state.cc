@@ -22,6 +22,7 @@ namespace {
 constexpr size_t kDefaultReplicasMax = 3;  // upper limit of Weir's default replication factor
 constexpr size_t kNamesShownMax = 8;
 constexpr Duration kReassignmentPollInterval = 500ms;
+constexpr Duration kElectionWaitMax = 8s;  // an election takes up to 3 s
 
 // Tries the brokers in turn, because one that has just failed is not fenced yet.
 Task<Result<std::vector<client::ConfigEntry>>> options_of_a_broker(ClientContext& context, std::vector<PlacementNode> serving,
@@ -88,16 +89,24 @@ std::vector<client::Placement> ClusterState::placements() const {
   return all;
 }
 
+Task<Result<client::QuorumState>> fetch_quorum(ClientContext& context, Patience patience) {
+  // Connect first, so that the time spent on unreachable brokers does not count as waiting for the controller.
+  WEIR_CO_CHECK(co_await context.cluster.any_broker(patience));
+  patience.deadline.when = std::min(patience.deadline.when, context.env.executor.now() + kElectionWaitMax);
+  client::ClusterAdmin admin(context.cluster);
+  Result<client::QuorumState> quorum = co_await admin.quorum(patience);
+  if (quorum) co_return quorum;
+  if (quorum.error().code() == ErrorCode::kUnsupportedVersion) co_return client::QuorumState();
+  if (quorum.error().code() != ErrorCode::kDeadlineExceeded) co_return quorum;
+  co_return fail(ErrorCode::kNotController, fmt::format("{}; {}", kNoQuorumProblem, kNoQuorumAdvice));
+}
+
 Task<Result<ClusterState>> fetch_cluster_state(ClientContext& context, Patience patience) {
   ClusterState state;
   client::ClusterAdmin admin(context.cluster);
   WEIR_CO_TRY(state.topics, co_await context.cluster.all_topics(patience));
   WEIR_CO_TRY(state.brokers, co_await admin.brokers(patience));
-  auto quorum = co_await admin.quorum(patience);
-  if (quorum)
-    state.quorum = std::move(*quorum);
-  else if (quorum.error().code() != ErrorCode::kUnsupportedVersion)
-    co_return fail(quorum.error());
+  WEIR_CO_TRY(state.quorum, co_await fetch_quorum(context, patience));
   WEIR_CO_TRY(state.default_replication_factor, co_await fetch_default_replication_factor(context, state, patience));
   co_return state;
 }
@@ -145,9 +154,10 @@ std::string sync_problems(const ClusterState& state) {
   if (partitions.size() > leaderless)
     missing.push_back(fmt::format("{} under-replicated", counted(partitions.size() - leaderless, "partition")));
   for (const client::QuorumReplica& voter : state.quorum.voters) {
-    if (!state.quorum.is_caught_up(voter))
-      missing.push_back(
-          fmt::format("voter {} lags by {}", voter.id, counted(static_cast<uint64_t>(state.quorum.lag_of(voter)), "record")));
+    if (state.quorum.is_caught_up(voter)) continue;
+    const auto lag = static_cast<uint64_t>(state.quorum.lag_of(voter));
+    missing.push_back(lag == 0 ? fmt::format("voter {} is not responding", voter.id)
+                               : fmt::format("voter {} lags by {}", voter.id, counted(lag, "record")));
   }
   for (const BrokerId id : nodes_awaiting_vote(state.quorum))
     missing.push_back(fmt::format("node {} has a new disk and is not a voter yet", id));

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "weir/cli/cluster/placement.h"
@@ -11,6 +12,12 @@
 #include "weir/command/client_command.h"
 
 namespace weir::cli {
+
+inline constexpr std::string_view kNoQuorumProblem =
+    "no active controller: a majority of the controller quorum is down or unreachable, so leaders cannot fail over and metadata "
+    "cannot change";
+inline constexpr std::string_view kNoQuorumAdvice =
+    "start the nodes that are down or repair the network; see \"The controller quorum is lost\" in docs/runbooks.md";
 
 struct ClusterState {
   std::vector<client::RegisteredBroker> brokers;  // sorted by ID, including fenced brokers
@@ -24,6 +31,11 @@ struct ClusterState {
   std::vector<client::Placement> placements() const;
 };
 
+// Waits a few seconds for an election in progress. The result has no voters if the brokers do not report them. Errors:
+// kNotController if there is no active controller; errors from the admin requests.
+runtime::Task<Result<client::QuorumState>> fetch_quorum(command::ClientContext& context, client::Patience patience);
+
+// Errors: those of fetch_quorum(), because the state is stale without a controller.
 runtime::Task<Result<ClusterState>> fetch_cluster_state(command::ClientContext& context, client::Patience patience);
 
 // Removes the brokers whose log directories are all cordoned, such as Weir nodes in an Apache Kafka cluster.

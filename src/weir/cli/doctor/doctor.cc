@@ -8,7 +8,10 @@
 #include <fmt/format.h>
 
 #include "weir/base/internal_topics.h"
+#include "weir/cli/cluster/state.h"
 #include "weir/cli/doctor/findings.h"
+#include "weir/cli/doctor/quorum.h"
+#include "weir/cli/doctor/retention_probe.h"
 #include "weir/cli/doctor/security.h"
 #include "weir/cli/doctor/served_certificate.h"
 #include "weir/cli/doctor/views.h"
@@ -41,9 +44,10 @@ constexpr std::string_view kDoctorPage = R"(weir doctor: check a cluster for pro
 
 usage: weir doctor [options]
 
-Checks advertised addresses, versions, clocks, offline and under-replicated partitions, disk space, risky
-configuration, unauthenticated listeners and ACLs that can never match. For a local broker it also checks resource
-limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows.
+Checks the controller quorum, advertised addresses, versions, clocks, offline and under-replicated partitions, disk
+space, risky configuration, unauthenticated listeners and ACLs that can never match. For a local broker it also checks
+resource limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows, and the
+consumer groups and views whose unread records retention is about to delete.
 
   --all, -a                   also show checks that passed
   --pid PID                   broker process to inspect (default: the local process on that port)
@@ -77,15 +81,15 @@ class Doctor {
 
   Task<Result<void>> run() {
     WEIR_CO_TRY(topics_, co_await context_.cluster.all_topics(context_.patience()));
-    if (context_.cluster.controller() == kNoBroker) {
-      add(Severity::kError, "cluster", "no active controller: topics and configuration cannot be changed", "start a majority of the controllers");
-    }
-    check_partitions(topics_, findings_);
     const std::vector<client::Broker> brokers = context_.cluster.brokers();
+    const bool has_quorum = co_await look_at_quorum(brokers.size());
+    if (has_quorum) check_partitions(topics_, findings_);
+    std::set<BrokerId> reachable;
     look_at_bootstrap(brokers);
     for (const client::Broker& broker : brokers) {
       const auto connection = co_await reach(broker);
       if (!connection) continue;
+      reachable.insert(broker.id);
       co_await look_at_versions(broker, *connection);
       const Options options = co_await look_at_options(broker, brokers.size());
       const std::optional<TimestampMs> ends = co_await served_certificate_expiry(context_.plain == nullptr ? context_.env : *context_.plain, options);
@@ -97,16 +101,25 @@ class Doctor {
       options_[broker.id] = options;
       look_at_process(broker);
     }
+    if (!has_quorum) {
+      Findings lost;
+      report_lost_quorum(topics_, reachable, lost);
+      findings_.insert(findings_.begin(), lost.begin(), lost.end());
+    }
     compare_features();
     const auto log = std::ranges::find(topics_, kAuditTopic, [](const client::TopicPtr& topic) { return std::string_view(topic->name); });
     for (const auto& [id, options] : options_) {
-      check_audit(fmt::format("broker {}", id), options, log == topics_.end() ? nullptr : log->get(), full_, findings_);
+      if (has_quorum) check_audit(fmt::format("broker {}", id), options, log == topics_.end() ? nullptr : log->get(), full_, findings_);
     }
     if (const auto rules = co_await client::describe_acls(context_.cluster, {}, context_.patience())) check_acls(*rules, findings_);
-    co_await look_at_topics();
+    if (has_quorum) co_await look_at_topics();
     const command::NodeArgs node{.url = args_.url, .config = args_.cluster.config, .data_dir = args_.cluster.data_dir};
-    const Findings of_views = co_await check_cluster_views(&context_, &options_, node);
-    findings_.insert(findings_.end(), of_views.begin(), of_views.end());
+    ViewReport views = co_await check_cluster_views(&context_, &options_, &topics_, node);
+    findings_.insert(findings_.end(), views.findings.begin(), views.findings.end());
+    if (has_quorum) {
+      const Findings of_retention = co_await check_cluster_retention(&context_, topics_, std::move(views.readers));
+      findings_.insert(findings_.end(), of_retention.begin(), of_retention.end());
+    }
     progress_.finish();
     print();
     const bool is_sick = std::ranges::any_of(findings_, [](const Finding& one) { return one.severity == Severity::kError; });
@@ -119,6 +132,25 @@ class Doctor {
     findings_.push_back({severity, std::move(about), std::move(what), std::move(advice)});
   }
   static std::string name_of_broker(const client::Broker& broker) { return fmt::format("broker {}", broker.id); }
+
+  // Returns false if there is no active controller.
+  Task<bool> look_at_quorum(size_t brokers) {
+    progress_.show_text("controller quorum", context_.env.executor.now());
+    const Result<client::QuorumState> quorum = co_await fetch_quorum(context_, context_.patience());
+    if (!quorum && quorum.error().code() == ErrorCode::kNotController) co_return false;
+    if (!quorum) {
+      add(Severity::kWarning, "cluster", fmt::format("cannot check the controller quorum: {}", quorum.error().describe()),
+          "run weir doctor as a user with the Describe permission on the cluster");
+    } else if (!quorum->voters.empty()) {
+      check_quorum(*quorum, brokers, findings_);
+    } else if (context_.cluster.controller() == kNoBroker) {
+      co_return false;
+    }
+    client::ClusterAdmin admin(context_.cluster);
+    const auto registered = co_await admin.brokers(context_.patience());
+    if (registered) check_fenced_brokers(*registered, findings_);
+    co_return true;
+  }
 
   void look_at_bootstrap(const std::vector<client::Broker>& brokers) {
     for (const runtime::Endpoint& typed : context_.cluster.options().bootstrap) {
@@ -179,8 +211,8 @@ class Doctor {
       add(Severity::kWarning, name_of_broker(broker), fmt::format("cannot read its configuration: {}", entries.error().describe()), "run weir doctor as a user with the DescribeConfigs permission on the cluster");
       co_return options;
     }
-    for (const client::ConfigEntry& one : *entries) options[one.name] = one.value.value_or("");
-    check_options(name_of_broker(broker), options, brokers, findings_);
+    options = options_of(*entries);
+    check_options(name_of_broker(broker), options_to_check(*entries), brokers, findings_);
     check_listeners(name_of_broker(broker), options, findings_);
     co_return options;
   }
@@ -201,8 +233,7 @@ class Doctor {
       progress_.show({.what = "topics", .done = looked_at, .total = std::min(topics_.size(), kTopicsLookedAtMax)}, context_.env.executor.now());
       const auto entries = co_await context_.admin.describe_configs({client::ResourceType::kTopic, topic->name}, context_.patience());
       if (!entries) continue;
-      Options options;
-      for (const client::ConfigEntry& one : *entries) options[one.name] = one.value.value_or("");
+      const Options options = options_to_check(*entries);
       check_topic_options(*topic, options, findings_);
       const bool is_led = std::ranges::all_of(topic->partitions, [](const client::Partition& one) { return one.leader != kNoBroker; });
       if (!is_led) continue;
@@ -234,7 +265,7 @@ class Doctor {
         continue;
       }
       if (one.severity == Severity::kOk && !args_.all) continue;
-      fmt::print("{}{:<8}{} {}: {}\n", coloured ? kColours[level] : "", kWords[level], coloured ? "\x1b[0m" : "", one.about, printable(one.what));
+      fmt::print("{}{:<8}{} {}: {}\n", coloured ? kColours[level] : "", kWords[level], coloured ? "\x1b[0m" : "", printable(one.about), printable(one.what));
       if (!one.advice.empty()) fmt::print("         {}\n", one.advice);
     }
     if (!args_.cluster.json) fmt::print("{} checks: {} passed, {} warnings, {} errors{}\n", findings_.size(), counts[0], counts[1], counts[2], args_.all || counts[0] == 0 ? "" : " (--all shows the checks that passed)");

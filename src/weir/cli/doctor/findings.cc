@@ -25,6 +25,8 @@ constexpr TimestampMs kAheadMaxMs = 60'000;
 constexpr uint64_t kDescriptorsWanted = 10'000;
 constexpr double kNearlyAll = 0.8;
 constexpr size_t kNamesMax = 5;
+// A directory is full as soon as a batch does not fit above the reserve.
+constexpr int64_t kFullDiskSlackMax = 4 << 20;
 
 void say(Findings& findings, Severity severity, std::string about, std::string what, std::string advice = {}) {
   findings.push_back({severity, std::move(about), std::move(what), std::move(advice)});
@@ -87,6 +89,34 @@ std::vector<std::string> open_listeners(const Options& options) {
 
 }  // namespace
 
+Options options_of(const std::vector<client::ConfigEntry>& entries) {
+  Options options;
+  for (const client::ConfigEntry& one : entries) options[one.name] = one.value.value_or("");
+  return options;
+}
+
+Options options_to_check(const std::vector<client::ConfigEntry>& entries) {
+  Options options = options_of(entries);
+  const bool is_weir = options.contains("weir.flush.on.ack") || options.contains("weir.state.dir");
+  for (const client::ConfigEntry& one : entries) {
+    const bool is_default = one.source == client::ConfigSource::kDefault;
+    // A cluster of three sets min.insync.replicas=2 for all topics, also for those with one replica.
+    const bool is_cluster_min_isr =
+        one.name == "min.insync.replicas" && one.source == client::ConfigSource::kAllBrokers && one.value == "2";
+    const bool is_adapted = is_cluster_min_isr || (is_default && one.name == "default.replication.factor");
+    if ((is_weir && is_adapted) || (is_default && one.name == "auto.create.topics.enable")) options.erase(one.name);
+  }
+  return options;
+}
+
+bool is_disk_full(const client::LogDir& dir, const Options& options) {
+  if (dir.total_bytes <= 0 || dir.usable_bytes < 0) return false;
+  // Only Weir keeps a part of the disk free.
+  const int64_t configured = std::strtoll(value_of(options, "weir.disk.reserve.bytes.max", "0").c_str(), nullptr, 10);
+  const int64_t reserve = configured >= 0 ? configured : storage::disk_reserve(dir.total_bytes);
+  return dir.usable_bytes - reserve <= std::min(reserve / 8, kFullDiskSlackMax);
+}
+
 void check_partitions(const std::vector<client::TopicPtr>& topics, Findings& findings) {
   std::vector<std::string> leaderless;
   std::vector<std::string> behind;
@@ -105,7 +135,7 @@ void check_partitions(const std::vector<client::TopicPtr>& topics, Findings& fin
   }
   if (!behind.empty()) {
     say(findings, Severity::kWarning, "cluster", fmt::format("{} of {} partitions are under-replicated: {}", behind.size(), count, some_names(behind)),
-        "a broker is down or lagging; weir cluster shows the state of each broker");
+        "a broker is down, lagging or out of disk space; weir cluster shows the state of each broker");
   }
   if (leaderless.empty() && behind.empty()) say(findings, Severity::kOk, "cluster", fmt::format("all {} partitions have a leader and are fully replicated", count));
 }
@@ -119,15 +149,11 @@ void check_disk(std::string about, const client::LogDir& dir, const Options& opt
     say(findings, Severity::kOk, about, fmt::format("{}: the broker does not report free disk space", dir.path));
     return;
   }
-  // Only Weir keeps a part of the disk free.
-  const std::string told = value_of(options, "weir.disk.reserve.bytes.max", "0");
-  const int64_t told_bytes = std::strtoll(told.c_str(), nullptr, 10);
-  const int64_t reserve = told_bytes >= 0 ? told_bytes : storage::disk_reserve(dir.total_bytes);
   const int64_t usable_bytes = dir.usable_bytes;
   const double share = static_cast<double>(usable_bytes) / static_cast<double>(dir.total_bytes);
   const std::string text = fmt::format("{}: {} of {} free ({:.0f} %)", dir.path, bytes_text(static_cast<double>(usable_bytes)), bytes_text(static_cast<double>(dir.total_bytes)), share * 100);
   constexpr std::string_view kAdvice = "free disk space, add a disk, or reduce retention: weir config set topic NAME retention.bytes=N";
-  if (usable_bytes <= reserve) say(findings, Severity::kError, about, text + ": writes are rejected", std::string(kAdvice));
+  if (is_disk_full(dir, options)) say(findings, Severity::kError, about, text + ": writes are rejected", std::string(kAdvice));
   else if (share < kLowDiskShare) say(findings, Severity::kWarning, about, text, std::string(kAdvice));
   else say(findings, Severity::kOk, about, text);
 }
@@ -172,7 +198,8 @@ void check_topic_options(const client::Topic& topic, const Options& options, Fin
         fmt::format("weir config set topic {} min.insync.replicas=2", topic.name));
   }
   if (!insync.empty() && insync != "1" && static_cast<size_t>(std::atoi(insync.c_str())) > copies) {
-    say(findings, Severity::kError, about, fmt::format("min.insync.replicas={} with {} replica{}: writes with acks=all are rejected", insync, copies, copies == 1 ? "" : "s"),
+    say(findings, Severity::kWarning, about, fmt::format("min.insync.replicas={} with {} replica{}: the value is capped at the number of replicas{}", insync, copies, copies == 1 ? "" : "s",
+                                                         is_weir ? "" : ", and older versions of Kafka reject writes with acks=all"),
         fmt::format("weir config set topic {} min.insync.replicas={}", topic.name, copies));
   }
   if (value_of(options, "unclean.leader.election.enable") == "true") {

@@ -27,6 +27,14 @@ using Findings = std::vector<Finding>;
 // Options of a broker by name.
 using Options = std::map<std::string, std::string, std::less<>>;
 
+Options options_of(const std::vector<client::ConfigEntry>& entries);
+// Like options_of(), but without the defaults that a check must not warn about: those that Weir adapts to the number of brokers or
+// replicas, and auto.create.topics.enable.
+Options options_to_check(const std::vector<client::ConfigEntry>& entries);
+
+// Whether the broker with these options rejects writes to the directory.
+bool is_disk_full(const client::LogDir& dir, const Options& options);
+
 void check_partitions(const std::vector<client::TopicPtr>& topics, Findings& findings);
 // `options` of the broker whose disk it is; those that cannot be read are left out.
 void check_disk(std::string about, const client::LogDir& dir, const Options& options, Findings& findings);

@@ -61,7 +61,21 @@ TEST(Doctor, findings) {
   EXPECT_EQ(of_topic({{"weir.flush.on.ack", "true"}, {"min.insync.replicas", "1"}}, Severity::kWarning), 0u);
   EXPECT_EQ(of_topic({{"weir.flush.on.ack", "false"}}, Severity::kWarning), 1u);
   EXPECT_EQ(of_topic({{"flush.messages", "9223372036854775807"}}, Severity::kWarning), 1u);
-  EXPECT_EQ(of_topic({{"weir.flush.on.ack", "true"}, {"min.insync.replicas", "2"}}, Severity::kError), 1u);
+  EXPECT_EQ(of_topic({{"weir.flush.on.ack", "true"}, {"min.insync.replicas", "2"}}, Severity::kWarning), 1u);
+}
+
+// Property: a default that Weir adapts to the cluster causes no warning, but the same value does if it was set or the broker is
+// Kafka. Fails if the reported value is judged without its source.
+TEST(Doctor, judges_defaults_by_their_source) {
+  using client::ConfigSource;
+  const auto keeps = [](const std::string& name, const std::string& value, ConfigSource source, const std::string& marker) {
+    return options_to_check({{.name = name, .value = value, .source = source}, {.name = marker}}).contains(name);
+  };
+  EXPECT_FALSE(keeps("default.replication.factor", "1", ConfigSource::kDefault, "weir.state.dir"));
+  EXPECT_TRUE(keeps("default.replication.factor", "1", ConfigSource::kPropertiesFile, "weir.state.dir"));
+  EXPECT_TRUE(keeps("default.replication.factor", "1", ConfigSource::kDefault, "log.dirs"));
+  EXPECT_FALSE(keeps("min.insync.replicas", "2", ConfigSource::kAllBrokers, "weir.flush.on.ack"));
+  EXPECT_TRUE(keeps("min.insync.replicas", "2", ConfigSource::kTopic, "weir.flush.on.ack"));
 }
 
 }  // namespace

@@ -142,7 +142,7 @@ void check_audit(const std::string& subject, const Options& options, const clien
       return report_rejecting(fmt::format("the disk of broker {}, the audit log's leader, is full", only.leader),
                               "free disk space on that broker");
     }
-    if (only.isr.size() < std::strtoull(min_isr.c_str(), nullptr, 10)) {
+    if (only.isr.size() < std::min<size_t>(std::strtoull(min_isr.c_str(), nullptr, 10), only.replicas.size())) {
       return report_rejecting(
           fmt::format("only {} of {} replicas of the audit log are in sync", only.isr.size(), only.replicas.size()),
           "start the brokers that host __weir_audit");

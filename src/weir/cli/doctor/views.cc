@@ -1,6 +1,7 @@
 #include "weir/cli/doctor/views.h"
 
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -25,21 +26,27 @@ std::string text_field_of(const codec::JsonValue& object, std::string_view name)
   return field == nullptr ? "" : field->text;
 }
 
+int64_t integer_field_of(const codec::JsonValue& object, std::string_view name) {
+  const codec::JsonValue* const field = object.field(name);
+  return field == nullptr ? -1 : field->whole.value_or(-1);
+}
+
 // Checks the views of the node at `where`, and returns its id. A guessed address may belong to another program or cluster.
 Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command::NodeArgs where,
-                                        std::optional<BrokerId> expected, Findings* findings) {
+                                        std::optional<BrokerId> expected, const std::vector<client::TopicPtr>* topics,
+                                        ViewReport* report) {
   runtime::Environment* const plain = context->plain == nullptr ? &context->env : context->plain;
   WEIR_CO_TRY(const codec::JsonValue about, co_await command::get_from_node(plain, where, "/api/about", kViewsTimeout));
-  const codec::JsonValue* const node = about.field("node");
-  const BrokerId id(static_cast<int32_t>(node == nullptr ? -1 : node->whole.value_or(-1)));
+  const BrokerId id(static_cast<int32_t>(integer_field_of(about, "node")));
   if (text_field_of(about, "cluster") != context->cluster.cluster_id() || id != expected.value_or(id))
     co_return fail(ErrorCode::kNotFound, fmt::format("{} belongs to another node", where.url));
   const std::string name = fmt::format("broker {}", id);
   const Result<codec::JsonValue> list = co_await command::get_from_node(plain, where, "/views", kViewsTimeout);
   if (list) {
-    check_views(name, *list, *findings);
+    check_views(name, *list, report->findings);
+    for (TopicReader& reader : view_readers(*list, *topics)) report->readers.push_back(std::move(reader));
   } else {
-    findings->push_back(
+    report->findings.push_back(
         {Severity::kWarning, name, fmt::format("cannot list views: {}", list.error().message()), "see the node's log"});
   }
   co_return id;
@@ -86,12 +93,35 @@ void check_views(const std::string& subject, const codec::JsonValue& list, Findi
   if (findings.size() == before) findings.push_back({Severity::kOk, subject, "no view, sink or alert has a warning", ""});
 }
 
-Task<Findings> check_cluster_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
-                                   command::NodeArgs node_args) {
-  Findings findings;
+std::vector<TopicReader> view_readers(const codec::JsonValue& list, const std::vector<client::TopicPtr>& topics) {
+  std::vector<TopicReader> readers;
+  const codec::JsonValue* const objects = list.field("objects");
+  if (objects == nullptr) return readers;
+  std::map<std::string, std::string> names;
+  for (const client::TopicPtr& topic : topics) names[fmt::to_string(topic->id)] = topic->name;
+  for (const codec::JsonValue& object : objects->items) {
+    const codec::JsonValue* const offsets = object.field("offsets");
+    if (offsets == nullptr) continue;
+    std::map<std::string, std::map<PartitionIndex, Offset>> by_topic;
+    for (const codec::JsonValue& row : offsets->items) {
+      const auto name = names.find(text_field_of(row, "topic_id"));
+      if (name == names.end()) continue;
+      by_topic[name->second][PartitionIndex(static_cast<int32_t>(integer_field_of(row, "partition")))] =
+          Offset(integer_field_of(row, "offset"));
+    }
+    const std::string about = fmt::format("{} {}", text_field_of(object, "kind"), text_field_of(object, "name"));
+    for (auto& [topic, next] : by_topic) readers.push_back({false, about, topic, std::move(next)});
+  }
+  return readers;
+}
+
+Task<ViewReport> check_cluster_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
+                                     const std::vector<client::TopicPtr>* topics, command::NodeArgs node_args) {
+  ViewReport report;
+  Findings& findings = report.findings;
   std::set<BrokerId> checked;
   if (!node_args.url.empty() || !context->state_dir.empty()) {
-    const Result<BrokerId> node = co_await check_node_views(context, node_args, std::nullopt, &findings);
+    const Result<BrokerId> node = co_await check_node_views(context, node_args, std::nullopt, topics, &report);
     if (node) checked.insert(*node);
     if (!node && !node_args.url.empty()) {
       findings.push_back({Severity::kWarning, "cluster",
@@ -106,14 +136,14 @@ Task<Findings> check_cluster_views(command::ClientContext* context, const std::m
     for (const std::string& url : http_urls_of(broker.endpoint, own->second)) {
       if (checked.contains(broker.id) || context->stop.stop_requested()) break;
       node_args.url = url;
-      const Result<BrokerId> node = co_await check_node_views(context, node_args, broker.id, &findings);
+      const Result<BrokerId> node = co_await check_node_views(context, node_args, broker.id, topics, &report);
       if (node) checked.insert(*node);
     }
     if (checked.contains(broker.id)) continue;
     findings.push_back({Severity::kOk, fmt::format("broker {}", broker.id),
                         "views were not checked because the HTTP listener is unreachable; specify its address with --url", ""});
   }
-  co_return findings;
+  co_return report;
 }
 
 }  // namespace weir::cli

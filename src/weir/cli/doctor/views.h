@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "weir/cli/doctor/findings.h"
+#include "weir/cli/doctor/retention.h"
 #include "weir/codec/json.h"
 #include "weir/command/client_command.h"
 #include "weir/command/node_client.h"
@@ -20,8 +21,16 @@ std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Opt
 // `list` is the response of GET /views. Performs no I/O.
 void check_views(const std::string& subject, const codec::JsonValue& list, Findings& findings);
 
+// Returns the position of each object of `list` in each of `topics` that it reads. Performs no I/O.
+std::vector<TopicReader> view_readers(const codec::JsonValue& list, const std::vector<client::TopicPtr>& topics);
+
+struct ViewReport {
+  Findings findings;
+  std::vector<TopicReader> readers;
+};
+
 // `node_args` holds --url, --command-config and --data-dir.
-runtime::Task<Findings> check_cluster_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
-                                            command::NodeArgs node_args);
+runtime::Task<ViewReport> check_cluster_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
+                                              const std::vector<client::TopicPtr>* topics, command::NodeArgs node_args);
 
 }  // namespace weir::cli

@@ -122,6 +122,8 @@ JobStatus Job::status(std::string_view dataflow) const {
   if (!number) return status;
   DataflowStatus own = state_->dataflow_status(*number);
   status.frontier.watermark = own.watermark.for_alerts();
+  const std::span<const size_t> sources = state_->dataflows.progress().upstream_sources(*number);
+  std::erase_if(status.frontier.positions, [&](const Position& one) { return std::ranges::count(sources, one.source) == 0; });
   status.records_lag = own.records_lag;
   status.is_catching_up = own.is_catching_up;
   status.failure = std::move(own.failure);

@@ -1,0 +1,74 @@
+#include "weir/cli/doctor/retention.h"
+
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "weir/command/amounts.h"
+#include "weir/command/units.h"
+
+namespace weir::cli {
+namespace {
+
+// A consumer that has read a transactional topic to its end commits the offset of the last transaction marker.
+constexpr int64_t kTrailingMarkerOffsets = 1;
+
+int64_t limit_of(const Options& options, std::string_view name) {
+  const auto found = options.find(name);
+  return found == options.end() ? -1 : command::parse_number<int64_t>(found->second, {0}).value_or(-1);
+}
+
+// Assumes that the records of the partition have the same size.
+bool is_near_size_limit(const RetainedPartition& partition, Offset next, int64_t limit) {
+  if (limit < 0 || partition.bytes <= 0 || partition.end <= partition.start) return false;
+  const double unread = static_cast<double>(partition.end - next) / static_cast<double>(partition.end - partition.start);
+  return unread * static_cast<double>(partition.bytes) * 100 >= static_cast<double>(limit) * kRetentionWarningPercent;
+}
+
+}  // namespace
+
+RetainedTopic retention_limits(const Options& options) {
+  const auto policy = options.find("cleanup.policy");
+  if (policy == options.end() || !policy->second.contains("delete")) return {};
+  return {limit_of(options, "retention.ms"), limit_of(options, "retention.bytes"), {}};
+}
+
+void check_retention(const TopicReader& reader, const RetainedTopic& topic, Findings& findings) {
+  int64_t deleted = 0;
+  int64_t expiring = 0;
+  uint64_t large_partitions = 0;
+  for (const auto& [index, next] : reader.next) {
+    const auto found = topic.partitions.find(index);
+    if (found == topic.partitions.end() || next < Offset(0)) continue;
+    const RetainedPartition& partition = found->second;
+    if (partition.end - next <= kTrailingMarkerOffsets) continue;
+    if (next < partition.start) deleted += partition.start - next;
+    if (partition.first_recent - next > kTrailingMarkerOffsets) expiring += partition.first_recent - next;
+    if (is_near_size_limit(partition, next, topic.retention_bytes)) ++large_partitions;
+  }
+  const auto records = [](int64_t count) { return command::counted(static_cast<uint64_t>(count), "record"); };
+  const auto warn_near = [&](const std::string& detail, std::string_view option) {
+    findings.push_back(
+        {Severity::kWarning, reader.about,
+         fmt::format("retention is about to delete unread records of topic {}: {}", reader.topic, detail),
+         fmt::format("{}, or keep the records longer: weir config set topic {} {}=N",
+                     reader.is_group ? "start or add consumers" : "resume it if it is paused or stopped", reader.topic, option)});
+  };
+  if (deleted > 0) {
+    findings.push_back({Severity::kWarning, reader.about,
+                        fmt::format("retention or delete-records has deleted {} of topic {} that it had not read",
+                                    records(deleted), reader.topic),
+                        reader.is_group ? "choose where it continues with weir group reset, or delete the group if it is unused"
+                                        : "recreate it to rebuild it from the remaining records"});
+  } else if (expiring > 0) {
+    warn_near(
+        fmt::format("{} older than {}% of retention.ms={}", records(expiring), kRetentionWarningPercent, topic.retention_ms),
+        "retention.ms");
+  } else if (large_partitions > 0) {
+    warn_near(fmt::format("the lag exceeds {}% of retention.bytes={} in {}", kRetentionWarningPercent, topic.retention_bytes,
+                          command::counted(large_partitions, "partition")),
+              "retention.bytes");
+  }
+}
+
+}  // namespace weir::cli
