@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/cli/consume_group.h"
+#include "weir/cli/consume_range.h"
 #include "weir/cli/record_filter.h"
 #include "weir/cli/record_format.h"
 #include "weir/client/consumer.h"
@@ -153,6 +154,7 @@ class Printer {
     if (starts.size() != ends.size() || first_at.size() != ends.size() || end_at.size() != ends.size()) {
       co_return fail(ErrorCode::kLeaderNotAvailable, fmt::format("topic \"{}\": cannot fetch the offsets of all partitions", name));
     }
+    std::vector<PartitionBounds> bounds;
     for (size_t i = 0; i < ends.size(); ++i) {
       const Offset last = ends[i].offset;
       Stretch one{ends[i].partition, starts[i].offset, last};
@@ -168,8 +170,15 @@ class Printer {
       if (until && until->kind == When::Kind::kOffset) one.end = std::min(last, Offset(until->value));
       if (until && until->kind == When::Kind::kTime && end_at[i].offset >= Offset(0)) one.end = end_at[i].offset;
       if (one.first < one.end) stretches_.push_back(one);
+      bounds.push_back({starts[i].offset, last, one.end, end_at[i].timestamp});
     }
-    if (const auto odd = behind_the_end(from, until, context_.env.clock.wall_ms(), ends)) report(*odd);
+    if (const auto odd = behind_the_end(from, until, context_.env.clock.wall_ms(), ends)) {
+      report(*odd);
+    } else if (stretches_.empty()) {
+      if (const auto reason = explain_empty_range(from, until, bounds)) report(fmt::format("nothing to print: {}", *reason));
+    } else if (const auto notice = explain_deleted_start(from, bounds)) {
+      report(*notice);
+    }
     co_return Result<void>();
   }
 
@@ -214,6 +223,7 @@ class Printer {
 
   Task<Result<void>> print_all() {
     uint64_t printed = 0;
+    uint64_t examined = 0;
     while (!is_at_end()) {
       co_await look_for_partitions();
       const auto batch = co_await consumer_.poll({Deadline::at(context_.env.executor.now() + 200ms), {}});
@@ -232,15 +242,17 @@ class Printer {
       for (const record::Record& record : (*batch)->records) {
         if (stretch != stretches_.end() && record.offset >= stretch->end) break;
         if (stretch != stretches_.end() && record.offset < stretch->not_before) continue;
+        ++examined;
         if (!filter_.holds((*batch)->partition, record)) continue;
         format_.print((*batch)->topic, (*batch)->partition, record, out_);
-        if (args_.max > 0 && ++printed == args_.max) {
+        if (++printed == args_.max) {
           (void)write_out();
           co_return Result<void>();
         }
       }
       if (!write_out()) break;  // whoever read us has seen enough
     }
+    if (printed == 0 && examined > 0) report(fmt::format("nothing to print: no record matches --where ({} read)", examined));
     co_return Result<void>();
   }
 
