@@ -16,6 +16,7 @@
 #include "weir/backup/rewrite.h"
 #include "weir/backup/run.h"
 #include "weir/backup/verify.h"
+#include "weir/client/admin_cluster.h"
 #include "weir/client/admin_groups.h"
 #include "weir/command/amounts.h"
 #include "weir/command/json_text.h"
@@ -137,7 +138,10 @@ class Restore {
     if (exists && args_.resume) co_return Result<void>();
     if (exists) WEIR_CO_CHECK(co_await context_.admin.delete_topic(topic.name, context_.patience()));
     client::NewTopic wanted{.name = topic.name, .partitions = static_cast<int32_t>(topic.partitions.size())};
-    const auto brokers = static_cast<int16_t>(context_.cluster.brokers().size());
+    // Brokers that are down count, if the cluster can list them.
+    client::ClusterAdmin admin(context_.cluster);
+    const auto registered = co_await admin.brokers(context_.patience());
+    const auto brokers = static_cast<int16_t>(registered ? registered->size() : context_.cluster.brokers().size());
     wanted.replication_factor = args_.replicas.value_or(std::min(topic.replication_factor, brokers));
     wanted.configs = {{"retention.ms", "-1"}, {"retention.bytes", "-1"}};
     for (const auto& pair : topic.configs) {

@@ -44,7 +44,10 @@ Result<MetricsMatch> MetricsMatch::parse(std::string_view text) {
       return fail(ErrorCode::kInvalidConfig,
                   fmt::format("match: invalid regular expression \"{}\": {}", pattern, compiled->error()));
     }
-    match.rules_.push_back({static_cast<size_t>(selector - std::begin(kMetricsSelectors)), compiled});
+    const auto index = static_cast<size_t>(selector - std::begin(kMetricsSelectors));
+    std::erase_if(match.rules_,
+                  [index](const Rule& rule) { return rule.selector == index; });  // as in Kafka, the last one counts
+    match.rules_.push_back({index, compiled});
   }
   return match;
 }
@@ -67,7 +70,8 @@ std::vector<MetricsSubscription> metrics_subscriptions(const MetadataImage& imag
       }
     }
     if (const std::string* interval = setting(at->value, "interval.ms")) {
-      std::from_chars(interval->data(), interval->data() + interval->size(), one.interval_ms);
+      const std::string_view digits = trim(trim(*interval), "+");
+      std::from_chars(digits.data(), digits.data() + digits.size(), one.interval_ms);
     }
     const std::string* const match = setting(at->value, "match");
     Result<MetricsMatch> parsed = MetricsMatch::parse(match == nullptr ? "" : *match);

@@ -8,10 +8,10 @@ namespace weir::metadata::config_rows {
 // clang-format off
 inline constexpr ConfigOption kClientMetricsRows[] = {
     {"interval.ms", kInt, "300000", any(), kClusterWide,
-     kHonoured, "Interval between a client's metrics pushes."},
-    {"match", kList, "", any(), kClusterWide,
+     kHonoured, "Interval between a client's metrics pushes, from 100 to 3600000."},
+    {"match", kList, "", list_of("", true), kClusterWide,
      kHonoured, "Clients that the subscription applies to, as selector=regex."},
-    {"metrics", kList, "", any(), kClusterWide,
+    {"metrics", kList, "", list_of("", true), kClusterWide,
      kHonoured, "Name prefixes of the subscribed metrics; * means all."},
 };
 // clang-format on

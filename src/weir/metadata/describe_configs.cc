@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "weir/metadata/dynamic_options.h"
 #include "weir/metadata/revoked_logins.h"
 
 namespace weir::metadata {
@@ -73,6 +77,15 @@ ConfigSource strongest(const std::vector<ConfigSynonym>& synonyms) {
   return synonyms.empty() ? ConfigSource::kDefault : synonyms.front().source;
 }
 
+// Kafka describes the parsed value: "a, b" becomes "a,b".
+std::string normalized_value(const ConfigOption& option, const std::string& text) {
+  const Result<ConfigValue> parsed = parse_value(option, text);
+  if (!parsed) return text;
+  if (const auto* list = std::get_if<std::vector<std::string>>(&*parsed)) return fmt::format("{}", fmt::join(*list, ","));
+  if (const auto* number = std::get_if<int64_t>(&*parsed)) return std::to_string(*number);
+  return text;
+}
+
 // A value set under a name that is not in the table.
 DescribedConfig unknown_row(std::string_view name, ConfigSource source) {
   DescribedConfig row;
@@ -117,7 +130,18 @@ std::vector<DescribedConfig> describe_broker_config(const ConfigContext& context
   }
   const ConfigMap& own = context.image.config({ConfigResourceType::kBroker, std::to_string(context.broker.value())});
   for (const auto& [name, value] : own) {
-    if (find_option(ConfigScope::kBroker, name) == nullptr) rows.push_back(unknown_row(name, ConfigSource::kDynamicBroker));
+    if (find_option(ConfigScope::kBroker, name) != nullptr) continue;
+    const std::optional<ListenerKey> key = dynamic_tls_key(name);
+    const ConfigOption* option = key ? find_option(ConfigScope::kBroker, key->option) : nullptr;
+    if (option == nullptr) {
+      rows.push_back(unknown_row(name, ConfigSource::kDynamicBroker));
+      continue;
+    }
+    DescribedConfig& row = rows.emplace_back(row_of(*option));
+    row.name = name;
+    row.value = shown(option, value);
+    row.source = ConfigSource::kDynamicBroker;
+    row.synonyms.push_back({row.name, row.value, row.source});
   }
   return rows;
 }
@@ -164,14 +188,17 @@ std::vector<DescribedConfig> describe_group_config(const ConfigContext& context,
 }
 
 std::vector<DescribedConfig> describe_client_metrics_config(const ConfigContext& context, std::string_view subscription) {
+  const ConfigMap& set = context.image.config({ConfigResourceType::kClientMetrics, std::string(subscription)});
   std::vector<DescribedConfig> rows;
-  for (const auto& [name, value] : context.image.config({ConfigResourceType::kClientMetrics, std::string(subscription)})) {
-    const ConfigOption* option = find_option(ConfigScope::kClientMetrics, name);
-    if (option == nullptr) continue;
-    DescribedConfig row = row_of(*option);
-    row.value = value;
-    row.source = ConfigSource::kClientMetrics;
-    row.synonyms.push_back({row.name, value, row.source});
+  for (const ConfigOption& option : options_of(ConfigScope::kClientMetrics)) {
+    DescribedConfig row = row_of(option);
+    if (const std::string* value = set.find(option.name)) {
+      row.value = normalized_value(option, *value);
+      row.source = ConfigSource::kClientMetrics;
+      row.synonyms.push_back({row.name, row.value, row.source});
+    } else {
+      row.value = std::string(option.default_value.value_or(""));
+    }
     rows.push_back(std::move(row));
   }
   return rows;

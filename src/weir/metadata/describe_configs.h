@@ -48,7 +48,7 @@ std::vector<DescribedConfig> describe_broker_config(const ConfigContext& context
 // Only what is set as the dynamic default of all brokers.
 std::vector<DescribedConfig> describe_broker_defaults(const ConfigContext& context);
 std::vector<DescribedConfig> describe_group_config(const ConfigContext& context, std::string_view group);
-// Only what is set.
+// All options, with defaults for those that are not set, also if the subscription does not exist.
 std::vector<DescribedConfig> describe_client_metrics_config(const ConfigContext& context, std::string_view subscription);
 
 }  // namespace weir::metadata

@@ -60,10 +60,11 @@ Task<void> watch_provider(server::IdentityProvider* provider, runtime::StopToken
 
 }  // namespace
 
-Broker::Broker(NodeContext& context, Directories& directories, const Controller& controller)
+Broker::Broker(NodeContext& context, Directories& directories, const Controller& controller, ListenerCertificates& certificates)
     : context_(context),
       directories_(directories),
       controller_(controller),
+      certificates_(certificates),
       coordinator_environment_(context.named("coordinator")),
       server_environment_(context.named("server")),
       cleaner_environment_(context.named("cleaner")),
@@ -130,6 +131,7 @@ Task<Result<void>> Broker::open() {
   quotas_ = std::make_unique<server::ClientQuotas>(quota_options(context_, *metadata.image()), context_.metrics);
   const auto push_bytes = static_cast<size_t>(metadata::effective_broker_number(configured, "telemetry.max.bytes"));
   telemetry_ = std::make_unique<server::ClientTelemetry>(push_bytes, context_.codecs, context_.metrics);
+  dynamic_config_ = std::make_unique<DynamicConfig>(context_, metadata, logs, certificates_, *this);
   services_ = std::make_unique<server::Services>(server::Services{
       .environment = server_environment_,
       .options = options.server,
@@ -158,6 +160,7 @@ Task<Result<void>> Broker::open() {
       .audit = *audit_,
       .owner = {.listener = "OWNER", .host = fmt::format("{}/{}", options.state_dir, kOwnerSocket)},
   });
+  services_->config_validator = dynamic_config_.get();
   peers_->start(*services_);
   server_ = std::make_unique<server::BrokerServer>(*services_);
   cleaner_ = std::make_unique<storage::Cleaner>(cleaner_environment_, logs, cleaner_config_);
@@ -204,6 +207,7 @@ Task<Result<void>> Broker::serve() {
   server_->accept(true);
   background_.spawn(&Broker::watch_directories, this);
   WEIR_CO_CHECK(co_await metadata.ready({Deadline::never(), context_.abort_source.token()}));
+  co_await metadata.subscribe(*dynamic_config_);
   if (!options.is_broker) co_return co_await serve_as_controller();
   // Dynamic broker configuration applies from here on.
   const metadata::ConfigContext configured{*metadata.image(), options.static_config, options.server.node_id};
@@ -253,22 +257,24 @@ protocol::BrokerRegistrationRequest Broker::registration() const {
 
 // Apache Kafka's controllers would assign partitions of any topic to this broker. Cordoning leaves that choice to the operator.
 void Broker::cordon() {
-  is_cordoned_ = true;
+  dynamic_config_->cordon_by_default();
   context_.environment.log.info(
       "this cluster has Apache Kafka controllers: broker {0} is cordoned and only receives explicitly assigned partitions "
-      "(kafka-topics.sh --create --topic NAME --replica-assignment {0})",
+      "(kafka-topics.sh --create --topic NAME --replica-assignment {0}), unless cordoned.log.dirs is set",
       context_.options.server.node_id);
 }
 
 // Reports failed directories, so that other brokers take over their partitions.
 void Broker::report_directories() {
-  std::vector<Uuid> all;
   std::vector<Uuid> offline;
   for (const storage::DirectoryInfo& directory : directories_.logs().directories()) {
-    all.push_back(directory.id);
     if (directory.failure) offline.push_back(directory.id);
   }
-  membership_->set_directories(std::move(offline), is_cordoned_ ? std::optional(std::move(all)) : std::nullopt);
+  membership_->set_directories(std::move(offline), dynamic_config_->cordoned_directories());
+}
+
+void Broker::on_cordon_changed() {
+  if (membership_ != nullptr) report_directories();
 }
 
 void Broker::report_full_directories() {
@@ -289,6 +295,9 @@ Task<Result<void>> Broker::join_cluster() {
   metadata::MetadataService& metadata = controller_.metadata();
   const rpc::Patience patience{Deadline::never(), context_.abort_source.token()};
   membership_ = std::make_unique<metadata::Membership>(context_.named("membership"), metadata, *this);
+  const metadata::ConfigContext configured{*metadata.image(), context_.options.static_config, context_.options.server.node_id};
+  const std::chrono::milliseconds session_timeout(metadata::effective_broker_number(configured, "broker.session.timeout.ms"));
+  membership_->set_heartbeat_interval(context_.options.heartbeat_interval, session_timeout);
   services_->membership = membership_.get();
   cleaner_config_.set_membership(*membership_);
   if (metadata::is_led_by_weir(*metadata.image()) == false) cordon();
@@ -388,6 +397,7 @@ Task<Result<void>> Broker::stop() {
   (void)co_await background_.join();
   server_.reset();
   if (shares_ == nullptr) co_return Result<void>();
+  controller_.metadata().unsubscribe(*dynamic_config_);
   controller_.metadata().unsubscribe(*authorizer_);
   controller_.metadata().unsubscribe(*groups_);
   controller_.metadata().unsubscribe(*transactions_);

@@ -13,6 +13,7 @@
 #include "weir/node/component.h"
 #include "weir/node/controller.h"
 #include "weir/node/directories.h"
+#include "weir/node/dynamic_config.h"
 #include "weir/node/node_cleaner_config.h"
 #include "weir/node/peers.h"
 #include "weir/runtime/stop.h"
@@ -25,9 +26,9 @@
 
 namespace weir::node {
 
-class Broker final : public Component, public metadata::RegistrationObserver {
+class Broker final : public Component, public metadata::RegistrationObserver, public CordonObserver {
  public:
-  Broker(NodeContext& context, Directories& directories, const Controller& controller);
+  Broker(NodeContext& context, Directories& directories, const Controller& controller, ListenerCertificates& certificates);
   ~Broker() override;
 
   Task<Result<void>> check() override;
@@ -50,6 +51,7 @@ class Broker final : public Component, public metadata::RegistrationObserver {
   Task<Result<void>> serve_as_controller();
   Task<void> controlled_shutdown();
   void on_registration_lost(Error why) override;
+  void on_cordon_changed() override;
   Task<void> drain_requests();
   static Task<void> expire_records(Broker* self);
   static Task<void> watch_directories(Broker* self);
@@ -58,12 +60,13 @@ class Broker final : public Component, public metadata::RegistrationObserver {
   NodeContext& context_;
   Directories& directories_;
   const Controller& controller_;
+  ListenerCertificates& certificates_;
   runtime::Environment coordinator_environment_;
   runtime::Environment server_environment_;
   runtime::Environment cleaner_environment_;
   Bytes scratch_;
   std::unique_ptr<metadata::Membership> membership_;
-  bool is_cordoned_ = false;
+  std::unique_ptr<DynamicConfig> dynamic_config_;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
   server::ByteBudgets byte_budgets_;
   std::unique_ptr<server::FetchSessionCache> fetch_sessions_;

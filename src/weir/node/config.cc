@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/node/ignored_settings.h"
 #include "weir/node/join/cluster_config.h"
 #include "weir/node/sql/engine_config.h"
 #include "weir/node/service_listeners.h"
@@ -138,6 +139,11 @@ metadata::StaticConfig static_config_of(const Settings& settings, const ConfigIn
     values.try_emplace("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     values.try_emplace("super.users", "User:admin");
   }
+  if (settings.contains("cordoned.log.dirs")) {
+    std::vector<std::string> cordoned = list_of(settings, "cordoned.log.dirs");
+    for (std::string& dir : cordoned) dir = dir == "*" ? dir : absolute(dir, input.working_dir);
+    values["cordoned.log.dirs"] = fmt::format("{}", fmt::join(cordoned, ","));
+  }
   values["log.dirs"] = fmt::format("{}", fmt::join(options.logs.dirs, ","));
   return values;
 }
@@ -195,6 +201,8 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
   if (!rack.empty()) options.rack = rack;
   fill_server(settings, options.server);
   fill_storage(settings, options);
+  options.heartbeat_interval = choose_heartbeat_interval(settings, chosen.warnings);
+  warn_of_ignored_settings(settings, options, chosen.warnings);
   chosen.sockets = choose_sockets(settings);
   options.static_config = static_config_of(settings, input, options);
   name_listeners(options);

@@ -360,6 +360,7 @@ class Chooser {
   void choose_ways() {
     const auto way = [&](const std::string& name, std::string_view mechanism) {
       WayToNodes chosen;
+      chosen.listener = name;
       if (auto tls = tls_of(name)) chosen.tls = std::move(tls->settings);
       const bool shows_certificate = chosen.tls && chosen.tls->certificate.empty() && chosen.tls->trusted.empty();
       if (!asks(name) || shows_certificate) return chosen;

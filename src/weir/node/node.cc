@@ -21,10 +21,10 @@ constexpr Duration kStartGrace = 2s;  // for a start that somebody wants to end:
 Node::Node(runtime::Environment environment, NodeOptions options)
     : around_(environment, std::move(options)), constructed_(environment.executor.now()), tasks_(environment.executor) {
   if (!around_.options.is_broker) around_.options.sql_launcher = nullptr;
-  const Encryption& encryption = add<Encryption>(around_);
+  Encryption& encryption = add<Encryption>(around_);
   directories_ = &add<Directories>(around_);
   controller_ = &add<Controller>(around_, *directories_);
-  const Broker& broker = add<Broker>(around_, *directories_, *controller_);
+  const Broker& broker = add<Broker>(around_, *directories_, *controller_, encryption.certificates());
   broker_ = &broker;
   const BrokerAccessControl& gatekeeper = add<BrokerAccessControl>(around_, broker);
   entrance_ = std::make_unique<ServiceSecurity>(gatekeeper, encryption);

@@ -9,6 +9,7 @@
 
 #include "weir/base/text_file.h"
 #include "weir/metadata/config_table.h"
+#include "weir/metadata/dynamic_options.h"
 #include "weir/node/yaml.h"
 
 namespace weir::node {
@@ -92,7 +93,12 @@ class Gatherer {
     }
     const bool is_default = option->default_value.has_value() && *option->default_value == value;
     if (metadata::status_of(option->effect) == metadata::ConfigStatus::kAccepted && !is_default) {
-      gathered_.notes.push_back(fmt::format("{} ({})", name, metadata::reason_of(option->effect)));
+      const std::string_view reason = metadata::reason_of(option->effect);
+      if (metadata::is_harmless_to_ignore(*option)) {
+        gathered_.notes.push_back(fmt::format("{} ({})", name, reason));
+      } else {
+        gathered_.warnings.push_back(problem_at(from, fmt::format("{} is ignored: {}", name, reason)));
+      }
     }
     gathered_.settings.insert_or_assign(std::string(name), Setting{std::string(value), std::move(from)});
   }

@@ -44,7 +44,7 @@ Task<Result<size_t>> fetch_default_replication_factor(ClientContext& context, co
   const auto factor = named("default.replication.factor");
   const bool is_weir = named("weir.state.dir") != options.end();
   if (is_weir && (factor == options.end() || factor->source == client::ConfigSource::kDefault))
-    co_return std::min(kDefaultReplicasMax, serving.size());
+    co_return std::min(kDefaultReplicasMax, state.brokers.size());
   size_t replica_count = 1;
   if (factor != options.end() && factor->value)
     std::from_chars(factor->value->data(), factor->value->data() + factor->value->size(), replica_count);

@@ -7,6 +7,8 @@
 
 #include "weir/metadata/client_metrics.h"
 #include "weir/metadata/controller/topic_names.h"
+#include "weir/metadata/dynamic_options.h"
+#include "weir/metadata/metadata_version.h"
 
 namespace weir::metadata {
 namespace {
@@ -58,10 +60,12 @@ Result<void> check_broker_resource(const ControllerContext& context, const std::
   return {};
 }
 
-// Which code Kafka answers with differs by resource.
+// Kafka's error codes differ by resource type.
+ErrorCode code_of_unknown_key(const ConfigResource& resource) {
+  return resource.type == ConfigResourceType::kClientMetrics ? ErrorCode::kInvalidRequest : ErrorCode::kInvalidConfig;
+}
 ErrorCode code_of_bad_value(const ConfigResource& resource) {
-  const bool of_request = resource.type == ConfigResourceType::kBroker || resource.type == ConfigResourceType::kClientMetrics;
-  return of_request ? ErrorCode::kInvalidRequest : ErrorCode::kInvalidConfig;
+  return resource.type == ConfigResourceType::kBroker ? ErrorCode::kInvalidRequest : ErrorCode::kInvalidConfig;
 }
 
 // "consumer.session.timeout.ms" of a group lies between the broker's "group.consumer.min.session.timeout.ms" and "...max...".
@@ -101,19 +105,11 @@ const ConfigOption* option_for(const ConfigResource& resource, const std::string
   return scope ? find_option(*scope, key) : nullptr;
 }
 
-Result<void> check_key_may_change(const ConfigResource& resource, const std::string& key) {
+Result<void> check_key_may_change(const ControllerContext& context, const ConfigResource& resource, const std::string& key) {
   if (resource.type != ConfigResourceType::kBroker) return {};
-  const ConfigOption* option = option_for(resource, key);
-  if (option == nullptr) return {};
-  if (option->update == ConfigUpdate::kRestart) {
-    return invalid_request(fmt::format("{} cannot be updated dynamically; set it in the configuration file and restart the broker", key));
-  }
-  // Kafka can open and close listeners while it runs. To take the value and do nothing would be a lie.
-  if (key == "listeners" || key == "listener.security.protocol.map") {
-    return invalid_request(fmt::format("{} cannot be updated dynamically in Weir; set it in the configuration file and restart the broker", key));
-  }
-  if (option->update == ConfigUpdate::kPerBroker && resource.name.empty()) {
-    return invalid_request(fmt::format("{} cannot be set as a cluster-wide default; specify a broker ID", key));
+  WEIR_CHECK(check_dynamic_key(key, resource.name.empty()));
+  if (key == kCordonedLogDirs && context.image.feature_level("metadata.version") < kLevelCordoned) {
+    return fail(ErrorCode::kInvalidConfig, fmt::format("{} requires metadata.version 4.3-IV0; upgrade it with kafka-features.sh", key));
   }
   return {};
 }
@@ -122,14 +118,16 @@ Result<void> check_new_value(const ControllerContext& context, const ConfigResou
                              const std::string& value) {
   const ConfigOption* option = option_for(resource, key);
   if (option == nullptr) {
-    if (resource.type == ConfigResourceType::kBroker) return {};  // listener prefixes, plugins
+    if (resource.type == ConfigResourceType::kBroker) return {};  // judged by check_key_may_change()
     const std::string_view nearest = nearest_option(*scope_of(resource.type), key);
-    return fail(code_of_bad_value(resource),
+    return fail(code_of_unknown_key(resource),
                 fmt::format("unknown {} option \"{}\"{}", word_for(resource.type), key,
                             nearest.empty() ? std::string() : fmt::format("; did you mean {}?", nearest)));
   }
   const Result<ConfigValue> parsed = parse_value(*option, value);
   if (!parsed) return fail(code_of_bad_value(resource), parsed.error().message());
+  if (key == "log.cleaner.threads" && std::get<int64_t>(*parsed) == 0)
+    return invalid_request("invalid value 0 for log.cleaner.threads: a running cleaner cannot be stopped; use 1 or more");
   if (resource.type == ConfigResourceType::kGroup) return check_group_bounds(context, key, *parsed);
   if (resource.type == ConfigResourceType::kClientMetrics && key == "match") {
     WEIR_CHECK(MetricsMatch::parse(value));

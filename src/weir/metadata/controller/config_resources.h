@@ -15,8 +15,9 @@ Result<ConfigResource> find_config_resource(const ControllerContext& context, in
 const ConfigOption* option_for(const ConfigResource& resource, const std::string& key);
 
 // Whether a request may touch `key` at all. Errors: kInvalidRequest (read-only, or only for one broker), kInvalidConfig.
-Result<void> check_key_may_change(const ConfigResource& resource, const std::string& key);
-// Whether `value` may be set. Errors: kInvalidConfig; kInvalidRequest for brokers and client metrics.
+Result<void> check_key_may_change(const ControllerContext& context, const ConfigResource& resource, const std::string& key);
+// Whether `value` may be set. Errors: kInvalidConfig; kInvalidRequest for brokers, and for an unknown key or an interval
+// out of range in client metrics.
 Result<void> check_new_value(const ControllerContext& context, const ConfigResource& resource, const std::string& key,
                              const std::string& value);
 // Whether all values of the resource fit together. Errors: kInvalidConfig.

@@ -55,11 +55,14 @@ Result<std::string> edited_list(const ControllerContext& context, const ConfigRe
 
 Result<void> apply_change(const ControllerContext& context, const ConfigResource& resource, const Change& change,
                           ConfigMap& values) {
-  WEIR_CHECK(check_key_may_change(resource, change.key));
   if (change.operation == Operation::kDelete) {
+    // A stored key can always be deleted: another controller may have accepted what this one rejects.
+    if (!values.contains(change.key) && option_for(resource, change.key) != nullptr)
+      WEIR_CHECK(check_key_may_change(context, resource, change.key));
     values.erase(change.key);
     return {};
   }
+  WEIR_CHECK(check_key_may_change(context, resource, change.key));
   if (!change.value) return fail(ErrorCode::kInvalidRequest, fmt::format("null value is not supported for {}", change.key));
   std::string value = *change.value;
   if (change.operation != Operation::kSet) {

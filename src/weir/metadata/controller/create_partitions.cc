@@ -12,7 +12,8 @@ using Growth = protocol::CreatePartitionsRequest::CreatePartitionsTopic;
 Result<std::vector<std::vector<BrokerId>>> replicas_for(const ControllerContext& context, const Growth& wanted, int32_t added,
                                                         size_t factor) {
   if (!wanted.assignments) {
-    return place_replicas(placement_brokers(context.image), added, static_cast<int16_t>(factor), context.random);
+    return place_replicas(placement_brokers(context.image), added, static_cast<int16_t>(factor), context.random,
+ context.image.topic(std::string_view(wanted.name)));
   }
   if (wanted.assignments->size() != static_cast<size_t>(added)) {
     return fail(ErrorCode::kInvalidReplicaAssignment,
@@ -43,7 +44,9 @@ Result<std::vector<MetadataRecord>> grow(const ControllerContext& context, const
   }
   const Partition* first = topic->partition(PartitionIndex(0));
   WEIR_ASSERT(first != nullptr, wanted.name);
-  WEIR_TRY(const auto replicas, replicas_for(context, wanted, added, first->replicas.size()));
+  // During a reassignment, the list has both the old and the new replicas.
+  const size_t factor = first->replicas.size() - first->removing_replicas.size();
+  WEIR_TRY(const auto replicas, replicas_for(context, wanted, added, factor));
   std::vector<MetadataRecord> records;
   for (int32_t i = 0; i < added; ++i) {
     WEIR_TRY(auto partition, new_partition(context.image, topic->id, PartitionIndex(now + i), replicas[static_cast<size_t>(i)]));

@@ -1,9 +1,4 @@
-// Where new replicas go: striped over racks and brokers, so that leaders and followers spread evenly.
-//
-// Brokers of each rack are dealt round robin, racks in turn; partition p begins one broker after partition p - 1, and after
-// each full round the distance between leader and followers grows by one, so that two brokers do not share all their
-// partitions. Where it begins is random. Unfenced brokers are preferred as leaders; fenced ones are used only when the
-// replication factor cannot be reached without them.
+// Which brokers and directories may get new replicas, and how many replicas a topic gets by default. replica_placer.h spreads them.
 #pragma once
 
 #include <cstdint>
@@ -29,10 +24,11 @@ struct PlacementBroker {
 // shutting down counts as fenced.
 std::vector<PlacementBroker> placement_brokers(const MetadataImage& image);
 
-// Replicas of `count` partitions, preferred leader first.
+// Replicas of `count` partitions, preferred leader first. `existing` is the topic that they are added to, if any.
 // Errors: kInvalidReplicationFactor (not so many brokers, or all fenced).
 Result<std::vector<std::vector<BrokerId>>> place_replicas(const std::vector<PlacementBroker>& brokers, int32_t count,
-                                                          int16_t replication_factor, runtime::Random& random);
+                                                          int16_t replication_factor, runtime::Random& random,
+ const Topic* existing = nullptr);
 
 // Three, or the number of placement_brokers() if that is smaller. Brokers that are down count.
 int16_t automatic_replication_factor(const MetadataImage& image);

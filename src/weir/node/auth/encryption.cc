@@ -17,12 +17,16 @@ bool uses_node_certificate(const WayToNodes& way) { return way.tls && way.tls->c
 }  // namespace
 
 Encryption::Encryption(NodeContext& context)
-    : context_(context), environment_(context.named("tls")), tasks_(context.environment.executor) {}
+    : context_(context),
+      environment_(context.named("tls")),
+      certificates_(environment_, context.options),
+      tasks_(context.environment.executor) {}
 
 Task<Result<void>> Encryption::open() {
   NodeOptions& options = context_.options;
   owns_socket_ = true;
   co_await prepare_owner_socket();
+  co_await certificates_.load();
   const bool is_node_certificate_for_brokers = uses_node_certificate(options.to_brokers);
   const bool uses_cluster_ca = uses_node_certificate(options.to_controllers) || is_node_certificate_for_brokers;
   // During a rolling migration to TLS, a node enrolls although it still uses plaintext to other nodes.
@@ -66,6 +70,10 @@ Task<void> Encryption::prepare_owner_socket() {
 Task<Result<void>> Encryption::enable_tls(tls::Dialer& dialer, WayToNodes& way) {
   way.identity = auth::bind_identity(environment_, std::move(way.identity));
   if (!way.tls) co_return Result<void>();
+  // A listener with a certificate from the cluster CA has no dynamic options, and neither have the connections that use its
+  // settings.
+  const bool is_dynamic =
+      !uses_node_certificate(way) && (!way.tls->certificate.empty() || !context_.options.tls.contains(way.listener));
   if (uses_node_certificate(way)) {
     if (ca_ == nullptr) {
       co_return fail(ErrorCode::kInvalidConfig,
@@ -77,7 +85,10 @@ Task<Result<void>> Encryption::enable_tls(tls::Dialer& dialer, WayToNodes& way) 
     way.tls->trusted = node.trusted;
     way.tls->is_node = node.is_node;
   }
-  WEIR_CO_CHECK(co_await dialer.secure(*way.tls));
+  tls::Settings settings = *way.tls;
+  if (is_dynamic) settings = co_await certificates_.initial_settings(way.listener, tls::Side::kClient, *way.tls);
+  WEIR_CO_CHECK(co_await dialer.secure(std::move(settings)));
+  if (is_dynamic) certificates_.add(way.listener, tls::Side::kClient, *way.tls, *dialer.reloader());
   tasks_.spawn(&Encryption::watch_dialer, &dialer, stop_.token());
   co_return Result<void>();
 }
@@ -117,6 +128,7 @@ Task<Result<void>> Encryption::enable_node_authentication(server::ListenerOption
 }
 
 Task<Result<void>> Encryption::enable_tls(server::ListenerOptions& listener, ListenerTls config) {
+  const bool is_dynamic = !config.settings.certificate.empty();
   is_presented_to_clients_ |= config.settings.certificate.empty() && !listener.serves_controller;
   if (config.settings.certificate.empty() && !listener.serves_controller) config.settings.override_certificate = imported_file();
   // Client certificates come from `weir cert issue`, unless other CAs are configured.
@@ -124,7 +136,7 @@ Task<Result<void>> Encryption::enable_tls(server::ListenerOptions& listener, Lis
       config.settings.client_certificate != tls::ClientCertificate::kNone && !config.settings.trusted.empty();
   if (config.settings.certificate.empty() && !trusts_other_cas)
     WEIR_CO_CHECK(co_await enable_node_authentication(listener, config));
-  WEIR_CO_TRY(const ListenerState* const state, co_await add_listener_state(listener.name, config));
+  WEIR_CO_TRY(const ListenerState* const state, co_await add_listener_state(listener.name, config, is_dynamic));
   listener.network = state->network.get();
   listener.names = state->principal_mapper.get();
   co_return Result<void>();
@@ -136,19 +148,22 @@ Task<Result<void>> Encryption::enable_service_tls() {
   ListenerTls shown = *config;
   if (shown.settings.certificate.empty()) shown.settings.override_certificate = imported_file();
   is_presented_to_clients_ |= shown.settings.certificate.empty();
-  WEIR_CO_TRY(const ListenerState* const state, co_await add_listener_state("HTTP", shown));
+  WEIR_CO_TRY(const ListenerState* const state, co_await add_listener_state("HTTP", shown, !shown.settings.certificate.empty()));
   service_network_ = state->network.get();
   co_return Result<void>();
 }
 
-Task<Result<Encryption::ListenerState*>> Encryption::add_listener_state(std::string_view name, const ListenerTls& config) {
+Task<Result<Encryption::ListenerState*>> Encryption::add_listener_state(std::string_view name, const ListenerTls& config,
+                                                                        bool is_dynamic) {
   tls::Settings settings = config.settings;
+  if (is_dynamic) settings = co_await certificates_.initial_settings(std::string(name), tls::Side::kServer, config.settings);
   if (settings.certificate.empty()) {
     WEIR_CO_CHECK(co_await ensure_own_certificate(config));
     settings.certificate = ca_->server().certificate;
   }
   auto state = std::make_unique<ListenerState>();
   WEIR_CO_TRY(state->reloader, co_await tls::CertificateReloader::open(environment_, tls::Side::kServer, std::move(settings)));
+  if (is_dynamic) certificates_.add(name, tls::Side::kServer, config.settings, *state->reloader);
   WEIR_CO_TRY(tls::PrincipalMapper names, tls::PrincipalMapper::parse(config.name_rules));
   state->principal_mapper = std::make_unique<tls::PrincipalMapper>(std::move(names));
   state->network = std::make_unique<tls::Network>(environment_, state->reloader.get(), nullptr);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "weir/auth/invitation.h"
+#include "weir/node/auth/listener_certificates.h"
 #include "weir/node/component.h"
 #include "weir/node/node_context.h"
 #include "weir/runtime/stop.h"
@@ -31,6 +32,7 @@ class Encryption final : public Component {
 
   // The TLS network of the HTTP and PostgreSQL listeners, or null if neither uses TLS. Valid after open().
   tls::Network* service_network() const { return service_network_; }
+  ListenerCertificates& certificates() { return certificates_; }
 
  private:
   struct ListenerState {
@@ -45,8 +47,8 @@ class Encryption final : public Component {
   Task<Result<void>> enable_tls(server::ListenerOptions& listener, ListenerTls config);
   Task<Result<void>> enable_tls(tls::Dialer& dialer, WayToNodes& way);
   Task<Result<void>> enable_service_tls();
-  // Creates the TLS state of the listener `name`.
-  Task<Result<ListenerState*>> add_listener_state(std::string_view name, const ListenerTls& config);
+  // Creates the TLS state of the listener `name`. If `is_dynamic`, its ssl.* options can change while the node runs.
+  Task<Result<ListenerState*>> add_listener_state(std::string_view name, const ListenerTls& config, bool is_dynamic);
   // Issues a certificate from the cluster CA, for listeners that have none configured. Errors: disk errors, unreadable CA files.
   Task<Result<void>> ensure_own_certificate(const ListenerTls& config);
   static Task<void> renew(tls::CertificateAuthority* ca, std::vector<std::string> names, runtime::StopToken stop) {
@@ -61,6 +63,7 @@ class Encryption final : public Component {
 
   NodeContext& context_;
   runtime::Environment environment_;
+  ListenerCertificates certificates_;
   std::vector<std::unique_ptr<ListenerState>> listener_states_;
   tls::Network* service_network_ = nullptr;
   std::unique_ptr<tls::CertificateAuthority> ca_;  // set if a listener has no configured certificate

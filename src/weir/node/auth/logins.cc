@@ -43,6 +43,7 @@ class LoginChooser {
   int64_t number_at(std::string_view name, std::string_view option) const {
     return number_of(settings_, name.empty() ? option : name);
   }
+  int64_t bearer_number(std::string_view option) const { return number_at(nearest(auth::kOauthBearer, option), option); }
   void problem(std::string_view name, std::string_view sentence) {
     problems_.push_back(problem_at(where_set(settings_, name), sentence));
   }
@@ -66,8 +67,8 @@ class LoginChooser {
     rules.scope_claim = text_at("sasl.oauthbearer.scope.claim.name");
     const std::string audience = nearest(auth::kOauthBearer, "sasl.oauthbearer.expected.audience");
     if (!audience.empty()) rules.audiences = list_of(settings_, audience);
-    rules.clock_skew = std::chrono::seconds(number_of(settings_, "sasl.oauthbearer.clock.skew.seconds"));
-    rules.keys_refresh = std::chrono::milliseconds(number_of(settings_, "sasl.oauthbearer.jwks.endpoint.refresh.ms"));
+    rules.clock_skew = std::chrono::seconds(bearer_number("sasl.oauthbearer.clock.skew.seconds"));
+    rules.keys_refresh = std::chrono::milliseconds(bearer_number("sasl.oauthbearer.jwks.endpoint.refresh.ms"));
     const std::string jaas = nearest(auth::kOauthBearer, kJaas);
     const Result<auth::JaasEntry> entry = jaas.empty() ? auth::JaasEntry() : auth::parse_jaas(text_of(settings_, jaas));
     if (!entry)

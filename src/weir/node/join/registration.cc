@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "weir/metadata/controller/features.h"
+#include "weir/metadata/membership.h"
 #include "weir/rpc/pool.h"
 
 namespace weir::node {
@@ -66,6 +67,9 @@ BrokerRegistrationRequest registration(const NodeContext& context, std::vector<U
                                  .security_protocol = protocol_number(listener)});
   }
   for (const metadata::SupportedFeature& feature : metadata::registered_features()) {
+    // A controller expects frequent heartbeats from a broker with this feature.
+    if (feature.name == metadata::kQuickSessions && options.heartbeat_interval > metadata::Membership::kHeartbeatInterval)
+      continue;
     request.features.push_back({std::string(feature.name), feature.min, feature.max});
   }
   request.rack = options.rack;
