@@ -1,0 +1,257 @@
+"""Clusters whose nodes all start with the same command, dedicated controllers, and operations on all nodes at once."""
+
+import glob
+import os
+import shutil
+import signal
+import subprocess
+import urllib.error
+import urllib.request
+
+from cases import case
+from harness import weir_program
+from machines import MachinesCluster
+from nodes import COMMAND_LIMIT, STOP_LIMIT, WeirCluster
+
+from tools import until
+
+RECORDS = "".join(f"{number}\n" for number in range(100))
+CLUSTER_ID = "teBPfoPH19GEgl0xDE1A9Q"
+
+
+def log_of(node):
+    with open(os.path.join(node.folder, "log"), encoding="utf-8", errors="replace") as log:
+        return log.read()
+
+
+def page(node, path):
+    """Returns the HTTP status and body, or status 0 if the node does not respond."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with opener.open(f"http://localhost:{node.port + 2}{path}", timeout=10) as response:
+            return response.status, response.read().decode()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
+    except OSError:
+        return 0, ""
+
+
+class SeedsCluster(WeirCluster):
+    """Every node lists the first three as seeds."""
+
+    def __init__(self, folder, is_short):
+        super().__init__(folder, is_short)
+        self.seeds = list(self.nodes)
+
+    def settings(self, node):
+        return {"node.id": node.number}
+
+    def seed_options(self):
+        return ["--join", ",".join(seed.address for seed in self.seeds)]
+
+    def configuration(self, node):
+        return ["--data-dir", node.data, *(f"--override={name}={value}" for name, value in self.settings(node).items())]
+
+    def command(self, node):
+        return [
+            os.path.abspath(weir_program()),
+            "serve",
+            "--port",
+            str(node.port),
+            *self.configuration(node),
+            *self.seed_options(),
+        ]
+
+    def start(self, *nodes):
+        """A new seed listens before it is ready, so this waits for its log line."""
+        nodes = nodes or self.nodes
+        before = {node: log_of(node).count(" is ready in ") if node.process else 0 for node in nodes}
+        for node in nodes:
+            self.launch(node)
+
+        def is_ready(node):
+            assert node.is_alive(), f"node {node.number} exited during startup: {node.last_words()}"
+            return log_of(node).count(" is ready in ") > before[node]
+
+        until("all nodes are ready", lambda: all(map(is_ready, nodes)))
+
+
+class VotersCluster(SeedsCluster):
+    """The seeds are given as in Kafka."""
+
+    def settings(self, node):
+        voters = ",".join(f"{seed.number}@{seed.host}:{seed.port + 1}" for seed in self.seeds)
+        return {"node.id": node.number, "controller.quorum.voters": voters}
+
+    def seed_options(self):
+        return []
+
+
+class DedicatedCluster(VotersCluster):
+    """The seeds are dedicated controllers, and further nodes are only brokers."""
+
+    def settings(self, node):
+        return super().settings(node) | {"process.roles": "controller" if node in self.seeds else "broker"}
+
+    def brokers(self):
+        return [node for node in self.nodes if node not in self.seeds]
+
+
+class SharedSecretCluster(SeedsCluster, MachinesCluster):
+    """Secure nodes on separate machines, with a secret that the operator chose."""
+
+    secret = "0123456789abcdef" * 4
+
+    def command(self, node):
+        inside = ["nsenter", "--target", str(self.holders[node].pid), "--net", "env", f"WEIR_JOIN_SECRET={self.secret}"]
+        return [*inside, *super().command(node), "--host", node.host]
+
+    def way(self):
+        return ["--data-dir", next(node for node in self.brokers() if node.is_alive()).data]
+
+
+class SecureDedicatedCluster(SharedSecretCluster, DedicatedCluster):
+    """Dedicated controllers with a shared secret."""
+
+
+def voters(cluster):
+    return [voter["id"] for voter in cluster.picture()["voters"]]
+
+
+def write_records(cluster):
+    cluster.weir("topic", "create", "orders", "--partitions", 1)
+    line = [weir_program(), "produce", "orders", *cluster.way()]
+    subprocess.run(line, input=RECORDS, text=True, capture_output=True, timeout=COMMAND_LIMIT, check=True)
+
+
+def check_records(cluster):
+    cluster.weir("cluster", "wait", "--timeout", "2m")
+    assert cluster.weir("consume", "orders", "--from", "beginning") == RECORDS
+
+
+def stop_all(cluster):
+    """Stops the nodes at once. None may wait out its controlled shutdown."""
+    for node in cluster.nodes:
+        node.process.send_signal(signal.SIGTERM)
+    for node in cluster.nodes:
+        assert node.process.wait(STOP_LIMIT) == 0, node.last_words()
+        assert "controlled shutdown failed" not in log_of(node), node.last_words()
+
+
+def empty_the_first_seed(cluster):
+    """Forms the cluster, stops it, and restarts it with the first seed empty and ahead of the others."""
+    cluster.start()
+    assert voters(cluster) == [1, 2, 3]
+    write_records(cluster)
+    formed = cluster.picture()["cluster"]
+    stop_all(cluster)
+    first, *others = cluster.nodes
+    shutil.rmtree(first.data)
+    os.remove(os.path.join(first.folder, "log"))
+    cluster.launch(first)
+    until("the first seed waits for the others", lambda: "forms only when all seeds are running and new" in log_of(first))
+    assert not glob.glob(os.path.join(first.data, "log", "meta.properties"))
+    cluster.start(*others)
+    until("the first seed is ready", lambda: " is ready in " in log_of(first))
+    assert cluster.picture()["cluster"] == formed
+    check_records(cluster)
+
+
+@case(made=SeedsCluster)
+def seeds_same_command(cluster, is_short):
+    """Nodes with one list of seeds form one cluster and stop together; an emptied first seed rejoins it."""
+    empty_the_first_seed(cluster)
+
+
+@case(made=SharedSecretCluster, smoke=False)
+def seeds_shared_secret(cluster, is_short):
+    """The same with TLS and a shared secret. A node with another secret is rejected."""
+    empty_the_first_seed(cluster)
+    cluster.secret = "another secret of more than 32 characters"
+    stranger = cluster.add()
+    cluster.launch(stranger)
+    assert stranger.process.wait(STOP_LIMIT) != 0
+    assert "invalid join secret" in log_of(stranger), stranger.last_words()
+
+
+@case(made=VotersCluster, smoke=False)
+def seeds_formatted_voters(cluster, is_short):
+    """Five formatted nodes in controller.quorum.voters form one cluster of five voters, with the chosen cluster ID."""
+    cluster.seeds += [cluster.add(), cluster.add()]
+    for node in cluster.nodes:
+        line = [weir_program(), "format", "--cluster-id", CLUSTER_ID, *cluster.configuration(node)]
+        subprocess.run(line, capture_output=True, timeout=COMMAND_LIMIT, check=True)
+    cluster.start()
+    until("five nodes vote", lambda: voters(cluster) == [1, 2, 3, 4, 5])
+    assert cluster.picture()["cluster"] == CLUSTER_ID
+
+
+@case(made=SeedsCluster)
+def seeds_new_addresses(cluster, is_short):
+    """All nodes restart at other addresses, one of them at the former address of another."""
+    spare = [cluster.add().port for _ in range(3)]
+    del cluster.nodes[3:]
+    cluster.start()
+    cluster.start(cluster.add())  # not a voter
+    write_records(cluster)
+    for node in cluster.nodes:
+        cluster.kill(node)
+    for node, port in zip(cluster.nodes, [cluster.nodes[1].port, *spare], strict=True):
+        node.port = port
+    cluster.start()
+    check_records(cluster)
+    assert [broker["port"] for broker in cluster.picture()["brokers"]] == [node.port for node in cluster.nodes]
+
+
+@case(made=WeirCluster, smoke=False)
+def seeds_second_cluster(cluster, is_short):
+    """Without seeds, an emptied first node stops when old members contact it, and stays stopped. They still restart."""
+    first, *others = cluster.nodes
+    cluster.start()
+    until("three nodes vote", lambda: len(voters(cluster)) == 3)
+    write_records(cluster)
+    for node in others:
+        cluster.kill(node)
+    cluster.lose(first)
+    cluster.start(first)
+    until("the second cluster serves", lambda: page(first, "/readyz")[0] == 200)
+    cluster.start(*others)
+    assert first.process.wait(STOP_LIMIT) != 0
+    assert "formed a second cluster" in log_of(first), first.last_words()
+    until("the old members serve", lambda: all(page(node, "/readyz")[0] == 200 for node in others))
+    assert cluster.weir("consume", "orders", "--from", "beginning") == RECORDS
+    again = subprocess.run(cluster.command(first), capture_output=True, text=True, timeout=STOP_LIMIT, check=False)
+    assert again.returncode != 0 and "formed a second cluster" in again.stderr and " is ready in " not in again.stderr, again
+
+
+def run_dedicated(cluster):
+    cluster.add()
+    cluster.add()
+    cluster.start()
+    picture = cluster.picture()
+    assert voters(cluster) == [1, 2, 3] and [broker["id"] for broker in picture["brokers"]] == [4, 5], picture
+    write_records(cluster)
+    leader = cluster.nodes[picture["controller"] - 1]
+    assert f"{leader.port + 1}" in next(line for line in cluster.weir("cluster").splitlines() if "active controller" in line)
+    cluster.stop(leader)
+    cluster.weir("topic", "create", "later")
+    cluster.start(leader)
+    check_records(cluster)
+
+
+@case(made=DedicatedCluster)
+def seeds_dedicated_controllers(cluster, is_short):
+    """Dedicated controllers vote, fail over and report their health, and only the brokers have partitions."""
+    run_dedicated(cluster)
+    assert all(page(node, "/readyz")[0] == 200 for node in cluster.seeds)
+    active = "\nkafka_controller_kafkacontroller_activecontrollercount 1"
+    assert sum(active in page(node, "/metrics")[1] for node in cluster.nodes) == 1
+    assert page(cluster.seeds[0], "/")[0] == 404
+    stop_all(cluster)
+
+
+@case(made=SecureDedicatedCluster, smoke=False)
+def seeds_dedicated_secure(cluster, is_short):
+    """Dedicated controllers work with TLS and a shared secret."""
+    run_dedicated(cluster)
+    stop_all(cluster)
