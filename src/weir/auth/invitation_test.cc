@@ -38,6 +38,25 @@ TEST(Invitation, is_valid_for_its_cluster_until_it_expires) {
   EXPECT_THAT(other.accept(secret.reveal()).error().message(), testing::HasSubstr("invalid join secret"));
 }
 
+// Property: a shared secret yields the files only for a request that is bound to the cluster's CA, and authenticates that CA.
+// Fails if a server with another CA can reuse what a new node sends it, or if an invitation becomes a secret that never expires.
+TEST(SharedSecret, is_bound_to_the_cluster_ca) {
+  SetClock clock;
+  const SharedSecret secret = SharedSecret::parse(Secret(std::string(48, 'a'))).value();
+  const SharedSecret wrong = SharedSecret::parse(Secret(std::string(32, 'z'))).value();
+  const Invitations ours(clock, kKey, kFingerprint, to_bytes("shared"), secret);
+  const Bytes response = ours.accept(secret.ca_request()).value();
+  EXPECT_EQ(secret.verify_ca(response), as_text(kFingerprint));
+  EXPECT_FALSE(wrong.verify_ca(response));
+  EXPECT_EQ(as_text(ours.accept(secret.join_request(kFingerprint)).value()), "shared");
+  EXPECT_FALSE(ours.accept(secret.join_request(digest(Hash::kSha256, to_bytes("another authority")))));
+  EXPECT_FALSE(ours.accept(wrong.ca_request()));
+  EXPECT_FALSE(ours.accept(wrong.join_request(kFingerprint)));
+  EXPECT_FALSE(Invitations(clock, kKey, kFingerprint, to_bytes("shared")).accept(secret.join_request(kFingerprint)));
+  EXPECT_FALSE(SharedSecret::parse(Secret(std::string(31, 'z'))));
+  EXPECT_FALSE(SharedSecret::parse(invite(kKey, kFingerprint, kNow).text()));
+}
+
 // Property: an invitation is rejected if its expiry, CA or proof is modified, or if it is truncated. Fails if the proof does not
 // cover a part.
 TEST(Invitation, modifications_are_rejected) {

@@ -106,6 +106,11 @@ Task<Result<QuorumState>> ClusterAdmin::quorum(Patience patience) {
   const auto& partition = response.topics[0].partitions[0];
   QuorumState state{.leader = partition.leader_id, .epoch = partition.leader_epoch};
   for (const auto& voter : partition.current_voters) state.voters.push_back(replica_of(voter));
+  for (const auto& node : response.nodes) {
+    const auto voter = std::ranges::find(state.voters, node.node_id, &QuorumReplica::id);
+    if (voter == state.voters.end() || node.listeners.empty()) continue;
+    voter->address = runtime::Endpoint{node.listeners[0].host, node.listeners[0].port}.text();
+  }
   for (const auto& observer : partition.observers) state.observers.push_back(replica_of(observer));
   std::ranges::sort(state.voters, {}, &QuorumReplica::id);
   std::ranges::sort(state.observers, {}, &QuorumReplica::id);

@@ -23,6 +23,7 @@ struct QuorumReplica {
   Uuid directory_id;  // zero in a static quorum
   Offset log_end = kNoOffset;
   TimestampMs last_caught_up = kNoTimestamp;  // reported by the leader; kNoTimestamp if never or unknown
+  std::string address = {};                   // host:port of a voter's first controller listener; empty if unknown
 };
 
 struct QuorumState {

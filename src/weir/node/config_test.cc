@@ -266,6 +266,9 @@ TEST(Config, join_names_others) {
   const NodeOptions listed = good(input).options;
   EXPECT_THAT(listed.join, ElementsAre(runtime::Endpoint{"n1", 9092}, runtime::Endpoint{"n3", 9093}));
   EXPECT_TRUE(listed.has_node_id);
+  EXPECT_EQ(listed.seeds.addresses.size(), 3u);
+  EXPECT_EQ(listed.seeds.position, 1u);
+  EXPECT_THAT(second.seeds.addresses, IsEmpty());
   input.join = "n2";
   EXPECT_THAT(bad(input), ElementsAre(HasSubstr("--join n2 is the address of this node")));
   input.join = "n1:port";
@@ -283,6 +286,22 @@ TEST(Config, bootstrap_servers_join) {
   EXPECT_THAT(joined("kafka:9093").warnings, ElementsAre(HasSubstr("--join kafka:9093")));
   EXPECT_THAT(joined("localhost:9093,n2:9093").options.join, ElementsAre(runtime::Endpoint{"n2", 9093}));
   EXPECT_THAT(joined("n1:19093").options.join, ElementsAre(runtime::Endpoint{"n1", 19093}));
+}
+
+// Property: the configuration of a Kafka controller is accepted as it is, and its voters are the seeds in the order of their IDs.
+// Fails if a client listener is required, or if nodes that list the voters in different orders disagree on the first seed.
+TEST(Config, dedicated_controller) {
+  const NodeOptions options =
+      good(input_of("process.roles=controller\nnode.id=2\ncontroller.quorum.voters=2@b:9093,3@c:9093,1@a:9093\n"
+                    "listeners=CONTROLLER://localhost:9093\ncontroller.listener.names=CONTROLLER\nmetadata.log.dir=/meta\n"))
+          .options;
+  EXPECT_FALSE(options.is_broker);
+  EXPECT_TRUE(options.quorum.wants_vote);
+  EXPECT_THAT(options.join, ElementsAre(runtime::Endpoint{"a", 9093}, runtime::Endpoint{"c", 9093}));
+  EXPECT_EQ(options.seeds.position, 1u);
+  EXPECT_EQ(options.quorum.voter_count, 3u);
+  EXPECT_THAT(options.logs.dirs, ElementsAre("/meta"));
+  EXPECT_EQ(options.static_config.at("process.roles"), "controller");
 }
 
 // Property: the configuration of a broker in Kafka's cluster is taken as it is. Fails when it wants a controller here.

@@ -23,6 +23,8 @@ TEST(Peers, are_reached_at_the_listener_with_the_same_name) {
   EXPECT_EQ(at(), "n9:9093");
   peers.update_endpoints(BrokerId(2), {{"CONTROLLER", "n9", 9093}, {"NODES", "n9", 9095}});
   EXPECT_EQ(at(), "n9:9095");
+  peers.update_endpoints(VoterSet({other}));  // the log has not recorded the move yet
+  EXPECT_EQ(at(), "n9:9095");
   world.run(machine, peers.shut_down());
 }
 

@@ -155,7 +155,10 @@ void print_nodes(const ClusterReport& report) {
     const auto counts = report.counts.find(id);
     const bool has_counts = broker != nullptr && counts != report.counts.end();
     const bool is_behind = voter != nullptr && !state.quorum.is_caught_up(*voter);
-    table.add({fmt::to_string(id), broker != nullptr ? broker->endpoint.text() : "-",
+    table.add({fmt::to_string(id),
+               broker != nullptr                             ? broker->endpoint.text()
+               : voter != nullptr && !voter->address.empty() ? voter->address
+                                                             : "-",
                broker != nullptr ? broker->rack.value_or("-") : "-", roles_of(state, id),
                broker != nullptr && broker->is_fenced ? "down"
                : is_behind                            ? "behind"
