@@ -12,6 +12,7 @@ from cases import case
 from harness import weir_program
 from machines import MachinesCluster
 from nodes import COMMAND_LIMIT, STOP_LIMIT, WeirCluster
+from secure import SecureCluster
 
 from tools import until
 
@@ -222,6 +223,17 @@ def seeds_second_cluster(cluster, is_short):
     assert cluster.weir("consume", "orders", "--from", "beginning") == RECORDS
     again = subprocess.run(cluster.command(first), capture_output=True, text=True, timeout=STOP_LIMIT, check=False)
     assert again.returncode != 0 and "formed a second cluster" in again.stderr and " is ready in " not in again.stderr, again
+
+
+@case(made=SecureCluster, smoke=False)
+def seeds_second_cluster_secure(cluster, is_short):
+    """An emptied first node with generated certificates logs that nodes of another cluster contact it."""
+    first = cluster.nodes[0]
+    cluster.begin()
+    until("three nodes vote", lambda: len(voters(cluster)) == 3)
+    cluster.lose(first)
+    cluster.start(first)
+    until("the node reports the other cluster", lambda: "the peer is a node of another cluster" in log_of(first))
 
 
 def run_dedicated(cluster):

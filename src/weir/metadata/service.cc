@@ -159,7 +159,9 @@ class Service final : public MetadataService {
   bool must_register() const {
     if (quorum_->leads() || controller_->is_registered(*images_.published())) return false;
     const std::vector<raft::Voter> voters = quorum_->describe().voter_set;
-    return std::ranges::find(voters, options_.quorum.node_id, &raft::Voter::id) != voters.end();
+    const auto voter = std::ranges::find(voters, options_.quorum.node_id, &raft::Voter::id);
+    // Two nodes with one ID would replace each other's registration without end.
+    return voter != voters.end() && (voter->directory_id.is_zero() || voter->directory_id == options_.quorum.directory_id);
   }
   Task<void> register_controller() {
     const Deadline soon = Deadline::at(environment_.executor.now() + kAttempt);

@@ -162,6 +162,12 @@ Task<Result<void>> Directories::join_cluster() {
   WEIR_CO_TRY(DiscoveredCluster cluster, co_await find_cluster(cluster_access(context_), options.join, context_.stop));
   metadata::FormatOptions format{.cluster_id = cluster.cluster_id, .begins_cluster = false};
   for (size_t i = 0; i < options.logs.dirs.size(); ++i) format.directory_ids.push_back(context_.environment.random.uuid());
+  // An emptied seed takes the ID of the node that had its address, and so replaces it.
+  for (const auto& [id, address] : cluster.addresses) {
+    if (options.has_node_id || options.seeds.voters_awaited == 0) break;
+    options.has_node_id = std::ranges::find(options.advertised, address) != options.advertised.end();
+    if (options.has_node_id) set_node_id(options, id);
+  }
   // Dedicated controllers do not register as brokers, and the listed ones may not have joined yet: leave their usual IDs free.
   if (cluster.is_weir == true && !options.quorum.wants_vote) {
     for (size_t id = 1; id <= options.join.size(); ++id) cluster.voters.emplace(static_cast<int32_t>(id));

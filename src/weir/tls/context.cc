@@ -46,6 +46,13 @@ void offer_as_node(SSL_CTX* context) {
   WEIR_ASSERT(failed == 0);
 }
 
+// ALPN callback: notes whether the client is a node, for the error message if the handshake fails. It selects no protocol.
+int note_node(SSL* ssl, const unsigned char**, unsigned char*, const unsigned char* offered, unsigned size, void*) {
+  static_cast<Verification*>(SSL_get_app_data(ssl))->is_peer_node =
+      std::string_view(reinterpret_cast<const char*>(offered), size) == kNodeProtocol;
+  return SSL_TLSEXT_ERR_NOACK;
+}
+
 // ClientHello callback: presents `identity`, the node certificate, to clients that offer kNodeProtocol.
 int choose_for_nodes(SSL* ssl, int* alert, void* identity) {
   const unsigned char* offered = nullptr;
@@ -130,6 +137,7 @@ Result<ContextRef> Context::make(Side side, const Settings& settings, const Mate
                 "TLS requires a certificate and its private key; set ssl.keystore.location to a PEM or PKCS12 file");
   }
   if (side == Side::kClient && (settings.is_node || !settings.pinned.empty())) offer_as_node(handle);
+  if (side == Side::kServer) SSL_CTX_set_alpn_select_cb(handle, note_node, nullptr);
   const int mode = verify_mode(side, settings);
   if (mode != SSL_VERIFY_NONE) WEIR_CHECK(trust(handle, side, settings, material));
   SSL_CTX_set_verify(handle, mode, verify_callback);

@@ -13,6 +13,7 @@ struct Verification {
   std::string pinned;                  // Settings::pinned; may be empty
   bool allows_untrusted_peer = false;  // a rejected certificate is ignored and the handshake continues
   std::string rejection = {};          // why the certificate was rejected; empty if it was accepted
+  bool is_peer_node = false;           // the client identified itself as a node
   bool has_ca_mismatch = false;        // the CA is not the pinned one
 };
 

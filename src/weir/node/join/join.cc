@@ -69,7 +69,10 @@ class ClusterDiscovery {
     if (brokers.error_code == ErrorCode::kNone) {
       cluster.cluster_id = brokers.cluster_id;
       cluster.is_broker_list_complete = there->version_of(protocol::ApiKey::kDescribeCluster).value_or(0) >= kFirstWithFenced;
-      for (const auto& broker : brokers.brokers) cluster.brokers.insert(broker.broker_id);
+      for (const auto& broker : brokers.brokers) {
+        cluster.brokers.insert(broker.broker_id);
+        cluster.addresses.emplace(broker.broker_id, Endpoint{broker.host, static_cast<uint16_t>(broker.port)});
+      }
     } else if (brokers.error_code == ErrorCode::kMismatchedEndpointType) {
       WEIR_CO_TRY(there, co_await leading_controller(there, cluster));
     } else {
@@ -117,6 +120,7 @@ class ClusterDiscovery {
     for (const auto& node : response.nodes) {
       if (node.listeners.empty()) continue;
       const Endpoint at{node.listeners[0].host, node.listeners[0].port};
+      cluster.addresses.emplace(node.node_id, at);
       cluster.controllers.insert(node.node_id == quorum.leader_id ? cluster.controllers.begin() : cluster.controllers.end(), at);
     }
     if (cluster.controllers.empty() && leader_) cluster.controllers.push_back(*leader_);

@@ -25,6 +25,7 @@ struct DiscoveredCluster {
   std::vector<runtime::Endpoint> controllers;  // the voters' endpoints, the leader's first; never empty
   std::set<BrokerId> brokers;                  // registered brokers, including fenced ones
   std::set<BrokerId> voters;
+  std::multimap<BrokerId, runtime::Endpoint> addresses;  // of the brokers and voters, as far as they were reported
   // Controllers do not report brokers that are down. If this is false, such a broker may have the ID that next_free_id() returns.
   bool is_broker_list_complete = false;
   std::optional<bool> is_weir;              // whether the active controller is Weir; empty if unknown

@@ -94,6 +94,19 @@ TEST(Seeds, one_seed_with_data_prevents_a_second_cluster) {
   EXPECT_TRUE(three.stop_all());
 }
 
+// Property: an emptied seed without a configured ID rejoins under its former ID. Fails if it leaves a dead broker and voter
+// behind.
+TEST(Seeds, an_emptied_seed_keeps_its_id) {
+  SeedWorld three(1);
+  ASSERT_TRUE(three.start_all());
+  ASSERT_TRUE(stop_node(three.world, *three.all[0]));
+  const NodeRun& first = three.launch(0, SeedWorld::seed(0, "/empty"));
+  ASSERT_TRUE(three.world.run_until_true([&] { return first.ready; }, 60s)) << first.why();
+  EXPECT_EQ(first.cluster_id, three.all[1]->cluster_id);
+  EXPECT_EQ(first.node->metadata().image()->brokers.size(), 3u);
+  EXPECT_TRUE(three.stop_all());
+}
+
 // Property: seeds with different secrets form no cluster. Fails if probes are not authenticated.
 TEST(Seeds, must_have_the_same_secret) {
   SeedWorld three(1);
