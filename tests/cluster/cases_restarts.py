@@ -15,6 +15,7 @@ from nodes import WeirCluster
 
 from tools import until
 
+PREVIOUS = os.environ.pop("WEIR_PREVIOUS", "")  # a node would read the variable as a property
 PARTITIONS = 4
 ROLLING_RESTARTS = {True: 1, False: 10}  # in the short and the long run
 
@@ -94,9 +95,9 @@ class UpgradedCluster(WeirCluster):
     """Each node runs the binary $WEIR_PREVIOUS until it is in `upgraded`."""
 
     def __init__(self, folder, is_short):
-        if not os.environ.get("WEIR_PREVIOUS"):
+        if not PREVIOUS:
             raise Skip("WEIR_PREVIOUS is not set; set it to the weir binary of an earlier release")
-        self.previous = os.path.abspath(os.environ["WEIR_PREVIOUS"])
+        self.previous = os.path.abspath(PREVIOUS)
         assert os.access(self.previous, os.X_OK), f"WEIR_PREVIOUS: {self.previous} is not an executable file"
         self.upgraded = set()
         super().__init__(folder, is_short)
@@ -156,9 +157,9 @@ def init_producer(node):
     return response if response["ErrorCode"] == 0 else None
 
 
-def add_offsets(node, producer):
-    body = {"TransactionalId": "shop", "GroupId": "shop", **{key: producer[key] for key in ("ProducerId", "ProducerEpoch")}}
-    return call(node, "AddOffsetsToTxn", 3, body)["ErrorCode"]
+def commit(node, producer):
+    body = {"TransactionalId": "shop", "Committed": True, **{key: producer[key] for key in ("ProducerId", "ProducerEpoch")}}
+    return call(node, "EndTxn", 3, body)["ErrorCode"]
 
 
 def coordinator(cluster, asked):
@@ -200,14 +201,14 @@ def paused_leader_returns_retriable_errors(cluster, _):
         "DeleteRecords": delete_records(paused, "replicated", 2),
     }
     assert set(ahead.values()) == {NOT_LEADER_OR_FOLLOWER}, f"error codes for clients that are ahead: {ahead}"
-    assert (code := add_offsets(paused, second)) == NOT_COORDINATOR, f"error {code} for the current producer"
+    assert (code := commit(paused, second)) == NOT_COORDINATOR, f"error {code} for the current producer"
     # What no other leader can have changed is still served.
     assert fetch(paused, "replicated", 0)["Records"], "committed records are not served"
     local = [produce(paused, "local", sequence) for sequence in (1, 5)]
     assert local == [0, OUT_OF_ORDER_SEQUENCE_NUMBER], f"error codes of the only replica: {local}"
     with urllib.request.urlopen(f"http://{paused.host}:{paused.port + pages.PORT}/metrics", timeout=pages.LIMIT) as page:
         metrics = page.read().decode().splitlines()
-    row = 'kafka_network_requestmetrics_errors_total{request="AddOffsetsToTxn",error="NOT_COORDINATOR"} 1'
+    row = 'kafka_network_requestmetrics_errors_total{request="EndTxn",error="NOT_COORDINATOR"} 1'
     assert row in metrics, f"the metrics lack {row}"
 
     # With a session, every node reports real errors again.
@@ -217,4 +218,4 @@ def paused_leader_returns_retriable_errors(cluster, _):
     until("an offset beyond the end is rejected", lambda: fetch(paused, "later", 9)["ErrorCode"] == OFFSET_OUT_OF_RANGE)
     until("the follower has the partition", lambda: fetch(others[0], "later", 0)["ErrorCode"] == 0)
     assert (code := fetch(others[0], "later", 9)["ErrorCode"]) == NOT_LEADER_OR_FOLLOWER, f"error {code} from a follower"
-    until("the first producer is fenced", lambda: any(add_offsets(node, first) == PRODUCER_FENCED for node in cluster.nodes))
+    until("the first producer is fenced", lambda: any(commit(node, first) == PRODUCER_FENCED for node in cluster.nodes))
