@@ -1,6 +1,9 @@
 #include "weir/coordinator/lag_metrics.h"
 
 #include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "weir/base/metric_text.h"
 
@@ -46,14 +49,21 @@ Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const
   // Look groups up by name, because they can be created or deleted while this task yields.
   std::vector<std::string> names;
   (void)groups.for_each([&](const GroupEntry& entry) { names.push_back(entry.state.id); });
+  // The end offsets of partitions on other brokers are unknown here, so the alerting rule computes their lag.
+  std::vector<std::pair<std::string, Offset>> remote;
   size_t looked_at = 0;
   for (const std::string& name : names) {
     const Result<const GroupEntry*> entry = groups.find(name);
     if (!entry || *entry == nullptr) continue;
     for (const auto& [topic, offsets] : (*entry)->offsets.topics()) {
       int64_t lag = 0;
-      for (const auto& [index, committed] : offsets) lag += lag_of(partitions, topic, index, committed.offset);
-      rows.add(fmt::format("group=\"{}\",topic=\"{}\"", escaped_label(name), escaped_label(topic)), lag);
+      const std::string labels = fmt::format("group=\"{}\",topic=\"{}\"", escaped_label(name), escaped_label(topic));
+      for (const auto& [index, committed] : offsets) {
+        lag += lag_of(partitions, topic, index, committed.offset);
+        if (!partitions.find(topic, index))
+          remote.emplace_back(fmt::format("{},partition=\"{}\"", labels, index), committed.offset);
+      }
+      rows.add(labels, lag);
     }
     looked_at += (*entry)->offsets.count();
     const Result<const share::ShareGroup*> shared = groups.share_groups().find(name);
@@ -62,6 +72,9 @@ Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const
     looked_at = 0;
     (void)co_await runtime::sleep_until(executor, executor.now() + Duration(1));
   }
+  MetricRows offsets(text, "weir_group_remote_offset", "gauge",
+                     "Committed offset in a partition that has no replica on this node.");
+  for (const auto& [labels, offset] : remote) offsets.add(labels, offset);
 }
 
 void add_share_metrics(std::string& text, const share::SharePartitionManager& shares) {

@@ -36,6 +36,21 @@ TEST(FetchPlan, derives_the_position_from_the_log) {
   }
 }
 
+// Property: a paused follower sends no Fetch but follows the leader's log start offset. Fails if it fetches, which makes the
+// leader wait for it, or if deleting records frees no space on its disk.
+TEST(FetchPlan, follows_only_the_log_start_while_paused) {
+  FollowerLog log = kLogTo100;
+  log.is_paused = true;
+  FetchPlan plan(kEpoch);
+  const FetchPosition position = next_position(plan, log);
+  EXPECT_EQ(position.kind, RequestKind::kOffsetRange);
+  EXPECT_EQ(plan.handle_response(position, {.log_start = Offset(60), .log_end = Offset(500)}, log, at(0s)).log_start, Offset(40));
+  EXPECT_FALSE(plan.next(log, false, at(1s)));
+  EXPECT_EQ(plan.handle_response(position, {.log_start = Offset(300), .log_end = Offset(500)}, log, at(2s)).restart_at,
+            Offset(300));
+  EXPECT_EQ(next_position(plan, kLogTo100, at(4s)).kind, RequestKind::kRecords);
+}
+
 // Property: when fsync is required, the follower never fetches from an offset that is not durable. Fails if the leader can commit
 // records that a power failure removes from this replica.
 TEST(FetchPlan, fetches_only_after_fsync) {

@@ -36,5 +36,18 @@ TEST(DoctorViews, repeats_warnings) {
   EXPECT_EQ(findings[0].severity, Severity::kOk);
 }
 
+// Property: the offsets of an object are attributed to the topics with their IDs. Fails if those of a deleted topic are compared
+// with another topic.
+TEST(DoctorViews, reads_offsets) {
+  const auto topic = std::make_shared<const client::Topic>(client::Topic{.name = "clicks", .id = Uuid{0, 1}});
+  const std::vector<TopicReader> readers = view_readers(*codec::parse_json(R"({"objects":[{"kind":"sink","name":"s","offsets":[
+      {"topic_id":"AAAAAAAAAAAAAAAAAAAAAQ","partition":2,"offset":7},{"topic_id":"deleted","partition":0,"offset":1}]}]})"),
+                                                        {topic});
+  ASSERT_EQ(readers.size(), 1U);
+  EXPECT_EQ(readers[0].about, "sink s");
+  EXPECT_EQ(readers[0].topic, "clicks");
+  EXPECT_THAT(readers[0].next, ElementsAre(testing::Pair(PartitionIndex(2), Offset(7))));
+}
+
 }  // namespace
 }  // namespace weir::cli

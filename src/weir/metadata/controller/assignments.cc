@@ -38,8 +38,9 @@ Result<void> check_assignment(const MetadataImage& image, const std::vector<Brok
   return {};
 }
 
-Result<protocol::PartitionRecord> new_partition(const MetadataImage& image, Uuid topic, PartitionIndex index,
+Result<protocol::PartitionRecord> new_partition(const ControllerContext& context, Uuid topic, PartitionIndex index,
                                                 const std::vector<BrokerId>& replicas) {
+  const MetadataImage& image = context.image;
   protocol::PartitionRecord record;
   record.partition_id = index;
   record.topic_id = topic;
@@ -51,7 +52,9 @@ Result<protocol::PartitionRecord> new_partition(const MetadataImage& image, Uuid
   if (record.isr.empty()) {
     return bad_assignment(fmt::format("every broker assigned to partition {} is fenced or shutting down", index));
   }
-  record.leader = record.isr.front();
+  const auto with_space = std::ranges::find_if(
+      record.isr, [&](BrokerId id) { return context.full == nullptr || !context.full->is_full(*image.broker(id)); });
+  record.leader = with_space == record.isr.end() ? record.isr.front() : *with_space;
   record.leader_epoch = LeaderEpoch(0);
   record.partition_epoch = 0;
   return record;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/metadata/controller/decision.h"
 #include "weir/metadata/image.h"
 #include "weir/protocol/metadata/partition_record.h"
 
@@ -14,9 +15,10 @@ namespace weir::metadata {
 Result<void> check_assignment(const MetadataImage& image, const std::vector<BrokerId>& replicas,
                               std::optional<size_t> replication_factor);
 
-// The first state of a partition: in sync are the replicas whose brokers are alive, the first of them leads.
+// The first state of a partition: in sync are the replicas whose brokers are alive, the first of them
+// with disk space leads.
 // Errors: kInvalidReplicaAssignment (none is alive).
-Result<protocol::PartitionRecord> new_partition(const MetadataImage& image, Uuid topic, PartitionIndex index,
+Result<protocol::PartitionRecord> new_partition(const ControllerContext& context, Uuid topic, PartitionIndex index,
                                                 const std::vector<BrokerId>& replicas);
 
 }  // namespace weir::metadata

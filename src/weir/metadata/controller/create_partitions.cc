@@ -12,7 +12,8 @@ using Growth = protocol::CreatePartitionsRequest::CreatePartitionsTopic;
 Result<std::vector<std::vector<BrokerId>>> replicas_for(const ControllerContext& context, const Growth& wanted, int32_t added,
                                                         size_t factor) {
   if (!wanted.assignments) {
-    return place_replicas(placement_brokers(context.image), added, static_cast<int16_t>(factor), context.random,
+    const std::vector<PlacementBroker> brokers = placement_brokers(context, static_cast<int64_t>(factor));
+    return place_replicas(brokers, added, static_cast<int16_t>(factor), context.random,
  context.image.topic(std::string_view(wanted.name)));
   }
   if (wanted.assignments->size() != static_cast<size_t>(added)) {
@@ -49,7 +50,7 @@ Result<std::vector<MetadataRecord>> grow(const ControllerContext& context, const
   WEIR_TRY(const auto replicas, replicas_for(context, wanted, added, factor));
   std::vector<MetadataRecord> records;
   for (int32_t i = 0; i < added; ++i) {
-    WEIR_TRY(auto partition, new_partition(context.image, topic->id, PartitionIndex(now + i), replicas[static_cast<size_t>(i)]));
+    WEIR_TRY(auto partition, new_partition(context, topic->id, PartitionIndex(now + i), replicas[static_cast<size_t>(i)]));
     records.emplace_back(std::move(partition));
   }
   return records;

@@ -85,7 +85,7 @@ Result<std::vector<std::vector<BrokerId>>> placed_replicas(const ControllerConte
   if (static_cast<size_t>(count) > kRecordsPerChangeMax) {
     return fail(ErrorCode::kPolicyViolation, fmt::format("cannot create {} partitions in one request", count));
   }
-  return place_replicas(placement_brokers(context.image), count, static_cast<int16_t>(factor), context.random);
+  return place_replicas(placement_brokers(context, factor), count, static_cast<int16_t>(factor), context.random);
 }
 
 // The records of one new topic.
@@ -99,7 +99,7 @@ Result<std::vector<MetadataRecord>> records_for(const ControllerContext& context
     records.emplace_back(protocol::ConfigRecord{static_cast<int8_t>(ConfigResourceType::kTopic), wanted.name, name, value});
   }
   for (size_t i = 0; i < replicas->size(); ++i) {
-    WEIR_TRY(auto partition, new_partition(context.image, id, PartitionIndex(static_cast<int32_t>(i)), (*replicas)[i]));
+    WEIR_TRY(auto partition, new_partition(context, id, PartitionIndex(static_cast<int32_t>(i)), (*replicas)[i]));
     records.emplace_back(std::move(partition));
   }
   return records;
@@ -157,7 +157,8 @@ Decision<protocol::CreateTopicsResponse> create_topics(const ControllerContext& 
     TopicResult result;
     result.name = wanted.name;
     result.error_message.reset();
-    const ControllerContext now{pending.after(), context.fixed, context.node, context.random, context.next_offset};
+    const ControllerContext now{pending.after(), context.fixed, context.node, context.random, context.next_offset,
+                                context.wall_ms, context.full};
     Result<std::vector<MetadataRecord>> records = create_one(now, wanted, result);
     if (records && decision.records.size() + records->size() > kRecordsPerChangeMax) {
       records = fail(ErrorCode::kPolicyViolation, "too many topics and partitions in one request");

@@ -21,6 +21,21 @@ std::vector<PlacementBroker> placement_brokers(const MetadataImage& image) {
   return brokers;
 }
 
+std::vector<PlacementBroker> placement_brokers(const ControllerContext& context, int64_t replication_factor) {
+  std::vector<PlacementBroker> brokers = placement_brokers(context.image);
+  if (context.full == nullptr) return brokers;
+  int64_t spare = std::ranges::count(brokers, false, &PlacementBroker::fenced) - replication_factor;
+  std::vector<PlacementBroker> kept;
+  for (PlacementBroker& broker : brokers) {
+    if (spare > 0 && !broker.fenced && context.full->is_full(*context.image.broker(broker.id))) {
+      --spare;
+    } else {
+      kept.push_back(std::move(broker));
+    }
+  }
+  return kept;
+}
+
 Result<std::vector<std::vector<BrokerId>>> place_replicas(const std::vector<PlacementBroker>& brokers, int32_t count,
                                                           int16_t replication_factor, runtime::Random& random,
  const Topic* existing) {

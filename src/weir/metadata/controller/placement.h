@@ -23,6 +23,8 @@ struct PlacementBroker {
 // Every registered broker that may hold new replicas: not those whose directories are all cordoned. One that is
 // shutting down counts as fenced.
 std::vector<PlacementBroker> placement_brokers(const MetadataImage& image);
+// The same without the brokers whose disks are full, as far as `replication_factor` unfenced brokers remain.
+std::vector<PlacementBroker> placement_brokers(const ControllerContext& context, int64_t replication_factor);
 
 // Replicas of `count` partitions, preferred leader first. `existing` is the topic that they are added to, if any.
 // Errors: kInvalidReplicationFactor (not so many brokers, or all fenced).
