@@ -9,6 +9,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not responding"
 
+      - alert: WeirNoActiveController
+        expr: kafka_server_metadataloader_currentcontrollerid == -1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no contact with an active controller: the quorum is lost or unreachable"
+
       - alert: WeirOfflinePartitions
         expr: kafka_server_replicamanager_offlinereplicacount > 0 or kafka_controller_kafkacontroller_offlinepartitionscount > 0
         for: 1m
@@ -56,6 +63,40 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} free disk space for {{ $labels.dir }}"
+
+      - alert: WeirDiskFull
+        expr: weir_disk_full == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} rejects records because {{ $labels.dir }} is full"
+
+      # Other error codes are normal while leaders move, or are caused by clients.
+      - alert: WeirRequestErrors
+        expr: increase(kafka_network_requestmetrics_errors_total{error=~"UNKNOWN_SERVER_ERROR|KAFKA_STORAGE_ERROR"}[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has responded to {{ $labels.request }} with {{ $labels.error }} in the last 10 minutes"
+
+      # The second operand is the lag in partitions that have no replica on the group's coordinator.
+      - alert: WeirConsumerLag
+        expr: |
+          sum by (job, group, topic) (
+            weir_group_lag_records
+            or clamp_min(
+              max by (job, topic, partition) (kafka_log_log_logendoffset)
+                - on (job, topic, partition) group_right () weir_group_remote_offset, 0)
+          ) > 10000
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} is {{ $value | humanize }} records behind in topic {{ $labels.topic }}"
+
+      - alert: WeirViewSkipsRecords
+        expr: increase(weir_view_bad_records_total[10m]) > 0 or increase(weir_view_late_rows_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} on {{ $labels.instance }} has skipped unreadable or late records in the last 10 minutes"
 
       - alert: WeirViewStopped
         expr: weir_view_up == 0

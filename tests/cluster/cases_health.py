@@ -1,0 +1,214 @@
+"""A full disk, a lost quorum and consumers that retention overtakes, and what the operator's tools say about them."""
+
+import json
+import os
+import shutil
+import subprocess
+import time
+import urllib.request
+
+import load
+import pages
+from cases import case
+from harness import Skip, weir_program
+from nodes import COMMAND_LIMIT, WeirCluster
+from secure import SecureCluster
+
+from tools import until
+
+DISK_BYTES = 96 << 20  # its reserve is an eighth
+LEFT_BYTES = 6 << 20
+DAY_MS = 86_400_000
+WARNINGS_MAX = 50
+ACTIVE_CONTROLLERS = "kafka_controller_kafkacontroller_activecontrollercount"
+CONTROLLER_ID = "kafka_server_metadataloader_currentcontrollerid"
+
+
+class SmallDisk(WeirCluster):
+    """The last node has a small file system. Followers never lag long enough to leave the ISR for that reason."""
+
+    options = ("--override", "replica.lag.time.max.ms=3600000", "--override", "offsets.topic.num.partitions=3")
+
+    def __init__(self, folder, is_short):
+        super().__init__(folder, is_short)
+        self.disk = self.nodes[2].data
+        os.makedirs(self.disk, mode=0o700)
+        line = ["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES},mode=700", "tmpfs", self.disk]
+        done = subprocess.run(line, capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise Skip(f"mounting a file system needs root: {done.stderr}")
+
+    def end(self):
+        super().end()
+        subprocess.run(["umount", self.disk], check=True)
+
+
+def attempt(cluster, *words, text=""):
+    """Runs a weir command that may fail."""
+    line = [weir_program(), *map(str, words), *cluster.way()]
+    return subprocess.run(line, input=text, capture_output=True, text=True, timeout=COMMAND_LIMIT, check=False)
+
+
+def problems(cluster):
+    """The doctor's warnings and errors, without those about the machine that runs the test."""
+    findings = [json.loads(line) for line in attempt(cluster, "doctor", "--json").stdout.splitlines()]
+    assert findings, "weir doctor printed nothing"
+    lines = [f"{one['severity']} {one['about']}: {one['what']}" for one in findings if one["severity"] != "ok"]
+    return [line for line in lines if "(pid " not in line and not line.endswith(" %)")]
+
+
+def finds(cluster, *parts):
+    return any(all(part in line for part in parts) for line in problems(cluster))
+
+
+def metrics(node):
+    with urllib.request.urlopen(f"http://{node.host}:{node.port + pages.PORT}/metrics", timeout=COMMAND_LIMIT) as response:
+        return dict(line.rsplit(" ", 1) for line in response.read().decode().splitlines() if not line.startswith("#"))
+
+
+def await_three(cluster):
+    until("three voters", lambda: len(cluster.picture()["voters"]) == 3)
+    until("three nodes serve", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False] * 3)
+
+
+def broker_of(cluster, node):
+    return next(broker for broker in cluster.picture()["brokers"] if broker["id"] == node.id)
+
+
+@case(made=SmallDisk)
+def one_of_three_disks_is_full(cluster, _is_short):
+    """A node with a full disk leads nothing and delays no write, and it catches up when there is space."""
+    cluster.start()
+    await_three(cluster)
+    writing = load.begin_writing(cluster, 3)
+    cluster.weir("consume", "numbers", "--group", "readers", "--max", 1)
+    cluster.weir("cluster", "wait")
+    node = cluster.nodes[2]
+    cluster.weir("cluster", "balance", "--yes")
+    until("the node leads partitions", lambda: broker_of(cluster, node)["leads"] > 0)
+    log = os.path.join(node.folder, "log")
+    logged = os.path.getsize(log)
+
+    ballast = os.path.join(cluster.disk, "ballast")
+    with open(ballast, "wb") as file:
+        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(cluster.disk).free - LEFT_BYTES)
+    until("the node leads nothing", lambda: broker_of(cluster, node)["leads"] == 0)
+    writing.await_progress()
+    cluster.weir("consume", "numbers", "--group", "readers", "--max", 1)
+    load.make_topic(cluster.bootstrap(), "later", 3)
+    cluster.weir("cluster", "balance", "--yes")
+    load.write(cluster.bootstrap(), "later", 10, 3)
+    cluster.weir("topic", "delete-records", "later", "--before", "end")
+    described = broker_of(cluster, node)
+    assert described["leads"] == 0 and described["log_dirs"][0]["full"], described
+    assert [value for name, value in metrics(node).items() if name.startswith("weir_disk_full")] == ["1"]
+    assert finds(cluster, f"error broker {node.id}", "writes are rejected"), problems(cluster)
+    with open(log, encoding="utf-8") as file:
+        file.seek(logged)
+        warnings = [line for line in file if "WARN" in line or "ERROR" in line]
+    assert 0 < len(warnings) < WARNINGS_MAX, warnings[:WARNINGS_MAX]
+
+    os.remove(ballast)
+    cluster.weir("cluster", "wait")
+    cluster.weir("cluster", "balance", "--yes")
+    until("the node leads again", lambda: broker_of(cluster, node)["leads"] > 0)
+    writing.await_progress()
+    writing.finish()
+
+
+def lose_quorum(cluster, keeps_controller):
+    cluster.start()
+    await_three(cluster)
+    cluster.weir("topic", "create", "orders", "--partitions", 3)
+    until("the doctor finds no problem", lambda: not problems(cluster))
+    controller = cluster.picture()["controller"]
+    leader = next(node for node in cluster.nodes if node.id == controller)
+    first, other = (node for node in cluster.nodes if node is not leader)
+    survivor, second = (leader, other) if keeps_controller else (other, leader)
+
+    cluster.kill(first)
+    until("the doctor misses a voter", finds, cluster, f"node {first.id}", "cannot survive another failure")
+    cluster.kill(second)
+    until("the metrics show no controller", lambda: metrics(survivor)[CONTROLLER_ID] == "-1")
+    found = metrics(survivor)
+    assert found[ACTIVE_CONTROLLERS] == "0" and "kafka_controller_kafkacontroller_offlinepartitionscount" not in found
+    return survivor, first
+
+
+@case(made=WeirCluster)
+def lost_quorum_is_reported(cluster, _is_short):
+    """Metrics and the doctor report a quorum without margin, and its loss on the former controller."""
+    lose_quorum(cluster, keeps_controller=True)
+    done = attempt(cluster, "doctor", "--all")
+    assert done.returncode == 1 and done.stdout.startswith("error    cluster: no active controller"), done
+    assert "have a leader" not in done.stdout, done.stdout
+
+
+@case(made=WeirCluster, smoke=False)
+def lost_quorum_is_reported_by_a_follower(cluster, _is_short):
+    """A surviving follower does not name the dead controller, and `weir cluster` fails until the quorum returns."""
+    survivor, stopped = lose_quorum(cluster, keeps_controller=False)
+    done = attempt(cluster, "cluster", "--json")
+    picture = json.loads(done.stdout)
+    assert done.returncode == 1 and not picture["quorum"] and "no active controller" in done.stderr, done
+    assert [broker["id"] for broker in picture["brokers"] if broker["reachable"]] == [survivor.id], picture
+    cluster.start(stopped)
+    until("the quorum returns", lambda: attempt(cluster, "cluster").returncode == 0)
+    until("the metrics show a controller", lambda: metrics(survivor)[CONTROLLER_ID] != "-1")
+
+
+@case(made=SecureCluster, smoke=False)
+def default_secure_cluster_has_no_warning(cluster, _is_short):
+    """The doctor finds nothing wrong with three secure nodes, whatever the replication factor of a topic."""
+    cluster.begin()
+    await_three(cluster)
+    cluster.weir("topic", "create", "default")
+    for replicas in (1, 2):
+        cluster.weir("topic", "create", f"with{replicas}", "--replicas", replicas)
+    cluster.weir("cluster", "wait")
+    assert not problems(cluster), problems(cluster)
+
+
+@case(made=WeirCluster, smoke=False)
+def retention_overtakes_consumers(cluster, _is_short):
+    """The doctor names a group and a view whose unread records are near a retention limit, and then deleted."""
+    node = cluster.nodes[0]
+    cluster.start(node)
+
+    def produce(count, age_ms):
+        record = json.dumps({"value": '{"n":1}', "timestamp": int(time.time() * 1000) - age_ms})
+        done = attempt(cluster, "produce", "clicks", "--input", "json", text=f"{record}\n" * count)
+        assert done.returncode == 0, done
+
+    def sql(statement):
+        status, response = pages.ask(node, None, "POST", "/sql", statement)
+        assert status == 200, response
+
+    def view_offsets():
+        objects = pages.ask(node, None, "GET", "/views")[1]["objects"]
+        return [row["offset"] for one in objects for row in one.get("offsets", ())]
+
+    def warns_both(*parts):
+        lines = [line for line in problems(cluster) if all(part in line for part in parts)]
+        return sorted(line.split(":")[0] for line in lines) == ["warning group readers", "warning materialized view total"]
+
+    cluster.weir("topic", "create", "clicks", "--partitions", 1)
+    produce(5, 0)
+    cluster.weir("consume", "clicks", "--group", "readers", "--max", 5)
+    sql("CREATE SOURCE clicks (n integer) WITH (topic = 'clicks'); CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM clicks")
+    until("the view has read the topic", lambda: view_offsets() == [5])
+    sql("ALTER MATERIALIZED VIEW total PAUSE")
+    cluster.weir("topic", "delete-records", "clicks", "--before", 5)
+    produce(100, 6 * DAY_MS)
+    until("the time limit is near", warns_both, "100 records older than 80% of retention.ms")
+    cluster.weir("config", "set", "topic", "clicks", "retention.ms=-1")
+    assert not finds(cluster, "retention"), problems(cluster)
+    cluster.weir("topic", "delete-records", "clicks", "--before", 45)
+    assert warns_both("has deleted 40 records of topic clicks"), problems(cluster)
+
+    done = attempt(cluster, "consume", "clicks", "--until", 20)
+    assert (done.returncode, done.stdout) == (0, "") and "is not after the log start offset 45" in done.stderr, done
+
+    cluster.weir("consume", "clicks", "--group", "slow", "--max", 1)
+    cluster.weir("config", "set", "topic", "clicks", "retention.bytes=100")
+    assert finds(cluster, "group slow", "retention.bytes=100"), problems(cluster)

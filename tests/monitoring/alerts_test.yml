@@ -1,0 +1,31 @@
+# Unit tests of the alerting rules, for `promtool test rules`. Each has series that must fire and series that must not.
+rule_files: [../../packaging/monitoring/alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'kafka_server_metadataloader_currentcontrollerid{instance="lost"}', values: "-1x20"}
+      - {series: 'kafka_server_metadataloader_currentcontrollerid{instance="electing"}', values: "1x19 -1"}
+      - {series: 'weir_disk_full{instance="full"}', values: "1x20"}
+      - {series: 'weir_disk_full{instance="fine"}', values: "0x20"}
+      - {series: 'kafka_network_requestmetrics_errors_total{error="UNKNOWN_SERVER_ERROR"}', values: "0x15 1x5"}
+      - {series: 'kafka_network_requestmetrics_errors_total{error="NOT_LEADER_OR_FOLLOWER"}', values: "0+9x20"}
+      - {series: 'weir_view_bad_records_total{name="skips"}', values: "0+1x20"}
+      - {series: 'weir_view_bad_records_total{name="skipped_once"}', values: "7x20"}
+      - {series: 'weir_view_late_rows_total{name="late"}', values: "0+1x20"}
+      # Only the sum of its local and remote lag puts the group "slow" above the threshold.
+      - {series: 'weir_group_lag_records{group="slow",topic="t"}', values: "6000x20"}
+      - {series: 'weir_group_remote_offset{group="slow",topic="t",partition="1"}', values: "44000x20"}
+      - {series: 'weir_group_lag_records{group="fast",topic="t"}', values: "6000x20"}
+      - {series: 'weir_group_remote_offset{group="fast",topic="t",partition="1"}', values: "49990x20"}
+      - {series: 'kafka_log_log_logendoffset{instance="a",topic="t",partition="1"}', values: "50000x20"}
+      - {series: 'kafka_log_log_logendoffset{instance="b",topic="t",partition="1"}', values: "49999x20"}
+    promql_expr_test:
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="WeirNoActiveController",instance="lost"}', value: 1}
+          - {labels: '{alertname="WeirDiskFull",instance="full"}', value: 1}
+          - {labels: '{alertname="WeirRequestErrors",error="UNKNOWN_SERVER_ERROR"}', value: 1}
+          - {labels: '{alertname="WeirViewSkipsRecords",name="skips"}', value: 1}
+          - {labels: '{alertname="WeirViewSkipsRecords",name="late"}', value: 1}
+          - {labels: '{alertname="WeirConsumerLag",group="slow",topic="t"}', value: 1}
