@@ -21,7 +21,17 @@ ALREADY_TOLD |= dict.fromkeys(
     + ("ssl.key.password", "ssl.keystore.certificate.chain", "ssl.keystore.key", "ssl.keystore.location")
     + ("ssl.keystore.password", "ssl.keystore.type", "ssl.truststore.certificates", "ssl.truststore.location")
     + ("ssl.truststore.password", "ssl.truststore.type"),
-    "files of certificates are taken up by themselves when they change; which files they are is read at the start",
+    "TLS options are dynamic only with a listener prefix",
+)
+ALREADY_TOLD |= dict.fromkeys(
+    ("config.providers", "max.connections.per.ip.overrides", "sasl.enabled.mechanisms", "sasl.jaas.config")
+    + ("sasl.kerberos.kinit.cmd", "sasl.kerberos.min.time.before.relogin", "sasl.kerberos.principal.to.local.rules")
+    + ("sasl.kerberos.service.name", "sasl.kerberos.ticket.renew.jitter", "sasl.kerberos.ticket.renew.window.factor")
+    + ("sasl.login.refresh.buffer.seconds", "sasl.login.refresh.min.period.seconds", "sasl.login.refresh.window.factor")
+    + ("sasl.login.refresh.window.jitter", "sasl.mechanism.inter.broker.protocol", "ssl.engine.factory.class")
+    + ("ssl.keymanager.algorithm", "ssl.protocol", "ssl.provider", "ssl.secure.random.implementation")
+    + ("ssl.trustmanager.algorithm",),
+    "a security option that Weir would not apply is rejected",
 )
 
 
