@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include <curl/curl.h>
+#include <unistd.h>
 
 #include "weir/alert/domain_name.h"
 #include "weir/alert/outbound_socket.h"
@@ -14,6 +15,15 @@
 
 namespace weir::alert {
 namespace {
+
+// The packages bundle Debian's libcurl, which knows only the first of these. Returns null if none exists.
+const char* system_ca_file() {
+  for (const char* const path :
+       {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/ssl/ca-bundle.pem"}) {
+    if (::access(path, R_OK) == 0) return path;
+  }
+  return nullptr;
+}
 
 constexpr size_t kReplyBytesMax = 300;
 // The number of progress callbacks allowed after a mail was accepted. libcurl waits for the reply to QUIT, and calls the callback
@@ -107,7 +117,8 @@ void Transfer::State::set_up() {
   set(CURLOPT_CONNECTTIMEOUT_MS, milliseconds(std::min(request.timeout, kConnectTimeMax)));
   set(CURLOPT_FORBID_REUSE, 1L);
   set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
-  if (!request.ca_file.empty()) set(CURLOPT_CAINFO, request.ca_file.c_str());
+  const char* const ca_file = request.ca_file.empty() ? system_ca_file() : request.ca_file.c_str();
+  if (ca_file != nullptr) set(CURLOPT_CAINFO, ca_file);
   set(CURLOPT_OPENSOCKETFUNCTION, &State::open_socket);
   set(CURLOPT_OPENSOCKETDATA, this);
   set(CURLOPT_HEADERFUNCTION, &State::on_header);
