@@ -1,4 +1,5 @@
-# A single node for clients on the host (localhost:9092) and in other containers (weir:9094). Web console: http://localhost:8080/
+# A single node for clients on the host (localhost:9092) and in other containers (weir:9094).
+# SQL: psql -h localhost -p 5433. Web console: http://localhost:8080/
 #
 #   ./dev package && docker compose -f packaging/container/compose.yml up
 services:
@@ -13,6 +14,7 @@ services:
       WEIR_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT
     ports:  # loopback only, because these listeners do not require authentication
       - 127.0.0.1:9092:9092
+      - 127.0.0.1:5433:5433
       - 127.0.0.1:8080:8080
     volumes:
       - data:/var/lib/weir
