@@ -56,6 +56,18 @@ def config_which_change_while_running(t):
 
 
 @case()
+def config_client_metrics_defaults_and_errors(t):
+    """A subscription that does not exist has the defaults, and each kind of invalid value has its error code."""
+    name = t.topic_name("s")
+    _, configs = describe(t, 16, name, IncludeSynonyms=True)
+    assert {key: entry["Value"] for key, entry in configs.items()} == {"interval.ms": "300000", "match": "", "metrics": ""}
+    t.note("rows", {key: (one["ConfigSource"], one["ConfigType"], one["Synonyms"]) for key, one in sorted(configs.items())})
+    for change in ("interval.ms=soon", "interval.ms=99", "interval=100", "metrics=a,,b", "metrics=a,a", "match=a=b", "match=x"):
+        key, value = change.split("=", 1)
+        t.note(change, alter(t, 16, name, (SET, key, value), validate=True)["ErrorCode"])
+
+
+@case()
 def config_lists_and_groups(t):
     """SUBTRACT of what no list may hold changes nothing and is no error; options of groups name the broker's they stand on."""
     name = t.topic()
