@@ -119,6 +119,19 @@ def internal_topics_wait_for_their_replicas(cluster: WeirCluster, _: bool) -> No
     expect_internal_topics(first, 2)
 
 
+@case(made=WeirCluster, smoke=False)
+def auto_creation_uses_the_brokers_settings(cluster: WeirCluster, _: bool) -> None:
+    """An automatically created topic gets the defaults of the broker that was asked; an overridden minimum ISR is logged."""
+    start(cluster, 1)
+    cluster.options = overrides("num.partitions=3", "default.replication.factor=1", "min.insync.replicas=3")
+    start(cluster, 3)
+    second = cluster.nodes[1]
+    call(second, "Metadata", 8, {"Topics": [{"Name": "auto"}], "AllowAutoTopicCreation": True})
+    eventually(lambda: replicas(second, "auto"), "no topic")
+    assert [len(one) for one in replicas(second, "auto")] == [1, 1, 1]
+    assert "is overridden by the cluster-wide value 2" in log_of(second)
+
+
 class TwoDirectories(WeirCluster):
     """Each node has the log directories data/a and data/b, and the second is cordoned in its configuration."""
 

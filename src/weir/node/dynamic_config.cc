@@ -1,6 +1,7 @@
 #include "weir/node/dynamic_config.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -55,6 +56,19 @@ bool has_same_value(const metadata::ConfigMap& a, const metadata::ConfigMap& b, 
   return first == nullptr || second == nullptr ? first == second : *first == *second;
 }
 
+// The controller sets a cluster-wide value by itself when it enables eligible leader replicas, and that overrides every file.
+void warn_of_lower_min_insync(const Logger& log, const metadata::StaticConfig& fixed, const metadata::ConfigMap& before,
+                              const metadata::ConfigMap& after) {
+  const std::string key = "min.insync.replicas";
+  const std::string* const dynamic = after.find(key);
+  const auto configured = fixed.find(key);
+  if (dynamic == nullptr || configured == fixed.end() || has_same_value(before, after, key)) return;
+  const auto number = [](const std::string& text) { return std::strtoll(text.c_str(), nullptr, 10); };
+  if (number(*dynamic) >= number(configured->second)) return;
+  log.warning("{} = {} in this node's configuration is overridden by the cluster-wide value {}; raise that value to apply it",
+              key, configured->second, *dynamic);
+}
+
 }  // namespace
 
 DynamicConfig::DynamicConfig(NodeContext& context, metadata::MetadataService& metadata, storage::LogManager& logs,
@@ -68,7 +82,11 @@ DynamicConfig::DynamicConfig(NodeContext& context, metadata::MetadataService& me
 
 Task<void> DynamicConfig::on_metadata(const metadata::MetadataDelta& /*delta*/, metadata::ImageRef image) {
   const metadata::ConfigMap& cluster_wide = image->config({metadata::ConfigResourceType::kBroker, ""});
-  if (cluster_wide != cluster_wide_) warn_of_ignored_keys(std::exchange(cluster_wide_, cluster_wide), cluster_wide, true);
+  if (cluster_wide != cluster_wide_) {
+    warn_of_ignored_keys(cluster_wide_, cluster_wide, true);
+    warn_of_lower_min_insync(environment_.log, context_.options.static_config, cluster_wide_, cluster_wide);
+    cluster_wide_ = cluster_wide;
+  }
   const metadata::ConfigMap& own =
       image->config({metadata::ConfigResourceType::kBroker, fmt::format("{}", context_.options.server.node_id)});
   const int16_t version = image->feature_level("metadata.version");

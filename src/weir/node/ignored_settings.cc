@@ -68,6 +68,10 @@ void warn_of_ignored_settings(const Settings& settings, const NodeOptions& optio
     warn(kProtocol, fmt::format("brokers connect to each other through listener {}; choose it with inter.broker.listener.name",
                                 options.to_brokers.listener));
   }
+  for (const std::string_view name : {"delete.topic.enable", "unclean.leader.election.enable"}) {
+    if (is_broker_only(settings) && number_of(settings, name) != number_of(Settings(), name))
+      warn(name, "only controllers apply it; set it on them");
+  }
   if (number_of(settings, "log.cleaner.threads") == 0)
     warn("log.cleaner.threads", "the cleaner runs; stop it with log.cleaner.enable=false");
 }

@@ -72,6 +72,9 @@ TEST(IgnoredSettings, applies_the_overrides_of_a_listener) {
   EXPECT_EQ(chosen.options.server.listeners.at(0).bearer_rules->clock_skew, 5s);
   EXPECT_THAT(audited_file(base + "listener.name.sasl_ssl.plain.connections.max.reauth.ms=5\n").warnings,
               testing::Contains(testing::HasSubstr("does not enable PLAIN")));
+  EXPECT_THAT(
+      audited_file("process.roles=broker\ncontroller.quorum.bootstrap.servers=c:9093\ndelete.topic.enable=false\n").warnings,
+      testing::Contains(testing::HasSubstr("only controllers apply it")));
   EXPECT_THAT(audited_file("security.inter.broker.protocol=SSL\n").warnings,
               testing::Contains(testing::HasSubstr("through listener PLAINTEXT")));
 }

@@ -126,6 +126,11 @@ Result<void> check_new_value(const ControllerContext& context, const ConfigResou
   }
   const Result<ConfigValue> parsed = parse_value(*option, value);
   if (!parsed) return fail(code_of_bad_value(resource), parsed.error().message());
+  if (key == "unclean.leader.election.enable" && resource.type == ConfigResourceType::kBroker && !resource.name.empty() &&
+      context.image.brokers.size() > 1) {
+    return invalid_request(fmt::format("{} would apply only while node {} is the active controller; set it cluster-wide or on topics",
+                                       key, resource.name));
+  }
   if (key == "log.cleaner.threads" && std::get<int64_t>(*parsed) == 0)
     return invalid_request("invalid value 0 for log.cleaner.threads: a running cleaner cannot be stopped; use 1 or more");
   if (resource.type == ConfigResourceType::kGroup) return check_group_bounds(context, key, *parsed);

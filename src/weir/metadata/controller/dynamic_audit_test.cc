@@ -161,6 +161,15 @@ TEST(DynamicAudit, deletes_a_key_that_cannot_be_set) {
   EXPECT_TRUE(cluster.image->config(broker).empty());
 }
 
+// Property: in a cluster, unclean elections cannot be configured for one broker. Fails if the setting is accepted although it
+// stops applying when another controller becomes active.
+TEST(DynamicAudit, unclean_elections_are_not_set_per_broker) {
+  Cluster cluster(2);
+  constexpr std::string_view kKey = "unclean.leader.election.enable";
+  EXPECT_EQ(audit_change(cluster, {ConfigResourceType::kBroker, "2"}, kKey, "false"), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(audit_change(cluster, {ConfigResourceType::kBroker, ""}, kKey, "false"), ErrorCode::kNone);
+}
+
 // Property: cordoning needs the metadata version that records it. Fails if the option is stored and the broker still gets
 // replicas.
 TEST(DynamicAudit, cordoning_needs_its_metadata_version) {

@@ -6,6 +6,7 @@
 //   __consumer_offsets is made, by the coordinator.
 //   A group leader that is computing an assignment gets the new topic's partitions instead (decision 30).
 //   Fenced brokers are left out; a leader that this listener cannot show: LISTENER_NOT_FOUND (6+), LEADER_NOT_AVAILABLE.
+#include <algorithm>
 #include <set>
 
 #include "weir/base/internal_topics.h"
@@ -73,8 +74,10 @@ Task<ErrorCode> create_automatically(HandlerContext& context, std::string name) 
   protocol::CreateTopicsRequest create;
   auto& topic = create.topics.emplace_back();
   topic.name = std::move(name);
-  topic.num_partitions = -1;
-  topic.replication_factor = -1;
+  // As in Kafka, this broker's settings take precedence over the controller's.
+  topic.num_partitions = static_cast<int32_t>(metadata::broker_number_set(context.config(), "num.partitions").value_or(-1));
+  const int64_t factor = metadata::broker_number_set(context.config(), "default.replication.factor").value_or(-1);
+  topic.replication_factor = static_cast<int16_t>(std::clamp<int64_t>(factor, INT16_MIN, INT16_MAX));
   const auto error_of = [](const protocol::CreateTopicsResponse& made) {
     return made.topics.empty() ? ErrorCode::kNone : made.topics[0].error_code;
   };
