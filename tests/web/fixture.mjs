@@ -129,6 +129,14 @@ export const until = (page, holds, what, ...args) => {
   });
 };
 
+export const log_in = async (page, user, password) => {
+  await until(page, () => document.activeElement?.autocomplete === 'username', 'the page asks for the user');
+  await page.keyboard.type(user);
+  await page.keyboard.press('Tab');
+  await page.keyboard.type(password);
+  await page.keyboard.press('Enter');
+};
+
 export const text = (page, selector) => page.$eval(selector, (element) => element.innerText);
 export const texts = (page, selector) => page.$$eval(selector, (elements) => elements.map((element) => element.innerText));
 // Parses a displayed number such as "12,480".

@@ -6,18 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { Fixture, free_port, launch, text, texts, until } from './fixture.mjs';
+import { Fixture, free_port, launch, log_in, text, texts, until } from './fixture.mjs';
 
 const program = process.env.WEIR_WEB_PROGRAM;
 const kHost = 'weir.test';
-
-const log_in = async (page, user, password) => {
-  await until(page, () => document.activeElement?.autocomplete === 'username', 'the page asks for the user');
-  await page.keyboard.type(user);
-  await page.keyboard.press('Tab');
-  await page.keyboard.type(password);
-  await page.keyboard.press('Enter');
-};
 
 describe('login', { skip: program ? false : 'weir is not built' }, () => {
   const home = mkdtempSync(join(tmpdir(), 'weir-login-'));

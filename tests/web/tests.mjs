@@ -6,6 +6,7 @@ import './sql.mjs';
 import './facts.mjs';
 import './access.mjs';
 import './login.mjs';
+import './proxy.mjs';
 import './links.mjs';
 import './faults.mjs';
 
