@@ -6,10 +6,15 @@ import time
 import uuid
 
 import wire
-from cases_groups import coordinator_ready
+from cases_groups import commit, coordinator_ready
 from harness import case
 
 GROUP_CONFIG = 32
+UNKNOWN_TOPIC_OR_PARTITION = 3
+INVALID_GROUP_ID = 24
+GROUP_ID_NOT_FOUND = 69
+UNKNOWN_TOPIC_ID = 100
+INVALID_RECORD_STATE = 121
 
 
 def begin_early(t, group, **settings):
@@ -218,6 +223,67 @@ def behaviour_79_share_sessions_and_verdicts(t):
     t.note("the rest goes to the other", another.take())
     t.note("closed", one.fetch(session=one.session)["ErrorCode"])
     t.note("leave", (one.heartbeat(epoch=-1)["MemberEpoch"], one.heartbeat(epoch=one.epoch)["ErrorCode"]))
+
+
+@case(limit=60)
+def behaviour_79_share_batch_size_renewal_and_deleted_topic(t):
+    """batch_size splits acquired ranges; a disabled RENEW and requests for a deleted topic have their own errors."""
+    name, group = t.topic(), t.topic_name("g")
+    begin_early(t, group, share_renew_acknowledge_enable="false")
+    for first, end in (0, 1), (1, 2), (2, 7), (7, 8):
+        produce_numbers(t, name, first, end)
+    one = Member(t, group, name)
+    one.join()
+    assert one.take(BatchSize=2) == [(0, 1, 1), (2, 6, 1), (7, 7, 1)]
+    assert one.acknowledge(0, 1, [4], renew=True) == INVALID_RECORD_STATE
+    assert one.acknowledge(0, 1, [1]) == 0
+    assert t.call("DeleteTopics", 5, {"TopicNames": [name], "TimeoutMs": 10000})["Responses"][0]["ErrorCode"] == 0
+    t.until(
+        lambda: t.call("Metadata", 12, {"Topics": [{"Name": name}], "AllowAutoTopicCreation": False})["Topics"][0]["ErrorCode"]
+    )
+    assert one.acknowledge(2, 6, [1]) == UNKNOWN_TOPIC_ID
+    answer = one.fetch([{"FirstOffset": 7, "LastOffset": 7, "AcknowledgeTypes": [1]}])
+    rows = [(row["ErrorCode"], row["AcknowledgeErrorCode"]) for topic in answer["Responses"] for row in topic["Partitions"]]
+    t.note("fetch", (answer["ErrorCode"], rows), differs="Kafka fails the whole request with UNKNOWN_SERVER_ERROR")
+    assert t.is_kafka or rows == [(UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_ID)], answer
+
+
+@case(limit=60)
+def behaviour_91_offsets_of_a_new_share_group(t):
+    """A share group that does not exist has no offsets to describe or delete; setting one creates the group."""
+    name, unread, group = t.topic(), t.topic("unread"), t.topic_name("g")
+    coordinator_ready(t, group)
+    produce_numbers(t, name, 0, 4)
+    produce_numbers(t, name, 4, 10)
+
+    def describe(*names):
+        topics = [{"TopicName": one, "Partitions": [0]} for one in names] or None
+        answer = t.call("DescribeShareGroupOffsets", 1, {"Groups": [{"GroupId": group, "Topics": topics}]})["Groups"][0]
+        assert answer["ErrorCode"] == 0, answer
+        return [(row["ErrorCode"], row["StartOffset"], row["Lag"]) for one in answer["Topics"] for row in one["Partitions"]]
+
+    def alter(group_id):
+        topics = [{"TopicName": name, "Partitions": [{"PartitionIndex": 0, "StartOffset": 4}]}]
+        return t.call("AlterShareGroupOffsets", 0, {"GroupId": group_id, "Topics": topics})["ErrorCode"]
+
+    def delete(topic):
+        answer = t.call("DeleteShareGroupOffsets", 0, {"GroupId": group, "Topics": [{"TopicName": topic}]})
+        return answer["ErrorCode"] or answer["Responses"][0]["ErrorCode"]
+
+    assert describe() == []
+    assert describe(name, t.topic_name("missing")) == [(0, -1, -1)] * 2
+    assert delete(name) == GROUP_ID_NOT_FOUND
+    assert alter("") == INVALID_GROUP_ID
+    classic = t.topic_name("classic")
+    coordinator_ready(t, classic)
+    assert commit(t, classic, name, 1) == 0
+    assert alter(classic) == GROUP_ID_NOT_FOUND
+    assert alter(group) == 0
+    assert describe() == [(0, 4, 6)]
+    assert delete(unread) == UNKNOWN_TOPIC_OR_PARTITION
+    one = Member(t, group, name)
+    one.join()
+    assert one.take() == [(4, 9, 1)]
 
 
 def opened(t, first):

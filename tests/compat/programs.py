@@ -89,6 +89,9 @@ class Clients:
     def make_sarama(self):
         return self.make_go("sarama")
 
+    def make_kafkago(self):
+        return self.make_go("kafkago")
+
     def make_rust(self, folder="rust"):
         """rust-rdkafka, with the librdkafka that it brings along; or the program in another folder."""
         if not shutil.which("cargo"):
