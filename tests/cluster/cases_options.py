@@ -60,7 +60,7 @@ def replicas(node: Node, topic: str) -> list[list[int]]:
 
 def create(node: Node, topic: str, partitions: int, factor: int) -> int:
     wanted = {"Name": topic, "NumPartitions": partitions, "ReplicationFactor": factor}
-    code: int = call(node, "CreateTopics", 5, {"Topics": [wanted], "timeoutMs": 30000})["Topics"][0]["ErrorCode"]
+    code: int = call(node, "CreateTopics", 5, {"Topics": [wanted], "TimeoutMs": 30000})["Topics"][0]["ErrorCode"]
     if code == 0:
         eventually(lambda: replicas(node, topic), f"{topic} did not appear")
     return code
