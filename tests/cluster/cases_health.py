@@ -181,8 +181,8 @@ def retention_overtakes_consumers(cluster, _is_short):
         assert done.returncode == 0, done
 
     def sql(statement):
-        status, response = pages.ask(node, None, "POST", "/sql", statement)
-        assert status == 200, response
+        url = f"http://{node.host}:{node.port + pages.PORT}/sql"
+        urllib.request.urlopen(url, statement.encode(), timeout=COMMAND_LIMIT).close()
 
     def view_offsets():
         objects = pages.ask(node, None, "GET", "/views")[1]["objects"]

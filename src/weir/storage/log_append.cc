@@ -13,6 +13,10 @@ namespace {
 
 constexpr size_t kQueuedBatchesMax = 1 << 20;  // per log; the server's request limits apply much earlier
 
+Error reserve_reached_error(const LogDirectory& directory) {
+  return {ErrorCode::kKafkaStorageError, fmt::format("log directory {} is nearly full", directory.path())};
+}
+
 }  // namespace
 
 std::unique_ptr<Bytes> Log::Core::roll(Offset base, TimestampMs now) {
@@ -38,7 +42,7 @@ Result<void> Log::Core::check_appendable() const {
 Result<void> Log::Core::reserve_space(size_t bytes) {
   LogDirectory& directory = context_.services.directory;
   if (directory.take_room(bytes)) return {};
-  return fail(ErrorCode::kKafkaStorageError, fmt::format("log directory {} is nearly full", directory.path()));
+  return fail(reserve_reached_error(directory));
 }
 
 // Cannot fail: the caller has run all checks.
@@ -86,7 +90,13 @@ Result<AppendResult> Log::Core::append(SharedBytes batch, const AppendInfo& info
       if (marker) WEIR_CHECK(producers_.check_marker(header, marker->marker, info.transaction_version));
     } else if (from_client) {
       const TransactionGuard guard = context_.options.planted_guard_ignored ? TransactionGuard::kUnchecked : info.guard;
-      WEIR_TRY(const std::optional<RememberedBatch> repeated, producers_.check(header, guard));
+      Result<std::optional<RememberedBatch>> checked = producers_.check(header, guard);
+      // The batches behind one that a full disk has rejected get the same error. On a sequence error, librdkafka bumps its epoch
+      // and sends the unacknowledged batches of all partitions again, which duplicates them.
+      const LogDirectory& directory = context_.services.directory;
+      if (!checked && checked.error().code() == ErrorCode::kOutOfOrderSequenceNumber && directory.is_full())
+        return fail(reserve_reached_error(directory));
+      WEIR_TRY(const std::optional<RememberedBatch> repeated, std::move(checked));
       if (repeated) return AppendResult{repeated->first_offset(), repeated->last_offset, repeated->timestamp, true};
     } else {
       WEIR_CHECK(producers_.check_positions(header, info.guard));

@@ -204,6 +204,8 @@ TEST(LogSpace, what_is_not_appended_takes_no_room) {
     }
     EXPECT_TRUE((*log)->append(numbered(1, 1'000), client()));
     EXPECT_EQ((*log)->append(numbered(2, 1'000), client()).error().code(), ErrorCode::kKafkaStorageError);
+    EXPECT_EQ((*log)->append(numbered(3, 10), client()).error().code(), ErrorCode::kKafkaStorageError)
+        << "a sequence error for a batch behind the rejected one makes librdkafka duplicate records";
     const auto repeated = (*log)->append(numbered(1, 1'000), client());
     EXPECT_TRUE(repeated && repeated->duplicate);
     EXPECT_TRUE(co_await (*log)->close());
