@@ -184,22 +184,6 @@ TEST(Config, doors_ask_as_kafkas_do) {
   EXPECT_FALSE(good(input_of("")).options.doors.asks);
 }
 
-// Property: the proxy options are applied or rejected, and risky combinations get a warning. Fails if a mistyped address or a
-// base path that hides the node's own paths is accepted.
-TEST(Config, reverse_proxy) {
-  const std::string secure = "listeners=SASL_SSL://10.0.0.1:9092\nweir.http.public.url=https://tools.example/weir\n";
-  const Configuration proxied =
-      good(input_of(secure + "weir.http.listener=http://10.0.0.1:8080\nweir.http.trusted.proxies=10.1.0.0/16, ::1\n"));
-  EXPECT_EQ(proxied.options.http->proxy.url->path, "/weir");
-  EXPECT_EQ(proxied.options.http->proxy.trusted.size(), 2u);
-  EXPECT_THAT(proxied.warnings, testing::Not(Contains(HasSubstr("without TLS"))));
-  EXPECT_THAT(good(input_of(secure)).warnings, Contains(HasSubstr("set weir.http.trusted.proxies")));
-  EXPECT_THAT(good(input_of("weir.http.public.url=http://a\n")).warnings, Contains(HasSubstr("does not require authentication")));
-  EXPECT_THAT(bad(input_of("weir.http.public.url=http://a/sql\n")), ElementsAre(HasSubstr("one of the node's own paths")));
-  EXPECT_THAT(bad(input_of("weir.http.public.url=/weir\n")), ElementsAre(HasSubstr("expected http[s]://")));
-  EXPECT_THAT(bad(input_of("weir.http.trusted.proxies=10.0.0.0/33\n")), ElementsAre(HasSubstr("CIDR range")));
-}
-
 // Property: a node that must keep each change for the audit log, and has none, does not start. Fails when it starts and keeps nothing.
 TEST(Config, audit_needs_logins) {
   EXPECT_THAT(bad(input_of("weir.audit.required=true\n")), ElementsAre(HasSubstr("requires a listener that authenticates clients")));

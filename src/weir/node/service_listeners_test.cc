@@ -1,0 +1,47 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "weir/node/config.h"
+
+namespace weir::node {
+namespace {
+
+std::expected<Configuration, Problems> configure_services(std::string properties) {
+  ConfigInput input;
+  input.file = ConfigFile{"server.properties", std::move(properties)};
+  input.default_data_dir = "/data";
+  input.working_dir = "/";
+  input.host_name = "box";
+  return configure(input);
+}
+
+// Property: the proxy options are applied, and risky combinations get a warning. Fails if a node is published without
+// authentication or client addresses in silence, or a plain listener behind a trusted proxy is reported as unusable.
+TEST(ServiceListeners, proxy_options_are_applied) {
+  const auto warns = [](const char* text) { return testing::Contains(testing::HasSubstr(text)); };
+  const std::string secure = "listeners=SASL_SSL://10.0.0.1:9092\nweir.http.public.url=https://tools.example/weir\n";
+  const Configuration proxied =
+      configure_services(secure + "weir.http.listener=http://10.0.0.1:8080\nweir.http.trusted.proxies=10.1.0.0/16, ::1\n")
+          .value();
+  const http::ProxyOptions proxy = proxied.options.http.value_or(HttpOptions()).proxy;
+  EXPECT_EQ(proxy.url.value_or(http::PublicUrl()).path, "/weir");
+  EXPECT_EQ(proxy.trusted.size(), 2u);
+  EXPECT_THAT(proxied.warnings, testing::Not(warns("without TLS")));
+  EXPECT_THAT(configure_services(secure).value().warnings, warns("set weir.http.trusted.proxies"));
+  EXPECT_THAT(configure_services("weir.http.public.url=http://a\n").value().warnings, warns("does not require authentication"));
+}
+
+// Property: an unusable proxy option prevents startup. Fails if a mistyped range or a base path that hides the node's own paths
+// is accepted.
+TEST(ServiceListeners, invalid_proxy_options_are_rejected) {
+  const auto problem = [](const char* properties) {
+    const auto configuration = configure_services(properties);
+    return configuration ? "accepted" : configuration.error().front();
+  };
+  EXPECT_THAT(problem("weir.http.public.url=http://a/sql\n"), testing::HasSubstr("one of the node's own paths"));
+  EXPECT_THAT(problem("weir.http.public.url=/weir\n"), testing::HasSubstr("expected http[s]://"));
+  EXPECT_THAT(problem("weir.http.trusted.proxies=10.0.0.0/33\n"), testing::HasSubstr("CIDR range"));
+}
+
+}  // namespace
+}  // namespace weir::node
