@@ -162,7 +162,7 @@ def deploy(cluster):
         cluster.launch(pod)
     pods.await_ready(*pods.pods)
     assert [pod.id for pod in pods.pods] == [0, 1, 2]
-    create = ("topic", "create", "numbers", "--partitions", "3", "--replication-factor", "3")
+    create = ("topic", "create", "numbers", "--partitions", "3", "--replicas", "3")
     eventually("all nodes have registered", lambda: pods.weir(pods.pods[0], *create))
     pods.weir(pods.pods[1], "produce", "numbers", text="1\n2\n3\n")
     return pods
