@@ -211,8 +211,9 @@ def seeds_second_cluster(cluster, is_short):
     cluster.start()
     until("three nodes vote", lambda: len(voters(cluster)) == 3)
     write_records(cluster)
+    cluster.weir("cluster", "wait")
     for node in others:
-        cluster.kill(node)
+        cluster.stop(node)  # after a crash they would not be eligible to lead
     cluster.lose(first)
     cluster.start(first)
     until("the second cluster serves", lambda: page(first, "/readyz")[0] == 200)
@@ -233,7 +234,7 @@ def seeds_second_cluster_secure(cluster, is_short):
     until("three nodes vote", lambda: len(voters(cluster)) == 3)
     cluster.lose(first)
     cluster.start(first)
-    until("the node reports the other cluster", lambda: "the peer is a node of another cluster" in log_of(first))
+    until("the node reports the other cluster", lambda: "is a node of another cluster" in log_of(first))
 
 
 def run_dedicated(cluster):

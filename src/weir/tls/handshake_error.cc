@@ -137,7 +137,7 @@ std::string handshake_error(const Verification& verification) {
   const std::string text = take_openssl_error();
   if (!verification.rejection.empty()) return verification.rejection;
   if (verification.is_peer_node && reason == SSL_AD_REASON_OFFSET + SSL_AD_UNKNOWN_CA) {
-    return "the peer is a node of another cluster and rejected our certificate; if this node lost its data and formed a second "
+    return "the peer rejected our certificate: it is a node of another cluster; if this node lost its data and formed a second "
            "cluster, start it with an empty directory and --join";
   }
   const std::string_view alert = reason > SSL_AD_REASON_OFFSET ? alert_message(reason - SSL_AD_REASON_OFFSET) : "";
