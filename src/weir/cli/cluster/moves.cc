@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
@@ -24,7 +25,8 @@ namespace {
 
 constexpr uint64_t kThrottleRateMin = 1024;  // a smaller number is most likely meant in another unit
 constexpr Duration kThrottleRetryMax = 30s;
-constexpr Duration kThrottlePollInterval = 50ms;
+constexpr Duration kMovesVisibleMax = 30s;
+constexpr Duration kMovesPollInterval = 50ms;
 
 // The wanted throttle of a broker or topic. The defaults remove it.
 struct ThrottleSetting {
@@ -83,7 +85,7 @@ Task<Result<void>> apply_settings(ClientContext& context, std::vector<ThrottleSe
     if (pending.empty()) co_return Result<void>();
     settings = std::move(pending);
     if (latest == kFarFuture) latest = executor.now() + kThrottleRetryMax;
-    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kThrottlePollInterval, context.stop));
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kMovesPollInterval, context.stop));
   }
 }
 
@@ -113,9 +115,33 @@ Task<Result<void>> check_topics_readable(ClientContext& context, ThrottleScope s
   co_return Result<void>();
 }
 
+// Whether `topics`, sorted by name, have all replicas of `target`, or lack its partition.
+bool has_target_replicas(const std::vector<client::TopicPtr>& topics, const client::Placement& target) {
+  const auto name_of_topic = [](const client::TopicPtr& topic) { return std::string_view(topic->name); };
+  const auto topic = std::ranges::lower_bound(topics, std::string_view(target.topic), {}, name_of_topic);
+  if (topic == topics.end() || (*topic)->name != target.topic) return true;
+  const client::Partition* const partition = (*topic)->partition(target.partition);
+  return partition == nullptr ||
+         std::ranges::all_of(target.replicas, [&](BrokerId id) { return std::ranges::count(partition->replicas, id) > 0; });
+}
+
+// A broker lists reassignments from its own metadata, so until that has the new ones, they would seem to be complete. The wait is
+// limited because someone can cancel them.
+Task<Result<void>> wait_until_started(ClientContext& context, std::vector<client::Placement> planned) {
+  runtime::Executor& executor = context.env.executor;
+  const MonoTime latest = executor.now() + kMovesVisibleMax;
+  for (;;) {
+    WEIR_CO_TRY(const std::vector<client::TopicPtr> topics, co_await context.cluster.all_topics(context.patience()));
+    std::erase_if(planned, [&](const client::Placement& target) { return has_target_replicas(topics, target); });
+    if (planned.empty() || executor.now() >= latest) co_return Result<void>();
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kMovesPollInterval, context.stop));
+  }
+}
+
 Task<Result<void>> reassign_and_wait(ClientContext& context, std::vector<client::Placement> planned) {
   client::ClusterAdmin admin(context.cluster);
-  WEIR_CO_CHECK(co_await admin.reassign(std::move(planned), context.patience()));
+  WEIR_CO_CHECK(co_await admin.reassign(planned, context.patience()));
+  WEIR_CO_CHECK(co_await wait_until_started(context, std::move(planned)));
   co_return co_await wait_for_reassignments(context);
 }
 
