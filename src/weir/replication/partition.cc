@@ -75,7 +75,8 @@ void Partition::configure(const PartitionConfig& config) {
   commit_rules_.lag_max = config.lag_max;
   if (follower_state_ != nullptr) follower_state_->set_required(is_required_follower());
   update_flush_mode();
-  advance_high_watermark();
+  // Before the first apply() the role is unknown, and records above the checkpointed high watermark may be uncommitted.
+  if (self_ != kNoBroker) advance_high_watermark();
 }
 
 // The log flushes after every write for as long as this replica counts only its durable records.

@@ -72,6 +72,23 @@ TEST(ReplicaDeletion, an_absent_replica_rejoins_without_the_records) {
   EXPECT_EQ(cluster.partition(absent, 0)->saved_start_offset(), kDeleteBefore);
 }
 
+// Property: a replica restarts with its checkpointed high watermark. Fails if it takes its whole log as committed, so that
+// consumers read, and compaction relies on, records that the next leader may not have.
+TEST(ReplicaDeletion, a_restart_commits_no_records) {
+  ReplicaCluster cluster(6, 1, 3);
+  start_with_records(cluster);
+  const BrokerId leader = cluster.script.controller.partition(0).leader;
+  const Offset committed = cluster.partition(leader, 0)->high_watermark();
+  cluster.stop(some_follower(cluster));
+  cluster.produce();
+  cluster.world.run_for(3s);
+  cluster.stop(leader);
+  cluster.start(leader);
+  ASSERT_TRUE(cluster.world.run_until_true([&] { return cluster.is_serving(leader); }, 10s));
+  ASSERT_GT(cluster.partition(leader, 0)->log_end_offset(), committed);
+  EXPECT_EQ(cluster.partition(leader, 0)->high_watermark(), committed);
+}
+
 Task<void> append_keyed(PartitionRef leader, std::string key, std::optional<std::string> value) {
   const auto batch = storage::testing::make_keyed({.records = {{std::move(key), std::move(value)}}});
   const auto appended = leader->append(batch, storage::testing::client(), -1);
