@@ -74,6 +74,8 @@ struct DoctorArgs {
 constexpr size_t kTopicsLookedAtMax = 1000;
 // A topic whose records cannot be read is asked again, but a cluster may have many of them.
 constexpr Duration kTimestampTimeout = std::chrono::seconds(2);
+// Without a quorum, dead brokers are still listed.
+constexpr Duration kReachTimeoutWithoutQuorum = std::chrono::seconds(3);
 
 class Doctor {
  public:
@@ -87,7 +89,7 @@ class Doctor {
     std::set<BrokerId> reachable;
     look_at_bootstrap(brokers);
     for (const client::Broker& broker : brokers) {
-      const auto connection = co_await reach(broker);
+      const auto connection = co_await reach(broker, has_quorum ? kFirstContactTimeout : kReachTimeoutWithoutQuorum);
       if (!connection) continue;
       reachable.insert(broker.id);
       co_await look_at_versions(broker, *connection);
@@ -170,10 +172,10 @@ class Doctor {
   }
 
   // At the address that it advertises, as any client would after its first question.
-  Task<Result<client::ConnectionPtr>> reach(client::Broker broker) {
+  Task<Result<client::ConnectionPtr>> reach(client::Broker broker, Duration timeout) {
     progress_.show_text(fmt::format("{} at {}", name_of_broker(broker), broker.endpoint.text()), context_.env.executor.now());
     const MonoTime began = context_.env.executor.now();
-    const Deadline deadline = Deadline::at(began + kFirstContactTimeout);
+    const Deadline deadline = Deadline::at(began + timeout);
     const auto connection = co_await context_.cluster.broker(broker.id, rpc::Lane::kQuick, {deadline, context_.stop});
     if (!connection) {
       add(Severity::kError, name_of_broker(broker), fmt::format("unreachable at its advertised address {}: {}", broker.endpoint.text(), connection.error().message()),
