@@ -101,6 +101,10 @@ void check_listeners(const std::string& subject, const Options& options, Finding
     warn("allow.everyone.if.no.acl.found=true: all users can access resources that have no ACLs",
          "set it to false after creating the ACLs");
   }
+  if (const std::string_view url = option_of(options, "weir.http.public.url"); !url.empty() && !has_rules && !authenticates) {
+    warn(fmt::format("a reverse proxy publishes the HTTP API at {} without authentication by the node", url),
+         "enable authentication on the node or in the proxy; see docs/security.md");
+  }
   for (const std::string_view listener : {"weir.http.listener", "weir.postgres.listener"}) {
     std::string_view address = option_of(options, listener);
     if (address.starts_with("https://") || address.empty()) continue;

@@ -55,6 +55,10 @@ TEST(DoctorSecurity, insecure_listeners) {
                               {"listener.security.protocol.map", kMap},
                               {"weir.http.listener", "0.0.0.0:8080"}}),
               testing::ElementsAre(HasSubstr("weir.http.listener")));
+  EXPECT_THAT(warnings_about({{"listeners", "PLAINTEXT://localhost:9092"},
+                              {"listener.security.protocol.map", kMap},
+                              {"weir.http.public.url", "https://tools.example"}}),
+              testing::ElementsAre(HasSubstr("a reverse proxy publishes")));
 }
 
 // Property: an expiring certificate is reported while there is time to replace it. Fails if it is reported as OK.
