@@ -76,8 +76,9 @@ constexpr BrokerSynonym kBrokerSynonyms[] = {
     {"weir.flush.on.ack", "weir.flush.on.ack"},
 };
 
-// Levenshtein distance, for short names.
-size_t edit_distance(std::string_view a, std::string_view b) {
+// The Levenshtein distance of short names, or `limit` as soon as it is known to be at least that.
+size_t edit_distance(std::string_view a, std::string_view b, size_t limit) {
+  if (std::max(a.size(), b.size()) - std::min(a.size(), b.size()) >= limit) return limit;
   std::vector<size_t> row(b.size() + 1);
   for (size_t j = 0; j <= b.size(); ++j) row[j] = j;
   for (size_t i = 1; i <= a.size(); ++i) {
@@ -88,6 +89,7 @@ size_t edit_distance(std::string_view a, std::string_view b) {
       row[j] = std::min({row[j] + 1, row[j - 1] + 1, diagonal + (a[i - 1] == b[j - 1] ? 0 : 1)});
       diagonal = above;
     }
+    if (std::ranges::min(row) >= limit) return limit;
   }
   return row[b.size()];
 }
@@ -143,7 +145,7 @@ std::string_view nearest_option(ConfigScope scope, std::string_view name) {
   size_t best = name.size() / 3 + 1;  // farther than a third of the letters is another word
   std::string_view nearest;
   for (const ConfigOption& option : options_of(scope)) {
-    const size_t distance = edit_distance(name, option.name);
+    const size_t distance = edit_distance(name, option.name, best);
     if (distance < best) {
       best = distance;
       nearest = option.name;

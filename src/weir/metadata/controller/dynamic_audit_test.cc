@@ -122,8 +122,7 @@ TEST(DynamicAudit, a_listener_accepts_only_its_tls_options) {
   std::set<std::string> accepted;
   Cluster cluster = audited_cluster();
   for (const ConfigOption& option : options_of(ConfigScope::kBroker)) {
-    for (const std::string prefix :
-         {"listener.name.x.", "listener.name.X.", "listener.name.x.plain.", "listener.name.", "listener.x."}) {
+    for (const std::string prefix : {"listener.name.x.", "listener.name.X.", "listener.name.x.plain.", "listener.name."}) {
       const std::string key = prefix + std::string(option.name);
       if (audit_change(cluster, {ConfigResourceType::kBroker, "1"}, key, "1") == ErrorCode::kNone) accepted.insert(key);
       EXPECT_EQ(audit_change(cluster, {ConfigResourceType::kBroker, ""}, key, "1"), ErrorCode::kInvalidRequest) << key;
@@ -147,6 +146,7 @@ TEST(DynamicAudit, rejects_unknown_keys_that_resemble_options) {
       if (find_option(ConfigScope::kBroker, key) == nullptr) EXPECT_FALSE(check_dynamic_key(key, false).has_value()) << key;
     }
   }
+  EXPECT_FALSE(check_dynamic_key("listener.x.max.connections", false).has_value());
   for (const std::string_view key : {"foo.bar", "acme.reporter.url", "weir.saved.x", "weir.ended.login.x"})
     EXPECT_TRUE(check_dynamic_key(key, true).has_value()) << key;
 }
