@@ -18,6 +18,7 @@ Result<ConnectionOptions> resolve_connection(const ClusterArgs& args) {
     const std::optional<std::string> state_dir = running_node_state_dir(args.data_dir);
     if (state_dir) {
       connection.state_dir = *state_dir;
+      connection.bootstrap_text = "the local node";
       connection.bootstrap = {{owner_socket(*state_dir), 0}};
       // Use the node's own TLS identity for connections to the other nodes of its cluster.
       if (auto as_node = read_client_security(node_properties_file(*state_dir)))

@@ -142,6 +142,17 @@ std::string roles_of(const ClusterState& state, BrokerId id) {
   return roles.empty() ? "observer" : roles;  // follows the quorum but is not registered
 }
 
+// The local node reports the owner's Unix socket as its endpoint. Its first advertised listener is shown instead.
+std::string address_of(const ClusterReport& report, const client::RegisteredBroker& broker) {
+  const auto facts = report.facts.find(broker.id);
+  if (broker.endpoint.port != 0 || facts == report.facts.end()) return broker.endpoint.text();
+  const auto advertised = facts->second.options.find("advertised.listeners");
+  if (advertised == facts->second.options.end()) return broker.endpoint.text();
+  const std::string first = advertised->second.substr(0, advertised->second.find(','));
+  const size_t mark = first.find("://");
+  return mark == std::string::npos ? broker.endpoint.text() : first.substr(mark + 3);
+}
+
 void print_nodes(const ClusterReport& report) {
   const ClusterState& state = report.state;
   std::set<BrokerId> ids;
@@ -156,13 +167,14 @@ void print_nodes(const ClusterReport& report) {
     const bool has_counts = broker != nullptr && counts != report.counts.end();
     const bool is_behind = voter != nullptr && !state.quorum.is_caught_up(*voter);
     table.add({fmt::to_string(id),
-               broker != nullptr                             ? broker->endpoint.text()
+               broker != nullptr                             ? address_of(report, *broker)
                : voter != nullptr && !voter->address.empty() ? voter->address
                                                              : "-",
                broker != nullptr ? broker->rack.value_or("-") : "-", roles_of(state, id),
-               broker != nullptr && broker->is_fenced ? "down"
-               : is_behind                            ? "behind"
-                                                      : "ok",
+               broker != nullptr && broker->is_fenced  ? "down"
+               : broker == nullptr && voter == nullptr ? "unregistered"
+               : is_behind                             ? "behind"
+                                                       : "ok",
                has_counts ? fmt::to_string(counts->second.leads) : "-",
                has_counts ? fmt::to_string(counts->second.replica_count) : "-",
                voter != nullptr ? fmt::to_string(state.quorum.lag_of(*voter)) : "-"});
