@@ -24,6 +24,14 @@ ACTIVE_CONTROLLERS = "kafka_controller_kafkacontroller_activecontrollercount"
 CONTROLLER_ID = "kafka_server_metadataloader_currentcontrollerid"
 
 
+def mount_small_disk(path):
+    os.makedirs(path, mode=0o700)
+    line = ["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES},mode=700", "tmpfs", path]
+    done = subprocess.run(line, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise Skip(f"mounting a file system needs root: {done.stderr}")
+
+
 class SmallDisk(WeirCluster):
     """The last node has a small file system. Followers never lag long enough to leave the ISR for that reason."""
 
@@ -32,11 +40,24 @@ class SmallDisk(WeirCluster):
     def __init__(self, folder, is_short):
         super().__init__(folder, is_short)
         self.disk = self.nodes[2].data
-        os.makedirs(self.disk, mode=0o700)
-        line = ["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES},mode=700", "tmpfs", self.disk]
-        done = subprocess.run(line, capture_output=True, text=True, check=False)
-        if done.returncode != 0:
-            raise Skip(f"mounting a file system needs root: {done.stderr}")
+        mount_small_disk(self.disk)
+
+    def end(self):
+        super().end()
+        subprocess.run(["umount", self.disk], check=True)
+
+
+class SecureSmallDisk(SecureCluster):
+    """The first node, which uses TLS, has a small file system."""
+
+    def __init__(self, folder, is_short):
+        super().__init__(folder, is_short)
+        self.disk = self.nodes[0].data
+        try:
+            mount_small_disk(self.disk)
+        except Skip:
+            super().end()
+            raise
 
     def end(self):
         super().end()
@@ -73,6 +94,24 @@ def await_three(cluster):
 
 def broker_of(cluster, node):
     return next(broker for broker in cluster.picture()["brokers"] if broker["id"] == node.id)
+
+
+@case(made=SecureSmallDisk)
+def a_tls_node_starts_on_a_full_disk(cluster, _is_short):
+    """A node with generated certificates restarts without free space, and its owner's commands show its network address."""
+    node = cluster.nodes[0]
+    cluster.start(node)
+    until("the node serves", lambda: attempt(cluster, "topic", "create", "kept").returncode == 0)
+    assert attempt(cluster, "produce", "kept", text="one\n").returncode == 0
+    cluster.stop(node)
+    with open(os.path.join(cluster.disk, "filler"), "wb") as file:
+        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(cluster.disk).free)
+    cluster.start(node)
+    until("the node serves its records", lambda: attempt(cluster, "consume", "kept", "--max", 1).stdout == "one\n")
+    status = cluster.weir("cluster")
+    assert f":{node.port} " in status and "owner.sock" not in status, status
+    missing = attempt(cluster, "topic", "describe", "absent").stderr
+    assert "does not exist on the local node" in missing, missing
 
 
 @case(made=SmallDisk)

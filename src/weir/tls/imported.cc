@@ -48,6 +48,12 @@ runtime::Task<Result<std::string>> prepare_import(runtime::Environment env, Sett
   co_return pem;
 }
 
+runtime::Task<Result<void>> update_file(runtime::Disk& disk, std::string path, std::string text) {
+  const Result<Bytes> content = co_await runtime::read_file(disk, path, kStoreBytesMax);
+  if (content && as_text(*content) == text) co_return Result<void>();
+  co_return co_await runtime::write_file_atomically(disk, std::move(path), to_bytes(text));
+}
+
 runtime::Task<Result<void>> write_trusted(runtime::Disk& disk, std::string directory, std::string own) {
   const std::string file = fmt::format("{}/{}", directory, kImportedFile);
   const Result<Bytes> content = co_await runtime::read_file(disk, file, kStoreBytesMax);
@@ -55,7 +61,7 @@ runtime::Task<Result<void>> write_trusted(runtime::Disk& disk, std::string direc
     const auto imported = certificates_in(*content, "", file, "");
     if (imported) own += pem_of(imported->back()).value_or("");
   }
-  co_return co_await runtime::write_file_atomically(disk, fmt::format("{}/{}", directory, kTrustedFile), to_bytes(own));
+  co_return co_await update_file(disk, fmt::format("{}/{}", directory, kTrustedFile), std::move(own));
 }
 
 }  // namespace weir::tls

@@ -24,6 +24,9 @@ inline constexpr std::string_view kTrustedFile = "trusted.pem";
 // kInvalidArgument if the certificate is not valid for `host` or for servers, or its chain has no root CA.
 runtime::Task<Result<std::string>> prepare_import(runtime::Environment env, Settings given, std::string host);
 
+// Writes `text` to `path` unless the file has that content already, so that a node can start on a full disk. Errors: disk errors.
+runtime::Task<Result<void>> update_file(runtime::Disk& disk, std::string path, std::string text);
+
 // Writes kTrustedFile in `directory`. It contains `own`, the cluster CA, and the root CA of an imported certificate. Errors: disk
 // errors.
 runtime::Task<Result<void>> write_trusted(runtime::Disk& disk, std::string directory, std::string own);

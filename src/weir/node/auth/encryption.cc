@@ -105,7 +105,7 @@ Task<void> Encryption::write_node_properties(bool is_node_certificate_for_broker
       "bootstrap.servers={}\nsecurity.protocol=SSL\nssl.keystore.type=PEM\nssl.keystore.location={}\nssl.truststore.type=PEM\n"
       "ssl.truststore.location={}/{}\n",
       address_for_clients(context_.options).text(), ca_->node().certificate.file, context_.options.state_dir, tls::kTrustedFile);
-  const Result<void> written = co_await runtime::write_file_atomically(environment_.disk, file, to_bytes(text));
+  const Result<void> written = co_await tls::update_file(environment_.disk, file, text);
   if (!written) environment_.log.warning("cannot write {}: {}", file, written.error().describe());
 }
 
@@ -178,7 +178,7 @@ Task<Result<void>> Encryption::ensure_own_certificate(const ListenerTls& config)
   WEIR_CO_TRY(ca_, co_await tls::CertificateAuthority::open(environment_, dir, config.names.front()));
   WEIR_CO_TRY(const bool is_new, co_await ca_->renew(config.names));
   const std::string file = fmt::format("{}/{}", dir, kAuthorityFile);
-  WEIR_CO_CHECK(co_await runtime::write_file_atomically(environment_.disk, file, to_bytes(ca_->certificate())));
+  WEIR_CO_CHECK(co_await tls::update_file(environment_.disk, file, std::string(ca_->certificate())));
   WEIR_CO_CHECK(co_await tls::write_trusted(environment_.disk, dir, ca_->certificate()));
   if (is_new && is_presented_to_clients_) {
     environment_.log.info("created a certificate for {}, renewed automatically; clients must trust {} (SHA-256 {})",
