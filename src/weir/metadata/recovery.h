@@ -18,6 +18,12 @@ namespace weir::metadata {
 inline constexpr int32_t kRecoveryPartitionEpochGap = 100'000;
 inline constexpr int64_t kRecoveryProducerIdGap = 1'000'000'000;
 
+// A lower bound of the producer IDs allocated since the last recovery; 0 if there was none. A recovery advances the next ID past
+// a multiple of the gap. Allocation alone can do so too, which only makes transactional producers change their ID once.
+inline ProducerId first_producer_id_since_recovery(const MetadataImage& image) {
+  return ProducerId(image.next_producer_id.value() / kRecoveryProducerIdGap * kRecoveryProducerIdGap);
+}
+
 struct RecoveryInput {
   BrokerId survivor;
   std::set<BrokerId> lost;

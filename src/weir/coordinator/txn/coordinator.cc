@@ -4,6 +4,7 @@
 
 #include "weir/base/internal_topics.h"
 #include "weir/metadata/controller/features.h"
+#include "weir/metadata/recovery.h"
 
 namespace weir::coordinator::txn {
 namespace {
@@ -81,6 +82,7 @@ Task<Result<Producer>> Coordinator::execute(std::string id, Decide decide) {
   for (;;) {
     WEIR_CO_TRY(const std::shared_ptr<TxnPartition> txn_partition, partition_for(id));
     now.time = services_.environment.clock.wall_ms();
+    now.first_trusted_id = metadata::first_producer_id_since_recovery(*services_.metadata.image());
     Decision decision = decide(txn_partition->find(id), now);
     if (decision.needs_producer_id) {
       WEIR_ASSERT(now.new_producer_id == kNoProducerId, id);

@@ -53,7 +53,8 @@ Decision next_epoch(const TxnState& state, const Init& request, const Now& now) 
     next.previous_id = state.previous_id;  // the response was lost, and this one may be too
     return {.producer = state.producer, .next = next};
   }
-  const bool is_exhausted = state.producer.epoch >= kLastEpoch;
+  const bool is_untrusted = !request.expected && state.producer.id < now.first_trusted_id;
+  const bool is_exhausted = state.producer.epoch >= kLastEpoch || is_untrusted;
   if (is_exhausted && now.new_producer_id == kNoProducerId) return kNeedsProducerId;
   next.previous_epoch = request.expected ? state.producer.epoch : kNoProducerEpoch;
   next.producer =

@@ -22,6 +22,8 @@ namespace weir::coordinator::txn {
 struct Now {
   TimestampMs time = kNoTimestamp;
   ProducerId new_producer_id = kNoProducerId;  // an unused producer ID; set after a decision with `needs_producer_id`
+  // Lower IDs may predate a cluster recovery. Partitions may then have seen later epochs of them than the state has.
+  ProducerId first_trusted_id{0};
 };
 
 struct Decision {

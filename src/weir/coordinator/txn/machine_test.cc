@@ -276,5 +276,14 @@ TEST(TxnMachine, expires_only_idle_ids) {
   }
 }
 
+// Property: after a cluster recovery, a new producer gets a new ID. Fails if it gets the next epoch of the old one, which a
+// partition may have seen already: its first batch would be dropped as a duplicate.
+TEST(TxnMachine, ids_from_before_a_recovery_are_replaced) {
+  const TxnState old = in(Status::kCompleteCommit);
+  EXPECT_TRUE(init(&old, {.timeout_ms = 1}, {kNow, kNoProducerId, kFresh}).needs_producer_id);
+  EXPECT_EQ(init(&old, {.timeout_ms = 1}, {kNow, kFresh, kFresh}).producer, producer(0, kFresh));
+  EXPECT_EQ(init(&old, {.timeout_ms = 1}, {kNow, kNoProducerId, kId}).producer, producer(6));
+}
+
 }  // namespace
 }  // namespace weir::coordinator::txn
