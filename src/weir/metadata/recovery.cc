@@ -46,7 +46,10 @@ RecoveredPartition recover_partition(const MetadataImage& image, const Partition
     const bool is_complete = std::ranges::count(old.isr, id) + std::ranges::count(old.elr, id) > 0;
     const ReplicaQuality quality =
         !has_log ? ReplicaQuality::kEmpty : (is_complete ? ReplicaQuality::kInSync : ReplicaQuality::kOutOfSync);
-    if (quality < recovered.quality || (quality == recovered.quality && id == survivor)) {
+    // The survivor's metadata is as old as its logs, so another in-sync replica has at least its acknowledged records.
+    const bool wins_tie =
+        quality == ReplicaQuality::kInSync ? next.replicas.empty() || next.replicas[best] == survivor : id == survivor;
+    if (quality < recovered.quality || (quality == recovered.quality && wins_tie)) {
       best = next.replicas.size();
       recovered.quality = quality;
     }

@@ -62,6 +62,17 @@ TEST(Recovery, every_partition_gets_its_best_leader) {
   EXPECT_EQ(cluster.partition("on-kept").replicas, brokers_of({1, 4}));
 }
 
+// Property: an in-sync replica on a kept broker is preferred to the survivor's, in either order. Fails if a survivor that was
+// down before the others makes that broker truncate acknowledged records.
+TEST(Recovery, prefers_a_kept_broker_to_the_survivor) {
+  ClusterBeforeRecovery cluster;
+  cluster.run(create_topics, CreateTopicsRequest{{assigned("first", {{0, {4, 1, 2}}}), assigned("last", {{0, {1, 2, 4}}})}});
+  for (const char* name : {"first", "last"}) cluster.input.local_logs.emplace(name, PartitionIndex(0));
+  const RecoveredMetadata recovered = recover_metadata(*cluster.image, cluster.input).value();
+  for (const char* name : {"first", "last"})
+    EXPECT_EQ(recovered.image.topic(name)->partition(PartitionIndex(0))->isr, brokers_of({4})) << name;
+}
+
 // Property: a dedicated controller cannot recover partitions without any broker.
 TEST(Recovery, needs_a_broker) {
   const ClusterBeforeRecovery cluster;

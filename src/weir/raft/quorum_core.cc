@@ -23,7 +23,8 @@ std::optional<Error> exclusion_in(const CoreResponse& response, const CoreState&
   if (!is_recovered) return std::nullopt;
   return Error(response.error,
                fmt::format("the cluster was recovered with weir cluster recover, so the metadata log of node {} is "
-                           "obsolete; delete {} in its first log directory, then start it with --join",
+                           "obsolete; if the node was kept, delete {} in its first log directory, otherwise move its data "
+                           "directory away; then start it with --join",
                            state.options.self.id, kMetadataLogName));
 }
 

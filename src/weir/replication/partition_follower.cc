@@ -109,6 +109,10 @@ Task<Result<void>> Partition::truncate(Offset offset, bool restart) {
   if (restart) {
     done = co_await log_.truncate_fully_and_start_at(offset);
   } else {
+    if (offset < high_watermark_) {
+      environment_.log.warning("{}-{}: truncating committed records from offset {} to {}, because the leader does not have them",
+                               name_.topic, name_.partition, offset, high_watermark_);
+    }
     done = co_await log_.truncate_to(offset);
   }
   high_watermark_ = std::clamp(high_watermark_, log_.start_offset(), log_.end_offset());

@@ -106,6 +106,9 @@ void print_recovery_plan(const RecoveryPlan& plan, TimestampMs now) {
   }
   print_affected_partitions(plan.metadata.out_of_sync, "with only an out-of-sync replica: the latest records");
   print_affected_partitions(plan.metadata.empty, "without a replica: all records; offsets restart at 0");
+  if (!plan.kept.empty())
+    fmt::print(
+        "  records on a kept node that the replica chosen as leader lacks; copy the data directories of those nodes first\n");
   if (affects_topic(plan, kOffsetsTopic)) fmt::print("  committed offsets of consumer groups\n");
   if (affects_topic(plan, kTransactionsTopic))
     fmt::print("  the state of transactions; check with weir txn diagnose afterward\n");
