@@ -80,6 +80,7 @@ class Load(threading.Thread):
         )
         self.sent = [0] * partitions
         self.acknowledged = [0] * partitions  # all lower numbers are acknowledged
+        self.early = [set() for _ in range(partitions)]  # acknowledged before a lower number
         self.last = [time.monotonic()] * partitions
         self.longest = [0.0] * partitions  # pause between two acknowledgements
         self.wrong = []
@@ -90,9 +91,14 @@ class Load(threading.Thread):
         if error is not None:
             self.wrong.append(f"partition {partition}: record {number} was given up: {error}")
             return
-        if number != self.acknowledged[partition]:
-            self.wrong.append(f"partition {partition}: {number} was acknowledged, {self.acknowledged[partition]} was next")
-        self.acknowledged[partition] = number + 1
+        # Delivery reports can overtake each other at a leader change. read_back() verifies the order of the records.
+        early = self.early[partition]
+        if number < self.acknowledged[partition] or number in early:
+            self.wrong.append(f"partition {partition}: {number} was acknowledged twice")
+        early.add(number)
+        while self.acknowledged[partition] in early:
+            early.remove(self.acknowledged[partition])
+            self.acknowledged[partition] += 1
         now = time.monotonic()
         self.longest[partition] = max(self.longest[partition], now - self.last[partition])
         self.last[partition] = now
