@@ -24,6 +24,8 @@ def ask(node, login, verb, path, body=None, trusted=None):
         fields = {"Content-Type": "application/json"} if body else {}
         way.request(verb, path, body, fields | ({"Authorization": login} if login else {}))
         answer = way.getresponse()
+        if answer.status == 503:  # a node that is still starting responds in plain text
+            return answer.status, None
         return answer.status, json.loads(answer.read() or b"null")
     finally:
         way.close()
