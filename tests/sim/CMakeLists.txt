@@ -5,7 +5,7 @@ add_executable(weir_sim ${sources})
 target_include_directories(weir_sim PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(weir_sim PRIVATE weir_node weir_client weir_streams)
 if(WEIR_UNITY)
-  set_target_properties(weir_sim PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${WEIR_UNITY_FILES})
+  set_target_properties(weir_sim PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 8)
 endif()
 
 file(GLOB checkers CONFIGURE_DEPENDS checkers/*.cc)
