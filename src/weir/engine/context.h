@@ -3,6 +3,8 @@
 
 #include "weir/engine/change_notifier.h"
 #include "weir/engine/engine.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/view/view.h"
 
 namespace weir::engine {
 

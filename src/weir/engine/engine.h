@@ -18,21 +18,18 @@
 // cases no statement of the text has taken effect.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "weir/alert/firing.h"
-#include "weir/alert/sender.h"
 #include "weir/client/cluster.h"
-#include "weir/engine/authorizer.h"
-#include "weir/engine/cluster_membership.h"
+#include "weir/engine/engine_options.h"
 #include "weir/engine/object_change.h"
 #include "weir/engine/result_chunk.h"
-#include "weir/streams/job/job.h"
-#include "weir/streams/view/view.h"
+#include "weir/streams/job/job_status.h"
+#include "weir/streams/memory_budget.h"
 
 namespace weir::sql {
 class Catalog;
@@ -43,17 +40,6 @@ namespace weir::engine {
 using runtime::Task;
 
 struct Request;  // request.h
-
-struct EngineOptions {
-  std::string dir;
-  uint64_t memory_max = 0;  // weir.sql.memory.max
-  alert::SenderOptions sender;
-  // If set, object names are shared with the other nodes of the cluster (cluster_catalog.h).
-  std::optional<ClusterMembership> membership = {};
-  Authorizer* authorizer = nullptr;                 // outlives the engine; null allows everything
-  uint64_t budget_bytes = 0;                        // weir.sql.memory.budget, with its default resolved; 0 means no limit
-  std::map<std::string, std::string> crashed = {};  // object -> reason; open() pauses them
-};
 
 struct ViewRows {
   columnar::Schema schema;

@@ -16,7 +16,7 @@
 #include "weir/base/time.h"
 #include "weir/coordinator/options.h"
 #include "weir/coordinator/txn/options.h"
-#include "weir/engine/engine.h"
+#include "weir/engine/engine_options.h"
 #include "weir/http/proxy_options.h"
 #include "weir/metadata/service.h"
 #include "weir/metadata/static_config.h"

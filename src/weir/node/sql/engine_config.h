@@ -1,7 +1,7 @@
 // Builds the engine's options from the SQL, alert and SMTP configuration.
 #pragma once
 
-#include "weir/engine/engine.h"
+#include "weir/engine/engine_options.h"
 #include "weir/node/settings.h"
 
 namespace weir::node {

@@ -1,0 +1,25 @@
+// The configuration of the SQL engine.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "weir/alert/sender.h"
+#include "weir/engine/authorizer.h"
+#include "weir/engine/cluster_membership.h"
+
+namespace weir::engine {
+
+struct EngineOptions {
+  std::string dir;
+  uint64_t memory_max = 0;  // weir.sql.memory.max
+  alert::SenderOptions sender;
+  // If set, object names are shared with the other nodes of the cluster (cluster_catalog.h).
+  std::optional<ClusterMembership> membership = {};
+  Authorizer* authorizer = nullptr;                 // outlives the engine; null allows everything
+  uint64_t budget_bytes = 0;                        // weir.sql.memory.budget, with its default resolved; 0 means no limit
+  std::map<std::string, std::string> crashed = {};  // object -> reason; open() pauses them
+};
+
+}  // namespace weir::engine
