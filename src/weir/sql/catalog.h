@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/sql/state_options.h"
 #include "weir/streams/plan.h"
 
 namespace weir::sql {
@@ -38,12 +39,16 @@ struct Object {
   bool has_key = false;                 // `key` identifies a row; an empty key then means a single row
   bool is_append_only = false;          // no row is ever updated or deleted
   bool has_ambiguous_null_key = false;  // see Query::has_ambiguous_null_key
+  // Materialized views, sinks and alerts.
+  streams::PlanPtr logical_plan = {};   // the query, before physical_plan()
+  streams::PlanPtr physical_plan = {};  // the plan that runs
+  StateOptions state_options = {};
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 
 // Stored objects are planned by the version of the planner that created them, so that their state stays valid. A change to the
 // plan of a statement that an earlier version accepted applies only from a new version on.
-inline constexpr int kPlannerVersion = 4;
+inline constexpr int kPlannerVersion = 5;
 
 struct SessionContext;
 

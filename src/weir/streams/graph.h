@@ -11,6 +11,7 @@
 #include "weir/streams/dropped_rows.h"
 #include "weir/streams/operator.h"
 #include "weir/streams/plan.h"
+#include "weir/streams/step_statistics.h"
 
 namespace weir::streams {
 
@@ -29,6 +30,12 @@ class Graph {
   // operator receives the watermark of its upstream inputs (Frontier::inputs).
   Step finish_epoch(const Frontier& at, Output& out);
   std::vector<Table*> tables();
+  // Call it when recovery has filled the tables.
+  void on_restored();
+  // Whether a result changes at `now` even without input.
+  bool needs_epoch(TimestampUs now) const;
+  // One element for each line of the plan's text, in that order.
+  std::vector<StepStatistics> statistics() const;
   // The rows dropped since construction.
   const DroppedRowCounts& dropped_rows() const;
   // Memory outside the tables: batches between operators, results not yet taken, and the per-epoch state of operators.

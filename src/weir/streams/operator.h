@@ -40,6 +40,7 @@ struct Output {
   uint64_t untimed_rows = 0;  // rows dropped because their time is NULL or infinite
   std::optional<uint32_t> last_untimed_row = {};
   uint64_t late_rows = 0;
+  std::string late_reason = {};                // why the last of them was late; empty if its window closed a day ago
   std::optional<uint32_t> last_late_row = {};  // index into the batch that was passed to change()
 };
 
@@ -49,6 +50,10 @@ class Operator {
   virtual Step change(size_t input, const Batch& delta, Output& out) = 0;
   virtual Step finish_epoch(const Frontier& at, Output& out) { return Step::kDone; }
   virtual std::vector<Table*> tables() { return {}; }
+  // Called when recovery has filled the tables.
+  virtual void on_restored() {}
+  // The earliest Frontier::now at which the result changes without input.
+  virtual std::optional<TimestampUs> next_timer() const { return std::nullopt; }
   // The memory used outside the tables until the epoch is finished.
   virtual size_t pending_bytes() const { return 0; }
 };

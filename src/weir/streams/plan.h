@@ -27,7 +27,12 @@ struct ScanRange {
   std::optional<int64_t> end;       // the end offset, exclusive
   std::optional<int64_t> since_ms;  // start at the first record with this timestamp or a later one
   bool stops_at_log_end = false;    // stop at the current end offsets; fetches do not wait for new records
+  bool starts_at_log_end = false;   // start at the end offsets that the partitions have when reading first begins
 };
+
+struct SourceFields;    // source/source_fields.h
+struct PlanProperties;  // plan_properties.h
+class StepMethod;       // step_method.h
 
 // A topic that is read as rows. Its schema has the declared columns, then kHiddenColumns hidden ones.
 struct SourceDefinition {
@@ -40,11 +45,12 @@ struct SourceDefinition {
   std::optional<size_t> time_column;    // the event time; nullopt for the record's timestamp
   int64_t delay_us = 0;                 // how far out of order the records of one partition may be
   bool fails_on_missing_topic = false;  // if false, waits for the topic to be created
-  ScanRange range = {};                 // for ad hoc queries
+  ScanRange range = {};                 // applies to a partition that has no stored position
   // The columns that are read from the record's key (row_record.h) instead of its value. If there are any, a tombstone becomes a
   // row of weight -1 that has only these columns, and deletes the row with that key.
   std::vector<size_t> key = {};
-  bool skips_tombstones = false;  // ignore tombstones even with a key, so that the source is append-only
+  bool skips_tombstones = false;                    // ignore tombstones even with a key, so that the source is append-only
+  std::shared_ptr<const SourceFields> fields = {};  // nested and computed columns; null if there are none
 };
 // The hidden columns: _key text, _partition integer, _offset bigint, _timestamp timestamptz, _headers jsonb.
 inline constexpr size_t kHiddenColumns = 5;
@@ -57,6 +63,20 @@ struct JoinKey {
   ExpressionPtr left;
   ExpressionPtr right;
   bool nulls_equal = false;  // NULL equals NULL
+};
+
+// Restricts a join to at most one right row for each left row.
+struct TemporalMatch {
+  enum class Kind : uint8_t {
+    kAsOf,     // ASOF JOIN: the right row whose `right_time` is nearest to `left_time`
+    kVersion,  // FOR SYSTEM_TIME AS OF a column: the version of a table's row at `left_time`
+    kCurrent,  // FOR SYSTEM_TIME AS OF now(): the right rows at the moment when the left row is processed
+  };
+  Kind kind = Kind::kAsOf;
+  ExpressionPtr left_time;   // over the left input; null for kCurrent
+  ExpressionPtr right_time;  // over the right input; kAsOf only
+  bool is_strict = false;    // kAsOf: equal times do not match
+  bool is_forward = false;   // kAsOf: the right time follows the left time (<= or <)
 };
 
 // A window function, which is computed over the ordered rows of a partition.
@@ -77,6 +97,10 @@ struct RankFunction {
     std::optional<int64_t> begin;  // relative to the current row; nullopt: UNBOUNDED PRECEDING
     std::optional<int64_t> end;    // nullopt: UNBOUNDED FOLLOWING
     bool counts_rows = false;      // true for ROWS; for RANGE, a set bound is 0 and includes all peers
+    // RANGE with an offset: the constant that is added to the ORDER BY value, negative for a smaller value. The corresponding
+    // bound above is then 0.
+    ExpressionPtr begin_offset = {};
+    ExpressionPtr end_offset = {};
   };
   Kind kind = Kind::kRowNumber;
   std::optional<size_t> argument;  // a column of the input
@@ -95,22 +119,28 @@ using PlanPtr = std::shared_ptr<const PlanNode>;
 
 struct PlanNode {
   enum class Kind : uint8_t {
-    kSource,  // the rows of a source
-    kView,    // the changes of a materialized view; without a name, one row without columns
-    kMap,     // filters by `condition` and projects to `columns`
-    kWindow,  // appends window_start and window_end; rows of closed windows are skipped as late
-    kGroup,   // one row per group: the keys, then the aggregates
-    kJoin,    // equi-join: the columns of the left input, then those of the right
-    kUnion,   // the rows of all inputs
-    kUnnest,  // appends one element of each array in `columns`, with one row per element
-    kRank,    // appends the results of `ranks`; partitions by `columns` and applies `skipped` and `first`
-    kUpsert,  // the row of the newest record of each key of a keyed source
+    kSource,      // the rows of a source
+    kView,        // the changes of a materialized view; without a name, one row without columns
+    kMap,         // filters by `condition` and projects to `columns`
+    kWindow,      // appends window_start and window_end; rows of closed windows are skipped as late
+    kGroup,       // one row per group: the keys, then the aggregates
+    kJoin,        // equi-join: the columns of the left input, then those of the right
+    kUnion,       // the rows of all inputs
+    kUnnest,      // appends one element of each array in `columns`, with one row per element
+    kRank,        // appends the results of `ranks`; partitions by `columns` and applies `skipped` and `first`
+    kUpsert,      // the row of the newest record of each key of a keyed source
+    kTimeFilter,  // the rows for which `valid_from` <= now() < `valid_until`
+  };
+  enum class WindowKind : uint8_t {
+    kFixed,     // TUMBLE and HOP
+    kCumulate,  // windows that share a start and grow by `slide_us`, up to `window_us`
+    kSession,   // `window_us` is the gap. A kGroup must follow, whose other keys separate the sessions
   };
   Kind kind = Kind::kMap;
   SchemaPtr schema;
   std::vector<PlanPtr> inputs;
   std::string name;                             // kSource, kView
-  ExpressionPtr condition;                      // kMap; null: all rows
+  ExpressionPtr condition;                      // kMap; kJoin: further restricts the pairs that match; null: all
   std::vector<ExpressionPtr> columns;           // kMap; kGroup: the keys; kUnnest; kRank
   std::vector<columnar::Aggregate> aggregates;  // kGroup
   std::vector<size_t> key;                      // kUpsert
@@ -126,6 +156,20 @@ struct PlanNode {
   std::vector<RankFunction> ranks;       // kRank
   uint64_t skipped = 0;                  // kRank: the offset within each partition
   std::optional<uint64_t> first;         // kRank: the limit for each partition; nullopt: no limit
+
+  WindowKind window_kind = WindowKind::kFixed;  // kWindow
+  std::string time_zone;                        // kWindow: windows are aligned in this zone; empty for UTC
+  std::optional<TemporalMatch> temporal;        // kJoin
+  ExpressionPtr valid_from;                     // kTimeFilter: a timestamp; null for no bound
+  ExpressionPtr valid_until;                    // kTimeFilter
+
+  // Set only in a physical plan (sql/optimizer/physical_plan.h).
+  // kGroup, and kRank with a limit: a key expires `ttl_us` after the latest `ttl_time` of its rows.
+  ExpressionPtr ttl_time;
+  int64_t ttl_us = 0;                                     // kTimeFilter: if not zero, its clock is the watermark instead of now()
+  std::shared_ptr<const StepMethod> method;               // null: the general operator of `kind`
+  std::shared_ptr<const PlanProperties> leaf_properties;  // kSource, kView
+  bool is_shared = false;                                 // several steps read this node, and it is computed once
 };
 
 // The identity of a plan: one indented line per step, root first. Alerts store this text with their state, so the text of an
@@ -135,7 +179,8 @@ std::string text_of(const PlanNode& plan);
 // change either.
 std::string state_text_of(const PlanNode& plan);
 
-// Whether the plan never retracts a row of its result.
+// Whether the plan never retracts a row of its result. The layout of stored state depends on it, so it is less precise than
+// properties_of(), and its result for an existing plan must not change.
 bool is_append_only(const PlanNode& plan);
 
 // The size of the windows that `group` groups by. Returns nullopt if its state does not expire with them, because it has no

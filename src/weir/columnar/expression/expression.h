@@ -108,16 +108,20 @@ enum class AggregateKind : uint8_t {
   kMax,
   kBoolAnd,
   kBoolOr,
-  kCollect,  // an array of all values: collection.h
+  kCollect,   // an array of all values: collection.h
+  kExtended,  // defined by Aggregate::extension
 };
+
+struct AggregateExtension;  // aggregate_extension.h
 
 // One aggregate of a GROUP BY.
 struct Aggregate {
   AggregateKind kind;
   ExpressionPtr argument;  // null for count(*)
   bool is_distinct = false;
-  ExpressionPtr filter;  // null if there is no FILTER clause
-  Type type;             // the result type
+  ExpressionPtr filter;                                      // null if there is no FILTER clause
+  Type type;                                                 // the result type
+  std::shared_ptr<const AggregateExtension> extension = {};  // kExtended; it refers to no column
   std::string text() const;
 };
 // Resolves an aggregate by its SQL name; `argument` is null for count(*). sum(integer) returns bigint; sum(bigint) and the avg of

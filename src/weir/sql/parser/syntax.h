@@ -56,16 +56,17 @@ struct Expr {
     kAnd,
     kOr,
     kNot,
-    kIs,          // words[0]: null, true, false, unknown
-    kDistinct,    // IS DISTINCT FROM
-    kLike,        // words[0]: like, ilike, similar; operands: value, pattern, optional escape character
-    kBetween,     // value, low, high
-    kIn,          // value, then the list
-    kCase,        // operands: the test value if has_first, then WHEN/THEN pairs, then the ELSE result if has_last
-    kCall,        // words: the function name; has_first is set for f(*)
-    kQuantified,  // words[0]: the operator; operands: value, array; has_first is set for ALL
-    kField,       // words[0]: a field of operands[0]
-    kRow,         // (a, b): in comparisons only
+    kIs,            // words[0]: null, true, false, unknown
+    kDistinct,      // IS DISTINCT FROM
+    kLike,          // words[0]: like, ilike, similar; operands: value, pattern, optional escape character
+    kBetween,       // value, low, high
+    kIn,            // value, then the list
+    kCase,          // operands: the test value if has_first, then WHEN/THEN pairs, then the ELSE result if has_last
+    kCall,          // words: the function name; has_first is set for f(*)
+    kQuantified,    // words[0]: the operator; operands: value, array; has_first is set for ALL
+    kField,         // words[0]: a field of operands[0]
+    kRow,           // (a, b): in comparisons and grouping sets only
+    kGroupingSets,  // in GROUP BY only; words[0]: sets, rollup, cube
     // Subqueries:
     kQuery,       // a scalar subquery
     kExists,      // EXISTS (query)
@@ -103,10 +104,14 @@ struct WindowSpec {
   bool counts_rows = false;
   std::optional<int64_t> begin;
   std::optional<int64_t> end;
+  // RANGE with an offset: the expression before PRECEDING or FOLLOWING. `begin` or `end` is then -1 or 1, respectively.
+  ExprPtr begin_offset;
+  ExprPtr end_offset;
   Span at;
 };
 
 struct Join;
+enum class WindowFunction : uint8_t { kTumble, kHop, kCumulate, kSession };
 
 // An item of FROM. If none of the first four members is set, the query has no FROM and reads one row without columns.
 struct Relation {
@@ -115,8 +120,13 @@ struct Relation {
   ExprPtr function;            // unnest(...), generate_series(...): one row per element
   std::shared_ptr<Join> join;  // shared_ptr, because Join is incomplete here
   bool has_ordinal = false;    // WITH ORDINALITY
-  ExprPtr window;              // TUMBLE, HOP: the window size
-  ExprPtr slide;               // HOP: the interval between window starts
+  bool is_lateral = false;
+  WindowFunction window_function = WindowFunction::kTumble;
+  ExprPtr window;               // the window size; SESSION: the gap
+  ExprPtr slide;                // HOP: the interval between window starts; CUMULATE: the step
+  ExprPtr time_zone;            // the zone in which the windows are aligned
+  ExprPtr as_of;                // AS OF, or FOR SYSTEM_TIME AS OF
+  bool is_system_time = false;  // FOR SYSTEM_TIME was written
   Identifier time_column;
   std::optional<Identifier> alias;
   std::vector<Identifier> column_names;  // alias (name, ...)
@@ -131,6 +141,7 @@ struct Join {
   ExprPtr condition;                      // ON; null if absent
   std::vector<Identifier> using_columns;  // USING
   bool is_natural = false;
+  bool is_as_of = false;       // ASOF JOIN
   bool is_comma_join = false;  // a comma, not JOIN
   Span at;                     // the JOIN keyword
 };
@@ -182,6 +193,9 @@ struct ColumnDeclaration {
   // For tables only.
   bool is_not_null = false;       // NOT NULL
   std::string default_text = {};  // the DEFAULT expression as written
+  // For sources only.
+  std::vector<ColumnDeclaration> fields = {};  // the fields of a ROW type
+  std::shared_ptr<Expr> computed = {};         // AS expression; the type name is empty if it was omitted
 };
 struct Option {
   Identifier name;
@@ -228,12 +242,15 @@ struct UpdateStatement {
 struct CreateViewStatement {
   Identifier name;
   Select query;
+  std::vector<Option> options;
+  std::optional<Span> emit_on_window_close;
   bool is_materialized = false;
   CreateMode creation = CreateMode::kPlain;
 };
 struct CreateSinkStatement {
   Identifier name;
   Select query;  // FROM relation is stored as SELECT * FROM relation
+  std::optional<Span> emit_on_window_close;
   std::vector<Option> options;
   Span options_at;
   CreateMode creation = CreateMode::kPlain;
@@ -245,11 +262,23 @@ struct NotificationCall {
 struct CreateAlertStatement {
   Identifier name;
   Select query;
+  std::vector<Option> options;
+  std::optional<Span> emit_on_window_close;
   std::optional<std::vector<Identifier>> key;
   std::optional<Identifier> delay;
   std::optional<Identifier> cooldown;
   std::vector<NotificationCall> notifications;
   CreateMode creation = CreateMode::kPlain;
+};
+struct CreateIndexStatement {
+  Identifier name;  // empty if it was omitted
+  Identifier view;
+  std::vector<Identifier> columns;
+  CreateMode creation = CreateMode::kPlain;
+};
+struct SubscribeStatement {
+  Identifier view;
+  std::vector<Option> options;
 };
 struct DropStatement {
   std::string kind;  // "source", "table", "view", "materialized view", "alert", "sink"
@@ -275,10 +304,12 @@ struct PauseStatement {
 struct ShowStatement {
   std::string kind;  // as in DropStatement; empty to show the object `name`
   Identifier name;
-  bool is_describe = false;  // DESCRIBE, not SHOW CREATE
+  bool is_describe = false;    // DESCRIBE, not SHOW CREATE
+  bool is_statistics = false;  // SHOW STATISTICS
 };
 struct ExplainOptions {
   bool is_verbose = false;
+  bool is_analyze = false;
   bool has_costs = false;  // COSTS was requested
   bool is_json = false;
 };
@@ -286,7 +317,8 @@ struct Statement {
   Span at;                  // without the semicolon
   bool is_explain = false;  // preceded by EXPLAIN; a bare query is then an unnamed view
   std::variant<SelectStatement, CreateSourceStatement, CreateViewStatement, CreateAlertStatement, DropStatement, ShowStatement,
-               CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement, OwnerStatement, PauseStatement>
+               CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement, OwnerStatement, PauseStatement,
+               CreateIndexStatement, SubscribeStatement>
       what;
   ExplainOptions explain;
 };

@@ -16,6 +16,7 @@
 #include "weir/streams/dropped_rows.h"
 #include "weir/streams/job/dataflow_status.h"
 #include "weir/streams/operator.h"
+#include "weir/streams/step_statistics.h"
 
 namespace weir::streams {
 
@@ -64,6 +65,8 @@ class Dataflow {
   virtual bool needs_epoch(TimestampUs now) const { return false; }
   // Running totals, such as Graph::dropped_rows(). The job stores their increases, so they may begin at zero after a restart.
   virtual DroppedRowCounts dropped_rows() const { return {}; }
+  // See Graph::statistics().
+  virtual std::vector<StepStatistics> statistics() const { return {}; }
   // If this dataflow is the local copy of another job's view, returns that view's status as of the copied changes. Readers of the
   // copy take their watermark and warnings from it. Returns null for every other dataflow.
   virtual const DataflowStatus* upstream_status() const { return nullptr; }

@@ -1,0 +1,44 @@
+// The algorithm that executes a step of a physical plan, if it is not the general operator of the step's kind.
+//
+// A method is immutable, and holds the parameters that PlanNode lacks. A step with a method may read all columns of its inputs,
+// so a kMap must separate it from a source.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "weir/streams/plan_properties.h"
+
+namespace weir::streams {
+
+class Operator;
+
+// What a step stores, in words for EXPLAIN.
+struct StepState {
+  enum class Growth : uint8_t {
+    kBounded,  // by a constant, or by a span of time
+    kPerKey,   // with the number of distinct keys, for ever
+    kPerRow,   // with the number of rows of its inputs
+  };
+  Growth growth = Growth::kBounded;
+  std::string keeps = {};  // "the first 10 rows of each device"; empty for a step without state
+  std::string until = {};  // "1 day after the end of its window"; empty if the state never expires
+};
+
+class StepMethod {
+ public:
+  virtual ~StepMethod() = default;
+
+  // Identifies the method, its state layout and all of its parameters. It is appended to the step's stored text, so it must
+  // never change.
+  virtual std::string stored_text(const PlanNode& step) const = 0;
+  // The step's line in EXPLAIN, without its state: "interval join on id = id_2".
+  virtual std::string describe(const PlanNode& step) const = 0;
+  virtual StepState state(const PlanNode& step) const = 0;
+  // Corrects `properties`, which were derived from the step's kind and from `inputs`.
+  virtual void refine(const PlanNode& step, const std::vector<PlanProperties>& inputs, PlanProperties& properties) const {}
+  // `name` is unique in the plan, and is the prefix of the operator's table names.
+  virtual std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const = 0;
+};
+
+}  // namespace weir::streams
