@@ -8,6 +8,7 @@ pkg_check_modules(OPENSSL REQUIRED IMPORTED_TARGET openssl)
 find_library(SNAPPY_LIBRARY snappy REQUIRED)
 find_library(DEFLATE_LIBRARY deflate REQUIRED)
 find_library(SIMDJSON_LIBRARY simdjson REQUIRED)
+find_library(CCTZ_LIBRARY NAMES libcctz.a cctz REQUIRED)
 find_library(RE2_LIBRARY NAMES libre2.a re2 REQUIRED)  # the archive: one library fewer to load at a start
 find_library(UTF8PROC_LIBRARY NAMES libutf8proc.a REQUIRED)  # the archive: the Unicode version is fixed by the build
 find_package(ZLIB REQUIRED)
@@ -25,7 +26,7 @@ weir_module_libraries(auth PkgConfig::OPENSSL)
 weir_module_libraries(codec PkgConfig::ISAL PkgConfig::LZ4 PkgConfig::ZSTD ${SNAPPY_LIBRARY} ${DEFLATE_LIBRARY} ${UTF8PROC_LIBRARY} ZLIB::ZLIB Boost::headers)
 weir_module_libraries(coordinator ${RE2_LIBRARY} Threads::Threads)
 weir_module_libraries(metadata ${RE2_LIBRARY})
-weir_module_libraries(columnar ${SIMDJSON_LIBRARY} ${RE2_LIBRARY} Threads::Threads)
+weir_module_libraries(columnar ${SIMDJSON_LIBRARY} ${CCTZ_LIBRARY} ${RE2_LIBRARY} Threads::Threads)
 
 # PostgreSQL's own parser: the oracle of ours, in tests only.
 set(WEIR_TEST_LIBRARIES_sql pg_query)
