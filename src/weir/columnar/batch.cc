@@ -1,6 +1,7 @@
 #include "weir/columnar/batch.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "weir/columnar/fixed_type.h"
@@ -8,6 +9,48 @@
 namespace weir::columnar {
 
 namespace {
+
+bool is_all_null(const Column& column) {
+  if (column.valid.empty()) return false;
+  const uint32_t words = column.rows / 64;
+  if (!std::all_of(column.valid.begin(), column.valid.begin() + words, [](uint64_t word) { return word == 0; })) return false;
+  return column.rows % 64 == 0 || (column.valid[words] << (64 - column.rows % 64)) == 0;
+}
+
+std::vector<uint64_t> picked_validity(const Column& from, std::span<const uint32_t> rows) {
+  if (from.valid.empty()) return {};
+  std::vector<uint64_t> valid((rows.size() + 63) / 64);
+  uint64_t any_null = 0;
+  for (size_t word = 0; word < valid.size(); ++word) {
+    const std::span<const uint32_t> part = rows.subspan(word * 64, std::min<size_t>(64, rows.size() - word * 64));
+    uint64_t nulls = 0;
+    for (size_t i = 0; i < part.size(); ++i) nulls |= (~from.valid[part[i] / 64] >> (part[i] % 64) & 1) << i;
+    valid[word] = ~nulls;
+    any_null |= nulls;
+  }
+  if (any_null == 0) valid.clear();
+  return valid;
+}
+
+// Consecutive rows are copied together.
+void pick_bytes(const Column& from, std::span<const uint32_t> rows, Column& into) {
+  const auto begin_of = [&](uint32_t row) { return row == 0 ? 0 : from.ends[row - 1]; };
+  into.ends.resize(rows.size());
+  size_t bytes = 0;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    bytes += from.ends[rows[i]] - begin_of(rows[i]);
+    into.ends[i] = static_cast<uint32_t>(bytes);
+  }
+  WEIR_ASSERT(bytes <= UINT32_MAX, bytes);
+  into.heap.reserve(bytes);
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const uint32_t begin = begin_of(rows[i]);
+    while (i + 1 < rows.size() && rows[i + 1] == rows[i] + 1) ++i;
+    into.heap.append(from.heap.data() + begin, from.ends[rows[i]] - begin);
+  }
+}
+
+}  // namespace
 
 ColumnPtr null_column(const Type& type, uint32_t rows) {
   Column column{.type = type, .rows = rows};
@@ -18,15 +61,6 @@ ColumnPtr null_column(const Type& type, uint32_t rows) {
   if (fixed_width(type.kind) == 0) column.ends.resize(rows);
   return std::make_shared<const Column>(std::move(column));
 }
-
-bool is_all_null(const Column& column) {
-  if (column.valid.empty()) return false;
-  const uint32_t words = column.rows / 64;
-  if (!std::all_of(column.valid.begin(), column.valid.begin() + words, [](uint64_t word) { return word == 0; })) return false;
-  return column.rows % 64 == 0 || (column.valid[words] << (64 - column.rows % 64)) == 0;
-}
-
-}  // namespace
 
 std::optional<size_t> Schema::find(std::string_view name) const {
   const auto field = std::ranges::find(fields, name, &Field::name);
@@ -45,7 +79,9 @@ BatchBuilder::BatchBuilder(SchemaPtr schema) : schema_(std::move(schema)) {
 void BatchBuilder::omit(std::span<const size_t> columns) {
   WEIR_ASSERT(rows_ == 0, rows_);
   omitted_.resize(columns_.size());
-  for (const size_t column : columns) omitted_[column] = null_column(columns_[column].type(), 0);
+  for (const size_t column : columns) {
+    if (omitted_[column] == nullptr) omitted_[column] = null_column(columns_[column].type(), 0);
+  }
   std::erase_if(variable_width_, [&](size_t column) { return omitted_[column] != nullptr; });
 }
 
@@ -91,19 +127,31 @@ Batch BatchBuilder::finish() {
   return batch;
 }
 
+ColumnPtr pick(const Column& column, std::span<const uint32_t> rows) {
+  const auto count = static_cast<uint32_t>(rows.size());
+  if (is_all_null(column)) return null_column(column.type, count);
+  uint32_t last = 0;
+  for (const uint32_t row : rows) last = std::max(last, row);
+  WEIR_ASSERT(rows.empty() || last < column.rows, last, column.rows);
+  Column picked{.type = column.type, .rows = count, .valid = picked_validity(column, rows)};
+  if (fixed_width(column.type.kind) == 0) {
+    pick_bytes(column, rows, picked);
+  } else {
+    with_fixed_type(column.type.kind, [&](auto zero) {
+      constexpr size_t kWidth = sizeof(zero);
+      picked.fixed.resize(rows.size() * kWidth);
+      const std::byte* const from = column.fixed.data();
+      std::byte* const into = picked.fixed.data();
+      for (size_t i = 0; i < count; ++i) std::memcpy(into + i * kWidth, from + rows[i] * kWidth, kWidth);
+    });
+  }
+  return std::make_shared<const Column>(std::move(picked));
+}
+
 Batch pick(const Batch& batch, std::span<const uint32_t> rows) {
   Batch picked{.schema = batch.schema, .rows = static_cast<uint32_t>(rows.size())};
   picked.columns.reserve(batch.columns.size());
-  for (const ColumnPtr& column : batch.columns) {
-    if (is_all_null(*column)) {
-      picked.columns.push_back(null_column(column->type, picked.rows));
-      continue;
-    }
-    ColumnBuilder builder(column->type);
-    builder.reserve(picked.rows);
-    for (const uint32_t row : rows) builder.add_from(*column, row);
-    picked.columns.push_back(builder.finish());
-  }
+  for (const ColumnPtr& column : batch.columns) picked.columns.push_back(pick(*column, rows));
   if (!batch.weights.empty()) {
     picked.weights.reserve(rows.size());
     for (const uint32_t row : rows) picked.weights.push_back(batch.weights[row]);

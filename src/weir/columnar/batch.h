@@ -78,5 +78,8 @@ class BatchBuilder {
 
 // Returns a batch of the rows of `batch` with the given indexes, in that order.
 Batch pick(const Batch& batch, std::span<const uint32_t> rows);
+ColumnPtr pick(const Column& column, std::span<const uint32_t> rows);
+// Returns a column of `rows` NULLs.
+ColumnPtr null_column(const Type& type, uint32_t rows);
 
 }  // namespace weir::columnar

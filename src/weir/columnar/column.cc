@@ -27,11 +27,13 @@ Value Column::value(uint32_t row) const {
           })};
 }
 
-void ColumnBuilder::reserve(uint32_t rows) {
-  if (width_ == 0)
+void ColumnBuilder::reserve(uint32_t rows, size_t heap_bytes) {
+  if (width_ == 0) {
     column_.ends.reserve(rows);
-  else if (column_.fixed.size() < rows * width_)
+    if (heap_bytes > column_.heap.capacity()) column_.heap.reserve(heap_bytes);
+  } else if (column_.fixed.size() < rows * width_) {
     column_.fixed.resize(rows * width_);
+  }
 }
 
 void ColumnBuilder::grow() { column_.fixed.resize(std::max(column_.fixed.size() * 2, kFirstRows * width_)); }
@@ -40,15 +42,6 @@ void ColumnBuilder::grow() { column_.fixed.resize(std::max(column_.fixed.size() 
 void ColumnBuilder::grow_validity_bitmap() {
   const size_t words = column_.rows / 64 + 1;
   if (column_.valid.size() < words) column_.valid.resize(words, ~uint64_t{0});
-}
-
-// Bits beyond the last row are set, so a new word starts with all bits set.
-void ColumnBuilder::mark_valid() {
-  const uint32_t row = column_.rows;
-  if (column_.valid.size() <= row / 64)
-    column_.valid.push_back(~uint64_t{0});
-  else
-    column_.valid[row / 64] |= uint64_t{1} << (row % 64);
 }
 
 void ColumnBuilder::add_from(const Column& from, uint32_t row) {
@@ -75,6 +68,10 @@ void ColumnBuilder::add_value(const Value& value) {
 
 void ColumnBuilder::truncate(uint32_t rows) {
   if (rows >= column_.rows) return;
+  if (column_.valid.size() > rows / 64) {
+    column_.valid.resize(rows / 64 + 1);
+    column_.valid.back() |= ~uint64_t{0} << (rows % 64);
+  }
   const size_t before = std::exchange(column_.rows, rows) * width_;
   if (width_ != 0) {
     std::memset(column_.fixed.data() + rows * width_, 0, before - rows * width_);

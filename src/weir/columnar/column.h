@@ -35,7 +35,7 @@ struct Column {
   }
   std::string_view text(uint32_t row) const {
     const uint32_t begin = row == 0 ? 0 : ends[row - 1];
-    return std::string_view(heap).substr(begin, ends[row] - begin);
+    return {heap.data() + begin, ends[row] - begin};
   }
   Value value(uint32_t row) const;
 };
@@ -48,7 +48,7 @@ class ColumnBuilder {
   const Type& type() const { return column_.type; }
   uint32_t rows() const { return column_.rows; }
   size_t heap_bytes() const { return column_.heap.size(); }
-  void reserve(uint32_t rows);
+  void reserve(uint32_t rows, size_t heap_bytes = 0);
   void add_null() {
     const uint32_t row = column_.rows;
     if (column_.valid.size() <= row / 64) grow_validity_bitmap();
@@ -66,13 +66,13 @@ class ColumnBuilder {
     const size_t at = size_t{column_.rows} * sizeof(T);
     if (at == column_.fixed.size()) grow();
     std::memcpy(column_.fixed.data() + at, &value, sizeof(T));
-    finish_row();
+    ++column_.rows;
   }
   void add_text(std::string_view text) {
     WEIR_ASSERT(width_ == 0 && text.size() <= UINT32_MAX - column_.heap.size(), width_, text.size(), column_.heap.size());
     column_.heap += text;
     column_.ends.push_back(static_cast<uint32_t>(column_.heap.size()));
-    finish_row();
+    ++column_.rows;
   }
   // Copies a row of `from`, which must have this column's type.
   void add_from(const Column& from, uint32_t row);
@@ -84,16 +84,12 @@ class ColumnBuilder {
   ColumnPtr finish();
 
  private:
-  void finish_row() {
-    if (!column_.valid.empty()) mark_valid();
-    ++column_.rows;
-  }
-  void mark_valid();
   void grow_validity_bitmap();
   void grow();
 
-  Column column_;  // until finish(), `fixed` has spare capacity
-  size_t width_;   // bytes per value in `fixed`
+  // Until finish(), `fixed` has spare capacity and `valid` may end after the last NULL. Its bits beyond the last row are set.
+  Column column_;
+  size_t width_;  // bytes per value in `fixed`
 };
 
 }  // namespace weir::columnar

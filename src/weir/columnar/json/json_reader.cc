@@ -268,7 +268,8 @@ void JsonReader::State::set_json_nulls(std::string_view names, BatchBuilder& int
   }
 }
 
-JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::optional<std::vector<size_t>> projection)
+JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::optional<std::vector<size_t>> projection,
+                       std::span<const JsonColumn>)
     : state_(std::make_unique<State>()) {
   WEIR_ASSERT(columns <= schema->fields.size(), columns, schema->fields.size());
   state_->columns = columns;

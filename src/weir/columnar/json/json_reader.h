@@ -1,4 +1,4 @@
-// Parses JSON records into columns. Each declared column is a field of the record's top-level object.
+// Parses JSON records into columns. Each column is a field of the record's object, or of an object nested in it.
 //
 // Owner: a source operator of a streaming job.
 //
@@ -15,6 +15,7 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,13 +37,27 @@ struct FieldError {
 // columns in which null means the JSON value null instead.
 inline constexpr std::string_view kJsonNullsField = "_json_nulls";
 
+// Where a column's value is in the record.
+struct JsonColumn {
+  enum class Kind : uint8_t {
+    kValue,
+    kObject,    // a jsonb column whose fields are columns too
+    kPresence,  // a boolean that is true if `parent` is an object, and otherwise NULL
+    kNone,      // not in the record; the reader omits it
+  };
+  Kind kind = Kind::kValue;
+  std::string name;              // the field's name in its object
+  std::optional<size_t> parent;  // the earlier kObject column that contains it; nullopt for the record's own object
+};
+
 class JsonReader {
  public:
   // Reads the first `columns` columns of `schema`; the caller fills the others and ends the row. If `projection` is given, only
   // those columns are parsed, which is faster; the others are NULL and their fields are not validated. They are omitted from
-  // the builder (BatchBuilder::omit), which must not be used with another projection.
+  // the builder (BatchBuilder::omit), which must not be used with another projection. `layout` is empty, or has an entry
+  // for each of the `columns`.
   JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit = EpochUnit::kNone,
-             std::optional<std::vector<size_t>> projection = {});
+             std::optional<std::vector<size_t>> projection = {}, std::span<const JsonColumn> layout = {});
   ~JsonReader();
 
   // Adds one value to each of the reader's columns. On error it adds nothing and returns kInvalidArgument with the field and the
