@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <queue>
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/base/cpu_time.h"
 #include "weir/base/memory_charge.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/ops/group.h"
@@ -16,6 +18,7 @@
 #include "weir/streams/ops/unnest.h"
 #include "weir/streams/ops/upsert.h"
 #include "weir/streams/ops/window.h"
+#include "weir/streams/step_method.h"
 
 namespace weir::streams {
 namespace {
@@ -36,10 +39,38 @@ struct Leaf {
 
 struct Node {
   std::unique_ptr<Operator> op;
-  Edge edge;
+  std::vector<Edge> edges;  // several if the step is shared
   bool is_window = false;
-  TimestampUs watermark = kNoTime;  // the watermark of the current epoch
+  Frontier at;  // the watermarks of the current epoch
+  StepStatistics totals = {};
+  uint64_t epoch_rows = 0;   // the input of the current epoch
+  uint64_t small_calls = 0;  // see timed()
 };
+
+// Where the statistics of one line of the plan's text come from. A union has neither.
+struct PlanLine {
+  std::optional<size_t> node;
+  std::optional<size_t> input;
+};
+
+// Reading the CPU clock is a system call, so only a sample of the calls with few rows is timed.
+constexpr uint64_t kTimedRowsMin = 64;
+constexpr uint64_t kSmallCallsPerSample = 31;
+
+template <typename Call>
+Step timed(Node& node, uint64_t rows, Call call) {
+  const bool is_small = rows < kTimedRowsMin;
+  if (is_small && ++node.small_calls % kSmallCallsPerSample != 0) return call();
+  const uint64_t began = thread_cpu_ns();
+  const Step step = call();
+  node.totals.cpu_ns += (thread_cpu_ns() - began) * (is_small ? kSmallCallsPerSample : 1);
+  return step;
+}
+
+bool closes_windows(const PlanNode& step) {
+  if (step.kind == PlanNode::Kind::kWindow) return true;
+  return step.method != nullptr && std::ranges::any_of(properties_of(step).watermark_columns, &WatermarkColumn::is_window_bound);
+}
 
 struct Delivery {
   Edge edge;
@@ -48,6 +79,7 @@ struct Delivery {
 };
 
 std::unique_ptr<Operator> make_operator(const PlanNode& plan, const std::string& name) {
+  if (plan.method != nullptr) return plan.method->make_operator(plan, name);
   switch (plan.kind) {
     case PlanNode::Kind::kView: return std::make_unique<SingleRow>(plan, name);
     case PlanNode::Kind::kMap: return std::make_unique<Map>(plan);
@@ -66,10 +98,13 @@ std::unique_ptr<Operator> make_operator(const PlanNode& plan, const std::string&
 struct Graph::State {
   std::vector<std::string> inputs;
   std::vector<Leaf> leaves;
-  std::vector<Node> nodes;  // each node precedes its inputs
+  std::vector<uint64_t> input_rows;
+  std::vector<Node> nodes;           // in the order of the plan's text, which their table names depend on
+  std::vector<size_t> finish_order;  // each node follows its inputs
+  std::vector<PlanLine> lines;
 
   std::vector<Delivery> deliveries;  // a stack; a delivery stays on it while its operator returns kMoreOutput
-  size_t finished_nodes = 0;         // the number of finished nodes, counted from the end
+  size_t finished_nodes = 0;         // the number of finished nodes
   Output result;                     // not yet taken
   std::map<std::pair<std::string, SqlState>, int64_t> faults;  // of this epoch
   DroppedRowCounts dropped;
@@ -80,21 +115,58 @@ struct Graph::State {
   size_t step_rows = 0;
   size_t step_start_bytes = 0;
 
+  // The node and the lines of each shared step that was built.
+  using SharedNodes = std::map<const PlanNode*, std::vector<PlanLine>>;
+
   // Builds the operators that feed `edge`.
-  void add(const PlanNode& plan, Edge edge) {
+  void add(const PlanNode& plan, Edge edge, SharedNodes& shared) {
     if (!plan.name.empty()) {
-      const auto found = std::ranges::find(inputs, plan.name);
-      leaves.push_back({static_cast<size_t>(found - inputs.begin()), edge});
-      if (found == inputs.end()) inputs.push_back(plan.name);
+      const auto input = static_cast<size_t>(std::ranges::find(inputs, plan.name) - inputs.begin());
+      leaves.push_back({input, edge});
+      lines.push_back({.input = input});
+      if (input == inputs.size()) inputs.push_back(plan.name);
       return;
     }
     if (plan.kind == PlanNode::Kind::kUnion) {  // needs no operator: all inputs feed the same edge
-      for (const PlanPtr& input : plan.inputs) add(*input, edge);
+      lines.emplace_back();
+      for (const PlanPtr& input : plan.inputs) add(*input, edge, shared);
+      return;
+    }
+    if (const auto known = shared.find(&plan); known != shared.end()) {
+      nodes[*known->second.front().node].edges.push_back(edge);
+      lines.insert(lines.end(), known->second.begin(), known->second.end());
       return;
     }
     const size_t number = nodes.size();
-    nodes.push_back({make_operator(plan, std::to_string(number)), edge, plan.kind == PlanNode::Kind::kWindow});
-    for (size_t input = 0; input < plan.inputs.size(); ++input) add(*plan.inputs[input], {.node = number, .input = input});
+    const auto first_line = static_cast<ptrdiff_t>(lines.size());
+    lines.push_back({.node = number});
+    nodes.push_back({.op = make_operator(plan, std::to_string(number)), .edges = {edge}, .is_window = closes_windows(plan)});
+    nodes.back().at.inputs.resize(plan.inputs.size());
+    for (size_t input = 0; input < plan.inputs.size(); ++input)
+      add(*plan.inputs[input], {.node = number, .input = input}, shared);
+    if (plan.is_shared) shared[&plan].assign(lines.begin() + first_line, lines.end());
+  }
+
+  // Orders the nodes from the last to the first, except that a shared node precedes all of its readers.
+  void order_nodes() {
+    std::vector<size_t> waiting(nodes.size());  // for each node, the number of its inputs that are not ordered yet
+    for (const Node& node : nodes) {
+      for (const Edge& edge : node.edges) {
+        if (edge.node) ++waiting[*edge.node];
+      }
+    }
+    std::priority_queue<size_t> ready;
+    for (size_t number = 0; number < nodes.size(); ++number) {
+      if (waiting[number] == 0) ready.push(number);
+    }
+    while (!ready.empty()) {
+      finish_order.push_back(ready.top());
+      ready.pop();
+      for (const Edge& edge : nodes[finish_order.back()].edges) {
+        if (edge.node && --waiting[*edge.node] == 0) ready.push(*edge.node);
+      }
+    }
+    WEIR_ASSERT(finish_order.size() == nodes.size(), finish_order.size(), nodes.size());
   }
 
   void push(Edge edge, Batch batch) {
@@ -117,8 +189,10 @@ struct Graph::State {
       return input != nullptr && row ? record_position_of(*input, *row) : std::nullopt;
     };
     if (output.late_rows > 0) {
-      dropped.late = {dropped.late.count + static_cast<int64_t>(output.late_rows),
-                      "the watermark was more than a day past the end of its window", record_of(output.last_late_row)};
+      dropped.late = {
+          dropped.late.count + static_cast<int64_t>(output.late_rows),
+          output.late_reason.empty() ? "the watermark was more than a day past the end of its window" : output.late_reason,
+          record_of(output.last_late_row)};
     }
     if (output.untimed_rows > 0) {
       dropped.untimed = {dropped.untimed.count + static_cast<int64_t>(output.untimed_rows),
@@ -132,30 +206,40 @@ struct Graph::State {
     if (last != nullptr) dropped.failed = {dropped.failed.count, last->reason, record_of(last->row)};
   }
 
-  void set_watermarks(const Frontier& at) {
-    if (at.inputs.empty()) {
-      for (Node& node : nodes) node.watermark = at.watermark;
-      return;
+  void set_frontiers(const Frontier& at) {
+    WEIR_ASSERT(at.inputs.empty() || at.inputs.size() == inputs.size(), at.inputs.size(), inputs.size());
+    for (Node& node : nodes) {
+      node.at.epoch = at.epoch;
+      node.at.now = at.now;
+      node.at.watermark = at.inputs.empty() ? at.watermark : INT64_MAX;
+      std::ranges::fill(node.at.inputs, at.inputs.empty() ? Watermark({.time = at.watermark}) : Watermark());
     }
-    WEIR_ASSERT(at.inputs.size() == inputs.size(), at.inputs.size(), inputs.size());
-    std::vector<Watermark> below(nodes.size());
-    // No operator may be ahead of a window below it, or a group would drop the state of windows that still accept rows.
-    std::vector<TimestampUs> limits(nodes.size(), INT64_MAX);
+    if (at.inputs.empty()) return;
     for (const Leaf& leaf : leaves) {
-      if (leaf.edge.node) below[*leaf.edge.node].merge(at.inputs[leaf.input]);
+      if (leaf.edge.node) nodes[*leaf.edge.node].at.inputs[leaf.edge.input].merge(at.inputs[leaf.input]);
     }
-    for (size_t i = nodes.size(); i-- > 0;) {
-      Node& node = nodes[i];
-      node.watermark = std::min(below[i].for_windows(), limits[i]);
-      if (!node.edge.node) continue;
-      const size_t edge = *node.edge.node;
-      below[edge].merge(below[i]);
-      limits[edge] = std::min(limits[edge], node.is_window ? node.watermark : limits[i]);
+    for (const size_t number : finish_order) {
+      Node& node = nodes[number];
+      Watermark below;
+      for (const Watermark& input : node.at.inputs) below.merge(input);
+      // No operator may be ahead of a window below it, or a group would drop the state of windows that still accept rows.
+      const TimestampUs limit = node.at.watermark;
+      node.at.watermark = std::min(below.for_windows(), limit);
+      for (const Edge& edge : node.edges) {
+        if (!edge.node) continue;
+        Frontier& reader = nodes[*edge.node].at;
+        reader.inputs[edge.input].merge(below);
+        reader.watermark = std::min(reader.watermark, node.is_window ? node.at.watermark : limit);
+      }
     }
   }
 
-  void take(Output output, Edge edge) {
-    for (size_t i = output.batches.size(); i-- > 0;) push(edge, std::move(output.batches[i]));
+  void take(Output output, Node& node) {
+    for (size_t i = output.batches.size(); i-- > 0;) {
+      node.totals.output_rows += output.batches[i].rows;
+      for (size_t reader = 1; reader < node.edges.size(); ++reader) push(node.edges[reader], output.batches[i]);
+      push(node.edges.front(), std::move(output.batches[i]));
+    }
     for (FailedRow& fault : output.failed_rows) {
       const auto [known, is_new] = faults.try_emplace({std::move(fault.reason), fault.state});
       known->second += fault.weight;
@@ -177,39 +261,46 @@ struct Graph::State {
         result.batches.push_back(std::move(next.batch));
         continue;
       }
-      const Node& node = nodes[*next.edge.node];
+      Node& node = nodes[*next.edge.node];
       Output output;
-      const Step step = node.op->change(next.edge.input, next.batch, output);
+      const Step step = timed(node, next.batch.rows, [&] { return node.op->change(next.edge.input, next.batch, output); });
       count_dropped_rows(output, &next.batch);
       // The output so far is delivered before the operator continues.
       if (step == Step::kMoreOutput) {
         delivery_bytes += next.bytes;
         deliveries.push_back(std::move(next));
+      } else {
+        node.epoch_rows += next.batch.rows;
       }
-      take(std::move(output), node.edge);
+      take(std::move(output), node);
       if (step == Step::kMoreOutput) return Step::kMoreOutput;
     }
     return Step::kDone;
   }
 
   Step finish_epoch(const Frontier& at) {
-    if (finished_nodes == 0) set_watermarks(at);
+    if (finished_nodes == 0) set_frontiers(at);
     while (deliver() == Step::kDone && !is_memory_denied()) {
       if (finished_nodes == nodes.size()) return Step::kDone;
-      const Node& node = nodes[nodes.size() - 1 - finished_nodes];
+      Node& node = nodes[finish_order[finished_nodes]];
       Output output;
-      const Step step =
-          node.op->finish_epoch({.epoch = at.epoch, .positions = {}, .watermark = node.watermark, .now = at.now}, output);
+      const Step step = timed(node, node.epoch_rows, [&] { return node.op->finish_epoch(node.at, output); });
       count_dropped_rows(output, nullptr);
-      take(std::move(output), node.edge);
+      take(std::move(output), node);
       if (step == Step::kMoreOutput) break;
+      node.totals.input_rows += std::exchange(node.epoch_rows, 0);
       ++finished_nodes;
     }
     return Step::kMoreOutput;
   }
 };
 
-Graph::Graph(const PlanNode& plan) : state_(std::make_unique<State>()) { state_->add(plan, {}); }
+Graph::Graph(const PlanNode& plan) : state_(std::make_unique<State>()) {
+  State::SharedNodes shared;
+  state_->add(plan, {}, shared);
+  state_->order_nodes();
+  state_->input_rows.resize(state_->inputs.size());
+}
 Graph::~Graph() = default;
 
 const std::vector<std::string>& Graph::inputs() const { return state_->inputs; }
@@ -218,6 +309,7 @@ Step Graph::change(size_t input, const Batch& delta) {
   WEIR_ASSERT(input < state_->inputs.size() && state_->finished_nodes == 0, input, state_->finished_nodes);
   if (delta.rows == 0) return Step::kDone;
   if (state_->deliveries.empty()) {
+    state_->input_rows[input] += delta.rows;
     for (const Leaf& leaf : state_->leaves) {
       if (leaf.input == input) state_->push(leaf.edge, delta);
     }
@@ -253,6 +345,31 @@ std::vector<Table*> Graph::tables() {
   return all;
 }
 
+void Graph::on_restored() {
+  for (const Node& node : state_->nodes) node.op->on_restored();
+}
+
+bool Graph::needs_epoch(TimestampUs now) const {
+  return std::ranges::any_of(state_->nodes, [now](const Node& node) { return node.op->next_timer().value_or(INT64_MAX) <= now; });
+}
+
+std::vector<StepStatistics> Graph::statistics() const {
+  std::vector<StepStatistics> steps;
+  for (const PlanLine& line : state_->lines) {
+    StepStatistics& step = steps.emplace_back();
+    if (line.input) step.input_rows = step.output_rows = state_->input_rows[*line.input];
+    if (!line.node) continue;
+    const Node& node = state_->nodes[*line.node];
+    step = node.totals;
+    step.memory_bytes = node.op->pending_bytes();
+    for (const Table* const table : node.op->tables()) {
+      step.state_rows += table->size();
+      step.memory_bytes += table->bytes();
+    }
+  }
+  return steps;
+}
+
 const DroppedRowCounts& Graph::dropped_rows() const { return state_->dropped; }
 
 size_t Graph::pending_bytes() const {
@@ -272,6 +389,7 @@ size_t Graph::table_bytes() const {
 void Graph::release_state() {
   auto released = std::make_unique<State>();
   released->inputs = std::move(state_->inputs);
+  released->lines.resize(state_->lines.size());
   released->dropped = std::move(state_->dropped);
   state_ = std::move(released);
 }

@@ -6,6 +6,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/time/time_text.h"
+#include "weir/streams/step_method.h"
 
 namespace weir::streams {
 namespace {
@@ -112,7 +113,7 @@ std::string latest_text(const PlanNode& node, bool types) {
   return text;
 }
 
-std::string step_text(const PlanNode& node, bool types) {
+std::string kind_text(const PlanNode& node, bool types) {
   switch (node.kind) {
     case PlanNode::Kind::kSource: return "source " + node.name;
     case PlanNode::Kind::kView: return node.name.empty() ? "one row" : "view " + node.name;
@@ -124,9 +125,44 @@ std::string step_text(const PlanNode& node, bool types) {
     case PlanNode::Kind::kUnnest: return expand_text(node, types);
     case PlanNode::Kind::kRank: return rank_text(node, types);
     case PlanNode::Kind::kUpsert: return latest_text(node, types);
+    case PlanNode::Kind::kTimeFilter: return "time filter";
   }
   WEIR_UNREACHABLE(static_cast<int>(node.kind));
 }
+
+// The attributes that plans have from planner version 5 on.
+std::string attributes_text(const PlanNode& node) {
+  std::string text;
+  const auto add = [&](std::string_view name, const ExpressionPtr& value) {
+    if (value != nullptr) text += fmt::format("; {} {}", name, value->text());
+  };
+  if (node.window_kind == PlanNode::WindowKind::kCumulate) text += "; cumulate";
+  if (node.window_kind == PlanNode::WindowKind::kSession) text += "; session";
+  if (!node.time_zone.empty()) text += "; zone " + node.time_zone;
+  if (node.kind == PlanNode::Kind::kJoin) add("condition", node.condition);
+  if (node.method != nullptr && node.keeps_right && !node.keeps_left) text += "; right";
+  if (node.temporal) {
+    text += fmt::format("; temporal {} {:d} {:d}", static_cast<int>(node.temporal->kind), node.temporal->is_strict,
+                        node.temporal->is_forward);
+    add("left time", node.temporal->left_time);
+    add("right time", node.temporal->right_time);
+  }
+  add("from", node.valid_from);
+  add("until", node.valid_until);
+  add("ttl time", node.ttl_time);
+  if (node.ttl_us != 0) text += fmt::format("; ttl {}", node.ttl_us);
+  for (const RankFunction& rank : node.ranks) {
+    if (node.method == nullptr && rank.frame.begin_offset == nullptr && rank.frame.end_offset == nullptr) continue;
+    text += fmt::format("; frame {} {}", rank.frame.begin.has_value(), rank.frame.end.has_value());
+    add("begin", rank.frame.begin_offset);
+    add("end", rank.frame.end_offset);
+  }
+  if (node.method != nullptr) text += "; method " + node.method->stored_text(node);
+  if (node.is_shared) text += "; shared";
+  return text;
+}
+
+std::string step_text(const PlanNode& node, bool types) { return kind_text(node, types) + attributes_text(node); }
 
 void add_steps(std::string& text, const PlanNode& node, size_t depth, bool types) {
   text.append(2 * depth, ' ');
@@ -171,9 +207,10 @@ bool is_append_only(const PlanNode& plan) {
     case PlanNode::Kind::kView:
     case PlanNode::Kind::kGroup: return false;
     case PlanNode::Kind::kRank:
+    case PlanNode::Kind::kTimeFilter:
     case PlanNode::Kind::kUpsert: return false;
     case PlanNode::Kind::kJoin:
-      if (plan.keeps_left || plan.keeps_right) return false;
+      if (plan.keeps_left || plan.keeps_right || plan.temporal) return false;
       [[fallthrough]];
     case PlanNode::Kind::kMap:
     case PlanNode::Kind::kWindow:
@@ -195,6 +232,8 @@ std::string state_text_of(const PlanNode& plan) {
   add_steps(text, plan, 0, true);
   return text;
 }
+
+std::string step_text_of(const PlanNode& step) { return step_text(step, true); }
 
 std::optional<int64_t> window_of(const PlanNode& group) {
   if (!group.window_key) return std::nullopt;

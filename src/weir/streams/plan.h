@@ -178,6 +178,8 @@ std::string text_of(const PlanNode& plan);
 // The identity of a plan with the types of everything that its state contains. Views and sinks store this text, so it must never
 // change either.
 std::string state_text_of(const PlanNode& plan);
+// The first line of state_text_of().
+std::string step_text_of(const PlanNode& step);
 
 // Whether the plan never retracts a row of its result. The layout of stored state depends on it, so it is less precise than
 // properties_of(), and its result for an existing plan must not change.

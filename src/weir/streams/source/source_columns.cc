@@ -15,6 +15,11 @@ void add_columns(const ExpressionPtr& expression, std::vector<size_t>& columns) 
 std::vector<size_t> columns_below(const PlanNode& node, size_t input, const std::vector<size_t>& wanted) {
   using Kind = PlanNode::Kind;
   std::vector<size_t> columns;
+  if (node.method != nullptr) {
+    columns.resize(node.inputs[input]->schema->fields.size());
+    std::iota(columns.begin(), columns.end(), 0);
+    return columns;
+  }
   const bool passes_on = node.kind != Kind::kMap && node.kind != Kind::kGroup;
   if (passes_on) {  // its columns begin with those of its inputs
     const bool is_second = node.kind == Kind::kJoin && input == 1;

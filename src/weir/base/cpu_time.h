@@ -1,0 +1,11 @@
+// The CPU time of the calling thread. It is for statistics only: a result or a decision that depended on it would not be
+// reproducible in the simulator.
+#pragma once
+
+#include <cstdint>
+
+namespace weir {
+
+uint64_t thread_cpu_ns();
+
+}  // namespace weir

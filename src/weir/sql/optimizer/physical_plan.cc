@@ -1,0 +1,75 @@
+#include "weir/sql/optimizer/physical_plan.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+
+#include "weir/sql/optimizer/shared_steps.h"
+#include "weir/streams/plan_properties.h"
+
+namespace weir::sql {
+namespace {
+
+using streams::PlanNode;
+using streams::PlanProperties;
+using streams::PlanPtr;
+
+PlanProperties properties_of_view(const Object& view, const StateOptions& reader) {
+  PlanProperties properties;
+  if (view.physical_plan != nullptr) properties = streams::properties_of(*view.physical_plan);
+  if (view.has_key && !view.has_ambiguous_null_key && !properties.is_unique(view.key)) properties.unique_keys.push_back(view.key);
+  // The view may change rows for longer than its reader would accept them.
+  const int64_t later_us = std::max<int64_t>(view.state_options.lateness_us - reader.lateness_us, 0);
+  for (streams::WatermarkColumn& column : properties.watermark_columns) column.lag_us += later_us;
+  return properties;
+}
+
+// Copies `plan` as a tree whose leaves know their properties. `known` caches them by name.
+PlanPtr with_leaf_properties(const PlanPtr& plan, const PhysicalContext& context,
+                             std::map<std::string, std::shared_ptr<const PlanProperties>>& known) {
+  auto node = std::make_shared<PlanNode>(*plan);
+  for (PlanPtr& input : node->inputs) input = with_leaf_properties(input, context, known);
+  const ObjectPtr object = node->name.empty() ? nullptr : context.catalog.find(node->name);
+  if (object == nullptr) return node;
+  std::shared_ptr<const PlanProperties>& cached = known[node->name];
+  if (cached == nullptr) {
+    PlanProperties properties;
+    if (node->kind == PlanNode::Kind::kSource) {
+      properties.is_append_only = true;
+      for (const size_t column : object->event_times) properties.watermark_columns.push_back({.column = column});
+    } else if (object->kind == ObjectKind::kMaterializedView) {
+      properties = properties_of_view(*object, context.options);
+    }
+    // An ad hoc query reads a snapshot.
+    properties.is_append_only = properties.is_append_only || context.is_ad_hoc;
+    cached = std::make_shared<const PlanProperties>(std::move(properties));
+  }
+  node->leaf_properties = cached;
+  return node;
+}
+
+Result<PlanPtr> with_methods(const PlanPtr& plan, const PhysicalContext& context) {
+  if (plan->inputs.empty()) return plan;
+  auto node = std::make_shared<PlanNode>(*plan);
+  for (PlanPtr& input : node->inputs) {
+    WEIR_TRY(input, with_methods(input, context));
+  }
+  PlanPtr step = std::move(node);
+  for (const auto rule : {choose_time_method, choose_rank_method, choose_join_method}) {
+    WEIR_TRY(step, rule(step, context));
+  }
+  return step;
+}
+
+}  // namespace
+
+Result<PlanPtr> physical_plan(const PlanPtr& logical, const PhysicalContext& context) {
+  if (context.catalog.planner_version() < 5) return logical;
+  std::map<std::string, std::shared_ptr<const PlanProperties>> leaves;
+  WEIR_TRY(PlanPtr plan, apply_ttl(with_leaf_properties(logical, context, leaves), context));
+  WEIR_TRY(plan, with_methods(plan, context));
+  WEIR_TRY(plan, finish_time_methods(plan, context));
+  return with_shared_steps(plan);
+}
+
+}  // namespace weir::sql
