@@ -166,7 +166,8 @@ class Range {
 }  // namespace
 
 // An erased entry stays, marked as erased, until its change is taken, because the log must record the deletion once.
-struct Table::Rows {
+class TableRows {
+ public:
   std::string name;
   std::array<Range, kRanges> ranges;
   std::vector<Entry*> changed;
@@ -242,7 +243,7 @@ struct Table::Rows {
   }
 };
 
-Table::Table(std::string name, Order order) : rows_(std::make_unique<Rows>()) {
+Table::Table(std::string name, Order order) : rows_(std::make_unique<TableRows>()) {
   rows_->name = std::move(name);
   if (order == Order::kSorted) rows_->order = std::make_unique<KeyOrder>();
 }
@@ -262,7 +263,7 @@ size_t Table::changes() const { return rows_->changed.size(); }
 size_t Table::range_of(std::string_view key) { return range_of_hash(hash_of(key)); }
 
 size_t Table::bytes() const {
-  const size_t bytes = sizeof(Rows) + rows_->entry_bytes + rows_->slot_bytes + rows_->changed.capacity() * sizeof(Entry*);
+  const size_t bytes = sizeof(TableRows) + rows_->entry_bytes + rows_->slot_bytes + rows_->changed.capacity() * sizeof(Entry*);
   return bytes + (rows_->order ? rows_->order->bytes() : 0);
 }
 
@@ -272,6 +273,9 @@ std::optional<std::string_view> Table::find(std::string_view key) const {
   if (entry == nullptr || entry->is_erased) return std::nullopt;
   return entry->row();
 }
+
+std::optional<std::string_view> Table::peek(std::string_view key, std::string&) const { return find(key); }
+uint64_t Table::spilled_bytes() const { return 0; }
 
 void Table::put(std::string_view key, std::string_view row) {
   Entry* entry = rows_->place(key, row.size());

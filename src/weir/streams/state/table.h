@@ -1,15 +1,19 @@
-// An in-memory key-value table of byte strings (columnar/row.h) that tracks its changes for the epoch log. All state of a job
-// that must survive a restart is stored in tables.
+// A key-value table of byte strings (columnar/row.h) that tracks its changes for the epoch log. All state of a job that must
+// survive a restart is stored in tables. Between two epochs the job may move the rows to disk (spill.h).
 //
 // Owner: an operator or a dataflow.
 //
-// Shard: runs on the job's shard.
+// Shard: one thread at a time, even for const calls. Different tables may be used concurrently.
 //
 // Invariants:
 // - Keys are unique. A sorted table iterates in bytewise key order.
 // - The keys changed since the last take_changes() are tracked, so that the epoch log can write them.
 // - Each key belongs to one of kRanges ranges by its hash. The log checkpoints one range at a time.
-// - The address of a row is stable until the row is erased or resized.
+// - The address of a row is stable until the row is erased or resized, or the table is spilled. A spilled row that find(),
+// edit(),
+//   scan() or scan_back() returns therefore stays in memory. peek(), scan_all() and scan_range() keep nothing in memory.
+//
+// Errors: if a spilled row cannot be read, the call does not return; see catch_spill_failure() in spill.h.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +29,8 @@ namespace weir::streams {
 
 inline constexpr size_t kRanges = 256;
 
+class TableRows;
+
 class Table {
  public:
   enum class Order : uint8_t { kHashed, kSorted };
@@ -36,13 +42,16 @@ class Table {
   const std::string& name() const;
   // The row of `key`, or nullopt.
   std::optional<std::string_view> find(std::string_view key) const;
+  // Like find(), for readers outside an epoch. The result may point into `buffer`.
+  std::optional<std::string_view> peek(std::string_view key, std::string& buffer) const;
   // `row` must not point into this table.
   void put(std::string_view key, std::string_view row);
   // Returns false if the key did not exist.
   bool erase(std::string_view key);
   void clear();
   size_t size() const;
-  size_t bytes() const;  // memory usage
+  size_t bytes() const;            // memory usage
+  uint64_t spilled_bytes() const;  // disk usage
 
   // edit() returns the row of `key` for modification in place, and first inserts `size` zero bytes if the key does not exist.
   // This is the fastest way to update a counter.
@@ -61,9 +70,10 @@ class Table {
   void scan(std::string_view from, Visit visit) const;
   // Like scan(), in descending order, starting at the last key below `before`.
   void scan_back(std::string_view before, Visit visit) const;
-  // Visits every row: in key order for a sorted table, otherwise in no particular order.
+  // Visits every row: in key order for a sorted table, otherwise in no particular order. The key and the row are valid only
+  // during the visit.
   void scan_all(Visit visit) const;
-  // Visits every row of one range, in no particular order.
+  // Visits every row of one range, in no particular order. The key and the row are valid only during the visit.
   void scan_range(size_t range, Visit visit) const;
   static size_t range_of(std::string_view key);
 
@@ -72,9 +82,11 @@ class Table {
   void take_changes(VisitChange visit);
   size_t changes() const;  // the number of keys that take_changes() would visit
 
+  // The implementation, for spilling and recovery.
+  TableRows& rows() const { return *rows_; }
+
  private:
-  struct Rows;
-  std::unique_ptr<Rows> rows_;
+  std::unique_ptr<TableRows> rows_;
 };
 
 }  // namespace weir::streams
