@@ -12,11 +12,16 @@ void lower_to(std::optional<TimestampUs>& least, std::optional<TimestampUs> time
 }  // namespace
 
 Watermark::Watermark(const Source& source)
-    : newest_(source.time), has_table_catching_up_(!source.has_time_column && source.is_catching_up) {
+    : newest_(source.time),
+      has_table_catching_up_(!source.has_time_column && source.is_catching_up),
+      is_at_end_(source.is_at_end || source.is_idle),
+      has_caught_up_(is_at_end_ || !source.is_catching_up) {
   if (!source.is_idle) active_ = source.time;
   if (source.is_idle && source.time == kNoTime) return;
   (source.has_time_column ? streams_ : tables_) = source.time;
 }
+
+Watermark Watermark::unknown() { return Watermark(Source{.is_catching_up = true}); }
 
 void Watermark::merge(const Watermark& other) {
   lower_to(streams_, other.streams_);
@@ -24,6 +29,8 @@ void Watermark::merge(const Watermark& other) {
   lower_to(active_, other.active_);
   newest_ = std::max(newest_, other.newest_);
   has_table_catching_up_ = has_table_catching_up_ || other.has_table_catching_up_;
+  is_at_end_ = is_at_end_ && other.is_at_end_;
+  has_caught_up_ = has_caught_up_ && other.has_caught_up_;
 }
 
 TimestampUs Watermark::for_windows() const {

@@ -28,16 +28,21 @@ class Watermark {
     bool has_time_column = true;  // the source has a WATERMARK clause
     bool is_idle = false;
     bool is_catching_up = false;
+    bool is_at_end = false;  // the epoch has read every record that the source is known to have
   };
 
   Watermark() = default;
   explicit Watermark(const Source& source);
   // The watermark of a source that has not been read yet. It holds back every watermark that it is merged with.
-  static Watermark unknown() { return Watermark(Source()); }
+  static Watermark unknown();
 
   void merge(const Watermark& other);
   TimestampUs for_windows() const;
   TimestampUs for_alerts() const;
+  // Whether no source is known to have unread records.
+  bool is_at_end() const { return is_at_end_; }
+  // Whether every source is at its end, or at most a few seconds behind it.
+  bool has_caught_up() const { return has_caught_up_; }
 
  private:
   // The minimum over each kind of source; nullopt while no such source was merged.
@@ -46,6 +51,8 @@ class Watermark {
   std::optional<TimestampUs> active_;
   TimestampUs newest_ = kNoTime;
   bool has_table_catching_up_ = false;
+  bool is_at_end_ = true;
+  bool has_caught_up_ = true;
 };
 
 }  // namespace weir::streams
