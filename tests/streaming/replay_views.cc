@@ -1,0 +1,256 @@
+#include "replay_views.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "weir/streams/plan_properties.h"
+#include "weir/streams/source/source_columns.h"
+
+namespace weir::replay {
+namespace {
+
+using columnar::Batch;
+using streams::Step;
+
+std::string cell_text(const Batch& batch, size_t column, uint32_t row) {
+  const columnar::Value value = batch.columns[column]->value(row);
+  return value.is_null() ? "NULL" : text_of(value);
+}
+
+std::vector<Batch> all_rows(const streams::View& view) { return view.snapshot({.equals = {}, .order = {}, .limit = SIZE_MAX}); }
+
+void feed(streams::View& view, const std::string& input, const std::vector<Batch>& batches) {
+  const auto found = std::ranges::find(view.inputs(), input);
+  if (found == view.inputs().end()) return;
+  for (const Batch& batch : batches) {
+    while (view.change(static_cast<size_t>(found - view.inputs().begin()), batch) == Step::kMoreOutput) {
+    }
+  }
+}
+
+}  // namespace
+
+void add_rows(const std::vector<Batch>& batches, size_t columns, RowWeights& rows) {
+  for (const Batch& batch : batches) {
+    for (uint32_t row = 0; row < batch.rows; ++row) {
+      std::string text;
+      for (size_t column = 0; column < columns; ++column) text += (column == 0 ? "" : "|") + cell_text(batch, column, row);
+      if ((rows[text] += batch.weight(row)) == 0) rows.erase(text);
+    }
+  }
+}
+
+void Views::add_source(streams::SourceDefinition definition) {
+  const std::string name = definition.name;
+  Source& source = sources_.insert_or_assign(name, Source{.definition = std::move(definition)}).first->second;
+  source.watermark.add(source.definition.delay_us);
+}
+
+void Views::add_view(streams::ViewDefinition definition) {
+  remove(definition.name);
+  members_.push_back({.view = std::make_unique<streams::View>(std::move(definition))});
+}
+
+void Views::remove(const std::string& name) {
+  sources_.erase(name);
+  std::erase_if(members_, [&](const Member& one) { return one.view->name() == name; });
+}
+
+const streams::SourceDefinition& Views::source(const std::string& name) const {
+  if (!sources_.contains(name)) throw Failure{"unknown source " + name};
+  return sources_.at(name).definition;
+}
+
+const Views::Member& Views::member(const std::string& name) const {
+  const auto found = std::ranges::find(members_, name, [](const Member& one) { return one.view->name(); });
+  if (found == members_.end()) throw Failure{"unknown materialized view " + name};
+  return *found;
+}
+
+void Views::produce(const std::string& name, Record record) {
+  sources_.at(source(name).name).records.push_back(std::move(record));
+}
+
+std::map<std::string, size_t> Views::pending() const {
+  std::map<std::string, size_t> counts;
+  for (const auto& [name, source] : sources_) {
+    if (source.delivered < source.records.size()) counts[name] = source.records.size() - source.delivered;
+  }
+  return counts;
+}
+
+bool Views::needs_epoch(columnar::TimestampUs now) const {
+  return std::ranges::any_of(members_, [now](const Member& one) { return one.is_new || one.view->needs_epoch(now); });
+}
+
+std::vector<Batch> Views::decode(const Source& source, size_t begin, size_t end, std::vector<size_t> columns,
+                                 streams::SourceWatermark* watermark) {
+  streams::SourceWatermark unused(Duration::max());
+  unused.add(0);
+  const auto bytes = [](const std::optional<std::string>& text) { return text ? std::optional(as_bytes(*text)) : std::nullopt; };
+  std::vector<record::Record> records;
+  for (size_t i = begin; i < end; ++i) {
+    const Record& one = source.records[i];
+    records.push_back({Offset(static_cast<int64_t>(i)), one.timestamp / 1000, bytes(one.key), bytes(one.value), {}});
+  }
+  streams::SourceRows rows(source.definition, columns);
+  rows.begin(PartitionIndex(0), 0);
+  std::vector<Batch> batches;
+  for (size_t done = 0; done < records.size();) {
+    done += rows.add(std::span(records).subspan(done));
+    streams::RowIssue skipped;
+    Batch batch = rows.rows_for(rows.take(watermark == nullptr ? unused : *watermark), columns, skipped);
+    if (batch.rows > 0) batches.push_back(std::move(batch));
+  }
+  return batches;
+}
+
+std::vector<Batch> Views::content(const streams::PlanNode& plan, const std::string& input) const {
+  const auto source = sources_.find(input);
+  if (source == sources_.end()) return all_rows(*member(input).view);
+  return decode(source->second, 0, source->second.delivered, streams::columns_read(plan, input));
+}
+
+void Views::backfill_new_views() {
+  for (Member& one : members_) {
+    if (!std::exchange(one.is_new, false)) continue;
+    for (const std::string& input : one.view->inputs()) feed(*one.view, input, content(*one.view->definition().plan, input));
+  }
+}
+
+void Views::deliver(const std::string& name, size_t count) {
+  backfill_new_views();
+  Source& source = sources_.at(name);
+  const size_t begin = std::exchange(source.delivered, source.delivered + count);
+  decode(source, begin, source.delivered, {}, &source.watermark);
+  for (const Member& one : members_) {
+    if (std::ranges::find(one.view->inputs(), name) == one.view->inputs().end()) continue;
+    feed(*one.view, name, decode(source, begin, source.delivered, streams::columns_read(*one.view->definition().plan, name)));
+  }
+}
+
+streams::Watermark Views::watermark_of(const std::string& input) {
+  const auto found = sources_.find(input);
+  if (found == sources_.end()) return member(input).watermark;
+  Source& source = found->second;
+  const bool has_time_column = source.definition.time_column.has_value();
+  const bool has_pending = source.delivered < source.records.size();
+  return streams::Watermark({.time = std::max(source.watermark.advance(), least_watermark_),
+                             .has_time_column = has_time_column,
+                             .is_idle = !has_time_column && !has_pending,
+                             .is_catching_up = has_pending});
+}
+
+void Views::finish_epoch(columnar::TimestampUs now) {
+  backfill_new_views();
+  streams::Frontier at{.epoch = ++epoch_, .positions = {}, .now = now};
+  std::vector<std::vector<Batch>> changes;
+  for (Member& one : members_) {
+    at.inputs.clear();
+    one.watermark = {};
+    for (const std::string& input : one.view->inputs()) one.watermark.merge(at.inputs.emplace_back(watermark_of(input)));
+    at.watermark = one.watermark.for_windows();
+    while (one.view->finish_epoch(at) == Step::kMoreOutput) {
+    }
+    changes.push_back(one.view->changes());
+    for (const Member& reader : members_) feed(*reader.view, one.view->name(), changes.back());
+  }
+  for (size_t i = 0; i < members_.size(); ++i) {
+    Member& one = members_[i];
+    one.view->publish(at);
+    add_rows(changes[i], one.view->schema().fields.size(), one.changes);
+    check_properties(*one.view, changes[i]);
+    store(one);
+  }
+  if (mode_ == Mode::kRestart) restart();
+}
+
+void Views::check_properties(const streams::View& view, const std::vector<Batch>& changes) {
+  const streams::PlanProperties properties = streams::properties_of(*view.definition().plan);
+  const auto retracts = [](const Batch& batch) { return std::ranges::any_of(batch.weights, [](int64_t w) { return w < 0; }); };
+  if (properties.is_append_only && std::ranges::any_of(changes, retracts))
+    throw Failure{fmt::format("view {} is derived to be append-only, but retracted a row", view.name())};
+  if (changes.empty()) return;
+  const std::vector<Batch> rows = all_rows(view);
+  for (const std::vector<size_t>& key : properties.unique_keys) {
+    std::set<std::string> seen;
+    for (const Batch& batch : rows) {
+      for (uint32_t row = 0; row < batch.rows; ++row) {
+        std::string text;
+        for (const size_t column : key) text += cell_text(batch, column, row) + "|";
+        if (batch.weight(row) != 1 || !seen.insert(text).second)
+          throw Failure{
+              fmt::format("view {} has two rows with the derived key ({}): {}", view.name(), fmt::join(key, ", "), text)};
+      }
+    }
+  }
+}
+
+void Views::store(Member& member) const {
+  for (streams::Table* const table : member.view->tables()) {
+    std::map<std::string, std::string>& stored = member.stored[table->name()];
+    table->take_changes([&](std::string_view key, std::optional<std::string_view> row) {
+      if (row)
+        stored[std::string(key)] = *row;
+      else
+        stored.erase(std::string(key));
+    });
+  }
+}
+
+void Views::restart() {
+  for (Member& one : members_) {
+    one.late_before_restart += one.view->dropped_rows().late.count;
+    one.view = std::make_unique<streams::View>(one.view->definition());
+    for (streams::Table* const table : one.view->tables()) {
+      for (const auto& [key, row] : one.stored[table->name()]) table->put(key, row);
+      table->take_changes([](std::string_view, std::optional<std::string_view>) {});
+    }
+    one.view->on_restored();
+  }
+}
+
+Result<std::vector<Batch>> Views::query(const streams::PlanNode& plan, columnar::TimestampUs now) const {
+  streams::Graph graph(plan);
+  for (size_t input = 0; input < graph.inputs().size(); ++input) {
+    for (const Batch& batch : content(plan, graph.inputs()[input])) {
+      while (graph.change(input, batch) == Step::kMoreOutput) {
+      }
+    }
+  }
+  streams::Output output;
+  while (graph.finish_epoch({.epoch = 1, .positions = {}, .now = now}, output) == Step::kMoreOutput) {
+  }
+  if (!output.failed_rows.empty()) return fail(output.failed_rows.front().state, output.failed_rows.front().reason);
+  return std::move(output.batches);
+}
+
+RowWeights Views::rows(const std::string& view) const {
+  RowWeights rows;
+  add_rows(all_rows(*member(view).view), member(view).view->schema().fields.size(), rows);
+  return rows;
+}
+
+RowWeights Views::take_changes(const std::string& view) {
+  return std::exchange(members_[static_cast<size_t>(&member(view) - members_.data())].changes, {});
+}
+
+uint64_t Views::state_rows(const std::string& name) const {
+  streams::View& view = *member(name).view;
+  uint64_t rows = 0;
+  // The names of operator tables begin with the number of their step.
+  for (const streams::Table* const table : view.tables()) {
+    if (table->name().front() >= '0' && table->name().front() <= '9') rows += table->size();
+  }
+  return rows;
+}
+
+int64_t Views::late_rows(const std::string& view) const {
+  return member(view).late_before_restart + member(view).view->dropped_rows().late.count;
+}
+
+int64_t Views::failed_rows(const std::string& view) const { return member(view).view->missing().count; }
+
+}  // namespace weir::replay

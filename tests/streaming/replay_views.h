@@ -1,0 +1,94 @@
+// Maintains materialized views over records in memory, with the decoder and the operators of a job but without I/O.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/sql/prepare.h"
+#include "weir/streams/source/source_rows.h"
+
+namespace weir::replay {
+
+struct Record {
+  std::optional<std::string> key;
+  std::optional<std::string> value;
+  columnar::TimestampUs timestamp = 0;
+};
+
+using Row = std::vector<columnar::Value>;
+// The weight of each row, by its text.
+using RowWeights = std::map<std::string, int64_t>;
+void add_rows(const std::vector<columnar::Batch>& batches, size_t columns, RowWeights& rows);
+
+// Thrown when a script's expectation or an invariant fails.
+struct Failure {
+  std::string message;
+};
+
+class Views {
+ public:
+  enum class Mode : uint8_t { kPlain, kRestart, kSpill };
+
+  explicit Views(Mode mode) : mode_(mode) {}
+
+  void add_source(streams::SourceDefinition definition);
+  void add_view(streams::ViewDefinition definition);
+  void remove(const std::string& name);
+  const streams::SourceDefinition& source(const std::string& name) const;
+  void produce(const std::string& source, Record record);
+  // The number of unprocessed records of each source that has some.
+  std::map<std::string, size_t> pending() const;
+  bool needs_epoch(columnar::TimestampUs now) const;
+
+  // Passes the next `count` records of `source` to the views.
+  void deliver(const std::string& source, size_t count);
+  void raise_watermark(columnar::TimestampUs time) { least_watermark_ = time; }
+  void finish_epoch(columnar::TimestampUs now);
+  void restart();
+
+  // Runs a plan as one epoch over the delivered records and the published rows.
+  Result<std::vector<columnar::Batch>> query(const streams::PlanNode& plan, columnar::TimestampUs now) const;
+  RowWeights rows(const std::string& view) const;
+  RowWeights take_changes(const std::string& view);
+  uint64_t state_rows(const std::string& view) const;
+  int64_t late_rows(const std::string& view) const;
+  int64_t failed_rows(const std::string& view) const;
+
+ private:
+  struct Source {
+    streams::SourceDefinition definition;
+    std::vector<Record> records = {};
+    size_t delivered = 0;
+    streams::SourceWatermark watermark{Duration::max()};
+  };
+  struct Member {
+    std::unique_ptr<streams::View> view;
+    std::map<std::string, std::map<std::string, std::string>> stored = {};  // the content of the epoch log, by table
+    RowWeights changes = {};
+    int64_t late_before_restart = 0;
+    streams::Watermark watermark = streams::Watermark::unknown();
+    bool is_new = true;
+  };
+
+  const Member& member(const std::string& name) const;
+  // The rows of the records in [begin, end) as a plan that reads `source` sees them.
+  static std::vector<columnar::Batch> decode(const Source& source, size_t begin, size_t end, std::vector<size_t> columns,
+                                             streams::SourceWatermark* watermark = nullptr);
+  // The current content of an input of `plan`.
+  std::vector<columnar::Batch> content(const streams::PlanNode& plan, const std::string& input) const;
+  void backfill_new_views();
+  streams::Watermark watermark_of(const std::string& input);
+  static void check_properties(const streams::View& view, const std::vector<columnar::Batch>& changes);
+  void store(Member& member) const;
+
+  Mode mode_;
+  std::map<std::string, Source> sources_;
+  std::vector<Member> members_;  // in the order of creation
+  columnar::TimestampUs least_watermark_ = streams::kNoTime;
+  uint64_t epoch_ = 0;
+};
+
+}  // namespace weir::replay
