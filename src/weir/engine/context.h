@@ -1,8 +1,11 @@
 // The services that all components of the engine share. Owned by Engine; used on the engine's shard only.
 #pragma once
 
+#include <memory>
+
 #include "weir/engine/change_notifier.h"
 #include "weir/engine/engine.h"
+#include "weir/runtime/worker_pool.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/view/view.h"
 
@@ -16,6 +19,7 @@ struct EngineContext {
   client::Cluster& cluster;
   EngineOptions options;
   streams::MemoryBudget budget{options.budget_bytes};
+  std::unique_ptr<runtime::WorkerPool> workers = runtime::make_worker_pool(env, options.workers);  // may be null
   ChangeNotifier notifier = {};
   runtime::StopSource stop = {};
 };

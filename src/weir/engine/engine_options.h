@@ -8,6 +8,7 @@
 #include "weir/alert/sender.h"
 #include "weir/engine/authorizer.h"
 #include "weir/engine/cluster_membership.h"
+#include "weir/runtime/worker_pool.h"
 
 namespace weir::engine {
 
@@ -20,6 +21,8 @@ struct EngineOptions {
   Authorizer* authorizer = nullptr;                 // outlives the engine; null allows everything
   uint64_t budget_bytes = 0;                        // weir.sql.memory.budget, with its default resolved; 0 means no limit
   std::map<std::string, std::string> crashed = {};  // object -> reason; open() pauses them
+  uint64_t spill_max = 0;                           // weir.sql.spill.max, per dataflow; 0 disables spilling
+  runtime::WorkerPoolOptions workers = {};          // weir.sql.threads
 };
 
 }  // namespace weir::engine

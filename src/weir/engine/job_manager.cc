@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/streams/source/topic_readers.h"
 #include "weir/streams/state/copy_log.h"
 
 namespace weir::engine {
@@ -29,6 +30,9 @@ bool builds_replacement(const Objects& objects, uint64_t id) {
 }
 
 }  // namespace
+
+JobManager::JobManager(EngineContext& context, ObjectStore& store)
+    : context_(context), store_(store), dispatcher_(context.env, context.options.sender) {}
 
 // Jobs remain only after a simulated crash. They are destroyed in any order.
 JobManager::~JobManager() {
@@ -60,7 +64,8 @@ streams::JobStatus JobManager::status(std::string_view name) const {
 }
 
 std::unique_ptr<RunningJob> JobManager::make_job(uint64_t id, JobSpec spec) {
-  return std::make_unique<RunningJob>(context_, dispatcher_, job_dir(id), std::move(spec), [this] { connect_inputs(); });
+  return std::make_unique<RunningJob>(context_, dispatcher_, readers_.get(), job_dir(id), std::move(spec),
+                                      [this] { connect_inputs(); });
 }
 
 std::map<uint64_t, JobSpec> JobManager::desired_jobs() const {

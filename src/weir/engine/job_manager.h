@@ -23,9 +23,7 @@ using Unauthorized = std::map<std::string, Error, std::less<>>;
 
 class JobManager {
  public:
-  JobManager(EngineContext& context, ObjectStore& store)
-      : context_(context), store_(store), dispatcher_(context.env, context.options.sender) {}
-
+  JobManager(EngineContext& context, ObjectStore& store);
   ~JobManager();
 
   // The job that serves reads of an object, or null if there is none or it is still starting. A co_await invalidates the pointer.
@@ -61,6 +59,7 @@ class JobManager {
   EngineContext& context_;
   ObjectStore& store_;
   alert::Dispatcher dispatcher_;
+  std::unique_ptr<streams::TopicReaders> readers_;
   std::map<uint64_t, std::unique_ptr<RunningJob>> jobs_;
   Unauthorized unauthorized_;
 };

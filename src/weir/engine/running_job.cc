@@ -14,8 +14,8 @@ Dataflow* dataflow_named(const std::vector<Dataflow*>& dataflows, std::string_vi
 
 }  // namespace
 
-RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, std::string dir, JobSpec spec,
-                       Callback<> on_view_ready)
+RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, streams::TopicReaders* readers, std::string dir,
+                       JobSpec spec, Callback<> on_view_ready)
     : context_(context),
       dispatcher_(dispatcher),
       spec_(std::move(spec)),
@@ -42,7 +42,13 @@ RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, st
       made.push_back(std::move(alert));
     }
   }
-  streams::JobOptions options{.dir = std::move(dir), .memory_max = context.options.memory_max, .budget = &context.budget};
+  streams::JobOptions options{.dir = std::move(dir),
+                              .memory_max = context.options.memory_max,
+                              .budget = &context.budget,
+                              .readers = readers,
+                              .workers = context.workers.get(),
+                              .on_published = [this] { on_published(); },
+                              .spill_max = context.options.spill_max};
   if (!inputs_.is_empty()) options.inputs = &inputs_;
   job_ = std::make_unique<streams::Job>(context.env, context.cluster, spec_.sources, std::move(made), std::move(options));
 }
@@ -63,7 +69,6 @@ void RunningJob::start() {
   is_started_ = true;
   for (alert::AlertDataflow* const alert : alerts_) dispatcher_.add(*alert, *job_);
   tasks_.spawn(&RunningJob::run_job, this);
-  tasks_.spawn(&RunningJob::notify_readers, this);
   for (streams::TopicSink* const sink : sinks_) {
     if (sink->definition().is_transactional)
       writers_.push_back(std::make_unique<streams::TxnSinkWriter>(context_.env, context_.cluster, *sink, *job_));
@@ -88,14 +93,10 @@ Task<void> RunningJob::run_job(RunningJob* self) {
   self->context_.notifier.notify();
 }
 
-Task<void> RunningJob::notify_readers(RunningJob* self) {
-  const runtime::StopToken stop = self->stop_.token();
-  uint64_t seen = self->job_->status().frontier.epoch;
-  while (co_await self->job_->wait_published(seen, Deadline::never(), stop)) {
-    seen = self->job_->status().frontier.epoch;
-    self->update_caught_up();
-    self->context_.notifier.notify();
-  }
+void RunningJob::on_published() {
+  if (is_stopped()) return;
+  update_caught_up();
+  context_.notifier.notify();
 }
 
 void RunningJob::update_caught_up() {
@@ -149,7 +150,7 @@ void RunningJob::subscribe(size_t input, RunningJob* upstream) {
   inputs_.attach(input, {upstream->subscribable_view(name), upstream->job_.get(), upstream->stop_reason(name)});
 }
 
-const streams::View* RunningJob::view(std::string_view name) const { return is_open_ ? dataflow_named(views_, name) : nullptr; }
+streams::View* RunningJob::view(std::string_view name) const { return is_open_ ? dataflow_named(views_, name) : nullptr; }
 
 const alert::AlertDataflow* RunningJob::alert(std::string_view name) const {
   return is_open_ ? dataflow_named(alerts_, name) : nullptr;

@@ -28,7 +28,8 @@ namespace weir::engine {
 class RunningJob {
  public:
   // `on_view_ready` is called when a view may have become available through subscribable_view().
-  RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, std::string dir, JobSpec spec, Callback<> on_view_ready);
+  RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, streams::TopicReaders* readers, std::string dir, JobSpec spec,
+             Callback<> on_view_ready);
   ~RunningJob();
 
   // Restores the dataflows from the epoch log. Propagates errors from Job::open, which status() also reports.
@@ -55,11 +56,14 @@ class RunningJob {
   // Returns PauseReason::mentions_pause for a paused dataflow, and false otherwise.
   bool reason_mentions_pause(std::string_view dataflow) const;
   // These return null if the job has no such dataflow or is not open.
-  const streams::View* view(std::string_view name) const;
+  streams::View* view(std::string_view name) const;
   const alert::AlertDataflow* alert(std::string_view name) const;
   const streams::TopicSink* sink(std::string_view name) const;
   streams::JobStatus status() const;
   streams::JobStatus status(std::string_view dataflow) const;
+  std::vector<streams::StepStatistics> statistics(std::string_view dataflow) const { return job_->statistics(dataflow); }
+  // Forces an epoch even if there is no new input.
+  void wake() const { job_->wake(); }
 
   // Whether the view has reached the end of its inputs at some time since the start.
   bool has_caught_up(std::string_view view) const { return caught_up_.contains(view); }
@@ -73,7 +77,7 @@ class RunningJob {
 
  private:
   static Task<void> run_job(RunningJob* self);
-  static Task<void> notify_readers(RunningJob* self);
+  void on_published();
   void update_caught_up();
   // Returns null while the view is backfilling or contains rows that will never be stored.
   streams::View* subscribable_view(std::string_view name) const;

@@ -5,7 +5,7 @@
 //
 // Owner: the job.
 //
-// Shard: runs on the job's shard.
+// Shard: runs on the job's shard, except for the calls that worker_calls() allows. The job never makes two calls at once.
 #pragma once
 
 #include <optional>
@@ -20,6 +20,9 @@
 
 namespace weir::streams {
 
+// The calls of a dataflow that may run on a worker thread.
+enum class WorkerCalls : uint8_t { kNone, kChange, kChangeAndFinish };
+
 class Dataflow {
  public:
   virtual ~Dataflow() = default;
@@ -30,6 +33,10 @@ class Dataflow {
   virtual const std::vector<std::string>& inputs() const = 0;
   // Returns false for source columns that the dataflow never reads. Those columns may be NULL in every row.
   virtual bool reads_column(size_t input, size_t column) const { return true; }
+  // The job's shard continues while such a call runs. The call must therefore neither write anything that readers, observers or
+  // writers of the dataflow use, nor read anything that they change, and it must not notify a WaitQueue. kChangeAndFinish also
+  // covers changes().
+  virtual WorkerCalls worker_calls() const { return WorkerCalls::kNone; }
 
   virtual Step change(size_t input, const Batch& delta) = 0;
   // If the consumer of the result is slower than the job, returns the queue that is notified when the job may continue. Otherwise
@@ -45,6 +52,8 @@ class Dataflow {
   // All state that the epoch log stores. After a restart the tables are filled, then on_restored() is called.
   virtual std::vector<Table*> tables() = 0;
   virtual void on_restored() {}
+  // The tables that may be moved to disk between two epochs.
+  virtual std::vector<Table*> spillable_tables() { return {}; }
 
   // The memory used outside the tables, plus the amount by which they will grow when this epoch is published.
   virtual size_t pending_bytes() const { return 0; }

@@ -142,6 +142,11 @@ DataflowStatus Job::dataflow_status(std::string_view dataflow) const {
   return number ? state_->dataflow_status(*number) : DataflowStatus();
 }
 
+std::vector<StepStatistics> Job::statistics(std::string_view dataflow) const {
+  const std::optional<size_t> number = state_->find_dataflow(dataflow);
+  return number ? state_->dataflows[*number].statistics() : std::vector<StepStatistics>();
+}
+
 uint64_t Job::read_ahead_bytes() const {
   const client::ConsumerOptions consumer;
   const uint64_t chunks = std::max<size_t>(state_->feed.positions().size(), 1) * client::Consumer::kChunksMax;

@@ -1,9 +1,9 @@
-// A streaming job: reads topics and maintains a set of dataflows epoch by epoch, with exactly-once state. The dataflows share one
-// consumer and one epoch log, so the views of a job are consistent with each other at every read.
+// A streaming job: reads topics and maintains a set of dataflows epoch by epoch, with exactly-once state. The dataflows share
+// their positions and one epoch log, so the views of a job are consistent with each other at every read.
 //
 // Owner: the engine, or a test.
 //
-// Shard: runs on the engine's shard, so that a heavy query cannot stall a broker.
+// Shard: runs on the engine's shard, so that a heavy query cannot stall a broker. Long computations use JobOptions::workers.
 //
 // Format: the directory is described in docs/formats/epoch-log.md. A lock file in it ensures a single writer.
 //
@@ -26,6 +26,10 @@
 #include "weir/streams/memory_budget.h"
 #include "weir/streams/plan.h"
 
+namespace weir::runtime {
+class WorkerPool;
+}
+
 namespace weir::streams {
 
 using runtime::Task;
@@ -40,6 +44,7 @@ inline constexpr Duration kSourceIdleAfter = 10s;
 
 class DurableEpochTracker;
 class JobInputs;
+class TopicReaders;
 
 struct JobOptions {
   std::string dir;               // if empty, no state is stored, and every start begins from scratch
@@ -50,6 +55,11 @@ struct JobOptions {
   std::string client_id = "weir-sql";
   MemoryBudget* budget = nullptr;  // shared by all jobs and queries; outlives the job; may be null
   JobInputs* inputs = nullptr;     // the upstream views in other jobs; outlives the job; may be null
+  // Lets jobs share the fetching and decoding of a topic. Outlives the job. If null, the job reads alone.
+  TopicReaders* readers = nullptr;
+  runtime::WorkerPool* workers = nullptr;  // outlives the job; if null, everything runs on the job's shard
+  Callback<> on_published = {};            // called after each epoch has become visible
+  uint64_t spill_max = 0;                  // weir.sql.spill.max, per dataflow; 0 disables spilling
 
   // Deliberate bugs that the simulator must detect. No configuration can set them.
   bool planted_position_before_state = false;
@@ -64,7 +74,8 @@ class Job {
   ~Job();
 
   // Locks the directory and restores the dataflows to the last complete stored epoch. The plan_text() of each dataflow must equal
-  // the stored one; a changed dataflow needs a new job.
+  // the stored one; a changed dataflow needs a new job. If a source starts at the log end or at a time, its start offsets
+  // are stored now, or as soon as the brokers respond.
   Task<Result<void>> open();
   // Stores the current content of the dataflows' tables durably as the first epoch. Call it instead of run(), after open() of an
   // empty directory.
@@ -85,6 +96,8 @@ class Job {
   // Returns the status as of the last published epoch. For an unknown name, returns the status of a dataflow that has read
   // nothing.
   DataflowStatus dataflow_status(std::string_view dataflow) const;
+  // See Dataflow::statistics(). May be a fraction of a second old while the job is computing. Empty for an unknown name.
+  std::vector<StepStatistics> statistics(std::string_view dataflow) const;
   // Estimates the memory that prefetched records occupy when the job has paused reading.
   uint64_t read_ahead_bytes() const;
   // The current size of the fetch buffers and of the epoch log's write buffer.

@@ -51,6 +51,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
     inputs_.stage_ = Stage::kIdle;
   }
   std::vector<Table*> tables() override { return {&copy_.table()}; }
+  std::vector<Table*> spillable_tables() override { return tables(); }
   size_t pending_bytes() const override { return copy_.pending_bytes() + change_bytes_; }
   bool needs_epoch(TimestampUs now) const override { return view() != nullptr && !copy_.is_current(); }
   const DataflowStatus* upstream_status() const override { return &status_; }

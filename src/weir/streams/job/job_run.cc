@@ -152,7 +152,8 @@ TimestampUs Job::State::advance_watermarks() {
     const Watermark watermark({.time = time,
                                .has_time_column = has_time_column,
                                .is_idle = is_known && own.is_idle_for(idle_after),
-                               .is_catching_up = feed.is_catching_up(std::span(&source, 1))});
+                               .is_catching_up = feed.is_catching_up(std::span(&source, 1)),
+                               .is_at_end = is_known && feed.lag(std::span(&source, 1)) == 0});
     dataflows.progress().set_watermark(source, watermark);
     all.merge(watermark);
   }
@@ -174,6 +175,7 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   frontier = std::move(next);
   epoch_finished_at = now();
   publications.notify_all();
+  if (options.on_published) options.on_published();
   log_bad_records();
   // An epoch in which only time has passed is not stored.
   Result<void> stored;

@@ -42,6 +42,7 @@ struct JobStatus {
   std::string failed_topic = {};
   bool is_catching_up = false;        // as in DataflowStatus
   std::vector<RowIssue> issues = {};  // set only by status(dataflow)
+  uint64_t spilled_bytes = 0;
 };
 
 }  // namespace weir::streams
