@@ -1,7 +1,7 @@
 // The algorithm that executes a step of a physical plan, if it is not the general operator of the step's kind.
 //
-// A method is immutable, and holds the parameters that PlanNode lacks. A step with a method may read all columns of its inputs,
-// so a kMap must separate it from a source.
+// A method is immutable, and holds the parameters that PlanNode lacks. The method of a kWindow, kGroup or kTimeFilter reads only
+// the columns that the step's fields refer to. Other methods may read all columns, so a kMap must separate them from a source.
 #pragma once
 
 #include <memory>

@@ -20,6 +20,7 @@ struct PhysicalContext {
   // The plan runs as a single epoch over inputs that are complete. No row is late, no state expires, and no step may wait for
   // the watermark.
   bool is_ad_hoc = false;
+  bool stores_result = true;  // false for a sink or an alert, whose result rows need not expire
 };
 
 Result<streams::PlanPtr> physical_plan(const streams::PlanPtr& logical, const PhysicalContext& context);

@@ -15,7 +15,7 @@ void add_columns(const ExpressionPtr& expression, std::vector<size_t>& columns) 
 std::vector<size_t> columns_below(const PlanNode& node, size_t input, const std::vector<size_t>& wanted) {
   using Kind = PlanNode::Kind;
   std::vector<size_t> columns;
-  if (node.method != nullptr) {
+  if (node.method != nullptr && node.kind != Kind::kWindow && node.kind != Kind::kGroup && node.kind != Kind::kTimeFilter) {
     columns.resize(node.inputs[input]->schema->fields.size());
     std::iota(columns.begin(), columns.end(), 0);
     return columns;
@@ -39,7 +39,7 @@ std::vector<size_t> columns_below(const PlanNode& node, size_t input, const std:
   }
   columns.insert(columns.end(), node.key.begin(), node.key.end());
   // Every expression is evaluated, even if its result is unused.
-  add_columns(node.condition, columns);
+  for (const ExpressionPtr& one : {node.condition, node.ttl_time, node.valid_from, node.valid_until}) add_columns(one, columns);
   for (const ExpressionPtr& column : node.columns) add_columns(column, columns);
   for (const columnar::Aggregate& aggregate : node.aggregates) {
     add_columns(aggregate.argument, columns);
