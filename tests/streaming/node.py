@@ -13,6 +13,7 @@ _spec = importlib.util.spec_from_file_location("released_node", Path(__file__).r
 _released = importlib.util.module_from_spec(_spec)
 _spec.loader.exec_module(_released)
 Failure = _released.Failure
+free_ports = _released.free_ports
 
 WAIT_SECONDS = 120
 
