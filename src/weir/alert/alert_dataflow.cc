@@ -152,13 +152,15 @@ std::vector<streams::Table*> AlertDataflow::tables() {
 
 void AlertDataflow::on_restored() {
   if (const auto tick = find_metadata(metadata_, kTickKey)) tick_ = until_ = *tick;
+  graph_.on_restored();
   clock_.on_restored();
   inheritance_.on_restored();
   outbox_.on_restored();
 }
 
 bool AlertDataflow::needs_epoch(TimestampUs now) const {
-  const bool waits_for_time = rows_.has_deferred() || !view_rows_.is_empty() || tracker_.next_timer();
+  const bool waits_for_time =
+      rows_.has_deferred() || !view_rows_.is_empty() || tracker_.next_timer() || graph_.next_event_timer();
   return outbox_.has_changed() || (waits_for_time && now >= last_epoch_at_ + kTickUs);
 }
 
@@ -234,9 +236,16 @@ void AlertDataflow::advance_event_time(const Frontier& at) {
   inheritance_.end_replay(until_);
 }
 
+TimestampUs AlertDataflow::graph_timer_tick() const {
+  const std::optional<TimestampUs> timer = graph_.next_event_timer();
+  if (!timer || *timer > until_ || tick_ >= until_) return kNever;
+  if (!has_event_time_) return until_;
+  return tick_of(std::max(*timer - 1, tick_));
+}
+
 // Returns false if there is nothing to do until event time advances.
 bool AlertDataflow::begin_tick() {
-  const TimestampUs with_rows = std::min(rows_.next().value_or(kNever), view_tick_.value_or(kNever));
+  const TimestampUs with_rows = std::min({rows_.next().value_or(kNever), view_tick_.value_or(kNever), graph_timer_tick()});
   const TimestampUs with_timers = std::max({tracker_.next_timer().value_or(kNever), timers_from_, tick_});
   const TimestampUs next = std::min(with_rows, with_timers);
   if (next > until_) return false;
@@ -265,7 +274,7 @@ void AlertDataflow::feed_rows() {
 }
 
 void AlertDataflow::finish_graph_epoch(const Frontier& at) {
-  const Frontier tick{.epoch = at.epoch, .positions = {}, .watermark = has_event_time_ ? tick_ : at.watermark, .now = at.now};
+  const Frontier tick{.epoch = at.epoch, .positions = {}, .watermark = has_event_time_ ? tick_ : at.watermark, .now = tick_};
   streams::Output out;
   const Step step = graph_.finish_epoch(tick, out);
   for (const streams::Batch& delta : out.batches) tracker_.change(delta);

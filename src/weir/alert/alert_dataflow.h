@@ -13,6 +13,7 @@
 //   send nothing.
 // - If all inputs are views, time is the wall clock and each epoch is one tick. If there is also a source, the changes of a view
 //   join the next tick of event time.
+// - now() is the time of the tick, so a replay finds the same rows.
 #pragma once
 
 #include <optional>
@@ -70,6 +71,7 @@ class AlertDataflow final : public streams::Dataflow {
   void on_durable(uint64_t epoch) override { outbox_.on_durable(epoch); }
   bool needs_epoch(TimestampUs now) const override;
   streams::DroppedRowCounts dropped_rows() const override { return graph_.dropped_rows(); }
+  std::vector<streams::StepStatistics> statistics() const override { return graph_.statistics(); }
 
  private:
   // The stages of processing one tick.
@@ -79,6 +81,8 @@ class AlertDataflow final : public streams::Dataflow {
   std::optional<int64_t> clock_offset_for(const AlertDataflow& successor) const;
   void begin_epoch(const streams::Frontier& at);
   void advance_event_time(const streams::Frontier& at);
+  // The tick in which the result of the plan next changes without input.
+  TimestampUs graph_timer_tick() const;
   bool begin_tick();
   void feed_rows();
   void finish_graph_epoch(const streams::Frontier& at);

@@ -70,6 +70,8 @@ Lineage below_join(const PlanNode& join, const Lineage& above, size_t side) {
 }
 
 std::optional<Lineage::Window> window_in(const PlanNode& window, const Lineage& above) {
+  // The length of other windows varies, so their records are found by the other key columns alone.
+  if (window.window_kind != PlanNode::WindowKind::kFixed || !window.time_zone.empty()) return above.window;
   const size_t start = window.inputs[0]->schema->fields.size();
   for (size_t i = 0; i < above.values.size(); ++i) {
     const std::optional<size_t> column = plain_column(above.values[i]);

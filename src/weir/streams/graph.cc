@@ -353,6 +353,16 @@ bool Graph::needs_epoch(TimestampUs now) const {
   return std::ranges::any_of(state_->nodes, [now](const Node& node) { return node.op->next_timer().value_or(INT64_MAX) <= now; });
 }
 
+std::optional<TimestampUs> Graph::next_event_timer() const {
+  std::optional<TimestampUs> earliest;
+  for (const Node& node : state_->nodes) {
+    for (const std::optional<TimestampUs>& timer : {node.op->next_timer(), node.op->next_watermark_timer()}) {
+      if (timer) earliest = std::min(earliest.value_or(*timer), *timer);
+    }
+  }
+  return earliest;
+}
+
 std::vector<StepStatistics> Graph::statistics() const {
   std::vector<StepStatistics> steps;
   for (const PlanLine& line : state_->lines) {
@@ -365,6 +375,7 @@ std::vector<StepStatistics> Graph::statistics() const {
     for (const Table* const table : node.op->tables()) {
       step.state_rows += table->size();
       step.memory_bytes += table->bytes();
+      step.spilled_bytes += table->spilled_bytes();
     }
   }
   return steps;

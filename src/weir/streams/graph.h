@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -34,6 +35,8 @@ class Graph {
   void on_restored();
   // Whether a result changes at `now` even without input.
   bool needs_epoch(TimestampUs now) const;
+  // The earliest timer of an operator, by now() or by the watermark. For an alert, both are its event time.
+  std::optional<TimestampUs> next_event_timer() const;
   // One element for each line of the plan's text, in that order.
   std::vector<StepStatistics> statistics() const;
   // The rows dropped since construction.
