@@ -65,6 +65,7 @@ struct StatementResult {
   // Set in the last result of a DDL script. A script that has no statements but drops objects has one result, with an empty tag.
   std::vector<ObjectChange> changes = {};
   std::string unit = {};
+  std::string notice = {};  // remarks that need no action, one per line
 };
 
 // The schema for the text of EXPLAIN or SHOW, for clients that expect rows: one column, with one row per line.
@@ -76,7 +77,7 @@ struct StatementDescription {
 };
 
 struct ObjectStatus {
-  std::string kind;  // "source", "table", "view", "materialized view", "alert", "sink"
+  std::string kind;  // "source", "table", "view", "materialized view", "alert", "sink", "index"
   std::string name;
   std::string unit;
   std::string sql;

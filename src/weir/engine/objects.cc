@@ -23,8 +23,8 @@ Result<void> plan_statement(const std::string& text, int planner, sql::Catalog& 
 sql::ObjectPtr object_without_plan(const ObjectEntry& entry) {
   using sql::ObjectKind;
   auto object = std::make_shared<sql::Object>();
-  for (const ObjectKind kind :
-       {ObjectKind::kTable, ObjectKind::kView, ObjectKind::kMaterializedView, ObjectKind::kAlert, ObjectKind::kSink}) {
+  for (const ObjectKind kind : {ObjectKind::kTable, ObjectKind::kView, ObjectKind::kMaterializedView, ObjectKind::kAlert,
+                                ObjectKind::kSink, ObjectKind::kIndex}) {
     if (sql::name_of(kind) == entry.kind) object->kind = kind;
   }
   object->name = entry.name;

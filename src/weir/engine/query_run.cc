@@ -152,7 +152,7 @@ Task<Result<void>> QueryRun::finish() {
   for (Step step = Step::kMoreOutput; step == Step::kMoreOutput && !rows_.is_limit_reached();) {
     streams::Output output;
     control_.step([&] {
-      step = graph_.finish_epoch({.epoch = 1, .positions = {}, .watermark = streams::kNoTime, .now = 0}, output);
+      step = graph_.finish_epoch({.epoch = 1, .positions = {}, .watermark = streams::kNoTime, .now = statement_.now}, output);
       for (const Batch& found : std::exchange(output.batches, {})) rows_.add(found);
     });
     update_memory_usage();

@@ -62,7 +62,7 @@ streams::ReadRequest make_read_request(const sql::SelectRows& statement, std::st
   std::vector<const PlanNode*> readers;
   find_readers(plan, view, readers);
   const bool is_view = plan.inputs.empty();
-  const bool has_condition = readers.size() == 1 && readers[0]->condition != nullptr;
+  const bool has_condition = readers.size() == 1 && readers[0]->kind == PlanNode::Kind::kMap && readers[0]->condition != nullptr;
   const bool is_whole = !has_condition || find_equals(*readers[0]->condition, request);
   const bool is_direct = is_view || (plan.kind == PlanNode::Kind::kMap && readers.size() == 1 && readers[0] == &plan);
   if (!is_direct || !is_whole || !statement.limit) return request;

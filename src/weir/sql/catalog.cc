@@ -6,6 +6,7 @@
 #include "weir/base/assert.h"
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/pg_catalog/system_tables.h"
+#include "weir/sql/replayed_source.h"
 
 namespace weir::sql {
 
@@ -18,16 +19,17 @@ std::string_view name_of(ObjectKind kind) {
     case ObjectKind::kAlert: return "alert";
     case ObjectKind::kSystemTable: return "system table";
     case ObjectKind::kSink: return "sink";
+    case ObjectKind::kIndex: return "index";
   }
   WEIR_UNREACHABLE(static_cast<int>(kind));
 }
 
 std::string kind_with_article(ObjectKind kind) {
-  return (kind == ObjectKind::kAlert ? "an " : "a ") + std::string(name_of(kind));
+  return (kind == ObjectKind::kAlert || kind == ObjectKind::kIndex ? "an " : "a ") + std::string(name_of(kind));
 }
 
 ObjectPtr Catalog::find(std::string_view name) const {
-  const auto found = objects_.find(name);
+  const auto found = objects_.find(parse_leaf_name(name).relation);
   return found == objects_.end() ? system_table(name) : found->second;
 }
 
@@ -50,6 +52,14 @@ std::vector<std::string> Catalog::dependents(std::string_view name) const {
     }
   }
   return found;
+}
+
+std::vector<ObjectPtr> Catalog::indexes_of(std::string_view view) const {
+  std::vector<ObjectPtr> indexes;
+  for (const auto& [name, object] : objects_) {
+    if (object->kind == ObjectKind::kIndex && !object->reads.empty() && object->reads.front() == view) indexes.push_back(object);
+  }
+  return indexes;
 }
 
 std::vector<std::string> Catalog::dependency_order() const {

@@ -14,7 +14,7 @@
 
 namespace weir::sql {
 
-enum class ObjectKind : uint8_t { kSource, kTable, kView, kMaterializedView, kAlert, kSink, kSystemTable };
+enum class ObjectKind : uint8_t { kSource, kTable, kView, kMaterializedView, kAlert, kSink, kSystemTable, kIndex };
 std::string_view name_of(ObjectKind kind);       // "materialized view"
 std::string kind_with_article(ObjectKind kind);  // "an alert"
 
@@ -29,10 +29,11 @@ struct Object {
   std::string name;
   std::string text;                // the statement as written, without the semicolon
   std::vector<std::string> reads;  // the objects that it refers to
-  // The plan that replaces its name in FROM: a kSource node, the plan of a view, or a kView node. Null for alerts and sinks.
+  // The plan that replaces its name in FROM: a kSource node, the plan of a view, or a kView node. Null for alerts, sinks
+  // and indexes.
   streams::PlanPtr plan;
   size_t hidden = 0;                // system tables: the number of trailing columns that * omits
-  std::vector<size_t> key;          // materialized views, and tables with a PRIMARY KEY
+  std::vector<size_t> key;          // materialized views, and tables with a PRIMARY KEY; the columns of an index
   std::vector<size_t> event_times;  // the columns derived from event time, on which windows can be defined
   std::shared_ptr<const TableConstraints> table = {};
   std::string topic = {};               // sources, tables and sinks
@@ -64,12 +65,15 @@ class Catalog {
   const std::shared_ptr<SessionContext>& session() const { return session_; }
   void set_session(std::shared_ptr<SessionContext> session) { session_ = std::move(session); }
 
-  // Finds an object by name. Unlike the other member functions, it includes system tables (system_tables.h).
+  // Finds an object by name. Unlike the other member functions, it includes system tables (system_tables.h), and accepts the
+  // name of a replayed source (replayed_source.h).
   ObjectPtr find(std::string_view name) const;
   void add(ObjectPtr object);
   void remove(std::string_view name);
   // The objects that read `name`, directly or indirectly, in breadth-first order.
   std::vector<std::string> dependents(std::string_view name) const;
+  // The indexes of a materialized view, by name.
+  std::vector<ObjectPtr> indexes_of(std::string_view view) const;
   // All names in dependency order: each comes after the objects that it reads.
   std::vector<std::string> dependency_order() const;
   // The name with the most similar spelling, or an empty string.

@@ -27,6 +27,21 @@ bool convert_to_ad_hoc(Statement& statement) {
   return true;
 }
 
+// Plans that run are formatted by the engine.
+void convert_to_explain(Prepared& prepared, const ExplainOptions& options) {
+  const ExplainStyle style{.is_verbose = options.is_verbose, .is_json = options.is_json, .has_statistics = options.is_analyze};
+  if (auto* const steps = std::get_if<ShowSteps>(&prepared.what)) {
+    steps->style = style;
+  } else if (options.is_analyze) {
+    AnalyzeQuery analyze{std::move(std::get<SelectRows>(prepared.what)), style};
+    prepared.what = std::move(analyze);
+  } else {
+    prepared.what = TextResult{format_explain(prepared, options)};
+  }
+  prepared.tag = "EXPLAIN";
+  prepared.is_skipped = false;
+}
+
 // Null unless it is a CREATE statement.
 const Identifier* created_name(const Statement& statement) {
   const auto name_in = [](const auto& what) -> const Identifier* {
@@ -57,13 +72,15 @@ Outline outline_of(std::string_view text) {
   for (;;) {
     const Result<std::optional<Statement>> statement = parse_statement(in, &outline.topics);
     if (!statement || !*statement) break;
-    if (const Identifier* const name = created_name(**statement)) outline.creates.push_back(name->text);
+    if (const Identifier* const name = created_name(**statement); name != nullptr && !name->text.empty())
+      outline.creates.push_back(name->text);
     const auto* const shown = std::get_if<ShowStatement>(&(*statement)->what);
     outline.has_query = outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
                         std::holds_alternative<InsertStatement>((*statement)->what) ||
                         std::holds_alternative<UpdateStatement>((*statement)->what) ||
                         ((*statement)->is_explain && !outline.topics.empty()) ||
-                        (shown != nullptr && shown->name.text.starts_with(kTopicsSchema));
+                        std::holds_alternative<SubscribeStatement>((*statement)->what) ||
+                        (shown != nullptr && (shown->is_statistics || shown->name.text.starts_with(kTopicsSchema)));
   }
   return outline;
 }
@@ -97,9 +114,7 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
     if (!bound) return fail(bound.error());
     Prepared prepared = std::move(*bound);
     if (const ObjectPtr object = object_of(prepared); object != nullptr && !prepared.is_skipped) prepared.reads = object->reads;
-    if (statement->is_explain) {
-      prepared = Prepared{"EXPLAIN", TextResult{format_explain(prepared, statement->explain)}, false, std::move(prepared.reads)};
-    }
+    if (statement->is_explain) convert_to_explain(prepared, statement->explain);
     if (const auto* result = std::get_if<TextResult>(&prepared.what)) result_bytes += result->text.size();
     if (result_bytes > kTextResultBytesMax)
       return source.error_at(statement->at, SqlState::kProgramLimitExceeded,

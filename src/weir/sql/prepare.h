@@ -47,6 +47,9 @@ struct CreateSink {
   streams::SinkDefinition sink;
   int32_t partitions = -1;  // used if the topic must be created; -1 for the broker's default
 };
+struct CreateIndex {
+  ObjectPtr object;
+};
 struct DropObjects {
   std::vector<std::string> names;   // includes dependents with CASCADE; each object precedes its dependencies
   std::vector<std::string> absent;  // with IF EXISTS: the names that do not exist
@@ -77,6 +80,28 @@ struct SelectRows {
   std::optional<uint64_t> limit;  // nullopt for all rows
   uint64_t offset = 0;
   streams::ScanRange scan_range = {};  // the range to scan, if the query reads a topic
+  columnar::TimestampUs now = 0;       // the time of the request
+};
+// The options of EXPLAIN that apply to a plan that runs.
+struct ExplainStyle {
+  bool is_verbose = false;
+  bool is_json = false;
+  bool has_statistics = false;  // ANALYZE
+};
+// EXPLAIN ANALYZE of an ad hoc query.
+struct AnalyzeQuery {
+  SelectRows query;
+  ExplainStyle style;
+};
+// The steps of a materialized view, a sink or an alert that exists.
+struct ShowSteps {
+  std::string name;
+  std::optional<ExplainStyle> style;  // nullopt for SHOW STATISTICS, which returns a row for each step
+};
+struct Subscribe {
+  std::string view;
+  columnar::SchemaPtr schema;  // of the view
+  bool has_snapshot = true;
 };
 // Rows to write to a table: either `rows`, or `columns` evaluated over the result of `query`. Both cover all declared columns.
 struct InsertRows {
@@ -96,7 +121,7 @@ struct TextResult {  // EXPLAIN, SHOW
 struct Prepared {
   std::string tag;  // PostgreSQL's command tag: "CREATE SOURCE", "DROP VIEW", "EXPLAIN"
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
-               CreateSink, ChangeOwner, SetPaused>
+               CreateSink, ChangeOwner, SetPaused, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN
@@ -104,7 +129,7 @@ struct Prepared {
 
 // A summary of a SQL text, derived from its syntax alone and only up to the first syntax error.
 struct Outline {
-  bool has_query = false;                 // has SELECT, INSERT, UPDATE or DELETE, or describes or explains a topic
+  bool has_query = false;                 // reads or writes rows, inspects a running object, or describes or explains a topic
   std::vector<std::string> topics;        // the topics that it names, such as "topics.shop"
   std::vector<std::string> creates = {};  // the names in its CREATE statements
 };

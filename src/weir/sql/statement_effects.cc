@@ -31,7 +31,8 @@ const Identifier* name_created_by(const Statement& statement) {
 }
 
 bool only_reads(const Statement& statement) {
-  if (std::holds_alternative<SelectStatement>(statement.what) || std::holds_alternative<ShowStatement>(statement.what))
+  if (std::holds_alternative<SelectStatement>(statement.what) || std::holds_alternative<ShowStatement>(statement.what) ||
+      std::holds_alternative<SubscribeStatement>(statement.what))
     return true;
   return statement.is_explain && name_created_by(statement) != nullptr;
 }
@@ -73,7 +74,8 @@ std::vector<std::string> defined_names(std::string_view text) {
     if (!next || !*next) return names;
     const Statement& statement = **next;
     const Identifier* const name = name_created_by(statement);
-    if (name != nullptr && !statement.is_explain && !is_shared_declaration(statement)) names.push_back(name->text);
+    if (name != nullptr && !name->text.empty() && !statement.is_explain && !is_shared_declaration(statement))
+      names.push_back(name->text);
   }
 }
 

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
-#include "weir/columnar/time/time_text.h"
+#include "weir/sql/binder/dataflow_plan.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/query_planner.h"
@@ -86,12 +86,7 @@ Result<Notification> bind_notification(const SourceText& text, const Notificatio
 
 Result<int64_t> bind_time(const SourceText& text, const std::optional<Identifier>& written) {
   if (!written) return 0;
-  const std::optional<columnar::Interval> interval = columnar::parse_interval(written->text);
-  if (!interval)
-    return text.error_at(written->at, SqlState::kInvalidParameterValue,
-                         fmt::format("invalid input syntax for type interval: \"{}\"", written->text),
-                         "for example: '20 seconds' or '1 day'");
-  return bind_duration(text, written->at, {{columnar::TypeKind::kInterval}, *interval}, true);
+  return bind_duration_text(text, *written, true);
 }
 
 Result<std::vector<size_t>> bind_key(const SourceText& text, const CreateAlertStatement& statement, const Query& query) {
@@ -142,12 +137,14 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
     WEIR_TRY(Notification notification, bind_notification(text, call, *query.plan->schema));
     alert.notifications.push_back(std::move(notification));
   }
-  alert.plan = std::move(query.plan);
+  WEIR_TRY(const StateOptions options, bind_state_options(text, statement.options, statement.emit_on_window_close.has_value()));
   auto object = std::make_shared<Object>();
   object->kind = ObjectKind::kAlert;
   object->name = statement.name.text;
   object->text = text.at(context.at);
   object->reads = planner.reads();
+  WEIR_CHECK(set_dataflow_plan(context, statement.query.at, query.plan, options, *object));
+  alert.plan = object->physical_plan;
   alert.object = std::move(object);
   return Prepared{"CREATE ALERT", std::move(alert)};
 }

@@ -32,18 +32,6 @@ std::string description_of(const Object& object) {
   return text;
 }
 
-// Returns null if the object does not exist and `if_exists` is set. `verb` is the command, for the hint.
-Result<ObjectPtr> object_named(const StatementContext& context, const Identifier& name, const std::string& kind, bool if_exists,
-                               std::string_view verb) {
-  ObjectPtr object = context.catalog.find(name.text);
-  if (object == nullptr && if_exists) return object;
-  if (object == nullptr) return undefined_object(context, name, kind);
-  if (name_of(object->kind) == kind) return object;
-  return context.text.error_at(name.at, SqlState::kWrongObjectType,
-                               fmt::format("\"{}\" is not {} {}", name.text, kind == "alert" ? "an" : "a", kind),
-                               fmt::format("use {} {} {}", verb, ascii_upper(name_of(object->kind)), name.text));
-}
-
 // Orders `names` so that each object comes before those that it reads.
 std::vector<std::string> dependents_first(const Catalog& catalog, const std::set<std::string>& names) {
   std::vector<std::string> order = catalog.dependency_order();
@@ -52,7 +40,31 @@ std::vector<std::string> dependents_first(const Catalog& catalog, const std::set
   return order;
 }
 
+bool has_dataflow(const Object& object) {
+  return object.kind == ObjectKind::kMaterializedView || object.kind == ObjectKind::kSink || object.kind == ObjectKind::kAlert;
+}
+
+Result<Prepared> bind_show_steps(const StatementContext& context, const ShowStatement& statement) {
+  WEIR_TRY(const ObjectPtr object, object_named(context, statement.name, statement.kind, false, "EXPLAIN"));
+  if (has_dataflow(*object)) return Prepared{"SHOW", ShowSteps{object->name, std::nullopt}, false, {object->name}};
+  return context.text.error_at(statement.name.at, SqlState::kWrongObjectType,
+                               fmt::format("{} \"{}\" has no statistics", name_of(object->kind), object->name),
+                               "only materialized views, sinks and alerts have statistics");
+}
+
 }  // namespace
+
+Result<ObjectPtr> object_named(const StatementContext& context, const Identifier& name, const std::string& kind, bool if_exists,
+                               std::string_view verb) {
+  ObjectPtr object = context.catalog.find(name.text);
+  if (object == nullptr && if_exists) return object;
+  if (object == nullptr) return undefined_object(context, name, kind);
+  if (kind.empty() || name_of(object->kind) == kind) return object;
+  return context.text.error_at(
+      name.at, SqlState::kWrongObjectType,
+      fmt::format("\"{}\" is not {} {}", name.text, kind == "alert" || kind == "index" ? "an" : "a", kind),
+      fmt::format("use {} {} {}", verb, ascii_upper(name_of(object->kind)), name.text));
+}
 
 Result<bool> check_name_conflict(const StatementContext& context, const Identifier& name, ObjectKind kind, CreateMode creation) {
   const ObjectPtr taken = context.catalog.find(name.text);
@@ -79,7 +91,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const DropState
   for (const auto& [name, word] : named) {
     names.insert(name);
     for (const std::string& reader : catalog.dependents(name)) {
-      if (!statement.is_cascade && !named.contains(reader)) {
+      if (!statement.is_cascade && !named.contains(reader) && catalog.find(reader)->kind != ObjectKind::kIndex) {
         return context.text.error_at(word.at, SqlState::kDependentObjectsStillExist,
                                      fmt::format("cannot drop {} {} because {} {} depends on it", statement.kind, name,
                                                  name_of(catalog.find(reader)->kind), reader),
@@ -112,9 +124,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const PauseStat
   const bool is_materialized = statement.kind == "view" && named != nullptr && named->kind == ObjectKind::kMaterializedView;
   const std::string kind = is_materialized ? std::string(name_of(named->kind)) : statement.kind;
   WEIR_TRY(const ObjectPtr object, object_named(context, statement.name, kind, statement.if_exists, "ALTER"));
-  const bool runs = object == nullptr || object->kind == ObjectKind::kMaterializedView || object->kind == ObjectKind::kSink ||
-                    object->kind == ObjectKind::kAlert;
-  if (!runs) {
+  if (object != nullptr && !has_dataflow(*object)) {
     return context.text.error_at(statement.name.at, SqlState::kWrongObjectType,
                                  fmt::format("cannot pause or resume {} \"{}\"", name_of(object->kind), object->name),
                                  "only materialized views, sinks and alerts can be paused and resumed");
@@ -124,6 +134,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const PauseStat
 }
 
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement) {
+  if (statement.is_statistics) return bind_show_steps(context, statement);
   if (statement.kind.empty()) {
     const ObjectPtr object = context.catalog.find(statement.name.text);
     if (object == nullptr) return undefined_object(context, statement.name, "");

@@ -1,5 +1,6 @@
 // Binds an ad hoc query.
 #include "weir/sql/binder/statements.h"
+#include "weir/sql/optimizer/physical_plan.h"
 #include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
@@ -8,7 +9,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const SelectSta
   QueryPlanner planner(context.text, context.catalog);
   WEIR_TRY(QueryPlanner::AdHocQuery ordered, planner.plan_ad_hoc(statement));
   Query& query = ordered.query;
-  SelectRows rows{.plan = std::move(query.plan), .names = std::move(query.names)};
+  const PhysicalContext physical{.text = context.text, .at = statement.query.at, .catalog = context.catalog, .is_ad_hoc = true};
+  WEIR_TRY(PlanPtr plan, physical_plan(query.plan, physical));
+  SelectRows rows{.plan = std::move(plan), .names = std::move(query.names), .now = context.text.now()};
   for (const ResultOrder& by : query.order) rows.order.push_back({by.column, by.order});
   rows.is_ordered = !statement.query.order.empty();
   rows.limit = ordered.limit;

@@ -1,8 +1,10 @@
 // Binds CREATE SINK, which keeps a topic up to date with the result of a query.
 #include <algorithm>
+#include <iterator>
 
 #include <fmt/format.h>
 
+#include "weir/sql/binder/dataflow_plan.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/binder/topic_options.h"
 #include "weir/sql/planner/query_planner.h"
@@ -44,7 +46,7 @@ bool is_append_only(const PlanNode& plan, const Catalog& catalog) {
       return view != nullptr && view->is_append_only;
     }
     case PlanNode::Kind::kJoin:
-      if (plan.keeps_left || plan.keeps_right) return false;
+      if (plan.keeps_left || plan.keeps_right || plan.temporal) return false;
       [[fallthrough]];
     case PlanNode::Kind::kMap:
     case PlanNode::Kind::kWindow:
@@ -67,7 +69,19 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
                          fmt::format("a sink cannot write to its own input: \"{}\" reads topic \"{}\"", source, where.topic),
                          "choose another topic: WITH (topic = '...')");
   }
-  if (!query.is_keyed && !is_append_only(*query.plan, context.catalog)) {
+  std::vector<Option> state_options;
+  std::ranges::copy_if(statement.options, std::back_inserter(state_options), is_state_option);
+  WEIR_TRY(const StateOptions options, bind_state_options(text, state_options, statement.emit_on_window_close.has_value()));
+  auto object = std::make_shared<Object>();
+  object->kind = ObjectKind::kSink;
+  WEIR_CHECK(set_dataflow_plan(context, statement.query.at, query.plan, options, *object));
+  // A query that only forwards rows has no record key, even if its rows happen to be unique.
+  if (!query.is_keyed && !(object->is_append_only && is_append_only(*query.plan, context.catalog))) {
+    std::optional<std::vector<size_t>> key = derived_key_of(*object, context.catalog);
+    query.is_keyed = key.has_value();
+    if (key) query.key = std::move(*key);
+  }
+  if (!query.is_keyed && !object->is_append_only) {
     return text.error_at(statement.query.at, SqlState::kInvalidObjectDefinition,
                          "a sink requires a key because its query is not append-only",
                          "select all columns of GROUP BY or of the view's key; they become the record key");
@@ -76,14 +90,12 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   if (where.is_text) {
     WEIR_TRY(value, text_column(text, query, where.format_at));
   }
-  auto object = std::make_shared<Object>();
-  object->kind = ObjectKind::kSink;
   object->name = statement.name.text;
   object->text = text.at(context.at);
   object->reads = planner.reads();
   object->topic = where.topic;
   CreateSink result{.object = std::move(object), .sink = {}, .partitions = where.partitions};
-  result.sink = {.name = statement.name.text, .plan = std::move(query.plan), .key = std::nullopt, .topic = where.topic};
+  result.sink = {.name = statement.name.text, .plan = result.object->physical_plan, .key = std::nullopt, .topic = where.topic};
   if (query.is_keyed) result.sink.key = std::move(query.key);
   result.sink.text = value;
   result.sink.is_transactional = where.is_transactional;

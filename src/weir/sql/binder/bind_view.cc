@@ -1,4 +1,5 @@
 // Binds CREATE VIEW and CREATE MATERIALIZED VIEW.
+#include "weir/sql/binder/dataflow_plan.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/query_planner.h"
 
@@ -13,6 +14,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateVie
     if (!statement.is_materialized) return Prepared{tag, CreateView{object}, true};
     return Prepared{tag, CreateMaterializedView{object, {object->name, object->plan, object->key}}, true};
   }
+  WEIR_TRY(const StateOptions options,
+           bind_state_options(context.text, statement.options, statement.emit_on_window_close.has_value()));
   QueryPlanner planner(context.text, context.catalog);
   WEIR_TRY(Query query, planner.plan(statement.query));
   auto object = std::make_shared<Object>();
@@ -30,8 +33,12 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateVie
     return Prepared{tag, CreateView{std::move(object)}};
   }
   object->plan = leaf(PlanNode::Kind::kView, object->name, query.plan->schema);
+  WEIR_CHECK(set_dataflow_plan(context, statement.query.at, query.plan, options, *object));
   if (query.has_ambiguous_null_key) query.key.clear();  // if stored by key, one of the two rows would replace the other
-  streams::ViewDefinition view{object->name, std::move(query.plan), std::move(query.key)};
+  streams::ViewDefinition view{object->name, object->physical_plan, std::move(query.key)};
+  // Object::key is not derived, because it is also the default key of the alerts that read the view.
+  if (view.key.empty() && !query.is_keyed) view.key = derived_key_of(*object, context.catalog).value_or(view.key);
+  view.stores_rows_once = view.key.empty() && context.catalog.planner_version() >= 5;
   return Prepared{tag, CreateMaterializedView{std::move(object), std::move(view)}};
 }
 

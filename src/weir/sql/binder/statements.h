@@ -27,6 +27,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const DropState
 Result<Prepared> bind_statement(const StatementContext& context, const OwnerStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const PauseStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const CreateIndexStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const SubscribeStatement& statement);
 
 // The object that a CREATE statement defines, or null for other statements.
 ObjectPtr object_of(const Prepared& prepared);
@@ -35,7 +37,12 @@ ObjectPtr object_of(const Prepared& prepared);
 Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Identifier& name,
                                          const std::vector<ColumnDeclaration>& columns);
 
-// Whether no row of `plan` is ever updated or deleted.
+// Returns the object `name`, or null if it does not exist and `if_exists` is set. `kind` is as in DropStatement, or empty for any
+// kind. `verb` is the command, for the hint.
+Result<ObjectPtr> object_named(const StatementContext& context, const Identifier& name, const std::string& kind, bool if_exists,
+                               std::string_view verb);
+
+// Whether the logical plan `plan` never updates or deletes a row, whichever methods execute it.
 bool is_append_only(const streams::PlanNode& plan, const Catalog& catalog);
 
 // Fails if the name is in use, unless OR REPLACE or IF NOT EXISTS applies. Returns true if IF NOT EXISTS makes the statement a

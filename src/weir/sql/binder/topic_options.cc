@@ -6,12 +6,14 @@
 #include <fmt/format.h>
 
 #include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/dataflow_plan.h"
 
 namespace weir::sql {
 
 namespace {
 
-constexpr std::string_view kTopicOptions[] = {"topic", "format", "partitions", "transactional"};  // the last is for sinks only
+constexpr std::string_view kTopicOptions[] = {"topic", "format", "partitions", "transactional", "ttl", "allowed_lateness"};
+constexpr size_t kTableTopicOptions = 3;  // the others are for sinks only
 constexpr int32_t kPartitionsMax = 100'000;
 
 Result<void> set_topic_option(const SourceText& text, const Option& option, bool is_sink, TopicOptions& into) {
@@ -40,10 +42,11 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
     return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
                          fmt::format("unrecognized parameter \"{}\"", option.name.text),
                          "remove it; rows are always written to the cluster that Weir is connected to");
-  } else {
+  } else if (!is_sink || !is_state_option(option)) {
     return text.error_at(
         option.name.at, SqlState::kInvalidParameterValue, fmt::format("unrecognized parameter \"{}\"", option.name.text),
-        suggest_names(option.name.text, {std::begin(kTopicOptions), std::end(kTopicOptions) - (is_sink ? 0 : 1)}));
+        suggest_names(option.name.text,
+                      {std::begin(kTopicOptions), is_sink ? std::end(kTopicOptions) : kTopicOptions + kTableTopicOptions}));
   }
   return {};
 }

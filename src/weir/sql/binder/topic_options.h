@@ -17,7 +17,7 @@ struct TopicOptions {
   bool is_transactional = false;
 };
 
-// Only a sink accepts format = 'text' and the option transactional.
+// Only a sink accepts format = 'text' and the option transactional. The state options of a sink are skipped.
 Result<TopicOptions> bind_topic_options(const SourceText& text, const Identifier& name, const std::vector<Option>& options,
                                         bool is_sink);
 

@@ -1,4 +1,5 @@
 #include "weir/sql/parser/grammar.h"
+#include "weir/sql/parser/state_clauses.h"
 
 namespace weir::sql {
 namespace {
@@ -30,6 +31,9 @@ Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& sta
   WEIR_CHECK(parse_if_not_exists(in, creation));
   alert.creation = creation;
   WEIR_TRY(alert.name, in.expect_name("an alert name"));
+  if (in.take_words("with")) {
+    WEIR_TRY(alert.options, parse_options(in, "ttl, allowed_lateness"));
+  }
   WEIR_CHECK(in.expect_words("as"));
   WEIR_TRY(alert.query, parse_query(in, state));
   while (true) {
@@ -52,6 +56,10 @@ Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& sta
         WEIR_TRY(NotificationCall call, parse_notification(in));
         alert.notifications.push_back(std::move(call));
       } while (in.take_symbol(","));
+    } else if (!alert.emit_on_window_close && in.is_at("emit") && in.peek(1).is_word("on")) {
+      WEIR_TRY(alert.emit_on_window_close, parse_emit_on_window_close(in));
+    } else if (alert.options.empty() && in.take_words("with")) {
+      WEIR_TRY(alert.options, parse_options(in, "ttl, allowed_lateness"));
     } else {
       break;
     }

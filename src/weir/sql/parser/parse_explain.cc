@@ -1,4 +1,5 @@
-// EXPLAIN [ANALYZE] [VERBOSE] statement, and EXPLAIN (option [value], ...) statement.
+// EXPLAIN [ANALYZE] [VERBOSE] subject, and EXPLAIN (option [value], ...) subject. The subject is a query, a CREATE statement, or
+// an existing materialized view, sink or alert.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -35,7 +36,7 @@ Result<void> set_explain_format(const SourceText& text, const Token& name, const
 Result<void> set_explain_option(const SourceText& text, const Token& name, const Token* value, ExplainOptions& options) {
   constexpr std::string_view kFlags[] = {"verbose",  "costs",   "analyze", "analyse", "buffers",
                                          "settings", "summary", "timing",  "wal"};
-  constexpr std::string_view kHint = "supported options: VERBOSE, COSTS, FORMAT";
+  constexpr std::string_view kHint = "supported options: ANALYZE, VERBOSE, COSTS, FORMAT";
   if (name.text == "format") return set_explain_format(text, name, value, options);
   if (std::ranges::find(kFlags, name.text) == std::end(kFlags)) {
     return text.error_at(name.at, SqlState::kSyntaxError, fmt::format("unrecognized EXPLAIN option \"{}\"", name.text), kHint);
@@ -45,6 +46,8 @@ Result<void> set_explain_option(const SourceText& text, const Token& name, const
     options.is_verbose = is_on;
   } else if (name.text == "costs") {
     options.has_costs = is_on;
+  } else if (name.text == "analyze" || name.text == "analyse") {
+    options.is_analyze = is_on;
   } else if (is_on) {
     return text.error_at(name.at, SqlState::kFeatureNotSupported,
                          fmt::format("EXPLAIN option \"{}\" is not supported", name.text), kHint);
@@ -74,14 +77,17 @@ Result<ExplainOptions> parse_explain_options(TokenStream& in) {
   return options;
 }
 
-}  // namespace
-
-Result<Statement> parse_explain(TokenStream& in, ParseState& state) {
-  WEIR_TRY(const ExplainOptions options, parse_explain_options(in));
+Result<Statement> parse_explained_subject(TokenStream& in, ParseState& state, bool is_analyze) {
   Statement explained;
-  explained.is_explain = true;
-  explained.explain = options;
+  for (const std::string_view kind : {"materialized view", "sink", "alert"}) {
+    if (!in.take_words(kind)) continue;
+    ShowStatement show{.kind = std::string(kind), .name = {}, .is_statistics = true};
+    WEIR_TRY(show.name, parse_relation_name(in, state, "a name"));
+    explained.what = std::move(show);
+    return explained;
+  }
   if (is_at_query(in) || in.is_at_symbol("(")) {
+    if (is_analyze) return parse_ad_hoc_query(in, state);
     CreateViewStatement view;
     view.is_materialized = true;
     state.is_stored_query = false;
@@ -92,16 +98,31 @@ Result<Statement> parse_explain(TokenStream& in, ParseState& state) {
     explained.what = std::move(view);
     return explained;
   }
-  if (!in.is_at("create")) return in.unexpected("SELECT or CREATE");
+  if (!in.is_at("create")) return in.unexpected("SELECT, CREATE, MATERIALIZED VIEW, SINK or ALERT");
+  const Token& create = in.peek();
+  if (is_analyze) {
+    return in.error_at(create, SqlState::kFeatureNotSupported, "EXPLAIN ANALYZE of a CREATE statement is not supported",
+                       "create the object, then run EXPLAIN ANALYZE MATERIALIZED VIEW name");
+  }
   WEIR_TRY(explained, parse_create(in, state));
-  explained.is_explain = true;
-  explained.explain = options;
+  if (std::holds_alternative<CreateIndexStatement>(explained.what))
+    return in.error_at(create, SqlState::kFeatureNotSupported, "an index has no plan", "explain a query that reads its view");
   // Treat it as OR REPLACE, so that an existing object can be explained too.
   if (auto* source = std::get_if<CreateSourceStatement>(&explained.what)) source->creation = CreateMode::kOrReplace;
   if (auto* table = std::get_if<CreateTableStatement>(&explained.what)) table->creation = CreateMode::kOrReplace;
   if (auto* sink = std::get_if<CreateSinkStatement>(&explained.what)) sink->creation = CreateMode::kOrReplace;
   if (auto* view = std::get_if<CreateViewStatement>(&explained.what)) view->creation = CreateMode::kOrReplace;
   if (auto* alert = std::get_if<CreateAlertStatement>(&explained.what)) alert->creation = CreateMode::kOrReplace;
+  return explained;
+}
+
+}  // namespace
+
+Result<Statement> parse_explain(TokenStream& in, ParseState& state) {
+  WEIR_TRY(const ExplainOptions options, parse_explain_options(in));
+  WEIR_TRY(Statement explained, parse_explained_subject(in, state, options.is_analyze));
+  explained.is_explain = true;
+  explained.explain = options;
   return explained;
 }
 

@@ -1,8 +1,9 @@
 #include "weir/sql/parser/grammar.h"
+#include "weir/sql/parser/state_clauses.h"
 
 namespace weir::sql {
 
-// CREATE SINK name {FROM relation | AS SELECT ...} WITH (topic = '...').
+// CREATE SINK name {FROM relation | AS SELECT ...} WITH (topic = '...'). EMIT ON WINDOW CLOSE may precede or follow WITH.
 Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateSinkStatement sink;
   WEIR_CHECK(parse_if_not_exists(in, creation));
@@ -23,10 +24,14 @@ Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state
   } else {
     return in.unexpected("FROM and a view, or AS SELECT ...");
   }
+  WEIR_TRY(sink.emit_on_window_close, parse_emit_on_window_close(in));
   sink.options_at = in.peek().at;
   state.expected_next = "WITH (topic = '...') or end of statement";
   if (!in.take_words("with")) return sink;
-  WEIR_TRY(sink.options, parse_options(in, "topic, format, partitions, transactional"));
+  WEIR_TRY(sink.options, parse_options(in, "topic, format, partitions, transactional, ttl, allowed_lateness"));
+  if (!sink.emit_on_window_close) {
+    WEIR_TRY(sink.emit_on_window_close, parse_emit_on_window_close(in));
+  }
   state.expected_next = "\";\" or end of input";
   return sink;
 }

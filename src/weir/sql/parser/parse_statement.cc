@@ -5,6 +5,7 @@
 
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/nearest.h"
+#include "weir/sql/parser/state_clauses.h"
 #include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
@@ -15,20 +16,21 @@ struct KindWords {
   std::string_view one;
   std::string_view many;
 };
-constexpr KindWords kKinds[] = {{"source", "sources"}, {"table", "tables"},
-                                {"view", "views"},     {"materialized view", "materialized views"},
-                                {"alert", "alerts"},   {"sink", "sinks"}};
+constexpr KindWords kKinds[] = {
+    {"source", "sources"}, {"table", "tables"}, {"view", "views"},   {"materialized view", "materialized views"},
+    {"alert", "alerts"},   {"sink", "sinks"},   {"index", "indexes"}};
 
 // Returns the singular in lowercase, such as "materialized view" for MATERIALIZED VIEWS.
 Result<std::string> parse_object_kind(TokenStream& in, bool is_plural) {
   for (const KindWords& kind : kKinds) {
     if (in.take_words(is_plural ? kind.many : kind.one)) return std::string(kind.one);
   }
-  constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, SINK or ALERT";
-  constexpr std::string_view kMany = "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, SINKS, ALERTS or CREATE and a name";
-  constexpr std::string_view kWords[] = {"source",  "table",  "view",  "sink",  "materialized", "alert",
-                                         "sources", "tables", "views", "sinks", "alerts"};
-  const auto words = std::span(kWords).subspan(is_plural ? 4 : 0, is_plural ? 7 : 6);
+  constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK or ALERT";
+  constexpr std::string_view kMany =
+      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, STATISTICS or CREATE and a name";
+  constexpr std::string_view kWords[] = {"source",  "table",  "view",  "index", "sink",   "materialized", "alert",
+                                         "sources", "tables", "views", "sinks", "alerts", "indexes",      "statistics"};
+  const auto words = is_plural ? std::span(kWords).subspan(5) : std::span(kWords).first(7);
   const std::string_view meant = in.peek().kind == TokenKind::kName ? nearest(in.peek().text, words) : "";
   return in.unexpected(fmt::format("{}{}", is_plural ? kMany : kOne, meant.empty() ? "" : "; " + did_you_mean(meant)));
 }
@@ -123,6 +125,10 @@ Result<Statement> parse_show(TokenStream& in, ParseState& state) {
       if (in.take_words(kind.one)) break;
     }
     WEIR_TRY(show.name, parse_relation_name(in, state, "a name"));
+  } else if (in.take_words("statistics")) {
+    in.take_words("for");
+    show.is_statistics = true;
+    WEIR_TRY(show.name, parse_relation_name(in, state, "a materialized view, a sink or an alert"));
   } else {
     WEIR_TRY(show.kind, parse_object_kind(in, true));
   }
@@ -141,7 +147,60 @@ Result<Statement> parse_describe(TokenStream& in, ParseState& state) {
   return statement;
 }
 
+// SUBSCRIBE [TO] view [WITH (snapshot = false)]
+Result<Statement> parse_subscribe(TokenStream& in, ParseState& state) {
+  in.take();
+  in.take_words("to");
+  if (is_at_query(in) || in.is_at_symbol("("))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "SUBSCRIBE to a query is not supported",
+                       "create a materialized view, and subscribe to it");
+  SubscribeStatement subscribe;
+  WEIR_TRY(subscribe.view, parse_relation_name(in, state, "a materialized view"));
+  if (in.take_words("with")) {
+    WEIR_TRY(subscribe.options, parse_options(in, "snapshot"));
+  }
+  Statement statement;
+  statement.what = std::move(subscribe);
+  return statement;
+}
+
+// CREATE INDEX [IF NOT EXISTS] [name] ON view [USING btree] (column, ...)
+Result<CreateIndexStatement> parse_create_index(TokenStream& in, ParseState& state, CreateMode creation) {
+  CreateIndexStatement index;
+  in.take_words("concurrently");  // an index never blocks its view
+  WEIR_CHECK(parse_if_not_exists(in, creation));
+  index.creation = creation;
+  index.name.at = in.peek().at;
+  if (!in.is_at("on")) {
+    WEIR_TRY(index.name, in.expect_name("an index name or ON"));
+  }
+  WEIR_CHECK(in.expect_words("on"));
+  WEIR_TRY(index.view, parse_relation_name(in, state, "a materialized view"));
+  if (in.take_words("using") && !in.take_words("btree")) {
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "btree is the only index method", "remove the USING clause");
+  }
+  WEIR_CHECK(in.expect_symbol("("));
+  do {
+    if (in.is_at_symbol("(") || in.peek(1).is_symbol("("))
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "indexes on expressions are not supported",
+                         "add the expression to the view as a column");
+    WEIR_TRY(Identifier column, in.expect_name("a column of the view"));
+    index.columns.push_back(std::move(column));
+  } while (in.take_symbol(","));
+  WEIR_CHECK(in.expect_list_end());
+  if (in.is_at("where"))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "partial indexes are not supported", "remove the WHERE clause");
+  return index;
+}
+
 }  // namespace
+
+Result<std::optional<Span>> parse_emit_on_window_close(TokenStream& in) {
+  const Span begin = in.peek().at;
+  if (!in.take_words("emit on")) return std::nullopt;
+  WEIR_CHECK(in.expect_words("window close"));
+  return in.since(begin);
+}
 
 Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.take_words("explain")) return parse_explain(in, state);
@@ -155,9 +214,10 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.is_at("update") || in.is_at("delete")) return parse_update(in, state);
   if (in.is_at("drop")) return parse_drop(in);
   if (in.is_at("show")) return parse_show(in, state);
+  if (in.is_at("subscribe")) return parse_subscribe(in, state);
   if (in.is_at("describe") || in.is_at("desc")) return parse_describe(in, state);
-  constexpr std::string_view kBeginnings[] = {"create", "drop",   "explain", "show",  "describe",
-                                              "select", "insert", "update",  "delete"};
+  constexpr std::string_view kBeginnings[] = {"create", "drop",   "explain", "show",   "describe",
+                                              "select", "insert", "update",  "delete", "subscribe"};
   const std::string_view meant = in.peek().kind == TokenKind::kName ? nearest(in.peek().text, kBeginnings) : "";
   return in.unexpected(fmt::format("SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, SHOW or EXPLAIN{}",
                                    meant.empty() ? "" : "; " + did_you_mean(meant)));
@@ -201,6 +261,8 @@ Result<Statement> parse_create(TokenStream& in, ParseState& state) {
     WEIR_TRY(statement.what, parse_create_sink(in, state, creation));
   } else if (kind == "alert") {
     WEIR_TRY(statement.what, parse_create_alert(in, state, creation));
+  } else if (kind == "index") {
+    WEIR_TRY(statement.what, parse_create_index(in, state, creation));
   } else {
     CreateViewStatement view;
     view.is_materialized = kind != "view";
@@ -210,11 +272,17 @@ Result<Statement> parse_create(TokenStream& in, ParseState& state) {
     if (in.is_at_symbol("("))
       return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "column lists are not supported in CREATE VIEW",
                          "name the columns in the query: SELECT ... AS name");
-    if (in.is_at("with"))
+    if (in.is_at("with") && !view.is_materialized)
       return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "view options are not supported",
-                         "remove the WITH clause before AS");
+                         "a plain view has no state; set them on the materialized view, sink or alert that reads it");
+    if (in.take_words("with")) {
+      WEIR_TRY(view.options, parse_options(in, "ttl, allowed_lateness"));
+    }
     WEIR_CHECK(in.expect_words("as"));
     WEIR_TRY(view.query, parse_query(in, state));
+    if (view.is_materialized) {
+      WEIR_TRY(view.emit_on_window_close, parse_emit_on_window_close(in));
+    }
     statement.what = std::move(view);
   }
   return statement;

@@ -25,7 +25,7 @@ constexpr UnsupportedSyntax kStatements[] = {
 // After CREATE.
 constexpr UnsupportedSyntax kCreations[] = {
     {"stream", "CREATE STREAM is ksqlDB syntax and is not supported", kSourceHint, SqlState::kSyntaxError},
-    {"index", "indexes are not supported", "for fast lookups, create a materialized view grouped by the column"},
+    {"unique index", "unique indexes are not supported", "remove UNIQUE; an index of a view only speeds up lookups"},
     {"topic", "CREATE TOPIC is not supported", "use weir topic create NAME", SqlState::kSyntaxError},
     {"connection", "CREATE CONNECTION is not supported", kSourceHint, SqlState::kSyntaxError},
     {"function", "CREATE FUNCTION is not supported", "put the expression in a view"},
@@ -34,6 +34,8 @@ constexpr UnsupportedSyntax kCreations[] = {
 };
 
 constexpr UnsupportedSyntax kClauses[] = {
+    {"emit on", "EMIT ON WINDOW CLOSE is not allowed here", "write it after the query of a materialized view, a sink or an alert",
+     SqlState::kSyntaxError},
     {"emit", "EMIT is ksqlDB and Flink syntax and is not supported", "remove it; a view always emits its changes",
      SqlState::kSyntaxError},
     {"window tumbling", "this WINDOW clause is ksqlDB syntax and is not supported",

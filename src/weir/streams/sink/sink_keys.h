@@ -23,6 +23,8 @@ class SinkKeys {
   using VisitKey = FunctionRef<void(std::string_view key)>;
 
   std::vector<Table*> tables() { return {&keys_, &metadata_}; }
+  const Table& key_table() const { return keys_; }
+  Table& key_table() { return keys_; }
   void on_restored();
 
   // Must be called before the sink's first record.

@@ -21,6 +21,7 @@ size_t sink_change_bytes(const std::string& text) { return kMapEntryBytes + size
 // The state of a window expires, but its keys stay in the topic, so a list of them would grow without bound.
 bool sweeps_windows(const PlanNode& plan) {
   if (plan.kind == PlanNode::Kind::kGroup && window_of(plan)) return true;
+  if (plan.method != nullptr && (plan.kind == PlanNode::Kind::kWindow || plan.window_key)) return true;
   return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return sweeps_windows(*input); });
 }
 
@@ -59,7 +60,31 @@ std::vector<Table*> TopicSink::tables() {
   return all;
 }
 
+std::vector<Table*> TopicSink::spillable_tables() {
+  std::vector<Table*> all = graph_.tables();
+  if (definition_.key) all.push_back(&keys_.key_table());
+  return all;
+}
+
+bool TopicSink::needs_epoch(TimestampUs now) const {
+  return outbox_->needs_epoch() || should_delete_stale_keys() || graph_.needs_epoch(now);
+}
+
+std::vector<StepStatistics> TopicSink::statistics() const {
+  std::vector<StepStatistics> steps = graph_.statistics();
+  const Table& keys = keys_.key_table();
+  StepStatistics output{.input_rows = result_rows_,
+                        .output_rows = records_,
+                        .state_rows = keys.size(),
+                        .memory_bytes = keys.bytes(),
+                        .spilled_bytes = keys.spilled_bytes()};
+  for (const Table* const table : outbox_->tables()) output.memory_bytes += table->bytes();
+  steps.push_back(output);
+  return steps;
+}
+
 void TopicSink::on_restored() {
+  graph_.on_restored();
   outbox_->on_restored();
   keys_.on_restored();
 }
@@ -116,6 +141,7 @@ std::optional<uint64_t> TopicSink::backlog_progress() const {
 
 void TopicSink::add_changes(const Batch& delta) {
   std::vector<columnar::Value> row(delta.columns.size());
+  result_rows_ += delta.rows;
   for (uint32_t i = 0; i < delta.rows; ++i) {
     for (size_t column = 0; column < row.size(); ++column) row[column] = delta.columns[column]->value(i);
     std::string value = definition_.text ? text_of(row[*definition_.text]) : record_value(*definition_.plan->schema, row);
@@ -124,6 +150,7 @@ void TopicSink::add_changes(const Batch& delta) {
       if (weight <= 0) continue;  // a replaced upstream view retracts rows, but records cannot be retracted
       if (!charge_memory(sink_change_bytes(value), static_cast<uint64_t>(weight))) return;
       for (int64_t copy = 0; copy < weight; ++copy) outbox_->add("", value);
+      records_ += static_cast<uint64_t>(weight);
       continue;
     }
     if (!charge_memory(sink_change_bytes(value))) return;
@@ -167,6 +194,7 @@ Step TopicSink::emit_keyed_changes() {
     std::erase_if(values, [](const auto& one) { return one.second == 0; });
     if (values.empty()) continue;
     const auto now = std::ranges::find_if(values, [](const auto& one) { return one.second > 0; });
+    ++records_;
     keys_.track(change.key(), now == values.end());
     outbox_->add(std::move(change.key()), now == values.end() ? std::nullopt : std::optional(std::move(now->first)));
   }

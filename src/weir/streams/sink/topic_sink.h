@@ -55,6 +55,7 @@ class TopicSink final : public Dataflow {
   const std::vector<Batch>& changes() const override { return no_changes_; }
   void publish(const Frontier& at) override {}
   std::vector<Table*> tables() override;
+  std::vector<Table*> spillable_tables() override;
   DroppedRowCounts dropped_rows() const override { return graph_.dropped_rows(); }
   void on_restored() override;
   size_t pending_bytes() const override;
@@ -64,7 +65,9 @@ class TopicSink final : public Dataflow {
   std::optional<uint64_t> backlog_progress() const override;
   bool has_unsynced_output() const override { return outbox_->needs_sync(); }
   void on_durable(uint64_t epoch) override { outbox_->on_durable(epoch); }
-  bool needs_epoch(TimestampUs now) const override { return outbox_->needs_epoch() || should_delete_stale_keys(); }
+  bool needs_epoch(TimestampUs now) const override;
+  // The steps of the plan, then the tracked keys with the outbox.
+  std::vector<StepStatistics> statistics() const override;
 
  private:
   enum class Stage : uint8_t { kBegin, kGraph, kKeys, kStaleKeys, kRecords };
@@ -97,6 +100,9 @@ class TopicSink final : public Dataflow {
   // The changes of this epoch: for each key, the net weight of each value.
   std::map<std::string, std::vector<std::pair<std::string, int64_t>>> changed_;
   size_t changed_bytes_ = 0;
+  // Since the start.
+  uint64_t result_rows_ = 0;
+  uint64_t records_ = 0;
 };
 
 }  // namespace weir::streams

@@ -85,7 +85,9 @@ std::vector<Batch> View::State::take_changes() {
 }
 
 View::View(ViewDefinition definition) : state_(std::make_unique<State>(std::move(definition))) {}
-View::~View() = default;
+View::~View() {
+  for (ViewObserver* const observer : std::exchange(state_->observers, {})) observer->on_view_closed();
+}
 
 const ViewDefinition& View::definition() const { return state_->definition; }
 const columnar::Schema& View::schema() const { return *state_->definition.plan->schema; }
@@ -159,6 +161,13 @@ void View::release_state() {
   state_->take_changes();
 }
 
-void View::on_restored() { state_->published.on_restored(); }
+void View::on_restored() {
+  state_->graph.on_restored();
+  state_->published.on_restored();
+}
+
+bool View::needs_epoch(TimestampUs now) const { return state_->graph.needs_epoch(now); }
+
+std::vector<StepStatistics> View::statistics() const { return state_->graph.statistics(); }
 
 }  // namespace weir::streams

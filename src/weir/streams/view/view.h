@@ -9,6 +9,7 @@
 
 #include "weir/streams/graph.h"
 #include "weir/streams/job/dataflow.h"
+#include "weir/streams/view/view_layout.h"
 
 namespace weir::streams {
 
@@ -22,6 +23,7 @@ struct ReadRequest {
   };
   std::vector<Order> order;  // ties are ordered by key; if empty, rows are in key order
   size_t limit = 1000;
+  bool accepts_any_order = false;  // with an empty `order`: a large result need not be sorted by key
 };
 
 // Rows that are missing from a view because they, or their group, cannot be computed.
@@ -34,6 +36,8 @@ struct MissingRows {
 class ViewObserver {
  public:
   virtual void on_view_changed(const std::vector<Batch>& changes) = 0;
+  // Called when the view is destroyed. The observer must not use it afterwards, not even to remove itself.
+  virtual void on_view_closed() {}
 
  protected:
   ~ViewObserver() = default;
@@ -46,6 +50,7 @@ class View final : public Dataflow {
 
   const ViewDefinition& definition() const;
   const columnar::Schema& schema() const;
+  ViewLayout layout() const { return layout_of(definition()); }
   // The rows of the last published epoch, each as a vector of values.
   std::vector<std::vector<columnar::Value>> read(const ReadRequest& request) const;
   // Like read(), but returns batches, with duplicates as one weighted row. The result is incomplete if charge_memory() denies a
@@ -58,7 +63,9 @@ class View final : public Dataflow {
 
   // The published rows, in the format of published_rows.h.
   const Table& row_table() const;
-  // An observer must be removed before it or the view is destroyed.
+  // Sets the columns of each index. The next epochs build the missing indexes and delete the others (view_indexes.h).
+  void set_indexes(std::vector<std::vector<size_t>> indexes);
+  // An observer must be removed before it is destroyed.
   void add_observer(ViewObserver& observer);
   void remove_observer(ViewObserver& observer);
 
@@ -70,7 +77,11 @@ class View final : public Dataflow {
   const std::vector<Batch>& changes() const override;
   void publish(const Frontier& at) override;
   std::vector<Table*> tables() override;
+  std::vector<Table*> spillable_tables() override { return tables(); }
   void on_restored() override;
+  bool needs_epoch(TimestampUs now) const override;
+  // The steps of the plan, then the published rows with their indexes.
+  std::vector<StepStatistics> statistics() const override;
   size_t pending_bytes() const override;
   void release_state() override;
   size_t releasable_bytes() const override;
