@@ -28,7 +28,7 @@ bool convert_to_ad_hoc(Statement& statement) {
 }
 
 // Plans that run are formatted by the engine.
-void convert_to_explain(Prepared& prepared, const ExplainOptions& options) {
+void convert_to_explain(Prepared& prepared, const ExplainOptions& options, const Catalog& catalog) {
   const ExplainStyle style{.is_verbose = options.is_verbose, .is_json = options.is_json, .has_statistics = options.is_analyze};
   if (auto* const steps = std::get_if<ShowSteps>(&prepared.what)) {
     steps->style = style;
@@ -36,7 +36,7 @@ void convert_to_explain(Prepared& prepared, const ExplainOptions& options) {
     AnalyzeQuery analyze{std::move(std::get<SelectRows>(prepared.what)), style};
     prepared.what = std::move(analyze);
   } else {
-    prepared.what = TextResult{format_explain(prepared, options)};
+    prepared.what = TextResult{format_explain(prepared, options, catalog)};
   }
   prepared.tag = "EXPLAIN";
   prepared.is_skipped = false;
@@ -114,7 +114,7 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
     if (!bound) return fail(bound.error());
     Prepared prepared = std::move(*bound);
     if (const ObjectPtr object = object_of(prepared); object != nullptr && !prepared.is_skipped) prepared.reads = object->reads;
-    if (statement->is_explain) convert_to_explain(prepared, statement->explain);
+    if (statement->is_explain) convert_to_explain(prepared, statement->explain, after);
     if (const auto* result = std::get_if<TextResult>(&prepared.what)) result_bytes += result->text.size();
     if (result_bytes > kTextResultBytesMax)
       return source.error_at(statement->at, SqlState::kProgramLimitExceeded,

@@ -38,7 +38,6 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateVie
   streams::ViewDefinition view{object->name, object->physical_plan, std::move(query.key)};
   // Object::key is not derived, because it is also the default key of the alerts that read the view.
   if (view.key.empty() && !query.is_keyed) view.key = derived_key_of(*object, context.catalog).value_or(view.key);
-  view.stores_rows_once = view.key.empty() && context.catalog.planner_version() >= 5;
   return Prepared{tag, CreateMaterializedView{std::move(object), std::move(view)}};
 }
 

@@ -1,6 +1,8 @@
 #include "weir/sql/planner/explain_format.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
 
 #include <fmt/format.h>
 
@@ -9,7 +11,10 @@
 #include "weir/columnar/time/time_text.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/parser/print.h"
+#include "weir/sql/planner/explain_growth.h"
 #include "weir/sql/planner/explain_step.h"
+#include "weir/sql/planner/view_lookup.h"
+#include "weir/streams/memory_budget.h"
 
 namespace weir::sql {
 
@@ -39,6 +44,7 @@ std::string_view node_type_of(PlanNode::Kind kind) {
     case PlanNode::Kind::kUnnest: return "ProjectSet";
     case PlanNode::Kind::kRank: return "WindowAgg";
     case PlanNode::Kind::kUpsert: return "Upsert";
+    case PlanNode::Kind::kTimeFilter: return "Time Filter";
   }
   WEIR_UNREACHABLE(static_cast<int>(kind));
 }
@@ -51,23 +57,62 @@ std::vector<std::string> output_columns(const PlanNode& step) {
   return columns;
 }
 
-void add_text_steps(const PlanNode& step, bool is_verbose, size_t depth, std::string& text) {
-  const std::string indent(2 * depth, ' ');
-  text += fmt::format("{}{}\n", indent, explain_step(step));
-  if (is_verbose && !step.schema->fields.empty())
-    text += fmt::format("{}  output: {}\n", indent, fmt::join(output_columns(step), ", "));
-  for (const streams::PlanPtr& input : step.inputs) add_text_steps(*input, is_verbose, depth + 1, text);
+void add_explain_lines(const PlanNode& step, size_t depth, bool is_displayed, std::map<const PlanNode*, size_t>& shared,
+                       ExplainLines& into) {
+  ExplainLine line{.step = &step, .depth = depth, .statistics = into.statistics++};
+  if (is_displayed && step.is_shared) {
+    const auto [known, is_new] = shared.try_emplace(&step, shared.size() + 1);
+    line.shared = known->second;
+    line.is_repeat = !is_new;
+  }
+  if (is_displayed) into.lines.push_back(line);
+  for (const streams::PlanPtr& input : step.inputs)
+    add_explain_lines(*input, depth + 1, is_displayed && !line.is_repeat, shared, into);
 }
 
-void write_json_steps(const PlanNode& step, bool is_verbose, codec::JsonWriter& json) {
-  json.begin_object().field("Node Type", node_type_of(step.kind)).field("Step", explain_step(step));
-  if (is_verbose) json.key("Output").array(output_columns(step));
-  if (!step.inputs.empty()) {
-    json.key("Plans").begin_array();
-    for (const streams::PlanPtr& input : step.inputs) write_json_steps(*input, is_verbose, json);
-    json.end_array();
+double cpu_milliseconds(const streams::StepStatistics& statistics) { return static_cast<double>(statistics.cpu_ns) / 1e6; }
+
+std::string text_steps(const PlanNode& plan, bool is_verbose, std::span<const streams::StepStatistics> statistics) {
+  std::string text;
+  for (const ExplainLine& line : explain_lines(plan).lines) {
+    const PlanNode& step = *line.step;
+    const std::string indent(2 * line.depth, ' ');
+    if (line.is_repeat) {
+      text += fmt::format("{}shared step {}\n", indent, line.shared);
+      continue;
+    }
+    text += indent + (line.shared > 0 ? fmt::format("shared step {}: ", line.shared) : "") + explain_step(step);
+    if (!statistics.empty()) text += fmt::format(" ({})", statistics_text(statistics[line.statistics]));
+    text += '\n';
+    if (is_verbose && !step.schema->fields.empty())
+      text += fmt::format("{}  output: {}\n", indent, fmt::join(output_columns(step), ", "));
   }
-  json.end_object();
+  return text;
+}
+
+void write_json_statistics(const streams::StepStatistics& statistics, codec::JsonWriter& json) {
+  json.field("Input Rows", statistics.input_rows).field("Actual Rows", statistics.output_rows);
+  json.field("State Rows", statistics.state_rows).field("Memory Bytes", statistics.memory_bytes);
+  json.field("Spilled Bytes", statistics.spilled_bytes).key("CPU Time").fixed(cpu_milliseconds(statistics), 3);
+}
+
+void write_json_steps(const PlanNode& plan, bool is_verbose, std::span<const streams::StepStatistics> statistics,
+                      codec::JsonWriter& json) {
+  const std::vector<ExplainLine> lines = explain_lines(plan).lines;
+  for (size_t i = 0; i < lines.size(); ++i) {
+    const ExplainLine& line = lines[i];
+    json.begin_object().field("Node Type", node_type_of(line.step->kind)).field("Step", explain_step(*line.step));
+    if (line.shared > 0) json.field("Shared Step", line.shared);
+    if (is_verbose) json.key("Output").array(output_columns(*line.step));
+    if (!statistics.empty() && !line.is_repeat) write_json_statistics(statistics[line.statistics], json);
+    const size_t next_depth = i + 1 < lines.size() ? lines[i + 1].depth : 0;
+    if (next_depth > line.depth) {
+      json.key("Plans").begin_array();
+      continue;
+    }
+    json.end_object();
+    for (size_t depth = line.depth; depth > next_depth; --depth) json.end_array().end_object();
+  }
 }
 
 std::string column_names(const columnar::Schema& schema, const std::vector<size_t>& columns) {
@@ -76,13 +121,17 @@ std::string column_names(const columnar::Schema& schema, const std::vector<size_
   return names;
 }
 
-// Whether no step between the sources and the view reduces the number of rows.
-bool retains_every_row(const PlanNode& plan) {
-  if (plan.inputs.empty()) return plan.kind == PlanNode::Kind::kSource;
-  const bool makes_fewer = plan.kind == PlanNode::Kind::kGroup || plan.kind == PlanNode::Kind::kUpsert ||
-                           (plan.kind == PlanNode::Kind::kRank && plan.first);
-  return !makes_fewer &&
-         std::ranges::all_of(plan.inputs, [](const streams::PlanPtr& input) { return retains_every_row(*input); });
+// "index lookup in view orders: orders_user_idx (user_id)", for each view that an ad hoc query with this plan reads by an index.
+std::vector<std::string> index_notes(const PlanNode& plan, const Catalog& catalog) {
+  std::vector<std::string> notes;
+  for (const ExplainLine& line : explain_lines(plan).lines) {
+    const PlanNode& leaf = *line.step;
+    const ObjectPtr index = leaf.kind == PlanNode::Kind::kView ? index_for_lookup(plan, leaf.name, catalog) : nullptr;
+    if (index == nullptr) continue;
+    notes.push_back(
+        fmt::format("index lookup in view {}: {} ({})", leaf.name, index->name, column_names(*leaf.schema, index->key)));
+  }
+  return notes;
 }
 
 std::string duration_text(int64_t us) { return columnar::interval_text({.microseconds = us}); }
@@ -123,40 +172,81 @@ std::string alert_note(const CreateAlert& alert) {
   return text;
 }
 
+void add_view_notes(const CreateMaterializedView& create, const Catalog& catalog, std::vector<std::string>& notes) {
+  const streams::ViewDefinition& view = create.view;
+  if (!view.key.empty()) notes.push_back("key: " + column_names(*view.plan->schema, view.key));
+  if (result_growth_of(*view.plan, catalog) == streams::StepState::Growth::kPerRow)
+    notes.emplace_back("state: all result rows, never expires");
+  // A bare query is explained as a view, but is usually meant to be run ad hoc.
+  if (view.name.empty()) std::ranges::move(index_notes(*view.plan, catalog), std::back_inserter(notes));
+}
+
 // The lines that follow the plan.
-std::vector<std::string> notes_of(const Prepared& prepared) {
+std::vector<std::string> notes_of(const Prepared& prepared, const Catalog& catalog) {
+  if (const auto* query = std::get_if<SelectRows>(&prepared.what)) return query_notes(*query, catalog);
   std::vector<std::string> notes;
   if (const auto* source = std::get_if<CreateSource>(&prepared.what)) notes.push_back(source_note(*source));
-  if (const auto* query = std::get_if<SelectRows>(&prepared.what)) notes.push_back(order_note(*query));
   if (const auto* sink = std::get_if<CreateSink>(&prepared.what)) notes.push_back(sink_note(sink->sink));
   if (const auto* alert = std::get_if<CreateAlert>(&prepared.what)) notes.push_back(alert_note(*alert));
-  if (const auto* create = std::get_if<CreateMaterializedView>(&prepared.what)) {
-    const streams::ViewDefinition& view = create->view;
-    if (!view.key.empty()) notes.push_back("key: " + column_names(*view.plan->schema, view.key));
-    if (retains_every_row(*view.plan)) notes.emplace_back("state: all result rows, never expires");
-  }
-  std::erase(notes, "");
+  if (const auto* view = std::get_if<CreateMaterializedView>(&prepared.what)) add_view_notes(*view, catalog, notes);
+  std::ranges::move(option_notes(object_of(prepared)->state_options), std::back_inserter(notes));
   return notes;
 }
 
 }  // namespace
 
-std::string format_explain(const Prepared& prepared, const ExplainOptions& options) {
-  std::vector<std::string> notes = notes_of(prepared);
-  if (options.has_costs) notes.emplace_back("costs: not estimated; plans are chosen by rules");
-  const PlanNode* const plan = explained_plan(prepared);
-  const PlanNode& steps = plan != nullptr ? *plan : *object_of(prepared)->plan;
-  if (!options.is_json) {
-    std::string text;
-    if (plan != nullptr || options.is_verbose) add_text_steps(steps, options.is_verbose, 0, text);
+ExplainLines explain_lines(const PlanNode& plan) {
+  ExplainLines lines;
+  std::map<const PlanNode*, size_t> shared;
+  add_explain_lines(plan, 0, true, shared, lines);
+  return lines;
+}
+
+std::string statistics_text(const streams::StepStatistics& statistics) {
+  std::string text = fmt::format("rows in {}, out {}", statistics.input_rows, statistics.output_rows);
+  if (statistics.state_rows > 0 || statistics.memory_bytes > 0) {
+    text += fmt::format("; state {} row{}, {}", statistics.state_rows, statistics.state_rows == 1 ? "" : "s",
+                        streams::memory_text(statistics.memory_bytes));
+  }
+  if (statistics.spilled_bytes > 0) text += fmt::format(", {} on disk", streams::memory_text(statistics.spilled_bytes));
+  if (statistics.cpu_ns > 0) text += fmt::format("; CPU {:.3f} ms", cpu_milliseconds(statistics));
+  return text;
+}
+
+std::vector<std::string> query_notes(const SelectRows& query, const Catalog& catalog) {
+  std::vector<std::string> notes = index_notes(*query.plan, catalog);
+  if (std::string order = order_note(query); !order.empty()) notes.push_back(std::move(order));
+  return notes;
+}
+
+std::vector<std::string> option_notes(const StateOptions& options) {
+  if (options == StateOptions()) return {};
+  const std::string ttl = options.ttl_us ? fmt::format("ttl {}, ", duration_text(*options.ttl_us)) : "";
+  return {fmt::format("options: {}allowed lateness {}{}", ttl, duration_text(options.lateness_us),
+                      options.emits_on_window_close ? ", emit on window close" : "")};
+}
+
+std::string format_plan(const PlanNode& plan, const ExplainStyle& style, std::span<const streams::StepStatistics> statistics,
+                        const std::vector<std::string>& notes) {
+  if (!style.is_json) {
+    std::string text = text_steps(plan, style.is_verbose, statistics);
     for (const std::string& note : notes) text += note + "\n";
     return text;
   }
   codec::JsonWriter json;
   json.begin_array().begin_object().key("Plan");
-  write_json_steps(steps, options.is_verbose, json);
+  write_json_steps(plan, style.is_verbose, statistics, json);
   json.key("Notes").array(notes).end_object().end_array();
   return json.take_line();
+}
+
+std::string format_explain(const Prepared& prepared, const ExplainOptions& options, const Catalog& catalog) {
+  std::vector<std::string> notes = notes_of(prepared, catalog);
+  if (options.has_costs) notes.emplace_back("costs: not estimated; plans are chosen by rules");
+  const PlanNode* const plan = explained_plan(prepared);
+  if (plan == nullptr && !options.is_json && !options.is_verbose) return fmt::format("{}\n", fmt::join(notes, "\n"));
+  const ExplainStyle style{.is_verbose = options.is_verbose, .is_json = options.is_json};
+  return format_plan(plan != nullptr ? *plan : *object_of(prepared)->plan, style, {}, notes);
 }
 
 }  // namespace weir::sql

@@ -1,5 +1,6 @@
 #include "weir/sql/planner/explain_step.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <optional>
 #include <string_view>
@@ -9,11 +10,13 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/time/time_text.h"
+#include "weir/sql/replayed_source.h"
 
 namespace weir::sql {
 namespace {
 
 using streams::PlanNode;
+using streams::StepState;
 
 std::string with_alias(const std::string& text, const columnar::Field& field) {
   return text == field.name ? text : fmt::format("{} AS {}", text, field.name);
@@ -48,9 +51,26 @@ std::string explain_group(const PlanNode& step) {
     text += i == 0 ? ": " : ", ";
     text += with_alias(step.aggregates[i].text(), step.schema->fields[step.columns.size() + i]);
   }
-  if (step.columns.empty()) return text;
-  return text + (streams::window_of(step) ? "; state: one entry per group, expires one day after its window"
-                                          : "; state: one entry per group, never expires");
+  return text;
+}
+
+StepState general_group_state(const PlanNode& step) {
+  using columnar::AggregateKind;
+  const bool retracts = !streams::is_append_only(*step.inputs.front());
+  StepState state{.growth = step.columns.empty() ? StepState::Growth::kBounded : StepState::Growth::kPerKey};
+  std::vector<std::string_view> with_values;
+  for (size_t i = 0; i < step.aggregates.size(); ++i) {
+    const columnar::Aggregate& aggregate = step.aggregates[i];
+    const bool is_extreme = aggregate.kind == AggregateKind::kMin || aggregate.kind == AggregateKind::kMax;
+    const bool has_all_values = aggregate.kind == AggregateKind::kCollect || (is_extreme && retracts);
+    if (!has_all_values && (!aggregate.is_distinct || is_extreme)) continue;
+    with_values.push_back(step.schema->fields[step.columns.size() + i].name);
+    state.growth = std::max(state.growth, has_all_values ? StepState::Growth::kPerRow : StepState::Growth::kPerKey);
+  }
+  if (!step.columns.empty()) state.keeps = with_values.empty() ? "one entry per group" : "one entry per group and ";
+  if (!with_values.empty()) state.keeps += fmt::format("the input values of {}", fmt::join(with_values, ", "));
+  if (streams::window_of(step)) return {StepState::Growth::kBounded, state.keeps, "one day after its window"};
+  return state;
 }
 
 std::string explain_join(const PlanNode& step) {
@@ -59,7 +79,7 @@ std::string explain_join(const PlanNode& step) {
     text += fmt::format(" {} {} {} {}", &key == step.join_keys.data() ? "on" : "and", key.left->text(),
                         key.nulls_equal ? "IS NOT DISTINCT FROM" : "=", key.right->text());
   }
-  return text + "; state: all rows of both inputs";
+  return step.condition == nullptr ? text : fmt::format("{} where {}", text, step.condition->text());
 }
 
 std::string explain_unnest(const PlanNode& step) {
@@ -67,7 +87,9 @@ std::string explain_unnest(const PlanNode& step) {
                      step.has_ordinal ? " with ordinality" : "");
 }
 
-std::string explain_frame_bound(const std::optional<int64_t>& rows, std::string_view unbounded) {
+std::string explain_frame_bound(const std::optional<int64_t>& rows, const columnar::ExpressionPtr& offset,
+                                std::string_view unbounded) {
+  if (offset != nullptr) return fmt::format("current value + {}", offset->text());
   if (!rows) return fmt::format("UNBOUNDED {}", unbounded);
   if (*rows == 0) return "CURRENT ROW";
   return fmt::format("{} {}", std::abs(*rows), *rows < 0 ? "PRECEDING" : "FOLLOWING");
@@ -76,10 +98,35 @@ std::string explain_frame_bound(const std::optional<int64_t>& rows, std::string_
 std::string explain_window_function(const streams::RankFunction& function) {
   const auto& frame = function.frame;
   const bool is_whole_partition = !frame.end && function.kind == streams::RankFunction::Kind::kAggregate;
-  if (!frame.counts_rows && !is_whole_partition) return function.name;
+  if (!frame.counts_rows && !is_whole_partition && frame.begin_offset == nullptr && frame.end_offset == nullptr)
+    return function.name;
   return fmt::format("{} {} BETWEEN {} AND {}", function.name, frame.counts_rows ? "ROWS" : "RANGE",
-                     explain_frame_bound(frame.begin, "PRECEDING"), explain_frame_bound(frame.end, "FOLLOWING"));
+                     explain_frame_bound(frame.begin, frame.begin_offset, "PRECEDING"),
+                     explain_frame_bound(frame.end, frame.end_offset, "FOLLOWING"));
 }
+
+std::string explain_upsert(const PlanNode& step) {
+  std::vector<std::string_view> key;
+  key.reserve(step.key.size());
+  for (const size_t column : step.key) key.push_back(step.schema->fields[column].name);
+  return fmt::format("upsert by {}", fmt::join(key, ", "));
+}
+
+std::string explain_source(const PlanNode& step) {
+  const LeafName name = parse_leaf_name(step.name);
+  if (!name.as_of_us) return "source " + step.name;
+  const columnar::Value time{{columnar::TypeKind::kTimestamptz}, *name.as_of_us};
+  return fmt::format("source {} as of {}", name.relation, text_of(time));
+}
+
+std::string explain_time_filter(const PlanNode& step) {
+  std::string text = "time filter";
+  if (step.valid_from != nullptr) text += " from " + step.valid_from->text();
+  if (step.valid_until != nullptr) text += " until " + step.valid_until->text();
+  return text;
+}
+
+}  // namespace
 
 std::string explain_rank(const PlanNode& step) {
   std::string text = step.ranks.empty() ? "top-n" : "window";
@@ -94,21 +141,13 @@ std::string explain_rank(const PlanNode& step) {
   }
   if (step.first) text += fmt::format(" limit {}", *step.first);
   if (step.skipped > 0) text += fmt::format(" offset {}", step.skipped);
-  return text + "; state: all input rows";
+  return text;
 }
 
-std::string explain_upsert(const PlanNode& step) {
-  std::vector<std::string_view> key;
-  key.reserve(step.key.size());
-  for (const size_t column : step.key) key.push_back(step.schema->fields[column].name);
-  return fmt::format("upsert by {}; state: one row per key, never expires", fmt::join(key, ", "));
-}
-
-}  // namespace
-
-std::string explain_step(const PlanNode& step) {
+std::string describe_step(const PlanNode& step) {
+  if (step.method != nullptr) return step.method->describe(step);
   switch (step.kind) {
-    case PlanNode::Kind::kSource: return "source " + step.name;
+    case PlanNode::Kind::kSource: return explain_source(step);
     case PlanNode::Kind::kView: return step.name.empty() ? "single row" : "view " + step.name;
     case PlanNode::Kind::kMap: return explain_map(step);
     case PlanNode::Kind::kWindow: return explain_time_window(step);
@@ -118,8 +157,31 @@ std::string explain_step(const PlanNode& step) {
     case PlanNode::Kind::kUnnest: return explain_unnest(step);
     case PlanNode::Kind::kRank: return explain_rank(step);
     case PlanNode::Kind::kUpsert: return explain_upsert(step);
+    case PlanNode::Kind::kTimeFilter: return explain_time_filter(step);
   }
   WEIR_UNREACHABLE(static_cast<int>(step.kind));
+}
+
+StepState state_of_step(const PlanNode& step) {
+  if (step.method != nullptr) return step.method->state(step);
+  switch (step.kind) {
+    case PlanNode::Kind::kGroup: return general_group_state(step);
+    case PlanNode::Kind::kJoin: return {StepState::Growth::kPerRow, "all rows of both inputs"};
+    case PlanNode::Kind::kRank: return {StepState::Growth::kPerRow, "all input rows"};
+    case PlanNode::Kind::kUpsert: return {StepState::Growth::kPerKey, "one row per key"};
+    default: return {};
+  }
+}
+
+std::string state_text(const StepState& state) {
+  if (state.keeps.empty()) return "";
+  if (!state.until.empty()) return fmt::format("{}, expires {}", state.keeps, state.until);
+  return state.growth == StepState::Growth::kBounded ? state.keeps : state.keeps + ", never expires";
+}
+
+std::string explain_step(const PlanNode& step) {
+  const std::string state = state_text(state_of_step(step));
+  return state.empty() ? describe_step(step) : fmt::format("{}; state: {}", describe_step(step), state);
 }
 
 }  // namespace weir::sql

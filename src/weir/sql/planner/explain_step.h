@@ -7,10 +7,19 @@
 #include <string>
 
 #include "weir/streams/plan.h"
+#include "weir/streams/step_method.h"
 
 namespace weir::sql {
 
 // Describes `step` without its inputs, including the state that it keeps. The result has no trailing newline.
 std::string explain_step(const streams::PlanNode& step);
+// The two parts of that line.
+std::string describe_step(const streams::PlanNode& step);
+streams::StepState state_of_step(const streams::PlanNode& step);
+// "all input rows, never expires"; empty for a step without state.
+std::string state_text(const streams::StepState& state);
+
+// What describe_step() returns for a kRank step without a method.
+std::string explain_rank(const streams::PlanNode& step);
 
 }  // namespace weir::sql

@@ -50,6 +50,7 @@ class TopicSink final : public Dataflow {
   std::string plan_text() const override;
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }
   bool reads_column(size_t input, size_t column) const override;
+  WorkerCalls worker_calls() const override { return WorkerCalls::kChange; }
   Step change(size_t input, const Batch& delta) override { return graph_.change(input, delta); }
   Step finish_epoch(const Frontier& at) override;
   const std::vector<Batch>& changes() const override { return no_changes_; }

@@ -39,4 +39,10 @@ std::optional<std::string> RowOrder::full_key(std::span<const size_t> columns) c
   return key;
 }
 
+std::vector<size_t> RowOrder::fixed_columns() const {
+  std::vector<size_t> columns;
+  for (const auto& [column, key] : filter_) columns.push_back(column);
+  return columns;
+}
+
 }  // namespace weir::streams

@@ -19,6 +19,8 @@ class RowOrder {
   bool append(std::string& sort_key, const Batch& batch, uint32_t row) const;
   // The table key of the matching row, if the filter fixes all of the key `columns`.
   std::optional<std::string> full_key(std::span<const size_t> columns) const;
+  // The columns that the filter fixes.
+  std::vector<size_t> fixed_columns() const;
 
   friend bool operator==(const RowOrder&, const RowOrder&) = default;
 

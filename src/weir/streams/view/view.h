@@ -72,6 +72,7 @@ class View final : public Dataflow {
   const std::string& name() const override;
   std::string plan_text() const override;
   const std::vector<std::string>& inputs() const override;
+  WorkerCalls worker_calls() const override { return WorkerCalls::kChangeAndFinish; }
   Step change(size_t input, const Batch& delta) override;
   Step finish_epoch(const Frontier& at) override;
   const std::vector<Batch>& changes() const override;

@@ -5,24 +5,22 @@
 #include <vector>
 
 #include "weir/columnar/batch.h"
-#include "weir/streams/plan.h"
 
 namespace weir::streams {
+
+struct ViewDefinition;
 
 struct ViewLayout {
   std::string name;
   columnar::SchemaPtr schema;
-  // As in ViewDefinition.
-  std::vector<size_t> key;
-  bool stores_rows_once = false;
+  std::vector<size_t> key;        // as in ViewDefinition
+  bool stores_rows_once = false;  // without a key: the row is the table key (stored_rows.h)
 
   friend bool operator==(const ViewLayout& a, const ViewLayout& b) {
     return a.name == b.name && *a.schema == *b.schema && a.key == b.key && a.stores_rows_once == b.stores_rows_once;
   }
 };
 
-inline ViewLayout layout_of(const ViewDefinition& view) {
-  return {view.name, view.plan->schema, view.key, view.stores_rows_once};
-}
+ViewLayout layout_of(const ViewDefinition& view);
 
 }  // namespace weir::streams
