@@ -1,6 +1,7 @@
 // min and max over append-only input, for which the current extreme is the only state.
 #include <cmath>
 #include <concepts>
+#include <utility>
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
@@ -10,9 +11,7 @@ namespace weir::streams {
 
 using columnar::Aggregate;
 using columnar::AggregateKind;
-using columnar::Batch;
 using columnar::Numeric;
-using columnar::Schema;
 using columnar::TypeKind;
 
 namespace {
@@ -32,10 +31,7 @@ class RunningExtreme final : public Accumulator {
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
     update_states<State>(rows, groups, [&](State& state, uint32_t row, int64_t weight) {
       WEIR_ASSERT(weight > 0, weight);
-      const T value = values->get<T>(row);
-      if (state.has_value && !(is_max_ ? is_below(state.value(), value) : is_below(value, state.value()))) return;
-      std::memcpy(state.bytes, &value, sizeof value);
-      state.has_value = true;
+      offer(state, values->get<T>(row));
     });
   }
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
@@ -48,6 +44,12 @@ class RunningExtreme final : public Accumulator {
       }
     }
   }
+  bool can_merge() const override { return true; }
+  void merge(std::string_view, const char* from, std::string_view, char* into) override {
+    merge_states<State>(from, into, [&](State& state, const State& other) {
+      if (other.has_value) offer(state, other.value());
+    });
+  }
 
  private:
   struct State {
@@ -59,6 +61,13 @@ class RunningExtreme final : public Accumulator {
     char bytes[sizeof(T)];  // bytes avoid padding for alignment
     bool has_value;
   };
+
+  void offer(State& state, const T& value) const {
+    if (state.has_value && !(is_max_ ? is_below(state.value(), value) : is_below(value, state.value()))) return;
+    std::memcpy(state.bytes, &value, sizeof value);
+    state.has_value = true;
+  }
+
   bool is_max_;
 };
 
@@ -66,55 +75,76 @@ class RunningExtreme final : public Accumulator {
 class RunningExtremeInTable final : public Accumulator {
  public:
   RunningExtremeInTable(const Aggregate& aggregate, const AccumulatorLayout& layout)
-      : Accumulator(layout.offset),
-        is_max_(aggregate.kind == AggregateKind::kMax),
-        schema_(std::make_shared<const Schema>(Schema{{{"value", aggregate.argument->type()}}})),
-        best_(layout.table, Table::Order::kHashed) {}
+      : Accumulator(layout.offset), is_max_(aggregate.kind == AggregateKind::kMax), best_(layout.table, Table::Order::kHashed) {}
 
   size_t size() const override { return 0; }
   std::vector<Table*> tables() override { return {&best_}; }
 
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
-    const Batch batch{.schema = schema_, .columns = {values}, .weights = {}, .rows = values->rows};
+    if (values->type.kind != TypeKind::kText) {
+      for (size_t i = 0; i < rows.rows.size(); ++i) offer_value(groups.keys[rows.groups[i]], *values, rows.rows[i]);
+      return;
+    }
+    // Strings compare as their keys do, so only the best row of each group needs a lookup.
+    if (candidates_.size() < groups.keys.size()) candidates_.resize(groups.keys.size(), kNoCandidate);
     for (size_t i = 0; i < rows.rows.size(); ++i) {
-      const std::string_view group = groups.keys[rows.groups[i]];
-      row_.assign(sizeof(uint32_t), '\0');
-      append_key(row_, *values, rows.rows[i]);
-      const auto key_size = static_cast<uint32_t>(row_.size() - sizeof(uint32_t));
-      const auto best = best_.find(group);
-      if (best && !is_better(key_of(row_, key_size), key_of(*best, key_size_of(*best)))) continue;
-      std::memcpy(row_.data(), &key_size, sizeof key_size);
-      append_row(row_, batch, rows.rows[i]);
-      best_.put(group, row_);
+      uint32_t& candidate = candidates_[rows.groups[i]];
+      if (candidate == kNoCandidate || is_better(values->text(rows.rows[i]), values->text(candidate))) candidate = rows.rows[i];
+    }
+    for (const uint32_t group : rows.groups) {
+      const uint32_t candidate = std::exchange(candidates_[group], kNoCandidate);
+      if (candidate != kNoCandidate) offer_value(groups.keys[group], *values, candidate);
     }
   }
 
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
     for (const std::string_view group : groups.keys) {
-      const auto best = best_.find(group);
-      if (best) {
-        const auto value = read_row(best->substr(sizeof(uint32_t) + key_size_of(*best)), *schema_);
-        WEIR_ASSERT(value.has_value(), best_.name());
-        into.add_value(value->front());
+      if (const auto best = best_.find(group)) {
+        const auto is_read = read_cells(best->substr(sizeof(uint32_t) + key_size_of(*best)), into);
+        WEIR_ASSERT(is_read.has_value(), best_.name());
       } else {
         into.add_null();
       }
     }
   }
 
+  bool can_merge() const override { return true; }
+  void merge(std::string_view from_key, const char*, std::string_view into_key, char*) override {
+    const auto other = best_.find(from_key);
+    if (!other) return;
+    row_ = *other;
+    if (improves(into_key)) best_.put(into_key, row_);
+  }
+
  private:
+  static constexpr uint32_t kNoCandidate = UINT32_MAX;
+
   static uint32_t key_size_of(std::string_view row) {
     uint32_t size;
     std::memcpy(&size, row.data(), sizeof size);
     return size;
   }
-  static std::string_view key_of(std::string_view row, uint32_t size) { return row.substr(sizeof size, size); }
+  static std::string_view key_of(std::string_view row) { return row.substr(sizeof(uint32_t), key_size_of(row)); }
   bool is_better(std::string_view key, std::string_view than) const { return is_max_ ? than < key : key < than; }
+  // Whether row_ is better than the stored row of `group`.
+  bool improves(std::string_view group) const {
+    const auto best = best_.find(group);
+    return !best || is_better(key_of(row_), key_of(*best));
+  }
+  void offer_value(std::string_view group, const columnar::Column& values, uint32_t row) {
+    row_.assign(sizeof(uint32_t), '\0');
+    append_key(row_, values, row);
+    const auto key_size = static_cast<uint32_t>(row_.size() - sizeof(uint32_t));
+    std::memcpy(row_.data(), &key_size, sizeof key_size);
+    if (!improves(group)) return;
+    append_cell(row_, values, row);
+    best_.put(group, row_);
+  }
 
   bool is_max_;
-  columnar::SchemaPtr schema_;
   Table best_;
   std::string row_;
+  std::vector<uint32_t> candidates_;  // during add(), the best row of the batch by group number
 };
 
 template <typename T>

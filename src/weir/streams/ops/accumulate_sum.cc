@@ -19,16 +19,17 @@ namespace {
 // Holds the sum of 2^63 values of magnitude 2^63.
 class IntegerSum {
  public:
-  void add(int64_t value, int64_t weight) {
-    const __int128 sum = units() + static_cast<__int128>(value) * weight;
-    low_ = static_cast<uint64_t>(sum);
-    high_ = static_cast<int64_t>(sum >> 64);
-  }
+  void add(int64_t value, int64_t weight) { set(units() + static_cast<__int128>(value) * weight); }
+  void merge(const IntegerSum& other) { set(units() + other.units()); }
   // 2^126 has 38 digits.
   std::optional<Numeric> value() const { return Numeric::of(units()); }
 
  private:
   __int128 units() const { return (static_cast<__int128>(high_) << 64) | low_; }
+  void set(__int128 sum) {
+    low_ = static_cast<uint64_t>(sum);
+    high_ = static_cast<int64_t>(sum >> 64);
+  }
 
   uint64_t low_ = 0;  // two halves avoid 16-byte alignment
   int64_t high_ = 0;
@@ -41,6 +42,11 @@ class IntervalSum {
     months_.add(value.months, weight);
     days_.add(value.days, weight);
     time_.add(value.microseconds, weight);
+  }
+  void merge(const IntervalSum& other) {
+    months_.merge(other.months_);
+    days_.merge(other.days_);
+    time_.merge(other.time_);
   }
   std::optional<Interval> value() const {
     const __int128 months = months_.value()->units(), days = days_.value()->units(), time = time_.value()->units();
@@ -122,6 +128,13 @@ class SumOf final : public Accumulator {
         add_result(*sum, state.count, is_average_, group, into, none);
       }
     }
+  }
+  bool can_merge() const override { return true; }
+  void merge(std::string_view, const char* from, std::string_view, char* into) override {
+    merge_states<State>(from, into, [](State& state, const State& more) {
+      state.count += more.count;
+      state.sum.merge(more.sum);
+    });
   }
 
  private:

@@ -21,6 +21,10 @@ class Count final : public Accumulator {
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
     for (const char* row : groups.rows) into.add(load<int64_t>(row));
   }
+  bool can_merge() const override { return true; }
+  void merge(std::string_view, const char* from, std::string_view, char* into) override {
+    store(into, load<int64_t>(into) + load<int64_t>(from));
+  }
 };
 
 // bool_and and bool_or.
@@ -43,6 +47,13 @@ class TruthCount final : public Accumulator {
       }
     }
   }
+  bool can_merge() const override { return true; }
+  void merge(std::string_view, const char* from, std::string_view, char* into) override {
+    merge_states<State>(from, into, [](State& state, const State& more) {
+      state.are_true += more.are_true;
+      state.are_false += more.are_false;
+    });
+  }
 
  private:
   struct State {
@@ -63,21 +74,24 @@ AccumulatorPtr make_plain(const Aggregate& aggregate, const AccumulatorLayout& l
     case AggregateKind::kBoolAnd:
     case AggregateKind::kBoolOr: return std::make_unique<TruthCount>(layout.offset, aggregate.kind == AggregateKind::kBoolAnd);
     case AggregateKind::kCollect: return make_array_agg(aggregate, layout);
+    case AggregateKind::kExtended: break;
   }
   WEIR_UNREACHABLE(static_cast<int>(aggregate.kind));
 }
 
-// Whether duplicate values change the result, so that DISTINCT needs a table.
-bool counts_twice(AggregateKind kind) {
-  return kind == AggregateKind::kCount || kind == AggregateKind::kSum || kind == AggregateKind::kAverage;
-}
-
 }  // namespace
+
+// Duplicates do not change the result of the other aggregates, or they remove them on their own.
+bool needs_distinct_values(const Aggregate& aggregate) {
+  const AggregateKind kind = aggregate.kind;
+  return aggregate.is_distinct &&
+         (kind == AggregateKind::kCount || kind == AggregateKind::kSum || kind == AggregateKind::kAverage);
+}
 
 AccumulatorPtr make_accumulator(const Aggregate& aggregate, const AccumulatorLayout& layout) {
   WEIR_ASSERT((aggregate.argument == nullptr) == (aggregate.kind == AggregateKind::kCountRows));
   AccumulatorPtr plain = make_plain(aggregate, layout);
-  return aggregate.is_distinct && counts_twice(aggregate.kind) ? make_distinct(std::move(plain), layout) : std::move(plain);
+  return needs_distinct_values(aggregate) ? make_distinct(std::move(plain), layout) : std::move(plain);
 }
 
 }  // namespace weir::streams

@@ -1,7 +1,7 @@
 // The incremental state of one aggregate of a GROUP BY: a fixed-size field in each group's row, and for some aggregates a table
 // of values.
 //
-// Owner: Group, or a window function (rank_values.cc).
+// Owner: Group, AggregateStates, or a window function (rank_values.cc).
 //
 // Invariants: the result depends only on the current rows of the group, not on the order of insertions and retractions. The state
 // field indicates whether the group is empty, and the table has no rows for an empty group.
@@ -48,7 +48,17 @@ class Accumulator {
   virtual void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) = 0;
   // Appends the result of each group. A result that cannot be computed is NULL, and adds an error with the group's number.
   virtual void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors& errors) const = 0;
+  // The key of each row of these tables begins with the key of its group.
   virtual std::vector<Table*> tables() { return {}; }
+
+  // Whether merge() and erase() are implemented. make_mergeable() adds them to any aggregate.
+  virtual bool can_merge() const { return false; }
+  // Adds the rows of one group, which may be empty, to another. Of two equal values, that of `into` is kept.
+  virtual void merge(std::string_view from_key, const char* from_row, std::string_view into_key, char* into_row) {}
+  // Removes a group from the tables. The default suits tables that have one row per group, under the group's key.
+  virtual void erase(std::string_view key, char* row) {
+    for (Table* table : tables()) table->erase(key);
+  }
 
  protected:
   template <typename State>
@@ -71,6 +81,13 @@ class Accumulator {
       store(row, state);
     }
   }
+  // Calls merge(state of `into`, state of `from`).
+  template <typename State, typename Merge>
+  void merge_states(const char* from, char* into, Merge merge) const {
+    auto state = load<State>(into);
+    merge(state, load<State>(from));
+    store(into, state);
+  }
 
  private:
   size_t offset_;
@@ -83,6 +100,10 @@ struct AccumulatorLayout {
   std::string table;            // the name of its table, if it needs one
 };
 AccumulatorPtr make_accumulator(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
+// Like make_accumulator(), but the result can merge. If necessary, it stores the values of the argument for that.
+AccumulatorPtr make_mergeable(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
+// Whether the aggregate has DISTINCT, and make_accumulator() applies make_distinct() to it.
+bool needs_distinct_values(const columnar::Aggregate& aggregate);
 
 // The functions below are the factories that make_accumulator chooses from. This one implements sum and avg.
 AccumulatorPtr make_sum(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
@@ -91,6 +112,8 @@ AccumulatorPtr make_min_max(const columnar::Aggregate& aggregate, const Accumula
 AccumulatorPtr make_append_only_min_max(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
 // Implements array_agg.
 AccumulatorPtr make_array_agg(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
+// Implements the aggregates of kind kExtended.
+AccumulatorPtr make_extended(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout);
 // Applies `inner` to each distinct value once.
 AccumulatorPtr make_distinct(AccumulatorPtr inner, const AccumulatorLayout& layout);
 

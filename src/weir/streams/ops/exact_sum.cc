@@ -22,6 +22,14 @@ void add_carry(std::span<uint64_t> words, uint64_t carry) {
     carry = words[i] < carry ? 1 : 0;
   }
 }
+void add_words(std::span<uint64_t> words, std::span<const uint64_t> more) {
+  Wide carry = 0;
+  for (size_t i = 0; i < words.size(); ++i) {
+    carry += static_cast<Wide>(words[i]) + more[i];
+    words[i] = static_cast<uint64_t>(carry);
+    carry >>= 64;
+  }
+}
 void negate(std::span<uint64_t> words) {
   for (uint64_t& word : words) word = ~word;
   add_carry(words, 1);
@@ -67,16 +75,15 @@ void DecimalSum::add(const Numeric& value, int64_t weight) {
     more.multiply(magnitude(weight));
     if (weight < 0) negate(more.words_);
   }
-  if (scale_ != value.scale) {
-    more.scale_to(scale_);
-    scale_to(more.scale_);
+  merge(more);
+}
+
+void DecimalSum::merge(DecimalSum other) {
+  if (scale_ != other.scale_) {
+    other.scale_to(scale_);
+    scale_to(other.scale_);
   }
-  Wide carry = 0;
-  for (size_t i = 0; i < 4; ++i) {
-    carry += static_cast<Wide>(words_[i]) + more.words_[i];
-    words_[i] = static_cast<uint64_t>(carry);
-    carry >>= 64;
-  }
+  add_words(words_, other.words_);
 }
 
 std::optional<Numeric> DecimalSum::value(int64_t scale) const {
@@ -89,6 +96,11 @@ std::optional<Numeric> DecimalSum::value(int64_t scale) const {
   if (positive.words_[2] != 0 || positive.words_[3] != 0 || units >= kUnitsEnd) return std::nullopt;
   const auto signed_units = static_cast<__int128>(units);
   return Numeric::of(is_negative ? -signed_units : signed_units, static_cast<int>(std::min(scale_, scale)));
+}
+
+void RetractableDecimalSum::merge(const RetractableDecimalSum& other) {
+  sum_.merge(other.sum_);
+  for (size_t scale = 0; scale < std::size(count_by_scale_); ++scale) count_by_scale_[scale] += other.count_by_scale_[scale];
 }
 
 std::optional<Numeric> RetractableDecimalSum::value() const {
@@ -130,6 +142,13 @@ void FloatSum::add(double value, int64_t weight) {
   if (is_negative) {
     for (uint64_t& word : words) word = ~word;
   }
+}
+
+void FloatSum::merge(const FloatSum& other) {
+  add_words(words_, other.words_);
+  infinities_[0] += other.infinities_[0];
+  infinities_[1] += other.infinities_[1];
+  nans_ += other.nans_;
 }
 
 std::optional<double> FloatSum::value() const {

@@ -15,6 +15,7 @@ namespace weir::streams {
 class DecimalSum {
  public:
   void add(const columnar::Numeric& value, int64_t weight);
+  void merge(DecimalSum other);
   // Returns nullopt if the sum has more digits than a numeric.
   std::optional<columnar::Numeric> value() const { return value(scale_); }
   // The sum at `scale`, provided that no remaining value has a larger scale.
@@ -36,6 +37,7 @@ class RetractableDecimalSum {
     sum_.add(value, weight);
     count_by_scale_[value.scale] += weight;
   }
+  void merge(const RetractableDecimalSum& other);
   std::optional<columnar::Numeric> value() const;
 
  private:
@@ -47,6 +49,7 @@ class RetractableDecimalSum {
 class FloatSum {
  public:
   void add(double value, int64_t weight);
+  void merge(const FloatSum& other);
   // The sum, rounded once to the nearest double. Returns nullopt on overflow.
   std::optional<double> value() const;
 
