@@ -125,6 +125,7 @@ struct Prepared {
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN
+  bool depends_on_time_zone = false;    // it creates an object whose rows depend on a time zone that it does not name
 };
 
 // A summary of a SQL text, derived from its syntax alone and only up to the first syntax error.

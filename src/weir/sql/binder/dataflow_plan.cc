@@ -50,7 +50,11 @@ Result<void> set_dataflow_plan(const StatementContext& context, Span at, const P
                                Object& object) {
   object.logical_plan = logical;
   object.state_options = options;
-  const PhysicalContext physical{.text = context.text, .at = at, .catalog = context.catalog, .options = options};
+  const PhysicalContext physical{.text = context.text,
+                                 .at = at,
+                                 .catalog = context.catalog,
+                                 .options = options,
+                                 .stores_result = object.kind == ObjectKind::kMaterializedView};
   WEIR_TRY(object.physical_plan, physical_plan(logical, physical));
   object.is_append_only = context.catalog.planner_version() < 5 ? is_append_only(*logical, context.catalog)
                                                                 : streams::properties_of(*object.physical_plan).is_append_only;

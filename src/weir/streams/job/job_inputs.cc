@@ -96,7 +96,7 @@ void JobInputs::attach(size_t input, UpstreamView upstream) {
   Input& one = *inputs_.at(input);
   const ViewLayout& layout = one.copy().layout();
   const View* const view = upstream.view;
-  if (view == nullptr || view->schema() != *layout.schema || view->definition().key != layout.key) upstream = {};
+  if (view == nullptr || view->layout() != layout) upstream = {};
   const bool is_new = upstream.view != one.view();
   if (is_new) finish_comparison();
   one.subscribe(std::move(upstream));

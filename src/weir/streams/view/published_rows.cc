@@ -69,16 +69,17 @@ std::vector<Batch> net_changes(const SchemaPtr& schema, const std::vector<Batch>
 
 }  // namespace
 
-PublishedRows::PublishedRows(SchemaPtr schema, std::vector<size_t> key)
-    : schema_(std::move(schema)), key_(std::move(key)), is_counted_(key_.empty()), table_("rows", Table::Order::kHashed) {
-  if (!is_counted_) return;
-  has_variants_ = std::ranges::any_of(schema_->fields, has_several_forms);
-  key_.resize(schema_->fields.size());
-  std::iota(key_.begin(), key_.end(), 0);
-}
+PublishedRows::PublishedRows(ViewLayout layout)
+    : format_(std::move(layout)),
+      schema_(format_.layout().schema),
+      is_counted_(format_.is_counted()),
+      is_row_the_key_(format_.layout().stores_rows_once),
+      has_variants_(is_counted_ && !is_row_the_key_ && std::ranges::any_of(schema_->fields, has_several_forms)),
+      table_("rows", Table::Order::kHashed) {}
 
 void PublishedRows::on_restored() {
   cached_orders_.clear();
+  indexes_.on_restored();
   size_ = static_cast<int64_t>(table_.size());
   if (!is_counted_) return;
   size_ = 0;
@@ -110,7 +111,7 @@ void PublishedRows::apply(const Batch& batch, bool is_insert, std::vector<Batch>
   rows_.clear();
   for (uint32_t row = 0; row < batch.rows; ++row) {
     if ((batch.weight(row) > 0) != is_insert) continue;
-    append_key(keys_.next(), batch, row, key_);
+    format_.append_table_key(keys_.next(), batch, row);
     keys_.keep();
     rows_.push_back(row);
   }
@@ -120,7 +121,7 @@ void PublishedRows::apply(const Batch& batch, bool is_insert, std::vector<Batch>
   for (size_t i = 0; i < keys.size(); ++i) {
     const int64_t weight = batch.weight(rows_[i]);
     bytes_.clear();
-    append_row(bytes_, batch, rows_[i]);
+    if (!is_row_the_key_) append_row(bytes_, batch, rows_[i]);
     const std::string_view key = has_variants_ ? stored_key(keys[i], is_insert) : keys[i];
     if (unmatched != nullptr && !is_stored(key, -weight)) {
       left.push_back(rows_[i]);
@@ -133,7 +134,10 @@ void PublishedRows::apply(const Batch& batch, bool is_insert, std::vector<Batch>
     } else {
       table_.erase(key);
     }
-    if (!cached_orders_.empty()) update_cached_orders(key, batch, rows_[i], is_counted_ ? has_copies(key) : is_insert);
+    if (cached_orders_.empty() && indexes_.is_empty()) continue;
+    const bool is_present = is_counted_ ? has_copies(key) : is_insert;
+    update_cached_orders(key, batch, rows_[i], is_present);
+    indexes_.update(key, batch, rows_[i], is_present);
   }
   if (!is_counted_) size_ = static_cast<int64_t>(table_.size());
   if (!left.empty()) unmatched->push_back(pick(batch, left));
@@ -167,10 +171,16 @@ bool PublishedRows::has_copies(std::string_view key) const {
   return row && copies_of(*row) > 0;
 }
 
+bool PublishedRows::append_place(std::string& place, const RowOrder& order, const Batch& batch, uint32_t row) const {
+  if (!order.append(place, batch, row)) return false;
+  if (is_row_the_key_) append_key(place, batch, row);  // the bytes of a row do not sort like its values
+  return true;
+}
+
 void PublishedRows::update_cached_orders(std::string_view key, const Batch& batch, uint32_t row, bool is_present) {
   for (CachedOrder& cached : cached_orders_) {
     scratch_.clear();
-    if (!cached.order.append(scratch_, batch, row)) continue;
+    if (!append_place(scratch_, cached.order, batch, row)) continue;
     const size_t key_begin = scratch_.size();
     scratch_ += key;
     if (is_present) {
@@ -182,19 +192,34 @@ void PublishedRows::update_cached_orders(std::string_view key, const Batch& batc
 }
 
 std::optional<std::string> PublishedRows::full_key(const RowOrder& order) const {
-  return has_variants_ ? std::nullopt : order.full_key(key_);
+  return has_variants_ || is_row_the_key_ ? std::nullopt : order.full_key(format_.key_columns());
+}
+
+void PublishedRows::scan_candidates(const RowOrder& order, Table::Visit visit) const {
+  std::string buffer;
+  const auto visit_key = [&](std::string_view key) {
+    const auto value = table_.peek(key, buffer);
+    return !value || visit(key, *value);
+  };
+  if (const std::optional<std::string> key = full_key(order)) {
+    visit_key(*key);
+  } else if (const std::optional<std::string> prefix = indexes_.lookup_prefix(order)) {
+    indexes_.for_each_key(*prefix, visit_key);
+  } else {
+    table_.scan_all(visit);
+  }
 }
 
 void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t charged) const {
   BatchBuilder builder(schema_);
-  std::vector<std::string_view> keys;  // of the rows in the builder
+  KeyList keys;  // of the rows in the builder
   std::string place;
   bool is_denied = false;
   const auto rank = [&] {
     const Batch batch = builder.finish();
     for (uint32_t row = 0; row < batch.rows; ++row) {
       place.clear();
-      if (!order.append(place, batch, row)) continue;
+      if (!append_place(place, order, batch, row)) continue;
       const size_t key_begin = place.size();
       place += keys[row];
       if (charged > 0) {
@@ -205,19 +230,14 @@ void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t cha
     }
     keys.clear();
   };
-  const auto visit = [&](std::string_view key, std::string_view row) {
-    const auto is_read = read_row(row.substr(is_counted_ ? sizeof(int64_t) : 0), builder);
+  scan_candidates(order, [&](std::string_view key, std::string_view value) {
+    const auto is_read = read_row(format_.row_of(key, value).values, builder);
     WEIR_ASSERT(is_read.has_value(), table_.name());
-    keys.push_back(key);
+    keys.next() += key;
+    keys.keep();
     if (builder.is_full()) rank();
     return !is_denied;
-  };
-  const std::optional<std::string> key = full_key(order);  // `keys` refers to it until the last rank()
-  if (key) {
-    if (const auto row = table_.find(*key)) visit(*key, *row);
-  } else {
-    table_.scan_all(visit);
-  }
+  });
   rank();
 }
 
@@ -230,42 +250,48 @@ RankedRows& PublishedRows::ranked(const RowOrder& order, size_t limit) {
   if (found == cached_orders_.end() && cached_orders_.size() == kCachedOrdersMax)
     found = std::ranges::max_element(cached_orders_, {}, &CachedOrder::unread);
   if (found != cached_orders_.end()) cached_orders_.erase(found);
-  CachedOrder& made = cached_orders_.emplace_back(order, RankedRows(limit + limit / 2 + kSpareRows));
-  rank_all(order, made.rows);
-  return made.rows;
+  // Cached only when complete, because reading a spilled row can fail.
+  RankedRows rows(limit + limit / 2 + kSpareRows);
+  rank_all(order, rows);
+  return cached_orders_.emplace_back(order, std::move(rows)).rows;
 }
 
 void PublishedRows::for_each_row(const ReadRequest& request, FunctionRef<bool(std::string_view row, int64_t copies)> visit) {
   size_t left = request.limit;
-  const auto give = [&](std::string_view row) {
-    int64_t copies = 1;
-    if (is_counted_) {
-      copies = copies_of(row);
-      row.remove_prefix(sizeof copies);
-    }
-    if (copies <= 0) return true;
-    const size_t given = std::min(static_cast<size_t>(copies), left);
+  const auto give = [&](std::string_view key, std::string_view value) {
+    const StoredRow row = format_.row_of(key, value);
+    if (row.count <= 0) return true;
+    const size_t given = std::min(static_cast<size_t>(row.count), left);
     left -= given;
-    return visit(row, static_cast<int64_t>(given)) && left > 0;
+    return visit(row.values, static_cast<int64_t>(given)) && left > 0;
   };
-  const auto give_key = [&](std::string_view key) { return give(*table_.find(key)); };
+  std::string buffer;
+  const auto give_key = [&](std::string_view key) {
+    const auto value = table_.peek(key, buffer);
+    return !value || give(key, *value);
+  };
   const size_t limit = std::min(request.limit, table_.size());
   if (limit == 0) return;
   const RowOrder order(request);
-  if (limit <= kCachedRowsMax && !full_key(order)) {
+  const bool is_whole_table = request.equals.empty() && request.order.empty();
+  if (limit <= kCachedRowsMax && !full_key(order) && !indexes_.lookup_prefix(order)) {
     ranked(order, limit).for_each_key(give_key);
-  } else if (request.equals.empty() && request.order.empty()) {
-    // Sort by key, which needs no copy of the keys.
-    if (!charge_memory(sizeof(std::string_view), table_.size())) return;
-    std::vector<std::string_view> keys;
-    keys.reserve(table_.size());
+  } else if (is_whole_table && request.accepts_any_order) {
+    table_.scan_all(give);
+  } else if (is_whole_table && !is_row_the_key_) {
+    // Sorting the keys needs no decoding.
+    KeyList keys;
     table_.scan_all([&](std::string_view key, std::string_view) {
-      keys.push_back(key);
-      return true;
+      keys.next() += key;
+      keys.keep();
+      return charge_memory(key.size() + sizeof(size_t) + sizeof(uint32_t));
     });
-    std::ranges::sort(keys);
-    for (const std::string_view key : keys) {
-      if (!give_key(key)) return;
+    if (is_memory_denied()) return;
+    std::vector<uint32_t> sorted(keys.size());
+    std::iota(sorted.begin(), sorted.end(), 0);
+    std::ranges::sort(sorted, {}, [&](uint32_t index) { return keys[index]; });
+    for (const uint32_t index : sorted) {
+      if (!give_key(keys[index])) return;
     }
   } else {
     RankedRows once(limit);
@@ -284,8 +310,7 @@ std::vector<std::vector<Value>> PublishedRows::read(const ReadRequest& request) 
   return values;
 }
 
-std::vector<Batch> PublishedRows::snapshot(const ReadRequest& request) {
-  std::vector<Batch> batches;
+void PublishedRows::scan(const ReadRequest& request, FunctionRef<bool(Batch rows)> consume) {
   BatchBuilder builder(schema_);
   size_t bytes = 0;  // in the builder
   for_each_row(request, [&](std::string_view row, int64_t copies) {
@@ -293,14 +318,11 @@ std::vector<Batch> PublishedRows::snapshot(const ReadRequest& request) {
     const auto is_read = read_row(row, builder, copies);
     WEIR_ASSERT(is_read.has_value(), table_.name());
     bytes += row.size();
-    if (builder.is_full() || bytes >= kStepBytesMax) {
-      batches.push_back(builder.finish());
-      bytes = 0;
-    }
-    return true;
+    if (!builder.is_full() && bytes < kStepBytesMax) return true;
+    bytes = 0;
+    return consume(builder.finish());
   });
-  if (builder.rows() > 0) batches.push_back(builder.finish());
-  return batches;
+  if (builder.rows() > 0) consume(builder.finish());
 }
 
 }  // namespace weir::streams

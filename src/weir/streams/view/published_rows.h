@@ -2,9 +2,7 @@
 //
 // Owner: View.
 //
-// Format: the key columns, encoded as a key (columnar/row.h) -> the row. A view without a key uses all columns as the key, and
-// prefixes the row with the 8-byte count of equal rows. A row that equals a stored row but prints differently (1.00 and 1.0) has
-// its own bytes appended to that key.
+// Format: see stored_rows.h and view_indexes.h.
 //
 // Invariants:
 // - The result of apply() depends only on the sum of the changes, not on their order.
@@ -20,22 +18,26 @@
 #include "weir/streams/state/table.h"
 #include "weir/streams/view/ranked_rows.h"
 #include "weir/streams/view/row_order.h"
+#include "weir/streams/view/stored_rows.h"
 #include "weir/streams/view/view.h"
+#include "weir/streams/view/view_indexes.h"
 
 namespace weir::streams {
 
 class PublishedRows {
  public:
-  // `key`: the key columns. If it is empty, the view may have duplicate rows.
-  PublishedRows(SchemaPtr schema, std::vector<size_t> key);
+  explicit PublishedRows(ViewLayout layout);
 
   Table& table() { return table_; }
-  // Called after recovery has filled the table.
+  ViewIndexes& indexes() { return indexes_; }
+  // See ViewIndexes::work.
+  void work_on_indexes() { indexes_.work(table_, format_); }
+  // Called after recovery has filled the tables.
   void on_restored();
   void apply(const std::vector<Batch>& changes);
   std::vector<std::vector<columnar::Value>> read(const ReadRequest& request);
-  // See View::snapshot.
-  std::vector<Batch> snapshot(const ReadRequest& request);
+  // See View::scan.
+  void scan(const ReadRequest& request, FunctionRef<bool(Batch rows)> consume);
   // The number of rows, including duplicates.
   size_t size() const { return static_cast<size_t>(size_ > 0 ? size_ : 0); }
 
@@ -55,19 +57,25 @@ class PublishedRows {
   bool is_stored(std::string_view key, int64_t copies) const;
   void count(std::string_view key, int64_t weight);
   bool has_copies(std::string_view key) const;
+  // Appends the bytes that place a row in `order`, except for its table key. Returns false if the filter excludes the row.
+  bool append_place(std::string& place, const RowOrder& order, const Batch& batch, uint32_t row) const;
   void update_cached_orders(std::string_view key, const Batch& batch, uint32_t row, bool is_present);
   std::optional<std::string> full_key(const RowOrder& order) const;
   RankedRows& ranked(const RowOrder& order, size_t limit);
   // Calls charge_memory() for the first `charged` rows that are added.
   void rank_all(const RowOrder& order, RankedRows& into, size_t charged = 0) const;
+  // Visits at least the entries of the table that pass the filter of `order`.
+  void scan_candidates(const RowOrder& order, Table::Visit visit) const;
   // Calls `visit` for the requested rows, in order, until it returns false.
   void for_each_row(const ReadRequest& request, FunctionRef<bool(std::string_view row, int64_t copies)> visit);
 
-  SchemaPtr schema_;
-  std::vector<size_t> key_;
-  bool is_counted_;
-  bool has_variants_ = false;  // no key, and equal rows may print differently
+  const StoredRows format_;
+  const SchemaPtr schema_;
+  const bool is_counted_;
+  const bool is_row_the_key_;
+  const bool has_variants_;  // equal rows may print differently, and have the same plain key
   Table table_;
+  ViewIndexes indexes_;
   int64_t size_ = 0;
   std::vector<CachedOrder> cached_orders_;
   // Scratch space for the current batch.

@@ -52,7 +52,7 @@ TEST(PublishedRows, changes_apply_in_any_order) {
   for (uint32_t seed = 0; seed < 100; ++seed) {
     std::mt19937 random(seed);
     const bool is_keyed = seed % 2 == 0;
-    PublishedRows rows(price_schema(), is_keyed ? std::vector<size_t>{0} : std::vector<size_t>{});
+    PublishedRows rows({"prices", price_schema(), is_keyed ? std::vector<size_t>{0} : std::vector<size_t>{}, seed % 4 == 1});
     std::map<int32_t, std::string> stored;  // by slot; without a key, two slots have one id
     const auto id_of = [&](int32_t slot) { return is_keyed ? slot : slot / 2; };
     for (int epoch = 0; epoch < 10; ++epoch) {
@@ -78,7 +78,7 @@ TEST(PublishedRows, changes_apply_in_any_order) {
 
 // Property: a lookup by all columns finds every equal row, however it prints.
 TEST(PublishedRows, a_lookup_finds_equal_rows) {
-  PublishedRows rows(price_schema(), {});
+  PublishedRows rows({"prices", price_schema(), {}});
   rows.apply(price_batches({{1, "1.0", 1}, {1, "1.00", 1}, {1, "2", 1}}));
   const ReadRequest request{
       .equals = {{0, {{TypeKind::kInteger}, int64_t{1}}}, {1, {{TypeKind::kNumeric}, columnar::Numeric::of(1)}}}, .order = {}};

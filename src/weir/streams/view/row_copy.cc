@@ -1,7 +1,5 @@
 #include "weir/streams/view/row_copy.h"
 
-#include <cstring>
-#include <numeric>
 #include <string>
 #include <utility>
 
@@ -10,30 +8,9 @@
 #include "weir/streams/batch_bytes.h"
 
 namespace weir::streams {
-namespace {
-
-// A stored row of a view: without a key, it begins with the number of equal rows.
-struct CountedRow {
-  std::string_view values;
-  int64_t count = 0;
-};
-
-CountedRow counted_row(std::optional<std::string_view> row, bool has_key) {
-  if (!row) return {};
-  if (has_key) return {*row, 1};
-  CountedRow counted{row->substr(sizeof(int64_t))};
-  std::memcpy(&counted.count, row->data(), sizeof counted.count);
-  return counted;
-}
-
-}  // namespace
 
 RowCopy::RowCopy(ViewLayout layout)
-    : layout_(std::move(layout)), key_columns_(layout_.key), rows_("rows", Table::Order::kHashed), builder_(layout_.schema) {
-  if (!key_columns_.empty()) return;
-  key_columns_.resize(layout_.schema->fields.size());
-  std::iota(key_columns_.begin(), key_columns_.end(), 0);
-}
+    : format_(std::move(layout)), rows_("rows", Table::Order::kHashed), builder_(format_.layout().schema) {}
 
 void RowCopy::mark_all_dirty() {
   next_range_ = 0;
@@ -55,8 +32,9 @@ void RowCopy::compare_range(const Table& view) {
   WEIR_ASSERT(needs_comparison());
   const size_t range = next_range_++;
   std::vector<std::string> gone;
+  std::string buffer;
   rows_.scan_range(range, [&](std::string_view key, std::string_view) {
-    if (!view.find(key)) gone.emplace_back(key);
+    if (!view.peek(key, buffer)) gone.emplace_back(key);
     return true;
   });
   for (const std::string& key : gone) update(key, std::nullopt);
@@ -69,11 +47,12 @@ void RowCopy::compare_range(const Table& view) {
 
 void RowCopy::compare_dirty(const Table& view) {
   std::string key;
+  std::string buffer;
   for (const Batch& batch : std::exchange(dirty_, {})) {
     for (uint32_t row = 0; row < batch.rows; ++row) {
       key.clear();
-      append_key(key, batch, row, key_columns_);
-      update(key, view.find(key));
+      format_.append_table_key(key, batch, row);
+      update(key, view.peek(key, buffer));
     }
   }
   dirty_bytes_ = 0;
@@ -82,8 +61,8 @@ void RowCopy::compare_dirty(const Table& view) {
 void RowCopy::update(std::string_view key, std::optional<std::string_view> row) {
   const std::optional<std::string_view> stored = rows_.find(key);
   if (stored == row) return;
-  const CountedRow before = counted_row(stored, !layout_.key.empty());
-  const CountedRow after = counted_row(row, !layout_.key.empty());
+  const StoredRow before = stored ? format_.row_of(key, *stored) : StoredRow();
+  const StoredRow after = row ? format_.row_of(key, *row) : StoredRow();
   if (before.values == after.values) {
     emit(after.values, after.count - before.count);
   } else {
@@ -99,7 +78,7 @@ void RowCopy::update(std::string_view key, std::optional<std::string_view> row) 
 void RowCopy::emit(std::string_view row, int64_t weight) {
   if (weight == 0) return;
   const Result<void> read = read_row(row, builder_, weight);
-  WEIR_ASSERT(read, layout_.name, read.error().message());  // only views of this layout are followed
+  WEIR_ASSERT(read, layout().name, read.error().message());  // only views of this layout are followed
   if (builder_.is_full()) finish_batch();
 }
 

@@ -1,6 +1,6 @@
 // A copy of the rows of a view, which computes the changes that bring it up to date. Performs no I/O.
 //
-// Format: the same as PublishedRows, so that a view's stored rows can become a copy when a job is split.
+// Format: the same as that of the view (stored_rows.h), so that a view's stored rows can become a copy when a job is split.
 //
 // Invariants:
 // - The batches that take_changes() has returned add up to the rows of the copy.
@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "weir/streams/operator.h"
-#include "weir/streams/view/view_layout.h"
+#include "weir/streams/view/stored_rows.h"
 
 namespace weir::streams {
 
@@ -23,7 +23,7 @@ class RowCopy {
 
   explicit RowCopy(ViewLayout layout);
 
-  const ViewLayout& layout() const { return layout_; }
+  const ViewLayout& layout() const { return format_.layout(); }
   Table& table() { return rows_; }
   const Table& table() const { return rows_; }
 
@@ -46,8 +46,7 @@ class RowCopy {
   void emit(std::string_view row, int64_t weight);
   void finish_batch();
 
-  ViewLayout layout_;
-  std::vector<size_t> key_columns_;
+  StoredRows format_;
   Table rows_;
   size_t next_range_ = 0;
   std::vector<Batch> dirty_;

@@ -36,7 +36,8 @@ struct View::State {
   explicit State(ViewDefinition made_from)
       : definition(std::move(made_from)),
         graph(*definition.plan),
-        published(definition.plan->schema, definition.key),
+        layout(layout_of(definition)),
+        published(layout),
         missing("missing", Table::Order::kHashed) {}
 
   void note(const std::vector<FailedRow>& faults);
@@ -45,6 +46,7 @@ struct View::State {
 
   ViewDefinition definition;
   Graph graph;
+  const ViewLayout layout;
   PublishedRows published;
   Table missing;  // one row: MissingRows
   std::vector<Batch> changes;
@@ -53,6 +55,7 @@ struct View::State {
   std::vector<FailedRow> failed_rows;
   std::vector<ViewObserver*> observers;
   uint64_t changed_epoch = 0;
+  uint64_t applied_rows = 0;  // since the start
 };
 
 void View::State::note(const std::vector<FailedRow>& faults) {
@@ -70,8 +73,7 @@ void View::State::note(const std::vector<FailedRow>& faults) {
 
 void View::State::add_change(Batch batch) {
   change_bytes += memory_bytes(batch);
-  // Without a key, all values are stored twice: as the key and as the row.
-  const size_t values = value_bytes(batch) * (definition.key.empty() ? 2 : 1);
+  const size_t values = value_bytes(batch) * (layout.key.empty() && !layout.stores_rows_once ? 2 : 1);
   const auto row_bytes = static_cast<int64_t>(kPublishedRowBytes + values / std::max<uint32_t>(batch.rows, 1));
   const int64_t gone = std::ranges::count_if(batch.weights, [](int64_t weight) { return weight < 0; });
   growth_bytes += (int64_t{batch.rows} - 2 * gone) * row_bytes;
@@ -93,14 +95,26 @@ const ViewDefinition& View::definition() const { return state_->definition; }
 const columnar::Schema& View::schema() const { return *state_->definition.plan->schema; }
 size_t View::rows() const { return state_->published.size(); }
 std::vector<std::vector<Value>> View::read(const ReadRequest& request) const { return state_->published.read(request); }
-std::vector<Batch> View::snapshot(const ReadRequest& request) const { return state_->published.snapshot(request); }
+void View::scan(const ReadRequest& request, FunctionRef<bool(Batch rows)> consume) const {
+  state_->published.scan(request, consume);
+}
 uint64_t View::changed_epoch() const { return state_->changed_epoch; }
 const std::string& View::name() const { return state_->definition.name; }
 const std::vector<std::string>& View::inputs() const { return state_->graph.inputs(); }
 const std::vector<Batch>& View::changes() const { return state_->changes; }
 
+std::vector<Batch> View::snapshot(const ReadRequest& request) const {
+  std::vector<Batch> batches;
+  scan(request, [&](Batch rows) {
+    batches.push_back(std::move(rows));
+    return true;
+  });
+  return batches;
+}
+
 MissingRows View::missing() const {
-  const auto row = state_->missing.find(kMissingKey);
+  std::string buffer;
+  const auto row = state_->missing.peek(kMissingKey, buffer);
   if (!row) return {};
   return {read_number(*row), fmt::format("{} in view \"{}\"", row->substr(sizeof(int64_t)), name())};
 }
@@ -117,6 +131,7 @@ DroppedRowCounts View::dropped_rows() const {
 std::string View::plan_text() const {
   std::string text = fmt::format("format {} key", kStateFormat);
   for (const size_t column : state_->definition.key) text += fmt::format(" {}", column);
+  if (state_->layout.stores_rows_once) text += " row";
   return text + "\n" + state_text_of(*state_->definition.plan);
 }
 
@@ -132,14 +147,17 @@ Step View::finish_epoch(const Frontier& at) {
 
 void View::publish(const Frontier& at) {
   state_->note(std::exchange(state_->failed_rows, {}));
+  state_->published.work_on_indexes();
   if (state_->changes.empty()) return;
   const std::vector<Batch> changes = state_->take_changes();
   state_->published.apply(changes);
   state_->changed_epoch = at.epoch;
+  for (const Batch& batch : changes) state_->applied_rows += batch.rows;
   for (ViewObserver* const observer : state_->observers) observer->on_view_changed(changes);
 }
 
 const Table& View::row_table() const { return state_->published.table(); }
+void View::set_indexes(std::vector<std::vector<size_t>> indexes) { state_->published.indexes().set_wanted(std::move(indexes)); }
 void View::add_observer(ViewObserver& observer) { state_->observers.push_back(&observer); }
 void View::remove_observer(ViewObserver& observer) { std::erase(state_->observers, &observer); }
 
@@ -147,6 +165,7 @@ std::vector<Table*> View::tables() {
   std::vector<Table*> all = state_->graph.tables();
   all.push_back(&state_->published.table());
   all.push_back(&state_->missing);
+  all.push_back(&state_->published.indexes().table());
   return all;
 }
 
@@ -166,8 +185,18 @@ void View::on_restored() {
   state_->published.on_restored();
 }
 
-bool View::needs_epoch(TimestampUs now) const { return state_->graph.needs_epoch(now); }
+bool View::needs_epoch(TimestampUs now) const { return state_->graph.needs_epoch(now) || state_->published.indexes().has_work(); }
 
-std::vector<StepStatistics> View::statistics() const { return state_->graph.statistics(); }
+std::vector<StepStatistics> View::statistics() const {
+  std::vector<StepStatistics> steps = state_->graph.statistics();
+  const Table& rows = state_->published.table();
+  const Table& indexes = state_->published.indexes().table();
+  steps.push_back({.input_rows = state_->applied_rows,
+                   .output_rows = state_->applied_rows,
+                   .state_rows = state_->published.size(),
+                   .memory_bytes = rows.bytes() + indexes.bytes(),
+                   .spilled_bytes = rows.spilled_bytes() + indexes.spilled_bytes()});
+  return steps;
+}
 
 }  // namespace weir::streams

@@ -56,12 +56,14 @@ class View final : public Dataflow {
   // Like read(), but returns batches, with duplicates as one weighted row. The result is incomplete if charge_memory() denies a
   // charge.
   std::vector<Batch> snapshot(const ReadRequest& request) const;
+  // Passes the batches of snapshot() to `consume` one by one, until it returns false.
+  void scan(const ReadRequest& request, FunctionRef<bool(Batch rows)> consume) const;
   size_t rows() const;
   // The epoch that last changed a row.
   uint64_t changed_epoch() const;
   MissingRows missing() const;
 
-  // The published rows, in the format of published_rows.h.
+  // The published rows, in the format of stored_rows.h.
   const Table& row_table() const;
   // Sets the columns of each index. The next epochs build the missing indexes and delete the others (view_indexes.h).
   void set_indexes(std::vector<std::vector<size_t>> indexes);
