@@ -25,10 +25,12 @@ void add_rows(const std::vector<Batch>& batches, CopiedRows& rows) {
 TEST(RowCopy, follows_a_view_that_changes_during_the_comparison) {
   const columnar::Type text{columnar::TypeKind::kText};
   const auto schema = std::make_shared<const columnar::Schema>(columnar::Schema{{{"k", text}, {"v", text}}});
-  for (const std::vector<size_t>& key : {std::vector<size_t>{0}, std::vector<size_t>{}}) {
+  for (const ViewLayout& layout :
+       {ViewLayout{"view", schema, {0}}, ViewLayout{"view", schema, {}}, ViewLayout{"view", schema, {}, true}}) {
+    const std::vector<size_t>& key = layout.key;
     std::mt19937 random(7);
-    PublishedRows view(schema, key);
-    RowCopy copy({"view", schema, key});
+    PublishedRows view(layout);
+    RowCopy copy(layout);
     CopiedRows expected;
     CopiedRows copied;
     const auto change_view = [&] {
