@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "weir/columnar/json/json_scan.h"
 #include "weir/columnar/json/json_text.h"
 
 namespace weir::columnar {
@@ -10,8 +11,10 @@ namespace {
 
 // The offset after the closing quote of the string that starts at `at`.
 size_t end_of_string(std::string_view json, size_t at) {
-  for (++at; at < json.size() && json[at] != '"'; ++at) {
-    if (json[at] == '\\') ++at;
+  detail::StringScanner scanner;
+  for (++at; at < json.size(); at += json[at] == '\\' ? 2 : 1) {
+    at = static_cast<size_t>(scanner.find_special(json.data() + at, json.data() + json.size()) - json.data());
+    if (at == json.size() || json[at] == '"') break;
   }
   return at + 1;
 }

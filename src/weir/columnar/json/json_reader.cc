@@ -6,12 +6,14 @@
 #include <cstring>
 #include <map>
 #include <span>
+#include <utility>
 
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/columnar/json/json_parts.h"
+#include "weir/columnar/json/json_template.h"
 #include "weir/columnar/json/json_text.h"
 #include "weir/columnar/json/json_value.h"
 
@@ -28,9 +30,9 @@ constexpr size_t kShownBytesMax = 60;
 // The field last seen at one position: its name as written, including the closing quote, and its column.
 class FieldSlot {
  public:
-  std::optional<size_t> column;
-  bool is_exact = false;       // the name matches the column's case too
-  bool is_json_nulls = false;  // kJsonNullsField
+  std::optional<size_t> column;  // if it is projected, or an object with columns of its own
+  bool is_exact = false;         // the name matches the column's case too
+  bool is_json_nulls = false;    // kJsonNullsField
 
   void remember(std::string_view name) {
     name_ = name;
@@ -39,11 +41,12 @@ class FieldSlot {
     head_mask_ = name.size() < kWord ? (uint64_t{1} << (8 * name.size())) - 1 : ~uint64_t{0};
   }
   // Always reads eight bytes, which is safe because the record is padded. Most names need at most two comparisons.
-  bool matches(const char* begin) const {
+  bool matches(const char* begin, size_t bytes_left) const {
     uint64_t head;
     std::memcpy(&head, begin, kWord);
     if (((head ^ head_) & head_mask_) != 0 || name_.empty()) return false;
     if (name_.size() <= kWord) return true;
+    if (name_.size() > bytes_left) return false;
     const size_t last = name_.size() - kWord;
     if (std::memcmp(begin + last, name_.data() + last, kWord) != 0) return false;
     return last <= kWord || std::memcmp(begin + kWord, name_.data() + kWord, last - kWord) == 0;
@@ -73,6 +76,27 @@ std::unexpected<Error> invalid_json(std::string_view reason) {
 
 std::unexpected<Error> expected(std::string_view what, uint32_t at) {
   return invalid_json(fmt::format("expected {} at byte {}", what, at));
+}
+
+// Converts the first `count` (1 to 8) of eight readable bytes in parallel. Returns -1 unless all are digits.
+inline int64_t parse_eight_digits(const char* at, size_t count) {
+  uint64_t word;
+  std::memcpy(&word, at, sizeof word);
+  word = (word ^ 0x3030303030303030) << (8 * (sizeof word - count));
+  if (((word | (word + 0x7676767676767676)) & 0x8080808080808080) != 0) return -1;
+  word = (word * 10 + (word >> 8)) & 0x00FF00FF00FF00FF;
+  word = (word * 100 + (word >> 16)) & 0x0000FFFF0000FFFF;
+  return static_cast<int64_t>((word * 10'000 + (word >> 32)) & 0xFFFFFFFF);
+}
+
+// The value of a JSON integer of up to 16 digits without a sign; -1 for any other token. The token must be followed by padding.
+inline int64_t parse_padded_digits(std::string_view token) {
+  constexpr size_t kEight = 8;
+  if (token.size() > 2 * kEight || (token.front() == '0' && token.size() > 1)) return -1;
+  if (token.size() <= kEight) return parse_eight_digits(token.data(), token.size());
+  const int64_t high = parse_eight_digits(token.data(), token.size() - kEight);
+  const int64_t low = parse_eight_digits(token.data() + token.size() - kEight, kEight);
+  return high < 0 || low < 0 ? -1 : high * 100'000'000 + low;
 }
 
 // Finds the offsets of a record's brackets, colons, commas, strings and other values, using simdjson's stage 1.
@@ -120,52 +144,84 @@ const uint32_t* skip_value(const char* record, const uint32_t* at) {
   }
 }
 
+// The record's own object, or one that is nested in it and has columns.
+struct ObjectColumns {
+  std::map<std::string, size_t, std::less<>> by_name;
+  std::map<std::string, size_t, std::less<>> by_lowercase_name;
+  std::vector<FieldSlot> slots;    // the last of kSlotsMax + 1 is shared by all later fields
+  std::vector<size_t> projected;   // the projected columns within it, at any depth, and its own
+  std::vector<size_t> nested;      // the columns of the objects within it, at any depth
+  std::optional<size_t> presence;  // its kPresence column, if that is projected
+  bool is_projected = false;       // its own column is
+  uint64_t last_record = 0;        // the number of the last record that had this field
+};
+
 }  // namespace
 
 struct JsonReader::State {
   SchemaPtr schema;
-  size_t columns;
   EpochUnit unit;
   std::vector<size_t> projection;  // ascending
   std::vector<size_t> unwanted;    // always NULL
-  std::map<std::string, size_t, std::less<>> by_name;
-  std::map<std::string, size_t, std::less<>> by_lowercase_name;
-  std::vector<FieldSlot> slots = std::vector<FieldSlot>(kSlotsMax + 1);  // the last one is shared by all later fields
+  ObjectColumns root;
+  std::vector<std::unique_ptr<ObjectColumns>> objects;  // by column; null unless it is a kObject
   StructureFinder finder;
-  std::string record;                               // a copy with simdjson's padding
-  std::string unescaped;                            // the last string that had escapes
-  std::vector<const ColumnBuilder*> null_columns;   // the jsonb columns that are null in the current record
-  std::vector<FieldError>* field_errors = nullptr;  // set for the current call
+  detail::JsonTemplates templates;
+  std::string buffer;     // a copy of the record, with padding
+  std::string unescaped;  // the last string that had escapes
 
-  Result<void> read_fields(std::string_view text, BatchBuilder& into);
-  Result<void> read_field(const FieldSlot& slot, std::string_view value, BatchBuilder& into, size_t& missing);
+  // The current record.
+  uint64_t record_number = 0;
+  std::string_view record;                         // in `buffer`
+  std::string_view json_nulls;                     // the value of kJsonNullsField
+  std::vector<const ColumnBuilder*> null_columns;  // the jsonb columns that are null
+  std::vector<FieldError>* field_errors = nullptr;
+  std::optional<detail::JsonTemplate> learned;  // nullopt if no template can describe the record, or none is wanted
+
+  void load(std::string_view text);
+  bool read_by_template(BatchBuilder& into);
+  bool add_gap(const detail::JsonGap& gap, const char* end, ColumnBuilder& column);
+  Result<void> parse(BatchBuilder& into);
+  Result<void> read_object(ObjectColumns& object, const uint32_t*& at, BatchBuilder& into);
+  Result<void> read_nested(const FieldSlot& slot, const uint32_t* at, std::string_view value, BatchBuilder& into);
+  Result<void> read_field(const FieldSlot& slot, std::string_view value, BatchBuilder& into);
+  Result<void> reject_field(size_t column, std::unexpected<Error> error, BatchBuilder& into);
+  uint32_t learn_gap(std::string_view value);
   bool add_value(std::string_view value, ColumnBuilder& column);
-  void set_json_nulls(std::string_view names, BatchBuilder& into) const;
-  const FieldSlot& slot_of(size_t index, const char* name);
+  void set_json_nulls(BatchBuilder& into) const;
+  const FieldSlot& slot_of(ObjectColumns& object, size_t index, const char* name) const;
   std::unexpected<Error> type_error(std::string_view value, size_t column) const;
+  void discard_row(BatchBuilder& into) const {
+    for (const size_t column : projection) into.column(column).truncate(into.rows());
+  }
 };
 
 // `name` is terminated by its closing quote.
-const FieldSlot& JsonReader::State::slot_of(size_t index, const char* name) {
-  FieldSlot& slot = slots[std::min(index, kSlotsMax)];
-  if (slot.matches(name)) return slot;
+const FieldSlot& JsonReader::State::slot_of(ObjectColumns& object, size_t index, const char* name) const {
+  index = std::min(index, kSlotsMax);
+  if (index >= object.slots.size()) object.slots.resize(index + 1);
+  FieldSlot& slot = object.slots[index];
+  const auto bytes_left = static_cast<size_t>(record.data() + record.size() - name);
+  if (slot.matches(name, bytes_left)) return slot;
   const char* quote = name;
   for (; *quote != '"'; ++quote) quote += *quote == '\\' ? 1 : 0;
   slot.remember(std::string_view(name, quote + 1));
   slot.column.reset();
   slot.is_exact = false;
-  slot.is_json_nulls = std::string_view(name, quote) == kJsonNullsField;
+  slot.is_json_nulls = &object == &root && std::string_view(name, quote) == kJsonNullsField;
   std::string plain;
   if (!append_unescaped(plain, std::string_view(name, quote))) return slot;
-  const auto exact = by_name.find(plain);
-  slot.is_exact = exact != by_name.end();
+  const auto exact = object.by_name.find(plain);
+  slot.is_exact = exact != object.by_name.end();
   if (slot.is_exact) {
     slot.column = exact->second;
-  } else if (const auto close = by_lowercase_name.find(ascii_lower(plain)); close != by_lowercase_name.end()) {
+  } else if (const auto close = object.by_lowercase_name.find(ascii_lower(plain)); close != object.by_lowercase_name.end()) {
     slot.column = close->second;
   }
-  // Fields are matched against all columns: which column a field belongs to must not depend on which ones are projected.
-  if (slot.column && !std::ranges::binary_search(projection, *slot.column)) slot.column.reset();
+  // Fields are matched against all columns, and all objects are entered: neither the column that a field belongs to nor the
+  // validity of a record may depend on which columns are projected.
+  if (slot.column && objects[*slot.column] == nullptr && !std::ranges::binary_search(projection, *slot.column))
+    slot.column.reset();
   return slot;
 }
 
@@ -197,69 +253,169 @@ bool JsonReader::State::add_value(std::string_view value, ColumnBuilder& column)
   return detail::add_json_string(column, characters);
 }
 
-Result<void> JsonReader::State::read_field(const FieldSlot& slot, std::string_view value, BatchBuilder& into, size_t& missing) {
-  ColumnBuilder& column = into.column(*slot.column);
-  if (column.rows() == into.rows()) {
-    --missing;
-  } else {
-    if (!slot.is_exact) return {};
-    column.truncate(into.rows());
-  }
-  if (add_value(value, column)) return {};
-  if (field_errors == nullptr) return type_error(value, *slot.column);
-  field_errors->push_back({*slot.column, type_error(value, *slot.column).error().message()});
-  column.truncate(into.rows());
-  column.add_null();
+Result<void> JsonReader::State::reject_field(size_t column, std::unexpected<Error> error, BatchBuilder& into) {
+  learned.reset();
+  if (field_errors == nullptr) return error;
+  field_errors->push_back({column, error.error().message()});
+  into.column(column).truncate(into.rows());
+  into.column(column).add_null();
   return {};
 }
 
-Result<void> JsonReader::State::read_fields(std::string_view text, BatchBuilder& into) {
-  if (record.size() < text.size() + simdjson::SIMDJSON_PADDING) record.resize(text.size() + simdjson::SIMDJSON_PADDING);
-  char* const bytes = record.data();
-  std::memcpy(bytes, text.data(), text.size());
-  bytes[text.size()] = '\0';  // matches no token, so parsing stops at the end
-  WEIR_TRY(const std::span<const uint32_t> found, finder.find(std::string_view(bytes, text.size())));
-  const uint32_t* at = found.data();
-  if (bytes[*at++] != '{') return fail(SqlState::kInvalidTextRepresentation, "record is not a JSON object");
-  size_t missing = projection.size();
-  std::string_view json_nulls;
-  null_columns.clear();
+uint32_t JsonReader::State::learn_gap(std::string_view value) {
+  const auto begin = static_cast<size_t>(value.data() - record.data());
+  return learned ? learned->add_gap(record, begin, begin + value.size()) : 0;
+}
+
+Result<void> JsonReader::State::read_field(const FieldSlot& slot, std::string_view value, BatchBuilder& into) {
+  ColumnBuilder& column = into.column(*slot.column);
+  if (column.rows() != into.rows()) {
+    learned.reset();
+    if (!slot.is_exact) return {};
+    column.truncate(into.rows());
+  }
+  const uint32_t gap = learn_gap(value);
+  if (learned) learned->targets.push_back({static_cast<uint32_t>(*slot.column), gap, gap});
+  return add_value(value, column) ? Result<void>() : reject_field(*slot.column, type_error(value, *slot.column), into);
+}
+
+// `at` is the first token of `value`.
+Result<void> JsonReader::State::read_nested(const FieldSlot& slot, const uint32_t* at, std::string_view value,
+                                            BatchBuilder& into) {
+  const size_t own = *slot.column;
+  ObjectColumns& object = *objects[own];
+  if (std::exchange(object.last_record, record_number) == record_number) {
+    learned.reset();
+    if (!slot.is_exact) return {};
+    for (const size_t column : object.projected) into.column(column).truncate(into.rows());
+    for (const size_t column : object.nested) objects[column]->last_record = 0;
+  }
+  if (value == "null") return {};
+  if (value.front() != '{') {
+    learned.reset();
+    const std::string reason = fmt::format("field {}: expected an object, not {}", schema->fields[own].name, shortened(value));
+    for (const size_t column : object.projected)
+      WEIR_CHECK(reject_field(column, fail(SqlState::kInvalidTextRepresentation, reason), into));
+    return {};
+  }
+  if (object.presence) {
+    into.column(*object.presence).add(true);
+    if (learned) learned->true_columns.push_back(static_cast<uint32_t>(*object.presence));
+  }
+  if (!object.is_projected) return read_object(object, at, into);
+  const uint32_t first_gap = learn_gap(value.substr(0, 0));
+  WEIR_CHECK(read_object(object, at, into));
+  const uint32_t last_gap = learn_gap(value.substr(value.size()));
+  if (learned) learned->targets.push_back({static_cast<uint32_t>(own), first_gap, last_gap});
+  return add_value(value, into.column(own)) ? Result<void>() : reject_field(own, type_error(value, own), into);
+}
+
+// Moves `at` from the opening brace to the closing one. The recursion depth is that of the declared objects.
+Result<void> JsonReader::State::read_object(ObjectColumns& object, const uint32_t*& at, BatchBuilder& into) {
+  const char* const bytes = record.data();
+  ++at;
   for (size_t index = 0; bytes[*at] != '}'; ++index) {
     if (index != 0 && bytes[*at++] != ',') return expected("a comma or the end of the object", at[-1]);
     const char* const name = bytes + *at;
     if (*name != '"') return expected("a field name", *at);
     if (bytes[*++at] != ':') return expected("a colon", *at);
-    const uint32_t begin = *++at;
-    const uint32_t* const after = skip_value(bytes, at);
-    if (after == nullptr) return expected("a value", begin);
-    at = after;
-    const FieldSlot& slot = slot_of(index, name + 1);
-    if (!slot.column) {
-      if (slot.is_json_nulls) json_nulls = std::string_view(bytes + begin, *at - begin);
-      continue;
-    }
+    const uint32_t* const first = ++at;
+    at = skip_value(bytes, first);
+    if (at == nullptr) return expected("a value", *first);
     uint32_t end = *at;
     while (is_json_space(bytes[end - 1])) --end;
-    WEIR_CHECK(read_field(slot, std::string_view(bytes + begin, end - begin), into, missing));
-  }
-  if (at + 2 != found.data() + found.size()) return invalid_json("unexpected content after the object");
-  if (missing != 0) {
-    for (const size_t column : projection) {
-      if (into.column(column).rows() == into.rows()) into.column(column).add_null();
+    const std::string_view value(bytes + *first, end - *first);
+    const FieldSlot& slot = slot_of(object, index, name + 1);
+    if (slot.column) {
+      WEIR_CHECK(objects[*slot.column] != nullptr ? read_nested(slot, first, value, into) : read_field(slot, value, into));
+    } else if (slot.is_json_nulls) {
+      json_nulls = value;
+      learned.reset();
+    } else {
+      learn_gap(value);
     }
   }
-  if (!json_nulls.empty()) set_json_nulls(json_nulls, into);
   return {};
 }
 
-void JsonReader::State::set_json_nulls(std::string_view names, BatchBuilder& into) const {
-  const auto list = names.front() == '[' ? jsonb_text(names) : std::nullopt;
+// The general parser.
+Result<void> JsonReader::State::parse(BatchBuilder& into) {
+  WEIR_TRY(const std::span<const uint32_t> found, finder.find(record));
+  const uint32_t* at = found.data();
+  if (buffer[*at] != '{') return fail(SqlState::kInvalidTextRepresentation, "record is not a JSON object");
+  ++record_number;
+  json_nulls = {};
+  null_columns.clear();
+  learned.reset();
+  if (templates.wants_template()) learned.emplace();
+  WEIR_CHECK(read_object(root, at, into));
+  if (at + 2 != found.data() + found.size()) return invalid_json("unexpected content after the object");
+  for (const size_t column : projection) {
+    if (into.column(column).rows() != into.rows()) continue;
+    into.column(column).add_null();
+    if (learned) learned->null_columns.push_back(static_cast<uint32_t>(column));
+  }
+  if (!json_nulls.empty()) set_json_nulls(into);
+  learn_gap(record.substr(record.size()));
+  if (learned && learned->is_within_limits()) templates.add(std::move(*learned));
+  return {};
+}
+
+inline bool JsonReader::State::add_gap(const detail::JsonGap& gap, const char* end, ColumnBuilder& column) {
+  const TypeKind kind = column.type().kind;
+  const std::string_view value(gap.begin, end);
+  if (gap.is_plain_string && kind != TypeKind::kJsonb) {
+    const std::string_view characters(gap.begin + 1, end - 1);
+    if (kind != TypeKind::kText) return detail::add_json_string(column, characters);
+    column.add_text(characters);
+    return true;
+  }
+  const int64_t number = kind == TypeKind::kBigint || kind == TypeKind::kInteger ? parse_padded_digits(value) : -1;
+  if (number >= 0 && kind == TypeKind::kBigint) {
+    column.add(number);
+  } else if (number >= 0 && number <= INT32_MAX) {
+    column.add(static_cast<int32_t>(number));
+  } else {
+    return add_value(value, column);
+  }
+  return true;
+}
+
+// Returns false, and adds nothing, if the record needs the general parser, which also reports all errors.
+bool JsonReader::State::read_by_template(BatchBuilder& into) {
+  bool is_ascii = false;
+  const detail::JsonTemplate* const found = templates.match(record, is_ascii);
+  if (found == nullptr || (!is_ascii && !simdjson::validate_utf8(record.data(), record.size()))) return false;
+  const std::span<const detail::JsonGap> gaps = templates.gaps();
+  null_columns.clear();
+  for (const detail::JsonTemplate::Target& target : found->targets) {
+    if (add_gap(gaps[target.first_gap], gaps[target.last_gap].end, into.column(target.column))) continue;
+    discard_row(into);
+    return false;
+  }
+  for (const uint32_t column : found->true_columns) into.column(column).add(true);
+  for (const uint32_t column : found->null_columns) into.column(column).add_null();
+  return true;
+}
+
+void JsonReader::State::load(std::string_view text) {
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  constexpr size_t kPadding = std::max(simdjson::SIMDJSON_PADDING, detail::JsonTemplate::kPaddingBytes);
+  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  if (buffer.size() < text.size() + kPadding) buffer.resize(text.size() + kPadding);
+  text.copy(buffer.data(), text.size());
+  buffer[text.size()] = '\0';  // matches no token, so parsing stops at the end
+  record = std::string_view(buffer.data(), text.size());
+}
+
+void JsonReader::State::set_json_nulls(BatchBuilder& into) const {
+  const auto list = json_nulls.front() == '[' ? jsonb_text(json_nulls) : std::nullopt;
   if (!list) return;
   for (JsonItems items(*list); items.next();) {
     std::string name;
     append_json_characters(name, items.value());
-    const auto found = by_name.find(name);
-    if (found == by_name.end() || into.column(found->second).type().kind != TypeKind::kJsonb) continue;
+    const auto found = root.by_name.find(name);
+    if (found == root.by_name.end() || into.column(found->second).type().kind != TypeKind::kJsonb) continue;
     ColumnBuilder& column = into.column(found->second);
     // Another program may have changed the value and kept the list.
     if (std::ranges::find(null_columns, &column) == null_columns.end()) continue;
@@ -269,36 +425,52 @@ void JsonReader::State::set_json_nulls(std::string_view names, BatchBuilder& int
 }
 
 JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::optional<std::vector<size_t>> projection,
-                       std::span<const JsonColumn>)
+                       std::span<const JsonColumn> layout)
     : state_(std::make_unique<State>()) {
-  WEIR_ASSERT(columns <= schema->fields.size(), columns, schema->fields.size());
-  state_->columns = columns;
-  state_->unit = unit;
+  WEIR_ASSERT(columns <= schema->fields.size() && (layout.empty() || layout.size() == columns), columns, layout.size());
+  using Kind = JsonColumn::Kind;
+  State& state = *state_;
+  state.unit = unit;
+  state.objects.resize(columns);
   for (size_t i = 0; i < columns; ++i) {
-    const bool is_wanted = !projection || std::ranges::find(*projection, i) != projection->end();
-    (is_wanted ? state_->projection : state_->unwanted).push_back(i);
-    const std::string& name = schema->fields[i].name;
-    state_->by_name.emplace(name, i);
-    state_->by_lowercase_name.emplace(ascii_lower(name), i);
+    const JsonColumn column = layout.empty() ? JsonColumn{.name = schema->fields[i].name} : layout[i];
+    WEIR_ASSERT(!column.parent || (*column.parent < i && state.objects[*column.parent] != nullptr), i);
+    const bool is_wanted = column.kind != Kind::kNone && (!projection || std::ranges::find(*projection, i) != projection->end());
+    (is_wanted ? state.projection : state.unwanted).push_back(i);
+    ObjectColumns& parent = column.parent ? *state.objects[*column.parent] : state.root;
+    if (column.kind == Kind::kValue || column.kind == Kind::kObject) {
+      parent.by_name.emplace(column.name, i);
+      parent.by_lowercase_name.emplace(ascii_lower(column.name), i);
+    }
+    if (column.kind == Kind::kPresence && is_wanted) parent.presence = i;
+    if (column.kind == Kind::kObject) {
+      state.objects[i] = std::make_unique<ObjectColumns>();
+      state.objects[i]->is_projected = is_wanted;
+      if (is_wanted) state.objects[i]->projected.push_back(i);
+    }
+    for (std::optional<size_t> outer = column.parent; outer; outer = layout[*outer].parent) {
+      if (is_wanted) state.objects[*outer]->projected.push_back(i);
+      if (column.kind == Kind::kObject) state.objects[*outer]->nested.push_back(i);
+    }
   }
-  state_->schema = std::move(schema);
+  state.schema = std::move(schema);
 }
 
 JsonReader::~JsonReader() = default;
 
 Result<void> JsonReader::read(std::string_view record, BatchBuilder& into, std::vector<FieldError>* field_errors) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  if (record.starts_with(kByteOrderMark)) record.remove_prefix(kByteOrderMark.size());
-  if (!state_->unwanted.empty() && !into.has_omitted_columns()) into.omit(state_->unwanted);
-  const uint32_t row = into.rows();
-  state_->field_errors = field_errors;
-  auto read = state_->read_fields(record, into);
-  if (!read) {
-    for (size_t i = 0; i < state_->columns; ++i) into.column(i).truncate(row);
+  State& state = *state_;
+  if (into.rows() == 0 && !state.unwanted.empty()) into.omit(state.unwanted);
+  state.load(record);
+  Result<void> read;
+  if (!state.read_by_template(into)) {
+    state.field_errors = field_errors;
+    read = state.parse(into);
+    if (!read) state.discard_row(into);
   }
   if (record.size() > kRetainedBytesMax) {
-    state_->finder.release();
-    state_->record = std::string();
+    state.finder.release();
+    std::string().swap(state.buffer);
   }
   return read;
 }

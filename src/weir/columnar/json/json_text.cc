@@ -7,6 +7,7 @@
 
 #include "weir/base/text_file.h"
 #include "weir/codec/json.h"
+#include "weir/columnar/json/plain_jsonb.h"
 #include "weir/columnar/numeric.h"
 
 namespace weir::columnar {
@@ -134,10 +135,11 @@ void append_json_string(std::string& out, std::string_view text) {
 }
 
 std::optional<std::string> jsonb_text(std::string_view json) {
+  std::string out;
+  if (detail::write_plain_jsonb(json, out)) return out;
   auto value = codec::parse_json(json);
   if (!value) return std::nullopt;
-  std::string out;
-  out.reserve(json.size());
+  out.clear();
   append_value(out, *value);
   return out;
 }

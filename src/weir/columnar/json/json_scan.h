@@ -1,0 +1,58 @@
+// Scans JSON text 16 bytes at a time, with the compiler's portable vectors.
+#pragma once
+
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+
+namespace weir::columnar::detail {
+
+inline constexpr size_t kBlockBytes = 16;
+using ByteBlock = unsigned char __attribute__((vector_size(kBlockBytes)));
+
+inline ByteBlock load_block(const char* at) {
+  ByteBlock block;
+  std::memcpy(&block, at, kBlockBytes);
+  return block;
+}
+
+// The index of the first byte whose high bit is set, as it is where a comparison holds; kBlockBytes if there is none.
+template <typename Block>
+size_t first_marked(Block marks) {
+#if defined(__SSE2__)
+  using Characters = char __attribute__((vector_size(kBlockBytes)));
+  const auto bits = static_cast<uint32_t>(__builtin_ia32_pmovmskb128(std::bit_cast<Characters>(marks)));
+  return static_cast<size_t>(std::countr_zero(bits | uint32_t{1} << kBlockBytes));
+#else
+  constexpr uint64_t kHighBits = 0x8080808080808080;
+  uint64_t halves[2];
+  std::memcpy(halves, &marks, kBlockBytes);
+  const int low = std::countr_zero(halves[0] & kHighBits);
+  return static_cast<size_t>(low < 64 ? low : 64 + std::countr_zero(halves[1] & kHighBits)) / 8;
+#endif
+}
+
+// Finds where the plain characters of strings end.
+class StringScanner {
+ public:
+  // The first quote, backslash or control character in [at, end), or `end`.
+  const char* find_special(const char* at, const char* end) {
+    for (; static_cast<size_t>(end - at) >= kBlockBytes; at += kBlockBytes) {
+      const ByteBlock block = load_block(at);
+      seen_ |= block;
+      const size_t plain = first_marked((block == '"') | (block == '\\') | (block < ' '));
+      if (plain < kBlockBytes) return at + plain;
+    }
+    for (; at != end && *at != '"' && *at != '\\' && static_cast<unsigned char>(*at) >= ' '; ++at)
+      seen_ |= static_cast<unsigned char>(*at);
+    return at;
+  }
+  // If true, all characters that were passed are ASCII. It may be false because of bytes just behind them.
+  bool is_ascii() const { return first_marked(seen_) == kBlockBytes; }
+
+ private:
+  ByteBlock seen_ = {};
+};
+
+}  // namespace weir::columnar::detail

@@ -1,0 +1,13 @@
+// Converts common JSON to its canonical text (json_text.h) in one pass, without a tree.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace weir::columnar::detail {
+
+// Writes the canonical text to `out`, which must be empty. Returns false, and leaves `out` unspecified, if `json` is invalid or
+// needs the general parser: for an escape, an exponent, a duplicate key, deep nesting or very many fields.
+bool write_plain_jsonb(std::string_view json, std::string& out);
+
+}  // namespace weir::columnar::detail
