@@ -42,6 +42,15 @@ std::string array_from(const Column& elements) {
   return array;
 }
 
+void add_element(std::string_view array, int64_t index, ColumnBuilder& into) {
+  const Field element{.name = {}, .type = into.type()};
+  for (; index > 0 && !array.empty(); --index) array = skip_cells(array, {&element, 1});
+  if (index < 0 || array.empty()) return into.add_null();
+  array.remove_suffix(skip_cells(array, {&element, 1}).size());
+  const Result<void> read = read_cells(array, into);
+  WEIR_ASSERT(read.has_value(), array.size());
+}
+
 std::string array_text(std::string_view array, TypeKind element) {
   const ColumnPtr elements = elements_of(array, element);
   std::string text = "{";

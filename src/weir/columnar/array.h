@@ -17,6 +17,8 @@ namespace weir::columnar {
 // Decodes the elements into the rows of a column.
 ColumnPtr elements_of(std::string_view array, TypeKind element);
 std::string array_from(const Column& elements);
+// Appends the element at the 0-based `index` to a column of the element type, or NULL if there is none.
+void add_element(std::string_view array, int64_t index, ColumnBuilder& into);
 
 // Formats the array as PostgreSQL prints it ({1,NULL,"two words"}), or as JSON ([1, null]).
 std::string array_text(std::string_view array, TypeKind element);

@@ -29,7 +29,8 @@ int scale_of(const Numeric& value) { return static_cast<int>(value.scale); }
 // The units of `value` at a larger `scale`, or nullopt if they do not fit.
 std::optional<__int128> widened(const Numeric& value, int scale) {
   const Unsigned factor = power_of_ten(scale - scale_of(value));
-  if (magnitude(value) > kUnitsMax / factor) return std::nullopt;
+  Unsigned units = 0;
+  if (__builtin_mul_overflow(magnitude(value), factor, &units) || units > kUnitsMax) return std::nullopt;
   return value.units() * static_cast<__int128>(factor);
 }
 
@@ -145,6 +146,10 @@ struct Division {
 
 std::strong_ordering compare(const Numeric& a, const Numeric& b) {
   if (a.scale == b.scale) return a.units() <=> b.units();
+  constexpr int kSmallScaleMax = 18;
+  if (std::max(a.scale, b.scale) <= kSmallScaleMax && magnitude(a) <= UINT64_MAX && magnitude(b) <= UINT64_MAX)
+    return a.units() * static_cast<int64_t>(power_of_ten(scale_of(b))) <=>
+           b.units() * static_cast<int64_t>(power_of_ten(scale_of(a)));
   const auto left_unit = static_cast<__int128>(power_of_ten(scale_of(a)));
   const auto right_unit = static_cast<__int128>(power_of_ten(scale_of(b)));
   if (const auto whole = a.units() / left_unit <=> b.units() / right_unit; whole != 0) return whole;

@@ -6,15 +6,13 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/varint.h"
+#include "weir/columnar/cell.h"
 #include "weir/columnar/fixed_type.h"
 #include "weir/columnar/power_of_ten.h"
 
 namespace weir::columnar {
 
 namespace {
-
-constexpr char kNullCell = 0;
-constexpr char kValueCell = 1;
 
 std::unexpected<Error> invalid_row(std::string_view why) {
   return fail(ErrorCode::kMalformedFile, fmt::format("invalid stored row: {}", why));
@@ -84,16 +82,10 @@ void append_cell(std::string& bytes, const Column& column, uint32_t row) {
     bytes += kNullCell;
     return;
   }
-  bytes += kValueCell;
   const size_t width = fixed_width(column.type.kind);
-  if (width != 0) {
-    bytes.append(reinterpret_cast<const char*>(column.fixed.data()) + row * width, width);
-    return;
-  }
-  const std::string_view text = column.text(row);
-  std::byte size[kVarlongBytesMax];
-  bytes.append(reinterpret_cast<const char*>(size), static_cast<size_t>(put_unsigned_varint(size, text.size()) - size));
-  bytes += text;
+  if (width == 0) return append_text_cell(bytes, column.text(row));
+  bytes += kValueCell;
+  bytes.append(reinterpret_cast<const char*>(column.fixed.data()) + row * width, width);
 }
 
 void append_row(std::string& bytes, const Batch& batch, uint32_t row) {

@@ -11,7 +11,9 @@
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/each.h"
+#include "weir/columnar/functions/zone_argument.h"
 #include "weir/columnar/row.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -57,10 +59,13 @@ void each_selected(uint32_t rows, Selection selected, ColumnBuilder& into, Visit
 class ArrayCall final : public Compound {
  public:
   ArrayCall(const ArrayFunction& function, std::vector<ExpressionPtr> arguments, Type result)
-      : Compound(result, std::move(arguments), true), function_(function) {}
+      : Compound(result, std::move(arguments), true),
+        function_(function),
+        zone_(depends_on_session_zone(function.name, this->arguments(), result)) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     const EvaluatedArguments evaluated(arguments(), batch, selected, errors);
+    const TimeZoneScope zone(zone_.context());
     const ValueLimit limit = value_limit();
     ColumnBuilder result(type());
     each_selected(batch.rows, selected, result, [&](uint32_t row) {
@@ -84,15 +89,17 @@ class ArrayCall final : public Compound {
     const std::vector<std::string> texts = argument_texts(arguments());
     if (function_.name == "array") return fmt::format("ARRAY[{}]", joined(texts, ", "));
     if (function_.name == "[]") return fmt::format("{}[{}]", texts[0], texts[1]);
-    return call_text(function_.name, arguments());
+    return zone_.annotated(call_text(function_.name, arguments()));
   }
   std::string_view function() const override { return function_.name; }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    const TimeZoneScope zone(zone_.context());
     return std::make_shared<ArrayCall>(function_, substitute_arguments(by), type());
   }
 
  private:
   const ArrayFunction& function_;
+  CapturedZone zone_;
 };
 
 // Casts each element of an array, or converts a whole array from or to text.
@@ -100,10 +107,13 @@ class ArrayCast final : public Compound {
  public:
   // `element` casts column 0. It is null for a cast from an array to text or jsonb.
   ArrayCast(ExpressionPtr value, Type type, ExpressionPtr element)
-      : Compound(type, {std::move(value)}, true), element_(std::move(element)) {}
+      : Compound(type, {std::move(value)}, true),
+        element_(std::move(element)),
+        zone_(depends_on_session_zone(kCast, arguments(), type)) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     const ColumnPtr values = arguments()[0]->evaluate(batch, selected, errors);
+    const TimeZoneScope zone(zone_.context());
     const ValueLimit limit = value_limit();
     ColumnBuilder result(type());
     each_selected(batch.rows, selected, result, [&](uint32_t row) {
@@ -117,8 +127,9 @@ class ArrayCast final : public Compound {
     });
     return result.finish();
   }
-  std::string text() const override { return fmt::format("{}::{}", arguments()[0]->text(), name_of(type())); }
+  std::string text() const override { return zone_.annotated(fmt::format("{}::{}", arguments()[0]->text(), name_of(type()))); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    const TimeZoneScope zone(zone_.context());
     return std::make_shared<ArrayCast>(substitute_arguments(by)[0], type(), element_);
   }
 
@@ -145,6 +156,7 @@ class ArrayCast final : public Compound {
   }
 
   ExpressionPtr element_;
+  CapturedZone zone_;
 };
 
 // x = ANY (array), x < ALL (array): applies a comparison to each element.

@@ -7,6 +7,8 @@
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/functions/function.h"
+#include "weir/columnar/functions/zone_argument.h"
+#include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
@@ -39,7 +41,9 @@ void clear_nulls(Column& column) {
 class Call final : public Compound {
  public:
   Call(const Function& function, std::vector<ExpressionPtr> arguments, Type result)
-      : Compound(result, std::move(arguments), function.can_fail), function_(function) {
+      : Compound(result, std::move(arguments), function.can_fail),
+        function_(function),
+        zone_(depends_on_session_zone(function, this->arguments())) {
     WEIR_ASSERT(this->arguments().size() == function.arity(), function.name, this->arguments().size());
     const bool varies =
         std::any_of(this->arguments().begin(), this->arguments().end(), [](const auto& a) { return a->literal() == nullptr; });
@@ -68,22 +72,25 @@ class Call final : public Compound {
       }
     }
     Frame frame{std::span(operands.data(), arguments().size()), *result, selected, errors};
+    const TimeZoneScope zone(zone_.context());
     function_.kernel(frame);
     clear_nulls(*result);
     return result;
   }
   std::string text() const override {
     if (!function_.plan_name.empty()) return call_text(function_.plan_name, arguments());
-    if (function_.name != kCast) return call_text(function_.name, arguments());
-    return fmt::format("{}::{}", arguments()[0]->text(), name_of(type()));
+    if (function_.name != kCast) return zone_.annotated(call_text(function_.name, arguments()));
+    return zone_.annotated(fmt::format("{}::{}", arguments()[0]->text(), name_of(type())));
   }
   std::string_view function() const override { return function_.name; }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
+    const TimeZoneScope zone(zone_.context());
     return apply(function_, substitute_arguments(by), type());
   }
 
  private:
   const Function& function_;
+  CapturedZone zone_;
   std::array<ColumnPtr, kParametersMax> constants_;  // a one-row column for each literal argument
 };
 

@@ -36,19 +36,26 @@ class ColumnReference final : public Expression {
   std::string name_;
 };
 
+// Doubles the filled part at each step. The size of `into` is a multiple of that of `value`.
+void fill_with_copies(std::span<std::byte> into, std::span<const std::byte> value) {
+  if (into.empty()) return;
+  std::ranges::copy(value, into.begin());
+  for (size_t filled = value.size(); filled < into.size(); filled *= 2)
+    std::copy_n(into.data(), std::min(filled, into.size() - filled), into.data() + filled);
+}
+
 // Repeats the single row of `from` `rows` times.
 ColumnPtr repeated(const Column& from, uint32_t rows) {
   auto column = std::make_shared<Column>();
   column->type = from.type;
   column->rows = rows;
   if (!from.valid.empty()) column->valid.assign((rows + 63) / 64, from.is_null(0) ? 0 : ~uint64_t{0});
-  column->fixed.reserve(rows * from.fixed.size());
-  column->heap.reserve(rows * from.heap.size());
-  for (uint32_t row = 0; row < rows; ++row) {
-    column->fixed.insert(column->fixed.end(), from.fixed.begin(), from.fixed.end());
-    column->heap += from.heap;
-    if (!from.ends.empty()) column->ends.push_back(static_cast<uint32_t>(column->heap.size()));
-  }
+  column->fixed.resize(rows * from.fixed.size());
+  column->heap.resize(rows * from.heap.size());
+  fill_with_copies(std::span(column->fixed), from.fixed);
+  fill_with_copies(std::as_writable_bytes(std::span(column->heap)), std::as_bytes(std::span(from.heap)));
+  if (!from.ends.empty()) column->ends.resize(rows);
+  for (size_t row = 0; row < column->ends.size(); ++row) column->ends[row] = static_cast<uint32_t>((row + 1) * from.heap.size());
   return column;
 }
 

@@ -157,12 +157,9 @@ void make_array(const ArrayRow& row) {
 void itself(const ArrayRow& row) { row.out.add_text(row.get<std::string_view>(0)); }
 
 void subscript(const ArrayRow& row) {
-  const ColumnPtr elements = row.elements(0);
   const int64_t first = int64_t{row.get<int32_t>(1)} - row.first_subscript(0);
-  if (row.arguments.size() == 2) {
-    if (first < 0 || first >= elements->rows) return row.out.add_null();
-    return row.out.add_from(*elements, static_cast<uint32_t>(first));
-  }
+  if (row.arguments.size() == 2) return add_element(row.get<std::string_view>(0), first, row.out);
+  const ColumnPtr elements = row.elements(0);
   std::string part;
   const int64_t last = std::min<int64_t>(int64_t{row.get<int32_t>(2)} - row.first_subscript(0), int64_t{elements->rows} - 1);
   for (int64_t i = std::max<int64_t>(first, 0); i <= last; ++i) append_cell(part, *elements, static_cast<uint32_t>(i));

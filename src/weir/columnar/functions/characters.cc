@@ -1,6 +1,7 @@
 #include "weir/columnar/functions/characters.h"
 
 #include <algorithm>
+#include <cstring>
 #include <span>
 
 #include "weir/base/text_file.h"
@@ -111,8 +112,20 @@ size_t char_length_at(std::string_view text, size_t at) {
   return bytes;
 }
 
+bool is_all_ascii(std::string_view text) {
+  uint64_t seen = 0;
+  uint64_t word = 0;
+  if (text.size() < sizeof word) return std::ranges::all_of(text, is_ascii);
+  for (size_t at = 0; at + sizeof word < text.size(); at += sizeof word) {
+    std::memcpy(&word, text.data() + at, sizeof word);
+    seen |= word;
+  }
+  std::memcpy(&word, text.data() + text.size() - sizeof word, sizeof word);
+  return ((seen | word) & 0x8080808080808080) == 0;
+}
+
 size_t count_characters(std::string_view text) {
-  if (std::all_of(text.begin(), text.end(), is_ascii)) return text.size();
+  if (is_all_ascii(text)) return text.size();
   size_t count = 0;
   for (size_t at = 0; at < text.size(); at += char_length_at(text, at)) ++count;
   return count;

@@ -10,6 +10,7 @@ namespace weir::columnar {
 
 // The length in bytes of the character that starts at `at`.
 size_t char_length_at(std::string_view text, size_t at);
+bool is_all_ascii(std::string_view text);
 size_t count_characters(std::string_view text);
 // Returns the byte offset of the character with 0-based index `number`, or text.size() if `text` has fewer characters.
 size_t char_offset(std::string_view text, size_t number);

@@ -2,9 +2,12 @@
 #include <fmt/core.h>
 
 #include "weir/codec/json_writer.h"
+#include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/json/json_text.h"
+#include "weir/columnar/time/session_zone.h"
+#include "weir/columnar/time/zoned_text.h"
 
 namespace weir::columnar {
 namespace {
@@ -23,10 +26,13 @@ Result<Type> json_of_any(std::string_view, std::vector<ExpressionPtr>& arguments
 
 // PostgreSQL writes the time zone as an offset: +00:00.
 std::string json_with_zone(const Value& value) {
-  std::string json = json_of(value);
-  const bool has_zone = value.type.kind == kTimestamptz || (value.type.kind == kArray && value.type.element == kTimestamptz);
-  for (size_t at = 0; has_zone && (at = json.find('Z', at)) != std::string::npos;) json.replace(at, 1, "+00:00");
-  return json;
+  if (value.is_null() || (value.type.kind != kTimestamptz && value.type.element != kTimestamptz)) return json_of(value);
+  if (value.type.kind == kTimestamptz) return fmt::format("\"{}\"", iso_text(std::get<int64_t>(value.datum), session_zone()));
+  const ColumnPtr elements = elements_of(std::get<std::string>(value.datum), kTimestamptz);
+  codec::JsonWriter json;
+  json.begin_array();
+  for (uint32_t i = 0; i < elements->rows; ++i) json.raw(json_with_zone(elements->value(i)));
+  return json.end_array().take();
 }
 
 // Booleans and times are spelled as in JSON values.

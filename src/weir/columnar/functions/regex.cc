@@ -1,4 +1,5 @@
 // Regular expression functions. They use RE2, whose matching time is linear in the length of the input for any pattern.
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -8,6 +9,7 @@
 #include <fmt/core.h>
 
 #include "weir/columnar/array.h"
+#include "weir/columnar/cell.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/functions/characters.h"
 #include "weir/columnar/functions/each.h"
@@ -64,6 +66,25 @@ std::string error_message_of(const re2::RE2& pattern) {
   return "invalid regular expression: " + reason();
 }
 
+// Returns the compiled pattern. Each thread keeps its most recent ones, and with them the automata that RE2 builds while
+// matching.
+const std::shared_ptr<const re2::RE2>& recent_pattern(std::string_view pattern, std::string_view flags) {
+  constexpr size_t kRecentPatternsMax = 8;
+  struct Recent {
+    std::string pattern;
+    std::string flags;
+    std::shared_ptr<const re2::RE2> compiled;
+  };
+  thread_local std::vector<Recent> recent;  // the latest first
+  auto found = std::ranges::find_if(recent, [&](const Recent& one) { return one.pattern == pattern && one.flags == flags; });
+  if (found == recent.end()) {
+    if (recent.size() == kRecentPatternsMax) recent.pop_back();
+    found = recent.insert(recent.end(), {std::string(pattern), std::string(flags), compiled(pattern, flags)});
+  }
+  std::rotate(recent.begin(), found, found + 1);
+  return recent.front().compiled;
+}
+
 // Caches the compiled pattern, which is almost always the same for all rows.
 class CachedRegex {
  public:
@@ -72,7 +93,7 @@ class CachedRegex {
     if (compiled_ == nullptr || pattern != pattern_ || flags != flags_) {
       pattern_ = pattern;
       flags_ = flags;
-      compiled_ = compiled(pattern, flags);
+      compiled_ = recent_pattern(pattern, flags);
     }
     if (std::string error = check_flags(flags); !error.empty()) {
       row.fail(SqlState::kInvalidParameterValue, std::move(error));
@@ -86,7 +107,7 @@ class CachedRegex {
  private:
   std::string pattern_;
   std::string flags_;
-  std::unique_ptr<re2::RE2> compiled_;
+  std::shared_ptr<const re2::RE2> compiled_;
 };
 
 re2::StringPiece piece(std::string_view text) { return {text.data(), text.size()}; }
@@ -320,13 +341,14 @@ Result<Type> pattern_type(std::string_view, std::vector<ExpressionPtr>& argument
   return array_of(kText);
 }
 
-std::unique_ptr<re2::RE2> pattern_of(const ArrayRow& row) {
+// The result is valid until the next pattern is looked up.
+const re2::RE2* pattern_of(const ArrayRow& row) {
   const std::string_view flags = row.arguments.size() > 2 ? row.get<std::string_view>(2) : "";
   if (std::string error = check_flags(flags); !error.empty()) {
     row.fail(SqlState::kInvalidParameterValue, std::move(error));
     return nullptr;
   }
-  std::unique_ptr<re2::RE2> pattern = compiled(row.get<std::string_view>(1), flags);
+  const re2::RE2* const pattern = recent_pattern(row.get<std::string_view>(1), flags).get();
   if (pattern->ok()) return pattern;
   row.fail(SqlState::kInvalidRegularExpression, error_message_of(*pattern));
   return nullptr;
@@ -339,24 +361,28 @@ size_t captured_bytes(const std::vector<re2::StringPiece>& parts) {
   return bytes;
 }
 
+// The groups of a match as an array, or the whole match if the pattern has none.
+std::string captured_array(const std::vector<re2::StringPiece>& parts) {
+  std::string array;
+  for (size_t i = parts.size() > 1 ? 1 : 0; i < parts.size(); ++i)
+    parts[i].data() == nullptr ? array.push_back(kNullCell) : append_text_cell(array, view(parts[i]));
+  return array;
+}
+
 void first_match(const ArrayRow& row) {
-  const std::unique_ptr<re2::RE2> pattern = pattern_of(row);
+  const re2::RE2* const pattern = pattern_of(row);
   if (pattern == nullptr) return;
   const auto text = row.get<std::string_view>(0);
   const int groups = pattern->NumberOfCapturingGroups();
   std::vector<re2::StringPiece> parts(static_cast<size_t>(groups) + 1);
   if (!pattern->Match(piece(text), 0, text.size(), re2::RE2::UNANCHORED, parts.data(), groups + 1)) return row.out.add_null();
   if (!row.check_result_size(captured_bytes(parts))) return;
-  ColumnBuilder found({kText});
-  for (size_t i = groups > 0 ? 1 : 0; i < parts.size(); ++i) {
-    parts[i].data() == nullptr ? found.add_null() : found.add_text(view(parts[i]));
-  }
-  row.out.add_text(array_from(*found.finish()));
+  row.out.add_text(captured_array(parts));
 }
 
 // Returns each match as an array literal. The planner turns them into rows of arrays.
 void all_matches(const ArrayRow& row) {
-  const std::unique_ptr<re2::RE2> pattern = pattern_of(row);
+  const re2::RE2* const pattern = pattern_of(row);
   if (pattern == nullptr) return;
   const auto text = row.get<std::string_view>(0);
   const bool is_one = row.arguments.size() < 3 || !row.get<std::string_view>(2).contains('g');
@@ -366,18 +392,14 @@ void all_matches(const ArrayRow& row) {
   for (size_t at = 0; at <= text.size() && (matches.rows() == 0 || !is_one);) {
     if (!pattern->Match(piece(text), at, text.size(), re2::RE2::UNANCHORED, parts.data(), groups + 1)) break;
     if (!row.check_result_size(matches.heap_bytes() + captured_bytes(parts))) return;
-    ColumnBuilder found({kText});
-    for (size_t i = groups > 0 ? 1 : 0; i < parts.size(); ++i) {
-      parts[i].data() == nullptr ? found.add_null() : found.add_text(view(parts[i]));
-    }
-    matches.add_text(array_text(array_from(*found.finish()), kText));
+    matches.add_text(array_text(captured_array(parts), kText));
     at = next_search_offset(parts[0], text);
   }
   row.out.add_text(array_from(*matches.finish()));
 }
 
 void split_by_pattern(const ArrayRow& row) {
-  const std::unique_ptr<re2::RE2> pattern = pattern_of(row);
+  const re2::RE2* const pattern = pattern_of(row);
   if (pattern == nullptr) return;
   const auto text = row.get<std::string_view>(0);
   ColumnBuilder parts({kText});

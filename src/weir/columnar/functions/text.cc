@@ -16,6 +16,24 @@ void join_texts(std::string_view a, std::string_view b, std::string& out) {
   out += b;
 }
 
+// A change of case keeps the lengths of ASCII strings, so a whole column is converted at once, unless few rows are selected.
+template <void (*append)(std::string_view, std::string&)>
+void change_case(Frame& frame) {
+  constexpr size_t kSparseRatio = 16;
+  const Column& from = frame.arguments[0].column();
+  const ValueLimit limit = value_limit();
+  const bool is_sparse = frame.selected != nullptr && frame.selected->size() * kSparseRatio < from.rows;
+  if (is_sparse || from.heap.size() > std::min(limit.value_bytes, limit.batch_bytes) || !is_all_ascii(from.heap))
+    return each<append>(frame);
+  append(from.heap, frame.result.heap);
+  frame.result.ends = from.ends;
+}
+
+// A single byte needs no comparison after it is found.
+size_t find_part(std::string_view text, std::string_view part, size_t from) {
+  return part.size() == 1 ? text.find(part.front(), from) : text.find(part, from);
+}
+
 int32_t text_length(std::string_view text) { return static_cast<int32_t>(count_characters(text)); }
 int32_t text_bytes(std::string_view text) { return static_cast<int32_t>(text.size()); }
 
@@ -47,10 +65,10 @@ void right_of(std::string_view text, int32_t count, std::string& out) {
 
 void replace_in(std::string_view text, std::string_view from, std::string_view to, std::string& out, Row& row) {
   size_t at = 0;
-  for (size_t found; !from.empty() && (found = text.find(from, at)) != std::string_view::npos; at = found + from.size()) {
+  for (size_t found; !from.empty() && (found = find_part(text, from, at)) != std::string_view::npos; at = found + from.size()) {
     if (to.size() > from.size() && !row.check_result_size(found - at + to.size())) return;
     out += text.substr(at, found - at);
-    out += to;
+    if (!to.empty()) out += to;
   }
   out += text.substr(at);
 }
@@ -87,11 +105,11 @@ void split_part(std::string_view text, std::string_view delimiter, int32_t numbe
   }
   size_t begin = 0;
   for (; wanted > 1; --wanted) {
-    const size_t found = text.find(delimiter, begin);
+    const size_t found = find_part(text, delimiter, begin);
     if (found == std::string_view::npos) return;
     begin = found + delimiter.size();
   }
-  out += text.substr(begin, text.find(delimiter, begin) - begin);
+  out += text.substr(begin, find_part(text, delimiter, begin) - begin);
 }
 
 int32_t find_text(std::string_view text, std::string_view part) {
@@ -171,8 +189,8 @@ void character_of(int32_t code, std::string& out, Row& row) {
 
 constexpr Function kTextFunctions[] = {
     {"||", {kText, kText}, kText, each<join_texts>},
-    {"lower", {kText}, kText, each<append_lower>},
-    {"upper", {kText}, kText, each<append_upper>},
+    {"lower", {kText}, kText, change_case<append_lower>},
+    {"upper", {kText}, kText, change_case<append_upper>},
     {.name = "initcap", .parameters = {kText}, .result = kText, .kernel = each<append_initcap>, .plan_name = "initcap_v2"},
     {"length", {kText}, kInteger, each<text_length>, false},
     {"char_length", {kText}, kInteger, each<text_length>, false},

@@ -8,7 +8,11 @@
 #include "weir/base/text.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
+#include "weir/columnar/functions/zone_argument.h"
+#include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/time/time_text.h"
+#include "weir/columnar/time/zoned_text.h"
 
 namespace weir::columnar {
 namespace {
@@ -75,11 +79,27 @@ bool read_boolean(std::string_view text, Row& row) {
   return false;
 }
 
+// Parses a date, a timestamp or a timestamptz. As in PostgreSQL, the first two ignore a time zone.
+template <TypeKind kind>
+std::optional<int64_t> parse_time_of_kind(std::string_view text) {
+  if constexpr (kind == kDate) {
+    if (const std::optional<int32_t> days = parse_date(text)) return *days;
+  }
+  const ZoneContext& context = TimeZoneScope::current();
+  const std::optional<WrittenTime> time = parse_written_time(text, context.has_zone_names);
+  if (!time) return std::nullopt;
+  return kind == kDate ? detail::floor_days(time->local) : kind == kTimestamp ? time->local : time->moment(context.zone);
+}
+
 // Of PostgreSQL's special inputs, 'epoch' is supported. Those that need a clock and the infinities are rejected.
-template <TypeKind kind, auto parse>
-auto read_time(std::string_view text, Row& row) {
+template <TypeKind kind, typename T>
+T read_time(std::string_view text, Row& row) {
+  if (const std::optional<int64_t> value = parse_time_of_kind<kind>(text)) return static_cast<T>(*value);
   const std::string word = ascii_lower(trim(text));
-  auto value = parse(word == "epoch" ? "1970-01-01" : trim(text));
+  if (word == "epoch") return 0;
+  const size_t space = word.rfind(' ');
+  const bool has_zone_name = space != std::string::npos && word.find('/', space) != std::string::npos && word[space + 1] >= 'a' &&
+                             parse_timestamp(word.substr(0, space));
   if (word == "now" || word == "today" || word == "tomorrow" || word == "yesterday") {
     row.fail(
         SqlState::kFeatureNotSupported,
@@ -87,12 +107,14 @@ auto read_time(std::string_view text, Row& row) {
   } else if (word == "infinity" || word == "-infinity") {
     row.fail(SqlState::kFeatureNotSupported,
              fmt::format("date/time value \"{}\" is not supported; use a distant date such as 9999-12-31", text));
-  } else if (!value && is_time_out_of_range(text)) {
+  } else if (has_zone_name && TimeZoneScope::current().has_zone_names) {
+    row.fail(SqlState::kInvalidParameterValue, unknown_zone_message(word.substr(space + 1)));
+  } else if (is_time_out_of_range(text)) {
     row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date/time field value out of range: \"{}\"", text));
-  } else if (!value) {
+  } else {
     row.fail(SqlState::kInvalidDatetimeFormat, invalid(text, kind));
   }
-  return value.value_or(typename std::remove_cvref_t<decltype(value)>::value_type{});
+  return 0;
 }
 
 Interval read_interval(std::string_view text, Row& row) {
@@ -128,9 +150,9 @@ constexpr Function kTextCasts[] = {
     {kCast, {kText}, kBigint, each<read_integer<int64_t, kBigint>>},
     {kCast, {kText}, kNumeric, numeric_from_text},
     {kCast, {kText}, kFloat8, each<read_float>},
-    {kCast, {kText}, kDate, each<read_time<kDate, parse_date>>},
-    {kCast, {kText}, kTimestamp, each<read_time<kTimestamp, parse_timestamp>>},
-    {kCast, {kText}, kTimestamptz, each<read_time<kTimestamptz, parse_timestamptz>>},
+    {kCast, {kText}, kDate, each<read_time<kDate, int32_t>>},
+    {kCast, {kText}, kTimestamp, each<read_time<kTimestamp, int64_t>>},
+    {kCast, {kText}, kTimestamptz, each<read_time<kTimestamptz, int64_t>>},
     {kCast, {kText}, kInterval, each<read_interval>},
     {kCast, {kBoolean}, kText, each<write_boolean>, false},
     {kCast, {kSmallint}, kText, each<write_integer<int16_t>>, false},

@@ -1,4 +1,5 @@
 // make_interval, make_timestamp and make_timestamptz, and the justify functions, which turn 35 days into a month and 5 days.
+#include <algorithm>
 #include <cmath>
 #include <cstdlib>
 
@@ -7,7 +8,10 @@
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
+#include "weir/columnar/functions/zone_argument.h"
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/session_zone.h"
+#include "weir/columnar/time/zoned_text.h"
 
 namespace weir::columnar {
 namespace {
@@ -93,7 +97,27 @@ void interval_of_numbers(const ArrayRow& row) {
   row.out.add(Interval{static_cast<int32_t>(months), static_cast<int32_t>(days), static_cast<int64_t>(time)});
 }
 
-// make_timestamp(year, month, day, hour, minute, seconds).
+constexpr size_t kZoneArgumentIndex = 6;
+
+Result<Type> timestamptz_from_numbers(std::string_view name, std::vector<ExpressionPtr>& arguments) {
+  std::vector<ExpressionPtr> numbers(arguments.begin(), arguments.begin() + kZoneArgumentIndex);
+  WEIR_TRY(const Type type, (from_numbers<kTimestamptz, kZoneArgumentIndex - 1>(name, numbers)));
+  std::ranges::move(numbers, arguments.begin());
+  if (arguments.size() > kZoneArgumentIndex) WEIR_CHECK(convert(arguments, kZoneArgumentIndex, {kText}));
+  return type;
+}
+
+// Unlike in AT TIME ZONE, an offset counts eastward here, as it does in a literal.
+void add_moment_in_zone(const ArrayRow& row, int64_t local) {
+  if (row.arguments.size() <= kZoneArgumentIndex) return row.out.add(session_zone().to_utc(local));
+  const auto name = row.get<std::string_view>(kZoneArgumentIndex);
+  std::optional<WrittenTime> time = parse_written_time(fmt::format("2000-01-01 00:00 {}", name));
+  if (!time || !time->has_zone()) return row.fail(SqlState::kInvalidParameterValue, unknown_zone_message(name));
+  time->local = local;
+  row.out.add(time->moment({}));
+}
+
+// make_timestamp(year, month, day, hour, minute, seconds), and make_timestamptz with an optional zone.
 void moment_of_numbers(const ArrayRow& row) {
   const auto number = [&](size_t i) { return row.get<int32_t>(i); };
   const auto seconds = row.get<double>(5);
@@ -112,14 +136,15 @@ void moment_of_numbers(const ArrayRow& row) {
   const int64_t days = detail::days_of({.year = counted, .month = month, .day = day});
   if (days < detail::kDaysMin || days > detail::kDaysMax)
     return row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date out of range: {}-{:02}-{:02}", year, month, day));
-  row.out.add(days * kDayUs + number(3) * detail::kHourUs + number(4) * detail::kMinuteUs +
-              static_cast<int64_t>(std::rint(seconds * 1e6)));
+  const int64_t local = days * kDayUs + number(3) * detail::kHourUs + number(4) * detail::kMinuteUs +
+                        static_cast<int64_t>(std::rint(seconds * 1e6));
+  row.result.kind == kTimestamptz ? add_moment_in_zone(row, local) : row.out.add(local);
 }
 
 constexpr ArrayFunction kTimeConstructors[] = {
     {"make_interval", 0, kTimeNumbersMax, from_numbers<kInterval, kTimeNumbersMax - 1>, interval_of_numbers},
     {"make_timestamp", 6, 6, from_numbers<kTimestamp, 5>, moment_of_numbers},
-    {"make_timestamptz", 6, 6, from_numbers<kTimestamptz, 5>, moment_of_numbers},
+    {"make_timestamptz", 6, 7, timestamptz_from_numbers, moment_of_numbers},
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 // to_char for timestamps and intervals. A pattern is parsed into pieces once and applied to each row.
 #include <algorithm>
+#include <charconv>
 #include <cstdlib>
 
 #include <fmt/core.h>
@@ -9,6 +10,8 @@
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/time_pattern.h"
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/session_zone.h"
+#include "weir/columnar/time/zoned_text.h"
 
 namespace weir::columnar {
 namespace {
@@ -24,6 +27,22 @@ std::string_view ordinal_of(int64_t number, bool is_uppercase) {
   return is_uppercase ? kCapital[last - 1] : kSmall[last - 1];
 }
 
+void append_padded_number(int64_t value, size_t digits, std::string& out) {
+  char text[20];
+  const auto length = static_cast<size_t>(std::to_chars(text, text + sizeof text, value).ptr - text);
+  if (length < digits) out.append(digits - length, '0');
+  out.append(text, length);
+}
+
+// The length of time during which the output of a piece stays the same. Each such length divides the longer ones.
+int64_t resolution_us_of(const TimeFormatNode& piece) {
+  if (piece.word != nullptr) return detail::kHourUs;  // AM, PM
+  const std::string_view name = piece.number == nullptr ? "" : piece.number->name;
+  if (name == "MS" || name == "US" || name.starts_with("FF")) return 1;
+  if (name.starts_with("SS")) return detail::kSecondUs;
+  return name == "MI" ? detail::kMinuteUs : name.starts_with("HH") ? detail::kHourUs : kDayUs;
+}
+
 void write_piece(const TimeFormatNode& piece, const DateTimeFields& at, std::string& out) {
   if (piece.number != nullptr) {
     const int64_t value = piece.number->value(at);
@@ -32,6 +51,8 @@ void write_piece(const TimeFormatNode& piece, const DateTimeFields& at, std::str
     const bool has_extra_sign = value < 0 && name != "DD" && name != "MS" && name != "US";
     if (name == "Y,YYY")
       out += fmt::format("{},{:03}", value / 1000, value % 1000);
+    else if (value >= 0)
+      append_padded_number(value, piece.is_padded ? piece.number->digits : 0, out);
     else
       out += fmt::format("{:0{}}", value, piece.is_padded ? piece.number->digits + (has_extra_sign ? 1 : 0) : 0);
     if (!piece.ordinal.empty()) out += ordinal_of(value, piece.ordinal == "TH");
@@ -47,21 +68,51 @@ void write_piece(const TimeFormatNode& piece, const DateTimeFields& at, std::str
   }
 }
 
+// The rows of a batch are usually close in time, so the text of one row often serves the next.
 template <bool has_zone>
-struct ToChar {
+class ToChar {
+ public:
   bool operator()(int64_t moment, std::string_view pattern, std::string& out) {
     if (pattern.empty()) return false;
-    if (pattern != known) {
-      known = pattern;
-      pieces = read_time_pattern(pattern);
-    }
-    const int64_t days = detail::floor_days(moment);
-    const DateTimeFields at{detail::civil_of(days), days, moment - days * kDayUs, has_zone};
-    for (const TimeFormatNode& piece : pieces) write_piece(piece, at, out);
+    if (pattern != pattern_) read(pattern);
+    if (has_zone && !period_.contains(moment)) enter_period(moment);
+    const int64_t local = ZoneConverter::saturating_sum(moment, period_.offset_us);
+    if (local < text_begin_ || local >= text_end_) format(local);
+    out += text_;
     return true;
   }
-  std::string known;
-  std::vector<TimeFormatNode> pieces;
+
+ private:
+  void read(std::string_view pattern) {
+    pattern_ = pattern;
+    pieces_ = read_time_pattern(pattern);
+    resolution_us_ = kDayUs;
+    for (const TimeFormatNode& piece : pieces_) resolution_us_ = std::min(resolution_us_, resolution_us_of(piece));
+    text_end_ = INT64_MIN;
+  }
+  void enter_period(int64_t moment) {
+    period_ = session_zone().period_at(moment);
+    const int64_t offset_us = period_.offset_us - period_.offset_us % detail::kMinuteUs;
+    zone_ = {session_zone().abbreviation_at(moment), offset_text(offset_us), offset_text(offset_us, true)};
+    text_end_ = INT64_MIN;
+  }
+  void format(int64_t local) {
+    const int64_t days = detail::floor_days(local);
+    const DateTimeFields at{detail::civil_of(days), days, local - days * kDayUs, has_zone ? &zone_ : nullptr};
+    text_.clear();
+    for (const TimeFormatNode& piece : pieces_) write_piece(piece, at, text_);
+    text_begin_ = local - at.time_us % resolution_us_;
+    text_end_ = ZoneConverter::saturating_sum(text_begin_, resolution_us_);
+  }
+
+  std::string pattern_;
+  std::vector<TimeFormatNode> pieces_;
+  int64_t resolution_us_ = 1;
+  ZonePeriod period_;
+  ZoneFields zone_;
+  std::string text_;  // for the local times in [text_begin_, text_end_)
+  int64_t text_begin_ = 0;
+  int64_t text_end_ = INT64_MIN;
 };
 
 // Whether the piece applies to an interval, which has no calendar position.

@@ -10,6 +10,7 @@
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/time_pattern.h"
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -269,10 +270,16 @@ struct ToDate : ToTimestamp {
     return static_cast<int32_t>(detail::floor_days(ToTimestamp::operator()(text, pattern, row)));
   }
 };
+struct ToTimestampInZone : ToTimestamp {
+  int64_t operator()(std::string_view text, std::string_view pattern, Row& row) {
+    return zone.to_utc(ToTimestamp::operator()(text, pattern, row));
+  }
+  ZoneConverter zone{session_zone()};
+};
 
 constexpr Function kTimeFromText[] = {
     {"to_date", {kText, kText}, kDate, each_with<ToDate>},
-    {"to_timestamp", {kText, kText}, kTimestamptz, each_with<ToTimestamp>},
+    {"to_timestamp", {kText, kText}, kTimestamptz, each_with<ToTimestampInZone>},
 };
 
 }  // namespace

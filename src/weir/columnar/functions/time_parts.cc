@@ -2,10 +2,11 @@
 // cached.
 #include <fmt/core.h>
 
-#include "weir/base/text.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
+#include "weir/columnar/functions/zone_argument.h"
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/time/time_unit.h"
 
 namespace weir::columnar {
@@ -98,9 +99,6 @@ std::optional<Numeric> field_of(TimeUnit unit, int64_t moment) {
       const auto part = divide(Numeric::of(time), Numeric::of(kDayUs));
       return part ? add(Numeric::of(days + detail::kJulianOf1970), *part).value_or(*part) : Numeric{};
     }
-    case TimeUnit::kTimezone:
-    case TimeUnit::kTimezoneHour:
-    case TimeUnit::kTimezoneMinute: return kind == kTimestamptz ? std::optional(Numeric{}) : std::nullopt;
     default: break;
   }
   const auto clock = clock_field(unit, time);
@@ -123,6 +121,17 @@ std::optional<Numeric> field_of(TimeUnit unit, const Interval& value) {
       return Numeric::of(__int128{hours} * detail::kHourUs + value.microseconds, kMicrosecondDigits);
     }
     default: return clock_field(unit, value.microseconds);
+  }
+}
+
+std::optional<Numeric> field_in_zone(TimeUnit unit, TimestampUs moment, ZoneConverter& zone) {
+  const int64_t offset_us = zone.period_at(moment).offset_us;
+  switch (unit) {
+    case TimeUnit::kEpoch: return field_of<kTimestamp>(unit, moment);
+    case TimeUnit::kTimezone: return Numeric::of(offset_us / detail::kSecondUs);
+    case TimeUnit::kTimezoneHour: return Numeric::of(offset_us / detail::kHourUs);
+    case TimeUnit::kTimezoneMinute: return Numeric::of(offset_us % detail::kHourUs / detail::kMinuteUs);
+    default: return field_of<kTimestamp>(unit, zone.to_local(moment));
   }
 }
 
@@ -156,6 +165,14 @@ std::optional<Interval> truncated(TimeUnit unit, Interval value) {
   const auto months = static_cast<int32_t>(unit == TimeUnit::kMonth ? 1 : unit == TimeUnit::kQuarter ? 3 : 12 * years_of(unit));
   value.months -= value.months % months;
   return value;
+}
+
+// As in PostgreSQL, a unit that is shorter than a day keeps the offset, so the two hours of an overlap stay apart.
+std::optional<TimestampUs> truncated_in_zone(TimeUnit unit, TimestampUs moment, ZoneConverter& zone) {
+  const int64_t local = zone.to_local(moment);
+  const std::optional<int64_t> start = truncated<kTimestamp>(unit, local);
+  if (!start) return std::nullopt;
+  return unit < TimeUnit::kDay ? moment - (local - *start) : zone.to_utc(*start);
 }
 
 // Caches the unit lookup across rows.
@@ -211,6 +228,30 @@ struct DateTrunc : CachedUnit<kind> {
   }
 };
 
+struct ExtractInSessionZone : CachedUnit<kTimestamptz> {
+  Numeric operator()(std::string_view unit, int64_t moment, Row& row) {
+    return with(unit, row, [&](TimeUnit known) { return field_in_zone(known, moment, zone); });
+  }
+  ZoneConverter zone{session_zone()};
+};
+struct DatePartInSessionZone {
+  double operator()(std::string_view unit, int64_t moment, Row& row) { return to_double(extract(unit, moment, row)); }
+  ExtractInSessionZone extract;
+};
+struct DateTruncInSessionZone : CachedUnit<kTimestamptz> {
+  int64_t operator()(std::string_view unit, int64_t moment, Row& row) {
+    return with(unit, row, [&](TimeUnit known) { return truncated_in_zone(known, moment, zone); });
+  }
+  ZoneConverter zone{session_zone()};
+};
+struct DateTruncInZone : CachedUnit<kTimestamptz> {
+  int64_t operator()(std::string_view unit, int64_t moment, std::string_view name, Row& row) {
+    ZoneConverter* const zone = argument.of(name, row);
+    return zone == nullptr ? 0 : with(unit, row, [&](TimeUnit known) { return truncated_in_zone(known, moment, *zone); });
+  }
+  ZoneArgument argument;
+};
+
 // The start of the bin of width `stride` that contains `moment`, aligned with `origin`.
 int64_t date_bin(Interval stride, int64_t moment, int64_t origin, Row& row) {
   if (stride.months != 0) {
@@ -228,55 +269,42 @@ int64_t date_bin(Interval stride, int64_t moment, int64_t origin, Row& row) {
   return static_cast<int64_t>(begin);
 }
 
-void check_zone(std::string_view zone, Row& row) {
-  const std::string name = ascii_lower(zone);
-  for (const std::string_view known : {"utc", "gmt", "z", "zulu", "etc/utc", "etc/gmt", "uct", "universal", "greenwich"}) {
-    if (name == known) return;
+template <bool to_local>
+struct AtTimeZone {
+  int64_t operator()(int64_t time, std::string_view name, Row& row) {
+    ZoneConverter* const zone = argument.of(name, row);
+    if (zone == nullptr || zone->zone().is_utc()) return time;
+    return checked_timestamp(to_local ? zone->to_local(time) : zone->to_utc(time), row);
   }
-  row.fail(
-      SqlState::kFeatureNotSupported,
-      fmt::format("time zone \"{}\" is not supported; use UTC or a fixed offset such as AT TIME ZONE INTERVAL '2 hours'", zone));
-}
-int64_t at_zone(int64_t moment, std::string_view zone, Row& row) {
-  check_zone(zone, row);
-  return moment;
-}
+  ZoneArgument argument;
+};
 // A positive offset is east of Greenwich.
 template <int sign>
 int64_t at_offset(int64_t moment, Interval east, Row& row) {
   if (east.months != 0 || east.days != 0)
     row.fail(SqlState::kInvalidParameterValue, "interval time zone must not include months or days");
-  const __int128 moved = __int128{moment} + sign * __int128{east.microseconds};
-  if (moved < detail::kTimestampMin || moved >= detail::kTimestampMax)
-    row.fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");
-  return static_cast<int64_t>(moved);
+  return checked_timestamp(__int128{moment} + sign * __int128{east.microseconds}, row);
 }
-struct DateTruncInZone : DateTrunc<kTimestamptz, int64_t> {
-  int64_t operator()(std::string_view unit, int64_t moment, std::string_view zone, Row& row) {
-    check_zone(zone, row);
-    return row.failed() ? 0 : DateTrunc::operator()(unit, moment, row);
-  }
-};
 
 constexpr bool kChecksLiterals = true;
 
 constexpr Function kTimeParts[] = {
     {"extract", {kText, kDate}, kNumeric, each_with<Extract<kDate, int32_t>>, true, true, kChecksLiterals},
     {"extract", {kText, kTimestamp}, kNumeric, each_with<Extract<kTimestamp, int64_t>>, true, true, kChecksLiterals},
-    {"extract", {kText, kTimestamptz}, kNumeric, each_with<Extract<kTimestamptz, int64_t>>, true, true, kChecksLiterals},
+    {"extract", {kText, kTimestamptz}, kNumeric, each_with<ExtractInSessionZone>, true, true, kChecksLiterals},
     {"extract", {kText, kInterval}, kNumeric, each_with<Extract<kInterval, Interval>>, true, true, kChecksLiterals},
     {"date_part", {kText, kDate}, kFloat8, each_with<DatePartOfDate>, true, true, kChecksLiterals},
     {"date_part", {kText, kTimestamp}, kFloat8, each_with<DatePart<kTimestamp, int64_t>>, true, true, kChecksLiterals},
-    {"date_part", {kText, kTimestamptz}, kFloat8, each_with<DatePart<kTimestamptz, int64_t>>, true, true, kChecksLiterals},
+    {"date_part", {kText, kTimestamptz}, kFloat8, each_with<DatePartInSessionZone>, true, true, kChecksLiterals},
     {"date_part", {kText, kInterval}, kFloat8, each_with<DatePart<kInterval, Interval>>, true, true, kChecksLiterals},
     {"date_trunc", {kText, kTimestamp}, kTimestamp, each_with<DateTrunc<kTimestamp, int64_t>>, true, true, kChecksLiterals},
-    {"date_trunc", {kText, kTimestamptz}, kTimestamptz, each_with<DateTrunc<kTimestamptz, int64_t>>, true, true, kChecksLiterals},
+    {"date_trunc", {kText, kTimestamptz}, kTimestamptz, each_with<DateTruncInSessionZone>, true, true, kChecksLiterals},
     {"date_trunc", {kText, kTimestamptz, kText}, kTimestamptz, each_with<DateTruncInZone>, true, true, kChecksLiterals},
     {"date_trunc", {kText, kInterval}, kInterval, each_with<DateTrunc<kInterval, Interval>>, true, true, kChecksLiterals},
     {"date_bin", {kInterval, kTimestamp, kTimestamp}, kTimestamp, each<date_bin>},
     {"date_bin", {kInterval, kTimestamptz, kTimestamptz}, kTimestamptz, each<date_bin>},
-    {"at time zone", {kTimestamp, kText}, kTimestamptz, each<at_zone>, true, true, kChecksLiterals},
-    {"at time zone", {kTimestamptz, kText}, kTimestamp, each<at_zone>, true, true, kChecksLiterals},
+    {"at time zone", {kTimestamp, kText}, kTimestamptz, each_with<AtTimeZone<false>>, true, true, kChecksLiterals},
+    {"at time zone", {kTimestamptz, kText}, kTimestamp, each_with<AtTimeZone<true>>, true, true, kChecksLiterals},
     {"at time zone", {kTimestamp, kInterval}, kTimestamptz, each<at_offset<-1>>},
     {"at time zone", {kTimestamptz, kInterval}, kTimestamp, each<at_offset<1>>},
 };

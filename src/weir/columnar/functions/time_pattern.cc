@@ -52,6 +52,10 @@ constexpr TimeNumber kTimeNumbers[] = {
     {"J", 1, [](const DateTimeFields& at) { return at.days + detail::kJulianOf1970; }},
 };
 
+std::string_view long_offset_of(const DateTimeFields& at) {
+  return at.zone == nullptr ? std::string_view("+00:00") : at.zone->long_offset;
+}
+
 constexpr TimeWord kTimeWords[] = {
     {"MONTH", 9, [](const DateTimeFields& at) { return kMonthNames[at.date.month - 1]; }},
     {"MON", 3, [](const DateTimeFields& at) { return kMonthNames[at.date.month - 1].substr(0, 3); }},
@@ -66,10 +70,10 @@ constexpr TimeWord kTimeWords[] = {
     {"A.D.", 0, [](const DateTimeFields& at) { return std::string_view(at.date.year <= 0 ? "B.C." : "A.D."); }},
     {"BC", 0, [](const DateTimeFields& at) { return std::string_view(at.date.year <= 0 ? "BC" : "AD"); }},
     {"AD", 0, [](const DateTimeFields& at) { return std::string_view(at.date.year <= 0 ? "BC" : "AD"); }},
-    {"TZH", 0, [](const DateTimeFields&) { return std::string_view("+00"); }},
-    {"TZM", 0, [](const DateTimeFields&) { return std::string_view("00"); }},
-    {"TZ", 0, [](const DateTimeFields& at) { return std::string_view(at.has_zone ? "UTC" : ""); }},
-    {"OF", 0, [](const DateTimeFields&) { return std::string_view("+00"); }},
+    {"TZH", 0, [](const DateTimeFields& at) { return long_offset_of(at).substr(0, long_offset_of(at).find(':')); }},
+    {"TZM", 0, [](const DateTimeFields& at) { return long_offset_of(at).substr(long_offset_of(at).find(':') + 1); }},
+    {"TZ", 0, [](const DateTimeFields& at) { return at.zone == nullptr ? std::string_view() : at.zone->abbreviation; }},
+    {"OF", 0, [](const DateTimeFields& at) { return at.zone == nullptr ? std::string_view("+00") : at.zone->offset; }},
 };
 
 // The letter case in which `text` starts with `name`, or nullopt if it does not.

@@ -14,13 +14,20 @@ namespace weir::columnar {
 // The year within its era: year 0 is 1 BC.
 constexpr int64_t era_year(int64_t year) { return year > 0 ? year : 1 - year; }
 
+// The time zone of the value being formatted.
+struct ZoneFields {
+  std::string abbreviation;
+  std::string offset;       // "+02" or "+05:30"
+  std::string long_offset;  // "+02:00"
+};
+
 // The fields of the value being formatted.
 struct DateTimeFields {
   detail::CivilDate date;
   int64_t days;
   int64_t time_us;
-  bool has_zone = false;
-  bool is_interval = false;  // years, months and days are counts, and hours may exceed 23
+  const ZoneFields* zone = nullptr;  // null for a value without a time zone
+  bool is_interval = false;          // years, months and days are counts, and hours may exceed 23
 
   int64_t year() const { return is_interval ? date.year : era_year(date.year); }
   int64_t day_of_year() const { return days - detail::days_of({.year = date.year, .month = 1, .day = 1}) + 1; }

@@ -1,4 +1,4 @@
-// Arithmetic on dates, timestamps and intervals, and casts between them. A day always has 24 hours, because times are in UTC.
+// Arithmetic on dates, timestamps and intervals, and casts between them. The days of a timestamptz are those of the session zone.
 #include <algorithm>
 #include <cmath>
 #include <limits>
@@ -8,7 +8,9 @@
 
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
+#include "weir/columnar/functions/zone_argument.h"
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -19,12 +21,6 @@ using detail::kDayUs;
 
 constexpr double kDaySeconds = 86'400;
 constexpr double kSecondUsFloat = 1e6;
-
-int64_t checked_moment(__int128 moment, Row& row) {
-  if (moment >= detail::kTimestampMin && moment < detail::kTimestampMax) return static_cast<int64_t>(moment);
-  row.fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");
-  return 0;
-}
 
 int32_t checked_date(int64_t days, Row& row) {
   if (days >= detail::kDaysMin && days <= detail::kDateDaysMax) return static_cast<int32_t>(days);
@@ -56,7 +52,7 @@ int64_t move_timestamp(int64_t moment, Interval by, Row& row) {
     const int64_t days = detail::floor_days(moment);
     moved += __int128{add_months(days, int64_t{by.months} * sign) - days} * kDayUs;
   }
-  return checked_moment(moved + (__int128{by.days} * kDayUs + by.microseconds) * sign, row);
+  return checked_timestamp(moved + (__int128{by.days} * kDayUs + by.microseconds) * sign, row);
 }
 template <int sign>
 int64_t move_date(int32_t days, Interval by, Row& row) {
@@ -143,7 +139,7 @@ Interval factor_times_interval(double factor, Interval value, Row& row) { return
 int64_t seconds_to_timestamp(double seconds, Row& row) {
   constexpr int64_t kYear2000 = detail::days_of({.year = 2000, .month = 1, .day = 1}) * kDayUs;
   const double since = std::rint((seconds - kYear2000 / kSecondUsFloat) * kSecondUsFloat);
-  if (since > -0x1p62 && since < 0x1p63) return checked_moment(__int128{static_cast<int64_t>(since)} + kYear2000, row);
+  if (since > -0x1p62 && since < 0x1p63) return checked_timestamp(__int128{static_cast<int64_t>(since)} + kYear2000, row);
   row.fail(SqlState::kDatetimeFieldOverflow,
            std::isnan(seconds) ? "timestamp cannot be NaN" : fmt::format("timestamp out of range: \"{:g}\"", seconds));
   return 0;
@@ -159,7 +155,47 @@ int32_t date_of_parts(int32_t year, int32_t month, int32_t day, Row& row) {
 }
 
 int32_t timestamp_to_date(int64_t moment) { return static_cast<int32_t>(detail::floor_days(moment)); }
-void same_time(Frame& frame) { frame.result.fixed = frame.arguments[0].column().fixed; }
+
+// The base of the functions that use the session's time zone.
+struct InSessionZone {
+  ZoneConverter zone{session_zone()};
+};
+
+// Months and days move the local time, each with its own conversion, as in PostgreSQL.
+template <int sign>
+struct MoveInZone : InSessionZone {
+  int64_t operator()(int64_t moment, Interval by, Row& row) {
+    if (zone.zone().is_utc()) return move_timestamp<sign>(moment, by, row);
+    if (by.months != 0) moment = zone.to_utc(move_timestamp<sign>(zone.to_local(moment), {.months = by.months}, row));
+    if (by.days != 0) moment = zone.to_utc(move_timestamp<sign>(zone.to_local(moment), {.days = by.days}, row));
+    return move_timestamp<sign>(moment, {.microseconds = by.microseconds}, row);
+  }
+};
+struct IntervalPlusInZone {
+  int64_t operator()(Interval by, int64_t moment, Row& row) { return move(moment, by, row); }
+  MoveInZone<1> move;
+};
+struct AgeInZone : InSessionZone {
+  Interval operator()(int64_t later, int64_t earlier) { return age_between(zone.to_local(later), zone.to_local(earlier)); }
+};
+struct MidnightInZone : InSessionZone {
+  int64_t operator()(int32_t days, Row& row) { return zone.to_utc(date_to_timestamp(days, row)); }
+};
+struct DateInZone : InSessionZone {
+  int32_t operator()(int64_t moment) { return timestamp_to_date(zone.to_local(moment)); }
+};
+struct FromLocalTime : InSessionZone {
+  int64_t operator()(int64_t local) { return zone.to_utc(local); }
+};
+struct ToLocalTime : InSessionZone {
+  int64_t operator()(int64_t moment) { return zone.to_local(moment); }
+};
+
+template <typename Convert>
+void convert_time(Frame& frame) {
+  if (!session_zone().is_utc()) return each_with<Convert>(frame);
+  frame.result.fixed = frame.arguments[0].column().fixed;
+}
 
 constexpr Function kTimes[] = {
     {"+", {kDate, kInteger}, kDate, each<date_plus>},
@@ -173,9 +209,9 @@ constexpr Function kTimes[] = {
     {"+", {kInterval, kTimestamp}, kTimestamp, each<interval_plus_timestamp>},
     {"-", {kTimestamp, kInterval}, kTimestamp, each<move_timestamp<-1>>},
     {"-", {kTimestamp, kTimestamp}, kInterval, each<time_between>},
-    {"+", {kTimestamptz, kInterval}, kTimestamptz, each<move_timestamp<1>>},
-    {"+", {kInterval, kTimestamptz}, kTimestamptz, each<interval_plus_timestamp>},
-    {"-", {kTimestamptz, kInterval}, kTimestamptz, each<move_timestamp<-1>>},
+    {"+", {kTimestamptz, kInterval}, kTimestamptz, each_with<MoveInZone<1>>},
+    {"+", {kInterval, kTimestamptz}, kTimestamptz, each_with<IntervalPlusInZone>},
+    {"-", {kTimestamptz, kInterval}, kTimestamptz, each_with<MoveInZone<-1>>},
     {"-", {kTimestamptz, kTimestamptz}, kInterval, each<time_between>},
     {"+", {kInterval, kInterval}, kInterval, each<add_intervals<1>>},
     {"-", {kInterval, kInterval}, kInterval, each<add_intervals<-1>>},
@@ -184,15 +220,15 @@ constexpr Function kTimes[] = {
     {"*", {kFloat8, kInterval}, kInterval, each<factor_times_interval>},
     {"/", {kInterval, kFloat8}, kInterval, each<scale_interval<true>>},
     {"age", {kTimestamp, kTimestamp}, kInterval, each<age_between>, false},
-    {"age", {kTimestamptz, kTimestamptz}, kInterval, each<age_between>, false},
+    {"age", {kTimestamptz, kTimestamptz}, kInterval, each_with<AgeInZone>, false},
     {"to_timestamp", {kFloat8}, kTimestamptz, each<seconds_to_timestamp>},
     {"make_date", {kInteger, kInteger, kInteger}, kDate, each<date_of_parts>},
     {kCast, {kDate}, kTimestamp, each<date_to_timestamp>},
-    {kCast, {kDate}, kTimestamptz, each<date_to_timestamp>},
+    {kCast, {kDate}, kTimestamptz, each_with<MidnightInZone>},
     {kCast, {kTimestamp}, kDate, each<timestamp_to_date>, false},
-    {kCast, {kTimestamptz}, kDate, each<timestamp_to_date>, false},
-    {kCast, {kTimestamp}, kTimestamptz, same_time, false},
-    {kCast, {kTimestamptz}, kTimestamp, same_time, false},
+    {kCast, {kTimestamptz}, kDate, each_with<DateInZone>, false},
+    {kCast, {kTimestamp}, kTimestamptz, convert_time<FromLocalTime>, false},
+    {kCast, {kTimestamptz}, kTimestamp, convert_time<ToLocalTime>, false},
 };
 
 }  // namespace

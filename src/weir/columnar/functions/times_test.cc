@@ -159,7 +159,7 @@ TEST(Times, to_char) {
 TEST(Times, units_and_zones_are_checked_at_bind_time) {
   const ExpressionPtr at = make_column(0, {kTimestamptz}, "at");
   EXPECT_EQ(error_of("date_trunc", {quoted("moth"), at}), "unit \"moth\" not recognized for type timestamp with time zone");
-  EXPECT_THAT(error_of("at time zone", {at, quoted("Europe/Warsaw")}), HasSubstr("AT TIME ZONE INTERVAL"));
+  EXPECT_THAT(error_of("at time zone", {at, quoted("Europe/Warszawa")}), HasSubstr("not recognized"));
   EXPECT_EQ(call("date_trunc", {quoted("hour"), at})->text(), "date_trunc('hour', at)");
   const Batch batch = batch_of({column_of({kTimestamptz}, {"2026-12-18 06:08:59Z", nullptr})});
   EXPECT_THAT(results(call("at time zone", {at, span("2 hours")}), batch), ::testing::ElementsAre("2026-12-18 08:08:59", "-"));

@@ -4,8 +4,10 @@
 #include <iterator>
 #include <string>
 
+#include "weir/base/text.h"
 #include "weir/columnar/time/calendar.h"
 #include "weir/columnar/time/time_text.h"
+#include "weir/columnar/time/zoned_text.h"
 
 namespace weir::columnar {
 
@@ -25,8 +27,8 @@ using detail::kDaysMin;
 
 struct Moment {
   int64_t days = 0;
-  int64_t time_us = 0;    // since midnight
-  int64_t offset_us = 0;  // east of Greenwich
+  int64_t time_us = 0;               // since midnight
+  std::optional<int64_t> offset_us;  // east of Greenwich
 };
 
 // Consumes a string from the front. The failure flag is sticky.
@@ -198,12 +200,12 @@ int64_t read_clock(TimeScanner& from) {
   return time + ((is_afternoon ? 12 : 0) - (hour == 12 ? 12 : 0)) * kHourUs;
 }
 
-// "Z", "+02", "+02:00", "-0930", "UTC". The default is UTC.
-int64_t read_offset(TimeScanner& from) {
+// "Z", "+02", "+02:00", "-0930", "UTC"
+std::optional<int64_t> read_offset(TimeScanner& from) {
   constexpr int64_t kOffsetMaxUs = 16 * kHourUs;
   if (from.take('Z') || from.take('z') || from.take("UTC") || from.take("GMT")) return 0;
   const bool is_west = from.next() == '-';
-  if (!from.take('+') && !from.take('-')) return 0;
+  if (!from.take('+') && !from.take('-')) return std::nullopt;
   const bool is_compact = from.count_digits() == 4;
   int64_t offset = from.number(is_compact ? 2 : 1, 2) * kHourUs;
   for (int64_t unit = kMinuteUs; unit >= kSecondUs && (is_compact ? from.count_digits() != 0 : from.take(':')); unit /= 60) {
@@ -278,25 +280,27 @@ class Pairs {
   bool fits_;
 };
 
-// A fast path for the format of almost every event: "2026-12-18T06:08:59.123Z". parse_moment handles everything else, including
-// errors.
+// A fast path for the format of almost every event: "2026-12-18T06:08:59.123Z", also with a space and without the Z. parse_moment
+// handles everything else, including errors.
 std::optional<TimestampUs> parse_common_iso(std::string_view text) {
   constexpr std::string_view kShape = "0000-00-00T00:00:00";
-  if (text.size() <= kShape.size() || text.back() != 'Z') return std::nullopt;
+  if (text.ends_with('Z')) text.remove_suffix(1);
+  if (text.size() < kShape.size()) return std::nullopt;
   const char* const at = text.data();
-  const Pairs month(at, Shape("0000-00-")), day(at + 7, Shape("-00T00:0")), clock(at + 11, Shape("00:00:00"));
+  const Pairs month(at, Shape("0000-00-")), day(at + 7, at[10] == 'T' ? Shape("-00T00:0") : Shape("-00 00:0")),
+      clock(at + 11, Shape("00:00:00"));
   if (!month.fits() || !day.fits() || !clock.fits()) return std::nullopt;
   const CivilDate date{.year = month[0] * 100 + month[2], .month = month[5], .day = day[1]};
   const int hour = clock[0], minute = clock[3], second = clock[6];
   if (date.year == 0 || date.month < 1 || date.month > 12 || date.day < 1) return std::nullopt;
   if (hour > 23 || minute > 59 || second > 59 || date.day > days_in_month(date.year, date.month)) return std::nullopt;
   int64_t fraction = 0;
-  const size_t digits = text.size() - kShape.size() - 1;
+  const size_t digits = text.size() - kShape.size();
   if (digits != 0) {
     constexpr int64_t kUnits[] = {0,     0,   100'000, 10'000,
                                   1'000, 100, 10,      1};  // indexed by the length of the fraction, including the point
     if (at[kShape.size()] != '.' || digits < 2 || digits > 7) return std::nullopt;
-    for (size_t i = kShape.size() + 1; i + 1 < text.size(); ++i) {
+    for (size_t i = kShape.size() + 1; i < text.size(); ++i) {
       const unsigned digit = static_cast<unsigned char>(at[i]) - unsigned{'0'};
       if (digit > 9) return std::nullopt;
       fraction = fraction * 10 + digit;
@@ -331,7 +335,24 @@ std::optional<TimestampUs> parse_timestamptz(std::string_view text) {
   if (const auto usual = parse_common_iso(text)) return usual;
   const auto moment = parse_moment(text);
   if (!moment || moment->days < kDaysMin || moment->days > kDaysMax) return std::nullopt;
-  return moment->days * kDayUs + moment->time_us - moment->offset_us;
+  return moment->days * kDayUs + moment->time_us - moment->offset_us.value_or(0);
+}
+
+std::optional<WrittenTime> parse_written_time(std::string_view text, bool has_zone_names) {
+  if (const auto usual = parse_common_iso(text))
+    return WrittenTime{.local = *usual, .offset_us = text.ends_with('Z') ? std::optional<int64_t>(0) : std::nullopt};
+  std::optional<Moment> moment = parse_moment(text);
+  std::optional<TimeZone> zone;
+  if (!moment && has_zone_names) {
+    text = trim(text);
+    const size_t space = text.rfind(' ');
+    if (space == std::string_view::npos || !TimeScanner(text.substr(space)).is_at_letter()) return std::nullopt;
+    moment = parse_moment(text.substr(0, space));
+    if (moment && !moment->offset_us) zone = TimeZone::find(text.substr(space + 1));
+    if (!zone) return std::nullopt;
+  }
+  if (!moment || moment->days < kDaysMin || moment->days > kDaysMax) return std::nullopt;
+  return WrittenTime{.local = moment->days * kDayUs + moment->time_us, .offset_us = moment->offset_us, .zone = std::move(zone)};
 }
 
 }  // namespace weir::columnar

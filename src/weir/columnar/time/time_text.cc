@@ -7,6 +7,8 @@
 #include <fmt/core.h>
 
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/session_zone.h"
+#include "weir/columnar/time/zoned_text.h"
 
 namespace weir::columnar {
 
@@ -52,8 +54,24 @@ std::string date_text(int32_t days) {
 }
 
 std::string timestamp_text(int64_t microseconds) { return moment_text(microseconds, ' ', ""); }
-std::string timestamptz_text(TimestampUs microseconds) { return moment_text(microseconds, ' ', "+00"); }
+std::string timestamptz_text(TimestampUs microseconds) {
+  const int64_t local = session_zone().to_local(microseconds);
+  return moment_text(local, ' ', local == microseconds ? "+00" : offset_text(local - microseconds));
+}
 std::string iso_text(TimestampUs microseconds) { return moment_text(microseconds, 'T', "Z"); }
+
+std::string iso_text(TimestampUs moment, const TimeZone& zone) {
+  const int64_t local = zone.to_local(moment);
+  return moment_text(local, 'T', offset_text(local - moment, true));
+}
+
+std::string offset_text(int64_t east_us, bool has_minutes) {
+  const int64_t seconds = std::abs(east_us / kSecondUs);
+  std::string text = fmt::format("{}{:02}", east_us < 0 ? '-' : '+', seconds / 3600);
+  if (has_minutes || seconds % 3600 != 0) text += fmt::format(":{:02}", seconds / 60 % 60);
+  if (seconds % 60 != 0) text += fmt::format(":{:02}", seconds % 60);
+  return text;
+}
 
 std::string interval_text(const Interval& interval) {
   std::string text;

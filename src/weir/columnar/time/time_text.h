@@ -23,7 +23,7 @@ std::optional<Interval> parse_interval(std::string_view text);
 
 std::string date_text(int32_t days);
 std::string timestamp_text(int64_t microseconds);
-std::string timestamptz_text(TimestampUs microseconds);  // in UTC: "2026-03-29 01:30:00+00"
+std::string timestamptz_text(TimestampUs microseconds);  // in the session zone: "2026-03-29 01:30:00+00"
 std::string iso_text(TimestampUs microseconds);          // "2026-03-29T01:30:00Z"
 std::string interval_text(const Interval& interval);
 

@@ -16,6 +16,7 @@
 
 #include "weir/base/text.h"
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/zoned_text.h"
 
 namespace weir::columnar {
 
@@ -106,15 +107,6 @@ std::optional<int32_t> parse_posix_offset(std::string_view name) {
   return std::nullopt;
 }
 
-// "02", "05:30" or "00:53:28".
-std::string offset_magnitude_text(int32_t seconds) {
-  seconds = std::abs(seconds);
-  std::string text = fmt::format("{:02}", seconds / 3600);
-  if (seconds % 3600 != 0) text += fmt::format(":{:02}", seconds / 60 % 60);
-  if (seconds % 60 != 0) text += fmt::format(":{:02}", seconds % 60);
-  return text;
-}
-
 ZoneInstant instant_of(TimestampUs moment) { return ZoneInstant(cctz::seconds(detail::floor_divide(moment, kSecondUs))); }
 
 }  // namespace
@@ -160,8 +152,7 @@ std::optional<TimeZone> TimeZone::find_setting(std::string_view name) {
 TimeZone TimeZone::fixed(int32_t east_seconds) {
   TimeZone zone;
   zone.offset_us_ = east_seconds * kSecondUs;
-  const std::string magnitude = offset_magnitude_text(east_seconds);
-  zone.name_ = east_seconds >= 0 ? fmt::format("<+{0}>-{0}", magnitude) : fmt::format("<-{0}>+{0}", magnitude);
+  zone.name_ = fmt::format("<{}>{}", offset_text(zone.offset_us_), east_seconds == 0 ? "-00" : offset_text(-zone.offset_us_));
   return zone;
 }
 

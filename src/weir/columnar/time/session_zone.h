@@ -1,0 +1,61 @@
+// The session's time zone, in which a timestamptz is read from text, printed, and divided into days.
+//
+// The SQL front end opens a scope while it binds a statement. A call captures the context of that scope and opens it again
+// around its kernel, so it gives the same result on any thread and as part of any other statement. Outside all scopes the zone
+// is UTC.
+//
+// Owner: the scopes are thread-local. A scope must be a local variable that is not alive while its function suspends.
+#pragma once
+
+#include <string>
+
+#include "weir/columnar/time/time_zone.h"
+
+namespace weir::columnar {
+
+struct ZoneContext {
+  TimeZone zone;
+  // False for plans of earlier planner versions, in which a row with a zone name fails, and must fail again to be retracted.
+  bool has_zone_names = true;
+};
+
+class TimeZoneScope {
+ public:
+  // `context` must outlive the scope.
+  explicit TimeZoneScope(const ZoneContext& context);
+  TimeZoneScope(const TimeZoneScope&) = delete;
+  TimeZoneScope& operator=(const TimeZoneScope&) = delete;
+  ~TimeZoneScope();
+
+  // The context of the innermost scope.
+  static const ZoneContext& current();
+  // Records in the innermost scope that something was bound whose result would differ in another zone.
+  static void record_use();
+  bool was_used() const { return was_used_; }
+
+ private:
+  const ZoneContext& context_;
+  TimeZoneScope* outer_;
+  bool was_used_ = false;
+};
+
+inline const TimeZone& session_zone() { return TimeZoneScope::current().zone; }
+
+// The context of the scope in which an expression was created.
+class CapturedZone {
+ public:
+  // `is_used`: whether the expression's result depends on the zone.
+  explicit CapturedZone(bool is_used) : context_(TimeZoneScope::current()), is_used_(is_used) {
+    if (is_used) TimeZoneScope::record_use();
+  }
+
+  const ZoneContext& context() const { return context_; }
+  // Adds the zone to the text of the expression, unless it is UTC or irrelevant.
+  std::string annotated(std::string text) const;
+
+ private:
+  ZoneContext context_;
+  bool is_used_;
+};
+
+}  // namespace weir::columnar
