@@ -7,6 +7,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/source/source_columns.h"
+#include "weir/streams/source/source_fields.h"
 
 namespace weir::engine {
 namespace {
@@ -60,7 +61,20 @@ std::string source_options_text(const streams::SourceDefinition& source) {
                                  source.time_column ? field_text(source.schema->fields[*source.time_column]) : "_timestamp",
                                  source.is_plain ? " as text" : "");
   for (const size_t column : source.key) text += " key " + field_text(source.schema->fields[column]);
+  if (source.range.starts_at_log_end) text += " start latest";
+  if (source.range.since_ms) text += fmt::format(" start {}", *source.range.since_ms);
   return text;
+}
+
+// How the nested and computed columns among `columns` and the event time get their values, with the types of what they read.
+std::string derived_columns_text(const streams::SourceDefinition& source, std::vector<size_t> columns) {
+  if (source.time_column) columns.push_back(*source.time_column);
+  columns = streams::with_dependencies(source, std::move(columns));
+  const std::string text = streams::fields_text(source, columns);
+  if (text.empty()) return text;
+  std::set<std::string> types;
+  for (const size_t column : columns) types.insert(field_text(source.schema->fields[column]));
+  return fmt::format("{}\nfrom {}", text, fmt::join(types, " "));
 }
 
 // Everything that determines a dataflow's rows, except its sources.
@@ -90,8 +104,10 @@ const streams::PlanPtr& DataflowDefinition::plan() const {
 
 std::string state_signature(const DataflowDefinition& dataflow) {
   std::string text = dataflow_text(dataflow) + "\n" + streams::state_text_of(*dataflow.plan());
-  for (const streams::SourceDefinition& source : dataflow.sources)
+  for (const streams::SourceDefinition& source : dataflow.sources) {
     text += source_options_text(source) + schema_text(*source.schema);
+    if (source.fields != nullptr) text += derived_columns_text(source, streams::columns_read(*dataflow.plan(), source.name));
+  }
   return text;
 }
 
@@ -99,9 +115,9 @@ std::string result_signature(const DataflowDefinition& dataflow) {
   std::string text = dataflow_text(dataflow);
   for (const streams::SourceDefinition& source : dataflow.sources) {
     std::set<std::string> read;
-    for (const size_t column : streams::columns_read(*dataflow.plan(), source.name))
-      read.insert(field_text(source.schema->fields[column]));
-    text += fmt::format("{} reads {}", source_options_text(source), fmt::join(read, " "));
+    const std::vector<size_t> columns = streams::columns_read(*dataflow.plan(), source.name);
+    for (const size_t column : columns) read.insert(field_text(source.schema->fields[column]));
+    text += fmt::format("{} reads {}", source_options_text(source), fmt::join(read, " ")) + derived_columns_text(source, columns);
   }
   return text;
 }
@@ -157,7 +173,7 @@ DataflowDefinition Definitions::for_job(std::string_view name, const std::option
   for (const std::string& source : leaves_of(*made.plan(), PlanNode::Kind::kSource)) made.sources.push_back(sources_.at(source));
   for (const std::string& followed : leaves_of(*made.plan(), PlanNode::Kind::kView)) {
     const auto& view = std::get<streams::ViewDefinition>(dataflows_.at(followed).definition);
-    made.views.push_back({view.name, view.plan->schema, view.key});
+    made.views.push_back(streams::layout_of(view));
   }
   return made;
 }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/clock_functions.h"
 #include "weir/sql/parser/nearest.h"
 
 namespace weir::sql {
@@ -45,16 +46,6 @@ constexpr std::string_view kSetReturningFunctions[] = {
     "json_each_text",
     "_pg_expandarray",
 };
-
-// The result type of a current date/time function. The parser accepts these only outside stored queries.
-std::optional<TypeKind> type_of_clock(std::string_view name) {
-  if (name == "current_date") return TypeKind::kDate;
-  if (name == "localtimestamp") return TypeKind::kTimestamp;
-  constexpr std::string_view kTimestampFunctions[] = {"now", "current_timestamp", "transaction_timestamp", "statement_timestamp",
-                                                      "clock_timestamp"};
-  if (std::ranges::find(kTimestampFunctions, name) == std::end(kTimestampFunctions)) return std::nullopt;
-  return TypeKind::kTimestamptz;
-}
 
 // Type names of other systems, with the Weir type to suggest instead.
 constexpr std::pair<std::string_view, std::string_view> kForeignTypeNames[] = {

@@ -7,6 +7,7 @@
 
 #include "weir/columnar/functions/function.h"
 #include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/row_fields.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
 
@@ -121,6 +122,8 @@ Result<ExpressionPtr> Binder::bind_node(const Expr& expr) {
     case Kind::kRow:
       return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "row values are not supported",
                             "list the columns individually");
+    case Kind::kGroupingSets:
+      return text_.error_at(expr.at, SqlState::kSyntaxError, "grouping sets are only allowed as items of GROUP BY");
     case Kind::kQuery:
     case Kind::kExists:
     case Kind::kInQuery:
@@ -146,6 +149,12 @@ Result<ExpressionPtr> Binder::bind_node(const Expr& expr) {
     const std::string& sign = expr.words[0].text;
     return call(expr, expr.words[0].at, sign == "@" ? "abs" : sign, std::move(operands));
   }
+  // Testing a ROW for NULL does not need its value, which is costly to decode.
+  if (expr.kind == Kind::kIs && expr.words[0].text == "null" && (grouping_ == nullptr || in_aggregate_)) {
+    const std::optional<size_t> column = as_column(*operands[0]);
+    const std::optional<size_t> presence = column ? presence_column(scope_, *column) : std::nullopt;
+    if (presence) operands[0] = column_of(*scope_.schema, *presence);
+  }
   const std::string_view negation = expr.is_negated ? "not " : "";
   const std::string name = expr.kind == Kind::kAnd   ? "and"
                            : expr.kind == Kind::kOr  ? "or"
@@ -162,6 +171,11 @@ Result<ExpressionPtr> Binder::name(const Expr& expr) {
     return column_of(*scope_.schema, *found);
   }
   if (context_ != nullptr) {
+    // An outer column is identified by two words, so a longer path is passed in that form.
+    for (const Expr& field : expr.words.size() > 2 ? field_references(expr) : std::vector<Expr>()) {
+      WEIR_TRY(ExpressionPtr outer, context_->outer_column(field));
+      if (outer != nullptr) return outer;
+    }
     WEIR_TRY(ExpressionPtr outer, context_->outer_column(expr));
     if (outer != nullptr) return outer;
   }
@@ -182,11 +196,19 @@ Result<ExpressionPtr> Binder::subquery(const Expr& expr) {
   return context_->bind_subquery(expr, *this, &expr == condition_ && !expr.is_negated);
 }
 
-// (information_schema._pg_expandarray(column)).n: the function returns pairs of an element and its index, represented as jsonb.
+// (row).field, or (information_schema._pg_expandarray(column)).n: that function returns pairs of an element and its index,
+// represented as jsonb.
 Result<ExpressionPtr> Binder::field(const Expr& expr) {
+  for (const Expr& reference : field_references(expr)) {
+    Result<ExpressionPtr> found = this->name(reference);
+    if (found || found.error().sql_state() == SqlState::kAmbiguousColumn) return found;
+  }
   WEIR_TRY(ExpressionPtr value, bind(*expr.operands[0]));
   const std::string& name = expr.words[0].text;
-  if (value->type().kind != TypeKind::kJsonb || (name != "x" && name != "n")) {
+  const std::optional<size_t> column = as_column(*value);
+  const bool is_row = column && presence_column(scope_, *column);
+  if (is_row || value->type().kind != TypeKind::kJsonb || (name != "x" && name != "n")) {
+    if (std::optional<Error> error = missing_field(text_, scope_, expr)) return fail(std::move(*error));
     return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "row values are not supported",
                           "list the columns individually");
   }

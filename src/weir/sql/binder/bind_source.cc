@@ -3,7 +3,10 @@
 
 #include <fmt/format.h>
 
-#include "weir/columnar/time/time_text.h"
+#include "weir/columnar/time/session_zone.h"
+#include "weir/columnar/time/zoned_text.h"
+#include "weir/sql/binder/row_fields.h"
+#include "weir/sql/binder/source_columns.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/query_planner.h"
 
@@ -15,7 +18,7 @@ using columnar::EpochUnit;
 using columnar::TypeKind;
 using streams::SourceDefinition;
 
-constexpr std::string_view kOptions[] = {"topic", "format", "time_unit", "missing_topic"};
+constexpr std::string_view kOptions[] = {"topic", "format", "time_unit", "missing_topic", "start"};
 
 Result<void> set_option(const SourceText& text, const Option& option, SourceDefinition& source) {
   const std::string& value = option.value.text;
@@ -40,6 +43,14 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
   } else if (option.name.text == "missing_topic") {
     if (value != "wait" && value != "fail") return invalid_value("expected wait or fail");
     source.fails_on_missing_topic = value == "fail";
+  } else if (option.name.text == "start") {
+    source.range.starts_at_log_end = value == "latest";
+    if (value == "latest" || value == "earliest") return {};
+    const std::optional<columnar::WrittenTime> time = columnar::parse_written_time(value);
+    if (!time) return invalid_value("expected earliest, latest or a timestamp such as '2026-03-29 08:00:00+02'");
+    constexpr int64_t kUsPerMs = 1000;
+    if (!time->has_zone()) columnar::TimeZoneScope::record_use();
+    source.range.since_ms = (std::max<int64_t>(time->moment({}), 0) + kUsPerMs - 1) / kUsPerMs;
   } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
     return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
                          fmt::format("unrecognized parameter \"{}\"", option.name.text),
@@ -75,7 +86,7 @@ Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& 
   column.kind = Expr::Kind::kName;
   column.at = name.at;
   column.words.push_back(name);
-  const Scope scope = Scope::of("", source.schema, source.declared);
+  const Scope scope = Scope::of("", source.schema, statement.columns.size());
   WEIR_TRY(const size_t time, Binder(text, scope, "WATERMARK").column(column));
   const columnar::Type type = source.schema->fields[time].type;
   if (type.kind != TypeKind::kTimestamptz && type.kind != TypeKind::kTimestamp) {
@@ -87,7 +98,9 @@ Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& 
   if (time < source.declared) source.time_column = time;
 
   const auto is_column = [&](const Expr& expr) {
-    return expr.kind == Expr::Kind::kName && expr.words.size() == 1 && expr.words[0].text == name.text;
+    std::string path;
+    for (const Identifier& word : path_of(expr)) path += (path.empty() ? "" : ".") + word.text;
+    return path == name.text;
   };
   const Expr& value = *statement.watermark_value;
   if (is_column(value)) return {};
@@ -146,8 +159,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSou
   if (exists) return Prepared{"CREATE SOURCE", CreateSource{context.catalog.find(statement.name.text), {}}, true};
   SourceDefinition source;
   source.name = statement.name.text;
-  source.declared = statement.columns.size();
-  WEIR_TRY(source.schema, bind_columns(text, statement.name, statement.columns));
+  WEIR_CHECK(bind_source_columns(text, statement, source));
   if (statement.watermark) WEIR_CHECK(set_watermark(text, statement, source));
   WEIR_CHECK(set_options(text, statement, source));
   auto object = std::make_shared<Object>();
@@ -155,6 +167,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSou
   object->name = source.name;
   object->text = text.at(context.at);
   object->topic = source.topic;
+  object->hidden = source.declared - statement.columns.size();
   object->is_append_only = true;
   object->plan = leaf(PlanNode::Kind::kSource, source.name, source.schema);
   object->event_times = {source.time_column.value_or(source.declared + static_cast<size_t>(streams::HiddenColumn::kTimestamp))};

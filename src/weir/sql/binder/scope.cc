@@ -4,10 +4,34 @@
 
 #include <fmt/format.h>
 
+#include "weir/sql/binder/row_fields.h"
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/parser/print.h"
 
 namespace weir::sql {
+
+namespace {
+
+// In schema.relation.column, as some clients write it, the schema is ignored.
+Result<std::optional<size_t>> find_scope_column(const Scope& scope, const SourceText& text, const Expr& name) {
+  const std::string& target = name.words.back().text;
+  const std::string* const relation = name.words.size() > 1 ? &name.words[name.words.size() - 2].text : nullptr;
+  std::optional<size_t> own;
+  std::optional<size_t> outer;
+  for (const ScopeColumn& column : scope.columns) {
+    if (column.name != target || (relation != nullptr ? column.relation != *relation : column.requires_qualifier)) continue;
+    std::optional<size_t>& found = column.is_outer ? outer : own;
+    if (found && !column.is_outer) {
+      return text.error_at(
+          name.at, SqlState::kAmbiguousColumn, fmt::format("column reference \"{}\" is ambiguous", target),
+          fmt::format("qualify it, as in {}.{}", scope.relations().empty() ? "relation" : scope.relations().front(), target));
+    }
+    if (!found) found = column.column;
+  }
+  return own ? own : outer;
+}
+
+}  // namespace
 
 std::string suggest_names(std::string_view target, std::vector<std::string_view> names) {
   constexpr size_t kShownMax = 12;
@@ -38,23 +62,17 @@ std::vector<std::string_view> Scope::relations() const {
   return names;
 }
 
-// In schema.relation.column, as some clients write it, the schema is ignored.
+// As in PostgreSQL, a.b is first a column of relation a. With more words a field comes first, since the schema is not checked.
 Result<std::optional<size_t>> Scope::find(const SourceText& text, const Expr& name) const {
-  const std::string& target = name.words.back().text;
-  const std::string* const relation = name.words.size() > 1 ? &name.words[name.words.size() - 2].text : nullptr;
-  std::optional<size_t> own;
-  std::optional<size_t> outer;
-  for (const ScopeColumn& column : columns) {
-    if (column.name != target || (relation != nullptr ? column.relation != *relation : column.requires_qualifier)) continue;
-    std::optional<size_t>& found = column.is_outer ? outer : own;
-    if (found && !column.is_outer) {
-      return text.error_at(
-          name.at, SqlState::kAmbiguousColumn, fmt::format("column reference \"{}\" is ambiguous", target),
-          fmt::format("qualify it, as in {}.{}", relations().empty() ? "relation" : relations().front(), target));
-    }
-    if (!found) found = column.column;
+  if (name.words.size() <= 2) {
+    WEIR_TRY(const std::optional<size_t> column, find_scope_column(*this, text, name));
+    if (column || name.words.size() == 1) return column;
   }
-  return own ? own : outer;
+  for (const Expr& field : field_references(name)) {
+    WEIR_TRY(const std::optional<size_t> column, find_scope_column(*this, text, field));
+    if (column) return column;
+  }
+  return find_scope_column(*this, text, name);
 }
 
 std::unexpected<Error> Scope::missing_column(const SourceText& text, const Expr& name) const {
@@ -63,6 +81,7 @@ std::unexpected<Error> Scope::missing_column(const SourceText& text, const Expr&
   if (name.words.size() > 1) {
     const Identifier& relation = name.words[name.words.size() - 2];
     if (std::ranges::find(known, relation.text) == known.end()) {
+      if (std::optional<Error> error = missing_field(text, *this, name)) return fail(std::move(*error));
       const std::string hint = known.empty()       ? "use the column name alone"
                                : known.size() == 1 ? fmt::format("the FROM clause contains {}", known[0])
                                                    : suggest_names(relation.text, known);

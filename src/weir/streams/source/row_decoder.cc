@@ -8,6 +8,7 @@
 #include "weir/base/utf8.h"
 #include "weir/columnar/json/json_reader.h"
 #include "weir/streams/row_record.h"
+#include "weir/streams/source/source_fields.h"
 
 namespace weir::streams {
 
@@ -19,7 +20,10 @@ using FieldErrors = std::vector<columnar::FieldError>;
 class JsonRowDecoder final : public RowDecoder {
  public:
   JsonRowDecoder(const SourceDefinition& source, std::vector<size_t> columns)
-      : schema_(source.schema), key_(source.key), reader_(source.schema, source.declared, source.time_unit, std::move(columns)) {}
+      : schema_(source.schema),
+        key_(source.key),
+        reader_(source.schema, source.declared, source.time_unit, std::move(columns),
+                source.fields != nullptr ? std::span(source.fields->layout) : std::span<const columnar::JsonColumn>()) {}
 
   size_t decode(std::span<const record::Record> records, SourceBatchBuilder& into) override {
     return into.add_each(records, [this](const record::Record& record, columnar::BatchBuilder& rows, FieldErrors& errors) {

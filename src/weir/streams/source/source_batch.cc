@@ -36,6 +36,11 @@ std::string headers_json(const record::Headers& headers) {
   return json.end_object().take();
 }
 
+// False for an omitted column.
+bool has_values(const columnar::Column& column) {
+  return column.valid.empty() || std::ranges::any_of(column.valid, [](uint64_t word) { return word != 0; });
+}
+
 }  // namespace
 
 SourceBatchBuilder::SourceBatchBuilder(const SourceDefinition& source, std::span<const size_t> used_columns)
@@ -45,6 +50,10 @@ SourceBatchBuilder::SourceBatchBuilder(const SourceDefinition& source, std::span
       reads_headers_(std::ranges::binary_search(used_columns, hidden(HiddenColumn::kHeaders))),
       rows_(source.schema) {
   WEIR_ASSERT(source.schema->fields.size() == declared_ + kHiddenColumns, declared_);
+  std::vector<size_t> unread;
+  if (!reads_key_) unread.push_back(hidden(HiddenColumn::kKey));
+  if (!reads_headers_) unread.push_back(hidden(HiddenColumn::kHeaders));
+  rows_.omit(unread);
 }
 
 void SourceBatchBuilder::skip(const record::Record& record, const Error& error) {
@@ -55,11 +64,10 @@ void SourceBatchBuilder::skip(const record::Record& record, const Error& error) 
 void SourceBatchBuilder::end_row(const record::Record& record) {
   for (columnar::FieldError& error : field_errors_)
     next_.bad_fields.push_back({rows_.rows(), error.column, std::move(error.reason)});
-  columnar::ColumnBuilder& key = rows_.column(hidden(HiddenColumn::kKey));
-  if (reads_key_ && record.key)
-    key.add_text(as_text(*record.key));
-  else
-    key.add_null();
+  if (reads_key_) {
+    columnar::ColumnBuilder& key = rows_.column(hidden(HiddenColumn::kKey));
+    record.key ? key.add_text(as_text(*record.key)) : key.add_null();
+  }
   rows_.column(hidden(HiddenColumn::kPartition)).add(partition_.value());
   rows_.column(hidden(HiddenColumn::kOffset)).add(record.offset.value());
   constexpr TimestampMs kMsMax = (std::numeric_limits<int64_t>::max() - kEventTimeAheadMaxUs) / 1000;
@@ -68,15 +76,24 @@ void SourceBatchBuilder::end_row(const record::Record& record) {
     stamp.add(record.timestamp * 1000);
   else
     stamp.add_null();
-  columnar::ColumnBuilder& headers = rows_.column(hidden(HiddenColumn::kHeaders));
-  const std::optional<std::string> json = reads_headers_ ? columnar::jsonb_text(headers_json(record.headers)) : std::nullopt;
-  json ? headers.add_text(*json) : headers.add_null();
+  if (reads_headers_) {
+    columnar::ColumnBuilder& headers = rows_.column(hidden(HiddenColumn::kHeaders));
+    const std::optional<std::string> json = columnar::jsonb_text(headers_json(record.headers));
+    json ? headers.add_text(*json) : headers.add_null();
+  }
   rows_.end_row(record.value ? 1 : -1);
 }
 
 SourceBatch SourceBatchBuilder::finish() {
   SourceBatch batch = std::exchange(next_, {});
   batch.rows = rows_.finish();
+  // After a full batch the next one is likely to be as large, so its columns need not grow step by step.
+  for (size_t i = 0; batch.rows.rows == columnar::kBatchRowsMax && i < batch.rows.columns.size(); ++i) {
+    constexpr size_t kReservedBytesMax = size_t{1} << 20;
+    const size_t bytes = batch.rows.columns[i]->heap.size();
+    if (!has_values(*batch.rows.columns[i])) continue;
+    rows_.column(i).reserve(batch.rows.rows, std::min(bytes + bytes / 8, kReservedBytesMax));
+  }
   return batch;
 }
 

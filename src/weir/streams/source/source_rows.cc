@@ -7,6 +7,8 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/time/time_text.h"
+#include "weir/streams/source/computed_columns.h"
+#include "weir/streams/source/source_fields.h"
 
 namespace weir::streams {
 
@@ -14,14 +16,14 @@ namespace {
 
 constexpr size_t kReasonBytesMax = 300;
 
-// The declared columns that must be decoded. The event time is always among them, because the watermark needs it.
-std::vector<size_t> value_columns(const SourceDefinition& definition, std::vector<size_t> used_columns) {
+// The columns that must be decoded or computed. The event time is always among them, because the watermark needs it.
+std::vector<size_t> filled_columns_of(const SourceDefinition& definition, std::vector<size_t> used_columns) {
   if (definition.time_column) used_columns.push_back(*definition.time_column);
-  std::erase_if(used_columns, [&](size_t column) { return column >= definition.declared; });
-  std::ranges::sort(used_columns);
-  const auto twice = std::ranges::unique(used_columns);
-  used_columns.erase(twice.begin(), twice.end());
-  return used_columns;
+  return with_dependencies(definition, std::move(used_columns));
+}
+
+std::vector<size_t> declared_among(const SourceDefinition& definition, const std::vector<size_t>& columns) {
+  return {columns.begin(), std::ranges::lower_bound(columns, definition.declared)};
 }
 
 }  // namespace
@@ -29,8 +31,9 @@ std::vector<size_t> value_columns(const SourceDefinition& definition, std::vecto
 SourceRows::SourceRows(SourceDefinition definition, std::vector<size_t> used_columns)
     : definition_(std::move(definition)),
       used_columns_(std::move(used_columns)),
-      decoder_(make_row_decoder(definition_, value_columns(definition_, used_columns_))),
-      builder_(definition_, used_columns_),
+      filled_columns_(filled_columns_of(definition_, used_columns_)),
+      decoder_(make_row_decoder(definition_, declared_among(definition_, filled_columns_))),
+      builder_(definition_, filled_columns_),
       nulls_(definition_.schema->fields.size()) {}
 
 void SourceRows::begin(PartitionIndex partition, size_t watermark_index) {
@@ -49,6 +52,7 @@ size_t SourceRows::add(std::span<const record::Record> records) {
 
 SourceBatch SourceRows::take(SourceWatermark& watermarks) {
   SourceBatch batch = builder_.finish();
+  compute_columns(definition_, filled_columns_, batch);
   for (size_t i = 0; i < runs_.size(); ++i) {
     const uint32_t end = i + 1 < runs_.size() ? runs_[i + 1].first_row : batch.rows.rows;
     advance_watermark(batch, runs_[i].first_row, end, watermarks[runs_[i].watermark_index]);
@@ -108,19 +112,15 @@ DroppedRows SourceRows::skipped_for(const SourceBatch& batch, std::span<const si
 }
 
 columnar::ColumnPtr SourceRows::nulls(size_t column, uint32_t rows) {
-  if (nulls_[column] == nullptr || nulls_[column]->rows != rows) {
-    columnar::ColumnBuilder builder(definition_.schema->fields[column].type);
-    builder.reserve(rows);
-    for (uint32_t row = 0; row < rows; ++row) builder.add_null();
-    nulls_[column] = builder.finish();
-  }
+  if (nulls_[column] == nullptr || nulls_[column]->rows != rows)
+    nulls_[column] = columnar::null_column(definition_.schema->fields[column].type, rows);
   return nulls_[column];
 }
 
 Batch SourceRows::rows_for(const SourceBatch& batch, std::span<const size_t> columns, RowIssue& skipped) {
   Batch rows = batch.rows;
   // Operators store whole rows and break ties by them, so the columns of other dataflows must not be visible.
-  for (const size_t column : used_columns_) {
+  for (const size_t column : filled_columns_) {
     const bool is_always_read =
         column == definition_.time_column || (column > hidden(HiddenColumn::kKey) && column < hidden(HiddenColumn::kHeaders));
     if (!is_always_read && !std::ranges::binary_search(columns, column)) rows.columns[column] = nulls(column, rows.rows);

@@ -71,6 +71,7 @@ class SourceRows {
 
   SourceDefinition definition_;
   std::vector<size_t> used_columns_;
+  std::vector<size_t> filled_columns_;  // those, the event time, and the columns from which they are computed
   std::unique_ptr<RowDecoder> decoder_;
   SourceBatchBuilder builder_;
   std::vector<Run> runs_;

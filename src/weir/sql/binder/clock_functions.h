@@ -1,0 +1,22 @@
+// The functions that return the current date or time.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "weir/base/is_among.h"
+#include "weir/columnar/type.h"
+
+namespace weir::sql {
+
+// The result type of such a function; nullopt for any other name.
+inline std::optional<columnar::TypeKind> type_of_clock(std::string_view name) {
+  if (name == "current_date") return columnar::TypeKind::kDate;
+  if (name == "localtimestamp") return columnar::TypeKind::kTimestamp;
+  constexpr std::string_view kTimestampFunctions[] = {"now", "current_timestamp", "transaction_timestamp", "statement_timestamp",
+                                                      "clock_timestamp"};
+  if (!is_among(kTimestampFunctions, name)) return std::nullopt;
+  return columnar::TypeKind::kTimestamptz;
+}
+
+}  // namespace weir::sql
