@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "weir/pgwire/session.h"
+#include "weir/sql/session_time_zone.h"
 
 namespace weir::pgwire {
 
@@ -11,6 +12,7 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
   if (outcome->copy) co_return co_await copy(outcome);
   if (rows != nullptr) {
     WEIR_CO_CHECK(co_await rows->resume());
+    const columnar::ZoneContext zone = sql::zone_of_setting(settings().find("timezone"));
     if (with_columns) out_.row_description(rows->columns(), *formats);
     for (; !outcome->remaining_rows || *outcome->remaining_rows > 0; ++sent) {
       if (sent == limit) {
@@ -19,7 +21,10 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
       }
       WEIR_CO_TRY(const bool has_row, co_await rows->has_next());
       if (!has_row) break;
-      out_.data_row(rows->batch(), rows->row(), *formats);
+      {
+        const columnar::TimeZoneScope scope(zone);
+        out_.data_row(rows->batch(), rows->row(), *formats);
+      }
       rows->advance();
       if (outcome->remaining_rows) --*outcome->remaining_rows;
       WEIR_CO_CHECK(co_await connection_.send(false));
@@ -35,6 +40,7 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
 Task<Result<void>> Session::copy(Outcome* outcome) {
   RowReader& rows = *outcome->rows;
   CopyLine line(*outcome->copy);
+  const columnar::ZoneContext zone = sql::zone_of_setting(settings().find("timezone"));
   out_.begin_copy(rows.columns().fields.size());
   if (outcome->copy->has_header) {
     for (const columnar::Field& field : rows.columns().fields) line.add(field.name);
@@ -44,6 +50,7 @@ Task<Result<void>> Session::copy(Outcome* outcome) {
     WEIR_CO_TRY(const bool has_row, co_await rows.has_next());
     if (!has_row) break;
     for (const columnar::ColumnPtr& column : rows.batch().columns) {
+      const columnar::TimeZoneScope scope(zone);
       const columnar::Value value = column->value(rows.row());
       const std::string text = value.is_null() ? "" : text_of(value);
       line.add(value.is_null() ? std::nullopt : std::optional<std::string_view>(text));

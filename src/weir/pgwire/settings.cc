@@ -100,7 +100,9 @@ Result<std::vector<std::string>> Settings::start(const SessionStart& start) {
   for (const auto& [name, value] : settings) {
     Result<std::string> warning = set(name, value);
     // Clients derive these from their locale, and adopt the value that the server reports back.
-    if (!warning && warning.error().sql_state() == SqlState::kFeatureNotSupported && is_among(kReported, display_name(name)))
+    const bool is_unsupported =
+        !warning && (warning.error().sql_state() == SqlState::kFeatureNotSupported || display_name(name) == "TimeZone");
+    if (is_unsupported && is_among(kReported, display_name(name)))
       warning = fmt::format("{} \"{}\" is not supported: the session uses {}", name, value, find(name).value_or(""));
     if (!warning) return fail(warning.error());
     if (!warning->empty()) warnings.push_back(std::move(*warning));

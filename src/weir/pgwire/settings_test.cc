@@ -45,7 +45,8 @@ TEST(PgSettings, startup_parameters) {
                                                        {"client_encoding", "LATIN1"},
                                                        {"TimeZone", "Europe/Berlin"}}});
   ASSERT_TRUE(warnings);
-  EXPECT_EQ(warnings->size(), 2u);
+  EXPECT_EQ(warnings->size(), 1u);
+  EXPECT_EQ(settings.find("timezone"), "Europe/Berlin");
   EXPECT_EQ(settings.timeout("statement_timeout"), 2s);
   EXPECT_EQ(settings.timeout("lock_timeout"), 7ms);
   EXPECT_EQ(settings.find("my.own"), "a b");
@@ -60,7 +61,12 @@ TEST(PgSettings, startup_parameters) {
 TEST(PgSettings, values_are_honored_or_rejected) {
   EXPECT_EQ(outcome_of("timezone", "Etc/UTC"), "UTC");
   EXPECT_EQ(outcome_of("timezone", "+00:00"), "UTC");
-  EXPECT_EQ(outcome_of("timezone", "GMT+10"), "UTC, with a warning");
+  EXPECT_EQ(outcome_of("timezone", "GMT+10"), "GMT+10");
+  EXPECT_EQ(outcome_of("timezone", "europe/berlin"), "Europe/Berlin");
+  EXPECT_EQ(outcome_of("timezone", "-7"), "<-07>+07");
+  EXPECT_EQ(outcome_of("timezone", "INTERVAL '+05:30'"), "<+05:30>-05:30");
+  EXPECT_EQ(outcome_of("timezone", "Europe/Atlantis"), "22023");
+  EXPECT_EQ(outcome_of("timezone", "nan"), "22023");
   EXPECT_EQ(outcome_of("datestyle", "iso"), "ISO, MDY");
   EXPECT_EQ(outcome_of("datestyle", "German"), "0A000");
   EXPECT_EQ(outcome_of("datestyle", "ISO, DMY"), "0A000");

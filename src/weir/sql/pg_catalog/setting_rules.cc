@@ -10,6 +10,9 @@
 #include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
+#include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/time_text.h"
+#include "weir/columnar/time/time_zone.h"
 #include "weir/sql/pg_catalog/system_settings.h"
 
 namespace weir::sql {
@@ -85,13 +88,32 @@ Result<CheckedSetting> check_disabled_timeout(const Assignment& set) {
   return set.unsupported("Use statement_timeout or idle_in_transaction_session_timeout.");
 }
 
+// A number of hours or INTERVAL '...', both east of Greenwich, in seconds. Nullopt for any other value.
+std::optional<double> zone_offset_seconds(std::string_view value) {
+  constexpr std::string_view kKeyword = "interval";
+  if (value.starts_with(kKeyword)) {
+    const auto interval = columnar::parse_interval(trim(value.substr(kKeyword.size()), " '"));
+    if (!interval || interval->months != 0 || interval->days != 0) return std::nullopt;
+    return static_cast<double>(interval->microseconds) / columnar::detail::kSecondUs;
+  }
+  if (value.starts_with('+')) value.remove_prefix(1);
+  double hours = 0;
+  const auto read = std::from_chars(value.data(), value.data() + value.size(), hours);
+  return read.ec == std::errc() && read.ptr == value.data() + value.size() ? std::optional(hours * 3600) : std::nullopt;
+}
+
 Result<CheckedSetting> check_time_zone(const Assignment& set) {
-  std::string_view zone = set.lowercase;
-  if (zone.starts_with("etc/")) zone.remove_prefix(4);
-  if (zone.starts_with("utc") || zone.starts_with("gmt") || zone.starts_with("uct")) zone.remove_prefix(3);
-  const bool is_zero_offset = !set.value.empty() && zone.find_first_not_of("+-0:.<>") == std::string_view::npos;
-  if (is_zero_offset || zone == "z" || zone == "zulu" || zone == "universal" || zone == "greenwich") return CheckedSetting{"UTC"};
-  return CheckedSetting{"UTC", fmt::format("time zone \"{}\" is not supported: the session continues to use UTC", set.value)};
+  constexpr double kOffsetSecondsMax = 167 * 3600;
+  std::optional<columnar::TimeZone> zone;
+  if (const std::optional<double> seconds = zone_offset_seconds(set.lowercase)) {
+    if (std::abs(*seconds) <= kOffsetSecondsMax) zone = columnar::TimeZone::fixed(static_cast<int32_t>(*seconds));
+  } else {
+    zone = set.lowercase == "z" ? columnar::TimeZone() : columnar::TimeZone::find_setting(set.value);
+  }
+  if (zone) return CheckedSetting{zone->is_utc() ? "UTC" : zone->name()};
+  return set.invalid(columnar::TimeZone::names().empty()
+                         ? "Named time zones need the package tzdata."
+                         : "Use a name such as 'Europe/Berlin', or a number of hours east of UTC.");
 }
 
 // With SQL_ASCII, PostgreSQL converts nothing either.
@@ -160,7 +182,7 @@ Result<CheckedSetting> check_locale(const Assignment& set) {
 
 Result<CheckedSetting> check_abbreviations(const Assignment& set) {
   if (set.lowercase == "default") return CheckedSetting{"Default"};
-  return set.unsupported("Write time zones as offsets from UTC.");
+  return set.unsupported("Only the default abbreviations are available.");
 }
 
 struct SettingRule {

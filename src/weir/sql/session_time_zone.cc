@@ -1,0 +1,46 @@
+#include "weir/sql/session_time_zone.h"
+
+#include <variant>
+
+#include <fmt/core.h>
+
+#include "weir/sql/catalog.h"
+#include "weir/sql/parser/syntax.h"
+#include "weir/sql/pg_catalog/session_context.h"
+
+namespace weir::sql {
+
+namespace {
+
+columnar::ZoneContext zone_of_session(const SessionContext& session) {
+  const auto found = session.settings.find("timezone");
+  return found == session.settings.end() ? columnar::ZoneContext() : zone_of_setting(found->second);
+}
+
+}  // namespace
+
+columnar::ZoneContext zone_of_setting(const std::optional<std::string>& value) {
+  if (!value) return {};
+  return {.zone = columnar::TimeZone::find_setting(*value).value_or(columnar::TimeZone())};
+}
+
+columnar::ZoneContext zone_of_statement(const Statement& statement, const Catalog& catalog) {
+  constexpr int kZoneNamesVersion = 5;
+  const auto is_create = [](const auto& what) {
+    if constexpr (requires { what.creation; }) return !what.name.text.empty();  // EXPLAIN SELECT has no name
+    return false;
+  };
+  if (catalog.session() != nullptr && !std::visit(is_create, statement.what)) return zone_of_session(*catalog.session());
+  return {.zone = {}, .has_zone_names = catalog.planner_version() >= kZoneNamesVersion};
+}
+
+std::string time_zone_warning(std::string_view name, const SessionContext& session) {
+  const columnar::TimeZone zone = zone_of_session(session).zone;
+  if (zone.is_utc()) return {};
+  return fmt::format(
+      "\"{0}\" is computed in UTC, not in the session's time zone; to use that zone, name it in the definition, as in "
+      "AT TIME ZONE '{1}'",
+      name, zone.name());
+}
+
+}  // namespace weir::sql
