@@ -12,18 +12,33 @@ namespace {
 
 using streams::JoinKey;
 
-bool is_inner_join(const PlanNode& plan) { return plan.kind == PlanNode::Kind::kJoin && !plan.keeps_left && !plan.keeps_right; }
+// Whether `step` only filters the result of a cross join, by a condition that can be evaluated at any other point.
+bool is_movable_filter(const PlanNode& step) {
+  if (step.kind != PlanNode::Kind::kMap || step.condition == nullptr || step.condition->can_fail()) return false;
+  if (step.columns.size() != step.inputs[0]->schema->fields.size()) return false;
+  for (size_t i = 0; i < step.columns.size(); ++i) {
+    if (as_column(*step.columns[i]) != i) return false;
+  }
+  return has_cross_join(step);
+}
 
 // A flattened tree of inner joins. The keys refer to the concatenated columns of all parts.
 struct JoinGraph {
   std::vector<PlanPtr> parts;
   std::vector<size_t> part_of;  // the part of each column
   std::vector<JoinKey> keys;
-  bool has_cross_join = false;  // some join has no keys
+  std::vector<ExpressionPtr> conditions;  // of the filters between the joins
+  bool has_cross_join = false;            // some join has no keys
+  bool moves_filters = false;
 };
 
 void flatten_joins(const PlanPtr& plan, const std::vector<ExpressionPtr>& columns, size_t first, JoinGraph& into) {
-  if (!is_inner_join(*plan)) {
+  if (into.moves_filters && is_movable_filter(*plan)) {
+    flatten_joins(plan->inputs[0], columns, first, into);
+    into.conditions.push_back(plan->condition->substitute({columns.begin() + static_cast<ptrdiff_t>(first), columns.end()}));
+    return;
+  }
+  if (!is_plain_inner_join(*plan)) {
     into.part_of.insert(into.part_of.end(), plan->schema->fields.size(), into.parts.size());
     into.parts.push_back(plan);
     return;
@@ -49,6 +64,8 @@ class JoinOrder {
 
   PlanPtr run() {
     for (size_t count = 1; count < graph_.parts.size(); ++count) add(next());
+    const std::vector<ExpressionPtr> columns = columns_now();
+    for (const ExpressionPtr& condition : graph_.conditions) plan_ = filtered(plan_, {condition->substitute(columns)});
     return plan_;
   }
   ExpressionPtr column(size_t column) const { return column_of(*plan_->schema, *places_[column]); }
@@ -130,13 +147,20 @@ class JoinOrder {
 
 }  // namespace
 
-PlanPtr with_join_order(const PlanPtr& plan) {
+bool has_cross_join(const PlanNode& plan) {
+  if (plan.kind == PlanNode::Kind::kMap) return has_cross_join(*plan.inputs[0]);
+  return is_plain_inner_join(plan) &&
+         (plan.join_keys.empty() || has_cross_join(*plan.inputs[0]) || has_cross_join(*plan.inputs[1]));
+}
+
+PlanPtr with_join_order(const PlanPtr& plan, bool moves_filters) {
   if (plan->inputs.empty()) return plan;
-  if (is_inner_join(*plan)) {
+  if (is_plain_inner_join(*plan)) {
     JoinGraph parts;
+    parts.moves_filters = moves_filters;
     flatten_joins(plan, columns_of(*plan->schema), 0, parts);
     if (parts.has_cross_join && parts.parts.size() > 2) {
-      for (PlanPtr& part : parts.parts) part = with_join_order(part);
+      for (PlanPtr& part : parts.parts) part = with_join_order(part, moves_filters);
       JoinOrder order(std::move(parts));
       PlanPtr result = order.run();
       std::vector<ExpressionPtr> columns;
@@ -149,7 +173,7 @@ PlanPtr with_join_order(const PlanPtr& plan) {
     }
   }
   auto node = std::make_shared<PlanNode>(*plan);
-  for (PlanPtr& input : node->inputs) input = with_join_order(input);
+  for (PlanPtr& input : node->inputs) input = with_join_order(input, moves_filters);
   return node;
 }
 

@@ -6,7 +6,11 @@
 
 namespace weir::sql {
 
-// Returns a plan with the same rows and columns.
-PlanPtr with_join_order(const PlanPtr& plan);
+// Returns a plan with the same rows and columns. With `moves_filters`, a filter between two joins does not keep them from being
+// reordered.
+PlanPtr with_join_order(const PlanPtr& plan, bool moves_filters = false);
+
+// Whether the inner joins and maps at the top of `plan` include a join without keys.
+bool has_cross_join(const PlanNode& plan);
 
 }  // namespace weir::sql

@@ -79,7 +79,7 @@ PrunedPlan pruned_window(const PlanNode& window, const std::vector<bool>& wanted
   needed[window.time_column] = true;
   PrunedPlan input = pruned(window.inputs[0], needed);
   const size_t time = *as_column(*input.columns[window.time_column]);
-  PlanPtr node = windowed(std::move(input.plan), time, window.window_us, window.slide_us);
+  PlanPtr node = windowed_like(window, std::move(input.plan), time);
   const size_t after = node->schema->fields.size();
   input.columns.push_back(column_of(*node->schema, after - 2));
   input.columns.push_back(column_of(*node->schema, after - 1));
@@ -122,13 +122,18 @@ void keep_one_column(std::vector<bool>& needed) {
   if (!needed.empty() && std::ranges::find(needed, true) == needed.end()) needed[0] = true;
 }
 
-PrunedPlan pruned_join(const PlanNode& join, const std::vector<bool>& wanted) {
+PrunedPlan pruned_join(const PlanNode& join, std::vector<bool> wanted) {
+  mark_used(wanted, join.condition);
   const auto middle = static_cast<ptrdiff_t>(join.inputs[0]->schema->fields.size());
   std::vector<bool> left_needed(wanted.begin(), wanted.begin() + middle);
   std::vector<bool> right_needed(wanted.begin() + middle, wanted.end());
   for (const streams::JoinKey& key : join.join_keys) {
     mark_used(left_needed, key.left);
     mark_used(right_needed, key.right);
+  }
+  if (join.temporal) {
+    mark_used(left_needed, join.temporal->left_time);
+    mark_used(right_needed, join.temporal->right_time);
   }
   keep_one_column(left_needed);
   keep_one_column(right_needed);
@@ -140,14 +145,51 @@ PrunedPlan pruned_join(const PlanNode& join, const std::vector<bool>& wanted) {
     key.right = rebased(key.right, right.columns);
   }
   const size_t before = left.plan->schema->fields.size();
-  PlanPtr node = joined(left.plan, right.plan, std::move(keys), join.keeps_left, join.keeps_right);
+  auto node = std::make_shared<PlanNode>(*joined(left.plan, right.plan, std::move(keys), join.keeps_left, join.keeps_right));
   std::vector<ExpressionPtr> columns;
   for (const ExpressionPtr& column : left.columns)
     columns.push_back(column == nullptr ? nullptr : column_of(*node->schema, *as_column(*column)));
   for (const ExpressionPtr& column : right.columns) {
     columns.push_back(column == nullptr ? nullptr : column_of(*node->schema, before + *as_column(*column)));
   }
+  node->condition = rebased(join.condition, columns);
+  node->temporal = join.temporal;
+  if (node->temporal) {
+    node->temporal->left_time = rebased(node->temporal->left_time, left.columns);
+    node->temporal->right_time = rebased(node->temporal->right_time, right.columns);
+  }
   return {std::move(node), std::move(columns)};
+}
+
+// Like pruned(), but the result has no other columns than the wanted ones.
+PrunedPlan pruned_exactly(const PlanPtr& plan, const std::vector<bool>& wanted) {
+  const PrunedPlan input = pruned(plan, wanted);
+  std::vector<size_t> retained;
+  std::vector<ExpressionPtr> columns;
+  std::vector<std::string> names;
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    if (!wanted[i]) continue;
+    retained.push_back(i);
+    columns.push_back(input.columns[i]);
+    names.push_back(plan->schema->fields[i].name);
+  }
+  PlanPtr map = mapped(input.plan, std::move(columns), std::move(names));
+  std::vector<ExpressionPtr> places = columns_at(*map->schema, retained, wanted.size());
+  return {std::move(map), std::move(places)};
+}
+
+// A time filter stores whole rows.
+PrunedPlan pruned_time_filter(const PlanNode& filter, std::vector<bool> wanted) {
+  mark_used(wanted, filter.valid_from);
+  mark_used(wanted, filter.valid_until);
+  keep_one_column(wanted);
+  PrunedPlan input = pruned_exactly(filter.inputs[0], wanted);
+  auto node = std::make_shared<PlanNode>(filter);
+  node->schema = input.plan->schema;
+  node->valid_from = rebased(filter.valid_from, input.columns);
+  node->valid_until = rebased(filter.valid_until, input.columns);
+  node->inputs[0] = std::move(input.plan);
+  return {std::move(node), std::move(input.columns)};
 }
 
 // All inputs keep the same columns.
@@ -228,6 +270,7 @@ PrunedPlan pruned(const PlanPtr& plan, const std::vector<bool>& wanted) {
     case Kind::kUnion: return pruned_union(*plan, wanted);
     case Kind::kUnnest: return pruned_unnest(*plan, wanted);
     case Kind::kRank: return pruned_rank(*plan, wanted);
+    case Kind::kTimeFilter: return pruned_time_filter(*plan, wanted);
     case Kind::kSource:
     case Kind::kUpsert:
     case Kind::kView: break;
@@ -298,14 +341,18 @@ PlanPtr merged(const PlanPtr& plan) {
   return node;
 }
 
-// Whether the column is window_start or window_end. This is not known for the windows of another materialized view.
-bool is_window_edge(const PlanNode& plan, size_t column) {
+// Whether the column is window_start or window_end. This is not known for the windows of another materialized view. The bounds
+// of a session count only for the group that forms the sessions; `distance` is the number of steps from the group in question.
+bool is_window_edge(const PlanNode& plan, size_t column, size_t distance = 0) {
   if (plan.inputs.empty()) return false;
   const PlanNode& input = *plan.inputs[0];
-  if (plan.kind == Kind::kWindow) return column >= input.schema->fields.size() || is_window_edge(input, column);
+  if (plan.kind == Kind::kWindow) {
+    if (column < input.schema->fields.size()) return is_window_edge(input, column, distance + 1);
+    return plan.window_kind != PlanNode::WindowKind::kSession || distance == 1;
+  }
   if ((plan.kind != Kind::kMap && plan.kind != Kind::kGroup) || column >= plan.columns.size()) return false;
   const std::optional<size_t> below = as_column(*plan.columns[column]);
-  return below && is_window_edge(input, *below);
+  return below && is_window_edge(input, *below, distance + 1);
 }
 
 PlanPtr with_window_keys(const PlanPtr& plan) {

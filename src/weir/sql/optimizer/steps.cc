@@ -6,7 +6,9 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/sql/optimizer/join_conditions.h"
 #include "weir/sql/planner/columns.h"
+#include "weir/streams/plan_properties.h"
 
 namespace weir::sql {
 
@@ -23,15 +25,17 @@ columnar::SchemaPtr schema_of(const std::vector<ExpressionPtr>& columns, std::ve
   return std::make_shared<const Schema>(std::move(schema));
 }
 
-bool is_true(const columnar::Expression& condition) {
-  const columnar::Value* known = condition.literal();
-  return known != nullptr && !known->is_null() && std::get<bool>(known->datum);
+// Whether `key` is a bound of the sessions that `group` forms, and so depends on all rows of the session.
+bool is_session_bound(const PlanNode& group, const Expression& key) {
+  const PlanNode& input = *group.inputs[0];
+  if (input.kind != Kind::kWindow || input.window_kind != PlanNode::WindowKind::kSession) return false;
+  const std::optional<size_t> column = as_column(key);
+  return column && *column >= input.inputs[0]->schema->fields.size();
 }
 
-// Equal values of these types have one representation, so a condition on a group key holds for all rows of the group or for none.
-bool has_canonical_form(columnar::TypeKind kind) {
-  using enum columnar::TypeKind;
-  return kind != kNumeric && kind != kFloat8 && kind != kInterval && kind != kJsonb;
+// Whether the join picks one of the matching right rows, so that removing a right row could make another one match.
+bool picks_right_row(const PlanNode& join) {
+  return join.temporal && join.temporal->kind != streams::TemporalMatch::Kind::kCurrent;
 }
 
 // Each column of `node` as an expression over its input `input`, or null if a condition on it cannot be pushed below this step.
@@ -44,11 +48,12 @@ std::vector<ExpressionPtr> columns_below(const PlanNode& node, size_t input) {
   switch (node.kind) {
     case Kind::kWindow:
     case Kind::kUnnest:
+    case Kind::kTimeFilter:
     case Kind::kUnion: pass(0); break;
     case Kind::kJoin:
       // The preserved side of an outer join has NULL for the other side's columns in unmatched rows.
       if (input == 0 && !node.keeps_right) pass(0);
-      if (input == 1 && !node.keeps_left) pass(node.inputs[0]->schema->fields.size());
+      if (input == 1 && !node.keeps_left && !picks_right_row(node)) pass(node.inputs[0]->schema->fields.size());
       break;
     case Kind::kRank:  // only whole partitions may be filtered out
       for (const ExpressionPtr& by : node.columns) {
@@ -59,7 +64,9 @@ std::vector<ExpressionPtr> columns_below(const PlanNode& node, size_t input) {
     case Kind::kMap:
     case Kind::kGroup:
       for (size_t i = 0; i < node.columns.size(); ++i) {
-        const bool is_whole = node.kind == Kind::kMap || has_canonical_form(node.columns[i]->type().kind);
+        // A condition on such a key holds for all rows of a group or for none.
+        const bool is_whole = node.kind == Kind::kMap ||
+                              (has_canonical_form(node.columns[i]->type().kind) && !is_session_bound(node, *node.columns[i]));
         if (is_whole && is_simple(node.columns[i])) below[i] = node.columns[i];
       }
       break;
@@ -70,19 +77,9 @@ std::vector<ExpressionPtr> columns_below(const PlanNode& node, size_t input) {
 
 // Converts an equality between the two sides of an inner join to a join key.
 std::optional<streams::JoinKey> join_key_of(const PlanNode& join, const Expression& condition) {
-  if (join.kind != Kind::kJoin || join.keeps_left || join.keeps_right) return std::nullopt;
-  const auto sides = condition.operands();
-  if (condition.function() != "=" || sides.size() != 2) return std::nullopt;
-  const size_t before = join.inputs[0]->schema->fields.size();
-  const auto reads_side = [&](const ExpressionPtr& side, bool is_left) {
-    const std::vector<size_t> columns = columns_read(*side);
-    return !columns.empty() && std::ranges::all_of(columns, [&](size_t column) { return (column < before) == is_left; });
-  };
-  const size_t left = reads_side(sides[0], true) ? 0 : 1;
-  if (!reads_side(sides[left], true) || !reads_side(sides[1 - left], false)) return std::nullopt;
-  std::vector<ExpressionPtr> to_right(before);
-  std::ranges::move(columns_of(*join.inputs[1]->schema), std::back_inserter(to_right));
-  return streams::JoinKey{.left = sides[left], .right = sides[1 - left]->substitute(to_right)};
+  if (join.kind != Kind::kJoin || join.keeps_left || join.keeps_right || picks_right_row(join)) return std::nullopt;
+  if (condition.function() != "=") return std::nullopt;
+  return JoinSides(*join.inputs[0], *join.inputs[1]).as_key(condition);
 }
 
 // The maximum number of rows per partition whose row_number() can satisfy `condition`.
@@ -113,12 +110,34 @@ void make_unique(Schema& schema) {
   }
 }
 
+// Whether a time filter should be applied to an input of `step`, whose state is then bounded. A join on times is excluded,
+// because it can expire both of its inputs as long as they follow the watermark.
+bool takes_time_filter(const PlanNode& step) {
+  const auto is_on_time = [](const streams::JoinKey& key) {
+    return key.left->type().kind == columnar::TypeKind::kTimestamp || key.left->type().kind == columnar::TypeKind::kTimestamptz;
+  };
+  return step.kind == Kind::kJoin && !step.temporal && step.condition == nullptr &&
+         std::ranges::none_of(step.join_keys, is_on_time);
+}
+
 }  // namespace
 
-ExpressionPtr all_of(std::vector<ExpressionPtr> conditions) {
-  const auto both = columnar::make_call("and", std::move(conditions));
-  WEIR_ASSERT(both.has_value(), both.error().message());
-  return *both;
+bool is_true_literal(const Expression& condition) {
+  const columnar::Value* known = condition.literal();
+  return known != nullptr && !known->is_null() && std::get<bool>(known->datum);
+}
+
+ExpressionPtr checked_call(std::string_view function, std::vector<ExpressionPtr> arguments) {
+  Result<ExpressionPtr> call = columnar::make_call(function, std::move(arguments));
+  WEIR_ASSERT(call.has_value(), call.error().message());
+  return std::move(*call);
+}
+
+ExpressionPtr all_of(std::vector<ExpressionPtr> conditions) { return checked_call("and", std::move(conditions)); }
+
+bool has_canonical_form(columnar::TypeKind kind) {
+  using enum columnar::TypeKind;
+  return kind != kNumeric && kind != kFloat8 && kind != kInterval && kind != kJsonb;
 }
 
 size_t plan_depth(const PlanNode& plan) {
@@ -144,7 +163,7 @@ PlanPtr filtered(const PlanPtr& input, const std::vector<ExpressionPtr>& conditi
   for (size_t i = 0; i < input->inputs.size(); ++i) columns.push_back(columns_below(*input, i));
   const bool is_union = input->kind == Kind::kUnion;
   for (const ExpressionPtr& condition : conditions) {
-    if (is_true(*condition)) continue;
+    if (is_true_literal(*condition)) continue;
     const std::vector<size_t> read = columns_read(*condition);
     bool is_pushed_down = false;
     for (size_t i = 0; i < columns.size() && (!is_pushed_down || is_union); ++i) {
@@ -193,6 +212,21 @@ PlanPtr mapped(PlanPtr input, std::vector<ExpressionPtr> columns, std::vector<st
   return node;
 }
 
+PlanPtr extended(PlanPtr input, const std::vector<ExpressionPtr>& columns, const std::vector<std::string>& names) {
+  auto node = std::make_shared<PlanNode>();
+  node->kind = Kind::kMap;
+  node->columns = columns_of(*input->schema);
+  Schema schema = *input->schema;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    node->columns.push_back(columns[i]);
+    schema.fields.push_back({names[i], columns[i]->type()});
+  }
+  make_unique(schema);
+  node->schema = std::make_shared<const Schema>(std::move(schema));
+  node->inputs.push_back(std::move(input));
+  return node;
+}
+
 PlanPtr windowed(PlanPtr input, size_t time_column, int64_t window_us, int64_t slide_us) {
   auto node = std::make_shared<PlanNode>();
   node->kind = Kind::kWindow;
@@ -205,6 +239,38 @@ PlanPtr windowed(PlanPtr input, size_t time_column, int64_t window_us, int64_t s
   node->window_us = window_us;
   node->slide_us = slide_us;
   node->inputs.push_back(std::move(input));
+  return node;
+}
+
+PlanPtr windowed_like(const PlanNode& window, PlanPtr input, size_t time_column) {
+  auto node = std::make_shared<PlanNode>(*windowed(std::move(input), time_column, window.window_us, window.slide_us));
+  node->window_kind = window.window_kind;
+  node->time_zone = window.time_zone;
+  return node;
+}
+
+PlanPtr time_filtered(const PlanPtr& input, ExpressionPtr valid_from, ExpressionPtr valid_until) {
+  WEIR_ASSERT(valid_from != nullptr || valid_until != nullptr);
+  for (size_t i = 0; takes_time_filter(*input) && i < input->inputs.size(); ++i) {
+    const std::vector<ExpressionPtr> columns = columns_below(*input, i);
+    const auto can_move = [&](const ExpressionPtr& bound) {
+      if (bound == nullptr) return true;
+      return (!bound->can_fail() || streams::as_shifted_column(*bound)) &&
+             std::ranges::all_of(columns_read(*bound), [&](size_t column) { return columns[column] != nullptr; });
+    };
+    const bool is_preserved = i == 0 ? !input->keeps_right : !input->keeps_left;
+    if (!is_preserved || !can_move(valid_from) || !can_move(valid_until)) continue;
+    const auto moved = [&](const ExpressionPtr& bound) { return bound == nullptr ? nullptr : bound->substitute(columns); };
+    auto join = std::make_shared<PlanNode>(*input);
+    join->inputs[i] = time_filtered(input->inputs[i], moved(valid_from), moved(valid_until));
+    return join;
+  }
+  auto node = std::make_shared<PlanNode>();
+  node->kind = Kind::kTimeFilter;
+  node->schema = input->schema;
+  node->valid_from = std::move(valid_from);
+  node->valid_until = std::move(valid_until);
+  node->inputs.push_back(input);
   return node;
 }
 
@@ -234,6 +300,10 @@ PlanPtr joined(const PlanPtr& left, const PlanPtr& right, std::vector<streams::J
   node->keeps_right = keeps_right;
   node->inputs = {left, right};
   return node;
+}
+
+bool is_plain_inner_join(const PlanNode& step) {
+  return step.kind == Kind::kJoin && !step.keeps_left && !step.keeps_right && !step.temporal && step.condition == nullptr;
 }
 
 PlanPtr union_all(std::vector<PlanPtr> inputs) {

@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "weir/streams/plan.h"
@@ -27,14 +28,28 @@ size_t plan_depth(const PlanNode& plan);
 inline constexpr size_t kConditionsMax = 5000;
 ExpressionPtr all_of(std::vector<ExpressionPtr> conditions);
 
+bool is_true_literal(const columnar::Expression& condition);
+// A call whose arguments are known to be valid.
+ExpressionPtr checked_call(std::string_view function, std::vector<ExpressionPtr> arguments);
+// Whether equal values of this type have one representation, unlike 1.0 and 1.00.
+bool has_canonical_form(columnar::TypeKind kind);
+
 PlanPtr leaf(PlanNode::Kind kind, std::string name, columnar::SchemaPtr schema);
 // The rows of `input` for which all `conditions` are true.
 PlanPtr filtered(const PlanPtr& input, const std::vector<ExpressionPtr>& conditions);
 PlanPtr mapped(PlanPtr input, std::vector<ExpressionPtr> columns, std::vector<std::string> names);
+// Appends `columns` to those of `input`. Their names are made unique.
+PlanPtr extended(PlanPtr input, const std::vector<ExpressionPtr>& columns, const std::vector<std::string>& names);
 // Appends window_start and window_end to `input`. `slide_us` is the interval between window starts; 0 for tumbling windows.
 PlanPtr windowed(PlanPtr input, size_t time_column, int64_t window_us, int64_t slide_us = 0);
+// A copy of the kWindow step `window` over another input.
+PlanPtr windowed_like(const PlanNode& window, PlanPtr input, size_t time_column);
+// The rows of `input` for which `valid_from` <= now() < `valid_until`. One of the bounds may be null.
+PlanPtr time_filtered(const PlanPtr& input, ExpressionPtr valid_from, ExpressionPtr valid_until);
 // A join. Its columns are those of `left`, then those of `right`.
 PlanPtr joined(const PlanPtr& left, const PlanPtr& right, std::vector<streams::JoinKey> keys, bool keeps_left, bool keeps_right);
+// Whether `step` is an inner join whose inputs can be exchanged.
+bool is_plain_inner_join(const PlanNode& step);
 // The inputs have the same column types. The column names are those of the first.
 PlanPtr union_all(std::vector<PlanPtr> inputs);
 // One row per element of `arrays`, appended to the columns of `input`. With `has_ordinal`, a last column numbers the elements.

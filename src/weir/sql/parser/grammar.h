@@ -21,7 +21,8 @@ namespace weir::sql {
 struct ParseState {
   uint32_t depth = 0;              // the current nesting of expressions and queries; at most kDepthMax
   uint32_t exists_depth = 0;       // the depth of the enclosing EXISTS subquery, whose select list may be empty
-  bool is_stored_query = true;     // a stored query needs FROM and cannot read the current time
+  bool is_stored_query = true;     // a stored query needs FROM, and can read the current time only if `allows_now`
+  bool allows_now = false;         // in WHERE, HAVING or AS OF, where the planner checks how now() is used
   std::string_view expected_next;  // the tokens that could continue the statement, for a syntax error at its end
   std::vector<std::pair<Expr*, Identifier>> window_references;  // unresolved OVER references, pending a WINDOW clause
   std::vector<std::string>* topics = nullptr;                   // see `parse_statement`
@@ -54,6 +55,9 @@ Result<Select> parse_query(TokenStream& in, ParseState& state);
 Result<Select> parse_subquery(TokenStream& in, ParseState& state);
 Result<void> parse_order_by(TokenStream& in, ParseState& state, std::vector<OrderItem>& order);
 
+// parse_group_by.cc, after GROUP
+Result<std::vector<ExprPtr>> parse_group_by(TokenStream& in, ParseState& state);
+
 // parse_relation.cc
 Result<Relation> parse_from_list(TokenStream& in, ParseState& state);
 // A relation name, optionally qualified by public, topics, pg_catalog or information_schema.
@@ -64,6 +68,8 @@ Result<std::vector<Identifier>> parse_column_names(TokenStream& in);
 // parse_expression.cc
 // Stops at the first operator whose precedence is lower than `min_level`.
 Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level min_level = kAnyLevel);
+// Like parse_expression(), but a stored query may use now().
+Result<ExprPtr> parse_expression_with_now(TokenStream& in, ParseState& state);
 ExprPtr make_expr(Expr::Kind kind, Span begin);
 // Sets the span and the depth of `expr`. Fails if the depth exceeds kDepthMax.
 Result<ExprPtr> finish_expr(const TokenStream& in, ExprPtr expr);

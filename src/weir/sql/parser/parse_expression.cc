@@ -1,5 +1,6 @@
 // Parses expressions by precedence climbing, with PostgreSQL's precedence (section 4.1.6 of its manual).
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -218,6 +219,13 @@ Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level min_l
   }
   --state.depth;
   return left;
+}
+
+Result<ExprPtr> parse_expression_with_now(TokenStream& in, ParseState& state) {
+  const bool allowed = std::exchange(state.allows_now, true);
+  Result<ExprPtr> expr = parse_expression(in, state);
+  state.allows_now = allowed;
+  return expr;
 }
 
 }  // namespace weir::sql

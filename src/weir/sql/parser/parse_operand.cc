@@ -57,12 +57,12 @@ Result<ExprPtr> parse_array(TokenStream& in, ParseState& state) {
   return finish_expr(in, std::move(expr));
 }
 
-// now() and similar functions, which a stored query cannot use.
+// now() and similar functions, which a stored query can use only in some clauses.
 bool is_at_current_time(const TokenStream& in, const ParseState& state) {
   constexpr std::string_view kWords[] = {"current_timestamp", "current_date", "localtimestamp"};
   constexpr std::string_view kCalls[] = {"now", "transaction_timestamp", "statement_timestamp", "clock_timestamp"};
   const auto is_here = [&](std::string_view word) { return in.is_at(word); };
-  return !state.is_stored_query &&
+  return (!state.is_stored_query || state.allows_now) &&
          (std::ranges::any_of(kWords, is_here) ||
           (std::ranges::any_of(kCalls, is_here) && in.peek(1).is_symbol("(") && in.peek(2).is_symbol(")")));
 }
@@ -322,7 +322,7 @@ Result<ExprPtr> parse_operand(TokenStream& in, ParseState& state) {
   }
   const bool is_in_parentheses = first.is_symbol("(");
   WEIR_TRY(expr, parse_primary(in, state));
-  if (is_in_parentheses && in.is_at_symbol(".")) {
+  while (is_in_parentheses && in.is_at_symbol(".")) {
     in.take();
     ExprPtr field = make_expr(Expr::Kind::kField, expr->at);
     WEIR_TRY(Identifier word, in.expect_name("a field"));

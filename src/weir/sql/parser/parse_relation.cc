@@ -1,5 +1,7 @@
 // Parses the FROM clause.
 #include <algorithm>
+#include <iterator>
+#include <optional>
 
 #include <fmt/format.h>
 
@@ -7,6 +9,7 @@
 #include "weir/columnar/keywords.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/unsupported_syntax.h"
+#include "weir/sql/parser/window_functions.h"
 
 namespace weir::sql {
 
@@ -57,13 +60,19 @@ Result<Relation> parse_parenthesized_join(TokenStream& in, ParseState& state) {
   return inner;
 }
 
-// TUMBLE(relation, time_column, length), HOP(relation, time_column, slide, length).
-Result<Relation> parse_time_window(TokenStream& in, ParseState& state) {
-  const bool is_hop = in.take().text == "hop";
-  in.take();
-  const std::string_view example = is_hop ? "use HOP(relation, time_column, INTERVAL '5 minutes', INTERVAL '1 hour')"
-                                          : "use TUMBLE(relation, time_column, INTERVAL '1 hour')";
+std::optional<WindowFunction> window_function_at(const TokenStream& in) {
+  for (size_t i = 0; i < std::size(kWindowFunctionSyntax); ++i) {
+    if (in.is_at(kWindowFunctionSyntax[i].word) && in.peek(1).is_symbol("(")) return static_cast<WindowFunction>(i);
+  }
+  return std::nullopt;
+}
+
+// function(relation, time_column, [slide,] size [, time_zone])
+Result<Relation> parse_time_window(TokenStream& in, ParseState& state, WindowFunction function) {
+  in.skip(2);
+  const std::string_view example = syntax_of(function).hint;
   Relation relation;
+  relation.window_function = function;
   if (in.is_at("table"))
     return in.error_at(in.peek(), SqlState::kSyntaxError, "TABLE and DESCRIPTOR are Flink syntax and are not supported", example);
   WEIR_TRY(relation.name, parse_relation_name(in, state, "a source or a view"));
@@ -74,15 +83,21 @@ Result<Relation> parse_time_window(TokenStream& in, ParseState& state) {
   if (in.peek(1).kind == TokenKind::kString)
     return in.error_at(in.peek(), SqlState::kSyntaxError, "missing event time column", example);
   WEIR_TRY(relation.time_column, in.expect_name("the event time column"));
+  while (in.take_symbol(".")) {  // a nested field
+    WEIR_TRY(const Identifier field, in.expect_name("a field"));
+    relation.time_column.text += "." + field.text;
+    relation.time_column.at.end = field.at.end;
+  }
   WEIR_CHECK(in.expect_symbol(","));
-  if (is_hop) {
+  if (syntax_of(function).has_slide) {
     WEIR_TRY(relation.slide, parse_expression(in, state));
+    if (in.is_at_symbol(")")) return in.error_at(in.peek(), SqlState::kSyntaxError, "missing window size", example);
     WEIR_CHECK(in.expect_symbol(","));
   }
   WEIR_TRY(relation.window, parse_expression(in, state));
-  if (in.is_at_symbol(","))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "window offsets are not supported",
-                       "windows are aligned to UTC");
+  if (in.take_symbol(",")) {
+    WEIR_TRY(relation.time_zone, parse_expression(in, state));
+  }
   WEIR_CHECK(in.expect_symbol(")"));
   return relation;
 }
@@ -99,10 +114,46 @@ Result<Relation> parse_function_relation(TokenStream& in, ParseState& state) {
   return relation;
 }
 
+// Whether AS OF and a time follow. `of` is not reserved, so it is an alias unless the next tokens can only begin an expression.
+bool is_at_as_of(const TokenStream& in) {
+  if (!in.is_at("as") || !in.peek(1).is_word("of")) return false;
+  const Token& first = in.peek(2);
+  const Token& second = in.peek(3);
+  if (first.is_symbol("(")) {  // AS of (a, b) renames columns
+    const bool is_name = second.kind == TokenKind::kName || second.kind == TokenKind::kQuotedName;
+    return !is_name || (!in.peek(4).is_symbol(",") && !in.peek(4).is_symbol(")"));
+  }
+  if (first.kind != TokenKind::kName)
+    return first.kind == TokenKind::kString || first.kind == TokenKind::kParameter || first.kind == TokenKind::kNumber;
+  constexpr std::string_view kExpressionWords[] = {"timestamp",         "cast",         "case",          "null",
+                                                   "current_timestamp", "current_date", "localtimestamp"};
+  if (is_among(kExpressionWords, first.text)) return true;
+  const columnar::KeywordCategory kind = columnar::keyword_category(first.text);
+  const bool is_free = kind == columnar::KeywordCategory::kUnreserved || kind == columnar::KeywordCategory::kColumnName;
+  return is_free && !columnar::begins_clause(first.text) && (second.kind == TokenKind::kString || second.is_symbol("("));
+}
+
+// An optional AS OF time or FOR SYSTEM_TIME AS OF time. Flink's proctime() is read as now().
+Result<void> parse_as_of(TokenStream& in, ParseState& state, Relation& relation) {
+  if (relation.as_of != nullptr || relation.function != nullptr) return {};
+  relation.is_system_time = in.take_words("for system_time");
+  if (!relation.is_system_time && !is_at_as_of(in)) return {};
+  WEIR_CHECK(in.expect_words("as of"));
+  if (in.is_at("proctime") && in.peek(1).is_symbol("(") && in.peek(2).is_symbol(")")) {
+    ExprPtr now = make_expr(Expr::Kind::kCall, in.peek().at);
+    now->words.push_back({"now", in.peek().at});
+    in.skip(3);
+    WEIR_TRY(relation.as_of, finish_expr(in, std::move(now)));
+    return {};
+  }
+  WEIR_TRY(relation.as_of, parse_expression_with_now(in, state));
+  return {};
+}
+
 Result<Relation> parse_relation(TokenStream& in, ParseState& state) {
   const Span begin = in.peek().at;
   Relation relation;
-  in.take_words("lateral");
+  const bool is_lateral = in.take_words("lateral");
   if (in.is_at_symbol("(")) {
     if (!begins_subquery(in.rest())) {
       WEIR_TRY(relation, parse_parenthesized_join(in, state));
@@ -110,8 +161,9 @@ Result<Relation> parse_relation(TokenStream& in, ParseState& state) {
     }
     WEIR_TRY(Select query, parse_subquery(in, state));
     relation.query = std::make_unique<Select>(std::move(query));
-  } else if ((in.is_at("tumble") || in.is_at("hop")) && in.peek(1).is_symbol("(")) {
-    WEIR_TRY(relation, parse_time_window(in, state));
+    relation.is_lateral = is_lateral;
+  } else if (const std::optional<WindowFunction> function = window_function_at(in)) {
+    WEIR_TRY(relation, parse_time_window(in, state, *function));
   } else {
     if (in.is_at("table") && in.peek(1).is_symbol("(")) {
       return in.error_at(in.peek(), SqlState::kSyntaxError, "TABLE(...) is Flink syntax and is not supported",
@@ -120,20 +172,17 @@ Result<Relation> parse_relation(TokenStream& in, ParseState& state) {
     in.take_words("only");
     const bool is_function =
         in.peek(1).is_symbol("(") || (in.is_at("pg_catalog") && in.peek(1).is_symbol(".") && in.peek(3).is_symbol("("));
-    if (is_function && (in.is_at("session") || in.is_at("cumulate"))) {
-      return in.error_at(in.peek(1), SqlState::kUndefinedFunction,
-                         fmt::format("table function {} is not supported", in.peek().text),
-                         "use FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
-    }
     if (is_function) {
       WEIR_TRY(relation, parse_function_relation(in, state));
     } else {
       WEIR_TRY(relation.name, parse_relation_name(in, state, "a source, a view, topics.NAME, TUMBLE(...) or (SELECT ...)"));
     }
   }
+  WEIR_CHECK(parse_as_of(in, state, relation));
   WEIR_TRY(relation.alias, parse_alias(in));
   if (relation.alias) {
     WEIR_TRY(relation.column_names, parse_column_names(in));
+    WEIR_CHECK(parse_as_of(in, state, relation));
   }
   relation.at = in.since(begin);
   return relation;
@@ -141,6 +190,7 @@ Result<Relation> parse_relation(TokenStream& in, ParseState& state) {
 
 Result<void> parse_join_condition(TokenStream& in, ParseState& state, Join& join, bool is_cross) {
   if (is_cross || join.is_natural) return {};
+  if (join.is_as_of && !in.is_at("on")) return in.unexpected("ON a.key = b.key AND a.time >= b.time");
   if (in.take_words("using")) {
     WEIR_CHECK(in.expect_symbol("("));
     do {
@@ -159,8 +209,9 @@ Result<Relation> parse_joined_relation(TokenStream& in, ParseState& state) {
   for (size_t count = 1;; ++count) {
     Join join;
     join.at = in.peek().at;
-    join.is_natural = in.take_words("natural");
-    const bool is_cross = !join.is_natural && in.take_words("cross");
+    join.is_as_of = in.take_words("asof");
+    join.is_natural = !join.is_as_of && in.take_words("natural");
+    const bool is_cross = !join.is_natural && !join.is_as_of && in.take_words("cross");
     if (!is_cross) {
       constexpr std::pair<std::string_view, JoinKind> kKinds[] = {
           {"left", JoinKind::kLeft}, {"right", JoinKind::kRight}, {"full", JoinKind::kFull}};
@@ -174,7 +225,7 @@ Result<Relation> parse_joined_relation(TokenStream& in, ParseState& state) {
       if (join.kind == JoinKind::kInner) in.take_words("inner");
     }
     if (!in.is_at("join")) {
-      if (join.is_natural || is_cross) return in.unexpected("JOIN");
+      if (join.is_natural || is_cross || join.is_as_of) return in.unexpected("JOIN");
       return all;
     }
     if (count == kRelationsMax)

@@ -1,9 +1,10 @@
 // Parses queries: WITH, SELECT, VALUES, set operations, ORDER BY and LIMIT.
+#include <utility>
+
 #include <fmt/format.h>
 
 #include "weir/columnar/keywords.h"
 #include "weir/sql/parser/grammar.h"
-#include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
 namespace {
@@ -108,24 +109,15 @@ Result<Select> parse_select(TokenStream& in, ParseState& state) {
     state.expected_next = "\",\", FROM or end of statement";
   }
   if (in.take_words("where")) {
-    WEIR_TRY(query.where, parse_expression(in, state));
+    WEIR_TRY(query.where, parse_expression_with_now(in, state));
     state.expected_next = "AND, OR, GROUP BY or end of statement";
   }
   if (in.take_words("group")) {
-    WEIR_CHECK(in.expect_words("by"));
-    do {
-      if (const UnsupportedSyntax* known = unsupported_expression(in.rest()))
-        return in.error_at(in.peek(), known->state, known->summary, known->hint);
-      WEIR_TRY(ExprPtr key, parse_expression(in, state));
-      if (key->kind != Expr::Kind::kRow)
-        query.group_by.push_back(std::move(key));
-      else  // GROUP BY (a, b)
-        std::ranges::move(key->operands, std::back_inserter(query.group_by));
-    } while (in.take_symbol(","));
+    WEIR_TRY(query.group_by, parse_group_by(in, state));
     state.expected_next = "\",\", HAVING or end of statement";
   }
   if (in.take_words("having")) {
-    WEIR_TRY(query.having, parse_expression(in, state));
+    WEIR_TRY(query.having, parse_expression_with_now(in, state));
     state.expected_next = "AND, OR or end of statement";
   }
   WEIR_CHECK(parse_window_clause(in, state, windows));
@@ -229,7 +221,9 @@ Result<Select> parse_subquery(TokenStream& in, ParseState& state) {
   }
   in.take();
   ++state.depth;
+  const bool allowed_now = std::exchange(state.allows_now, false);
   Result<Select> inner = parse_query(in, state);
+  state.allows_now = allowed_now;
   --state.depth;
   if (inner) WEIR_CHECK(in.expect_symbol(")"));
   return inner;

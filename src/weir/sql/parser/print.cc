@@ -55,10 +55,11 @@ std::string print_order(const std::vector<OrderItem>& order) {
   return out;
 }
 
-std::string print_edge(const std::optional<int64_t>& edge, std::string_view unbounded) {
+std::string print_edge(const std::optional<int64_t>& edge, const ExprPtr& offset, std::string_view unbounded) {
   if (!edge) return fmt::format("UNBOUNDED {}", unbounded);
   if (*edge == 0) return "CURRENT ROW";
-  return fmt::format("{} {}", std::abs(*edge), *edge < 0 ? "PRECEDING" : "FOLLOWING");
+  return fmt::format("{} {}", offset != nullptr ? print(*offset) : std::to_string(std::abs(*edge)),
+                     *edge < 0 ? "PRECEDING" : "FOLLOWING");
 }
 
 std::string print_window(const WindowSpec& window) {
@@ -66,8 +67,9 @@ std::string print_window(const WindowSpec& window) {
   if (!window.partition.empty()) out += "PARTITION BY " + print_list(window.partition);
   if (!window.order.empty()) out += " ORDER BY " + print_order(window.order);
   if (window.has_frame) {
-    out += fmt::format(" {} BETWEEN {} AND {}", window.counts_rows ? "ROWS" : "RANGE", print_edge(window.begin, "PRECEDING"),
-                       print_edge(window.end, "FOLLOWING"));
+    out += fmt::format(" {} BETWEEN {} AND {}", window.counts_rows ? "ROWS" : "RANGE",
+                       print_edge(window.begin, window.begin_offset, "PRECEDING"),
+                       print_edge(window.end, window.end_offset, "FOLLOWING"));
   }
   return out;
 }
@@ -200,6 +202,9 @@ std::string print(const Expr& expr) {
                          print(*expr.operands[1]));
     case Kind::kField: return fmt::format("({}).{}", print(*expr.operands[0]), print_name(expr.words[0].text));
     case Kind::kRow: return fmt::format("({})", print_list(expr.operands));
+    case Kind::kGroupingSets:
+      return fmt::format("{} ({})", expr.words[0].text == "sets" ? "GROUPING SETS" : expr.words[0].text,
+                         print_list(expr.operands));
     case Kind::kQuery:
     case Kind::kExists:
     case Kind::kInQuery:

@@ -1,7 +1,10 @@
 // Prints queries as SQL.
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "weir/sql/parser/print.h"
+#include "weir/sql/parser/window_functions.h"
 
 namespace weir::sql {
 
@@ -24,11 +27,21 @@ std::string print_relation(const Relation& from);
 std::string print_join(const Join& join) {
   constexpr std::string_view kKinds[] = {"JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN"};
   if (join.is_comma_join) return fmt::format("{}, {}", print_relation(join.left), print_relation(join.right));
+  const std::string_view prefix = join.is_natural ? "NATURAL " : join.is_as_of ? "ASOF " : "";
   const bool is_cross = join.condition == nullptr && join.using_columns.empty() && !join.is_natural;
-  std::string out = fmt::format("({} {}{} {}", print_relation(join.left), join.is_natural ? "NATURAL " : "",
+  std::string out = fmt::format("({} {}{} {}", print_relation(join.left), prefix,
                                 is_cross ? "CROSS JOIN" : kKinds[static_cast<size_t>(join.kind)], print_relation(join.right));
   if (join.condition != nullptr) out += " ON " + print(*join.condition);
   if (!join.using_columns.empty()) out += " USING " + print_columns(join.using_columns);
+  return out + ")";
+}
+
+std::string print_time_window(const Relation& from) {
+  std::string out = fmt::format("{}({}, {}", syntax_of(from.window_function).word, print_name(from.name.text),
+                                print_name(from.time_column.text));
+  for (const Expr* const argument : {from.slide.get(), from.window.get(), from.time_zone.get()}) {
+    if (argument != nullptr) out += ", " + print(*argument);
+  }
   return out + ")";
 }
 
@@ -37,16 +50,14 @@ std::string print_relation(const Relation& from) {
   if (from.join != nullptr)
     out = print_join(*from.join);
   else if (from.query != nullptr)
-    out = fmt::format("({})", print(*from.query));
+    out = fmt::format("{}({})", from.is_lateral ? "LATERAL " : "", print(*from.query));
   else if (from.function != nullptr)
     out = print(*from.function) + (from.has_ordinal ? " WITH ORDINALITY" : "");
-  else if (from.slide != nullptr)
-    out = fmt::format("hop({}, {}, {}, {})", print_name(from.name.text), print_name(from.time_column.text), print(*from.slide),
-                      print(*from.window));
   else if (from.window != nullptr)
-    out = fmt::format("tumble({}, {}, {})", print_name(from.name.text), print_name(from.time_column.text), print(*from.window));
+    out = print_time_window(from);
   else
     out = print_name(from.name.text);
+  if (from.as_of != nullptr) out += fmt::format("{} AS OF {}", from.is_system_time ? " FOR SYSTEM_TIME" : "", print(*from.as_of));
   if (from.alias) out += fmt::format(" AS {}{}", print_name(from.alias->text), print_columns(from.column_names));
   return out;
 }
@@ -62,7 +73,9 @@ std::string print_select(const Select& query) {
   const bool has_from = from.join != nullptr || from.query != nullptr || from.function != nullptr || !from.name.text.empty();
   if (has_from) out += " FROM " + print_relation(from);
   if (query.where != nullptr) out += " WHERE " + print(*query.where);
-  if (!query.group_by.empty()) out += " GROUP BY " + print_exprs(query.group_by);
+  const bool has_distinct_sets = std::ranges::any_of(
+      query.group_by, [](const ExprPtr& element) { return element->kind == Expr::Kind::kGroupingSets && element->is_distinct; });
+  if (!query.group_by.empty()) out += (has_distinct_sets ? " GROUP BY DISTINCT " : " GROUP BY ") + print_exprs(query.group_by);
   if (query.having != nullptr) out += " HAVING " + print(*query.having);
   return out;
 }

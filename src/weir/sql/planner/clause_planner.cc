@@ -50,10 +50,35 @@ Result<ExpressionPtr> ClausePlanner::outer_column(const Expr& name) {
 }
 
 Result<ExpressionPtr> ClausePlanner::catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) {
+  if (name == "grouping") return bind_grouping_call(arguments);
   return bind_catalog_function(planner_.catalog(), name, arguments);
 }
 Result<ExpressionPtr> ClausePlanner::catalog_cast(const ExpressionPtr& value, std::string_view type) {
   return bind_catalog_cast(planner_.catalog(), value, type);
+}
+
+// One bit for each argument, the last of which is the least significant.
+Result<ExpressionPtr> ClausePlanner::bind_grouping_call(const std::vector<ExpressionPtr>& arguments) const {
+  constexpr size_t kGroupingArgumentsMax = 31;
+  if (arguments.empty()) return fail(SqlState::kSyntaxError, "GROUPING requires at least one argument");
+  if (arguments.size() > kGroupingArgumentsMax)
+    return fail(SqlState::kTooManyArguments,
+                fmt::format("GROUPING must have fewer than {} arguments", kGroupingArgumentsMax + 1));
+  if (clause_ != "SELECT" && clause_ != "HAVING")
+    return fail(SqlState::kGroupingError, fmt::format("grouping operations are not allowed in {}", clause_));
+  const GroupingColumns columns = grouping_columns_.value_or(GroupingColumns{});
+  const auto integer = [](int64_t value) { return columnar::make_literal({{TypeKind::kInteger}, value}); };
+  ExpressionPtr mask;
+  for (const ExpressionPtr& argument : arguments) {
+    const std::optional<size_t> column = as_column(*argument);
+    if (!column || *column < columns.first_key || *column >= columns.first_key + columns.key_count)
+      return fail(SqlState::kGroupingError, "arguments to GROUPING must be grouping expressions of the associated query level");
+    const ExpressionPtr flag = !columns.has_flags ? integer(0)
+                                                  : columnar::make_column(*column + columns.key_count, {TypeKind::kInteger},
+                                                                          fmt::format("grouping({})", argument->text()));
+    mask = mask == nullptr ? flag : checked_call("+", {checked_call("*", {mask, integer(2)}), flag});
+  }
+  return mask;
 }
 
 Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& binder, bool is_condition) {

@@ -4,15 +4,18 @@
 //
 // Owner: QueryPlanner, while it binds the clause.
 //
-// Invariants: the caller binds all expressions, then calls `apply`, then calls substitute() on every bound expression.
+// Invariants: the caller binds all expressions, then calls `apply`, then calls substitute() on every bound expression. For WHERE
+// and HAVING, it calls `bind_filter` and `apply_filter` instead.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/sql/planner/time_condition.h"
 
 namespace weir::sql {
 
@@ -35,6 +38,21 @@ class ClausePlanner final : public BindContext {
   // i of the bound expressions. In a correlated subquery, `outer_columns` are the columns of `plan` that hold values of the outer
   // query; they are added to every PARTITION BY, so that a window never spans different outer values.
   PlanPtr apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns = {});
+  // Defined in clause_filter.cc. `binder` must have this object as its context.
+  Result<void> bind_filter(const Expr& condition, Binder& binder);
+  // Returns the rows of `plan` that satisfy the condition, extended as by `apply`. An empty `by` leaves the columns as they are.
+  Result<PlanPtr> apply_filter(PlanPtr plan, const std::vector<ExpressionPtr>& by, Span at);
+  // The input columns that the filter and the subqueries read, possibly with duplicates and kDeferredColumn.
+  std::vector<size_t> input_columns() const;
+
+  // The columns that GROUPING() refers to during binding.
+  struct GroupingColumns {
+    size_t first_key = 0;
+    size_t key_count = 0;
+    bool has_flags = false;  // the keys are followed by an integer for each, which is 1 if the row's grouping set omits the key
+  };
+  void allow_grouping_calls(GroupingColumns columns) { grouping_columns_ = columns; }
+
   // Whether one input row can produce several.
   bool has_set_returning_calls() const { return !set_returning_calls_.empty(); }
   bool is_empty() const { return subqueries_.empty() && windows_.empty() && set_returning_calls_.empty(); }
@@ -68,10 +86,12 @@ class ClausePlanner final : public BindContext {
 
   static bool has_same_window(const Window& a, const Window& b);
   ExpressionPtr placeholder(const columnar::Type& type, std::string text, Slot slot) const;
+  Result<ExpressionPtr> bind_grouping_call(const std::vector<ExpressionPtr>& arguments) const;
   Result<void> bind_in(const Expr& expr, Binder& binder, Subquery& subquery) const;
   // Joins the subquery's result to `plan`. A correlated subquery takes its outer values from `outer_rows`, which must contain
   // every row of `plan`, with the same leading columns. Defined in clause_subquery.cc.
   PlanPtr attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by, Subquery& subquery) const;
+  PlanPtr attach_exists(const PlanPtr& plan, Subquery& subquery, std::vector<streams::JoinKey> keys) const;
   PlanPtr attach_in_subquery(PlanPtr plan, Subquery& subquery, const std::vector<streams::JoinKey>& keys,
                              const std::vector<ExpressionPtr>& by) const;
   // Defined in clause_window.cc.
@@ -86,6 +106,9 @@ class ClausePlanner final : public BindContext {
   std::vector<Subquery> subqueries_;
   std::vector<Window> windows_;
   std::vector<SetReturningCall> set_returning_calls_;
+  std::vector<ExpressionPtr> conditions_;
+  TimeBounds time_bounds_;
+  std::optional<GroupingColumns> grouping_columns_;
 };
 
 // The error (0A000) for a column of the outer query in a join condition of a subquery.

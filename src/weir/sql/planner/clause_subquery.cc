@@ -1,8 +1,10 @@
 // Joins the result of a subquery to the rows of the enclosing query.
 //
 // A correlated subquery is evaluated for all outer values at once. Its plan reads them as an extra relation, the domain, and
-// returns them with each row. The result is then joined to the outer rows on those columns.
+// returns them with each row. The result is then joined to the outer rows on those columns. From planner version 5 on, the domain
+// is removed where possible (optimizer/decorrelate.h).
 #include "weir/base/assert.h"
+#include "weir/sql/optimizer/decorrelate.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
 
@@ -13,14 +15,6 @@ namespace {
 using columnar::Aggregate;
 using columnar::TypeKind;
 using streams::JoinKey;
-
-// Returns `plan` with the leaf `name` replaced by `by`.
-PlanPtr with_leaf(const PlanPtr& plan, const std::string& name, const PlanPtr& by) {
-  if (plan->inputs.empty()) return plan->name == name ? by : plan;
-  auto node = std::make_shared<PlanNode>(*plan);
-  for (PlanPtr& input : node->inputs) input = with_leaf(input, name, by);
-  return node;
-}
 
 ExpressionPtr must_succeed(Result<ExpressionPtr> result) {
   WEIR_ASSERT(result.has_value(), result.error().message());
@@ -55,6 +49,14 @@ std::vector<ExpressionPtr> outer_columns_of(const Query& query) {
   return columns;
 }
 
+// The keys of a join with `groups`, whose first columns are the outer values.
+std::vector<JoinKey> keys_for_groups(const std::vector<ExpressionPtr>& outer_values, const columnar::Schema& groups,
+                                     bool nulls_equal) {
+  std::vector<JoinKey> keys;
+  for (size_t i = 0; i < outer_values.size(); ++i) keys.push_back({outer_values[i], column_of(groups, i), nulls_equal});
+  return keys;
+}
+
 }  // namespace
 
 PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by,
@@ -62,10 +64,22 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
   Query& query = subquery.query;
   std::vector<ExpressionPtr> outer_values;
   for (const OuterReferences::Column& column : subquery.outer.columns) outer_values.push_back(column.value->substitute(by));
+  const bool is_optimized = !subquery.domain.empty() && !planner_.is_planner_before(5);
+  const bool is_total = subquery.kind == Expr::Kind::kQuery && query.is_single_row;
+  if (const auto total = is_optimized && is_total ? as_correlated_total(query.plan, subquery.domain) : std::nullopt) {
+    const auto [groups, has_domain] = decorrelated(total->groups, *subquery.outer.domain, outer_rows, outer_values, true);
+    const size_t first = plan->schema->fields.size();
+    plan = joined(plan, groups, keys_for_groups(outer_values, *groups->schema, has_domain), true, false);
+    std::vector<ExpressionPtr> columns = outer_values;
+    for (size_t i = first; i < plan->schema->fields.size(); ++i) columns.push_back(column_of(*plan->schema, i));
+    *subquery.slot = total->value->substitute(columns);
+    return plan;
+  }
+  bool nulls_equal = true;
   if (!subquery.domain.empty()) {
-    std::vector<std::string> names;
-    for (const columnar::Field& field : subquery.outer.domain->schema->fields) names.push_back(field.name);
-    query.plan = with_leaf(query.plan, subquery.domain, grouped(outer_rows, outer_values, {}, std::move(names)));
+    DecorrelatedPlan inner = decorrelated(query.plan, *subquery.outer.domain, outer_rows, outer_values, is_optimized);
+    query.plan = std::move(inner.plan);
+    nulls_equal = inner.has_domain;
   }
   // In the grouped results below, the outer columns come first.
   std::vector<JoinKey> keys;
@@ -73,11 +87,12 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
   for (size_t i = 0; i < outer_values.size(); ++i) {
     keys.push_back({.left = outer_values[i],
                     .right = columnar::make_column(i, outer_columns[i]->type(), outer_columns[i]->text()),
-                    .nulls_equal = true});
+                    .nulls_equal = nulls_equal});
   }
   if (subquery.kind == Expr::Kind::kInQuery) return attach_in_subquery(std::move(plan), subquery, keys, by);
+  if (subquery.kind == Expr::Kind::kExists && is_optimized) return attach_exists(plan, subquery, std::move(keys));
 
-  if (subquery.kind == Expr::Kind::kQuery && query.is_single_row) {
+  if (is_total) {
     const size_t first = query.plan->schema->fields.size() - outer_columns.size();
     for (size_t i = 0; i < outer_columns.size(); ++i) keys[i].right = column_of(*query.plan->schema, first + i);
     const size_t value = plan->schema->fields.size();
@@ -108,6 +123,22 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
     if (subquery.type.kind == TypeKind::kArray) *subquery.slot = must_succeed(columnar::make_cast(*subquery.slot, subquery.type));
   }
   return plan;
+}
+
+// A join with the distinct outer values for which the subquery has rows. Unlike a count, these rarely change.
+PlanPtr ClausePlanner::attach_exists(const PlanPtr& plan, Subquery& subquery, std::vector<JoinKey> keys) const {
+  std::vector<std::string> names;
+  for (size_t i = 0; i < keys.size(); ++i) names.push_back(planner_.generate_column_name("outer"));
+  const PlanPtr found = grouped(subquery.query.plan, outer_columns_of(subquery.query), {}, std::move(names));
+  for (size_t i = 0; i < keys.size(); ++i) keys[i].right = column_of(*found->schema, i);
+  if (subquery.is_condition) {  // rows without a match can be dropped
+    *subquery.slot = boolean_literal(true);
+    return joined(plan, found, std::move(keys), false, false);
+  }
+  const PlanPtr marked = extended(found, {boolean_literal(true)}, {planner_.generate_column_name("found")});
+  PlanPtr all = joined(plan, marked, std::move(keys), true, false);
+  *subquery.slot = checked_call("is not null", {column_of(*all->schema, all->schema->fields.size() - 1)});
+  return all;
 }
 
 // value IN (query) without a match is NULL if the value is NULL or the subquery returned a NULL, and false for an empty subquery.

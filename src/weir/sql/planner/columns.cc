@@ -30,6 +30,12 @@ std::vector<columnar::ExpressionPtr> columns_of(const columnar::Schema& schema) 
   return columns;
 }
 
+std::vector<std::string> names_of_fields(const columnar::Schema& schema) {
+  std::vector<std::string> names;
+  for (const columnar::Field& field : schema.fields) names.push_back(field.name);
+  return names;
+}
+
 std::optional<size_t> as_column(const columnar::Expression& expression) {
   if (expression.depth() != 1 || expression.literal() != nullptr) return std::nullopt;
   return columns_read(expression).front();

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "weir/columnar/expression/expression.h"
 
@@ -10,6 +12,7 @@ namespace weir::sql {
 // A reference to column `index` of `schema`. Its text is the column's name, quoted if it would be ambiguous.
 columnar::ExpressionPtr column_of(const columnar::Schema& schema, size_t index);
 std::vector<columnar::ExpressionPtr> columns_of(const columnar::Schema& schema);
+std::vector<std::string> names_of_fields(const columnar::Schema& schema);
 // The column's index if `expression` is a plain column reference.
 std::optional<size_t> as_column(const columnar::Expression& expression);
 // The indexes of the columns that `expression` reads, without duplicates.

@@ -34,7 +34,8 @@ struct PlanSize {
 uint64_t nodes_of(const ExpressionPtr& expression) { return expression == nullptr ? 0 : expression->size(); }
 
 PlanSize size_of_step(const PlanNode& step) {
-  uint64_t nodes = step.schema->fields.size() + nodes_of(step.condition);
+  uint64_t nodes = step.schema->fields.size() + nodes_of(step.condition) + nodes_of(step.valid_from) + nodes_of(step.valid_until);
+  if (step.temporal) nodes += nodes_of(step.temporal->left_time) + nodes_of(step.temporal->right_time);
   for (const ExpressionPtr& column : step.columns) nodes += nodes_of(column) - 1;  // its field has been counted
   for (const columnar::Aggregate& one : step.aggregates) nodes += nodes_of(one.argument) + nodes_of(one.filter);
   for (const streams::JoinKey& key : step.join_keys) nodes += nodes_of(key.left) + nodes_of(key.right);

@@ -4,81 +4,93 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/assert.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
+#include "weir/sql/planner/grouping_sets.h"
 #include "weir/sql/planner/planning_budget.h"
 #include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
 
-using columnar::AggregateKind;
+namespace {
 
-// A key can be a position in the select list, an output column name or an expression.
-Result<void> QueryPlanner::add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping,
-                                    BindContext& context) {
-  constexpr size_t kKeysMax = 1600;
-  Binder binder(text_, scope, "GROUP BY", nullptr, &context);
-  for (const ExprPtr& expr : query.group_by) {
-    Item* item = nullptr;
-    if (expr->kind == Expr::Kind::kNumber) {
-      const std::string& written = expr->words[0].text;
-      size_t ordinal = 0;
-      std::from_chars(written.data(), written.data() + written.size(), ordinal);
-      if (ordinal < 1 || ordinal > items.visible) {
-        return text_.error_at(expr->at, SqlState::kInvalidColumnReference,
-                              fmt::format("GROUP BY position {} is not in select list", written),
-                              fmt::format("number of columns: {}", items.visible));
-      }
-      item = &items.all[ordinal - 1];
-    } else if (expr->kind == Expr::Kind::kName && expr->words.size() == 1) {
-      WEIR_TRY(const std::optional<size_t> column, scope.find(text_, *expr));
-      const auto found = std::ranges::find(items.all, expr->words[0].text, &Item::name);
-      if (!column && found != items.all.end()) item = &*found;
-    }
-    ExpressionPtr key;
-    if (item != nullptr && item->expr == nullptr) {
-      key = column_of(*scope.schema, item->column);
-    } else {
-      WEIR_TRY(key, binder.column_value(item != nullptr ? *item->expr : *expr));
-    }
-    const std::string text = key->text();
-    grouping.add_key(std::move(key));
-    if (item != nullptr) item->key = grouping.positions.at(text);
-  }
-  if (grouping.keys.size() > kKeysMax)
-    return text_.error_at(query.at, SqlState::kTooManyColumns, fmt::format("GROUP BY can have at most {} columns", kKeysMax));
-  return {};
+constexpr size_t kGroupKeysMax = 1600;
+
+// Whether a select list item is a call of GROUPING().
+bool is_grouping_call(const Expr* expr) {
+  return expr != nullptr && expr->kind == Expr::Kind::kCall && expr->words[0].text == "grouping";
 }
 
-// An aggregate without GROUP BY returns one row even for no input, so add a row for each outer value that has no group.
-PlanPtr QueryPlanner::with_empty_groups(PlanPtr group, const Grouping& grouping) const {
-  const PlanPtr& domain = outer_->domain;
-  std::vector<streams::JoinKey> keys;
-  for (size_t i = 0; i < domain->schema->fields.size(); ++i) {
-    keys.push_back({.left = column_of(*domain->schema, i), .right = column_of(*group->schema, i), .nulls_equal = true});
-  }
-  const columnar::SchemaPtr schema = group->schema;
-  const PlanPtr all = joined(domain, group, std::move(keys), true, false);
-  std::vector<ExpressionPtr> columns;
-  std::vector<std::string> names;
-  for (size_t i = 0; i < schema->fields.size(); ++i) {
-    names.push_back(schema->fields[i].name);
-    if (i < grouping.keys.size()) {
-      columns.push_back(column_of(*all->schema, i));
-      continue;
+}  // namespace
+
+// A key can be a position in the select list, an output column name or an expression. Returns its position in `grouping`.
+Result<size_t> QueryPlanner::add_key(const Expr& expr, const Scope& scope, Items& items, Grouping& grouping,
+                                     Binder& binder) const {
+  Item* item = nullptr;
+  if (expr.kind == Expr::Kind::kNumber) {
+    const std::string& written = expr.words[0].text;
+    size_t ordinal = 0;
+    std::from_chars(written.data(), written.data() + written.size(), ordinal);
+    if (ordinal < 1 || ordinal > items.visible) {
+      return text_.error_at(expr.at, SqlState::kInvalidColumnReference,
+                            fmt::format("GROUP BY position {} is not in select list", written),
+                            fmt::format("number of columns: {}", items.visible));
     }
-    ExpressionPtr value = column_of(*all->schema, domain->schema->fields.size() + i);
-    const AggregateKind kind = grouping.aggregates[i - grouping.keys.size()].kind;
-    if (kind == AggregateKind::kCount || kind == AggregateKind::kCountRows) {
-      const ExpressionPtr none = columnar::make_literal({{columnar::TypeKind::kBigint}, int64_t{0}});
-      Result<ExpressionPtr> counted = columnar::make_call("coalesce", {std::move(value), none});
-      WEIR_ASSERT(counted.has_value());
-      value = std::move(*counted);
-    }
-    columns.push_back(std::move(value));
+    item = &items.all[ordinal - 1];
+  } else if (expr.kind == Expr::Kind::kName && expr.words.size() == 1) {
+    WEIR_TRY(const std::optional<size_t> column, scope.find(text_, expr));
+    const auto found = std::ranges::find(items.all, expr.words[0].text, &Item::name);
+    if (!column && found != items.all.end()) item = &*found;
   }
-  return mapped(all, std::move(columns), std::move(names));
+  ExpressionPtr key;
+  if (item != nullptr && item->expr == nullptr) {
+    key = column_of(*scope.schema, item->column);
+  } else {
+    WEIR_TRY(key, binder.column_value(item != nullptr ? *item->expr : expr));
+  }
+  const std::string text = key->text();
+  grouping.add_key(std::move(key));
+  const size_t position = grouping.positions.at(text);
+  if (item != nullptr) item->key = position;
+  return position;
+}
+
+Result<std::vector<GroupingSet>> QueryPlanner::add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping,
+                                                        BindContext& context) const {
+  Binder binder(text_, scope, "GROUP BY", nullptr, &context);
+  return bind_grouping_sets(text_, query.group_by, [&](const Expr& expr) -> Result<size_t> {
+    WEIR_TRY(const size_t position, add_key(expr, scope, items, grouping, binder));
+    if (grouping.keys.size() <= kGroupKeysMax) return position;
+    return text_.error_at(query.at, SqlState::kTooManyColumns,
+                          fmt::format("GROUP BY can have at most {} columns", kGroupKeysMax));
+  });
+}
+
+// The step that groups `plan`, or the union of such steps if there are several grouping sets.
+Result<PlanPtr> QueryPlanner::plan_groups(const Select& query, const Input& input, PlanPtr plan, Grouping& grouping,
+                                          const std::vector<GroupingSet>& sets, std::vector<std::string> names) const {
+  const PlanPtr domain = outer_ == nullptr ? nullptr : outer_->domain;
+  if (sets.size() > 1) {
+    if (input.sessions) {
+      return text_.error_at(input.sessions->at, SqlState::kFeatureNotSupported, "SESSION is not supported with grouping sets",
+                            "form the sessions in a subquery in FROM");
+    }
+    if (sets.size() * names.size() > kPlanNodesMax) {
+      return text_.error_at(
+          query.at, SqlState::kStatementTooComplex,
+          fmt::format("query is too complex: its grouping sets have more than {} columns in total", kPlanNodesMax),
+          "use fewer grouping sets");
+    }
+    plan = grouped_by_sets(plan, grouping, sets, names, domain);
+    WEIR_CHECK(check_plan(text_, query.at, *plan));
+    return plan;
+  }
+  if (input.sessions) {
+    WEIR_TRY(plan, with_sessions(std::move(plan), *input.sessions, grouping));
+  }
+  plan = grouped(std::move(plan), grouping.keys, grouping.aggregates, std::move(names));
+  const bool is_correlated_total = domain != nullptr && grouping.keys.size() == domain->schema->fields.size();
+  return is_correlated_total ? with_empty_groups(plan, domain) : plan;
 }
 
 Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input& input, Items items) {
@@ -90,11 +102,19 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
     if (column.is_outer && grouping.add_key(column_of(*input.scope.schema, column.column))) ++outer_columns;
   }
   ClausePlanner group_clause(*this, outer_, false, "GROUP BY");
-  WEIR_CHECK(add_keys(query, input.scope, items, grouping, group_clause));
-  const bool is_total = grouping.keys.size() == outer_columns;
+  WEIR_TRY(const std::vector<GroupingSet> sets, add_keys(query, input.scope, items, grouping, group_clause));
+  if (input.sessions && input.sessions->has_bound(group_clause.input_columns()))
+    return session_group_error(text_, input.sessions->at);
+  const size_t key_count = grouping.keys.size();
+  const bool has_sets = sets.size() > 1;
+  const bool is_total = key_count == outer_columns && !has_sets;
+  // The flags of GROUPING() count as keys during binding, so that the aggregates are numbered after them.
+  for (size_t i = 0; has_sets && i < key_count; ++i)
+    grouping.keys.push_back(columnar::make_column(0, {columnar::TypeKind::kInteger}, "grouping"));
   ClausePlanner having_clause(*this, outer_, false, "HAVING");
-  std::vector<ExpressionPtr> conditions;
   ClausePlanner select_clause(*this, outer_, true, "SELECT");
+  for (ClausePlanner* const clause : {&having_clause, &select_clause})
+    clause->allow_grouping_calls({before, key_count, has_sets});
   Binder binder(text_, input.scope, "SELECT", &grouping, &select_clause);
   std::vector<ExpressionPtr> columns;
   for (const Item& item : items.all) {
@@ -111,7 +131,8 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
     columns.push_back(std::move(column));
   }
   if (query.having != nullptr) {
-    WEIR_TRY(conditions, Binder(text_, input.scope, "HAVING", &grouping, &having_clause).conditions(*query.having));
+    Binder having_binder(text_, input.scope, "HAVING", &grouping, &having_clause);
+    WEIR_CHECK(having_clause.bind_filter(*query.having, having_binder));
   }
 
   // Name each column of the group as the select list does, or else after its expression.
@@ -130,21 +151,17 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
     names[i] = unique_name(text.substr(0, text.find('(')), taken);
   }
 
-  const size_t key_count = grouping.keys.size();
+  grouping.keys.resize(key_count);
   PlanPtr plan = input.query.plan;
   if (!group_clause.is_empty()) {
     const std::vector<ExpressionPtr> own = columns_of(*input.scope.schema);
     plan = group_clause.apply(std::move(plan), own);
     for (ExpressionPtr& key : grouping.keys) key = key->substitute(own);
   }
-  PlanPtr group = grouped(std::move(plan), grouping.keys, grouping.aggregates, std::move(names));
-  if (is_total && outer_columns > 0) group = with_empty_groups(std::move(group), grouping);
+  WEIR_TRY(PlanPtr group, plan_groups(query, input, std::move(plan), grouping, sets, std::move(names)));
   std::vector<ExpressionPtr> by(before);
   std::ranges::move(columns_of(*group->schema), std::back_inserter(by));
-  group = having_clause.apply(std::move(group), by);
-  for (ExpressionPtr& condition : conditions) condition = condition->substitute(by);
-  if (!conditions.empty()) WEIR_CHECK(check_plan(text_, query.at, *group, conditions));
-  group = filtered(group, conditions);
+  WEIR_TRY(group, having_clause.apply_filter(std::move(group), by, query.at));
   group = select_clause.apply(std::move(group), by, first_columns(outer_columns));
   for (ExpressionPtr& column : columns) column = column->substitute(by);
 
@@ -158,6 +175,15 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
     const auto found = std::ranges::find_if(visible, [&](const ExpressionPtr& one) { return as_column(*one) == column; });
     result.is_keyed = result.is_keyed && found != visible.end();
     if (result.is_keyed) result.key.push_back(static_cast<size_t>(found - visible.begin()));
+  }
+  if (has_sets) {  // an omitted key is NULL like a NULL value, so only GROUPING() can tell the rows of two sets apart
+    GroupingSet flagged;
+    for (size_t i = 0; i < items.visible; ++i) {
+      if (!is_grouping_call(items.all[i].expr)) continue;
+      for (const size_t flag : columns_read(*columns[i])) flagged.insert(flag - key_count);
+      result.key.push_back(i);
+    }
+    result.is_keyed = result.is_keyed && are_distinguished_by(sets, flagged);
   }
   if (!result.is_keyed) result.key.clear();
   std::vector<std::string> visible;

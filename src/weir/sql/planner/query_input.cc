@@ -4,19 +4,22 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/time/time_text.h"
+#include "weir/sql/planner/as_of.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
+#include "weir/sql/planner/planning_budget.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/sql/planner/temporal_join.h"
 
 namespace weir::sql {
 
 namespace {
 
-constexpr std::string_view kWindowHint = "for example: INTERVAL '1 hour'";
-
 bool is_time(const columnar::Type& type) {
   return type.kind == columnar::TypeKind::kTimestamptz || type.kind == columnar::TypeKind::kTimestamp;
 }
+
+}  // namespace
 
 bool is_event_time(const PlanNode& plan, size_t column, const Catalog& catalog) {
   if (!is_time(plan.schema->fields[column].type)) return false;
@@ -27,7 +30,9 @@ bool is_event_time(const PlanNode& plan, size_t column, const Catalog& catalog) 
   const PlanNode& input = *plan.inputs[0];
   const size_t before = input.schema->fields.size();
   switch (plan.kind) {
-    case PlanNode::Kind::kWindow: return column >= before || is_event_time(input, column, catalog);
+    case PlanNode::Kind::kWindow:  // the bounds of a session move as it grows
+      return column < before ? is_event_time(input, column, catalog) : plan.window_kind != PlanNode::WindowKind::kSession;
+    case PlanNode::Kind::kTimeFilter:
     case PlanNode::Kind::kRank:
     case PlanNode::Kind::kUnnest: return column < before && is_event_time(input, column, catalog);
     case PlanNode::Kind::kUnion:
@@ -40,8 +45,6 @@ bool is_event_time(const PlanNode& plan, size_t column, const Catalog& catalog) 
   const std::vector<size_t> read = columns_read(*plan.columns[column]);
   return read.size() == 1 && is_event_time(input, read[0], catalog);
 }
-
-}  // namespace
 
 std::vector<size_t> event_times_of(const PlanNode& plan, const Catalog& catalog) {
   std::vector<size_t> times;
@@ -56,7 +59,8 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
   constexpr int64_t kDaysMax = 36500;
   const auto* interval = std::get_if<columnar::Interval>(&value.datum);
   if (interval == nullptr)
-    return text.error_at(at, SqlState::kInvalidParameterValue, "duration must be of type interval", kWindowHint);
+    return text.error_at(at, SqlState::kInvalidParameterValue, "duration must be of type interval",
+                         "for example: INTERVAL '1 hour'");
   if (interval->months != 0)
     return text.error_at(at, SqlState::kInvalidParameterValue, "duration cannot contain months or years",
                          "use days instead: INTERVAL '30 days'");
@@ -107,7 +111,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
   const bool is_topic_read = object->kind == ObjectKind::kSource || object->kind == ObjectKind::kTable;
   input.query = {.plan = object->plan, .key = object->key, .is_keyed = object->has_key};
   input.query.has_ambiguous_null_key = object->has_ambiguous_null_key;
-  input.query.visible = schema->fields.size() - (is_topic_read ? streams::kHiddenColumns : object->hidden);
+  input.query.visible = schema->fields.size() - object->hidden - (is_topic_read ? streams::kHiddenColumns : 0);
   const size_t schema_end = name.text.rfind('.');
   const std::string relation = is_topic ? name.text.substr(kTopicsSchema.size())
                                : object->kind == ObjectKind::kSystemTable && schema_end != std::string::npos
@@ -118,7 +122,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
   return input;
 }
 
-Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from) {
+Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from, bool is_joined) {
   if (from.join != nullptr) return plan_join(*from.join);
   if (from.function != nullptr) {
     // Some functions are system tables: pg_get_keywords().
@@ -145,9 +149,26 @@ Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from) {
   } else {
     WEIR_TRY(input, plan_named_relation(from.name));
   }
+  if (from.as_of != nullptr && !(is_joined && is_temporal_lookup(from))) WEIR_CHECK(apply_as_of(from, input));
   if (from.window != nullptr) WEIR_CHECK(add_windows(from, input));
   WEIR_CHECK(rename(from, input));
   return input;
+}
+
+// AS OF a constant time.
+Result<void> QueryPlanner::apply_as_of(const Relation& from, Input& input) {
+  const Span at = from.as_of->at;
+  if (is_temporal_lookup(from)) {
+    return text_.error_at(at, SqlState::kFeatureNotSupported,
+                          "FOR SYSTEM_TIME AS OF a column or now() must be on the right side of a join",
+                          "use FROM a JOIN b FOR SYSTEM_TIME AS OF a.time ON ...");
+  }
+  if (is_view_) {
+    return text_.error_at(at, SqlState::kFeatureNotSupported, "AS OF can only be used in ad hoc queries",
+                          "to join the version of a row at an event's time, use JOIN b FOR SYSTEM_TIME AS OF a.time");
+  }
+  WEIR_TRY(input.query.plan, plan_as_of(text_, catalog_, input.query.plan, *from.as_of, reads_));
+  return check_plan(text_, at, *input.query.plan);
 }
 
 // AS name (column, ...)
@@ -235,70 +256,6 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
     input.scope.columns.push_back({.relation = name, .name = visible[i], .column = first + i});
   }
   return input;
-}
-
-Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const {
-  const std::string_view function = from.slide != nullptr ? "HOP" : "TUMBLE";
-  const columnar::SchemaPtr before = input.scope.schema;
-  const columnar::Schema& schema = *before;
-  Expr name;
-  name.kind = Expr::Kind::kName;
-  name.at = from.time_column.at;
-  name.words.push_back(from.time_column);
-  WEIR_TRY(const size_t time, Binder(text_, input.scope, function).column(name));
-  if (!is_time(schema.fields[time].type)) {
-    return text_.error_at(name.at, SqlState::kDatatypeMismatch,
-                          fmt::format("column \"{}\" must be of type timestamptz or timestamp, not type {}",
-                                      from.time_column.text, name_of(schema.fields[time].type)),
-                          "choose the column that holds the event time");
-  }
-  if (!is_event_time(*input.query.plan, time, catalog_)) {
-    const std::string& column = from.time_column.text;
-    return text_.error_at(
-        name.at, SqlState::kInvalidColumnReference,
-        fmt::format("column \"{}\" is not an event time column of \"{}\"", column, from.name.text),
-        fmt::format("add WATERMARK FOR {0} AS {0} to the source, or use GROUP BY date_trunc('hour', {0})", column));
-  }
-  for (const std::string_view added : {"window_start", "window_end"}) {
-    if (!schema.find(added)) continue;
-    return text_.error_at(from.name.at, SqlState::kDuplicateColumn,
-                          fmt::format("column \"{}\" of relation \"{}\" already exists", added, from.name.text),
-                          "rename it in a view");
-  }
-  const auto length_of = [&](const Expr& expr) -> Result<int64_t> {
-    const Scope no_columns = Scope::empty();
-    WEIR_TRY(const ExpressionPtr bound, Binder(text_, no_columns, function).value(expr));
-    ExpressionPtr size = bound;
-    if (size->type().kind == columnar::TypeKind::kUnknown) {
-      Result<ExpressionPtr> interval = columnar::make_cast(size, {columnar::TypeKind::kInterval});
-      if (!interval) return text_.error_at(expr.at, interval.error(), kWindowHint);
-      size = std::move(*interval);
-    }
-    const Result<columnar::Value> value = columnar::constant(*size);
-    if (!value) return text_.error_at(expr.at, value.error());
-    return bind_duration(text_, expr.at, *value, false);
-  };
-  WEIR_TRY(const int64_t window_us, length_of(*from.window));
-  int64_t slide_us = 0;
-  if (from.slide != nullptr) {
-    constexpr int64_t kOverlapsMax = 1000;
-    WEIR_TRY(slide_us, length_of(*from.slide));
-    if (window_us % slide_us != 0 || window_us / slide_us > kOverlapsMax) {
-      return text_.error_at(from.window->at, SqlState::kInvalidParameterValue, "window size must be a multiple of the slide",
-                            fmt::format("the size can be at most {} times the slide", kOverlapsMax));
-    }
-  }
-  input.query.plan = windowed(input.query.plan, time, window_us, slide_us);
-  // With HOP, a row belongs to several windows.
-  const bool has_overlaps = slide_us != 0 && slide_us != window_us;
-  if (has_overlaps && input.query.is_keyed && !is_planner_v1()) input.query.key.push_back(schema.fields.size());
-  input.scope.schema = input.query.plan->schema;
-  const std::string relation = input.scope.columns.empty() ? "" : input.scope.columns.front().relation;
-  for (size_t i = 0; i < 2; ++i) {
-    const size_t column = schema.fields.size() + i;
-    input.scope.columns.push_back({.relation = relation, .name = input.scope.schema->fields[column].name, .column = column});
-  }
-  return {};
 }
 
 }  // namespace weir::sql

@@ -1,65 +1,37 @@
 // Plans joins.
 //
-// The outer join operator supports only equality keys. A condition on one side becomes part of that side's key and is NULL where
-// it is false, so that the row has no match. Any other condition is planned as an inner join, to which the unmatched rows are
-// added.
+// Before planner version 5, an outer join has only equality keys. A condition on one side becomes part of that side's key and is
+// NULL where it is false, so that the row has no match. Any other condition is planned as an inner join, to which the unmatched
+// rows are added.
 #include <algorithm>
 
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/sql/optimizer/common_conjuncts.h"
+#include "weir/sql/optimizer/join_conditions.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/sql/planner/temporal_join.h"
+#include "weir/sql/planner/time_condition.h"
 
 namespace weir::sql {
 
 namespace {
 
-using columnar::TypeKind;
 using streams::JoinKey;
 
-ExpressionPtr true_value() { return columnar::make_literal({{TypeKind::kBoolean}, true}); }
-
-// The conjuncts of ON, split into equality keys and the rest.
-struct JoinConditions {
-  std::vector<JoinKey> keys;
-  std::vector<ExpressionPtr> residual;  // read both sides and are not equalities
-};
-
-JoinConditions split_join_conditions(const std::vector<ExpressionPtr>& conditions, const PlanNode& left, const PlanNode& right) {
-  const size_t before = left.schema->fields.size();
-  std::vector<ExpressionPtr> to_right(before);
-  std::ranges::move(columns_of(*right.schema), std::back_inserter(to_right));
-  const auto reads = [&](const ExpressionPtr& expression, bool is_left) {
-    const std::vector<size_t> columns = columns_read(*expression);
-    return std::ranges::all_of(columns, [&](size_t column) { return (column < before) == is_left; });
-  };
-  const auto when = [](const ExpressionPtr& condition) {
-    Result<ExpressionPtr> result = columnar::make_case({{condition, true_value()}}, nullptr);
-    WEIR_ASSERT(result.has_value());
-    return std::move(*result);
-  };
+// Before version 5: each condition on one side is a key of its own.
+JoinConditions keys_and_residual(const std::vector<ExpressionPtr>& conditions, const JoinSides& sides) {
   JoinConditions parts;
   for (const ExpressionPtr& condition : conditions) {
-    const columnar::Value* const known = condition->literal();
-    if (known != nullptr && !known->is_null() && std::get<bool>(known->datum)) continue;
-    const auto sides = condition->operands();
-    if (condition->function() == "=" && sides.size() == 2 && !columns_read(*sides[0]).empty() &&
-        !columns_read(*sides[1]).empty()) {
-      const size_t first = reads(sides[0], true) && reads(sides[1], false) ? 0 : 1;
-      if (reads(sides[first], true) && reads(sides[1 - first], false)) {
-        parts.keys.push_back({.left = sides[first], .right = sides[1 - first]->substitute(to_right)});
-        continue;
-      }
-    }
-    if (reads(condition, true))
-      parts.keys.push_back({.left = when(condition), .right = true_value()});
-    else if (reads(condition, false))
-      parts.keys.push_back({.left = true_value(), .right = when(condition->substitute(to_right))});
-    else
-      parts.residual.push_back(condition);
+    JoinConditions one = classify_join_conditions({condition}, sides);
+    if (!one.keys.empty()) parts.keys.push_back(std::move(one.keys[0]));
+    if (!one.left.empty()) parts.keys.push_back(key_for_condition(one.left[0], true));
+    if (!one.right.empty()) parts.keys.push_back(key_for_condition(one.right[0], false));
+    if (!one.residual.empty()) parts.residual.push_back(condition);
   }
   return parts;
 }
@@ -111,48 +83,145 @@ PlanPtr with_sides_swapped(const PlanPtr& plan, size_t first) {
   return mapped(plan, std::move(order), std::move(names));
 }
 
-bool is_undefined_name(const Error& error) {
-  return error.sql_state() == SqlState::kUndefinedTable || error.sql_state() == SqlState::kUndefinedColumn;
+// Converts conditions over `left` and `right` to conditions over `right` and `left`.
+std::vector<ExpressionPtr> for_swapped_sides(std::vector<ExpressionPtr> conditions, const PlanPtr& left, const PlanPtr& right) {
+  std::vector<ExpressionPtr> exchanged = columns_of(*joined(right, left, {}, false, false)->schema);
+  std::ranges::rotate(exchanged, exchanged.begin() + static_cast<ptrdiff_t>(right->schema->fields.size()));
+  for (ExpressionPtr& condition : conditions) condition = condition->substitute(exchanged);
+  return conditions;
+}
+
+// Sets the key of `both`, the join of `left` and `right`.
+void derive_join_key(JoinKind kind, const Query& left, const Query& right, bool is_planner_v1, Query& both) {
+  // If each row of one side has at most one match, the key of that side identifies the joined row.
+  const auto is_join_key = [&](size_t column) {
+    return std::ranges::any_of(both.plan->join_keys, [&](const JoinKey& key) { return as_column(*key.right) == column; });
+  };
+  const bool is_found_by_key =
+      right.is_keyed && both.plan->kind == PlanNode::Kind::kJoin && std::ranges::all_of(right.key, is_join_key);
+  both.is_keyed = left.is_keyed && right.is_keyed;
+  both.key = left.key;
+  // An unmatched left row and an unmatched right row whose keys are both NULL have identical key columns.
+  const auto may_be_null = [](const Query& side) {
+    return std::ranges::none_of(side.key, [&](size_t column) { return is_primary_key(*side.plan, column); });
+  };
+  both.has_ambiguous_null_key = left.has_ambiguous_null_key || right.has_ambiguous_null_key ||
+                                (kind == JoinKind::kFull && !is_planner_v1 && may_be_null(left) && may_be_null(right));
+  if (left.is_keyed && (kind == JoinKind::kInner || kind == JoinKind::kLeft) && is_found_by_key) return;
+  for (const size_t column : right.key) both.key.push_back(left.plan->schema->fields.size() + column);
+  if (!both.is_keyed) both.key.clear();
+}
+
+// FULL JOIN ... USING: appends the first value that is not NULL of each pair of `merged` columns. These identify a row if they
+// include the keys of both sides.
+void add_coalesced_columns(const std::vector<std::pair<size_t, size_t>>& merged, const Query& left, const Query& right,
+                           Query& both) {
+  const columnar::SchemaPtr schema = both.plan->schema;
+  const size_t left_width = left.plan->schema->fields.size();
+  std::vector<ExpressionPtr> columns;
+  std::vector<std::string> names;
+  std::set<size_t> exact;  // the columns whose values the merged type keeps distinct
+  bool may_be_null = false;
+  for (const auto& [a, b] : merged) {
+    columns.push_back(checked_call("coalesce", {column_of(*schema, a), column_of(*schema, b)}));
+    names.push_back(schema->fields[a].name);
+    const columnar::TypeKind first = schema->fields[a].type.kind;
+    const columnar::TypeKind second = schema->fields[b].type.kind;
+    if (first == second || (columnar::is_integer(first) && columnar::is_integer(second))) exact.insert({a, b});
+    may_be_null = may_be_null || (!is_primary_key(*left.plan, a) && !is_primary_key(*right.plan, b - left_width));
+  }
+  both.plan = extended(both.plan, columns, names);
+  if (!both.is_keyed || !std::ranges::all_of(both.key, [&](size_t column) { return exact.contains(column); })) return;
+  both.key = first_columns(merged.size());
+  for (size_t& column : both.key) column += schema->fields.size();
+  both.has_ambiguous_null_key = may_be_null || left.has_ambiguous_null_key || right.has_ambiguous_null_key;
+}
+
+std::unexpected<Error> session_join_error(const SourceText& text, Span at) {
+  return text.error_at(at, SqlState::kFeatureNotSupported, "SESSION must be the only relation in FROM",
+                       "form the sessions in a subquery in FROM, and join its result");
 }
 
 }  // namespace
 
 Result<QueryPlanner::Input> QueryPlanner::plan_join(const Join& join) {
   WEIR_TRY(Input left, input(join.left));
-  if (join.right.function != nullptr) {  // it may refer to the columns on its left
-    const bool is_plain = join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft;
-    if (!is_plain || !join.using_columns.empty() || join.is_natural)
-      return text_.error_at(join.at, SqlState::kFeatureNotSupported,
-                            "RIGHT JOIN, FULL JOIN, USING and NATURAL are not supported with a function",
-                            "use FROM relation, function(...)");
-    // A function without lateral references is an ordinary relation, which can be joined in any order.
-    const bool may_be_alone = join.kind == JoinKind::kInner && outer_ == nullptr;
-    Result<Input> alone = may_be_alone ? plan_table_function(join.right, nullptr) : fail(ErrorCode::kInvalidArgument);
-    if (alone) return plan_join_of_inputs(join, std::move(left), *alone);
-    WEIR_TRY(Input rows, plan_table_function(join.right, &left, join.kind == JoinKind::kLeft));
-    if (join.condition == nullptr) return rows;
-    Result<std::vector<ExpressionPtr>> bound = Binder(text_, rows.scope, "ON").conditions(*join.condition);
-    if (!bound && outer_ != nullptr && is_undefined_name(bound.error())) {
-      // If the condition binds once the outer query is visible, the name belongs to that query.
-      ClausePlanner probe(*this, outer_, false, "ON");
-      if (Binder(text_, rows.scope, "ON", nullptr, &probe).conditions(*join.condition))
-        return outer_reference_in_join_error(text_, join.condition->at);
-    }
-    WEIR_TRY(const std::vector<ExpressionPtr> conditions, std::move(bound));
-    const columnar::Value* const known = conditions.size() == 1 ? conditions[0]->literal() : nullptr;
-    const bool is_always = known != nullptr && (is_planner_v1() || (!known->is_null() && std::get<bool>(known->datum)));
-    if (join.kind == JoinKind::kLeft && !is_always)
-      return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "LEFT JOIN with a function supports only ON true",
-                            "move the condition to WHERE");
-    WEIR_CHECK(check_plan(text_, join.at, *rows.query.plan, conditions));
-    rows.query.plan = filtered(rows.query.plan, conditions);
-    return rows;
+  if (left.sessions) return session_join_error(text_, left.sessions->at);
+  if (is_temporal_join(join) && (join.right.function != nullptr || join.right.is_lateral)) {
+    return text_.error_at(join.right.at, SqlState::kFeatureNotSupported,
+                          "ASOF and FOR SYSTEM_TIME are not supported with a function or a LATERAL subquery",
+                          "use a subquery without LATERAL");
   }
-  WEIR_TRY(const Input right, input(join.right));
-  return plan_join_of_inputs(join, std::move(left), right);
+  if (join.right.function != nullptr) return plan_function_join(join, left);
+  if (join.right.is_lateral && !is_planner_before(5)) return plan_lateral_join(join, std::move(left));
+  WEIR_TRY(const Input right, input(join.right, true));
+  if (right.sessions) return session_join_error(text_, right.sessions->at);
+  return plan_join_of_inputs(join, left, right);
 }
 
-Result<QueryPlanner::Input> QueryPlanner::plan_join_of_inputs(const Join& join, Input left, const Input& right) {
+// The function may refer to the columns on its left.
+Result<QueryPlanner::Input> QueryPlanner::plan_function_join(const Join& join, const Input& left) {
+  const bool is_plain = join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft;
+  if (!is_plain || !join.using_columns.empty() || join.is_natural)
+    return text_.error_at(join.at, SqlState::kFeatureNotSupported,
+                          "RIGHT JOIN, FULL JOIN, USING and NATURAL are not supported with a function",
+                          "use FROM relation, function(...)");
+  // A function without lateral references is an ordinary relation, which can be joined in any order.
+  const bool may_be_alone = join.kind == JoinKind::kInner && outer_ == nullptr;
+  Result<Input> alone = may_be_alone ? plan_table_function(join.right, nullptr) : fail(ErrorCode::kInvalidArgument);
+  if (alone) return plan_join_of_inputs(join, left, *alone);
+  WEIR_TRY(Input rows, plan_table_function(join.right, &left, join.kind == JoinKind::kLeft));
+  if (join.condition == nullptr) return rows;
+  Result<std::vector<ExpressionPtr>> bound = Binder(text_, rows.scope, "ON").conditions(*join.condition);
+  if (!bound && outer_ != nullptr && is_undefined_name(bound.error())) {
+    // If the condition binds once the outer query is visible, the name belongs to that query.
+    ClausePlanner probe(*this, outer_, false, "ON");
+    if (Binder(text_, rows.scope, "ON", nullptr, &probe).conditions(*join.condition))
+      return outer_reference_in_join_error(text_, join.condition->at);
+  }
+  WEIR_TRY(const std::vector<ExpressionPtr> conditions, std::move(bound));
+  const columnar::Value* const known = conditions.size() == 1 ? conditions[0]->literal() : nullptr;
+  const bool is_always = known != nullptr && (is_planner_v1() || (!known->is_null() && std::get<bool>(known->datum)));
+  if (join.kind == JoinKind::kLeft && !is_always)
+    return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "LEFT JOIN with a function supports only ON true",
+                          "move the condition to WHERE");
+  WEIR_CHECK(check_plan(text_, join.at, *rows.query.plan, conditions));
+  rows.query.plan = filtered(rows.query.plan, conditions);
+  return rows;
+}
+
+Result<QueryPlanner::Input> QueryPlanner::plan_join_of_inputs(const Join& join, const Input& left, const Input& right,
+                                                              std::vector<JoinKey> correlation) {
+  WEIR_TRY(BoundJoin bound, bind_join(join, left, right));
+  const PlanPtr& left_plan = left.query.plan;
+  const PlanPtr& right_plan = right.query.plan;
+  Input both;
+  if (is_temporal_join(join)) {
+    WEIR_TRY(both.query.plan, plan_temporal_join(text_, join, left.scope, left_plan, right_plan, bound.conditions));
+  } else if (join.kind == JoinKind::kInner) {
+    both.query.plan = filtered(joined(left_plan, right_plan, std::move(correlation), false, false), bound.conditions);
+  } else if (join.kind == JoinKind::kRight) {  // a left join with the sides swapped
+    WEIR_TRY(const PlanPtr swapped,
+             plan_outer_join(join, right_plan, left_plan, for_swapped_sides(bound.conditions, left_plan, right_plan), {}));
+    both.query.plan = with_sides_swapped(swapped, right_plan->schema->fields.size());
+  } else {
+    WEIR_TRY(both.query.plan, plan_outer_join(join, left_plan, right_plan, bound.conditions, std::move(correlation)));
+  }
+  if (join.is_as_of || (is_temporal_join(join) && !is_now(*join.right.as_of))) {  // each left row has at most one match
+    both.query.key = left.query.key;
+    both.query.is_keyed = left.query.is_keyed;
+    both.query.has_ambiguous_null_key = left.query.has_ambiguous_null_key;
+  } else {
+    derive_join_key(join.kind, left.query, right.query, is_planner_v1(), both.query);
+  }
+  if (join.kind == JoinKind::kFull && !bound.merged.empty())
+    add_coalesced_columns(bound.merged, left.query, right.query, both.query);
+  both.scope = std::move(bound.scope);
+  both.scope.schema = both.query.plan->schema;
+  return both;
+}
+
+Result<QueryPlanner::BoundJoin> QueryPlanner::bind_join(const Join& join, const Input& left, const Input& right) {
   const std::vector<std::string_view> known = left.scope.relations();
   for (const std::string_view relation : right.scope.relations()) {
     if (std::ranges::find(known, relation) == known.end()) continue;
@@ -160,101 +229,68 @@ Result<QueryPlanner::Input> QueryPlanner::plan_join_of_inputs(const Join& join, 
                           fmt::format("table name \"{}\" specified more than once", relation),
                           fmt::format("add an alias: {} AS other", relation));
   }
-  Input both;
-  WEIR_CHECK(join_on(join, left, right, both));
-  // If each row of one side has at most one match, the key of that side identifies the joined row.
-  const auto is_found_by_key = [&](const Input& side, bool is_left) {
-    if (!side.query.is_keyed || both.query.plan->kind != PlanNode::Kind::kJoin) return false;
-    return std::ranges::all_of(side.query.key, [&](size_t column) {
-      return std::ranges::any_of(both.query.plan->join_keys, [&](const JoinKey& key) {
-        const ExpressionPtr& own = is_left ? key.left : key.right;
-        return own->literal() == nullptr && as_column(*own) == column;
-      });
-    });
-  };
-  both.query.is_keyed = left.query.is_keyed && right.query.is_keyed;
-  both.query.key = left.query.key;
-  // An unmatched left row and an unmatched right row whose keys are both NULL have identical key columns.
-  const auto may_be_null = [](const Input& side) {
-    return std::ranges::none_of(side.query.key, [&](size_t column) { return is_primary_key(*side.query.plan, column); });
-  };
-  both.query.has_ambiguous_null_key =
-      left.query.has_ambiguous_null_key || right.query.has_ambiguous_null_key ||
-      (join.kind == JoinKind::kFull && !is_planner_v1() && may_be_null(left) && may_be_null(right));
-  if (left.query.is_keyed && (join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft) && is_found_by_key(right, false)) {
-    return both;
-  }
-  for (const size_t column : right.query.key) both.query.key.push_back(left.query.plan->schema->fields.size() + column);
-  if (!both.query.is_keyed) both.query.key.clear();
-  return both;
-}
-
-Result<void> QueryPlanner::join_on(const Join& join, Input& left, const Input& right, Input& both) {
   const size_t before = left.query.plan->schema->fields.size();
   const PlanPtr pairs = joined(left.query.plan, right.query.plan, {}, false, false);
+  BoundJoin both;
   both.scope.schema = pairs->schema;
   both.scope.columns = left.scope.columns;
   for (ScopeColumn column : right.scope.columns) {
     column.column += before;
     both.scope.columns.push_back(std::move(column));
   }
-  std::vector<ExpressionPtr> conditions;
-  WEIR_CHECK(merge_columns(join, left, right, both, conditions));
+  WEIR_CHECK(merge_columns(join, left, right, both));
   if (join.condition != nullptr) {
     ClausePlanner clause_planner(*this, outer_, false, "ON");
-    WEIR_TRY(conditions, Binder(text_, both.scope, "ON", nullptr, &clause_planner).conditions(*join.condition));
+    WEIR_TRY(both.conditions, Binder(text_, both.scope, "ON", nullptr, &clause_planner).conditions(*join.condition));
     if (!clause_planner.is_empty())
       return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "subqueries are not supported in JOIN conditions",
                             "move the condition to WHERE");
   }
-  WEIR_CHECK(check_plan(text_, join.at, *pairs, conditions));
-  if (join.kind == JoinKind::kInner) {
-    both.query.plan = filtered(pairs, conditions);
-    return {};
+  WEIR_CHECK(check_plan(text_, join.at, *pairs, both.conditions));
+  if (is_planner_before(5)) return both;
+  // The outer columns must be joined once, and must not be NULL-extended.
+  const bool left_has_outer = std::ranges::any_of(left.scope.columns, &ScopeColumn::is_outer);
+  const bool right_has_outer = std::ranges::any_of(right.scope.columns, &ScopeColumn::is_outer);
+  const bool keeps_left = join.kind == JoinKind::kLeft || join.kind == JoinKind::kFull;
+  const bool keeps_right = join.kind == JoinKind::kRight || join.kind == JoinKind::kFull;
+  if ((left_has_outer && (right_has_outer || keeps_right)) || (right_has_outer && keeps_left)) {
+    return text_.error_at(join.at, SqlState::kFeatureNotSupported,
+                          "in a correlated subquery, a function or LATERAL subquery is not supported on this side of the join",
+                          "move it to the end of the FROM clause");
   }
-  if (join.kind == JoinKind::kRight) {  // a left join with the sides swapped
-    const size_t after = right.query.plan->schema->fields.size();
-    std::vector<ExpressionPtr> exchanged;
-    const PlanPtr other = joined(right.query.plan, left.query.plan, {}, false, false);
-    for (size_t i = 0; i < before; ++i) exchanged.push_back(column_of(*other->schema, after + i));
-    for (size_t i = 0; i < after; ++i) exchanged.push_back(column_of(*other->schema, i));
-    for (ExpressionPtr& condition : conditions) condition = condition->substitute(exchanged);
-    JoinConditions parts = split_join_conditions(conditions, *right.query.plan, *left.query.plan);
-    const PlanPtr result = parts.residual.empty() ? joined(right.query.plan, left.query.plan, std::move(parts.keys), true, false)
-                                                  : left_join_with_residual(right.query.plan, left.query.plan, std::move(parts),
-                                                                            generate_column_name("pair"));
-    both.query.plan = with_sides_swapped(result, after);
-    both.scope.schema = both.query.plan->schema;
-    return {};
-  }
-  JoinConditions parts = split_join_conditions(conditions, *left.query.plan, *right.query.plan);
+  both.conditions = with_common_conjuncts(both.conditions);
+  return both;
+}
+
+// A join that preserves `left`, and for FULL JOIN also `right`.
+Result<PlanPtr> QueryPlanner::plan_outer_join(const Join& join, const PlanPtr& left, const PlanPtr& right,
+                                              const std::vector<ExpressionPtr>& conditions, std::vector<JoinKey> correlation) {
+  const JoinSides sides(*left, *right);
+  const bool has_condition = !is_planner_before(5);
+  JoinConditions parts = has_condition ? classify_join_conditions(conditions, sides) : keys_and_residual(conditions, sides);
   const bool is_full = join.kind == JoinKind::kFull;
-  if (!parts.residual.empty() && is_full) {
-    return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported,
+  if (is_full && !parts.residual.empty() && (!has_condition || parts.keys.empty())) {
+    return text_.error_at(join.condition != nullptr ? join.condition->at : join.at, SqlState::kFeatureNotSupported,
                           "FULL JOIN is only supported with merge-joinable or hash-joinable join conditions",
                           "compare columns of both sides with =");
   }
-  both.query.plan = parts.residual.empty() ? joined(left.query.plan, right.query.plan, std::move(parts.keys), true, is_full)
-                                           : left_join_with_residual(left.query.plan, right.query.plan, std::move(parts),
-                                                                     generate_column_name("pair"));
-  both.scope.schema = both.query.plan->schema;
-  return {};
+  if (!has_condition && !parts.residual.empty())
+    return left_join_with_residual(left, right, std::move(parts), generate_column_name("pair"));
+  std::ranges::move(correlation, std::back_inserter(parts.keys));
+  return joined_on(left, right, std::move(parts), true, is_full);
 }
 
 // USING and NATURAL: columns with the same name must be equal, and are merged into one.
-Result<void> QueryPlanner::merge_columns(const Join& join, const Input& left, const Input& right, Input& both,
-                                         std::vector<ExpressionPtr>& conditions) const {
+Result<void> QueryPlanner::merge_columns(const Join& join, const Input& left, const Input& right, BoundJoin& both) const {
   std::vector<Identifier> names = join.using_columns;
   if (join.is_natural) {
     for (const ScopeColumn& column : left.scope.columns) {
       const auto is_same = [&](const ScopeColumn& other) { return other.is_visible && other.name == column.name; };
+      if (column.requires_qualifier && !is_planner_before(5)) continue;  // an earlier join has merged it
       if (column.is_visible && std::ranges::any_of(right.scope.columns, is_same)) names.push_back({column.name, join.at});
     }
   }
   if (names.empty()) return {};
-  if (join.kind == JoinKind::kFull)
-    return text_.error_at(join.at, SqlState::kFeatureNotSupported, "FULL JOIN is not supported with USING or NATURAL",
-                          "use ON a.column = b.column, and select coalesce(a.column, b.column)");
   std::vector<ScopeColumn> merged;
   for (const Identifier& name : names) {
     Expr expr;
@@ -267,11 +303,19 @@ Result<void> QueryPlanner::merge_columns(const Join& join, const Input& left, co
     Result<ExpressionPtr> equal =
         columnar::make_call("=", {column_of(*both.scope.schema, a), column_of(*both.scope.schema, other)});
     if (!equal) return text_.error_at(name.at, equal.error());
-    conditions.push_back(std::move(*equal));
+    both.conditions.push_back(std::move(*equal));
+    size_t place = join.kind == JoinKind::kRight ? other : a;
+    if (join.kind == JoinKind::kFull) {  // see add_coalesced_columns()
+      const Result<ExpressionPtr> either =
+          columnar::make_call("coalesce", {column_of(*both.scope.schema, a), column_of(*both.scope.schema, other)});
+      if (!either) return text_.error_at(name.at, either.error());
+      place = both.scope.schema->fields.size() + both.merged.size();
+    }
+    both.merged.emplace_back(a, other);
     for (ScopeColumn& column : both.scope.columns) {
       if (column.column == a || column.column == other) column.requires_qualifier = true;
     }
-    merged.push_back({.relation = "", .name = name.text, .column = join.kind == JoinKind::kRight ? other : a});
+    merged.push_back({.relation = "", .name = name.text, .column = place});
   }
   both.scope.columns.insert(both.scope.columns.begin(), merged.begin(), merged.end());
   return {};

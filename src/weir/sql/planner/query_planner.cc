@@ -4,11 +4,14 @@
 
 #include <fmt/format.h>
 
+#include "weir/sql/optimizer/join_order.h"
 #include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
 #include "weir/sql/planner/scan_range.h"
+#include "weir/sql/planner/time_condition.h"
+#include "weir/streams/plan_properties.h"
 
 namespace weir::sql {
 
@@ -25,7 +28,33 @@ std::optional<std::vector<size_t>> visible_key(const std::vector<size_t>& key, s
   return visible;
 }
 
+// A copy of `plan` whose materialized views have the properties that the catalog records.
+PlanPtr with_keys_of_views(const PlanPtr& plan, const Catalog& catalog) {
+  auto node = std::make_shared<PlanNode>(*plan);
+  for (PlanPtr& input : node->inputs) input = with_keys_of_views(input, catalog);
+  if (const ObjectPtr view = node->kind == PlanNode::Kind::kView ? catalog.find(node->name) : nullptr) {
+    streams::PlanProperties properties{.is_append_only = view->is_append_only};
+    if (view->has_key && !view->has_ambiguous_null_key) properties.unique_keys.push_back(view->key);
+    node->leaf_properties = std::make_shared<const streams::PlanProperties>(std::move(properties));
+  }
+  return node;
+}
+
+// Gives a query without a key the smallest unique key of its plan. An append-only result needs none.
+void derive_missing_key(Query& query, const Catalog& catalog) {
+  if (query.is_keyed && !query.has_ambiguous_null_key) return;
+  streams::PlanProperties properties = streams::properties_of(*with_keys_of_views(query.plan, catalog));
+  if (properties.is_append_only || properties.unique_keys.empty()) return;
+  query.key = std::move(properties.unique_keys.front());
+  query.is_keyed = true;
+  query.has_ambiguous_null_key = false;
+}
+
 }  // namespace
+
+bool is_undefined_name(const Error& error) {
+  return error.sql_state() == SqlState::kUndefinedTable || error.sql_state() == SqlState::kUndefinedColumn;
+}
 
 std::vector<size_t> first_columns(size_t count) {
   std::vector<size_t> columns(count);
@@ -46,15 +75,21 @@ std::string QueryPlanner::generate_column_name(std::string_view prefix) {
 Result<Query> QueryPlanner::plan(const Select& query) {
   is_view_ = true;
   WEIR_TRY(Query planned, plan_select(query, QueryRole::kView));
-  WEIR_TRY(planned.plan, simplify_within_budget(text_, query.at, planned.plan));
+  WEIR_TRY(planned.plan, optimize(query.at, planned.plan));
+  if (!is_planner_before(5)) derive_missing_key(planned, catalog_);
   return planned;
+}
+
+Result<PlanPtr> QueryPlanner::optimize(Span at, PlanPtr plan) const {
+  if (!is_planner_before(5)) plan = with_join_order(plan, true);
+  return simplify_within_budget(text_, at, plan);
 }
 
 Result<QueryPlanner::AdHocQuery> QueryPlanner::plan_ad_hoc(const SelectStatement& statement) {
   ad_hoc_ = {};
   WEIR_TRY(ad_hoc_.query, plan_select(statement.query, QueryRole::kAdHoc));
   WEIR_TRY(ad_hoc_.query.plan, with_oids_as_names(catalog_, std::move(ad_hoc_.query.plan), ad_hoc_.query.visible));
-  WEIR_TRY(ad_hoc_.query.plan, simplify_within_budget(text_, statement.query.at, ad_hoc_.query.plan));
+  WEIR_TRY(ad_hoc_.query.plan, optimize(statement.query.at, ad_hoc_.query.plan));
   WEIR_TRY(const Limits wanted, limits(statement.query));
   ad_hoc_.limit = wanted.limit;
   ad_hoc_.offset = wanted.offset;
@@ -145,7 +180,7 @@ void QueryPlanner::join_outer_domain(Input& input) const {
   const size_t before = input.query.plan->schema->fields.size();
   input.query.plan = joined(input.query.plan, outer_->domain, {}, false, false);
   input.query.outer_columns = outer_->columns.size();
-  input.query.is_keyed = false;
+  if (is_planner_before(5)) input.query.is_keyed = false;  // later, a key identifies a row among those of one outer value
   input.scope.schema = input.query.plan->schema;
   for (size_t i = 0; i < outer_->columns.size(); ++i) {
     const OuterReferences::Column& column = outer_->columns[i];
@@ -170,27 +205,32 @@ Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
     const bool is_given =
         item.expr != nullptr && !(item.expr->kind == Expr::Kind::kName && item.expr->words.back().text == item.name);
     if (is_given) from.scope.output_aliases.push_back(item.name);
+    const Expr* const clock = is_view_ && item.expr != nullptr && !is_planner_before(5) ? find_current_time(*item.expr) : nullptr;
+    if (clock != nullptr) return current_time_error(text_, clock->at);
   }
   if (query.where != nullptr && role == QueryRole::kAdHoc && from.scope.is_topic_log)
     ad_hoc_.scan_range = scan_range_of(text_, *query.where);
-  if (query.where != nullptr) {
-    ClausePlanner clause_planner(*this, outer_, false, "WHERE");
-    WEIR_TRY(std::vector<ExpressionPtr> conditions,
-             Binder(text_, from.scope, "WHERE", nullptr, &clause_planner).conditions(*query.where));
-    if (!clause_planner.is_empty()) {
-      const std::vector<ExpressionPtr> by = columns_of(*from.scope.schema);
-      from.query.plan = clause_planner.apply(from.query.plan, by);
-      for (ExpressionPtr& condition : conditions) condition = condition->substitute(by);
-    }
-    WEIR_CHECK(check_plan(text_, query.where->at, *from.query.plan, conditions));
-    from.query.plan = filtered(from.query.plan, conditions);
-  }
+  if (query.where != nullptr) WEIR_CHECK(apply_where(*query.where, from));
   const bool is_grouped =
       !query.group_by.empty() || query.having != nullptr ||
       std::ranges::any_of(selected.all, [](const Item& item) { return item.expr != nullptr && has_aggregate(*item.expr); });
+  if (from.sessions && query.group_by.empty()) return session_group_error(text_, from.sessions->at);
   WEIR_TRY(Query planned,
            is_grouped ? plan_grouped_query(query, from, selected) : plan_ungrouped_query(from, selected, target_types));
   return apply_distinct_and_limit(query, role, std::move(planned), selected);
+}
+
+Result<void> QueryPlanner::apply_where(const Expr& where, Input& from) {
+  ClausePlanner clause_planner(*this, outer_, false, "WHERE");
+  Binder binder(text_, from.scope, "WHERE", nullptr, &clause_planner);
+  WEIR_CHECK(clause_planner.bind_filter(where, binder));
+  if (from.sessions && from.sessions->has_bound(clause_planner.input_columns())) {
+    return text_.error_at(where.at, SqlState::kGroupingError, "the bounds of a session are not allowed in WHERE",
+                          "WHERE is applied before sessions are formed; use HAVING");
+  }
+  const std::vector<ExpressionPtr> by = clause_planner.is_empty() ? std::vector<ExpressionPtr>() : columns_of(*from.scope.schema);
+  WEIR_TRY(from.query.plan, clause_planner.apply_filter(from.query.plan, by, where.at));
+  return {};
 }
 
 Result<Query> QueryPlanner::plan_ungrouped_query(const Input& input, const Items& items,

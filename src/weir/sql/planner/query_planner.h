@@ -3,6 +3,7 @@
 // Errors: kInvalidArgument, positioned at the invalid construct.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/catalog.h"
 #include "weir/sql/optimizer/steps.h"
+#include "weir/sql/planner/grouping_sets.h"
 
 namespace weir::sql {
 
@@ -68,13 +70,25 @@ class QueryPlanner {
   const SourceText& text() const { return text_; }
   const Catalog& catalog() const { return catalog_; }
   bool is_planner_v1() const { return catalog_.planner_version() == 1; }
+  bool is_planner_before(int version) const { return catalog_.planner_version() < version; }
+  bool is_stored_query() const { return is_view_; }
   // A unique name for a generated column. These names are part of the stored plan text.
   std::string generate_column_name(std::string_view prefix);
 
  private:
+  // The windows of SESSION, which depend on the GROUP BY keys. Until the group is planned, their bounds are two columns of NULLs.
+  struct SessionWindows {
+    size_t time_column = 0;
+    size_t start_column = 0;  // window_end follows it
+    int64_t gap_us = 0;
+    Span at;
+
+    bool has_bound(const std::vector<size_t>& columns) const;
+  };
   struct Input {
     Query query;
     Scope scope;
+    std::optional<SessionWindows> sessions = {};
   };
   struct Item {
     std::string name;
@@ -94,12 +108,19 @@ class QueryPlanner {
     std::optional<uint64_t> limit;
     uint64_t offset = 0;
   };
+  struct BoundJoin {
+    Scope scope;                                    // the columns of both sides
+    std::vector<ExpressionPtr> conditions;          // over `scope`
+    std::vector<std::pair<size_t, size_t>> merged;  // the left and right column of each name in USING
+  };
   enum class QueryRole : uint8_t { kNested, kView, kAdHoc };
 
   // query_planner.cc
   Result<Query> plan_select(const Select& query, QueryRole role);
   Result<void> plan_with(const Select& query);
   Result<Query> plan_body(const Select& query, QueryRole role);
+  Result<void> apply_where(const Expr& where, Input& from);
+  Result<PlanPtr> optimize(Span at, PlanPtr plan) const;
   Result<Query> plan_ungrouped_query(const Input& input, const Items& items, const std::vector<columnar::Type>* target_types);
   void join_outer_domain(Input& input) const;
   Result<Query> apply_distinct_and_limit(const Select& query, QueryRole role, Query result, const Items& items);
@@ -111,8 +132,11 @@ class QueryPlanner {
   void add_offset_order(const Select& query, const Scope& scope, Items& items) const;
   // query_group.cc
   Result<Query> plan_grouped_query(const Select& query, const Input& input, Items items);
-  Result<void> add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping, BindContext& context);
-  PlanPtr with_empty_groups(PlanPtr group, const Grouping& grouping) const;
+  Result<size_t> add_key(const Expr& expr, const Scope& scope, Items& items, Grouping& grouping, Binder& binder) const;
+  Result<std::vector<GroupingSet>> add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping,
+                                            BindContext& context) const;
+  Result<PlanPtr> plan_groups(const Select& query, const Input& input, PlanPtr plan, Grouping& grouping,
+                              const std::vector<GroupingSet>& sets, std::vector<std::string> names) const;
   // query_set.cc
   Result<Query> plan_set_operation(const Select& query);
   Result<Query> plan_values(const Select& query);
@@ -120,17 +144,27 @@ class QueryPlanner {
   Result<Limits> limits(const Select& query) const;
   PlanPtr apply_limits(const Query& query, const Limits& limits) const;
   // query_input.cc
-  Result<Input> input(const Relation& from);
+  // `is_joined`: `from` is the right side of a join, which handles FOR SYSTEM_TIME.
+  Result<Input> input(const Relation& from, bool is_joined = false);
   Result<Input> plan_named_relation(const Identifier& name);
   Result<Input> plan_table_function(const Relation& from, const Input* before, bool keeps_empty = false);
-  Result<void> add_windows(const Relation& from, Input& input) const;
+  Result<void> apply_as_of(const Relation& from, Input& input);
   Result<void> rename(const Relation& from, Input& input) const;
+  // query_window.cc
+  Result<void> add_windows(const Relation& from, Input& input) const;
+  Result<PlanPtr> with_sessions(PlanPtr plan, const SessionWindows& sessions, Grouping& grouping) const;
   // query_join.cc
   Result<Input> plan_join(const Join& join);
-  Result<Input> plan_join_of_inputs(const Join& join, Input left, const Input& right);
-  Result<void> join_on(const Join& join, Input& left, const Input& right, Input& both);
-  Result<void> merge_columns(const Join& join, const Input& left, const Input& right, Input& both,
-                             std::vector<ExpressionPtr>& conditions) const;
+  Result<Input> plan_function_join(const Join& join, const Input& left);
+  // `correlation`: the keys that pair the rows of a LATERAL subquery with their left rows.
+  Result<Input> plan_join_of_inputs(const Join& join, const Input& left, const Input& right,
+                                    std::vector<streams::JoinKey> correlation = {});
+  Result<BoundJoin> bind_join(const Join& join, const Input& left, const Input& right);
+  Result<void> merge_columns(const Join& join, const Input& left, const Input& right, BoundJoin& both) const;
+  Result<PlanPtr> plan_outer_join(const Join& join, const PlanPtr& left, const PlanPtr& right,
+                                  const std::vector<ExpressionPtr>& conditions, std::vector<streams::JoinKey> correlation);
+  // query_lateral.cc
+  Result<Input> plan_lateral_join(const Join& join, Input left);
 
   const SourceText& text_;
   const Catalog& catalog_;
@@ -148,6 +182,7 @@ class QueryPlanner {
 // A column whose value can be updated, such as a group's latest time, does not qualify, because the row would have to leave a
 // closed window.
 std::vector<size_t> event_times_of(const PlanNode& plan, const Catalog& catalog);
+bool is_event_time(const PlanNode& plan, size_t column, const Catalog& catalog);
 
 // Converts an interval to microseconds. Fails if `value` is not an interval, contains months (whose length varies), exceeds 100
 // years, is negative, or is zero and `may_be_zero` is false.
@@ -155,6 +190,10 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
 
 // Returns `name`, with a numeric suffix if it is in `taken`, and adds the result to `taken`.
 std::string unique_name(const std::string& name, std::set<std::string>& taken);
+// The error (42803) for a query over SESSION that does not group by the sessions.
+std::unexpected<Error> session_group_error(const SourceText& text, Span at);
+// Whether the error says that a column or a relation was not found.
+bool is_undefined_name(const Error& error);
 bool has_aggregate(const Expr& expr);
 std::vector<size_t> first_columns(size_t count);
 

@@ -22,15 +22,9 @@ std::string_view keyword_of(SetOperation operation) {
   return operation == SetOperation::kUnion ? "UNION" : operation == SetOperation::kExcept ? "EXCEPT" : "INTERSECT";
 }
 
-std::vector<std::string> field_names(const columnar::Schema& schema) {
-  std::vector<std::string> names;
-  for (const columnar::Field& field : schema.fields) names.push_back(field.name);
-  return names;
-}
-
 PlanPtr distinct(PlanPtr plan) {
   const columnar::SchemaPtr schema = plan->schema;
-  return grouped(std::move(plan), columns_of(*schema), {}, field_names(*schema));
+  return grouped(std::move(plan), columns_of(*schema), {}, names_of_fields(*schema));
 }
 
 // The distinct rows of `left` that are in `right` (INTERSECT) or are not (EXCEPT). Both inputs are grouped together by all
@@ -39,7 +33,7 @@ PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_w
   const auto marked = [](const PlanPtr& plan, bool is_right) {
     std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
     columns.push_back(columnar::make_literal({{TypeKind::kBoolean}, is_right}));
-    std::vector<std::string> names = field_names(*plan->schema);
+    std::vector<std::string> names = names_of_fields(*plan->schema);
     names.emplace_back("?right?");
     return mapped(plan, std::move(columns), std::move(names));
   };
@@ -51,23 +45,18 @@ PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_w
     WEIR_ASSERT(result.has_value());
     return std::move(*result);
   };
-  const auto call = [](std::string_view name, std::vector<ExpressionPtr> arguments) {
-    Result<ExpressionPtr> result = columnar::make_call(name, std::move(arguments));
-    WEIR_ASSERT(result.has_value(), result.error().message());
-    return std::move(*result);
-  };
   std::vector<ExpressionPtr> keys = columns_of(*all->schema);
   keys.resize(count);
-  std::vector<std::string> names = field_names(*left->schema);
+  std::vector<std::string> names = names_of_fields(*left->schema);
   names.emplace_back("?in right?");
   names.emplace_back("?in left?");
-  const PlanPtr group = grouped(all, std::move(keys), {any(is_right), any(call("not", {is_right}))}, std::move(names));
+  const PlanPtr group = grouped(all, std::move(keys), {any(is_right), any(checked_call("not", {is_right}))}, std::move(names));
   const ExpressionPtr in_right = column_of(*group->schema, count);
   const ExpressionPtr in_left = column_of(*group->schema, count + 1);
-  const PlanPtr kept = filtered(group, {in_left, is_wanted_in_both ? in_right : call("not", {in_right})});
+  const PlanPtr kept = filtered(group, {in_left, is_wanted_in_both ? in_right : checked_call("not", {in_right})});
   std::vector<ExpressionPtr> columns = columns_of(*kept->schema);
   columns.resize(count);
-  return mapped(kept, std::move(columns), field_names(*left->schema));
+  return mapped(kept, std::move(columns), names_of_fields(*left->schema));
 }
 
 }  // namespace
@@ -104,7 +93,7 @@ Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
     target_types_ = &types;
     WEIR_TRY(parts[i], plan_select(*query.parts[i].query, QueryRole::kNested));
   }
-  const std::vector<std::string> names = field_names(*parts[0].plan->schema);
+  const std::vector<std::string> names = names_of_fields(*parts[0].plan->schema);
   const auto aligned = [&](const Query& part) -> Result<PlanPtr> {
     std::vector<ExpressionPtr> columns;
     std::vector<std::string> visible(names.begin(), names.begin() + static_cast<ptrdiff_t>(types.size()));

@@ -1,0 +1,177 @@
+// Plans TUMBLE, HOP, CUMULATE and SESSION.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "weir/columnar/time/time_zone.h"
+#include "weir/sql/parser/window_functions.h"
+#include "weir/sql/planner/columns.h"
+#include "weir/sql/planner/query_planner.h"
+
+namespace weir::sql {
+namespace {
+
+using columnar::TypeKind;
+
+constexpr std::string_view kWindowZoneHint = "use a name such as 'Europe/Berlin'";
+
+// The value of a constant argument. An untyped literal gets the type `untyped_as`.
+Result<columnar::Value> window_argument(const SourceText& text, const Relation& from, const Expr& expr, TypeKind untyped_as,
+                                        std::string_view hint) {
+  const Scope no_columns = Scope::empty();
+  WEIR_TRY(ExpressionPtr argument, Binder(text, no_columns, syntax_of(from.window_function).name).value(expr));
+  if (argument->type().kind == TypeKind::kUnknown) {
+    Result<ExpressionPtr> typed = columnar::make_cast(argument, {untyped_as});
+    if (!typed) return text.error_at(expr.at, typed.error(), hint);
+    argument = std::move(*typed);
+  }
+  Result<columnar::Value> value = columnar::constant(*argument);
+  if (!value) return text.error_at(expr.at, value.error());
+  return value;
+}
+
+Result<int64_t> window_duration(const SourceText& text, const Relation& from, const Expr& expr) {
+  WEIR_TRY(const columnar::Value value, window_argument(text, from, expr, TypeKind::kInterval, "for example: INTERVAL '1 hour'"));
+  return bind_duration(text, expr.at, value, false);
+}
+
+// The slide of HOP or the step of CUMULATE; otherwise 0. From version 5 on, the physical plan limits the number of windows.
+Result<int64_t> window_slide(const SourceText& text, const Relation& from, int64_t window_us, int planner_version) {
+  constexpr int64_t kOverlapsMax = 1000;
+  if (from.slide == nullptr) return 0;
+  WEIR_TRY(const int64_t slide_us, window_duration(text, from, *from.slide));
+  const std::string_view slide = from.window_function == WindowFunction::kHop ? "slide" : "step";
+  const bool has_too_many = planner_version < 5 && window_us / slide_us > kOverlapsMax;
+  if (window_us % slide_us == 0 && !has_too_many) return slide_us;
+  return text.error_at(from.window->at, SqlState::kInvalidParameterValue,
+                       fmt::format("window size must be a multiple of the {}", slide),
+                       has_too_many ? fmt::format("the size can be at most {} times the slide", kOverlapsMax)
+                                    : std::string(syntax_of(from.window_function).hint));
+}
+
+// The canonical name of the zone; empty for UTC.
+Result<std::string> window_time_zone(const SourceText& text, const Relation& from, const columnar::Type& time) {
+  if (from.time_zone == nullptr) return std::string();
+  const Span at = from.time_zone->at;
+  if (from.window_function == WindowFunction::kSession)
+    return text.error_at(at, SqlState::kFeatureNotSupported, "SESSION does not take a time zone",
+                         syntax_of(from.window_function).hint);
+  WEIR_TRY(const columnar::Value value, window_argument(text, from, *from.time_zone, TypeKind::kText, kWindowZoneHint));
+  if (value.type.kind == TypeKind::kInterval) {
+    return text.error_at(at, SqlState::kFeatureNotSupported, "window offsets are not supported",
+                         "to align windows to local time, pass a time zone such as 'Europe/Berlin'");
+  }
+  const auto* const name = value.type.kind == TypeKind::kText ? std::get_if<std::string>(&value.datum) : nullptr;
+  if (name == nullptr) return text.error_at(at, SqlState::kInvalidParameterValue, "time zone must be a string", kWindowZoneHint);
+  const std::optional<columnar::TimeZone> zone = columnar::TimeZone::find(*name);
+  if (!zone)
+    return text.error_at(at, SqlState::kInvalidParameterValue, fmt::format("time zone \"{}\" not recognized", *name),
+                         kWindowZoneHint);
+  if (time.kind != TypeKind::kTimestamptz) {
+    return text.error_at(at, SqlState::kDatatypeMismatch, "windows in a time zone require a column of type timestamptz",
+                         "a timestamp is already a local time; remove the time zone");
+  }
+  return zone->is_utc() ? std::string() : zone->name();
+}
+
+Result<size_t> window_time_column(const SourceText& text, const Relation& from, const Scope& scope, const PlanNode& plan,
+                                  const Catalog& catalog) {
+  const std::string& column = from.time_column.text;
+  Expr name;
+  name.kind = Expr::Kind::kName;
+  name.at = from.time_column.at;
+  name.words.push_back(from.time_column);
+  WEIR_TRY(const size_t time, Binder(text, scope, syntax_of(from.window_function).name).column(name));
+  const columnar::Type& type = scope.schema->fields[time].type;
+  if (type.kind != TypeKind::kTimestamptz && type.kind != TypeKind::kTimestamp) {
+    return text.error_at(
+        name.at, SqlState::kDatatypeMismatch,
+        fmt::format("column \"{}\" must be of type timestamptz or timestamp, not type {}", column, name_of(type)),
+        "choose the column that holds the event time");
+  }
+  if (is_event_time(plan, time, catalog)) return time;
+  return text.error_at(
+      name.at, SqlState::kInvalidColumnReference,
+      fmt::format("column \"{}\" is not an event time column of \"{}\"", column, from.name.text),
+      fmt::format("add WATERMARK FOR {0} AS {0} to the source, or use GROUP BY date_trunc('hour', {0})", column));
+}
+
+}  // namespace
+
+std::unexpected<Error> session_group_error(const SourceText& text, Span at) {
+  return text.error_at(at, SqlState::kGroupingError, "SESSION requires GROUP BY window_start or window_end",
+                       "the other GROUP BY columns separate the sessions: GROUP BY user_id, window_start, window_end");
+}
+
+bool QueryPlanner::SessionWindows::has_bound(const std::vector<size_t>& columns) const {
+  return std::ranges::any_of(columns, [&](size_t column) { return column == start_column || column == start_column + 1; });
+}
+
+Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const {
+  const columnar::SchemaPtr before = input.scope.schema;
+  const size_t start = before->fields.size();
+  WEIR_TRY(const size_t time, window_time_column(text_, from, input.scope, *input.query.plan, catalog_));
+  const std::vector<std::string> bounds = {"window_start", "window_end"};
+  for (const std::string& added : bounds) {
+    if (!before->find(added)) continue;
+    return text_.error_at(from.name.at, SqlState::kDuplicateColumn,
+                          fmt::format("column \"{}\" of relation \"{}\" already exists", added, from.name.text),
+                          "rename it in a view");
+  }
+  WEIR_TRY(const int64_t window_us, window_duration(text_, from, *from.window));
+  WEIR_TRY(const int64_t slide_us, window_slide(text_, from, window_us, catalog_.planner_version()));
+  WEIR_TRY(std::string time_zone, window_time_zone(text_, from, before->fields[time].type));
+  if (from.window_function == WindowFunction::kSession) {
+    const ExpressionPtr unknown = columnar::make_literal({before->fields[time].type, {}});
+    input.query.plan = extended(input.query.plan, {unknown, unknown}, bounds);
+    input.sessions = SessionWindows{.time_column = time, .start_column = start, .gap_us = window_us, .at = from.at};
+  } else {
+    const bool is_cumulative = from.window_function == WindowFunction::kCumulate;
+    auto window = std::make_shared<PlanNode>(*windowed(input.query.plan, time, window_us, slide_us));
+    if (is_cumulative) window->window_kind = PlanNode::WindowKind::kCumulate;
+    window->time_zone = std::move(time_zone);
+    input.query.plan = std::move(window);
+    // A row belongs to several windows. Those of CUMULATE differ only in their end.
+    const bool has_overlaps = slide_us != 0 && slide_us != window_us;
+    if (has_overlaps && input.query.is_keyed && !is_planner_v1()) input.query.key.push_back(is_cumulative ? start + 1 : start);
+  }
+  input.scope.schema = input.query.plan->schema;
+  const std::string relation = input.scope.columns.empty() ? "" : input.scope.columns.front().relation;
+  for (size_t i = 0; i < bounds.size(); ++i)
+    input.scope.columns.push_back({.relation = relation, .name = bounds[i], .column = start + i});
+  return {};
+}
+
+// Adds the kWindow step that must directly precede the group, and points the keys in `grouping` to its bounds.
+Result<PlanPtr> QueryPlanner::with_sessions(PlanPtr plan, const SessionWindows& sessions, Grouping& grouping) const {
+  const auto reads_bound = [&](const ExpressionPtr& value) {
+    return value != nullptr && sessions.has_bound(columns_read(*value));
+  };
+  const auto is_computed = [&](const ExpressionPtr& key) { return reads_bound(key) && !as_column(*key); };
+  const auto is_aggregated = [&](const columnar::Aggregate& one) { return reads_bound(one.argument) || reads_bound(one.filter); };
+  if (std::ranges::any_of(grouping.keys, is_computed) || std::ranges::any_of(grouping.aggregates, is_aggregated)) {
+    return text_.error_at(sessions.at, SqlState::kGroupingError,
+                          "the bounds of a session are not allowed in aggregates or in GROUP BY expressions",
+                          "group by window_start and window_end, and compute from them in the select list");
+  }
+  if (std::ranges::none_of(grouping.keys, reads_bound)) return session_group_error(text_, sessions.at);
+  const size_t start = plan->schema->fields.size();
+  std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
+  std::vector<std::string> names = names_of_fields(*plan->schema);
+  names[sessions.start_column] = "?window_start?";
+  names[sessions.start_column + 1] = "?window_end?";
+  auto window = std::make_shared<PlanNode>(
+      *windowed(mapped(std::move(plan), std::move(columns), std::move(names)), sessions.time_column, sessions.gap_us));
+  window->window_kind = PlanNode::WindowKind::kSession;
+  for (ExpressionPtr& key : grouping.keys) {
+    if (reads_bound(key)) key = column_of(*window->schema, start + columns_read(*key).front() - sessions.start_column);
+  }
+  return window;
+}
+
+}  // namespace weir::sql
