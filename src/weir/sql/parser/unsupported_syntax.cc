@@ -5,7 +5,9 @@ namespace weir::sql {
 namespace {
 
 constexpr std::string_view kSourceHint = "use CREATE SOURCE name (column type, ...) WITH (topic = '...', format = 'json')";
-constexpr std::string_view kClockHint = "a view changes only when its input does; use the event time column";
+constexpr std::string_view kClockSummary = "a view cannot use the current time here";
+constexpr std::string_view kClockHint =
+    "use the event time column, or compare it in WHERE or HAVING: at > now() - INTERVAL '5 minutes'";
 
 constexpr UnsupportedSyntax kStatements[] = {
     {"table", "TABLE is not supported", "use SELECT * FROM name"},
@@ -43,13 +45,13 @@ constexpr UnsupportedSyntax kClauses[] = {
     {"window hopping", "this WINDOW clause is ksqlDB syntax and is not supported",
      "use FROM HOP(relation, time_column, INTERVAL '5 minutes', INTERVAL '1 hour') GROUP BY window_start",
      SqlState::kSyntaxError},
-    {"window session", "session windows are not supported", "use FROM TUMBLE(relation, time_column, INTERVAL '1 hour')",
-     SqlState::kSyntaxError},
-    {"for system_time", "FOR SYSTEM_TIME is not supported", "remove it", SqlState::kSyntaxError},
+    {"window session", "this WINDOW clause is ksqlDB syntax and is not supported",
+     "use FROM SESSION(relation, time_column, INTERVAL '30 minutes') GROUP BY key, window_start", SqlState::kSyntaxError},
+    {"for system_time", "FOR SYSTEM_TIME is not allowed here",
+     "write it after a table: JOIN b FOR SYSTEM_TIME AS OF a.time ON ...", SqlState::kSyntaxError},
     {"for", "row locking is not supported", "remove it"},
     {"partition by", "PARTITION BY is ksqlDB syntax and is not supported here", "remove it; GROUP BY works with any partitioning",
      SqlState::kSyntaxError},
-    {"asof", "ASOF JOIN is not supported", "join a view that selects the latest row with DISTINCT ON", SqlState::kSyntaxError},
     {"tablesample", "TABLESAMPLE is not supported", "sample by a column, as in WHERE user_id % 100 = 0"},
     {"format", "FORMAT and ENCODE are RisingWave syntax and are not supported", "use WITH (topic = '...', format = 'json')",
      SqlState::kSyntaxError},
@@ -59,17 +61,18 @@ constexpr UnsupportedSyntax kClauses[] = {
 
 constexpr UnsupportedSyntax kExpressions[] = {
     {"row (", "row values are not supported", "list the columns individually"},
-    {"current_timestamp", "a view cannot use the current time", kClockHint},
-    {"current_date", "a view cannot use the current time", kClockHint},
-    {"current_time", "a view cannot use the current time", kClockHint},
-    {"localtimestamp", "a view cannot use the current time", kClockHint},
-    {"localtime", "a view cannot use the current time", kClockHint},
-    {"now (", "a view cannot use the current time", kClockHint},
-    {"proctime (", "PROCTIME is a Flink function and is not supported", kClockHint, SqlState::kUndefinedFunction},
+    {"current_timestamp", kClockSummary, kClockHint},
+    {"current_date", kClockSummary, kClockHint},
+    {"current_time", kClockSummary, kClockHint},
+    {"localtimestamp", kClockSummary, kClockHint},
+    {"localtime", kClockSummary, kClockHint},
+    {"now (", kClockSummary, kClockHint},
+    {"proctime (", "PROCTIME is a Flink function and is supported only in FOR SYSTEM_TIME AS OF", kClockHint,
+     SqlState::kUndefinedFunction},
     {"random (", "random() is not supported", "sample by a column, as in WHERE user_id % 100 = 0"},
-    {"grouping sets", "GROUPING SETS is not supported", "create one view for each grouping"},
-    {"rollup (", "ROLLUP is not supported", "create one view for each grouping"},
-    {"cube (", "CUBE is not supported", "create one view for each grouping"},
+    {"grouping sets", "GROUPING SETS is not allowed here", "write it directly in GROUP BY", SqlState::kSyntaxError},
+    {"rollup (", "ROLLUP is not allowed here", "write it directly in GROUP BY or in GROUPING SETS", SqlState::kUndefinedFunction},
+    {"cube (", "CUBE is not allowed here", "write it directly in GROUP BY or in GROUPING SETS", SqlState::kUndefinedFunction},
 };
 
 bool begins_with(std::span<const Token> tokens, std::string_view words) {
