@@ -167,6 +167,11 @@ def coordinator(cluster, asked):
     return next((node for node in cluster.nodes if response["ErrorCode"] == 0 and node.id == response["NodeId"]), None)
 
 
+def elect_preferred_leader(node, topic):
+    partitions = [{"Topic": topic, "Partitions": [0]}]
+    call(node, "ElectLeaders", 1, {"ElectionType": 0, "TopicPartitions": partitions, "TimeoutMs": 5000})
+
+
 def create_topic(node, name, replicas):
     assignments = [{"PartitionIndex": 0, "BrokerIds": [replica.id for replica in replicas]}]
     topic = {"Name": name, "NumPartitions": -1, "ReplicationFactor": -1, "Assignments": assignments}
@@ -215,7 +220,12 @@ def paused_leader_returns_retriable_errors(cluster, _):
     cluster.start(*others)
     cluster.weir("cluster", "wait")
     create_topic(paused, "later", [paused, *others])
-    until("an offset beyond the end is rejected", lambda: fetch(paused, "later", 9)["ErrorCode"] == OFFSET_OUT_OF_RANGE)
-    until("the follower has the partition", lambda: fetch(others[0], "later", 0)["ErrorCode"] == 0)
-    assert (code := fetch(others[0], "later", 9)["ErrorCode"]) == NOT_LEADER_OR_FOLLOWER, f"error {code} from a follower"
+
+    def only_the_leader_rejects_the_offset():
+        # Another replica leads the topic if the controller had not yet unfenced the paused node.
+        elect_preferred_leader(paused, "later")
+        codes = [fetch(node, "later", offset)["ErrorCode"] for node, offset in ((paused, 9), (others[0], 0), (others[0], 9))]
+        return codes == [OFFSET_OUT_OF_RANGE, 0, NOT_LEADER_OR_FOLLOWER]
+
+    until("only the leader rejects an offset beyond the end", only_the_leader_rejects_the_offset)
     until("the first producer is fenced", lambda: any(commit(node, first) == PRODUCER_FENCED for node in cluster.nodes))
