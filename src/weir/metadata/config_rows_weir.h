@@ -37,6 +37,8 @@ inline constexpr ConfigOption kWeirRows[] = {
      kHonoured, "Total memory for all views, sinks, alerts and queries; when it is exceeded, the largest is stopped. -1 means half of the smallest of physical memory, the cgroup limit and RLIMIT_AS; 0 means no limit."},
     {"weir.sql.memory.max", kLong, "1073741824", at_least(0), kRestart,
      kHonoured, "Memory limit for each materialized view, sink, alert or query; only the one that exceeds it is stopped. 0 means no limit."},
+    {"weir.sql.spill.max", kLong, "17179869184", at_least(0), kRestart,
+     kHonoured, "Disk space for each materialized view or sink to hold state that does not fit into its memory limit. When both are full, it is stopped. 0 disables spilling."},
     {"weir.state.dir", kString, "", any(), kRestart,
      kHonoured, "Directory for the state of views and alerts; defaults to state/ in the data directory, or a sibling of the first log directory."},
     {"weir.tail.cache.bytes", kLong, "16777216", at_least(0), kRestart,

@@ -13,6 +13,7 @@
 namespace weir::metadata {
 namespace {
 
+// Kafka's options and Weir's own, sorted by name.
 constexpr auto kBrokerOptions = [] {
   std::array<ConfigOption, std::size(config_rows::kBrokerRows) + std::size(config_rows::kAuthorizerRows) +
                                std::size(config_rows::kWeirRows)>

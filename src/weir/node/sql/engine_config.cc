@@ -48,6 +48,7 @@ engine::EngineOptions read_engine_options(const Settings& settings, const Config
       .memory_max = static_cast<uint64_t>(number_of(settings, "weir.sql.memory.max")),
       .sender = choose_sender(settings, input, is_loopback_only, problems),
       .budget_bytes = budget < 0 ? input.memory_bytes / 2 : static_cast<uint64_t>(budget),
+      .spill_max = static_cast<uint64_t>(number_of(settings, "weir.sql.spill.max")),
   };
 }
 

@@ -39,6 +39,25 @@ class StateDisk::LimitedFile final : public runtime::File {
   std::unique_ptr<runtime::File> file_;
 };
 
+class StateDisk::LimitedTemporaryFile final : public runtime::TemporaryFile {
+ public:
+  LimitedTemporaryFile(const StateDisk& disk, std::unique_ptr<runtime::TemporaryFile> file)
+      : disk_(disk), file_(std::move(file)) {}
+
+  // Appends are large, so each measures the free space.
+  Result<void> append(ByteView bytes) override {
+    if (const Result<runtime::DiskSpace> measured = space()) WEIR_CHECK(disk_.available_for(std::ssize(bytes), *measured));
+    return file_->append(bytes);
+  }
+
+  Result<void> read_at(uint64_t position, MutableBytes into) const override { return file_->read_at(position, into); }
+  Result<runtime::DiskSpace> space() const override { return file_->space(); }
+
+ private:
+  const StateDisk& disk_;
+  std::unique_ptr<runtime::TemporaryFile> file_;
+};
+
 Task<Result<std::unique_ptr<runtime::File>>> StateDisk::open(std::string path, runtime::OpenMode mode) {
   const bool is_limited = path.starts_with(dir_ + "/") && runtime::parent_directory(path) != dir_;
   WEIR_CO_TRY(std::unique_ptr<runtime::File> file, co_await underlying_.open(std::move(path), mode));
@@ -46,19 +65,27 @@ Task<Result<std::unique_ptr<runtime::File>>> StateDisk::open(std::string path, r
   co_return file;
 }
 
+Result<std::unique_ptr<runtime::TemporaryFile>> StateDisk::create_temporary(const std::string& dir) {
+  WEIR_TRY(std::unique_ptr<runtime::TemporaryFile> file, runtime::create_temporary_file(underlying_, dir));
+  return std::make_unique<LimitedTemporaryFile>(*this, std::move(file));
+}
+
+Result<int64_t> StateDisk::available_for(int64_t bytes, const runtime::DiskSpace& space) const {
+  const int64_t reserve = reserve_bytes_ >= 0 ? reserve_bytes_ : storage::disk_reserve(static_cast<int64_t>(space.total_bytes));
+  const uint64_t reserved = static_cast<uint64_t>(reserve) / 2 * 3;
+  const int64_t available = space.usable_bytes > reserved ? static_cast<int64_t>(space.usable_bytes - reserved) : 0;
+  if (bytes <= available) return available;
+  return fail(ErrorCode::kNoSpace, fmt::format("the disk of {} has {} bytes free, and {} are reserved for topics", dir_,
+                                               space.usable_bytes, reserved));
+}
+
 Task<Result<void>> StateDisk::admit_write(int64_t bytes) {
   if (bytes > available_bytes_ || executor_.now() - measured_at_ > kFreeSpaceAgeMax) {
     const Result<runtime::DiskSpace> space = co_await underlying_.space(dir_);
     if (!space) co_return Result<void>();  // the write will report the error
-    const int64_t reserve =
-        reserve_bytes_ >= 0 ? reserve_bytes_ : storage::disk_reserve(static_cast<int64_t>(space->total_bytes));
-    const uint64_t reserved = static_cast<uint64_t>(reserve) / 2 * 3;
-    available_bytes_ = space->usable_bytes > reserved ? static_cast<int64_t>(space->usable_bytes - reserved) : 0;
+    available_bytes_ = 0;
     measured_at_ = executor_.now();
-    if (bytes > available_bytes_) {
-      co_return fail(ErrorCode::kNoSpace, fmt::format("the disk of {} has {} bytes free, and {} are reserved for topics", dir_,
-                                                      space->usable_bytes, reserved));
-    }
+    WEIR_CO_TRY(available_bytes_, available_for(bytes, *space));
   }
   available_bytes_ -= bytes;
   co_return Result<void>();

@@ -6,7 +6,7 @@
 // Shard: runs on the engine shard.
 //
 // Invariants:
-// - Files in subdirectories of `dir` are written only while 1.5 times the broker's reserve remains free.
+// - Files in subdirectories of `dir`, and temporary files, are written only while 1.5 times the broker's reserve remains free.
 // - Files in `dir` itself are always written, so that DROP can free space.
 // - Every read of a job's file yields, so that heartbeats are served while a large state is recovered.
 #pragma once
@@ -14,12 +14,13 @@
 #include <string>
 
 #include "weir/runtime/environment.h"
+#include "weir/runtime/temporary_file.h"
 
 namespace weir::node {
 
 using runtime::Task;
 
-class StateDisk final : public runtime::Disk {
+class StateDisk final : public runtime::Disk, public runtime::TemporaryFileFactory {
  public:
   // `reserve_bytes` is storage::LogManagerOptions::disk_reserve_bytes. The services of `underlying` outlive the disk and its
   // files.
@@ -27,6 +28,7 @@ class StateDisk final : public runtime::Disk {
       : executor_(underlying.executor), underlying_(underlying.disk), dir_(std::move(dir)), reserve_bytes_(reserve_bytes) {}
 
   Task<Result<std::unique_ptr<runtime::File>>> open(std::string path, runtime::OpenMode mode) override;
+  Result<std::unique_ptr<runtime::TemporaryFile>> create_temporary(const std::string& dir) override;
 
   Task<Result<std::vector<runtime::DirEntry>>> list(std::string dir) override { return underlying_.list(std::move(dir)); }
   Task<Result<void>> create_directories(std::string dir) override { return underlying_.create_directories(std::move(dir)); }
@@ -44,8 +46,11 @@ class StateDisk final : public runtime::Disk {
 
  private:
   class LimitedFile;
+  class LimitedTemporaryFile;
   // Errors: kNoSpace.
   Task<Result<void>> admit_write(int64_t bytes);
+  // The bytes that jobs may still write. Errors: kNoSpace if that is less than `bytes`.
+  Result<int64_t> available_for(int64_t bytes, const runtime::DiskSpace& space) const;
 
   runtime::Executor& executor_;
   runtime::Disk& underlying_;

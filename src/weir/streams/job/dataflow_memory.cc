@@ -14,20 +14,117 @@ namespace {
 constexpr uint64_t kBufferShare = 8;
 // The share of the limit that is still free when a dataflow counts as near its limit.
 constexpr uint64_t kHeadroomShare = 4;
+// Spilling begins above the first share of the limit, in eighths, and aims at the second. One epoch can add about a quarter.
+constexpr uint64_t kSpillFromEighths = 5;
+constexpr uint64_t kSpillToEighths = 3;
+// Spilling must free this share of the dataflow's memory, and a table this share of the largest one. Smaller runs are not worth
+// their files.
+constexpr uint64_t kSpillShare = 8;
+// When the budget is short, dataflows that could free less than this do not spill.
+constexpr uint64_t kBudgetSpillBytesMin = 1 << 20;
+// After a failure, spilling is tried again when the dataflow has grown by this share of the limit.
+constexpr uint64_t kSpillRetryShare = 16;
 
 }  // namespace
 
 DataflowMemory::DataflowMemory(Dataflow& dataflow, MemoryLimits limits, Callback<> on_overrun)
     : dataflow_(dataflow),
       tables_(dataflow.tables()),
-      account_(limits, {Activity::Kind::kObject, dataflow.name()}, on_overrun,
-               [this] { return table_bytes() - dataflow_.releasable_bytes(); }) {
+      account_(limits, {Activity::Kind::kObject, dataflow.name()}, on_overrun, [this] { return retained_bytes_; }),
+      on_overrun_(on_overrun) {
   dataflow_.limit_buffers(limits.effective() / kBufferShare);
 }
 
+uint64_t DataflowMemory::measure() {
+  const uint64_t bytes = table_bytes();
+  retained_bytes_ = bytes - dataflow_.releasable_bytes();
+  return bytes + dataflow_.pending_bytes();
+}
+
 void DataflowMemory::release_state() {
+  spiller_.reset();
+  spillable_.clear();
   dataflow_.release_state();
   tables_ = dataflow_.tables();
+}
+
+void DataflowMemory::check(const Result<void>& call) {
+  if (call || read_failure_) return;
+  read_failure_ = call.error();
+  on_overrun_();
+}
+
+void DataflowMemory::enable_spilling(SpillOptions options) {
+  if (options.bytes_max == 0 || account_.limits().effective() == UINT64_MAX) return;
+  spillable_ = dataflow_.spillable_tables();
+  if (!spillable_.empty()) spiller_ = std::make_unique<Spiller>(options);
+}
+
+bool DataflowMemory::is_budget_short() const {
+  MemoryBudget* const budget = account_.limits().budget;
+  return budget != nullptr && budget->available() < budget->bytes_max() / kHeadroomShare;
+}
+
+bool DataflowMemory::should_spill() const {
+  if (spiller_ == nullptr || account_.bytes() < retry_from_bytes_) return false;
+  const bool is_large = account_.bytes() > account_.limits().effective() / 8 * kSpillFromEighths;
+  if (!is_large && (account_.bytes() < kBudgetSpillBytesMin || !is_budget_short())) return false;
+  uint64_t freed = 0;
+  for (const Table* const table : spillable_) freed += spillable_bytes(*table);
+  return freed >= account_.bytes() / kSpillShare && (is_large || freed >= kBudgetSpillBytesMin);
+}
+
+void DataflowMemory::choose_tables_to_spill() {
+  std::vector<Table*> tables = spillable_;
+  std::ranges::sort(tables, [](const Table* a, const Table* b) { return spillable_bytes(*a) > spillable_bytes(*b); });
+  const uint64_t target = is_budget_short() ? 0 : account_.limits().effective() / 8 * kSpillToEighths;
+  uint64_t left = account_.bytes();
+  for (Table* const table : tables) {
+    const uint64_t bytes = spillable_bytes(*table);
+    if (left <= target || bytes < spillable_bytes(*tables.front()) / kSpillShare) break;
+    if (table->changes() > 0) continue;
+    spiller_->add(*table);
+    left -= std::min(left, bytes);
+  }
+}
+
+bool DataflowMemory::advance_spilling() {
+  if (!spiller_->is_busy() && should_spill()) choose_tables_to_spill();
+  if (!spiller_->is_busy()) return false;
+  const ActivityScope activity(account_.owner().kind, account_.owner().name);
+  const Result<void> done = spiller_->step();
+  if (spiller_->is_busy()) return true;
+  write_failure_ = done ? std::nullopt : std::optional(done.error());
+  retry_from_bytes_ = done ? 0 : table_bytes() + account_.limits().effective() / kSpillRetryShare;
+  return false;
+}
+
+bool DataflowMemory::spill_step() {
+  if (spiller_ == nullptr) return false;
+  spiller_->set_limited(true);
+  update();
+  const bool has_more = advance_spilling();
+  update();
+  return has_more;
+}
+
+Result<bool> DataflowMemory::spill_recovered_step() {
+  if (spiller_ == nullptr) return false;
+  spiller_->set_limited(false);
+  set_idle();
+  const bool has_more = advance_spilling();
+  set_idle();
+  // A dataflow that stopped on a full disk can still be opened for reading, but one that is far too large must not end the
+  // process.
+  if (!has_more && write_failure_ && account_.bytes() / 2 > account_.limits().effective())
+    return fail(write_failure_->within("the state does not fit into memory, and cannot be spilled"));
+  return has_more;
+}
+
+uint64_t DataflowMemory::spilled_bytes() const {
+  uint64_t bytes = 0;
+  for (const Table* const table : tables_) bytes += table->spilled_bytes();
+  return bytes;
 }
 
 uint64_t DataflowMemory::table_bytes() const {
@@ -37,12 +134,14 @@ uint64_t DataflowMemory::table_bytes() const {
 }
 
 bool DataflowMemory::is_epoch_full(size_t record_bytes) const {
-  return std::max(record_bytes, dataflow_.pending_bytes()) > account_.limits().effective() / kBufferShare;
+  const uint64_t limit = account_.limits().effective();
+  if (spiller_ != nullptr && account_.bytes() > limit - limit / kHeadroomShare && should_spill()) return true;
+  return std::max(record_bytes, dataflow_.pending_bytes()) > limit / kBufferShare;
 }
 
 bool DataflowMemory::is_near_limit() const {
   const uint64_t limit = account_.limits().effective();
-  return account_.bytes() > limit - limit / kHeadroomShare;
+  return account_.bytes() > limit - limit / kHeadroomShare || should_spill();
 }
 
 OverLimit DataflowMemory::stalled() const {
@@ -55,7 +154,24 @@ OverLimit DataflowMemory::stalled() const {
       .is_budget_limit = false};
 }
 
+std::string DataflowMemory::spill_failure_text() const {
+  if (write_failure_->code() != ErrorCode::kOutputTooLarge)
+    return fmt::format("it cannot spill to disk: {}. It will be retried", write_failure_->message());
+  return fmt::format(
+      "spilling more would exceed the {} that weir.sql.spill.max allows. Raise either limit, or replace its query with "
+      "one that keeps fewer rows",
+      memory_text(spiller_->options().bytes_max));
+}
+
 OverLimit DataflowMemory::over_limit() const {
+  // The engine resumes a dataflow that needs less than its limit. Recovery replaces the spill files.
+  const uint64_t resumable_bytes = std::min(table_bytes(), account_.limits().effective() / 2);
+  if (read_failure_) {
+    return {.dataflow = dataflow_.name(),
+            .reason = fmt::format("its {}. It will be restored from its last stored epoch", read_failure_->message()),
+            .bytes = resumable_bytes,
+            .is_budget_limit = false};
+  }
   const std::optional<MemoryOverrun>& overrun = account_.overrun();
   WEIR_ASSERT(overrun.has_value(), dataflow_.name());
   const uint64_t pending = overrun->bytes - std::min(overrun->bytes, table_bytes());
@@ -64,6 +180,12 @@ OverLimit DataflowMemory::over_limit() const {
                                 ? fmt::format("{} are intermediate rows of one epoch", memory_text(pending))
                                 : fmt::format("{} are {} rows of its table \"{}\"", memory_text((*largest)->bytes()),
                                               (*largest)->size(), (*largest)->name());
+  if (write_failure_ && spiller_ != nullptr) {
+    return {.dataflow = dataflow_.name(),
+            .reason = fmt::format("{}, and {}", overrun->describe(), spill_failure_text()),
+            .bytes = write_failure_->code() == ErrorCode::kOutputTooLarge ? overrun->bytes : resumable_bytes,
+            .is_budget_limit = overrun->is_budget_limit};
+  }
   return {.dataflow = dataflow_.name(),
           .reason = fmt::format("{}: {}. Raise {}, or replace its query with one that keeps fewer rows", overrun->describe(),
                                 where, overrun->option()),

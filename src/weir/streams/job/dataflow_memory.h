@@ -1,10 +1,12 @@
-// The memory account of one dataflow, and the thresholds below its limit at which the job starts to save memory.
+// The memory account of one dataflow, and the thresholds below its limit at which the job starts to save memory, by
+// ending epochs early, storing them and spilling tables.
 //
 // Owner: JobDataflows.
 //
 // Shard: runs on the job's shard.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -12,6 +14,7 @@
 #include "weir/streams/job/dataflow.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/memory_budget.h"
+#include "weir/streams/state/spill.h"
 
 namespace weir::streams {
 
@@ -28,7 +31,7 @@ class DataflowMemory {
   void step(Call call) {
     {
       const StepScope scope(account_);
-      call();
+      check(catch_spill_failure(call));
     }
     update();
   }
@@ -37,16 +40,31 @@ class DataflowMemory {
   void uninterruptible_step(Call call) {
     {
       const ActivityScope activity(account_.owner().kind, account_.owner().name);
-      call();
+      check(catch_spill_failure(call));
     }
     update();
   }
-  void update() { account_.update(table_bytes() + dataflow_.pending_bytes()); }
-  void set_idle() { account_.set_idle(table_bytes() + dataflow_.pending_bytes()); }
+  // Stops the dataflow if `call`, the result of catch_spill_failure(), is an error.
+  void check(const Result<void>& call);
+  // Whether a call was cut short. The tables must then not be stored, even if the epoch was published.
+  bool is_damaged() const { return read_failure_.has_value(); }
+  void update() { account_.update(measure()); }
+  void set_idle() { account_.set_idle(measure()); }
+  MemoryAccount& account() { return account_; }
   void release_state();
 
+  // Call it before recovery.
+  void enable_spilling(SpillOptions options);
+  // Does one step of spilling, if memory is short. Call it after an epoch was stored, until it returns false. If the rows cannot
+  // be written, they stay in memory until the limit stops the dataflow.
+  bool spill_step();
+  // The same between two records of recovery. The rows were admitted before, so SpillOptions::bytes_max does not apply.
+  Result<bool> spill_recovered_step();
+
   uint64_t table_bytes() const;
+  uint64_t spilled_bytes() const;
   bool is_epoch_full(size_t record_bytes) const;
+  // Whether the epoch should be stored now, which frees erased rows and allows spilling.
   bool is_near_limit() const;
   bool is_half_full() const { return account_.bytes() > account_.limits().effective() / 2; }
   // Builds the error report for a dataflow that uses over half of its memory limit and has a stalled backlog.
@@ -58,9 +76,24 @@ class DataflowMemory {
   Backlog backlog(MonoTime now);
 
  private:
+  uint64_t measure();
+  bool is_budget_short() const;
+  bool should_spill() const;
+  void choose_tables_to_spill();
+  // Returns false if there is nothing to do.
+  bool advance_spilling();
+  std::string spill_failure_text() const;
+
   Dataflow& dataflow_;
   std::vector<Table*> tables_;
+  uint64_t retained_bytes_ = 0;  // as last measured: a worker may be changing the tables when the budget asks
   MemoryAccount account_;
+  Callback<> on_overrun_;
+  std::vector<Table*> spillable_;  // empty if spilling is disabled
+  std::unique_ptr<Spiller> spiller_;
+  std::optional<Error> write_failure_;  // of the last attempt to spill
+  uint64_t retry_from_bytes_ = 0;       // the size at which to try again
+  std::optional<Error> read_failure_;
   std::optional<uint64_t> backlog_progress_;
   MonoTime backlog_progress_at_;
 };

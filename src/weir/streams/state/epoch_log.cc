@@ -1,20 +1,24 @@
 #include "weir/streams/state/epoch_log.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/streams/state/spill.h"
+#include "weir/streams/state/table_rows.h"
 
 namespace weir::streams {
 
 using runtime::OpenMode;
 using runtime::Task;
 
-Task<Result<Recovered>> EpochLog::open(LogCatalog catalog, std::vector<Table*> tables) {
+Task<Result<Recovered>> EpochLog::open(LogCatalog catalog, std::vector<Table*> tables, RecoverySpill spill) {
   catalog_ = std::move(catalog);
   tables_ = std::move(tables);
   WEIR_CO_CHECK(co_await env_.disk.create_directories(dir_));
   WEIR_CO_TRY(lock_, co_await env_.disk.lock(dir_ + "/lock"));
-  WEIR_CO_TRY(Recovered recovered, co_await recover(env_, dir_, &catalog_, &tables_));
+  WEIR_CO_TRY(Recovered recovered, co_await recover(env_, dir_, &catalog_, &tables_, spill));
+  logged_state_bytes_ = state_bytes();
   for (const uint64_t number : recovered.files) files_.push_back(std::make_shared<LogFile>(LogFile{number, nullptr, true}));
   WEIR_CO_CHECK(co_await open_last());
   size_bytes_ = recovered.size_bytes;
@@ -35,7 +39,7 @@ Task<Result<void>> EpochLog::open_last() {
 }
 
 void EpochLog::prepare(EpochHeader head) {
-  WEIR_ASSERT(prepared_.empty() && head.epoch > written_epoch_, head.epoch, written_epoch_);
+  WEIR_ASSERT(prepared_.size() == 0 && head.epoch > written_epoch_, head.epoch, written_epoch_);
   begins_file_ = files_.empty() || next_range_ == kRanges;
   needs_catalog_ = needs_catalog_ || begins_file_;
   if (begins_file_) {
@@ -44,7 +48,7 @@ void EpochLog::prepare(EpochHeader head) {
   }
   if (needs_catalog_) {
     catalog_.epoch = written_epoch_;
-    prepared_ = encode(catalog_);
+    prepared_catalog_ = encode(catalog_);
   }
   std::vector<StoredPosition> all = head.positions;
   if (!needs_catalog_) {
@@ -64,21 +68,23 @@ void EpochLog::prepare(EpochHeader head) {
     tables_[number]->take_changes([&](std::string_view key, std::optional<std::string_view> row) { record.row(key, row); });
     record.end_table();
   }
-  credit_bytes_ += static_cast<int64_t>(record.size());
-  add_images(record);
+  // Whatever did not add to the state has made as many bytes of the log obsolete.
+  const uint64_t before = std::exchange(logged_state_bytes_, state_bytes());
+  credit_bytes_ += static_cast<int64_t>(record.size() + before) - static_cast<int64_t>(logged_state_bytes_);
+  preparation_ = catch_spill_failure([&] { add_images(record); });
   prepared_epoch_ = head.epoch;
-  Bytes frame = std::move(record).finish();
-  if (prepared_.empty())
-    prepared_ = std::move(frame);
-  else
-    prepared_.insert(prepared_.end(), frame.begin(), frame.end());
+  prepared_ = std::move(record).finish();
   needs_catalog_ = false;
 }
 
+uint64_t EpochLog::state_bytes() const {
+  uint64_t bytes = 0;
+  for (const Table* table : tables_) bytes += table->rows().data_bytes();
+  return bytes;
+}
+
 void EpochLog::add_images(EpochWriter& record) {
-  size_t state_bytes = 0;
-  for (const Table* table : tables_) state_bytes += table->bytes();
-  const auto expected = static_cast<int64_t>(std::max(state_bytes / kRanges, image_bytes_min_));
+  const auto expected = static_cast<int64_t>(std::max<uint64_t>(logged_state_bytes_ / kRanges, image_bytes_min_));
   for (; next_range_ < kRanges && credit_bytes_ >= expected; ++next_range_) {
     const size_t before = record.size();
     record.begin_image(next_range_);
@@ -109,10 +115,12 @@ Task<Result<void>> EpochLog::begin_file() {
 }
 
 Task<Result<void>> EpochLog::write() {
-  WEIR_ASSERT(!prepared_.empty());
+  WEIR_ASSERT(prepared_.size() > 0);
+  if (!preparation_) co_return preparation_;
   if (begins_file_) WEIR_CO_CHECK(co_await begin_file());
   const std::shared_ptr<LogFile> file = files_.back();
-  const ByteView parts[] = {prepared_};
+  std::vector<ByteView> parts = {prepared_catalog_};
+  for (const ByteView part : prepared_.parts()) parts.push_back(part);
   const Result<void> written = co_await file->file->write_at(size_bytes_, parts);
   if (!written) {
     // An unknown part of the record was written.
@@ -120,10 +128,12 @@ Task<Result<void>> EpochLog::write() {
     co_return written;
   }
   file->is_clean = false;
-  size_bytes_ += prepared_.size();
-  written_bytes_ += prepared_.size();
+  const size_t bytes = prepared_catalog_.size() + prepared_.size();
+  size_bytes_ += bytes;
+  written_bytes_ += bytes;
   written_epoch_ = prepared_epoch_;
-  prepared_ = Bytes();  // clear() would keep the memory while the job is idle
+  prepared_catalog_ = Bytes();  // clear() would keep the memory while the job is idle
+  prepared_.clear();
   co_return Result<void>();
 }
 

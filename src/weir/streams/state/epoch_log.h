@@ -8,13 +8,13 @@
 //
 // Invariants:
 // - A record has the changes of every table together with the source positions that they correspond to.
-// - The key ranges are checkpointed in turn: the image (snapshot) of a range is written once the log has grown by the size of a
-//   range. The bytes written are therefore at most twice the bytes changed, whatever the size of the state.
+// - The key ranges are checkpointed in turn: the image (snapshot) of a range is written once as many bytes of the log as a range
+//   has are obsolete. Rows that are only inserted are therefore written once, and other changes about twice.
 // - A new file begins when every range has an image. Once a complete file is durable, the files before it are deleted.
 // - A lock file ensures a single writer.
 //
 // Errors: after kNoSpace or kUnavailable from write(), or kUnavailable from sync(), nothing has changed and the call may be
-// retried. All other errors are fatal.
+// retried. All other errors are fatal. If prepare() cannot read a spilled row, write() reports that.
 #pragma once
 
 #include <deque>
@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "weir/streams/state/recover.h"
+#include "weir/streams/state/slab_buffer.h"
 
 namespace weir::streams {
 
@@ -35,7 +36,7 @@ class EpochLog {
       : env_(env), dir_(std::move(dir)), image_bytes_min_(image_bytes_min) {}
 
   // Locks the directory and recovers `tables`, which must be in the order of `catalog`.
-  runtime::Task<Result<Recovered>> open(LogCatalog catalog, std::vector<Table*> tables);
+  runtime::Task<Result<Recovered>> open(LogCatalog catalog, std::vector<Table*> tables, RecoverySpill spill = {});
 
   // Encodes the record of an epoch from the changes of the tables. `head` has all positions and all stopped dataflows.
   void prepare(EpochHeader head);
@@ -48,7 +49,7 @@ class EpochLog {
   uint64_t durable_epoch() const { return durable_epoch_; }
   uint64_t written_bytes() const { return written_bytes_; }
   // The memory of the prepared record; 0 once it is written.
-  size_t buffered_bytes() const { return prepared_.capacity(); }
+  size_t buffered_bytes() const { return prepared_catalog_.capacity() + prepared_.capacity(); }
 
  private:
   struct LogFile {
@@ -56,6 +57,7 @@ class EpochLog {
     std::unique_ptr<runtime::File> file;
     bool is_clean = false;  // nothing was written since the last sync
   };
+  uint64_t state_bytes() const;
   void add_images(EpochWriter& record);
   runtime::Task<Result<void>> begin_file();
   runtime::Task<Result<void>> open_last();
@@ -75,9 +77,12 @@ class EpochLog {
   std::vector<StoredPosition> positions_;  // the last stored positions
   size_t stopped_ = 0;                     // the number of stopped dataflows, as stored
   size_t next_range_ = 0;
-  int64_t credit_bytes_ = 0;  // the bytes that may be spent on images
+  int64_t credit_bytes_ = 0;         // the bytes that may be spent on images
+  uint64_t logged_state_bytes_ = 0;  // state_bytes() as of the last record
 
-  Bytes prepared_;
+  Bytes prepared_catalog_;  // precedes the record; may be empty
+  SlabBuffer prepared_;
+  Result<void> preparation_;
   uint64_t prepared_epoch_ = 0;
   uint64_t written_epoch_ = 0;
   uint64_t durable_epoch_ = 0;

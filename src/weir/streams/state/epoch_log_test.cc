@@ -6,6 +6,7 @@
 
 #include "weir/base/prng.h"
 #include "weir/runtime/sim/world.h"
+#include "weir/streams/state/spill.h"
 
 namespace weir::streams {
 namespace {
@@ -31,12 +32,18 @@ LogCatalog test_catalog(const std::string& plan = "count") {
   return {0, {{"events", "shop"}}, {{"views", plan, {"groups", "sorted"}}}};
 }
 
-// Two tables and their log.
+// Two tables and their log. The tables are spilled after some epochs, also during recovery.
 struct LoggedTables {
   explicit LoggedTables(Environment environment) : env(environment), log(env, kDir, kImageBytes) {}
 
   Task<Result<Recovered>> open(LogCatalog catalog = test_catalog()) {
-    co_return co_await log.open(std::move(catalog), {&groups, &sorted});
+    co_return co_await log.open(std::move(catalog), {&groups, &sorted}, [this] {
+      spill_sometimes();
+      return false;
+    });
+  }
+  void spill_sometimes() {
+    if (++spill_chances % 7 == 0) spill_to_memory(std::vector{&groups, &sorted});
   }
   // Changes up to `changes_max` of `keys` keys and prepares the record.
   void change(Prng& prng, uint64_t epoch, uint64_t keys, uint64_t changes_max) {
@@ -51,10 +58,12 @@ struct LoggedTables {
     EpochHeader head{.epoch = epoch, .now = static_cast<TimestampUs>(epoch) * 10, .watermark = 5, .positions = {}, .stopped = {}};
     head.positions.push_back({{0, Uuid{1, 2}, PartitionIndex(0), Offset(static_cast<int64_t>(epoch)), LeaderEpoch(3)}, 77});
     log.prepare(std::move(head));
+    spill_sometimes();
   }
 
   Environment env;
   EpochLog log;
+  size_t spill_chances = 0;
   Table groups{"groups", Table::Order::kHashed};
   Table sorted{"sorted", Table::Order::kSorted};
 };
@@ -259,6 +268,29 @@ TEST(EpochLog, writes_little_more_than_what_changed) {
   EXPECT_LT(static_cast<double>(logged.log.written_bytes() - before) / static_cast<double>(changed), 3.0);
   EXPECT_LE(files_in(world, node).size(), 3U);
   EXPECT_NE(files_in(world, node).at(0), std::string(kDir) + "/" + epoch_file_name(1)) << "the first file was not deleted";
+}
+
+// Property: rows that are only inserted are written once, and erasing them lets the log drop its old files. Fails if images are
+// written although nothing is obsolete, or if only the size of a deletion counts, which would keep the erased rows on disk.
+TEST(EpochLog, writes_images_only_for_obsolete_rows) {
+  constexpr size_t kEpochs = 20;
+  constexpr size_t kRows = 100;
+  SimWorld world(1, quiet());
+  SimNode& node = world.add_node("job");
+  LoggedTables logged(node.environment());
+  ASSERT_TRUE(world.run(node, logged.open()));
+  const std::string row(1000, 'r');
+  for (uint64_t epoch = 1; epoch <= 2 * kEpochs; ++epoch) {
+    for (size_t i = 0; i < kRows; ++i) {
+      const std::string key = fmt::format("{} {}", epoch % kEpochs, i);
+      epoch <= kEpochs ? logged.groups.put(key, row) : static_cast<void>(logged.groups.erase(key));
+    }
+    logged.log.prepare({.epoch = epoch, .positions = {}, .stopped = {}});
+    ASSERT_TRUE(world.run(node, logged.log.write()));
+    ASSERT_TRUE(world.run(node, logged.log.sync()));
+    if (epoch == kEpochs) EXPECT_LT(logged.log.written_bytes(), kEpochs * kRows * row.size() * 21 / 20);
+  }
+  EXPECT_NE(files_in(world, node).at(0), std::string(kDir) + "/" + epoch_file_name(1));
 }
 
 }  // namespace

@@ -6,7 +6,9 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/crc32c.h"
+#include "weir/base/endian.h"
 #include "weir/base/reader.h"
+#include "weir/base/writer.h"
 
 namespace weir::streams {
 
@@ -32,12 +34,15 @@ void begin_frame(Writer& out, FrameKind kind) {
   out.integer(std::to_underlying(kind));
 }
 
+void set_frame_header(std::byte* header, size_t frame_bytes, uint32_t crc) {
+  store_be<uint64_t>(header, frame_bytes - kFrameHeaderBytes);
+  store_be(header + sizeof(uint64_t), crc);
+}
+
 Bytes finish_frame(Writer out) {
-  const ByteView body = out.view().subspan(kFrameHeaderBytes);
-  const uint32_t crc = crc32c(body);
-  out.patch<uint64_t>(0, body.size());
-  out.patch<uint32_t>(8, crc);
-  return std::move(out).take();
+  Bytes frame = std::move(out).take();
+  set_frame_header(frame.data(), frame.size(), crc32c(ByteView(frame).subspan(kFrameHeaderBytes)));
+  return frame;
 }
 
 void put_position(Writer& out, const StoredPosition& stored) {
@@ -145,38 +150,46 @@ Bytes encode(const LogCatalog& catalog) {
 
 EpochWriter::EpochWriter(const EpochHeader& head) {
   WEIR_ASSERT(head.durable <= head.epoch, head.durable, head.epoch);
-  begin_frame(out_, FrameKind::kEpoch);
-  out_.varlong(static_cast<int64_t>(head.epoch));
-  out_.varlong(static_cast<int64_t>(head.epoch - head.durable));
-  out_.i64(head.now);
-  out_.i64(head.watermark);
-  out_.unsigned_varint(static_cast<uint32_t>(head.source_watermarks.size()));
-  for (const TimestampUs watermark : head.source_watermarks) out_.i64(watermark);
-  out_.unsigned_varint(static_cast<uint32_t>(head.positions.size()));
-  for (const StoredPosition& position : head.positions) put_position(out_, position);
-  out_.unsigned_varint(static_cast<uint32_t>(head.stopped.size()));
+  Writer out;
+  begin_frame(out, FrameKind::kEpoch);
+  out.varlong(static_cast<int64_t>(head.epoch));
+  out.varlong(static_cast<int64_t>(head.epoch - head.durable));
+  out.i64(head.now);
+  out.i64(head.watermark);
+  out.unsigned_varint(static_cast<uint32_t>(head.source_watermarks.size()));
+  for (const TimestampUs watermark : head.source_watermarks) out.i64(watermark);
+  out.unsigned_varint(static_cast<uint32_t>(head.positions.size()));
+  for (const StoredPosition& position : head.positions) put_position(out, position);
+  out.unsigned_varint(static_cast<uint32_t>(head.stopped.size()));
   for (const StoppedDataflow& stopped : head.stopped) {
-    out_.unsigned_varint(static_cast<uint32_t>(stopped.dataflow));
-    put_text(out_, stopped.reason);
+    out.unsigned_varint(static_cast<uint32_t>(stopped.dataflow));
+    put_text(out, stopped.reason);
   }
+  out_.append(out.view());
 }
 
 void EpochWriter::row(std::string_view key, std::optional<std::string_view> row) {
-  out_.unsigned_varint(static_cast<uint32_t>(key.size() + 1));
-  out_.bytes(as_bytes(key));
-  out_.unsigned_varint(row ? static_cast<uint32_t>(row->size() + 1) : 0);
-  if (row) out_.bytes(as_bytes(*row));
+  out_.append_varint(key.size() + 1);
+  out_.append(as_bytes(key));
+  out_.append_varint(row ? row->size() + 1 : 0);
+  if (row) out_.append(as_bytes(*row));
 }
 
 void EpochWriter::begin_image(size_t range) {
-  out_.unsigned_varint(0);  // ends the tables before it
-  out_.unsigned_varint(static_cast<uint32_t>(range + 1));
+  out_.append_varint(0);  // ends the tables before it
+  out_.append_varint(range + 1);
 }
 
-Bytes EpochWriter::finish() && {
-  out_.unsigned_varint(0);
-  out_.unsigned_varint(0);
-  return finish_frame(std::move(out_));
+SlabBuffer EpochWriter::finish() && {
+  out_.append_varint(0);
+  out_.append_varint(0);
+  std::vector<MutableBytes> parts = out_.parts();
+  std::byte* const header = parts.front().data();
+  parts.front() = parts.front().subspan(kFrameHeaderBytes);
+  uint32_t crc = 0;
+  for (const ByteView part : parts) crc = crc32c(part, crc);
+  set_frame_header(header, out_.size(), crc);
+  return std::move(out_);
 }
 
 std::optional<ByteView> frame_body(ByteView bytes) {

@@ -15,8 +15,8 @@
 
 #include "weir/base/bytes.h"
 #include "weir/base/error.h"
-#include "weir/base/writer.h"
 #include "weir/streams/frontier.h"
+#include "weir/streams/state/slab_buffer.h"
 
 namespace weir::streams {
 
@@ -69,18 +69,18 @@ class EpochWriter {
  public:
   explicit EpochWriter(const EpochHeader& head);
 
-  void begin_table(size_t number) { out_.unsigned_varint(static_cast<uint32_t>(number + 1)); }
+  void begin_table(size_t number) { out_.append_varint(number + 1); }
   // `row` is nullopt for a deleted key.
   void row(std::string_view key, std::optional<std::string_view> row);
-  void end_table() { out_.unsigned_varint(0); }
+  void end_table() { out_.append_varint(0); }
   // Begins the image of one range: its rows in all tables, which replace the previous content of the range.
   void begin_image(size_t range);
 
   size_t size() const { return out_.size(); }
-  Bytes finish() &&;
+  SlabBuffer finish() &&;
 
  private:
-  Writer out_;
+  SlabBuffer out_;
 };
 
 // Receives the content of a frame, in order.

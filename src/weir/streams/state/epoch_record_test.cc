@@ -16,6 +16,13 @@ constexpr TimestampUs kExampleTime = 1'700'000'000'000'000;
 
 LogCatalog example_catalog() { return {0, {{"events", "shop"}}, {{"counts", "count", {"groups"}}}}; }
 
+Bytes bytes_of_record(EpochWriter record) {
+  const SlabBuffer frame = std::move(record).finish();
+  Bytes bytes;
+  for (const ByteView part : frame.parts()) bytes.insert(bytes.end(), part.begin(), part.end());
+  return bytes;
+}
+
 Bytes example_log() {
   EpochHeader head{.epoch = 1, .now = kExampleTime, .watermark = kExampleTime, .positions = {}, .stopped = {}};
   head.positions.push_back({{0, Uuid{1, 2}, PartitionIndex(0), Offset(3), LeaderEpoch(0)}, kExampleTime});
@@ -27,7 +34,7 @@ Bytes example_log() {
   record.end_table();
   record.begin_image(0);
   Bytes log = encode(example_catalog());
-  const Bytes epoch = std::move(record).finish();
+  const Bytes epoch = bytes_of_record(std::move(record));
   log.insert(log.end(), epoch.begin(), epoch.end());
   return log;
 }
@@ -118,7 +125,7 @@ TEST(EpochRecord, watermarks_of_both_formats_are_restored) {
   LogCatalog next = example_catalog();
   next.sources.push_back({"mails", "mail"});
   apply(encode(next));
-  apply(EpochWriter({.epoch = 2, .watermark = 5, .positions = {}, .stopped = {}, .source_watermarks = {7, 9}}).finish());
+  apply(bytes_of_record(EpochWriter({.epoch = 2, .watermark = 5, .positions = {}, .stopped = {}, .source_watermarks = {7, 9}})));
   EXPECT_EQ(replay.source_watermarks(), (std::vector<TimestampUs>{9, 7}));
 }
 

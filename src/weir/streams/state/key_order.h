@@ -1,62 +1,87 @@
-// The ordered index of a sorted table. Private to table.cc.
+// The ordered index of a sorted table: a B+ tree of its entries. Private to streams/state.
+//
+// Invariants:
+// - Only the root may be an empty leaf.
+// - Child i of an inner node has the keys from separator i - 1 up to, but not including, separator i.
 #pragma once
 
-#include <set>
+#include <array>
+#include <cstddef>
 #include <string_view>
+#include <vector>
 
-#include "weir/base/assert.h"
+#include "weir/streams/state/key_node.h"
 #include "weir/streams/state/table_entry.h"
 
 namespace weir::streams {
 
-class KeyOrder {
- public:
-  // Keys often arrive in ascending order, which the hint makes a constant-time operation.
-  void insert(Entry* entry) { entries_.insert(entries_.end(), Node(entry)); }
-  void erase(Entry* entry) {
-    const auto first = entries_.begin();
-    const auto at = first != entries_.end() && first->entry == entry ? first : entries_.find(Node(entry));
-    WEIR_ASSERT(at != entries_.end());
-    entries_.erase(at);
-  }
-  // `replacement` must have the same key as `old`.
-  void replace(Entry* old, Entry* replacement) {
-    const auto at = entries_.find(Node(old));
-    WEIR_ASSERT(at != entries_.end());
-    at->entry = replacement;
-  }
-  size_t bytes() const { return entries_.size() * kNodeBytes; }
+// Sorts entries whose keys are distinct.
+void sort_by_key(std::vector<Entry*>& entries);
 
-  template <typename Visit>
-  void scan(std::string_view from, Visit visit) const {
-    for (auto at = entries_.lower_bound(from); at != entries_.end() && visit(at->entry); ++at) {
-    }
-  }
-  template <typename Visit>
-  void scan_back(std::string_view before, Visit visit) const {
-    for (auto at = entries_.lower_bound(before); at != entries_.begin() && visit((--at)->entry);) {
-    }
-  }
+class KeyOrder {
+  struct Leaf : KeyNode {
+    Leaf* previous = nullptr;
+    Leaf* next = nullptr;
+  };
+
+ public:
+  // A position in the order. Any change of the order invalidates it.
+  class Cursor {
+   public:
+    // Null past either end.
+    Entry* entry() const { return leaf_ != nullptr ? leaf_->entry(index_) : nullptr; }
+    void next();
+    void previous();
+
+   private:
+    friend class KeyOrder;
+    const Leaf* leaf_ = nullptr;
+    size_t index_ = 0;
+  };
+
+  // `entries` may be in any order.
+  explicit KeyOrder(std::vector<Entry*> entries = {});
+  KeyOrder(const KeyOrder&) = delete;
+  KeyOrder& operator=(const KeyOrder&) = delete;
+  ~KeyOrder();
+
+  void insert(Entry* entry);
+  void erase(const Entry* entry);
+  // `replacement` must have the same key as `entry`.
+  void replace(const Entry* entry, Entry* replacement);
+  size_t bytes() const { return bytes_; }
+
+  Cursor first_from(std::string_view key) const;
+  Cursor last_before(std::string_view key) const;
 
  private:
-  static constexpr size_t kNodeBytes = 48;
-  struct Node {
-    explicit Node(Entry* of) : entry(of) {
-      const std::string_view key = entry->key();
-      for (size_t i = 0; i < sizeof prefix; ++i) prefix = prefix << 8 | (i < key.size() ? static_cast<uint8_t>(key[i]) : 0);
-    }
-    uint64_t prefix = 0;   // the first eight bytes of the key, which decide most comparisons without a cache miss
-    mutable Entry* entry;  // may be replaced by an entry with the same key
+  static constexpr size_t kHeightMax = 20;
+  // Its keys are separators: entries without a row, which the node owns.
+  struct Inner : KeyNode {
+    std::array<KeyNode*, kKeysMax + 1> children{};
   };
-  struct ByKey {
-    using is_transparent = void;
-    bool operator()(const Node& a, const Node& b) const {
-      return a.prefix != b.prefix ? a.prefix < b.prefix : a.entry->key() < b.entry->key();
-    }
-    bool operator()(const Node& a, std::string_view b) const { return a.entry->key() < b; }
-    bool operator()(std::string_view a, const Node& b) const { return a < b.entry->key(); }
+  struct Turn {
+    Inner* node;
+    size_t child;
   };
-  std::set<Node, ByKey> entries_;
+  using Path = std::array<Turn, kHeightMax>;  // from the root down; height_ elements are set
+
+  Leaf* descend(std::string_view key, Path& path) const;
+  void add_child(const Path& path, Entry* separator, KeyNode* child);
+  void remove_leaf(const Path& path, Leaf* leaf);
+  void merge_with_sibling(Path& path);
+  template <typename Node>
+  Node* make_node();
+  template <typename Node>
+  void free_node(Node* node);
+  void free_separator(Entry* separator);
+  void free_subtree(KeyNode* node, size_t height);
+
+  size_t bytes_ = 0;
+  size_t height_ = 0;  // the number of levels of inner nodes
+  Leaf* first_;
+  Leaf* last_;
+  KeyNode* root_;
 };
 
 }  // namespace weir::streams

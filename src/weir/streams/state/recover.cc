@@ -8,6 +8,7 @@
 #include "weir/streams/job/time_slice.h"
 #include "weir/streams/state/frame_reader.h"
 #include "weir/streams/state/replay.h"
+#include "weir/streams/state/table_rows.h"
 
 namespace weir::streams {
 
@@ -49,8 +50,9 @@ size_t count_leftovers(const std::vector<uint64_t>& numbers) {
 
 class Recovery {
  public:
-  Recovery(runtime::Environment& env, std::string dir, const LogCatalog& expected, const std::vector<Table*>& tables)
-      : env_(env), dir_(std::move(dir)), replay_(expected, tables), time_slice_(env) {}
+  Recovery(runtime::Environment& env, std::string dir, const LogCatalog& expected, const std::vector<Table*>& tables,
+           RecoverySpill spill)
+      : env_(env), dir_(std::move(dir)), tables_(tables), spill_(spill), replay_(expected, tables), time_slice_(env) {}
 
   Task<Result<Recovered>> run() {
     WEIR_CO_TRY(files_, co_await epoch_files(&env_.disk, dir_));
@@ -60,6 +62,12 @@ class Recovery {
     WEIR_CO_CHECK(co_await read_files());
     Result<void> fits = replay_.check();
     if (!fits) co_return fail(fits.error().within(dir_));
+    for (const Table* const table : tables_) {
+      if (!table->rows().is_sorted()) continue;
+      table->rows().order();
+      if (time_slice_.is_expired()) co_await time_slice_.yield_turn();
+    }
+    WEIR_CO_CHECK(co_await spill());
     for (const uint64_t number : leftovers) WEIR_CO_CHECK(co_await env_.disk.remove(path_of(number)));
     co_return Recovered{.epoch = replay_.epoch(),
                         .watermark = replay_.watermark(),
@@ -74,6 +82,14 @@ class Recovery {
 
  private:
   std::string path_of(uint64_t number) const { return dir_ + "/" + epoch_file_name(number); }
+
+  Task<Result<void>> spill() {
+    for (bool has_more = static_cast<bool>(spill_); has_more;) {
+      WEIR_CO_TRY(has_more, spill_());
+      if (time_slice_.is_expired()) co_await time_slice_.yield_turn();
+    }
+    co_return Result<void>();
+  }
 
   // Replays up to the first unreadable frame, and truncates the log there.
   Task<Result<void>> read_files() {
@@ -101,6 +117,7 @@ class Recovery {
       if (!before) before = parse_catalog_epoch(*body);
       if (!before) co_return fail(ErrorCode::kMalformedFile, "file does not begin with a catalog frame");
       WEIR_CO_CHECK(replay_.apply(*body));
+      WEIR_CO_CHECK(co_await spill());
       if (time_slice_.is_expired()) co_await time_slice_.yield_turn();
     }
     if (is_first && before.value_or(0) > 0 && replay_.images() < kRanges) {
@@ -131,6 +148,8 @@ class Recovery {
 
   runtime::Environment& env_;
   std::string dir_;
+  const std::vector<Table*>& tables_;
+  RecoverySpill spill_;
   Replay replay_;
   TimeSlice time_slice_;
   std::vector<uint64_t> files_;
@@ -142,8 +161,8 @@ class Recovery {
 std::string epoch_file_name(uint64_t number) { return fmt::format("{:08}{}", number, kSuffix); }
 
 Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const LogCatalog* expected,
-                                const std::vector<Table*>* tables) {
-  Recovery recovery(env, std::move(dir), *expected, *tables);
+                                const std::vector<Table*>* tables, RecoverySpill spill) {
+  Recovery recovery(env, std::move(dir), *expected, *tables, spill);
   co_return co_await recovery.run();
 }
 

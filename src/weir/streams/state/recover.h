@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/base/callback.h"
 #include "weir/runtime/environment.h"
 #include "weir/streams/state/epoch_record.h"
 #include "weir/streams/state/table.h"
@@ -33,8 +34,11 @@ struct Recovered {
 
 std::string epoch_file_name(uint64_t number);
 
+// Does one step of spilling if the recovered rows need too much memory. Returns true if it should be called again. May be empty.
+using RecoverySpill = Callback<Result<bool>>;
+
 // `tables` must be empty and in the order of `expected`.
 runtime::Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const LogCatalog* expected,
-                                         const std::vector<Table*>* tables);
+                                         const std::vector<Table*>* tables, RecoverySpill spill = {});
 
 }  // namespace weir::streams

@@ -4,18 +4,19 @@
 
 #include <fmt/core.h>
 
+#include "weir/streams/state/spill.h"
+#include "weir/streams/state/table_rows.h"
+
 namespace weir::streams {
 
 Result<void> Replay::apply(ByteView body) {
-  WEIR_CHECK(read_frame(body, *this));
-  // Recovered rows are not changes. Clear the change lists, which would otherwise grow to every key.
-  for (Table* table : tables_) {
-    if (table->changes() > 0) table->take_changes([](std::string_view, std::optional<std::string_view>) {});
-  }
-  return {};
+  Result<void> read;
+  WEIR_CHECK(catch_spill_failure([&] { read = read_frame(body, *this); }));
+  return read;
 }
 
 Result<void> Replay::catalog(LogCatalog catalog) {
+  if (epoch_ == 0 && catalog.epoch == 0) is_complete_.set();
   pending_catalog_ = std::move(catalog);
   return {};
 }
@@ -47,6 +48,8 @@ Result<void> Replay::epoch(EpochHeader head) {
     return fail(ErrorCode::kMalformedFile, fmt::format("epoch {} is out of order after epoch {}", head.epoch, epoch_));
   }
   if (pending_catalog_) apply_pending_catalog();
+  section_ = Section::kChanges;
+  has_all_ranges_ = is_complete_.all();
   epoch_ = head.epoch;
   watermark_ = head.watermark;
   source_watermarks_ = std::move(head.source_watermarks);
@@ -58,24 +61,15 @@ Result<void> Replay::epoch(EpochHeader head) {
 
 void Replay::row(size_t table, std::string_view key, std::optional<std::string_view> row) {
   if (table >= numbered_.size() || numbered_[table] == nullptr) return;
-  if (row)
-    numbered_[table]->put(key, *row);
-  else
-    numbered_[table]->erase(key);
+  const bool is_needed =
+      section_ == Section::kChanges ? has_all_ranges_ || is_complete_[Table::range_of(key)] : section_ == Section::kFirstImage;
+  if (is_needed) numbered_[table]->rows().restore(key, row);
 }
 
 void Replay::image(size_t range) {
   ++images_;
-  if (range >= kRanges) return;
-  std::vector<std::string> keys;
-  for (Table* table : tables_) {
-    keys.clear();
-    table->scan_range(range, [&](std::string_view key, std::string_view) {
-      keys.emplace_back(key);
-      return true;
-    });
-    for (const std::string& key : keys) table->erase(key);
-  }
+  section_ = range < kRanges && !is_complete_[range] ? Section::kFirstImage : Section::kLaterImage;
+  if (section_ == Section::kFirstImage) is_complete_.set(range);
 }
 
 std::vector<StoredPosition> Replay::positions() const {

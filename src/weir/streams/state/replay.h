@@ -1,6 +1,9 @@
-// Applies the frames of an epoch log to tables. Performs no I/O.
+// Applies the frames of an epoch log to tables. Performs no I/O, except that tables may read their spilled rows.
+//
+// The first image of a range and the changes after it determine its rows. Earlier changes and later images are skipped.
 #pragma once
 
+#include <bitset>
 #include <map>
 #include <optional>
 #include <utility>
@@ -33,6 +36,8 @@ class Replay final : public FrameVisitor {
   Result<void> check() const;
 
  private:
+  enum class Section : uint8_t { kChanges, kFirstImage, kLaterImage };
+
   Result<void> catalog(LogCatalog catalog) override;
   void apply_pending_catalog();
   Result<void> epoch(EpochHeader head) override;
@@ -49,6 +54,9 @@ class Replay final : public FrameVisitor {
   std::vector<TimestampUs> source_watermarks_;  // numbered as in catalog_
   TimestampUs now_ = 0;
   size_t images_ = 0;
+  std::bitset<kRanges> is_complete_;  // the range has had an image, or the log began with empty tables
+  bool has_all_ranges_ = false;
+  Section section_ = Section::kChanges;
   std::map<std::pair<size_t, PartitionIndex>, StoredPosition> positions_;  // numbered as in catalog_
   std::map<size_t, std::string> stopped_;
 };

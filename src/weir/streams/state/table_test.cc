@@ -5,6 +5,7 @@
 
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "weir/base/prng.h"
@@ -117,6 +118,31 @@ TEST(Table, sorted_tables_scan_in_key_order) {
   seen.clear();
   table.scan_back("b", note);
   EXPECT_THAT(seen, ElementsAre("ab", "a", ""));
+}
+
+// Property: a sorted table with several levels of nodes stays in order while it grows and shrinks, in ascending, descending and
+// random order. Fails if a split, a merge or the removal of a node misplaces a separator.
+TEST(Table, large_sorted_tables_stay_in_order) {
+  constexpr size_t kRows = 20'011;
+  const auto key_of = [](size_t number) { return std::string(30, 'p') + std::to_string(100'000 + number); };
+  Table table("t", Table::Order::kSorted);
+  for (const auto& [insert_step, erase_step] : {std::pair<size_t, size_t>{1, 7919}, {7919, kRows - 1}, {kRows - 1, 1}}) {
+    for (size_t i = 0; i < kRows; ++i) table.put(key_of(i * insert_step % kRows), {});
+    std::vector<bool> is_erased(kRows);
+    for (size_t i = 0; i < kRows; ++i) {
+      is_erased[i * erase_step % kRows] = table.erase(key_of(i * erase_step % kRows));
+      if (i % 9500 != 0) continue;
+      size_t next = 0;
+      size_t seen = 0;
+      table.scan({}, [&](std::string_view key, std::string_view) {
+        while (next < kRows && is_erased[next]) ++next;
+        seen += key == key_of(next++) ? 1 : 0;
+        return true;
+      });
+      ASSERT_EQ(seen, kRows - i - 1);
+    }
+    ASSERT_EQ(table.size(), 0U);
+  }
 }
 
 // Property: memory is counted, and is freed when rows are erased. Fails if erased rows stay forever, which would stop a small

@@ -1,0 +1,107 @@
+// A run: an immutable, sorted file of spilled rows and tombstones, with its sparse index and its filter in memory. Private to
+// streams/state.
+//
+// Format: blocks of about kBlockBytes. It is not stored across restarts, so it may change freely. Integers are big-endian.
+//   block = row+ offset:uint16+ count:uint16 crc:uint32
+//   row   = key_size:varint (row_size+1:varint | 00) key row        ; 00: a tombstone
+//
+// Errors: reads throw SpillFailure.
+#pragma once
+
+#include <array>
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/base/error.h"
+#include "weir/streams/state/bloom_filter.h"
+#include "weir/streams/state/spill_file.h"
+
+namespace weir::streams {
+
+enum class RunOrder : uint8_t { kByHash, kByKey };
+
+// The place of a key in a run.
+struct RunKey {
+  uint64_t number = 0;  // the hash of the key, or its first eight bytes
+  std::string_view key;
+
+  static RunKey of(RunOrder order, std::string_view key);
+  friend std::strong_ordering operator<=>(const RunKey&, const RunKey&) = default;
+};
+
+struct RunRow {
+  RunKey at;
+  std::optional<std::string_view> row;  // nullopt for a tombstone
+};
+
+class Run {
+ public:
+  static constexpr size_t kBlockBytes = 4096;
+
+  // One block in memory.
+  struct Block {
+    size_t number = SIZE_MAX;
+    RunOrder order = RunOrder::kByHash;
+    size_t rows = 0;
+    Bytes bytes;
+
+    RunRow row(size_t index) const;
+    // The number of rows below `at`.
+    size_t lower_bound(const RunKey& at) const;
+  };
+
+  // The filter is sized for `rows_max` rows.
+  Run(RunOrder order, std::shared_ptr<SpillSpace> space, size_t rows_max);
+
+  // A run is written once: add() for each row in ascending order, then finish(). Errors: those of SpillFile::append().
+  Result<void> add(const RunRow& row);
+  Result<void> finish();
+
+  size_t blocks() const { return index_.size(); }
+  // The number of blocks that begin at or below `at`.
+  size_t blocks_up_to(const RunKey& at) const;
+  std::shared_ptr<const Block> read(size_t block) const;
+  // Only a run by hash has keys in its filter.
+  const BloomFilter& filter() const { return filter_; }
+
+  size_t rows() const { return rows_; }
+  size_t tombstones() const { return tombstones_; }
+  uint64_t file_bytes() const { return file_.size(); }
+  size_t memory_bytes() const;
+
+ private:
+  static constexpr size_t kCachedBlocks = 2;
+  // A block has the rows from its separator, a RunKey, up to that of the next block.
+  struct BlockStart {
+    uint64_t number;
+    uint64_t position;
+    size_t separator_end;  // in separators_
+  };
+  struct Unwritten {
+    std::string bytes;  // complete blocks, then the rows of the open block
+    size_t block_begin = 0;
+    std::vector<uint16_t> offsets;
+    uint64_t last_number = 0;  // the last key of the previous block
+    std::string last_key;
+  };
+  void end_block();
+  Result<void> write_blocks();
+
+  RunOrder order_;
+  SpillFile file_;
+  BloomFilter filter_;
+  std::vector<BlockStart> index_;
+  std::string separators_;
+  size_t rows_ = 0;
+  size_t tombstones_ = 0;
+  std::unique_ptr<Unwritten> unwritten_;  // null after finish()
+  mutable std::array<std::shared_ptr<Block>, kCachedBlocks> cache_;
+};
+
+}  // namespace weir::streams

@@ -1,0 +1,56 @@
+// The temporary files that hold the spilled rows of one dataflow, and the limit of their total size. Private to streams/state.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <exception>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "weir/base/bytes.h"
+#include "weir/base/error.h"
+#include "weir/streams/state/spill.h"
+
+namespace weir::streams {
+
+// Thrown by a table that cannot read a spilled row. Operators could not tell an error value from a missing row unless every one
+// of their reads checked it.
+class SpillFailure final : public std::exception {
+ public:
+  explicit SpillFailure(std::string reason) : reason_(std::move(reason)) {}
+  const char* what() const noexcept override { return reason_.c_str(); }
+
+ private:
+  std::string reason_;
+};
+
+// Shared by the Spiller and the files, which may outlive it.
+struct SpillSpace {
+  SpillOptions options;
+  bool is_limited = true;
+  uint64_t used_bytes = 0;
+
+  uint64_t room() const { return is_limited ? options.bytes_max - std::min(options.bytes_max, used_bytes) : UINT64_MAX; }
+};
+
+class SpillFile {
+ public:
+  explicit SpillFile(std::shared_ptr<SpillSpace> space);
+  SpillFile(const SpillFile&) = delete;
+  SpillFile& operator=(const SpillFile&) = delete;
+  ~SpillFile();
+
+  // Errors: kOutputTooLarge at the limit, and those of Disk.
+  Result<void> append(ByteView bytes);
+  // Throws SpillFailure.
+  void read_at(uint64_t position, MutableBytes into) const;
+  uint64_t size() const { return size_; }
+
+ private:
+  std::shared_ptr<SpillSpace> space_;
+  std::unique_ptr<runtime::TemporaryFile> file_;  // null until the first append
+  uint64_t size_ = 0;
+};
+
+}  // namespace weir::streams

@@ -1,0 +1,153 @@
+#include "weir/streams/state/spilled_rows.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace weir::streams {
+namespace {
+
+constexpr size_t kSpilledGapsMax = 64;
+// A scan looks for a known gap each time that it has skipped this many rows, and records a gap of at least this length.
+constexpr size_t kSpilledGapRowsMin = 16;
+
+}  // namespace
+
+// One ordered scan of the rows in memory and on disk.
+class SpilledRows::Merge {
+ public:
+  Merge(SpilledRows& rows, std::string_view start, const OrderedScan& scan)
+      : rows_(rows),
+        scan_(scan),
+        is_ascending_(scan.direction == ScanDirection::kAscending),
+        memory_(is_ascending_ ? scan.order.first_from(start) : scan.order.last_before(start)),
+        disk_(seek(start)) {}
+
+  void run() {
+    while (step()) {
+    }
+    end_gap();
+  }
+
+ private:
+  RunCursor seek(std::string_view key) const { return {rows_.by_key_, scan_.direction, RunKey::of(RunOrder::kByKey, key)}; }
+
+  // Returns false at the end of the scan.
+  bool step() {
+    const Entry* const entry = memory_.entry();
+    const RunRow* const spilled = disk_.row();
+    if (entry != nullptr &&
+        (spilled == nullptr || (is_ascending_ ? entry->key() <= spilled->at.key : entry->key() >= spilled->at.key))) {
+      if (!scan_.visit_in_memory(entry->key(), entry->row())) return false;
+      is_ascending_ ? memory_.next() : memory_.previous();
+      return true;
+    }
+    if (spilled == nullptr) return false;
+    const std::string_view key = spilled->at.key;
+    if (!spilled->row || scan_.index.find(key, hash_of_key(key)) != nullptr) {
+      skip(key);
+      return true;
+    }
+    end_gap();
+    if (!scan_.visit_spilled(key, *spilled->row)) return false;
+    disk_.advance();
+    return true;
+  }
+
+  void skip(std::string_view key) {
+    if (skipped_ == 0) first_skipped_ = key;
+    if (++skipped_ >= kSpilledGapRowsMin) last_skipped_ = key;
+    if (skipped_ % kSpilledGapRowsMin == 0) {
+      const auto known = std::ranges::find_if(rows_.gaps_, [&](const Gap& gap) { return gap.low <= key && key <= gap.high; });
+      if (known != rows_.gaps_.end()) {
+        disk_ = is_ascending_ ? seek(known->high + '\0') : seek(known->low);
+        return;
+      }
+    }
+    disk_.advance();
+  }
+
+  void end_gap() {
+    const size_t skipped = std::exchange(skipped_, 0);
+    if (skipped < kSpilledGapRowsMin) return;
+    if (!is_ascending_) first_skipped_.swap(last_skipped_);
+    rows_.add_gap({first_skipped_, last_skipped_, skipped});
+  }
+
+  SpilledRows& rows_;
+  const OrderedScan& scan_;
+  bool is_ascending_;
+  KeyOrder::Cursor memory_;
+  RunCursor disk_;
+  size_t skipped_ = 0;  // since the last spilled row that was visited
+  std::string first_skipped_;
+  std::string last_skipped_;
+};
+
+void SpilledRows::scan(std::string_view start, const OrderedScan& scan) { Merge(*this, start, scan).run(); }
+
+void SpilledRows::add_gap(Gap gap) {
+  const Gap added = gap;
+  std::erase_if(gaps_, [&](const Gap& known) {
+    if (known.high < added.low || added.high < known.low) return false;
+    gap.low = std::min(gap.low, known.low);
+    gap.high = std::max(gap.high, known.high);
+    gap.rows += known.rows;
+    return true;
+  });
+  if (gaps_.size() == kSpilledGapsMax) gaps_.erase(std::ranges::min_element(gaps_, {}, &Gap::rows));
+  gaps_.push_back(std::move(gap));
+}
+
+void SpilledRows::on_spilling(const KeyOrder& memory) {
+  std::erase_if(gaps_, [&](const Gap& gap) {
+    const Entry* const entry = memory.first_from(gap.low).entry();
+    return entry != nullptr && entry->key() <= gap.high;
+  });
+}
+
+void SpilledRows::replace(RunOrder order, size_t from, std::unique_ptr<Run> run) {
+  Runs& replaced = order == RunOrder::kByHash ? by_hash_ : by_key_;
+  replaced.resize(from);
+  if (run->rows() > 0) replaced.push_back(std::move(run));
+  file_bytes_ = 0;
+  memory_bytes_ = 0;
+  for (const Runs* const all : {&by_hash_, &by_key_}) {
+    for (const std::unique_ptr<Run>& one : *all) {
+      file_bytes_ += one->file_bytes();
+      memory_bytes_ += one->memory_bytes();
+    }
+  }
+}
+
+bool SpilledRows::find(std::string_view key, uint64_t hash, std::string& row) const {
+  const RunKey at{hash, key};
+  for (size_t i = by_hash_.size(); i > 0; --i) {
+    const Run& run = *by_hash_[i - 1];
+    if (!run.filter().may_contain(hash)) continue;
+    const size_t blocks = run.blocks_up_to(at);
+    if (blocks == 0) continue;
+    const std::shared_ptr<const Run::Block> block = run.read(blocks - 1);
+    const size_t index = block->lower_bound(at);
+    if (index == block->rows) continue;
+    const RunRow found = block->row(index);
+    if (found.at != at) continue;
+    if (found.row) row = *found.row;
+    return found.row.has_value();
+  }
+  return false;
+}
+
+void SpilledRows::prefetch(uint64_t hash) const {
+  for (const std::unique_ptr<Run>& run : by_hash_) run->filter().prefetch(hash);
+}
+
+bool SpilledRows::scan_range(size_t range, const HashIndex& memory, Table::Visit visit) const {
+  RunCursor cursor(by_hash_, ScanDirection::kAscending, {first_hash_of(range), {}});
+  for (; cursor.row() != nullptr && range_of_hash(cursor.row()->at.number) == range; cursor.advance()) {
+    const auto& [at, row] = *cursor.row();
+    if (row && memory.find(at.key, at.number) == nullptr && !visit(at.key, *row)) return false;
+  }
+  return true;
+}
+
+}  // namespace weir::streams

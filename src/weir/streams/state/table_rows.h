@@ -1,0 +1,85 @@
+// The implementation of Table: its entries in memory, their indexes and its spilled part. Private to streams/state.
+//
+// Invariants:
+// - An erased entry stays, marked as erased, until its change is taken, because the log must record the deletion once. If it
+//   supersedes a spilled row, it stays until it is spilled as a tombstone.
+// - A key is in at most one of the index and the cache of spilled rows.
+// - A call that throws SpillFailure has not changed the row of its key.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/streams/state/entry_allocator.h"
+#include "weir/streams/state/hash_index.h"
+#include "weir/streams/state/key_order.h"
+#include "weir/streams/state/table.h"
+
+namespace weir::streams {
+
+class SpilledRows;
+enum class ScanDirection : uint8_t;
+
+class TableRows {
+ public:
+  TableRows(std::string name, Table::Order order);
+  TableRows(const TableRows&) = delete;
+  TableRows& operator=(const TableRows&) = delete;
+  ~TableRows();
+
+  bool is_sorted() const { return is_sorted_; }
+  // About the size of all rows in an image of the epoch log, including the spilled rows.
+  uint64_t data_bytes() const { return data_bytes_; }
+
+  // Puts or erases a recovered row, which is not a change. The ordered index is dropped, because building it once is faster.
+  void restore(std::string_view key, std::optional<std::string_view> row);
+  // The entries that are not erased. Builds the index if restore() has dropped it.
+  const KeyOrder& order();
+
+  const HashIndex& index() const { return index_; }
+  // Creates the spilled part if there is none.
+  SpilledRows& spilled();
+  // The memory that evict() frees.
+  size_t evictable_bytes() const;
+  // Frees all entries, whose rows must be spilled. There must be no changes.
+  void evict();
+
+ private:
+  friend class Table;
+
+  // The entry of `key`, which may be erased, or null. A spilled row becomes an entry of the index.
+  Entry* find_for_change(std::string_view key, uint64_t hash);
+  // The cached copy of a spilled row, or null if the key has none.
+  Entry* find_spilled(std::string_view key, uint64_t hash);
+  Entry* add_to_cache(std::string_view key, uint64_t hash, std::string_view row);
+  // Returns the entry of `key` with a row of `row_size` bytes, which the caller fills. `entry` is from find_for_change().
+  Entry* place(Entry* entry, std::string_view key, uint64_t hash, size_t row_size);
+  Entry* resize(Entry* entry, uint64_t hash, size_t row_size);
+  void mark_changed(Entry* entry);
+  void mark_erased(Entry* entry);
+  // Frees an erased entry whose change was taken, or reduces it to a tombstone.
+  void retire(Entry* entry, uint64_t hash);
+  void free_entries(HashIndex& index);
+  // With `keeps_rows`, the spilled rows that are visited are cached.
+  void scan(ScanDirection direction, std::string_view start, Table::Visit visit, bool keeps_rows);
+  // Returns false if `visit` did.
+  bool scan_range(size_t range, Table::Visit visit) const;
+
+  std::string name_;
+  bool is_sorted_;
+  EntryAllocator allocator_;
+  HashIndex index_;
+  std::unique_ptr<KeyOrder> order_;  // null in a hashed table, and after restore()
+  std::vector<Entry*> changed_;
+  std::unique_ptr<SpilledRows> spilled_;  // null if no row is on disk
+  std::string read_buffer_;
+  size_t size_ = 0;
+  uint64_t data_bytes_ = 0;
+};
+
+}  // namespace weir::streams
