@@ -1,9 +1,212 @@
+// Chooses the methods of windows, groups and time filters, and makes a result append-only for EMIT ON WINDOW CLOSE.
+//
+// A kWindow that cannot run without the group above it gets its method from that group. finish_time_methods() rejects one that
+// has none.
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include <fmt/core.h>
+
 #include "weir/sql/optimizer/physical_plan.h"
+#include "weir/sql/optimizer/time_columns.h"
+#include "weir/sql/planner/columns.h"
+#include "weir/streams/ops/accumulator.h"
 
 namespace weir::sql {
+namespace {
 
-Result<streams::PlanPtr> choose_time_method(const streams::PlanPtr& step, const PhysicalContext& context) { return step; }
+using streams::Closing;
+using streams::PlanNode;
+using streams::PlanProperties;
+using streams::PlanPtr;
+using streams::WindowOutput;
 
-Result<streams::PlanPtr> finish_time_methods(const streams::PlanPtr& step, const PhysicalContext& context) { return step; }
+// The maximum number of windows into which a row is copied.
+constexpr int64_t kWindowCopiesMax = 10'000;
+
+PlanPtr with_time_method(const PlanNode& step, std::shared_ptr<const streams::StepMethod> method) {
+  auto node = std::make_shared<PlanNode>(step);
+  node->method = std::move(method);
+  node->window_key.reset();
+  return node;
+}
+
+bool is_session_window(const PlanNode& step) {
+  return step.kind == PlanNode::Kind::kWindow && step.window_kind == PlanNode::WindowKind::kSession;
+}
+
+int64_t windows_per_row(const PlanNode& window) { return window.slide_us == 0 ? 1 : window.window_us / window.slide_us; }
+
+bool emits_on_close(const PhysicalContext& context) { return context.options.emits_on_window_close && !context.is_ad_hoc; }
+
+// The longest TTL after which `plan` retracts a row; 0 if it has none.
+int64_t longest_ttl_us(const PlanNode& plan, const Catalog& catalog) {
+  int64_t longest = plan.ttl_us;
+  const ObjectPtr view = plan.kind == PlanNode::Kind::kView && !plan.name.empty() ? catalog.find(plan.name) : nullptr;
+  if (view != nullptr) longest = view->state_options.ttl_us.value_or(0);
+  for (const PlanPtr& input : plan.inputs) longest = std::max(longest, longest_ttl_us(*input, catalog));
+  return longest;
+}
+
+// When the end of a window closes.
+std::optional<Closing> closing_of_window(const PlanNode& window, const PhysicalContext& context) {
+  if (context.is_ad_hoc) return std::nullopt;
+  const PlanProperties input = streams::properties_of(*window.inputs[0]);
+  const streams::WatermarkColumn* const time = input.watermark_column(window.time_column);
+  int64_t lag_us = time == nullptr ? 0 : time->lag_us;
+  // A window stays open until its rows have expired, so that it applies their retractions at any speed of reading.
+  if (const int64_t ttl_us = longest_ttl_us(window, context.catalog); ttl_us != 0) lag_us = std::max(lag_us, ttl_us);
+  // A row at the very end of a session still extends it.
+  return Closing{lag_us + (is_session_window(window) ? 1 : 0), context.options.lateness_us};
+}
+
+// Holds the rows of `input` until `bound` closes, or without one until the end of the epoch.
+PlanPtr held_until_closed(const PlanPtr& input, const streams::WatermarkColumn* bound, const PhysicalContext& context) {
+  auto node = std::make_shared<PlanNode>();
+  node->kind = PlanNode::Kind::kTimeFilter;
+  node->schema = input->schema;
+  node->inputs = {input};
+  std::optional<Closing> closing;
+  if (bound != nullptr) {
+    closing = Closing::of(*bound, context.options.lateness_us);
+    node->valid_from = column_of(*input->schema, bound->column);
+  }
+  node->method = streams::make_hold(streams::properties_of(*input).is_append_only, closing, bound == nullptr ? 0 : bound->column);
+  return node;
+}
+
+// Replaces the kWindow that window_of_group() has found below `step`.
+PlanPtr with_window_replaced(const PlanNode& step, const PlanPtr& window) {
+  auto node = std::make_shared<PlanNode>(step);
+  node->inputs[0] = step.inputs[0]->kind == PlanNode::Kind::kWindow ? window : with_window_replaced(*step.inputs[0], window);
+  return node;
+}
+
+Result<PlanPtr> choose_window_method(const PlanPtr& window, const PhysicalContext& context) {
+  if (emits_on_close(context) && longest_ttl_us(*window, context.catalog) != 0) {
+    return context.text.error_at(context.at, SqlState::kFeatureNotSupported,
+                                 "EMIT ON WINDOW CLOSE does not support windows over rows that expire by a ttl",
+                                 "remove the ttl, or limit the join with a time bound or FOR SYSTEM_TIME AS OF");
+  }
+  if (is_session_window(*window) || windows_per_row(*window) > kWindowCopiesMax) return window;
+  return with_time_method(*window, streams::make_window_method(WindowOutput::kWindows, closing_of_window(*window, context)));
+}
+
+// Returns null if the group cannot compute its windows itself.
+Result<PlanPtr> choose_windowed_group(const PlanNode& group, const PhysicalContext& context) {
+  const std::optional<GroupWindow> found = window_of_group(group);
+  if (!found) return nullptr;
+  PlanNode window = *found->window;
+  streams::WindowedGroup spec{.roles = found->roles,
+                              .is_append_only = streams::properties_of(*window.inputs[0]).is_append_only,
+                              .closing = closing_of_window(window, context),
+                              .emits_on_close = emits_on_close(context)};
+  const bool is_session = is_session_window(window);
+  if (is_session && !spec.is_append_only) {
+    if (!context.is_ad_hoc) {
+      return context.text.error_at(context.at, SqlState::kFeatureNotSupported,
+                                   "SESSION does not support input whose rows are updated or deleted",
+                                   "read a source or an append-only view; to look up a table, use FOR SYSTEM_TIME AS OF");
+    }
+    window.inputs[0] = held_until_closed(window.inputs[0], nullptr, context);
+    spec.is_append_only = true;
+  }
+  if (!is_session) {
+    // The windows of CUMULATE that share a start would be one group.
+    const bool has_end = std::ranges::find(spec.roles, streams::KeyRole::kWindowEnd) != spec.roles.end();
+    const bool separates_windows = has_end || window.window_kind == PlanNode::WindowKind::kFixed;
+    if (windows_per_row(window) == 1 || !separates_windows || !streams::can_slice(group, spec.is_append_only)) return nullptr;
+  }
+  spec.window =
+      with_time_method(window, make_window_method(is_session ? WindowOutput::kTimes : WindowOutput::kSlices, spec.closing));
+  const PlanPtr node = with_window_replaced(group, spec.window);
+  return with_time_method(*node, is_session ? make_session_group(std::move(spec)) : make_sliced_group(std::move(spec)));
+}
+
+// Whether a method gives the group a smaller or faster state than the general operator has.
+bool gains_from_append_only(const PlanNode& group) {
+  if (!streams::is_append_only(*group.inputs[0])) return !group.aggregates.empty();
+  return std::ranges::any_of(group.aggregates, streams::needs_distinct_values);
+}
+
+Result<PlanPtr> choose_group_method(const PlanPtr& group, const PhysicalContext& context) {
+  if (group->ttl_time != nullptr) return with_time_method(*group, streams::make_expiring_group());
+  WEIR_TRY(PlanPtr windowed, choose_windowed_group(*group, context));
+  if (windowed != nullptr) return windowed;
+  const bool is_append_only = streams::properties_of(*group->inputs[0]).is_append_only;
+  const PlanProperties properties = streams::properties_of(*group);
+  const streams::WatermarkColumn* const key = context.is_ad_hoc ? nullptr : closing_column(properties);
+  if (key == nullptr) {
+    if (!group->window_key && !(is_append_only && gains_from_append_only(*group))) return group;
+    return with_time_method(*group, streams::make_group_method(is_append_only, std::nullopt, 0));
+  }
+  const Closing closing = Closing::of(*key, context.options.lateness_us);
+  const PlanPtr node = with_time_method(*group, streams::make_group_method(is_append_only, closing, key->column));
+  // The steps above then have append-only input.
+  return emits_on_close(context) && key->is_window_bound ? held_until_closed(node, key, context) : node;
+}
+
+Result<void> check_window_methods(const PlanNode& step, const PhysicalContext& context) {
+  for (const PlanPtr& input : step.inputs) WEIR_CHECK(check_window_methods(*input, context));
+  if (step.kind != PlanNode::Kind::kWindow || step.method != nullptr) return {};
+  if (is_session_window(step)) {
+    return context.text.error_at(context.at, SqlState::kGroupingError,
+                                 "the bounds of a SESSION window can only be read after they are grouped by",
+                                 "add GROUP BY window_start, window_end, with the columns that separate the sessions");
+  }
+  return context.text.error_at(
+      context.at, SqlState::kProgramLimitExceeded,
+      fmt::format("each row would be copied into {} windows; the limit is {}", windows_per_row(step), kWindowCopiesMax),
+      "use a longer slide, or GROUP BY window_end with aggregates that need no copies, such as count, sum and avg without "
+      "DISTINCT");
+}
+
+// Whether `plan` has a group that emits when its windows close.
+bool has_closing_group(const PlanNode& plan) {
+  if (is_session_window(plan)) return true;
+  if (plan.kind == PlanNode::Kind::kGroup && closing_window_bound(streams::properties_of(plan)) != nullptr) return true;
+  return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return has_closing_group(*input); });
+}
+
+// Makes `plan` emit each row once, when its window closes. Returns null if that is not possible.
+PlanPtr emitted_on_close(const PlanPtr& plan, const PhysicalContext& context) {
+  const PlanProperties properties = streams::properties_of(*plan);
+  if (properties.is_append_only && has_closing_group(*plan)) return plan;
+  if (const auto* const bound = closing_window_bound(properties)) return held_until_closed(plan, bound, context);
+  // The bound may be a column of an input. A ttl still retracts the rows later.
+  const bool passes_rows = plan->kind == PlanNode::Kind::kMap || plan->kind == PlanNode::Kind::kUnnest ||
+                           plan->kind == PlanNode::Kind::kUnion ||
+                           (plan->kind == PlanNode::Kind::kTimeFilter && plan->ttl_us != 0);
+  if (!passes_rows) return nullptr;
+  auto node = std::make_shared<PlanNode>(*plan);
+  for (PlanPtr& input : node->inputs) {
+    input = emitted_on_close(input, context);
+    if (input == nullptr) return nullptr;
+  }
+  return node;
+}
+
+}  // namespace
+
+Result<PlanPtr> choose_time_method(const PlanPtr& step, const PhysicalContext& context) {
+  switch (step->kind) {
+    case PlanNode::Kind::kWindow: return choose_window_method(step, context);
+    case PlanNode::Kind::kGroup: return choose_group_method(step, context);
+    case PlanNode::Kind::kTimeFilter:
+      if (context.is_ad_hoc) return with_time_method(*step, streams::make_ad_hoc_time_filter(context.text.now()));
+      return with_time_method(*step, streams::make_time_filter(streams::properties_of(*step->inputs[0]).is_append_only));
+    default: return step;
+  }
+}
+
+Result<PlanPtr> finish_time_methods(const PlanPtr& plan, const PhysicalContext& context) {
+  WEIR_CHECK(check_window_methods(*plan, context));
+  if (!emits_on_close(context)) return plan;
+  if (PlanPtr closed = emitted_on_close(plan, context)) return closed;
+  return context.text.error_at(
+      context.at, SqlState::kWindowingError, "EMIT ON WINDOW CLOSE requires each result row to belong to a window that closes",
+      "read TUMBLE, HOP, CUMULATE or SESSION, and keep window_end in each GROUP BY, PARTITION BY and join key");
+}
 
 }  // namespace weir::sql

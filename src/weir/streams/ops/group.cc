@@ -3,13 +3,14 @@
 #include "weir/streams/ops/group.h"
 
 #include <algorithm>
+#include <cstring>
 #include <numeric>
 #include <utility>
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
-#include "weir/columnar/value_limit.h"
-#include "weir/streams/ops/map.h"
+#include "weir/streams/ops/group_changes.h"
+#include "weir/streams/ops/window.h"
 
 namespace weir::streams {
 
@@ -48,26 +49,14 @@ bool add_to_count(char* at, int64_t more) {
   return !has_overflowed;
 }
 
-// Emits the selected `rows` of `batch`, each with `weight`.
-void emit_rows(const Batch& batch, const std::vector<uint32_t>& rows, int64_t weight, Output& out) {
-  if (rows.empty()) return;
-  Batch picked = rows.size() < batch.rows ? pick(batch, rows) : batch;
-  if (weight != 1) picked.weights.assign(picked.rows, weight);
-  out.batches.push_back(std::move(picked));
-}
-
 // Whether equal values may print differently.
 bool has_multiple_forms(TypeKind kind) {
   return kind == TypeKind::kNumeric || kind == TypeKind::kFloat8 || kind == TypeKind::kInterval || kind == TypeKind::kJsonb;
 }
 
-void mark_changed(const Column& a, const Column& b, std::vector<char>& changed) {
-  const size_t width = fixed_width(a.type.kind);
-  for (uint32_t row = 0; row < a.rows; ++row) {
-    const bool is_same =
-        width != 0 ? std::memcmp(&a.fixed[row * width], &b.fixed[row * width], width) == 0 : a.text(row) == b.text(row);
-    if (!is_same || a.is_null(row) != b.is_null(row)) changed[row] = 1;
-  }
+std::optional<Closing> closing_of_window_key(const PlanNode& plan) {
+  const std::optional<int64_t> window_us = window_of(plan);
+  return window_us ? std::optional(Closing{*window_us, kWindowRetentionUs}) : std::nullopt;
 }
 
 }  // namespace
@@ -91,18 +80,25 @@ struct Group::Touched {
 };
 
 Group::Group(const PlanNode& plan, const std::string& name, bool is_append_only)
+    : Group(plan, name, is_append_only, closing_of_window_key(plan), plan.window_key.value_or(0)) {}
+
+Group::Group(const PlanNode& plan, const std::string& name, bool is_append_only, std::optional<Closing> closing,
+             size_t closing_key)
     : schema_(plan.schema),
       keys_(plan.columns),
       key_order_(keys_.size()),
       groups_(name + ".groups", Table::Order::kHashed),
       failure_counts_(name + ".faults", Table::Order::kHashed),
-      state_size_(kResultsOffset) {
+      state_size_(kResultsOffset),
+      closing_(closing) {
   WEIR_ASSERT(plan.kind == PlanNode::Kind::kGroup && schema_->fields.size() == keys_.size() + plan.aggregates.size());
   std::iota(key_order_.begin(), key_order_.end(), 0);
-  if (const auto window_us = window_of(plan)) {
-    std::rotate(key_order_.begin(), key_order_.begin() + static_cast<ptrdiff_t>(*plan.window_key),
-                key_order_.begin() + static_cast<ptrdiff_t>(*plan.window_key) + 1);
-    sweep_.emplace(*window_us, keys_[*plan.window_key]->type());
+  const bool has_method = plan.method != nullptr;
+  if (closing_) {
+    const auto key = key_order_.begin() + static_cast<ptrdiff_t>(closing_key);
+    std::rotate(key_order_.begin(), key, key + 1);
+    sweep_.emplace(closing_->lag_us + closing_->lateness_us);
+    if (has_method) progress_.emplace(name + ".progress");
   }
   Schema forms;
   for (size_t i = 0; i < keys_.size(); ++i) {
@@ -111,21 +107,32 @@ Group::Group(const PlanNode& plan, const std::string& name, bool is_append_only)
     forms.fields.push_back(schema_->fields[i]);
   }
   variant_schema_ = std::make_shared<const Schema>(std::move(forms));
-  for (const Aggregate& aggregate : plan.aggregates) add_result(aggregate, name, is_append_only);
+  for (const Aggregate& aggregate : plan.aggregates) add_result(aggregate, name, is_append_only, has_method && is_append_only);
 }
 
 Group::~Group() = default;
 
-void Group::add_result(const Aggregate& aggregate, const std::string& name, bool is_append_only) {
+void Group::add_result(const Aggregate& aggregate, const std::string& name, bool is_append_only, bool shares_distinct) {
   Result& result = results_.emplace_back();
   const bool is_known = aggregate.kind == AggregateKind::kCountRows && aggregate.filter == nullptr;
-  const size_t offset = is_known ? kRowsOffset : state_size_;
-  result.accumulator = make_accumulator(
-      aggregate,
-      {.offset = offset, .is_append_only = is_append_only, .table = name + ".values" + std::to_string(results_.size())});
+  const bool is_shared = shares_distinct && needs_distinct_values(aggregate);
+  const AccumulatorLayout layout{.offset = is_known ? kRowsOffset : state_size_,
+                                 .is_append_only = is_append_only,
+                                 .table = name + ".values" + std::to_string(results_.size())};
+  Aggregate own = aggregate;
+  own.is_distinct = own.is_distinct && !is_shared;
+  result.accumulator = make_accumulator(own, layout);
   if (is_known) return;
-  result.argument = arguments_.add(aggregate);
   state_size_ += result.accumulator->size();
+  const size_t argument = arguments_.add(aggregate);
+  if (!is_shared) {
+    result.argument = argument;
+    return;
+  }
+  auto values = std::ranges::find_if(distinct_, [&](const auto& other) { return other->accepts(*aggregate.argument); });
+  if (values == distinct_.end())
+    values = distinct_.insert(values, std::make_unique<SharedDistinct>(aggregate.argument, layout.table));
+  (*values)->add_aggregate(*result.accumulator, argument);
 }
 
 std::vector<Table*> Group::tables() {
@@ -133,17 +140,26 @@ std::vector<Table*> Group::tables() {
   for (const Result& result : results_) {
     for (Table* table : result.accumulator->tables()) all.push_back(table);
   }
+  for (const auto& values : distinct_) all.push_back(&values->table());
+  if (progress_) all.push_back(&progress_->table());
   return all;
 }
 
+void Group::skip_late_rows(const Column& times, Output& out) {
+  const TimestampUs closed = closing_->closed_at(progress_->get());
+  if (closed == kNoTime) return;
+  uint32_t last = 0;
+  const size_t late = std::erase_if(rows_, [&](uint32_t row) {
+    const bool is_late = times.get<TimestampUs>(row) <= closed && !times.is_null(row);
+    if (is_late) last = row;
+    return is_late;
+  });
+  closing_->count_late(late, last, out);
+}
+
 Step Group::change(size_t, const Batch& delta, Output& out) {
-  columnar::HeldValues held;
-  RowErrors errors;
-  std::vector<ColumnPtr> keys;
-  for (const ExpressionPtr& key : keys_) keys.push_back(held.hold(key->evaluate(delta, nullptr, errors)));
-  rows_.resize(delta.rows);
-  std::iota(rows_.begin(), rows_.end(), 0);
-  drop_failed_rows(std::exchange(errors, {}), delta, rows_, out);
+  const std::vector<ColumnPtr> keys = evaluate_keys(keys_, delta, rows_, out);
+  if (progress_) skip_late_rows(*keys[key_order_.front()], out);
   if (rows_.empty()) return Step::kDone;
 
   std::vector<ColumnPtr> ordered;
@@ -152,20 +168,22 @@ Step Group::change(size_t, const Batch& delta, Output& out) {
   find_states(keys);
   touch(keys, out);
 
-  weights_.clear();
-  for (const uint32_t row : rows_) weights_.push_back(delta.weight(row));
+  weights_.assign(rows_.size(), 1);
+  if (!delta.weights.empty()) std::ranges::transform(rows_, weights_.begin(), [&](uint32_t row) { return delta.weights[row]; });
   const GroupStates states{state_keys_, state_rows_};
   const GroupedRows grouped{rows_, weights_, numbers_.row_groups()};
   for (size_t i = 0; i < rows_.size(); ++i) {
     if (!add_to_count(state_rows_[grouped.groups[i]] + kRowsOffset, weights_[i]))
       out.failed_rows.push_back({"a group has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange});
   }
+  RowErrors errors;
   arguments_.evaluate(delta, grouped, errors);
   for (const Result& result : results_) {
     if (!result.argument) continue;
     const Arguments::Evaluated& argument = arguments_[*result.argument];
     if (!argument.rows.rows.empty()) result.accumulator->add(argument.values, argument.rows, states);
   }
+  for (const auto& values : distinct_) values->add(arguments_, delta.rows, states);
   record_failed_rows(std::move(errors), delta, out);
   return Step::kDone;
 }
@@ -182,6 +200,7 @@ void Group::find_states(const std::vector<ColumnPtr>& keys) {
     const Table::RowRef place = groups_.edit(numbers_.new_keys()[group], state_size_ + form.size());
     const std::span<char> kept = place.row.subspan(state_size_);
     if (place.is_new) std::ranges::copy(form, kept.begin());
+    if (place.is_new && sweep_) sweep_->add(place.key);
     number_bytes_ += kNumberedGroupBytes + place.key.size();
     state_keys_.push_back(place.key);
     state_rows_.push_back(place.row.data());
@@ -259,7 +278,8 @@ Step Group::finish_epoch(const Frontier& at, Output& out) {
     touched_bytes_ -= touched_[emitted_]->bytes;
     touched_[emitted_++].reset();
   }
-  if (sweep_) sweep_->run(at.watermark, tables(), kSweptRows + kSweptRowsPerGroup * kBatchRowsMax * touched_.size());
+  if (sweep_) sweep(at.watermark);
+  for (const auto& values : distinct_) values->end_epoch();
   touched_.clear();
   emitted_ = 0;
   numbers_.clear();
@@ -269,40 +289,43 @@ Step Group::finish_epoch(const Frontier& at, Output& out) {
   return Step::kDone;
 }
 
+void Group::sweep(TimestampUs watermark) {
+  std::vector<Table*> swept = tables();
+  if (progress_) {
+    swept.pop_back();
+    watermark = progress_->advance(watermark, !touched_.empty() || sweep_->is_due(closing_->closed_at(watermark), swept));
+  }
+  // A group may have a row in each table.
+  const size_t rows = kSweptRows + kSweptRowsPerGroup * (swept.size() - 1) * kBatchRowsMax * touched_.size();
+  sweep_->run(closing_->closed_at(watermark), swept, rows);
+}
+
 void Group::emit(Touched& touched, Output& out) {
-  const Batch before = touched.before.finish();
-  const GroupStates states{std::span(state_keys_).subspan(touched.begin, before.rows),
-                           std::span(state_rows_).subspan(touched.begin, before.rows)};
-  Batch after = before;
-  std::vector<char> is_changed(before.rows);
+  GroupResults before{touched.before.finish(), {}};
+  const uint32_t count = before.rows.rows;
+  const GroupStates states{std::span(state_keys_).subspan(touched.begin, count),
+                           std::span(state_rows_).subspan(touched.begin, count)};
+  GroupResults after{before.rows, std::vector<char>(count, 1)};
   RowErrors errors;
   for (size_t i = 0; i < results_.size(); ++i) {
-    ColumnPtr& column = after.columns[keys_.size() + i];
+    ColumnPtr& column = after.rows.columns[keys_.size() + i];
     ColumnBuilder builder(column->type);
-    builder.reserve(before.rows);
+    builder.reserve(count);
     results_[i].accumulator->finish(states, builder, errors);
-    ColumnPtr now = builder.finish();
-    mark_changed(*column, *now, is_changed);
-    column = std::move(now);
+    column = builder.finish();
   }
-  std::vector<char> has_failed(before.rows);
   for (RowError& error : errors) {
-    has_failed[error.row] = 1;
+    after.is_shown[error.row] = 0;
     out.failed_rows.push_back({std::move(error.reason), 1, error.state});
   }
-  std::vector<uint32_t> retracted;
-  std::vector<uint32_t> inserted;
-  for (uint32_t i = 0; i < before.rows; ++i) {
+  before.is_shown.resize(count);
+  for (uint32_t i = 0; i < count; ++i) {
     char* state = states.rows[i];
-    const bool was_shown = *state != 0;
-    const bool is_shown = has_failed[i] == 0 && has_result(states.keys[i], state);
-    if (was_shown && (!is_shown || is_changed[i] != 0)) retracted.push_back(i);
-    if (is_shown && (!was_shown || is_changed[i] != 0)) inserted.push_back(i);
-    *state = is_shown ? 1 : 0;
+    if (!has_result(states.keys[i], state)) after.is_shown[i] = 0;
+    before.is_shown[i] = std::exchange(*state, after.is_shown[i]);
     if (!keys_.empty() && read_count(state + kRowsOffset) == 0) groups_.erase(states.keys[i]);
   }
-  emit_rows(before, retracted, -1, out);
-  emit_rows(after, inserted, 1, out);
+  emit_difference(before, after, out);
 }
 
 }  // namespace weir::streams

@@ -5,7 +5,8 @@
 // - Result rows change only in finish_epoch(), which retracts the old row and inserts the new one if they differ.
 // - A group is omitted while one of its rows, or its result, cannot be computed.
 // - An empty group leaves nothing in any table, except that the single group without keys keeps its row.
-// - The state of a window expires kWindowRetentionUs after the window. Its result rows stay.
+// - The state of a group expires when its closing key closes, and later rows are late. Without a method, the state of a window
+//   expires kWindowRetentionUs after the window, and Window skips the late rows. Result rows stay.
 #pragma once
 
 #include <memory>
@@ -14,6 +15,9 @@
 #include "weir/streams/operator.h"
 #include "weir/streams/ops/accumulator.h"
 #include "weir/streams/ops/arguments.h"
+#include "weir/streams/ops/closing.h"
+#include "weir/streams/ops/event_time.h"
+#include "weir/streams/ops/group_distinct.h"
 #include "weir/streams/ops/group_numbers.h"
 #include "weir/streams/ops/window_sweep.h"
 #include "weir/streams/plan.h"
@@ -24,6 +28,8 @@ class Group final : public Operator {
  public:
   // `plan` is of kind kGroup. The tables are named after `name`. `is_append_only` means that the input has no retractions.
   Group(const PlanNode& plan, const std::string& name, bool is_append_only);
+  // For a step with a method. If `closing` is set, it applies to the key `closing_key`.
+  Group(const PlanNode& plan, const std::string& name, bool is_append_only, std::optional<Closing> closing, size_t closing_key);
   ~Group() override;
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step finish_epoch(const Frontier& at, Output& out) override;
@@ -33,11 +39,14 @@ class Group final : public Operator {
  private:
   struct Result {
     AccumulatorPtr accumulator;
-    std::optional<size_t> argument;  // nullopt for a plain count(*), which is the group's row count
+    std::optional<size_t> argument;  // nullopt for a plain count(*), which is the row count, and if distinct_ adds the rows
   };
   struct Touched;
 
-  void add_result(const columnar::Aggregate& aggregate, const std::string& name, bool is_append_only);
+  void add_result(const columnar::Aggregate& aggregate, const std::string& name, bool is_append_only, bool shares_distinct);
+  // Removes the rows whose closing key has closed from rows_.
+  void skip_late_rows(const columnar::Column& times, Output& out);
+  void sweep(TimestampUs watermark);
   // Looks up the states of the new groups in numbers_, and creates the missing ones.
   void find_states(const std::vector<ColumnPtr>& keys);
   // Saves the results that the new groups in numbers_ had before this epoch.
@@ -51,15 +60,18 @@ class Group final : public Operator {
 
   SchemaPtr schema_;
   std::vector<ExpressionPtr> keys_;
-  std::vector<size_t> key_order_;     // the order of the keys in the table key; a window key comes first
+  std::vector<size_t> key_order_;     // the order of the keys in the table key; a closing key comes first
   std::vector<size_t> variant_keys_;  // keys whose equal values may print differently, such as 1.0 and 1.00
   SchemaPtr variant_schema_;
   std::vector<Result> results_;
+  std::vector<std::unique_ptr<SharedDistinct>> distinct_;
   Arguments arguments_;
   Table groups_;
   Table failure_counts_;  // the number of failed rows of each group
   size_t state_size_;
-  std::optional<WindowSweep> sweep_;
+  std::optional<Closing> closing_;
+  std::optional<WindowSweep> sweep_;    // set with closing_
+  std::optional<StoredTime> progress_;  // the watermark; only for a closing key of a method
 
   // Per-epoch state.
   GroupNumbers numbers_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <bit>
 #include <cstddef>
+#include <cstring>
+#include <functional>
 
 #include "weir/columnar/row.h"
 
@@ -22,6 +24,43 @@ uint64_t spread(uint64_t value) {
   return value ^ value >> 32;
 }
 
+constexpr size_t kWordColumnsMax = 64;
+
+bool has_key_word(const ColumnPtr& column) {
+  const TypeKind kind = column->type.kind;
+  return is_integer(kind) || kind == TypeKind::kBoolean || kind == TypeKind::kText || kind == TypeKind::kDate ||
+         kind == TypeKind::kTimestamp || kind == TypeKind::kTimestamptz;
+}
+
+uint64_t word_of_text(std::string_view text) {
+  uint64_t word = 0;
+  uint64_t hash = text.size();
+  if (text.size() < sizeof word) {
+    for (const char byte : text) word = word << 8 | static_cast<uint8_t>(byte);
+    return word ^ hash << 56;
+  }
+  for (size_t at = 0; at + sizeof word < text.size(); at += sizeof word) {
+    std::memcpy(&word, text.data() + at, sizeof word);
+    hash = spread(hash ^ word);
+  }
+  std::memcpy(&word, text.data() + text.size() - sizeof word, sizeof word);
+  return spread(hash ^ word);
+}
+
+// Writes the word of each of `rows`, `stride` words apart.
+void write_key_words(const Column& column, std::span<const uint32_t> rows, uint64_t* into, size_t stride) {
+  const auto write = [&](auto word_of) {
+    for (size_t i = 0; i < rows.size(); ++i) into[i * stride] = word_of(rows[i]);
+  };
+  switch (fixed_width(column.type.kind)) {
+    case 0: return write([&](uint32_t row) { return word_of_text(column.text(row)); });
+    case 1: return write([&](uint32_t row) { return column.get<uint8_t>(row); });
+    case 2: return write([&](uint32_t row) { return column.get<uint16_t>(row); });
+    case 4: return write([&](uint32_t row) { return column.get<uint32_t>(row); });
+    default: return write([&](uint32_t row) { return column.get<uint64_t>(row); });
+  }
+}
+
 }  // namespace
 
 void GroupNumbers::clear() {
@@ -33,6 +72,8 @@ void GroupNumbers::clear() {
   hashes_.clear();
   values_.clear();
   null_number_.reset();
+  group_words_.clear();
+  group_texts_.clear();
   keys_.clear();
 }
 
@@ -83,6 +124,48 @@ void GroupNumbers::assign_integers(const Column& column, std::span<const uint32_
   }
 }
 
+void GroupNumbers::assign_words(std::span<const ColumnPtr> columns, std::span<const uint32_t> rows) {
+  if (rows.empty()) return;
+  const size_t width = columns.size() + 1;
+  std::vector<const Column*> texts;
+  row_words_.assign(rows.size() * width, 0);
+  for (size_t index = 0; index < columns.size(); ++index) {
+    const Column& column = *columns[index];
+    if (column.type.kind == TypeKind::kText) texts.push_back(&column);
+    write_key_words(column, rows, &row_words_[index], width);
+    for (size_t i = 0; !column.valid.empty() && i < rows.size(); ++i) {
+      if (!column.is_null(rows[i])) continue;
+      row_words_[i * width + index] = 0;
+      row_words_[i * width + columns.size()] |= uint64_t{1} << index;
+    }
+  }
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const uint32_t row = rows[i];
+    const uint64_t* const words = &row_words_[i * width];
+    uint64_t hash = 0;
+    for (size_t word = 0; word < width; ++word) hash = spread(hash ^ words[word]);
+    const uint32_t number = find(hash, [&](uint32_t other) {
+      uint64_t difference = 0;
+      for (size_t word = 0; word < width; ++word) difference |= words[word] ^ group_words_[other * width + word];
+      if (difference != 0) return false;
+      for (size_t text = 0; text < texts.size(); ++text) {
+        if (group_texts_[other * texts.size() + text] != texts[text]->text(row) && !texts[text]->is_null(row)) return false;
+      }
+      return true;
+    });
+    numbers_.push_back(number);
+    if (number < hashes_.size()) continue;
+    add(hash, row);
+    group_words_.insert(group_words_.end(), words, words + width);
+    for (const Column* column : texts) {
+      group_texts_.next() += column->text(row);
+      group_texts_.keep();
+    }
+    for (const ColumnPtr& column : columns) append_key(keys_.next(), *column, row);
+    keys_.keep();
+  }
+}
+
 void GroupNumbers::assign_any(std::span<const ColumnPtr> columns, std::span<const uint32_t> rows) {
   for (const uint32_t row : rows) {
     for (const ColumnPtr& column : columns) append_key(keys_.next(), *column, row);
@@ -122,7 +205,9 @@ void GroupNumbers::assign_keyed(std::span<const ColumnPtr> columns, std::span<co
     case TypeKind::kBigint:
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: assign_integers<int64_t>(*columns[0], rows); break;
-    default: assign_any(columns, rows); break;
+    default:
+      if (columns.size() <= kWordColumnsMax && std::ranges::all_of(columns, has_key_word)) return assign_words(columns, rows);
+      assign_any(columns, rows);
   }
 }
 

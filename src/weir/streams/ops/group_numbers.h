@@ -28,6 +28,8 @@ class GroupNumbers {
   template <typename T>
   void assign_integers(const columnar::Column& column, std::span<const uint32_t> rows);
   void assign_keyed(std::span<const columnar::ColumnPtr> columns, std::span<const uint32_t> rows);
+  // For integers and strings, which are equal if their bytes are. Only the keys of new groups are encoded.
+  void assign_words(std::span<const columnar::ColumnPtr> columns, std::span<const uint32_t> rows);
   void assign_any(std::span<const columnar::ColumnPtr> columns, std::span<const uint32_t> rows);
   // The number of the group with this hash for which `is_same(number)` is true, or the next unused number.
   template <typename IsSame>
@@ -39,6 +41,11 @@ class GroupNumbers {
   std::vector<uint64_t> hashes_;
   std::vector<int64_t> values_;          // the keys, when grouping by one integer; 0 for NULL
   std::optional<uint32_t> null_number_;  // the number of the NULL group in that case
+  // For assign_words(). A key is a word for each column, which for a string is its hash, and then a word with a bit for each
+  // NULL.
+  std::vector<uint64_t> group_words_;
+  std::vector<uint64_t> row_words_;
+  KeyList group_texts_;  // the strings of each group
   KeyList keys_;
   std::vector<uint32_t> numbers_;
   std::vector<uint32_t> first_rows_;

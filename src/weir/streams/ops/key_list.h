@@ -23,7 +23,7 @@ class KeyList {
   void drop() { bytes_.resize(last_end()); }
   std::string_view operator[](size_t index) const {
     const size_t begin = index == 0 ? 0 : ends_[index - 1];
-    return std::string_view(bytes_).substr(begin, ends_[index] - begin);
+    return {bytes_.data() + begin, ends_[index] - begin};
   }
   // All keys. Valid until the next modification.
   std::span<const std::string_view> views() {

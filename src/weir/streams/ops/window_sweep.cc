@@ -1,39 +1,53 @@
 #include "weir/streams/ops/window_sweep.h"
 
-#include <vector>
-
 #include "weir/columnar/row.h"
-#include "weir/streams/ops/window.h"
+#include "weir/streams/ops/event_time.h"
+#include "weir/streams/ops/key_list.h"
 
 namespace weir::streams {
 namespace {
 
-// The event-time interval between full scans. State is therefore kept up to an eighth longer than necessary.
-constexpr int64_t kSweepEveryUs = kWindowRetentionUs / 8;
+// Tables with at most this many rows are scanned as soon as one of them has closed.
+constexpr size_t kPromptSweepRowsMax = 4096;
+
+std::string first_key_after(TimestampUs closed) {
+  std::string key;
+  append_key(key, columnar::Value{{columnar::TypeKind::kTimestamp}, shifted_time(closed, 1)});
+  return key;
+}
 
 }  // namespace
 
-void WindowSweep::run(TimestampUs watermark, std::span<Table* const> tables, size_t rows) {
-  const size_t ranges = tables.size() * kRanges;
-  if (next_ >= ranges) {
-    if (watermark < kNoTime + kWindowRetentionUs + window_us_) return;
-    const TimestampUs until = watermark - kWindowRetentionUs - window_us_;
-    if (until_ != kNoTime && until - until_ < kSweepEveryUs) return;
-    until_ = until;
+bool WindowSweep::is_due(TimestampUs closed, std::span<Table* const> tables) const {
+  if (closed == kNoTime || next_ < tables.size() * kRanges) return false;
+  size_t rows = 0;
+  for (const Table* table : tables) rows += table->size();
+  if (rows == 0 || (rows > kPromptSweepRowsMax && closed < shifted_time(until_, every_us_))) return false;
+  return least_ < first_key_after(closed);
+}
+
+void WindowSweep::run(TimestampUs closed, std::span<Table* const> tables, size_t rows) {
+  if (is_due(closed, tables)) {
+    until_ = closed;
     next_ = 0;
-    end_.clear();
-    append_key(end_, columnar::Value{time_, until + 1});
+    end_ = first_key_after(closed);
+    least_ = "\xFF";
   }
-  std::vector<std::string_view> gone;
-  for (size_t seen = 0; next_ < ranges && seen < rows; ++next_) {
+  KeyList gone;
+  for (size_t seen = 0; next_ < tables.size() * kRanges && seen < rows; ++next_) {
     Table& table = *tables[next_ / kRanges];
     gone.clear();
     table.scan_range(next_ % kRanges, [&](std::string_view key, std::string_view) {
       ++seen;
-      if (key < end_) gone.push_back(key);
+      if (key < end_) {
+        gone.next() += key;
+        gone.keep();
+      } else {
+        add(key);
+      }
       return true;
     });
-    for (const std::string_view key : gone) table.erase(key);
+    for (const std::string_view key : gone.views()) table.erase(key);
   }
 }
 

@@ -1,13 +1,13 @@
-// Deletes the state of expired windows from tables incrementally, so that a day's worth of groups does not stall an epoch.
+// Deletes the state of closed groups from tables incrementally, so that a day's worth of groups does not stall an epoch.
 //
-// Owner: Group. The keys of the group's tables begin with the window bound.
+// Owner: Group. The keys of the group's tables begin with the time that closes.
 #pragma once
 
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 
-#include "weir/columnar/type.h"
 #include "weir/streams/frontier.h"
 #include "weir/streams/state/table.h"
 
@@ -15,17 +15,24 @@ namespace weir::streams {
 
 class WindowSweep {
  public:
-  // The windows are `window_us` long, and are keyed by their start or their end, of type `time`.
-  WindowSweep(int64_t window_us, columnar::Type time) : window_us_(window_us), time_(time) {}
+  // State lives for about `lifetime_us`. Large tables are scanned eight times in that time, so they keep it up to an eighth
+  // longer.
+  explicit WindowSweep(int64_t lifetime_us) : every_us_(lifetime_us / 8) {}
 
-  // Scans about `rows` rows of `tables`, which must be the same in every call.
-  void run(TimestampUs watermark, std::span<Table* const> tables, size_t rows);
+  // Must be called with the key of each new group.
+  void add(std::string_view key) {
+    if (key < least_) least_ = key;
+  }
+  // Whether run() would begin a new scan.
+  bool is_due(TimestampUs closed, std::span<Table* const> tables) const;
+  // Scans about `rows` rows of `tables`, which must be the same in every call, and deletes the times up to `closed`.
+  void run(TimestampUs closed, std::span<Table* const> tables, size_t rows);
 
  private:
-  int64_t window_us_;
-  columnar::Type time_;
-  TimestampUs until_ = kNoTime;  // windows up to this one are deleted, or being deleted
+  int64_t every_us_;
+  TimestampUs until_ = kNoTime;  // times up to this one are deleted, or being deleted
   std::string end_;              // the smallest key that is kept
+  std::string least_;            // when idle, no key is below it
   size_t next_ = SIZE_MAX;       // the next range to scan, across all tables; past the end when idle
 };
 

@@ -1,0 +1,36 @@
+// When a value of a watermark column closes. Its state is then discarded, and later changes are late.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "weir/streams/operator.h"
+#include "weir/streams/plan_properties.h"
+
+namespace weir::streams {
+
+struct Closing {
+  // For a column with the given properties.
+  static Closing of(const WatermarkColumn& column, int64_t lateness_us);
+
+  // The greatest value that is closed at `watermark`; kNoTime if none is.
+  TimestampUs closed_at(TimestampUs watermark) const;
+  // Counts `rows` rows as late. `last` is the index of the last one in its batch.
+  void count_late(uint64_t rows, uint32_t last, Output& out) const;
+  std::string stored_text() const;
+  // For StepState::until: "1 day after the end of its window".
+  std::string until_text() const;
+
+  int64_t lag_us = 0;  // without lateness, a value closes when the watermark reaches it plus this
+  int64_t lateness_us = 0;
+  bool is_window = true;  // the value is the bound of a window
+};
+
+// Counts a row that has no usable time. Its retraction is not counted again.
+void count_untimed(const Batch& delta, uint32_t row, Output& out);
+
+// "1 day", "00:05:00"
+std::string span_text(int64_t duration_us);
+
+}  // namespace weir::streams

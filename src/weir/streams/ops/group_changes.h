@@ -1,0 +1,27 @@
+// What the operators for GROUP BY have in common: evaluating keys, and emitting the difference between two results.
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "weir/columnar/expression/expression.h"
+#include "weir/streams/operator.h"
+
+namespace weir::streams {
+
+// Evaluates `keys`, and sets `rows` to the rows of `delta` for which all of them could be computed.
+std::vector<columnar::ColumnPtr> evaluate_keys(std::span<const columnar::ExpressionPtr> keys, const Batch& delta,
+                                               std::vector<uint32_t>& rows, Output& out);
+
+// One row for each of some groups.
+struct GroupResults {
+  Batch rows;
+  std::vector<char> is_shown;  // whether the row is part of the result
+};
+
+// Emits the rows that are shown, each with `weight`.
+void emit_shown(const GroupResults& results, int64_t weight, Output& out);
+// Emits the changes from `before` to `after`, which have the same groups in the same order.
+void emit_difference(const GroupResults& before, const GroupResults& after, Output& out);
+
+}  // namespace weir::streams
