@@ -68,8 +68,7 @@ class TimeFilter final : public Operator {
   Step finish_epoch(const Frontier& at, Output& out) override {
     const TimestampUs time = has_ttl_ ? at.watermark : at.now;
     const bool is_due = schedule_.next_time().value_or(INT64_MAX) <= std::max(time, clock_.get());
-    if (!is_due && waiting_.empty()) return Step::kDone;
-    const TimestampUs clock = earliest_ ? std::max(time, *earliest_) : clock_.advance(time);
+    const TimestampUs clock = earliest_ ? std::max(time, *earliest_) : clock_.advance(time, is_due || !waiting_.empty());
     // The scheduled changes come first, so that a retraction follows its insertion.
     if (is_due) {
       schedule_.emit(clock, out);
