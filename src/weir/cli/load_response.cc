@@ -44,6 +44,7 @@ Result<LoadResponse> parse_load_response(std::string_view json) {
   for (const codec::JsonValue& result : results->items) {
     response.statements.push_back({string_member(result, "tag"), string_member(result, "text")});
     if (std::string warning = string_member(result, "warning"); !warning.empty()) response.warnings.push_back(std::move(warning));
+    if (std::string notice = string_member(result, "notice"); !notice.empty()) response.notices.push_back(std::move(notice));
   }
   if (const codec::JsonValue* const changes = body.field("changes")) {
     for (const codec::JsonValue& change : changes->items) {

@@ -23,6 +23,7 @@ struct LoadResponse {
   };
   std::vector<Statement> statements;
   std::vector<std::string> warnings;
+  std::vector<std::string> notices;
   std::vector<Change> changes;
   bool is_dry_run = false;
 };

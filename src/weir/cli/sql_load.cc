@@ -95,6 +95,7 @@ Task<Result<bool>> supports_dry_run(NodeClient& node) {
 
 void print_response(const LoadRequest& request, const LoadResponse& response) {
   for (const std::string& warning : response.warnings) command::report_warning(warning);
+  for (const std::string& notice : response.notices) command::report_hint(notice);
   fmt::print("{}", command::text_for_output(output_of(response, sql::outline_of(request.sql).creates)));
 }
 

@@ -29,6 +29,7 @@ std::string result_suffix(const engine::StatementResult& result) {
   std::string json = result.rows ? "]" : "";
   if (result.rows && !result.rows->warning.empty()) json += ",\"warning\":" + codec::json_string(result.rows->warning);
   if (!result.warning.empty()) json += ",\"warning\":" + codec::json_string(result.warning);
+  if (!result.notice.empty()) json += ",\"notice\":" + codec::json_string(result.notice);
   return json + '}';
 }
 

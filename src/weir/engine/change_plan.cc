@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
+
+#include "weir/streams/plan_properties.h"
 
 namespace weir::engine {
 namespace {
@@ -14,6 +17,86 @@ std::string current_signature(const DataflowDefinition& dataflow, PlanRecipe rec
   for (StoredStatement& statement : recipe.statements) statement.planner = sql::kPlannerVersion;
   const Result<DataflowDefinition> planned = plan_recipe(dataflow.name, recipe);
   return result_signature(planned ? *planned : dataflow);
+}
+
+streams::ViewLayout layout_of_view(const DataflowDefinition& view) {
+  return streams::layout_of(std::get<streams::ViewDefinition>(view.definition));
+}
+
+bool have_same_options(const Objects& before, const Objects& next, std::string_view name) {
+  return before.catalog.find(name)->state_options == next.catalog.find(name)->state_options;
+}
+
+// Whether the last statement of `recipe` defines `name` with these columns under planner version `planner`.
+bool has_columns_under(int planner, std::string_view name, PlanRecipe recipe, const columnar::Schema& columns) {
+  recipe.statements.back().planner = planner;
+  const Result<DataflowDefinition> planned = plan_recipe(name, recipe);
+  return planned && *planned->plan()->schema == columns;
+}
+
+// A statement that is reworded without changing its result keeps its planner version. The catalog would otherwise describe a
+// plan with other properties than the one that runs.
+void keep_planner_versions(const Objects& before, ObjectsFile& file) {
+  const auto is_candidate = [&](const ObjectEntry& entry) {
+    const ObjectEntry* const old = before.entry(entry.name);
+    return old != nullptr && old->kind == entry.kind && old->planner < entry.planner && before.dataflow(entry.name) != nullptr;
+  };
+  if (std::ranges::none_of(file.objects, is_candidate)) return;
+  const Objects next = Objects::without_dataflows(file);
+  for (ObjectEntry& entry : file.objects) {
+    if (!is_candidate(entry) || !next.definitions.has_dataflow(entry.name) || !have_same_options(before, next, entry.name))
+      continue;
+    const ObjectEntry& old = *before.entry(entry.name);
+    const DataflowDefinition& running = *before.dataflow(entry.name);
+    const PlanRecipe pinned{before.statements_of(old), old.recipe.not_inlined};
+    const PlanRecipe current{next.current_statements_of(entry.name), old.recipe.not_inlined};
+    const DataflowDefinition wanted = next.definitions.for_job(entry.name, std::nullopt);
+    if (*wanted.plan()->schema != *running.plan()->schema ||
+        !has_columns_under(old.planner, entry.name, current, *running.plan()->schema))
+      continue;
+    if (current_signature(running, pinned) == current_signature(wanted, current)) entry.planner = old.planner;
+  }
+}
+
+// Whether the object reads a plain view, directly or through others, that a later planner version has planned.
+bool reads_newer_plain_view(const Objects& objects, const ObjectEntry& entry) {
+  std::set<std::string> seen;
+  for (std::vector<std::string> open = objects.catalog.find(entry.name)->reads; !open.empty();) {
+    const sql::ObjectPtr read = objects.catalog.find(open.back());
+    open.pop_back();
+    if (read == nullptr || read->kind != sql::ObjectKind::kView || !seen.insert(read->name).second) continue;
+    if (objects.entry(read->name)->planner > entry.planner) return true;
+    open.insert(open.end(), read->reads.begin(), read->reads.end());
+  }
+  return false;
+}
+
+// A dataflow that starts without state moves to the current planner, unless that would change its columns. It must move if it
+// reads a newer plain view, whose steps an earlier version may be unable to execute. Returns false if `file` is unchanged.
+bool upgrade_planner_versions(const ChangePlan& plan, ObjectsFile& file) {
+  bool is_changed = false;
+  for (ObjectEntry& entry : file.objects) {
+    if (entry.planner == sql::kPlannerVersion || !plan.new_dataflows.contains(entry.name)) continue;
+    const DataflowDefinition planned = plan.next.definitions.for_job(entry.name, std::nullopt);
+    const PlanRecipe recipe{plan.next.current_statements_of(entry.name)};
+    if (!reads_newer_plain_view(plan.next, entry) &&
+        !has_columns_under(sql::kPlannerVersion, entry.name, recipe, *planned.plan()->schema))
+      continue;
+    entry.planner = sql::kPlannerVersion;
+    is_changed = true;
+  }
+  return is_changed;
+}
+
+// Whether a step above a leaf that reads `view` may rely on the view's rows being final or in time order.
+bool relies_on_view_history(const streams::PlanNode& step, std::string_view view, bool is_below_method) {
+  if (step.name == view) {
+    const streams::PlanProperties* const known = step.leaf_properties.get();
+    return is_below_method && known != nullptr && (known->is_append_only || !known->watermark_columns.empty());
+  }
+  return std::ranges::any_of(step.inputs, [&](const streams::PlanPtr& input) {
+    return relies_on_view_history(*input, view, is_below_method || step.method != nullptr);
+  });
 }
 
 class ChangePlanner {
@@ -61,17 +144,29 @@ class ChangePlanner {
     const DataflowDefinition* const running = before_.dataflow(old.name);
     // An invalid dataflow that can be planned again continues from its state, unless its statement changes.
     if (running == nullptr) return old.sql == entry.sql ? std::optional(old.recipe) : std::nullopt;
-    if (reads_rebuilt_view_of_own_job(old)) return std::nullopt;
+    if (reads_rebuilt_view_of_own_job(old) || !have_same_options(before_, plan_.next, entry.name)) return std::nullopt;
     if (old.recipe.not_inlined && is_too_large(entry.name, *old.recipe.not_inlined)) return std::nullopt;
     const PlanRecipe unpinned{.not_inlined = old.recipe.not_inlined};
     const DataflowDefinition wanted = plan_.next.definitions.for_job(entry.name, unpinned.not_inlined);
+    if (running->is_view() && layout_of_view(wanted) != layout_of_view(*running)) return std::nullopt;
+    if (!can_follow_its_views(*running)) return std::nullopt;
     if (state_signature(wanted) == state_signature(*running)) return unpinned;
+    if (old.planner != entry.planner) return std::nullopt;  // see keep_planner_versions()
     // Queries are planned against the current statement's columns.
     if (*wanted.plan()->schema != *running->plan()->schema) return std::nullopt;
     const PlanRecipe pinned{before_.statements_of(old), unpinned.not_inlined};
-    const PlanRecipe current{plan_.next.statements_of(entry), unpinned.not_inlined};
+    const PlanRecipe current{plan_.next.current_statements_of(entry.name), unpinned.not_inlined};
     if (current_signature(*running, pinned) == current_signature(wanted, current)) return pinned;
     return std::nullopt;
+  }
+
+  // The follower of a rebuilt view receives the difference, in any order and with retractions.
+  bool can_follow_its_views(const DataflowDefinition& running) const {
+    return std::ranges::all_of(running.views, [&](const streams::ViewLayout& view) {
+      if (!plan_.new_dataflows.contains(view.name)) return true;
+      const DataflowDefinition rebuilt = plan_.next.definitions.for_job(view.name, std::nullopt);
+      return rebuilt.is_view() && layout_of_view(rebuilt) == view && !relies_on_view_history(*running.plan(), view.name, false);
+    });
   }
 
   bool is_too_large(const std::string& name, const std::vector<std::string>& not_inlined) const {
@@ -136,7 +231,12 @@ class ChangePlanner {
 }  // namespace
 
 Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us) {
-  return ChangePlanner(before, std::move(file), defined, now_us).plan();
+  keep_planner_versions(before, file);
+  // An upgrade can change the layout of a view, which rebuilds its followers. Each round upgrades at least one more object.
+  for (;;) {
+    WEIR_TRY(ChangePlan plan, ChangePlanner(before, file, defined, now_us).plan());
+    if (!upgrade_planner_versions(plan, file)) return plan;
+  }
 }
 
 }  // namespace weir::engine

@@ -2,7 +2,9 @@
 //
 // - A dataflow keeps its state if it computes the same rows as before. If necessary, it keeps its old plan too (PlanRecipe).
 // - A dataflow is rebuilt together with any view that it reads in the same job. A dataflow that subscribes to a view of another
-//   job keeps its state and receives the difference, unless the columns or the key of that view change.
+//   job keeps its state and receives the difference, unless the layout of that view changes, or a step relies on the view being
+//   append-only or in time order.
+// - A dataflow keeps its planner version as long as it keeps its state. When it is rebuilt, it moves to the current version.
 // - The new dataflows of one SQL text share a job. An alert recomputes the views of its own job and subscribes to all others.
 #pragma once
 

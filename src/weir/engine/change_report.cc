@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 
 #include "weir/engine/view_warnings.h"
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/planner/explain_growth.h"
 
 namespace weir::engine {
 namespace {
@@ -29,11 +31,23 @@ std::string followed_views_notice(const sql::Prepared& statement, const ChangePl
       dataflow->name);
 }
 
+// An object that keeps its state was reported when it was created.
+void report_growth(const sql::Prepared& statement, const ChangePlan& plan, StatementResult& result) {
+  const sql::ObjectPtr created = sql::object_of(statement);
+  if (created == nullptr || statement.is_skipped || !plan.new_dataflows.contains(created->name)) return;
+  const sql::GrowthMessage message = sql::growth_message_of(*plan.next.catalog.find(created->name), plan.next.catalog);
+  append_warning(result.warning, warning_line(message.warning));
+  append_warning(result.notice, warning_line(message.notice));
+}
+
 }  // namespace
 
 void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options,
                    std::vector<StatementResult>& results) {
-  for (size_t i = 0; i < prepared.size(); ++i) append_warning(results[i].warning, followed_views_notice(prepared[i], plan));
+  for (size_t i = 0; i < prepared.size(); ++i) {
+    append_warning(results[i].warning, followed_views_notice(prepared[i], plan));
+    report_growth(prepared[i], plan, results[i]);
+  }
   if (results.empty()) results.push_back({.tag = "", .text = ""});
   StatementResult& last = results.back();
   last.changes = plan.changes;

@@ -8,7 +8,6 @@ namespace weir::engine {
 
 namespace {
 
-constexpr size_t kFetchedBytesMax = size_t{1} << 20;
 // Limits on the rows that are computed ahead of the client: an absolute size, and a share of the query's memory limit.
 constexpr uint64_t kReadyBytesMax = uint64_t{2} << 20;
 constexpr uint64_t kReadyShare = 8;
@@ -45,9 +44,7 @@ Task<void> Cursor::close() {
   (void)co_await has_ended_.wait(env_.executor);
 }
 
-Task<Result<ResultChunk>> Cursor::fetch(Duration max_wait) {
-  const Deadline deadline = max_wait == Duration::max() ? Deadline::never() : Deadline::at(env_.executor.now() + max_wait);
-  ++fetches_;
+Task<Result<ResultChunk>> Cursor::fetch(Deadline deadline) {
   while (defers_rows() || (!has_ended_.is_set() && !run_.rows().has_ready())) {
     if (!co_await run_.wait_for_change(deadline)) break;
   }

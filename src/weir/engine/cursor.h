@@ -1,19 +1,18 @@
 // A running query whose rows are fetched incrementally. The query waits while its rows are not fetched.
 //
-// Owner: QueryService, which runs query() in the background and calls end() with the outcome. Call fetch() until the result is
-// complete, and close() before destruction.
+// Owner: QueryService, which runs query() in the background and calls end() with the outcome.
 //
 // Shard: runs on the engine's shard.
 #pragma once
 
 #include "weir/engine/prepared_queries.h"
 #include "weir/engine/query_run.h"
-#include "weir/engine/result_chunk.h"
+#include "weir/engine/row_stream.h"
 #include "weir/runtime/event.h"
 
 namespace weir::engine {
 
-class Cursor {
+class Cursor final : public RowStream {
  public:
   // `queries` holds exactly one SELECT.
   Cursor(runtime::Environment& env, PreparedQueries queries, streams::MemoryLimits limits, bool prefers_log_order);
@@ -21,13 +20,12 @@ class Cursor {
   const PreparedQueries& queries() const { return queries_; }
   QueryRun& query() { return run_; }
   QueryControl& control() { return control_; }
-  // Whether fetch() has been called at most once.
-  bool is_first_fetch() const { return fetches_ <= 1; }
   // Records the outcome of the query.
   void end(Result<void> ended);
-  // Completes as soon as rows are ready, the query has ended, or `max_wait` has elapsed.
-  Task<Result<ResultChunk>> fetch(Duration max_wait);
-  Task<void> close();
+
+  const RequestPtr& request() const override { return queries_.request; }
+  Task<Result<ResultChunk>> fetch(Deadline deadline) override;
+  Task<void> close() override;
 
  private:
   void on_stop();
@@ -40,7 +38,6 @@ class Cursor {
   QueryRun run_;
   runtime::Event has_ended_;
   Result<void> ended_;
-  uint64_t fetches_ = 0;
 };
 
 }  // namespace weir::engine

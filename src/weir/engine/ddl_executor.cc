@@ -23,6 +23,7 @@ constexpr Duration kTopicTimeMax = 30s;  // for creating a topic
 constexpr Duration kPublishTimeMax = 5s;
 constexpr Duration kOffsetsTimeMax = 10s;
 constexpr Duration kOwnerCheck = 1s;
+constexpr Duration kIndexCheck = 1s;  // for views that were reopened
 constexpr std::string_view kRedactedPause =
     "paused: its owner lacks a required permission";  // for users who may not see the object's inputs
 
@@ -187,6 +188,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   WEIR_CO_CHECK(co_await create_topics(&text));
   WEIR_CO_CHECK(co_await jobs_.commit(std::move(plan->next), std::move(plan->new_dataflows)));
   co_await restart_resumed(&text.prepared);
+  update_indexes();
   co_return std::move(text.results);
 }
 
@@ -224,6 +226,24 @@ Task<void> DdlExecutor::restart_resumed(const std::vector<sql::Prepared>* prepar
   }
 }
 
+void DdlExecutor::update_indexes() {
+  next_index_check_ = context_.env.executor.now() + kIndexCheck;
+  const sql::Catalog& catalog = store_.objects().catalog;
+  std::map<std::string_view, std::vector<std::vector<size_t>>> indexes;  // by view
+  for (const auto& [name, object] : catalog.all()) {
+    if (object->kind == sql::ObjectKind::kIndex && !object->reads.empty()) indexes[object->reads.front()].push_back(object->key);
+  }
+  for (const auto& [id, job] : jobs_.jobs()) {
+    for (const DataflowDefinition& dataflow : job->spec().dataflows) {
+      streams::View* const view = dataflow.is_view() ? job->view(dataflow.name) : nullptr;
+      const sql::ObjectPtr object = catalog.find(dataflow.name);
+      // The previous version of a replaced view may have other columns.
+      if (view != nullptr && object != nullptr && object->plan != nullptr && *object->plan->schema == view->schema())
+        view->set_indexes(indexes[object->name]);
+    }
+  }
+}
+
 Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const auth::Caller* caller) {
   const RunningJob* const job = result->object_name.empty() ? nullptr : jobs_.serving(result->object_name);
   if (job == nullptr || (!job->is_paused() && job->is_open())) co_return result->text;
@@ -250,6 +270,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql,
 Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   if (!lock_.try_acquire()) co_return;
   co_await supervisor_.check();
+  if (context_.env.executor.now() >= next_index_check_) update_indexes();
   co_await table_retention_.check(stopping);
   if (names_.is_publish_due()) {
     const Result<void> published = co_await names_.publish(kTopicTimeMax, stopping);

@@ -46,6 +46,8 @@ class DdlExecutor {
   // Removes the objects that the caller may not describe.
   Task<void> hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* caller);
   Task<void> restart_resumed(const std::vector<sql::Prepared>* prepared);
+  // Tells each running view which indexes it should have.
+  void update_indexes();
   // Returns the text of SHOW or EXPLAIN, preceded by a comment if the object is paused.
   Task<std::string> text_result(const sql::TextResult* result, const auth::Caller* caller);
   // Creates the missing topics of new tables and sinks.
@@ -60,6 +62,7 @@ class DdlExecutor {
   TableRetention table_retention_{context_, store_};
   runtime::Semaphore lock_{1};
   MonoTime next_owner_check_;
+  MonoTime next_index_check_;
 };
 
 }  // namespace weir::engine

@@ -9,6 +9,7 @@
 #include "weir/engine/ddl_executor.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/query_service.h"
+#include "weir/engine/view_reading.h"
 
 namespace weir::engine {
 namespace {
@@ -185,8 +186,8 @@ Result<ViewRows> Engine::read_local(const ReadQuery& query, const sql::Catalog& 
   if (view == nullptr) {
     if (object->kind == sql::ObjectKind::kMaterializedView)
       return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" is starting", query.view));
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("\"{}\" is a {}; only materialized views can be read", query.view, sql::name_of(object->kind)));
+    return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is {}; only materialized views can be read", query.view,
+                                                         sql::kind_with_article(object->kind)));
   }
   const columnar::Schema& schema = view->schema();
   const auto column_named = [&](const std::string& name) -> Result<size_t> {
@@ -213,8 +214,8 @@ Result<ViewRows> Engine::read_local(const ReadQuery& query, const sql::Catalog& 
   }
   EngineContext& context = state_->context;
   QueryControl control(context.env, {context.options.memory_max, &context.budget}, query.view);
-  ViewRows found{schema, view->definition().key, control.step([&] { return view->read(request); }), {}};
-  WEIR_CHECK(control.check());
+  ViewRows found{schema, view->definition().key, {}, {}};
+  WEIR_CHECK(read_view(control, [&] { found.rows = view->read(request); }));
   WEIR_TRY(found.memory, control.reserve_result(value_rows_bytes(found.rows)));
   return found;
 }

@@ -41,6 +41,18 @@ void drop_entry(const std::string& name, RemainingObjects& rest) {
   rest.file.objects.erase(found);
 }
 
+// An index is dropped with its view, also when a unit no longer defines the view.
+void drop_orphaned_indexes(RemainingObjects& rest) {
+  for (const ObjectEntry& removed : rest.removed) {
+    const sql::ObjectPtr now = rest.catalog.find(removed.name);
+    if (now != nullptr && now->kind == sql::ObjectKind::kMaterializedView) continue;
+    for (const sql::ObjectPtr& index : rest.catalog.indexes_of(removed.name)) {
+      drop_entry(index->name, rest);
+      rest.catalog.remove(index->name);
+    }
+  }
+}
+
 // False if a statement has made an object read an object that was created later.
 bool is_in_dependency_order(const sql::Catalog& catalog, const ObjectsFile& file) {
   Names earlier;
@@ -117,6 +129,7 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
       defined.insert(object->name);
     }
   }
+  drop_orphaned_indexes(rest);
   if (!is_in_dependency_order(rest.catalog, rest.file)) sort_entries(rest.catalog, rest.file);
   return defined;
 }

@@ -123,8 +123,11 @@ const DataflowDefinition* Objects::dataflow(std::string_view name) const {
 }
 
 std::vector<StoredStatement> Objects::statements_of(const ObjectEntry& entry) const {
-  if (!entry.recipe.statements.empty()) return entry.recipe.statements;
-  std::set<std::string_view> needed{entry.name};
+  return entry.recipe.statements.empty() ? current_statements_of(entry.name) : entry.recipe.statements;
+}
+
+std::vector<StoredStatement> Objects::current_statements_of(std::string_view name) const {
+  std::set<std::string_view> needed{name};
   std::vector<StoredStatement> statements;
   for (auto one = file.objects.rbegin(); one != file.objects.rend(); ++one) {
     if (!needed.contains(one->name)) continue;

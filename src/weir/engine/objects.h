@@ -35,6 +35,8 @@ struct Objects {
   const DataflowDefinition* dataflow(std::string_view name) const;
   // The statements that produce the plan of the entry's dataflow, whether or not its recipe lists them.
   std::vector<StoredStatement> statements_of(const ObjectEntry& entry) const;
+  // The current statement of an object, preceded by those of its dependencies.
+  std::vector<StoredStatement> current_statements_of(std::string_view name) const;
 };
 
 // Plans the dataflow `name` from `recipe.statements`. Errors: kMalformedFile if they do not define it. Also propagates errors

@@ -12,7 +12,7 @@
 namespace weir::engine {
 
 struct PreparedQueries {
-  std::vector<sql::Prepared> statements;                     // SelectRows, InsertRows and TextResult; empty for DDL
+  std::vector<sql::Prepared> statements;                     // empty for DDL
   std::vector<streams::SourceDefinition> topics;             // the topics that the statements read as topics.NAME
   std::shared_ptr<const sql::Catalog> visible_catalog = {};  // the catalog that system tables show; null for the full catalog
   std::string text = {};                                     // the SQL text as the client sent it

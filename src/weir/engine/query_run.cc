@@ -4,8 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/view_reading.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/runtime/task_group.h"
+#include "weir/sql/replayed_source.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/source/source_columns.h"
@@ -26,16 +28,43 @@ size_t reads_of_topics(const streams::PlanNode& plan) {
   return reads;
 }
 
+size_t record_timestamp_column(const columnar::Schema& source) {
+  return source.fields.size() - streams::kHiddenColumns + static_cast<size_t>(streams::HiddenColumn::kTimestamp);
+}
+
+Batch records_up_to(const Batch& records, columnar::TimestampUs time) {
+  const columnar::Column& timestamps = *records.columns[record_timestamp_column(*records.schema)];
+  std::vector<uint32_t> rows;
+  for (uint32_t row = 0; row < records.rows; ++row) {
+    if (timestamps.is_null(row) || timestamps.get<columnar::TimestampUs>(row) <= time) rows.push_back(row);
+  }
+  return rows.size() == records.rows ? records : pick(records, rows);
+}
+
+// The part of `wanted` that belongs to the source. A source that starts at the latest offset has no fixed start.
+streams::ScanRange range_within(const streams::SourceDefinition& source, streams::ScanRange wanted) {
+  if (source.range.since_ms) {
+    wanted.since_ms = std::max(*source.range.since_ms, wanted.since_ms.value_or(0));
+    wanted.offset.reset();
+  }
+  wanted.stops_at_log_end = true;
+  return wanted;
+}
+
 }  // namespace
 
 // Feeds the graph without settling it: all records of the query form one epoch, which ends when they have been read.
 class QueryRun::TopicInput final : public streams::Dataflow {
  public:
-  TopicInput(QueryRun& run, std::vector<std::string> sources) : run_(run), sources_(std::move(sources)) {
-    for (const std::string& source : sources_) {
+  TopicInput(QueryRun& run, const std::vector<streams::SourceDefinition>& sources) : run_(run) {
+    for (const streams::SourceDefinition& source : sources) {
       const auto& inputs = run_.inputs();
-      inputs_.push_back(static_cast<size_t>(std::ranges::find(inputs, source) - inputs.begin()));
-      columns_.push_back(streams::columns_read(*run_.statement_.plan, source));
+      sources_.push_back(source.name);
+      inputs_.push_back(static_cast<size_t>(std::ranges::find(inputs, source.name) - inputs.begin()));
+      as_of_us_.push_back(sql::parse_leaf_name(source.name).as_of_us);
+      std::vector<size_t>& columns = columns_.emplace_back(streams::columns_read(*run_.statement_.plan, source.name));
+      if (as_of_us_.back()) columns.push_back(record_timestamp_column(*source.schema));
+      std::ranges::sort(columns);
     }
   }
   const std::string& name() const override { return name_; }
@@ -44,7 +73,9 @@ class QueryRun::TopicInput final : public streams::Dataflow {
   bool reads_column(size_t input, size_t column) const override { return std::ranges::binary_search(columns_[input], column); }
   Step change(size_t input, const Batch& delta) override {
     // Also stops in the middle of a batch, which may join to an unbounded number of pairs.
-    return is_wanted() ? run_.change(inputs_[input], delta) : Step::kDone;
+    if (!is_wanted()) return Step::kDone;
+    const std::optional<int64_t>& as_of_us = as_of_us_[input];
+    return as_of_us ? run_.change(inputs_[input], records_up_to(delta, *as_of_us)) : run_.change(inputs_[input], delta);
   }
   runtime::WaitQueue* backpressure() override { return run_.is_backpressured() && is_wanted() ? &run_.changed_ : nullptr; }
   Step finish_epoch(const streams::Frontier&) override { return Step::kDone; }
@@ -53,12 +84,13 @@ class QueryRun::TopicInput final : public streams::Dataflow {
   std::vector<streams::Table*> tables() override { return run_.graph_.tables(); }
 
  private:
-  bool is_wanted() const { return !run_.discards_input_ && !run_.control_.is_stopped() && !run_.rows_.is_limit_reached(); }
+  bool is_wanted() const { return !run_.discards_input_ && run_.needs_input(); }
 
   QueryRun& run_;
   std::string name_ = "the query";
   std::vector<std::string> sources_;
   std::vector<size_t> inputs_;  // of the graph
+  std::vector<std::optional<int64_t>> as_of_us_;
   std::vector<std::vector<size_t>> columns_;
   std::vector<Batch> none_;
 };
@@ -80,7 +112,13 @@ Task<Result<void>> QueryRun::wait_for_change(Deadline deadline) {
   co_return co_await changed_.wait(env_.executor, deadline, control_.token());
 }
 
+void QueryRun::discard_analyzed_rows() {
+  if (!options_.is_analyzed) return;
+  while (const std::optional<Batch> rows = rows_.take()) discarded_rows_ += rows->rows;
+}
+
 void QueryRun::update_memory_usage() {
+  discard_analyzed_rows();
   uint64_t bytes = rows_.bytes() + graph_.pending_bytes() + snapshot_bytes_;
   for (const streams::Table* const table : tables_) bytes += table->bytes();
   control_.set_working_bytes(bytes);
@@ -130,10 +168,18 @@ Task<Result<void>> QueryRun::feed(size_t input, const Batch* rows) {
 }
 
 Result<void> QueryRun::add_snapshot(size_t input, const streams::View& view, const streams::ReadRequest& request) {
-  for (Batch& rows : control_.step([&] { return view.snapshot(request); })) {
+  const bool has_spilled = view.row_table().spilled_bytes() > 0;
+  const auto consume = [&](Batch rows) {
+    if (has_spilled) {
+      while (change(input, rows) == Step::kMoreOutput && needs_input()) {
+      }
+      return needs_input();
+    }
     snapshot_bytes_ += streams::memory_bytes(rows);
     snapshots_.push_back({input, std::move(rows)});
-  }
+    return true;
+  };
+  if (needs_input()) WEIR_CHECK(read_view(control_, [&] { view.scan(request, consume); }));
   update_memory_usage();
   return control_.check();
 }
@@ -162,6 +208,7 @@ Task<Result<void>> QueryRun::finish() {
     if (rows_.has_ready()) notify();
     WEIR_CO_CHECK(co_await wait_for_capacity());
   }
+  if (options_.is_analyzed) statistics_ = graph_.statistics();
   release_graph();
   for (;;) {
     const Step step = control_.step([&] { return rows_.finish(); });
@@ -175,15 +222,12 @@ Task<Result<void>> QueryRun::finish() {
 // A job without stored state reads the topics up to the end offsets that they had when it began.
 Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams::SourceDefinition> sources) {
   const bool is_read_once = reads_of_topics(*statement_.plan) == 1;
-  std::vector<std::string> names;
   for (streams::SourceDefinition& source : sources) {
-    names.push_back(source.name);
     source.fails_on_missing_topic = true;
-    source.range = is_read_once ? statement_.scan_range : streams::ScanRange();
-    source.range.stops_at_log_end = true;
+    source.range = range_within(source, is_read_once ? statement_.scan_range : streams::ScanRange());
   }
   std::vector<std::unique_ptr<streams::Dataflow>> dataflows;
-  dataflows.push_back(std::make_unique<TopicInput>(*this, std::move(names)));
+  dataflows.push_back(std::make_unique<TopicInput>(*this, sources));
   streams::Job job(env_, *cluster, std::move(sources), std::move(dataflows), {.dir = ""});
   WEIR_CO_CHECK(co_await job.open());
   runtime::StopSource enough;

@@ -27,6 +27,7 @@ using runtime::Task;
 struct QueryOptions {
   size_t ready_max = 0;           // the query waits while more bytes than this are ready; 0 means no limit
   bool prefers_log_order = true;  // if false, unordered rows are returned as they are found
+  bool is_analyzed = false;       // rows are counted and discarded, and statistics() is set
 };
 
 class QueryRun {
@@ -40,7 +41,7 @@ class QueryRun {
   // Feeds rows of one input.
   Task<Result<void>> feed(size_t input, const columnar::Batch* rows);
   // Takes a snapshot of the requested rows of a view, for feed_snapshots(). The snapshot stays valid if the view changes or its
-  // job ends.
+  // job ends. A view that has spilled may not fit into memory, so its rows are fed at once instead.
   Result<void> add_snapshot(size_t input, const streams::View& view, const streams::ReadRequest& request);
   Task<Result<void>> feed_snapshots();
   // Reads topics to their end offsets, or until there are enough rows. `sources` defines all inputs that are topics.
@@ -61,6 +62,9 @@ class QueryRun {
   // The number of records read from topics so far, and the number left (-1 if unknown).
   uint64_t records() const { return records_; }
   int64_t remaining_records() const { return remaining_records_; }
+  // With QueryOptions::is_analyzed, after finish().
+  const std::vector<streams::StepStatistics>& statistics() const { return statistics_; }
+  uint64_t discarded_rows() const { return discarded_rows_; }
   // Warnings that the result is incomplete, for example because records were skipped.
   const std::string& warning() const { return warning_; }
   void warn(std::string_view lines);
@@ -80,6 +84,8 @@ class QueryRun {
   // Called between two steps. Waits until there is room for more rows.
   Task<Result<void>> wait_for_capacity();
   void release_graph();
+  void discard_analyzed_rows();
+  bool needs_input() const { return !control_.is_stopped() && !rows_.is_limit_reached(); }
   bool is_backpressured() const { return options_.ready_max > 0 && rows_.ready_bytes() > options_.ready_max; }
 
   runtime::Environment& env_;
@@ -96,6 +102,8 @@ class QueryRun {
   int64_t remaining_records_ = -1;
   bool discards_input_ = false;  // further records are discarded
   std::string warning_;
+  std::vector<streams::StepStatistics> statistics_;
+  uint64_t discarded_rows_ = 0;
 };
 
 }  // namespace weir::engine

@@ -6,11 +6,15 @@
 
 #include "weir/base/is_among.h"
 #include "weir/engine/query_run.h"
+#include "weir/engine/step_report.h"
+#include "weir/engine/topic_history.h"
 #include "weir/engine/view_reading.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/parser/syntax.h"
 #include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/pg_catalog/system_tables.h"
+#include "weir/sql/replayed_source.h"
+#include "weir/streams/source/source_fields.h"
 
 namespace weir::engine {
 namespace {
@@ -49,6 +53,7 @@ sql::ObjectPtr object_of(const streams::SourceDefinition& topic) {
   const size_t stamp = topic.declared + static_cast<size_t>(streams::HiddenColumn::kTimestamp);
   object->event_times = {topic.time_column.value_or(stamp)};
   object->topic = topic.topic;
+  object->hidden = streams::nested_column_count(topic);
   return object;
 }
 
@@ -64,9 +69,25 @@ const streams::PlanNode* leaf_of(const streams::PlanNode& plan, std::string_view
 // False if the relation was dropped or replaced since the query was planned.
 bool is_as_planned(const streams::PlanNode& plan, std::string_view name, const sql::Catalog& catalog) {
   const sql::ObjectPtr object = catalog.find(name);
-  const streams::PlanNode* const now = object == nullptr || object->plan == nullptr ? nullptr : leaf_of(*object->plan, name);
+  const streams::PlanNode* const now =
+      object == nullptr || object->plan == nullptr ? nullptr : leaf_of(*object->plan, object->name);
   const streams::PlanNode* const then = leaf_of(plan, name);
   return now != nullptr && then != nullptr && now->kind == then->kind && *now->schema == *then->schema;
+}
+
+bool is_reading_statement(const sql::Prepared& one) {
+  return std::holds_alternative<sql::SelectRows>(one.what) || std::holds_alternative<sql::TextResult>(one.what) ||
+         std::holds_alternative<sql::AnalyzeQuery>(one.what) || std::holds_alternative<sql::ShowSteps>(one.what) ||
+         std::holds_alternative<sql::Subscribe>(one.what);
+}
+
+// Nullopt if the statement returns no rows.
+std::optional<columnar::Schema> result_columns_of(const sql::Prepared& one) {
+  if (const auto* const query = std::get_if<sql::SelectRows>(&one.what)) return columns_of(*query);
+  if (const auto* const subscribe = std::get_if<sql::Subscribe>(&one.what)) return *subscription_columns(*subscribe->schema);
+  if (const auto* const steps = std::get_if<sql::ShowSteps>(&one.what); steps != nullptr && !steps->style)
+    return statistics_columns();
+  return is_reading_statement(one) ? std::optional(text_columns(one.tag)) : std::nullopt;
 }
 
 std::shared_ptr<sql::SessionContext> session_of(const RequestPtr& request) { return {request, &request->session}; }
@@ -89,13 +110,7 @@ Task<Result<StatementDescription>> QueryService::describe(std::string sql, std::
   for (columnar::Type& type : described.parameters) {
     if (type.kind == columnar::TypeKind::kUnknown) type.kind = columnar::TypeKind::kText;
   }
-  if (prepared.empty()) co_return described;
-  const sql::Prepared& last = prepared.back();
-  if (const auto* const statement = std::get_if<sql::SelectRows>(&last.what)) {
-    described.columns = columns_of(*statement);
-  } else if (std::holds_alternative<sql::TextResult>(last.what)) {
-    described.columns = text_columns(last.tag);
-  }
+  if (!prepared.empty()) described.columns = result_columns_of(prepared.back());
   co_return described;
 }
 
@@ -110,6 +125,7 @@ Task<Result<std::vector<streams::SourceDefinition>>> QueryService::add_topics(st
       topics.push_back(*declared);
       topics.back().name = relation;
       topics.back().skips_tombstones = true;
+      topics.back().range = {};
     } else {
       Result<streams::SourceDefinition> found = co_await topic_columns_.find(topic);
       if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition && privileges_.is_restricted(*caller))
@@ -160,8 +176,7 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, con
     WEIR_CO_CHECK(co_await authorize(queries.request));
   }
   const auto is_query = [](const sql::Prepared& one) {
-    return std::holds_alternative<sql::SelectRows>(one.what) || std::holds_alternative<sql::InsertRows>(one.what) ||
-           std::holds_alternative<sql::TextResult>(one.what);
+    return is_reading_statement(one) || std::holds_alternative<sql::InsertRows>(one.what);
   };
   if (privileges_.is_restricted(*caller) || !caller->principal.is_anonymous())
     queries.visible_catalog = std::make_shared<const sql::Catalog>(std::move(catalog));
@@ -181,8 +196,7 @@ Task<Result<void>> QueryService::check_read_only(std::string_view sql, const Pre
     WEIR_CO_TRY(definitions, co_await names_.prepare(sql, &catalog, caller, queries->request.get()));
   }
   for (const sql::Prepared& statement : queries->statements.empty() ? definitions : queries->statements) {
-    if (std::holds_alternative<sql::SelectRows>(statement.what) || std::holds_alternative<sql::TextResult>(statement.what))
-      continue;
+    if (is_reading_statement(statement)) continue;
     co_return fail(SqlState::kReadOnlySqlTransaction, fmt::format("cannot execute {} in a read-only transaction", statement.tag));
   }
   co_return Result<void>();
@@ -195,19 +209,8 @@ Task<Result<std::vector<StatementResult>>> QueryService::execute_all(const Prepa
   std::vector<StatementResult> results;
   for (const sql::Prepared& prepared : queries->statements) {
     WEIR_CO_CHECK(control.check());
-    StatementResult& result = results.emplace_back(StatementResult{.tag = prepared.tag, .text = ""});
-    if (const auto* const text = std::get_if<sql::TextResult>(&prepared.what)) {
-      result.text = text->text;
-      result.warning = co_await warnings_.text_for(text, &queries->caller);
-      continue;
-    }
-    if (const auto* const rows = std::get_if<sql::InsertRows>(&prepared.what)) {
-      WEIR_CO_TRY(result, co_await writer_.write_rows(rows, queries, &control));
-      continue;
-    }
-    WEIR_CO_TRY(ViewRows rows, co_await run_select(&std::get<sql::SelectRows>(prepared.what), queries, &control));
-    result.tag = fmt::format("SELECT {}", rows.rows.size());
-    result.rows = std::move(rows);
+    WEIR_CO_TRY(StatementResult result, co_await execute_one(&prepared, queries, &control));
+    results.push_back(std::move(result));
   }
   const uint64_t bytes = control.result_bytes();
   control.set_result_bytes(0);
@@ -216,6 +219,27 @@ Task<Result<std::vector<StatementResult>>> QueryService::execute_all(const Prepa
     if (result.rows) result.rows->memory = memory;
   }
   co_return results;
+}
+
+Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* prepared, const PreparedQueries* queries,
+                                                        QueryControl* control) {
+  if (const auto* const text = std::get_if<sql::TextResult>(&prepared->what)) {
+    std::string warning = co_await warnings_.text_for(text, &queries->caller);
+    co_return StatementResult{.tag = prepared->tag, .text = text->text, .warning = std::move(warning)};
+  }
+  if (const auto* const rows = std::get_if<sql::InsertRows>(&prepared->what))
+    co_return co_await writer_.write_rows(rows, queries, control);
+  if (const auto* const query = std::get_if<sql::AnalyzeQuery>(&prepared->what))
+    co_return co_await analyze(query, queries, control);
+  if (const auto* const steps = std::get_if<sql::ShowSteps>(&prepared->what))
+    co_return co_await show_steps(steps, &queries->caller);
+  if (std::holds_alternative<sql::Subscribe>(prepared->what)) {
+    co_return fail(SqlState::kFeatureNotSupported,
+                   "SUBSCRIBE requires a streaming result; send it alone, through a PostgreSQL client or POST /api/query");
+  }
+  WEIR_CO_TRY(ViewRows rows, co_await run_select(&std::get<sql::SelectRows>(prepared->what), queries, control));
+  std::string tag = fmt::format("SELECT {}", rows.rows.size());
+  co_return StatementResult{.tag = std::move(tag), .text = "", .rows = std::move(rows)};
 }
 
 Task<Result<std::string>> QueryService::stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
@@ -249,16 +273,17 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
   // Nothing is fed in this loop: all views are read at the same moment.
   for (size_t input = 0; input < query->inputs().size(); ++input) {
     const std::string& name = query->inputs()[input];
-    const auto topic = std::ranges::find(queries->topics, name, &streams::SourceDefinition::name);
+    const std::string_view relation = sql::parse_leaf_name(name).relation;
+    const auto topic = std::ranges::find(queries->topics, relation, &streams::SourceDefinition::name);
     if (topic != queries->topics.end()) {
-      sources.push_back(*topic);
+      sources.emplace_back(*topic).name = name;
     } else if (sql::system_table(name) != nullptr) {
       system_tables.push_back(input);
     } else if (!is_as_planned(*statement->plan, name, store_.objects().catalog)) {
       co_return fail(
-          Error(ErrorCode::kNotFound, fmt::format("relation \"{}\" no longer exists", name)).with(SqlState::kUndefinedTable));
-    } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(name)) {
-      sources.push_back(*source);
+          Error(ErrorCode::kNotFound, fmt::format("relation \"{}\" no longer exists", relation)).with(SqlState::kUndefinedTable));
+    } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(relation)) {
+      sources.emplace_back(*source).name = name;
     } else {
       WEIR_CO_TRY(const streams::View* const view,
                   co_await wait_for_view(name, leaf_of(*statement->plan, name)->schema, control));
@@ -275,9 +300,34 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
       WEIR_CO_CHECK(co_await query->feed(input, &rows));
   }
   WEIR_CO_CHECK(co_await query->feed_snapshots());
-  if (!sources.empty()) WEIR_CO_CHECK(co_await query->read(&context_.cluster, std::move(sources)));
+  if (!sources.empty()) WEIR_CO_CHECK(co_await read_sources(query, std::move(sources), control));
   WEIR_CO_CHECK(co_await query->finish());
   co_return co_await finish_effects(&queries->request->session, control);
+}
+
+Task<Result<void>> QueryService::read_sources(QueryRun* query, std::vector<streams::SourceDefinition> sources,
+                                              QueryControl* control) {
+  const auto patience = [&] {
+    return client::Patience{Deadline::at(context_.env.executor.now() + kTopicNamesMax), control->token()};
+  };
+  std::vector<streams::SourceDefinition> replayed;
+  for (const streams::SourceDefinition& source : sources) {
+    const sql::LeafName name = sql::parse_leaf_name(source.name);
+    if (!name.as_of_us) continue;
+    if (source.range.starts_at_log_end) {
+      co_return fail(SqlState::kFeatureNotSupported,
+                     fmt::format("AS OF cannot replay source \"{}\", which starts at the latest offset", name.relation));
+    }
+    WEIR_CO_CHECK(co_await check_log_starts(&context_.cluster, &source, patience()));
+    replayed.push_back(source);
+  }
+  WEIR_CO_CHECK(co_await query->read(&context_.cluster, std::move(sources)));
+  for (const streams::SourceDefinition& source : replayed) {
+    const columnar::TimestampUs as_of_us = sql::parse_leaf_name(source.name).as_of_us.value_or(0);
+    WEIR_CO_CHECK(co_await check_not_compacted(&context_.env, &context_.cluster, &source, as_of_us, control->token()));
+    WEIR_CO_CHECK(co_await check_log_starts(&context_.cluster, &source, patience()));
+  }
+  co_return Result<void>();
 }
 
 Task<void> QueryService::enable_effects(const QueryRun* query, const PreparedQueries* queries) {
@@ -301,12 +351,11 @@ Task<Result<void>> QueryService::finish_effects(sql::SessionContext* session, Qu
 }
 
 // Waits while the view's job is reopened, and while a replacement with other columns is being built.
-Task<Result<const streams::View*>> QueryService::wait_for_view(std::string name, columnar::SchemaPtr columns,
-                                                               QueryControl* control) {
+Task<Result<streams::View*>> QueryService::wait_for_view(std::string name, columnar::SchemaPtr columns, QueryControl* control) {
   const Deadline patience = Deadline::at(context_.env.executor.now() + kSuccessorMax);
   for (;;) {
     const RunningJob* const job = jobs_.serving(name);
-    const streams::View* const view = job == nullptr ? nullptr : job->view(name);
+    streams::View* const view = job == nullptr ? nullptr : job->view(name);
     if (view != nullptr && view->schema() == *columns) co_return view;
     if (job != nullptr && !job->is_open())
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
@@ -325,14 +374,27 @@ Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
                                  &cursor->control()));
 }
 
-Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration max_wait) {
+Task<void> QueryService::run_subscription(QueryService* self, Subscription* subscription) {
+  const sql::Subscribe& statement = subscription->statement();
+  const Result<streams::View*> view = co_await self->wait_for_view(statement.view, statement.schema, &subscription->control());
+  if (!view) {
+    subscription->end(view.error());
+    co_return;
+  }
+  const Result<void> ended = co_await subscription->run(*view, &self->privileges_);
+  subscription->end(ended.error());
+}
+
+Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration max_wait, bool is_authorized) {
   const auto found = cursors_.find(id);
   if (found == cursors_.end())
     co_return fail(Error(ErrorCode::kNotFound, "cursor does not exist; the query has ended").with(SqlState::kInvalidCursorName));
-  const std::shared_ptr<Cursor> cursor = found->second;
-  Result<ResultChunk> rows = co_await cursor->fetch(max_wait);
-  if (rows && !cursor->is_first_fetch()) {
-    const Result<void> allowed = co_await authorize(cursor->queries().request);
+  const std::shared_ptr<RowStream> cursor = found->second;
+  const Deadline deadline =
+      max_wait == Duration::max() ? Deadline::never() : Deadline::at(context_.env.executor.now() + max_wait);
+  Result<ResultChunk> rows = co_await cursor->fetch(deadline);
+  if (rows && !is_authorized) {
+    const Result<void> allowed = co_await authorize(cursor->request());
     if (!allowed) rows = fail(allowed.error());
   }
   const bool is_last = !rows || rows->is_last;
@@ -344,7 +406,7 @@ Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration max_wait) {
 Task<void> QueryService::close_cursor(uint64_t id) {
   const auto found = cursors_.find(id);
   if (found == cursors_.end()) co_return;
-  const std::shared_ptr<Cursor> cursor = std::move(found->second);
+  const std::shared_ptr<RowStream> cursor = std::move(found->second);
   cursors_.erase(found);
   co_await cursor->close();
 }
@@ -360,16 +422,24 @@ Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefer
     sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
     WEIR_CO_CHECK(co_await names_.prepare(sql, &catalog, &caller, queries.request.get()));
   }
-  if (queries.statements.size() != 1 || !std::holds_alternative<sql::SelectRows>(queries.statements.front().what))
+  const bool is_single = queries.statements.size() == 1;
+  const bool subscribes = is_single && std::holds_alternative<sql::Subscribe>(queries.statements.front().what);
+  if (!subscribes && !(is_single && std::holds_alternative<sql::SelectRows>(queries.statements.front().what)))
     co_return fail(ErrorCode::kInvalidArgument, "expected a single query");
   // Random, so that a client cannot guess the cursor of another; 53 bits, so that it is exact as a JSON number.
   uint64_t id = 0;
   while (id == 0 || cursors_.contains(id)) id = context_.env.random.word() >> 11;
-  Cursor* const cursor =
-      cursors_.emplace(id, std::make_shared<Cursor>(context_.env, std::move(queries), limits(), prefers_log_order))
-          .first->second.get();
-  tasks_.spawn(&QueryService::run_cursor, this, cursor);
-  co_return co_await fetch(id, max_wait);
+  if (subscribes) {
+    queries.request->is_subscription = true;
+    const auto subscription = std::make_shared<Subscription>(context_, store_, jobs_, std::move(queries));
+    cursors_.emplace(id, subscription);
+    tasks_.spawn(&QueryService::run_subscription, this, subscription.get());
+  } else {
+    const auto cursor = std::make_shared<Cursor>(context_.env, std::move(queries), limits(), prefers_log_order);
+    cursors_.emplace(id, cursor);
+    tasks_.spawn(&QueryService::run_cursor, this, cursor.get());
+  }
+  co_return co_await fetch(id, max_wait, true);
 }
 
 Task<void> QueryService::close() {

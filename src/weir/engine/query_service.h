@@ -1,4 +1,4 @@
-// Executes ad hoc queries and statements that write rows, and manages cursors.
+// Executes ad hoc queries and statements that write rows, and manages cursors and subscriptions.
 //
 // Owner: Engine, on its shard. Call close() before destruction.
 #pragma once
@@ -12,6 +12,7 @@
 #include "weir/engine/cursor.h"
 #include "weir/engine/job_manager.h"
 #include "weir/engine/object_warnings.h"
+#include "weir/engine/subscription.h"
 #include "weir/engine/table_writer.h"
 #include "weir/engine/topic_columns.h"
 
@@ -37,7 +38,7 @@ class QueryService final : private SelectRunner {
                                               RequestPtr request);
   Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait, auth::Caller caller,
                                         RequestPtr request);
-  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait);
+  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait) { return fetch(id, max_wait, false); }
   Task<Result<void>> authorize(RequestPtr request);
   Task<void> close_cursor(uint64_t id);
 
@@ -54,17 +55,26 @@ class QueryService final : private SelectRunner {
   Task<Result<std::string>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
                                         Consumer consume) override;
   Task<Result<ViewRows>> run_select(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control);
+  Task<Result<StatementResult>> execute_one(const sql::Prepared* prepared, const PreparedQueries* queries, QueryControl* control);
+  // query_steps.cc
+  Task<Result<StatementResult>> analyze(const sql::AnalyzeQuery* statement, const PreparedQueries* queries,
+                                        QueryControl* control);
+  Task<Result<StatementResult>> show_steps(const sql::ShowSteps* statement, const auth::Caller* caller);
   streams::MemoryLimits limits() const { return {context_.options.memory_max, &context_.budget}; }
   // Feeds `query` all inputs of `statement`, which is one of `queries`.
   Task<Result<void>> run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
                          QueryControl* control);
+  // Reads the topics of `query`, and verifies that those with AS OF are complete.
+  Task<Result<void>> read_sources(QueryRun* query, std::vector<streams::SourceDefinition> sources, QueryControl* control);
   // Lets the session functions of `queries` record their effects.
   Task<void> enable_effects(const QueryRun* query, const PreparedQueries* queries);
   // Checks the recorded effects, and waits for the time that pg_sleep requested.
   Task<Result<void>> finish_effects(sql::SessionContext* session, QueryControl* control);
   static Task<void> run_cursor(QueryService* self, Cursor* cursor);
+  static Task<void> run_subscription(QueryService* self, Subscription* subscription);
+  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait, bool is_authorized);
   // Waits until the serving view has these columns, and returns it. Read it before the next co_await. Errors: kUnavailable.
-  Task<Result<const streams::View*>> wait_for_view(std::string name, columnar::SchemaPtr columns, QueryControl* control);
+  Task<Result<streams::View*>> wait_for_view(std::string name, columnar::SchemaPtr columns, QueryControl* control);
 
   EngineContext& context_;
   const ObjectStore& store_;
@@ -74,7 +84,7 @@ class QueryService final : private SelectRunner {
   ObjectWarnings warnings_{store_, privileges_, jobs_};
   TopicColumns topic_columns_{context_.env, context_.cluster};
   TableWriter writer_{context_, store_, *this};
-  std::map<uint64_t, std::shared_ptr<Cursor>> cursors_;  // shared with a fetch that is waiting
+  std::map<uint64_t, std::shared_ptr<RowStream>> cursors_;  // shared with a fetch that is waiting
   runtime::TaskGroup tasks_{context_.env.executor};
 };
 

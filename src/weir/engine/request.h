@@ -18,7 +18,8 @@ struct Request {
   // The fields that the binder sets can be read once the call has returned; `effects` once a row has been returned or the query
   // has ended.
   sql::SessionContext session;
-  bool is_read_only = false;  // statements that change anything fail with 25006
+  bool is_read_only = false;     // statements that change anything fail with 25006
+  bool is_subscription = false;  // set by the engine before the call returns: the result never ends
   // Cancels the statement. Used on the engine's shard only.
   runtime::StopSource stop;
   // Set from the session's shard before it requests `stop`, which the engine's shard does not receive while it is planning.

@@ -38,6 +38,11 @@ std::string remedy(const auth::Principal& principal, const RequiredPrivilege& pr
 
 bool is_topic_name(const sql::Object& object) { return object.kind == ObjectKind::kSource || object.kind == ObjectKind::kTable; }
 
+bool is_index_of_one_of(const sql::ObjectPtr& object, const std::vector<std::string>& views) {
+  return object != nullptr && object->kind == ObjectKind::kIndex && !object->reads.empty() &&
+         std::ranges::find(views, object->reads.front()) != views.end();
+}
+
 // A list of privileges without duplicates.
 class PrivilegeList {
  public:
@@ -98,8 +103,11 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       if (!one.is_skipped && before.all().contains(made->name)) required.add(Permission::kDelete, made->name);
       if (!one.is_skipped && made->kind == ObjectKind::kSource) required.add(Permission::kRead, made->topic);
       if (!one.is_skipped && made->kind == ObjectKind::kSink) required.add(Permission::kWrite, made->topic);
+      if (!one.is_skipped && made->kind == ObjectKind::kIndex) required.add(Permission::kAlter, made->reads.front());
     } else if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
-      for (const std::string& name : drop->names) required.add(Permission::kDelete, name);
+      for (const std::string& name : drop->names) {
+        if (!is_index_of_one_of(all.find(name), drop->names)) required.add(Permission::kDelete, name);
+      }
       for (const std::string& name : drop->absent)
         required.add(Permission::kDelete, name);  // otherwise IF EXISTS would reveal hidden objects
     } else if (const auto* const change = std::get_if<sql::ChangeOwner>(&one.what)) {

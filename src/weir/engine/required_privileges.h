@@ -2,10 +2,11 @@
 //
 // - CREATE: CREATE on the name and READ on the inputs. OR REPLACE also requires DELETE.
 // - CREATE SINK: in addition, WRITE on the topic.
-// - DROP: DELETE, also on the objects that CASCADE drops.
+// - CREATE INDEX: in addition, ALTER on the view, whose memory it uses.
+// - DROP: DELETE, also on the objects that CASCADE drops, but not on the indexes of a dropped view.
 // - ALTER ... OWNER: ALTER, and the same privileges on inputs and outputs as CREATE.
 // - ALTER ... PAUSE and RESUME: ALTER.
-// - SELECT, COPY and EXPLAIN: READ on the inputs.
+// - SELECT, SUBSCRIBE, COPY, EXPLAIN and SHOW STATISTICS: READ on the inputs.
 // - INSERT: WRITE. UPDATE and DELETE read the rows, so they require READ too.
 //
 // A source, a table or a plain view is only a name for a topic or a query, so the privilege is also required on what it names.

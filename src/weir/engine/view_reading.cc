@@ -6,6 +6,7 @@
 
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/view_lookup.h"
+#include "weir/streams/state/spill.h"
 
 namespace weir::engine {
 namespace {
@@ -40,6 +41,11 @@ streams::ReadRequest make_read_request(const sql::SelectRows& statement, std::st
   }
   request.limit = std::min(kAll - statement.offset, *statement.limit) + statement.offset;
   return request;
+}
+
+Result<void> read_view(QueryControl& control, FunctionRef<void()> read) {
+  WEIR_CHECK(control.step([&] { return streams::catch_spill_failure(read); }));
+  return control.check();
 }
 
 }  // namespace weir::engine

@@ -4,6 +4,8 @@
 
 #include <string_view>
 
+#include "weir/base/function_ref.h"
+#include "weir/engine/query_control.h"
 #include "weir/sql/prepare.h"
 #include "weir/streams/view/view.h"
 
@@ -11,5 +13,9 @@ namespace weir::engine {
 
 // The request may select more rows than the query needs.
 streams::ReadRequest make_read_request(const sql::SelectRows& statement, std::string_view view);
+
+// Runs `read`, which reads a view, as one step of a query. Errors: kDiskError if spilled rows cannot be read. Also propagates
+// errors from QueryControl.
+Result<void> read_view(QueryControl& control, FunctionRef<void()> read);
 
 }  // namespace weir::engine

@@ -154,7 +154,7 @@ Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
   WEIR_CO_CHECK(apply_effects(call_context.request->session));
   Outcomes outcomes;
   for (engine::StatementResult& result : results) {
-    Outcome& outcome = outcomes.emplace_back(Outcome{.tag = result.tag, .warning = result.warning});
+    Outcome& outcome = outcomes.emplace_back(Outcome{.tag = result.tag, .warning = result.warning, .notice = result.notice});
     if (result.rows) {
       outcome.rows = std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(std::move(result.rows->schema)),
                                                  result.rows->rows, result.rows->warning);

@@ -29,6 +29,8 @@ class RowReader {
   Task<Result<void>> resume();
   // Whether another row is available, fetching more if needed. Errors: propagates errors from the query; kCancelled.
   Task<Result<bool>> has_next();
+  // Whether the rows are those of a subscription, and has_next() would wait until its view changes.
+  bool awaits_changes() const { return batch_ == fetched_.batches.size() && request_ != nullptr && request_->is_subscription; }
   // The current row. Valid after has_next() returned true.
   const columnar::Batch& batch() const { return fetched_.batches[batch_]; }
   uint32_t row() const { return row_; }

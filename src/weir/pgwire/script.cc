@@ -31,7 +31,8 @@ bool explains_execute(const std::vector<Token>& tokens) {
 
 StatementKind kind_of(const std::vector<Token>& tokens) {
   const Token& word = tokens.front();
-  if (word.is_word("select") || word.is_word("with") || word.is_word("values") || word.is_symbol("("))
+  if (word.is_word("select") || word.is_word("with") || word.is_word("values") || word.is_word("subscribe") ||
+      word.is_symbol("("))
     return StatementKind::kQuery;
   if (word.kind != TokenKind::kName) return StatementKind::kOther;
   if (word.is_word("insert") || word.is_word("update") || word.is_word("delete")) return StatementKind::kWrite;
@@ -42,7 +43,8 @@ StatementKind kind_of(const std::vector<Token>& tokens) {
   if (word.is_word("execute") || (word.is_word("explain") && explains_execute(tokens))) return StatementKind::kExecute;
   if (is_among(kCommandWords, word.text)) return StatementKind::kCommand;
   // The engine executes SHOW SOURCES; the session executes SHOW timezone.
-  constexpr std::string_view kObjects[] = {"create", "sources", "tables", "sinks", "views", "materialized", "alerts"};
+  constexpr std::string_view kObjects[] = {"create",       "sources", "tables",  "sinks",     "views",
+                                           "materialized", "alerts",  "indexes", "statistics"};
   return word.is_word("show") && !is_among(kObjects, tokens[1].text) ? StatementKind::kCommand : StatementKind::kOther;
 }
 

@@ -117,6 +117,12 @@ void Session::warn(std::string_view message, SqlState state) {
   if (!message.empty() && settings().find("client_min_messages") != "error") out_.warning(message, state);
 }
 
+void Session::notice(std::string_view message) {
+  if (message.empty() || settings().find("client_min_messages") == "error" || settings().find("client_min_messages") == "warning")
+    return;
+  out_.warning(message, SqlState::kWarning, "NOTICE");
+}
+
 void Session::send_error(const Error& error) {
   if (!fatal_error_) out_.report("ERROR", error);
   transaction_.record_error();

@@ -43,6 +43,7 @@ class Session final : private engine::SignalTarget {
     std::optional<uint64_t> remaining_rows = {};  // rows still to return; nullopt means all
     std::optional<CopyStatement> copy = {};
     std::string warning = {};  // in addition to the warning of `rows`
+    std::string notice = {};
   };
   using Outcomes = std::vector<Outcome>;
   // The columns that were described to the client, which uses them to decode rows. Nullopt if it sent no Describe, or the
@@ -71,6 +72,7 @@ class Session final : private engine::SignalTarget {
   void terminate(Error reason);
   void begin_statement();
   void warn(std::string_view message, SqlState state = SqlState::kWarning);
+  void notice(std::string_view message);
   void send_error(const Error& error);
   // Ends an implicit transaction, and sends ReadyForQuery.
   Task<Result<void>> send_ready_for_query();

@@ -175,6 +175,7 @@ Task<Result<void>> Connection::execute(std::string sql, ResultHandler* handler) 
   out.patch(1, static_cast<int32_t>(out.size() - 1));
   WEIR_CO_CHECK(co_await send(std::move(out).take()));
   for (;;) {
+    if (read_ == in_.size()) handler->on_idle();
     WEIR_CO_TRY(const Message message, co_await read_message());
     if (message.type == 'Z') co_return Result<void>();
     has_partial_result_ = has_partial_result_ || message.type != 'N';

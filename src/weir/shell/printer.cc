@@ -14,6 +14,7 @@
 #include "weir/command/table.h"
 #include "weir/command/terminal_output.h"
 #include "weir/command/text_width.h"
+#include "weir/shell/statement_scan.h"
 
 namespace weir::shell {
 namespace {
@@ -98,13 +99,14 @@ std::string row_text(Format format, std::span<const Column> columns, std::span<c
 void Printer::begin(std::string_view sql) {
   sql_ = sql;
   has_failed_ = false;
+  is_subscription_ = first_word(sql) == "subscribe";
   table_.reset();
 }
 
 void Printer::on_columns(std::vector<Column> columns) {
   columns_ = std::move(columns);
   if (!is_human_readable()) return print(command::text_for_output(heading_text(format_, columns_)));
-  const TableStyle style{.width = command::terminal_width(),
+  const TableStyle style{.width = is_subscription_ ? 0 : command::terminal_width(),  // later values may be longer
                          .is_expanded = format_ == Format::kExpanded,
                          .has_colour = ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr};
   table_.emplace(columns_, style);
@@ -114,6 +116,12 @@ void Printer::on_row(std::span<const Cell> row) {
   if (table_) return print(table_->add(row));
   std::string text = row_text(format_, columns_, row);
   print(format_ == Format::kJson ? command::json_for_output(std::move(text)) : command::text_for_output(std::move(text)));
+}
+
+void Printer::on_idle() {
+  if (!is_subscription_) return;
+  if (table_) print(table_->flush());
+  std::fflush(stdout);
 }
 
 void Printer::on_command_complete(std::string_view tag) {
@@ -126,6 +134,7 @@ void Printer::on_command_complete(std::string_view tag) {
 }
 
 void Printer::on_message(const ServerMessage& message) {
+  on_idle();
   std::fflush(stdout);
   const std::string text = format_message(message, sql_);
   if (message.severity == "WARNING") return command::report_warning(text);

@@ -39,6 +39,7 @@ class Printer final : public ResultHandler {
 
   void on_columns(std::vector<Column> columns) override;
   void on_row(std::span<const Cell> row) override;
+  void on_idle() override;
   void on_command_complete(std::string_view tag) override;
   void on_message(const ServerMessage& message) override;
 
@@ -49,6 +50,7 @@ class Printer final : public ResultHandler {
   std::string error_prefix_;  // such as "weir: shop.sql: "
   std::string_view sql_;
   bool has_failed_ = false;
+  bool is_subscription_ = false;  // its rows are printed as they arrive
   std::vector<Column> columns_;
   std::optional<TableText> table_;
 };

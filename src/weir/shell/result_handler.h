@@ -42,6 +42,8 @@ class ResultHandler {
   // Starts a result set. It is followed by on_row() for each row, then on_command_complete().
   virtual void on_columns(std::vector<Column> columns) = 0;
   virtual void on_row(std::span<const Cell> row) = 0;
+  // Called before the connection waits for more messages.
+  virtual void on_idle() {}
   virtual void on_command_complete(std::string_view tag) = 0;
   virtual void on_message(const ServerMessage& message) = 0;
 };

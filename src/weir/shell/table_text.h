@@ -26,6 +26,8 @@ class TableText {
 
   // Returns the text that is ready to print; empty while the first rows are being measured.
   std::string add(std::span<const Cell> row);
+  // Stops measuring if there is a row, and returns the text so far.
+  std::string flush() { return has_begun_ || rows_ == 0 ? "" : begin(); }
   // Returns the remaining text and the row count.
   std::string end();
 

@@ -38,10 +38,11 @@ void QueryLines::add_columns(const columnar::Schema& schema) {
   has_columns_ = true;
 }
 
-void QueryLines::add_end(std::string_view tag, std::string_view text, std::string_view warning) {
+void QueryLines::add_end(std::string_view tag, std::string_view text, std::string_view warning, std::string_view notice) {
   codec::JsonWriter json;
   json.begin_object().key("end").begin_object().field("tag", tag);
   json.field("text", null_if_empty(text)).field("warning", null_if_empty(warning));
+  if (!notice.empty()) json.field("notice", notice);
   parts_.emplace_back(json.end_object().end_object().take_line());
   has_columns_ = false;
   rows_ = 0;
@@ -68,7 +69,7 @@ void QueryLines::add(engine::StatementResult result) {
     const auto schema = std::make_shared<const columnar::Schema>(result.rows->schema);
     for (size_t next = 0; next < result.rows->rows.size();) parts_.emplace_back(batch_of(schema, result.rows->rows, next));
   }
-  add_end(result.tag, result.text, result.rows ? result.rows->warning : result.warning);
+  add_end(result.tag, result.text, result.rows ? result.rows->warning : result.warning, result.notice);
 }
 
 void QueryLines::add(const Error& error) {

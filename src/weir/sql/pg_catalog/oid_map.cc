@@ -75,11 +75,11 @@ std::vector<Attribute> RelationEntry::attributes() const {
     all.push_back({static_cast<int16_t>(number), field.name, oid_of(field.type), modifier_of(field.type), true});
   };
   if (is_index()) {
-    for (const size_t column : object->key) add(all.size() + 1, fields[column]);
+    for (const size_t column : key) add(all.size() + 1, fields[column]);
     return all;
   }
   const bool is_topic = object->kind == ObjectKind::kSource || object->kind == ObjectKind::kTable;
-  const size_t visible = fields.size() - (is_topic ? streams::kHiddenColumns : 0);
+  const size_t visible = fields.size() - (is_topic ? streams::kHiddenColumns + object->hidden : 0);
   for (size_t i = 0; i < fields.size(); ++i) add(i < visible ? i + 1 : visible - i - 1, fields[i]);
   if (object->table == nullptr) return all;
   for (size_t i = 0; i < visible; ++i) {
@@ -89,7 +89,7 @@ std::vector<Attribute> RelationEntry::attributes() const {
   return all;
 }
 
-void OidMap::add(const ObjectPtr& object, std::set<int64_t>& taken) {
+void OidMap::add(const ObjectPtr& object, const Catalog& catalog, std::set<int64_t>& taken) {
   const std::string& name = object->name;
   const bool is_topic = name.starts_with(kTopicsSchema);
   const bool is_table = object->kind == ObjectKind::kTable;
@@ -101,6 +101,16 @@ void OidMap::add(const ObjectPtr& object, std::set<int64_t>& taken) {
   const bool has_query = object->kind == ObjectKind::kView || object->kind == ObjectKind::kMaterializedView;
   if (has_query) relation.rule = new_oid(name + " AS", taken);
   relations_.push_back(relation);
+  for (const ObjectPtr& index :
+       object->kind == ObjectKind::kMaterializedView ? catalog.indexes_of(name) : std::vector<ObjectPtr>()) {
+    relations_.push_back({.oid = new_oid(index->name, taken),
+                          .schema = relation.schema,
+                          .name = index->name,
+                          .kind = 'i',
+                          .object = object,
+                          .table = relation.oid,
+                          .key = index->key});
+  }
   if (!is_table || object->key.empty()) return;
   RelationEntry index = relation;
   index.table = relation.oid;
@@ -108,6 +118,7 @@ void OidMap::add(const ObjectPtr& object, std::set<int64_t>& taken) {
   index.oid = new_oid(name + " KEY", taken);
   index.constraint = new_oid(name + " PRIMARY KEY", taken);
   index.kind = 'i';
+  index.key = object->key;
   relations_.push_back(std::move(index));
 }
 
@@ -131,7 +142,7 @@ OidMap::OidMap(const Catalog& catalog) : user_(catalog.user()), session_(catalog
   }
   std::set<int64_t> taken;
   for (const auto& [name, object] : catalog.all()) {
-    if (object->plan != nullptr) add(object, taken);  // alerts and sinks cannot be read
+    if (object->plan != nullptr) add(object, catalog, taken);  // alerts and sinks cannot be read
   }
   std::ranges::sort(relations_, {}, &RelationEntry::oid);
   for (size_t i = 0; i < relations_.size(); ++i) by_name_.emplace(Name(relations_[i].schema->name, relations_[i].name), i);

@@ -50,12 +50,13 @@ struct RelationEntry {
   int64_t oid;
   const SystemSchema* schema;
   std::string name;
-  char kind;                               // as in pg_class: 'r' a table, 'v' a view, 'i' the index of a PRIMARY KEY
+  char kind;                               // as in pg_class: 'r' a table, 'v' a view, 'i' an index
   ObjectPtr object = nullptr;              // null for system tables
   const SystemRelation* system = nullptr;  // null unless this is a system table
   int64_t rule = 0;                        // views: the OID of the rule in pg_rewrite
   int64_t table = 0;                       // indexes: the OID of the table
-  int64_t constraint = 0;                  // indexes: the OID of the PRIMARY KEY in pg_constraint
+  int64_t constraint = 0;                  // indexes: the OID of the PRIMARY KEY in pg_constraint; 0 for the index of a view
+  std::vector<size_t> key = {};            // indexes: the columns of `object`, which is the indexed relation
 
   std::vector<Attribute> attributes() const;
   bool is_index() const { return kind == 'i'; }
@@ -83,7 +84,7 @@ class OidMap {
  private:
   using Name = std::pair<std::string_view, std::string_view>;  // schema and relation; points into relations_
 
-  void add(const ObjectPtr& object, std::set<int64_t>& taken);
+  void add(const ObjectPtr& object, const Catalog& catalog, std::set<int64_t>& taken);
 
   std::string user_;
   std::shared_ptr<const SessionContext> session_;

@@ -1,4 +1,4 @@
-// Rows for the primary keys of tables. Each key is both a constraint and an index.
+// Rows for the primary keys of tables, each of which is both a constraint and an index, and for the indexes of views.
 #include <algorithm>
 
 #include "weir/sql/pg_catalog/system_rows.h"
@@ -38,10 +38,16 @@ std::vector<const RelationEntry*> indexes_of(const OidMap& oids) {
   return indexes;
 }
 
+std::vector<const RelationEntry*> primary_keys_of(const OidMap& oids) {
+  std::vector<const RelationEntry*> indexes = indexes_of(oids);
+  std::erase_if(indexes, [](const RelationEntry* index) { return index->constraint == 0; });
+  return indexes;
+}
+
 // The attribute numbers of the key columns in the table.
 std::vector<int64_t> key_columns(const RelationEntry& index) {
   std::vector<int64_t> columns;
-  for (const size_t column : index.object->key) columns.push_back(static_cast<int64_t>(column) + 1);
+  for (const size_t column : index.key) columns.push_back(static_cast<int64_t>(column) + 1);
   return columns;
 }
 
@@ -56,15 +62,15 @@ void fill_index(const OidMap& oids, SystemRows& rows) {
     const std::vector<int64_t> columns = key_columns(*index);
     rows.add().set("indexrelid", index->oid).set("indrelid", index->table);
     rows.set("indnatts", columns.size()).set("indnkeyatts", columns.size());
-    for (const char* is : {"indisunique", "indisprimary", "indimmediate", "indisvalid", "indisready", "indislive"})
-      rows.set(is, true);
+    rows.set("indisunique", index->constraint != 0).set("indisprimary", index->constraint != 0);
+    for (const char* is : {"indimmediate", "indisvalid", "indisready", "indislive"}) rows.set(is, true);
     rows.set_list("indkey", columns).set_list("indcollation", collations).set_list("indclass", classes);
     rows.set_list("indoption", std::vector<int64_t>(columns.size()));
   }
 }
 
 void fill_constraint(const OidMap& oids, SystemRows& rows) {
-  for (const RelationEntry* index : indexes_of(oids)) {
+  for (const RelationEntry* index : primary_keys_of(oids)) {
     rows.add().set("oid", index->constraint).set("conname", index->name).set("connamespace", index->schema->oid);
     rows.set("contype", 'p').set("convalidated", true).set("conrelid", index->table).set("conindid", index->oid);
     rows.set("confupdtype", ' ').set("confdeltype", ' ').set("confmatchtype", ' ').set("conislocal", true);
@@ -85,14 +91,14 @@ SystemRows& add_constraint(const RelationEntry& index, SystemRows& rows) {
 }
 
 void fill_table_constraints(const OidMap& oids, SystemRows& rows) {
-  for (const RelationEntry* index : indexes_of(oids)) {
+  for (const RelationEntry* index : primary_keys_of(oids)) {
     add_constraint(*index, rows).set("constraint_type", "PRIMARY KEY").set("is_deferrable", "NO");
     rows.set("initially_deferred", "NO").set("enforced", "YES");
   }
 }
 
 void fill_key_usage(const OidMap& oids, SystemRows& rows) {
-  for (const RelationEntry* index : indexes_of(oids)) {
+  for (const RelationEntry* index : primary_keys_of(oids)) {
     for (const Attribute& attribute : index->attributes()) {
       add_constraint(*index, rows).set("column_name", attribute.name).set("ordinal_position", attribute.number);
     }
@@ -100,7 +106,7 @@ void fill_key_usage(const OidMap& oids, SystemRows& rows) {
 }
 
 void fill_constraint_usage(const OidMap& oids, SystemRows& rows) {
-  for (const RelationEntry* index : indexes_of(oids)) {
+  for (const RelationEntry* index : primary_keys_of(oids)) {
     for (const Attribute& attribute : index->attributes()) add_constraint(*index, rows).set("column_name", attribute.name);
   }
 }

@@ -28,8 +28,8 @@ std::string key_text(const RelationEntry& index) {
 }
 
 std::string index_text(const RelationEntry& index) {
-  return fmt::format("CREATE UNIQUE INDEX {} ON public.{} USING btree ({})", print_name(index.name),
-                     print_name(index.object->name), key_text(index));
+  return fmt::format("CREATE {}INDEX {} ON public.{} USING btree ({})", index.constraint != 0 ? "UNIQUE " : "",
+                     print_name(index.name), print_name(index.object->name), key_text(index));
 }
 
 }  // namespace weir::sql

@@ -1,0 +1,25 @@
+// Verifies that the topic of a source still has every record that a replay with AS OF needs.
+//
+// The timestamps of deleted records are unknown, so any deleted record counts as needed. The exception is a compacted topic that
+// is read by key and has no record after the replayed time: compaction has then kept the latest record of each key.
+//
+// Shard: runs on the engine's shard.
+//
+// Errors: 55000 if records are gone. Also propagates errors from the client.
+#pragma once
+
+#include "weir/client/cluster.h"
+#include "weir/runtime/environment.h"
+#include "weir/streams/plan.h"
+
+namespace weir::engine {
+
+// Detects retention and DeleteRecords by the start offsets of the partitions.
+runtime::Task<Result<void>> check_log_starts(client::Cluster* cluster, const streams::SourceDefinition* source,
+                                             client::Patience patience);
+// Detects compaction by reading the topic. Call it after the replay, so that it also covers a compaction during the replay.
+runtime::Task<Result<void>> check_not_compacted(runtime::Environment* env, client::Cluster* cluster,
+                                                const streams::SourceDefinition* source, columnar::TimestampUs as_of_us,
+                                                runtime::StopToken stop);
+
+}  // namespace weir::engine
