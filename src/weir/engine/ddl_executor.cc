@@ -15,6 +15,7 @@
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planning_cancel.h"
+#include "weir/sql/session_time_zone.h"
 
 namespace weir::engine {
 namespace {
@@ -140,6 +141,8 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
       added.text = co_await text_result(result, caller);
       added.warning = co_await warnings.text_for(result, caller);
     }
+    if (one.depends_on_time_zone)
+      append_warning(added.warning, sql::time_zone_warning(sql::object_of(one)->name, request->session));
     const auto* const change = std::get_if<sql::ChangeOwner>(&one.what);
     if (change != nullptr && !change->from.empty() && names_.has_other_nodes())
       added.warning = "only objects on this node were reassigned; run the statement on the other nodes too";

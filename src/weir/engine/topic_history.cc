@@ -1,7 +1,6 @@
 #include "weir/engine/topic_history.h"
 
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,17 +9,17 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
-#include "weir/client/consumer.h"
+#include "weir/protocol/fetch.h"
+#include "weir/record/batches.h"
 
 namespace weir::engine {
 namespace {
 
 using runtime::Task;
 
-constexpr Duration kHistoryProgressTimeout = 30s;
-// Control records move a partition to its end without ending a poll.
-constexpr Duration kHistoryPollInterval = 20ms;
-constexpr size_t kHistoryPrefetchBytes = size_t{4} << 20;
+constexpr Duration kHistoryFetchTimeout = 30s;
+constexpr int32_t kHistoryFetchBytes = 1 << 20;
+constexpr int16_t kFetchByNameVersionMax = 12;
 
 std::unexpected<Error> records_gone(const std::string& topic, std::string_view reason, std::string_view hint) {
   const std::string summary = fmt::format("AS OF cannot replay topic \"{}\": {}", topic, reason);
@@ -28,30 +27,70 @@ std::unexpected<Error> records_gone(const std::string& topic, std::string_view r
                   .with(SqlDetail{.summary = summary, .hint = std::string(hint)}));
 }
 
-struct TopicHistory {
+// What the batch headers of a partition tell. A consumer cannot tell removed records from the markers of transactions.
+struct PartitionHistory {
+  Offset next;
   bool has_later_record = false;
-  std::map<PartitionIndex, uint64_t> compacted_before_last;  // the offsets that were removed before the last record
+  bool has_gap = false;
+  bool ends_with_gap = false;  // no record follows the last gap
 };
 
-Task<Result<TopicHistory>> read_history(runtime::Executor* executor, client::Consumer* consumer, std::string topic,
-                                        const std::vector<client::PartitionOffset>* ends, columnar::TimestampUs as_of_us,
+Task<Result<SharedBytes>> fetch_batches_once(client::Cluster* cluster, std::string topic, PartitionIndex index, Offset offset,
+                                             client::Patience patience) {
+  WEIR_CO_TRY(const client::TopicPtr known, co_await cluster->topic(topic, patience));
+  const client::Partition* const partition = known->partition(index);
+  if (partition == nullptr) co_return fail(ErrorCode::kUnknownTopicOrPartition);
+  WEIR_CO_TRY(const client::ConnectionPtr leader, co_await cluster->broker(partition->leader, rpc::Lane::kQuick, patience));
+  protocol::FetchRequest request;
+  request.topics.emplace_back().topic = std::move(topic);
+  auto& wanted = request.topics.back().partitions.emplace_back();
+  wanted.partition = index;
+  wanted.fetch_offset = offset;
+  wanted.partition_max_bytes = kHistoryFetchBytes;
+  WEIR_CO_TRY(protocol::FetchResponse response, co_await leader->call(std::move(request), patience, kFetchByNameVersionMax));
+  if (response.responses.empty() || response.responses.front().partitions.empty()) co_return fail(ErrorCode::kUnavailable);
+  auto& found = response.responses.front().partitions.front();
+  if (found.error_code != ErrorCode::kNone) co_return fail(found.error_code);
+  co_return found.records.empty() ? SharedBytes() : found.records.joined();
+}
+
+Task<Result<SharedBytes>> fetch_batches(client::Cluster* cluster, std::string topic, PartitionIndex index, Offset offset,
                                         runtime::StopToken stop) {
-  const auto is_at_end = [&](const client::PartitionOffset& end) {
-    return end.offset.value() == 0 || consumer->position(topic, end.partition).value_or(kNoOffset) >= end.offset;
-  };
-  const auto is_later = [&](const record::Record& record) { return record.timestamp > as_of_us / 1000; };
-  TopicHistory history;
-  for (MonoTime progress_at = executor->now(); !std::ranges::all_of(*ends, is_at_end);) {
-    WEIR_CO_TRY(const std::optional<client::ConsumedBatch> batch,
-                co_await consumer->poll({Deadline::at(executor->now() + kHistoryPollInterval), stop}));
-    if (batch) {
-      history.has_later_record = history.has_later_record || std::ranges::any_of(batch->records, is_later);
-      history.compacted_before_last[batch->partition] = consumer->compacted_offsets(topic, batch->partition);
-      progress_at = executor->now();
-      co_await runtime::yield(*executor);
-    } else if (executor->now() > progress_at + kHistoryProgressTimeout) {
-      co_return fail(ErrorCode::kUnavailable, fmt::format("AS OF cannot verify that topic \"{}\" is complete", topic));
-    }
+  const client::Patience patience{Deadline::at(cluster->environment().executor.now() + kHistoryFetchTimeout), stop};
+  for (int attempt = 0;; ++attempt) {
+    Result<SharedBytes> bytes = co_await fetch_batches_once(cluster, topic, index, offset, patience);
+    if (bytes || !is_retriable(bytes.error().code())) co_return bytes;
+    cluster->forget(topic);
+    WEIR_CO_CHECK(co_await cluster->back_off(attempt, bytes.error(), patience));
+  }
+}
+
+Result<void> add_to_history(ByteView bytes, columnar::TimestampUs as_of_us, PartitionHistory& history) {
+  for (record::Batches batches(bytes);;) {
+    WEIR_TRY(const std::optional<record::AnyBatch> found, batches.next());
+    if (!found) return {};
+    const record::BatchView* const batch = found->v2();
+    if (batch == nullptr) return fail(ErrorCode::kUnsupportedForMessageFormat);
+    if (batch->next_offset() <= history.next) continue;
+    const bool has_gap = batch->next_offset().value() - history.next.value() > batch->record_count();
+    const bool has_records = batch->record_count() > 0 && !batch->is_control();
+    history.has_gap = history.has_gap || has_gap;
+    history.ends_with_gap = !has_records && (has_gap || history.ends_with_gap);
+    history.has_later_record = history.has_later_record || (has_records && batch->max_timestamp() > as_of_us / 1000);
+    history.next = batch->next_offset();
+  }
+}
+
+Task<Result<PartitionHistory>> read_history(client::Cluster* cluster, std::string topic, client::PartitionOffset start,
+                                            Offset end, columnar::TimestampUs as_of_us, runtime::StopToken stop) {
+  PartitionHistory history{.next = start.offset};
+  while (history.next < end) {
+    const Offset from = history.next;
+    WEIR_CO_TRY(const SharedBytes bytes, co_await fetch_batches(cluster, topic, start.partition, from, stop));
+    WEIR_CO_CHECK(add_to_history(bytes.view(), as_of_us, history));
+    if (history.next > from) continue;
+    history.has_gap = history.ends_with_gap = true;
+    break;
   }
   co_return history;
 }
@@ -78,27 +117,27 @@ Task<Result<void>> check_log_starts(client::Cluster* cluster, const streams::Sou
   co_return Result<void>();
 }
 
-Task<Result<void>> check_not_compacted(runtime::Environment* env, client::Cluster* cluster,
-                                       const streams::SourceDefinition* source, columnar::TimestampUs as_of_us,
-                                       runtime::StopToken stop) {
+Task<Result<void>> check_not_compacted(client::Cluster* cluster, const streams::SourceDefinition* source,
+                                       columnar::TimestampUs as_of_us, client::Patience patience) {
   const std::string& topic = source->topic;
-  const client::Patience patience{Deadline::at(env->executor.now() + kHistoryProgressTimeout), stop};
   client::Admin admin(*cluster);
+  WEIR_CO_TRY(const std::vector<client::PartitionOffset> starts,
+              co_await admin.list_offsets(topic, {}, client::kEarliest, patience));
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> ends, co_await admin.list_offsets(topic, {}, client::kLatest, patience));
-  client::Consumer consumer(*cluster, {.prefetch_bytes = kHistoryPrefetchBytes, .reset = client::Start::Kind::kBeginning});
-  for (const client::PartitionOffset& end : ends) consumer.assign(topic, end.partition, {});
-  Result<TopicHistory> history = co_await read_history(&env->executor, &consumer, topic, &ends, as_of_us, stop);
-  const bool needs_latest_only = history && !history->has_later_record && !source->key.empty() && !source->skips_tombstones;
-  const auto incomplete = std::ranges::find_if(ends, [&](const client::PartitionOffset& end) {
-    // Records that were removed from the end of a partition may have been later ones.
-    const uint64_t harmless = needs_latest_only ? history->compacted_before_last[end.partition] : 0;
-    return consumer.compacted_offsets(topic, end.partition) > harmless;
-  });
-  co_await consumer.close();
-  if (!history) co_return fail(history.error());
-  if (incomplete == ends.end()) co_return Result<void>();
-  co_return records_gone(topic, fmt::format("compaction has removed records of partition {}", incomplete->partition),
-                         "Raise min.compaction.lag.ms on topics that must be replayed.");
+  bool needs_all_records = source->key.empty() || source->skips_tombstones;
+  std::optional<PartitionIndex> compacted;
+  // Both lists are sorted by partition, and partitions are never removed.
+  for (size_t i = 0; i < std::min(starts.size(), ends.size()); ++i) {
+    WEIR_CO_TRY(const PartitionHistory history,
+                co_await read_history(cluster, topic, starts[i], ends[i].offset, as_of_us, patience.stop));
+    // Records that were removed from the end may have been later ones.
+    needs_all_records = needs_all_records || history.has_later_record || history.ends_with_gap;
+    if (history.has_gap) compacted = starts[i].partition;
+    if (!compacted || !needs_all_records) continue;
+    co_return records_gone(topic, fmt::format("compaction has removed records of partition {}", *compacted),
+                           "Raise min.compaction.lag.ms on topics that must be replayed.");
+  }
+  co_return Result<void>();
 }
 
 }  // namespace weir::engine

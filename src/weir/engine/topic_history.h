@@ -9,7 +9,6 @@
 #pragma once
 
 #include "weir/client/cluster.h"
-#include "weir/runtime/environment.h"
 #include "weir/streams/plan.h"
 
 namespace weir::engine {
@@ -18,8 +17,8 @@ namespace weir::engine {
 runtime::Task<Result<void>> check_log_starts(client::Cluster* cluster, const streams::SourceDefinition* source,
                                              client::Patience patience);
 // Detects compaction by reading the topic. Call it after the replay, so that it also covers a compaction during the replay.
-runtime::Task<Result<void>> check_not_compacted(runtime::Environment* env, client::Cluster* cluster,
-                                                const streams::SourceDefinition* source, columnar::TimestampUs as_of_us,
-                                                runtime::StopToken stop);
+// The deadline of `patience` applies only until the reading starts.
+runtime::Task<Result<void>> check_not_compacted(client::Cluster* cluster, const streams::SourceDefinition* source,
+                                                columnar::TimestampUs as_of_us, client::Patience patience);
 
 }  // namespace weir::engine

@@ -13,11 +13,16 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
   if (rows != nullptr) {
     WEIR_CO_CHECK(co_await rows->resume());
     const columnar::ZoneContext zone = sql::zone_of_setting(settings().find("timezone"));
+    const bool is_fetch = outcome->tag.starts_with("FETCH");
     if (with_columns) out_.row_description(rows->columns(), *formats);
     for (; !outcome->remaining_rows || *outcome->remaining_rows > 0; ++sent) {
       if (sent == limit) {
         out_.empty_message('s');
         co_return Result<void>();
+      }
+      if (rows->awaits_changes()) {
+        if (is_fetch && sent > 0) break;  // FETCH waits only for the first row
+        WEIR_CO_CHECK(co_await connection_.send());
       }
       WEIR_CO_TRY(const bool has_row, co_await rows->has_next());
       if (!has_row) break;
@@ -32,6 +37,7 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
     warn(rows->warning());
   }
   warn(outcome->warning);
+  notice(outcome->notice);
   const size_t place = outcome->tag.find("{}");
   out_.command_complete(place == std::string::npos ? outcome->tag : fmt::format("{}{}", outcome->tag.substr(0, place), sent));
   co_return co_await connection_.send(false);
@@ -47,6 +53,7 @@ Task<Result<void>> Session::copy(Outcome* outcome) {
     out_.copy_data(line.take());
   }
   for (;;) {
+    if (rows.awaits_changes()) WEIR_CO_CHECK(co_await connection_.send());
     WEIR_CO_TRY(const bool has_row, co_await rows.has_next());
     if (!has_row) break;
     for (const columnar::ColumnPtr& column : rows.batch().columns) {

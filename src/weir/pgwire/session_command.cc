@@ -72,9 +72,9 @@ Result<std::string> setting_value(TokenReader& tokens) {
 // INTERVAL '2:00' HOUR TO MINUTE is one value.
 Result<std::string> time_zone_value(TokenReader& tokens) {
   if (!tokens.take_keywords("interval")) return setting_value(tokens);
-  WEIR_TRY(std::string value, setting_value(tokens));
+  WEIR_TRY(const std::string value, setting_value(tokens));
   while (tokens.peek().kind == sql::TokenKind::kName) tokens.take();
-  return value;
+  return fmt::format("INTERVAL '{}'", value);  // its sign is opposite to that of a POSIX offset
 }
 
 Result<SettingAssignment> setting_assignment(TokenReader& tokens) {

@@ -30,7 +30,7 @@ TEST(PgSessionCommand, spellings) {
       {"SET search_path TO a, 'b'", "search_path=a, b "},
       {"SET SCHEMA 'public'", "search_path=public "},
       {"SET TIME ZONE LOCAL", "timezone=DEFAULT "},
-      {"SET TIME ZONE INTERVAL '+02:00' HOUR TO MINUTE", "timezone=+02:00 "},
+      {"SET TIME ZONE INTERVAL '+02:00' HOUR TO MINUTE", "timezone=INTERVAL '+02:00' "},
       {"SET SESSION AUTHORIZATION ann", "session_authorization=ann "},
       {"SET SESSION SESSION AUTHORIZATION DEFAULT", "session_authorization=DEFAULT "},
       {"RESET TIME ZONE", "timezone=DEFAULT "},

@@ -10,6 +10,7 @@
 #include "weir/sql/planner/explain_format.h"
 #include "weir/sql/planner/planning_budget.h"
 #include "weir/sql/planning_cancel.h"
+#include "weir/sql/session_time_zone.h"
 
 namespace weir::sql {
 
@@ -103,6 +104,8 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
     if (!statement) break;
     budget.begin_statement(statement->at.end - statement->at.begin);
     const columnar::FoldingScope folding(is_bounded ? std::optional(kFoldedBytesMax) : std::nullopt);
+    const columnar::ZoneContext zone = zone_of_statement(*statement, after);
+    const columnar::TimeZoneScope zone_scope(zone);
     const StatementContext context{source, after, statement->at};
     const auto bind = [&] {
       return std::visit([&](const auto& what) { return bind_statement(context, what); }, statement->what);
@@ -113,7 +116,10 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
     WEIR_CHECK(PlanningCancelScope::check());
     if (!bound) return fail(bound.error());
     Prepared prepared = std::move(*bound);
-    if (const ObjectPtr object = object_of(prepared); object != nullptr && !prepared.is_skipped) prepared.reads = object->reads;
+    if (const ObjectPtr object = object_of(prepared); object != nullptr && !prepared.is_skipped) {
+      prepared.reads = object->reads;
+      prepared.depends_on_time_zone = zone_scope.was_used() && object->kind != ObjectKind::kTable && !statement->is_explain;
+    }
     if (statement->is_explain) convert_to_explain(prepared, statement->explain, after);
     if (const auto* result = std::get_if<TextResult>(&prepared.what)) result_bytes += result->text.size();
     if (result_bytes > kTextResultBytesMax)
