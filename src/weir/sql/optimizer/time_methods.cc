@@ -169,6 +169,15 @@ bool has_closing_group(const PlanNode& plan) {
   return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return has_closing_group(*input); });
 }
 
+// Whether `plan` has a join that waits for the watermark, or whose state ends with it.
+bool has_closing_join(const PlanNode& plan) {
+  if (plan.kind == PlanNode::Kind::kJoin && plan.method != nullptr) {
+    if (plan.keeps_left || plan.keeps_right || plan.method->state(plan).growth != streams::StepState::Growth::kPerRow)
+      return true;
+  }
+  return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return has_closing_join(*input); });
+}
+
 // Makes `plan` emit each row once, when its window closes. Returns null if that is not possible.
 PlanPtr emitted_on_close(const PlanPtr& plan, const PhysicalContext& context) {
   const PlanProperties properties = streams::properties_of(*plan);
@@ -178,7 +187,7 @@ PlanPtr emitted_on_close(const PlanPtr& plan, const PhysicalContext& context) {
   const bool passes_rows = plan->kind == PlanNode::Kind::kMap || plan->kind == PlanNode::Kind::kUnnest ||
                            plan->kind == PlanNode::Kind::kUnion ||
                            (plan->kind == PlanNode::Kind::kTimeFilter && plan->ttl_us != 0);
-  if (!passes_rows) return nullptr;
+  if (!passes_rows) return properties.is_append_only && has_closing_join(*plan) ? plan : nullptr;
   auto node = std::make_shared<PlanNode>(*plan);
   for (PlanPtr& input : node->inputs) {
     input = emitted_on_close(input, context);
