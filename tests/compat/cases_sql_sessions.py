@@ -156,7 +156,7 @@ def sql_settings(t):
     assert results(t, *local, *undone, options="-c statement_timeout=4h") == ["2h", "1h", "1h", "4h"]
     zones = ["SET timezone = 'UTC'", "SET TIME ZONE 'Europe/Berlin'", "SHOW timezone"]
     rejected = ["SET statement_timeout = 'soon'", "SET DateStyle = 'German'", "SET statment_timeout = 1"]
-    assert results(t, *zones, *rejected) == ["UTC", "01000", "22023", "0A000", "42704"]
+    assert results(t, *zones, *rejected) == ["Europe/Berlin", "22023", "0A000", "42704"]
     with background(named(t, "idler") + " options=--idle_in_transaction_session_timeout=200") as idler:
         idler.stdin.write("BEGIN;\n\\echo begun\n")
         idler.stdin.flush()

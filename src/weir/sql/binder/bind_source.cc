@@ -97,11 +97,7 @@ Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& 
   }
   if (time < source.declared) source.time_column = time;
 
-  const auto is_column = [&](const Expr& expr) {
-    std::string path;
-    for (const Identifier& word : path_of(expr)) path += (path.empty() ? "" : ".") + word.text;
-    return path == name.text;
-  };
+  const auto is_column = [&](const Expr& expr) { return path_text_of(expr) == name.text; };
   const Expr& value = *statement.watermark_value;
   if (is_column(value)) return {};
   const bool is_difference = value.kind == Expr::Kind::kInfix && value.operands.size() == 2 && value.words[0].text == "-" &&

@@ -35,6 +35,12 @@ std::vector<Identifier> path_of(const Expr& expr) {
   return path;
 }
 
+std::string path_text_of(const Expr& expr) {
+  std::string text;
+  for (const Identifier& word : path_of(expr)) text += (text.empty() ? "" : ".") + word.text;
+  return text;
+}
+
 std::vector<Expr> field_references(const Expr& expr) {
   const std::vector<Identifier> path = path_of(expr);
   std::vector<Expr> references;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "weir/sql/binder/scope.h"
@@ -11,6 +12,8 @@ namespace weir::sql {
 
 // The words of a.b.c or (a).b.c; empty if `expr` is anything else.
 std::vector<Identifier> path_of(const Expr& expr);
+// Those words, joined by dots.
+std::string path_text_of(const Expr& expr);
 // The references that the path of `expr` stands for if it names a field: e.bid.price is "e.bid.price" or e."bid.price".
 std::vector<Expr> field_references(const Expr& expr);
 // The column that is NULL exactly when the ROW in `column` is; nullopt if that is not a ROW.

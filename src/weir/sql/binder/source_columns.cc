@@ -9,6 +9,7 @@
 
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/binder/clock_functions.h"
+#include "weir/sql/binder/row_fields.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/streams/source/source_fields.h"
 
@@ -51,35 +52,33 @@ struct FlatColumns {
   }
 };
 
-const Expr* find_clock_call(const Expr& expr) {
-  if (expr.kind == Expr::Kind::kCall && type_of_clock(expr.words[0].text)) return &expr;
-  for (const ExprPtr& operand : expr.operands) {
-    if (const Expr* const found = find_clock_call(*operand)) return found;
+// `expr` is part of the expression of column `index`. It may not read the clock, that column or a later computed one.
+Result<void> check_computed_expression(const SourceText& text, const std::vector<ColumnDeclaration>& columns, size_t index,
+                                       const Expr& expr) {
+  if (expr.kind == Expr::Kind::kCall && type_of_clock(expr.words[0].text)) {
+    return text.error_at(expr.at, SqlState::kInvalidObjectDefinition, "generation expression is not immutable",
+                         "use _timestamp, the timestamp of the record");
   }
-  return nullptr;
+  const std::string name = expr.kind == Expr::Kind::kName ? path_text_of(expr) : "";
+  for (size_t other = index; other < columns.size() && !name.empty(); ++other) {
+    if (columns[other].computed == nullptr || columns[other].name.text != name) continue;
+    return text.error_at(expr.at, SqlState::kInvalidObjectDefinition,
+                         fmt::format("cannot use generated column \"{}\" before it is defined", name),
+                         other == index ? "give the computed column another name than the field that it reads"
+                                        : fmt::format("declare {} first", name));
+  }
+  for (const ExprPtr& operand : expr.operands) WEIR_CHECK(check_computed_expression(text, columns, index, *operand));
+  return {};
 }
 
-// Binds the expression of the top-level column `index`, which may read every column except itself and later computed ones.
 Result<ExpressionPtr> bind_computed_column(const SourceText& text, const std::vector<ColumnDeclaration>& columns, size_t index,
                                            const columnar::SchemaPtr& schema) {
   const ColumnDeclaration& column = columns[index];
-  if (const Expr* const clock = find_clock_call(*column.computed)) {
-    return text.error_at(clock->at, SqlState::kInvalidObjectDefinition, "generation expression is not immutable",
-                         "use _timestamp, the timestamp of the record");
-  }
+  WEIR_CHECK(check_computed_expression(text, columns, index, *column.computed));
   const Scope scope = Scope::of("", schema, columns.size());
   Binder binder(text, scope, "column generation expressions");
   const bool has_type = !column.type.name.empty();
   WEIR_TRY(ExpressionPtr value, has_type ? binder.value(*column.computed) : binder.column_value(*column.computed));
-  std::vector<size_t> read;
-  value->collect_columns(read);
-  for (const size_t other : read) {
-    if (other < index || other >= columns.size() || columns[other].computed == nullptr) continue;
-    return text.error_at(column.computed->at, SqlState::kInvalidObjectDefinition,
-                         fmt::format("cannot use generated column \"{}\" before it is defined", columns[other].name.text),
-                         other == index ? "give the computed column another name than the field that it reads"
-                                        : fmt::format("declare {} first", columns[other].name.text));
-  }
   if (!has_type) return value;
   const columnar::Type& type = schema->fields[index].type;
   Result<ExpressionPtr> cast = columnar::make_cast(value, type);

@@ -1,0 +1,67 @@
+"""The session's time zone, through psql. Results are compared with those of a real PostgreSQL."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+from node import NodeTest
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "sql"))
+from servers import postgres_server
+
+ZONES = ["'Europe/Berlin'", "'america/st_johns'", "'Australia/Lord_Howe'", "-7", "INTERVAL '+05:30' HOUR TO MINUTE", "'GMT-02:00'"]
+MOMENTS = """unnest(ARRAY['2026-03-28 01:30+00', '2026-03-29 01:00+00', '2026-10-24 00:30+00', '2026-10-25 00:30:00.25+00',
+    '2026-10-25 01:30+00', '2026-12-31 23:30+00', '1890-06-01 12:00+00']::timestamptz[]) AS u (t)"""
+EXPRESSIONS = [
+    "t, t::text, t::timestamp, t::date, t::date::timestamptz, t::timestamp::timestamptz, t::timestamp::text::timestamptz",
+    "t + INTERVAL '1 day', INTERVAL '24 hours' + t, t - INTERVAL '7 months 1 day 1 hour', t - TIMESTAMPTZ '2026-01-01'",
+    "date_trunc('hour', t), date_trunc('day', t), date_trunc('year', t), date_trunc('day', t, 'UTC'), t AT TIME ZONE 'Asia/Tokyo'",
+    "extract(hour FROM t), extract(doy FROM t), extract(epoch FROM t), extract(timezone FROM t), date_part('timezone_minute', t)",
+    "to_char(t, 'YYYY-MM-DD HH24:MI:SS TZ tz OF TZH:TZM'), to_jsonb(t), to_jsonb(ARRAY[t, NULL]), ARRAY[t], ARRAY[t]::text",
+    "'at ' || t, format('%s', t), array_to_string(ARRAY[t], ','), age(t, TIMESTAMPTZ '2025-06-01'), t < DATE '2027-01-01'",
+]
+QUERIES = [
+    "SHOW timezone",
+    *(f"SELECT {expressions} FROM {MOMENTS} ORDER BY u.t" for expressions in EXPRESSIONS),
+    "SELECT TIMESTAMPTZ '2026-03-29 02:30', TIMESTAMPTZ '2026-03-29T02:30:00Z', '{2026-07-01}'::timestamptz[], to_timestamp(0)",
+    "SELECT make_timestamptz(2026, 7, 1, 12, 0, 0), to_timestamp('2026-07-01 12', 'YYYY-MM-DD HH24'), current_date = now()::date",
+    "SELECT generate_series(TIMESTAMPTZ '2026-03-28', '2026-03-30', INTERVAL '1 day') ORDER BY 1",
+    "COPY (SELECT TIMESTAMPTZ '2026-07-01 12:00+00') TO STDOUT",
+]
+
+
+class TimeZones(NodeTest):
+    def test_queries_follow_the_session(self):
+        """Property: input, output and calendar functions use the session's zone, as in PostgreSQL."""
+        node = self.start_node()
+        with postgres_server():
+            for zone in ZONES:
+                statements = [f"SET TIME ZONE {zone}", *QUERIES]
+                command = ["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "postgres", *(f"--command={one}" for one in statements)]
+                expected = subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
+                with self.subTest(zone):
+                    self.assertEqual(node.query(*statements), expected)
+
+    def test_stored_objects_use_utc(self):
+        """Property: a view has the same rows whoever creates or reads it, and a creator in another zone is told so."""
+        node = self.start_node()
+        tokyo = "SET timezone = 'Asia/Tokyo'"
+        node.query(tokyo, "CREATE TABLE t (at timestamptz)", "INSERT INTO t VALUES ('2026-07-01 08:00')")
+        for kind, name in (("VIEW", "plain"), ("MATERIALIZED VIEW", "stored")):
+            created = node.psql(tokyo, f"CREATE {kind} {name} AS SELECT at, at::date AS day FROM t")
+            self.assertIn(f'"{name}" is computed in UTC', created.stderr)
+            query = f"SELECT at, day, at::date FROM {name}"
+            self.eventually(lambda query=query: node.query(tokyo, query), ["2026-07-01 08:00:00+09|2026-06-30|2026-07-01"])
+        explicit = "SELECT (at AT TIME ZONE 'Asia/Tokyo')::date FROM t WHERE at + INTERVAL '1 hour' > '2026-01-01 00:00+09'"
+        self.assertEqual(node.psql(tokyo, f"CREATE VIEW explicit AS {explicit}").stderr, "")
+        self.assertEqual(node.psql("CREATE VIEW in_utc AS SELECT at::date FROM t").stderr, "")
+
+    def test_startup_parameter(self):
+        """Property: the zone of the startup message applies and is the target of RESET. An unknown one does not refuse the client."""
+        node = self.start_node()
+        command = node.psql_command("-q", "-c", "SET timezone = 'UTC'", "-c", "RESET timezone", "-c", "SELECT to_timestamp(0)")
+        for zone, expected in (("America/New_York", "1969-12-31 19:00:00-05\n"), ("Mars/Olympus", "1970-01-01 00:00:00+00\n")):
+            done = subprocess.run(command, capture_output=True, text=True, check=True, env={**node.environment, "PGTZ": zone})
+            self.assertEqual(done.stdout, expected)
+        self.assertIn("is not supported: the session uses UTC", done.stderr)
+        self.assertIn("invalid value for parameter", node.psql("SET timezone = 'Mars/Olympus'").stderr)
