@@ -29,6 +29,7 @@ class Case final : public Compound {
     merger.assign(*arguments().back(), batch, remaining, errors);
     return std::make_shared<Column>(merger.finish(errors));
   }
+  std::string_view function() const override { return "case"; }
   std::string text() const override {
     std::string text = "CASE";
     for (size_t i = 0; i + 1 < arguments().size(); i += 2) {
@@ -62,6 +63,7 @@ class Coalesce final : public Compound {
     }
     return std::make_shared<Column>(merger.finish(errors));
   }
+  std::string_view function() const override { return "coalesce"; }
   std::string text() const override { return call_text("coalesce", arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
     auto made = make_coalesce("coalesce", substitute_arguments(by));

@@ -48,6 +48,7 @@ class Concat final : public Compound {
     });
     return result;
   }
+  std::string_view function() const override { return "concat_ws"; }
   std::string text() const override { return call_text("concat_ws", arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
     return std::make_shared<Concat>(substitute_arguments(by));

@@ -69,6 +69,7 @@ class InList final : public Compound {
     settle_nulls(*column, *result);
     return result;
   }
+  std::string_view function() const override { return "in list"; }
   uint64_t size() const override { return Compound::size() + list_size_; }
   std::string text() const override {
     std::vector<std::string> texts;

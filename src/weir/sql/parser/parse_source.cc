@@ -37,7 +37,9 @@ class SourceColumnParser {
     } else {
       in_.take();
     }
+    state_.is_stored_query = false;  // the binder rejects now(), with a hint that suits a source
     WEIR_TRY(column.computed, parse_expression(in_, state_));
+    state_.is_stored_query = true;
     if (is_generated) {
       WEIR_CHECK(in_.expect_symbol(")"));
       if (!in_.take_words("stored")) in_.take_words("virtual");
