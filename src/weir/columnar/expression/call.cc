@@ -82,7 +82,8 @@ class Call final : public Compound {
     if (function_.name != kCast) return zone_.annotated(call_text(function_.name, arguments()));
     return zone_.annotated(fmt::format("{}::{}", arguments()[0]->text(), name_of(type())));
   }
-  std::string_view function() const override { return function_.name; }
+  // Planner rules assume that a day has 24 hours, so they must not recognize a call in another zone.
+  std::string_view function() const override { return zone_.differs_from_utc() ? "" : function_.name; }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
     const TimeZoneScope zone(zone_.context());
     return apply(function_, substitute_arguments(by), type());

@@ -24,7 +24,7 @@ void TimeZoneScope::record_use() {
 }
 
 std::string CapturedZone::annotated(std::string text) const {
-  if (!is_used_ || context_.zone.is_utc()) return text;
+  if (!differs_from_utc()) return text;
   return fmt::format("({} IN ZONE '{}')", text, context_.zone.name());
 }
 

@@ -50,7 +50,8 @@ class CapturedZone {
   }
 
   const ZoneContext& context() const { return context_; }
-  // Adds the zone to the text of the expression, unless it is UTC or irrelevant.
+  bool differs_from_utc() const { return is_used_ && !context_.zone.is_utc(); }
+  // Adds the zone to the text of the expression, if it differs.
   std::string annotated(std::string text) const;
 
  private:

@@ -82,6 +82,7 @@ TEST(TimeZone, calls_keep_the_zone_of_their_statement) {
   EXPECT_EQ(text_of(*constant(*ad_hoc->substitute({moment}))), "2026-07-01");
   EXPECT_EQ(stored->text(), "at::date");
   EXPECT_NE(ad_hoc->text(), stored->text());
+  EXPECT_NE(ad_hoc->function(), stored->function());
 }
 
 }  // namespace
