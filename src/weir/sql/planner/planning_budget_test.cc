@@ -22,8 +22,8 @@ Result<std::vector<Prepared>> prepared_by(int planner_version, const std::string
   return prepare("CREATE SOURCE s (x int, y int) WITH (topic = 's'); " + text, catalog);
 }
 
-std::string_view planning_outcome(const std::string& text) {
-  const auto prepared = prepared_by(kPlannerVersion, text);
+std::string_view planning_outcome(const std::string& text, int planner_version = kPlannerVersion) {
+  const auto prepared = prepared_by(planner_version, text);
   return prepared ? "planned" : code_of(prepared.error().sql_state());
 }
 
@@ -52,7 +52,8 @@ TEST(PlanningBudget, shared_plans) {
                 wrapped("WITH w0 AS (SELECT x FROM s)", "{0}, w{1} AS (SELECT a.x FROM w{2} a JOIN w{2} b ON a.x = b.x)", 60) +
                 " SELECT 1"),
             "54001");
-  EXPECT_EQ(planning_outcome(wrapped("SELECT 1 FROM s s0", "{0} LEFT JOIN s s{1} ON s{1}.x < s{2}.x", 40)), "54001");
+  EXPECT_EQ(planning_outcome(wrapped("SELECT 1 FROM s s0", "{0} LEFT JOIN s s{1} ON s{1}.x < s{2}.x", 40), 4), "54001");
+  EXPECT_EQ(planning_outcome(wrapped("SELECT 1 FROM s s0", "{0}, LATERAL (SELECT x FROM s WHERE x < s{2}.x) s{1}", 40)), "54001");
   EXPECT_EQ(planning_outcome(wrapped("SELECT x FROM s", "SELECT x FROM s WHERE x NOT IN (SELECT x FROM ({0}) q)", 9)), "planned");
 }
 
@@ -88,7 +89,7 @@ TEST(PlanningBudget, correlated_subqueries) {
     return wrapped("SELECT x", "{0}, (SELECT count(*) FROM s i WHERE i.x = o.x + {1}) AS c{1}", count) + " FROM s o";
   };
   EXPECT_LT(plan_lines(kPlannerVersion, query(30)), 30 * plan_lines(kPlannerVersion, query(1)));
-  EXPECT_EQ(plan_lines(1, query(1)), plan_lines(kPlannerVersion, query(1)));
+  EXPECT_EQ(plan_lines(1, query(1)), plan_lines(4, query(1)));
   EXPECT_GT(plan_lines(1, query(4)), 27 * plan_lines(1, query(1)));
 }
 
