@@ -1,5 +1,6 @@
 """A real node for the tests of this folder. The program is $WEIR."""
 
+import contextlib
 import importlib.util
 import os
 import signal
@@ -44,21 +45,35 @@ class Node(_released.Node):
         text = "".join(line + "\n" for line in lines)
         subprocess.run(command, input=text, text=True, check=True, capture_output=True, env=self.environment)
 
+    def wait_for_views(self):
+        """Waits until no materialized view has lag."""
+        deadline = time.monotonic() + WAIT_SECONDS
+        while any(entry["kind"] == "materialized view" and entry["lag"] != 0 for entry in self.objects().values()):
+            if time.monotonic() > deadline:
+                raise Failure(f"the views did not catch up: {self.objects()}")
+            time.sleep(0.1)
+
     def restart(self, how=signal.SIGKILL):
         self.stop(how)
         self.start()
 
 
+@contextlib.contextmanager
+def running_node(weir, overrides=()):
+    with tempfile.TemporaryDirectory(prefix="weir-streaming-", ignore_cleanup_errors=True) as work:
+        node = Node(os.path.abspath(weir), Path(work), overrides)
+        try:
+            node.start()
+            yield node
+        finally:
+            node.stop(signal.SIGKILL)
+            node.mail.server_close()
+
+
 class NodeTest(unittest.TestCase):
     def start_node(self, *overrides):
         """Starts a node that is removed after the test. Each override is "option=value"."""
-        work = tempfile.TemporaryDirectory(prefix="weir-streaming-", ignore_cleanup_errors=True)
-        self.addCleanup(work.cleanup)
-        node = Node(os.path.abspath(os.environ["WEIR"]), Path(work.name), overrides)
-        self.addCleanup(node.mail.server_close)
-        self.addCleanup(node.stop, signal.SIGKILL)
-        node.start()
-        return node
+        return self.enterContext(running_node(os.environ["WEIR"], overrides))
 
     def eventually(self, read, expected):
         """Waits until read() returns `expected`."""

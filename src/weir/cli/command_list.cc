@@ -30,7 +30,7 @@ extern const Command kServeCommand, kFormatCommand, kAdoptCommand, kLogCommand, 
     kCertImportCommand, kCertTrustCommand, kAclCommand, kAclAllowCommand, kAclDenyCommand, kAclListCommand, kAclRemoveCommand,
     kAclCheckCommand, kAuditCommand, kAuditVerifyCommand, kTxnCommand, kTxnListCommand, kTxnDescribeCommand, kTxnDiagnoseCommand,
     kTxnAbortCommand, kDoctorCommand, kCompletionCommand, kVersionCommand, kAlertCommand, kAlertListCommand, kAlertShowCommand,
-    kSqlRunCommand, kSqlLoadCommand;
+    kSqlRunCommand, kSqlLoadCommand, kSqlExportCommand;
 
 namespace {
 
@@ -64,6 +64,7 @@ SQL and alerts
   sql                         open a SQL shell; -c 'SELECT ...' runs one query
   sql load FILE               deploy the views and alerts of a SQL file to a running node
   sql run FILE                run the views and alerts of a SQL file against any Kafka cluster
+  sql export --to flink FILE  translate a SQL file to Flink SQL
   alert list|show             inspect alert firings and their source records
 
 operations
@@ -181,6 +182,7 @@ std::span<const Command> command_list() {
       shell::kSqlCommand,
       kSqlRunCommand,
       kSqlLoadCommand,
+      kSqlExportCommand,
   };
   return kAll;
 }
