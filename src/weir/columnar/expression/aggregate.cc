@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/hinted_error.h"
@@ -46,6 +47,7 @@ std::string_view sql_name(AggregateKind kind) {
     case AggregateKind::kBoolAnd: return "bool_and";
     case AggregateKind::kBoolOr: return "bool_or";
     case AggregateKind::kCollect: return "array_agg";
+    case AggregateKind::kExtended: break;
   }
   return "";
 }
@@ -65,7 +67,9 @@ std::unexpected<Error> undefined_aggregate(std::string_view name, const Type& ty
 
 std::string Aggregate::text() const {
   const std::string of = argument == nullptr ? "*" : argument->text();
-  std::string text = fmt::format("{}({}{})", sql_name(kind), is_distinct ? "DISTINCT " : "", of);
+  std::string text = kind == AggregateKind::kExtended
+                         ? extension->text(of)
+                         : fmt::format("{}({}{})", sql_name(kind), is_distinct ? "DISTINCT " : "", of);
   if (filter != nullptr) text += fmt::format(" FILTER (WHERE {})", filter->text());
   return text;
 }

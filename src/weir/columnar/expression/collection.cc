@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/expression/collection.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/special_form.h"
@@ -11,11 +12,11 @@
 namespace weir::columnar {
 namespace {
 
-// Arguments: the value, then the sort keys.
+// Arguments: the value, then the sort keys. If it `is_keyed`, it has one key, and is NULL where that key is.
 class CollectedValue final : public Compound {
  public:
-  CollectedValue(std::vector<ExpressionPtr> arguments, std::vector<SortOrder> orders)
-      : Compound({TypeKind::kText}, std::move(arguments), false), orders_(std::move(orders)) {}
+  CollectedValue(std::vector<ExpressionPtr> arguments, std::vector<SortOrder> orders, bool is_keyed)
+      : Compound({TypeKind::kText}, std::move(arguments), false), orders_(std::move(orders)), is_keyed_(is_keyed) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     HeldValues held;
@@ -24,6 +25,10 @@ class CollectedValue final : public Compound {
     ColumnBuilder result(type());
     std::string bytes;
     for (uint32_t row = 0; row < batch.rows; ++row) {
+      if (is_keyed_ && columns[1]->is_null(row)) {
+        result.add_null();
+        continue;
+      }
       bytes.assign(sizeof(uint32_t), '\0');
       for (size_t i = 1; i < columns.size(); ++i) append_ordered_key(bytes, *columns[i], row, orders_[i - 1]);
       append_key(bytes, *columns[0], row);
@@ -36,6 +41,7 @@ class CollectedValue final : public Compound {
   }
   std::string text() const override {
     std::string text = arguments()[0]->text();
+    if (is_keyed_) return fmt::format("{}, {}", text, arguments()[1]->text());
     for (size_t i = 1; i < arguments().size(); ++i) {
       const SortOrder order = orders_[i - 1];
       text += fmt::format("{}{}{}{}", i == 1 ? " ORDER BY " : ", ", arguments()[i]->text(), order.is_descending ? " DESC" : "",
@@ -46,11 +52,12 @@ class CollectedValue final : public Compound {
     return text;
   }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return std::make_shared<CollectedValue>(substitute_arguments(by), orders_);
+    return std::make_shared<CollectedValue>(substitute_arguments(by), orders_, is_keyed_);
   }
 
  private:
   std::vector<SortOrder> orders_;
+  bool is_keyed_;
 };
 
 }  // namespace
@@ -72,8 +79,12 @@ Result<Aggregate> make_collection(ExpressionPtr value, std::vector<SortKey> orde
     arguments.push_back(std::move(key.value));
     orders.push_back(key.order);
   }
-  auto collected = std::make_shared<CollectedValue>(std::move(arguments), std::move(orders));
+  auto collected = std::make_shared<CollectedValue>(std::move(arguments), std::move(orders), false);
   return Aggregate{AggregateKind::kCollect, std::move(collected), is_distinct, std::move(filter), type};
+}
+
+ExpressionPtr make_keyed_value(ExpressionPtr value, SortKey key) {
+  return std::make_shared<CollectedValue>(std::vector{std::move(value), std::move(key.value)}, std::vector{key.order}, true);
 }
 
 CollectedItem unpack_collected(std::string_view argument) {

@@ -1,9 +1,11 @@
 // Binds aggregate calls: those that columnar implements, and those that are composed of them.
 #include <algorithm>
 #include <limits>
+#include <optional>
 
 #include <fmt/format.h>
 
+#include "weir/sql/binder/bind_extended_aggregate.h"
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/planner/columns.h"
 
@@ -38,6 +40,7 @@ Result<ExpressionPtr> square_factor(const ExpressionPtr& value, const BindContex
 }  // namespace
 
 bool is_aggregate_name(std::string_view name) {
+  if (is_extended_aggregate_name(name)) return true;
   if (std::ranges::find(kCompositeAggregates, name) != std::end(kCompositeAggregates)) return true;
   const Result<Aggregate> probe = columnar::make_aggregate(name, nullptr, false, nullptr);
   return probe || probe.error().code() != ErrorCode::kNotFound;
@@ -96,6 +99,7 @@ Result<ExpressionPtr> Binder::aggregate(const Expr& expr) {
 
 Result<Aggregate> Binder::aggregate_of(const Expr& expr) {
   const Identifier& name = expr.words[0];
+  if (is_extended_aggregate_name(name.text)) return bind_extended_aggregate(*this, expr);
   if (expr.operands.size() > 1 || (expr.operands.empty() && !expr.has_first)) {
     const bool lacks_star = name.text == "count" && expr.operands.empty();
     return text_.error_at(name.at, lacks_star ? SqlState::kWrongObjectType : SqlState::kUndefinedFunction,
@@ -330,6 +334,10 @@ Result<ExpressionPtr> Binder::percentile(const Expr& expr) {
   WEIR_TRY(std::vector<SortKey> by, order(expr.order));
   ExpressionPtr value = by[0].value;
   const columnar::Type type = value->type();
+  if (wanted == 1 && context_ != nullptr && !is_planner_before(5)) {
+    WEIR_TRY(std::optional<Aggregate> incremental, bind_constant_percentile(*this, expr, by[0]));
+    if (incremental) return add_aggregate(expr, std::move(*incremental));
+  }
   const bool is_array = type.kind == TypeKind::kArray && name.text != "percentile_cont";
   if (is_array) {  // an array cannot hold arrays, but it can hold their text
     WEIR_TRY(value, columnar::make_cast(std::move(value), {TypeKind::kText}));

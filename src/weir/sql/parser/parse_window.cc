@@ -1,6 +1,7 @@
-// OVER (PARTITION BY ... ORDER BY ... ROWS BETWEEN ... AND ...)
+// OVER (PARTITION BY ... ORDER BY ... ROWS or RANGE BETWEEN ... AND ...)
 #include <algorithm>
 #include <charconv>
+#include <string>
 
 #include "weir/sql/parser/grammar.h"
 
@@ -30,22 +31,43 @@ Result<std::optional<int64_t>> parse_frame_bound(TokenStream& in, bool is_begin)
   return std::optional(-rows);
 }
 
-Result<void> parse_frame(TokenStream& in, WindowSpec& window) {
+// A bound of RANGE. With an offset, it returns -1 or 1. An offset of 0 is CURRENT ROW, which any ORDER BY accepts.
+Result<std::optional<int64_t>> parse_range_bound(TokenStream& in, ParseState& state, bool is_begin, ExprPtr& offset) {
+  const bool is_zero = in.peek().kind == TokenKind::kNumber && in.peek().text.find_first_not_of('0') == std::string::npos &&
+                       (in.peek(1).is_word("preceding") || in.peek(1).is_word("following"));
+  if (is_zero || in.is_at("unbounded") || (in.is_at("current") && in.peek(1).is_word("row")))
+    return parse_frame_bound(in, is_begin);
+  WEIR_TRY(offset, parse_expression(in, state));
+  if (in.take_words("following")) return std::optional<int64_t>(1);
+  if (!in.take_words("preceding")) return in.unexpected("PRECEDING or FOLLOWING");
+  return std::optional<int64_t>(-1);
+}
+
+Result<void> parse_frame(TokenStream& in, ParseState& state, WindowSpec& window) {
   const Token& kind = in.take();
+  const bool is_range = kind.text == "range";
+  const auto parse_bound = [&](bool is_begin, ExprPtr& offset) {
+    return is_range ? parse_range_bound(in, state, is_begin, offset) : parse_frame_bound(in, is_begin);
+  };
   window.has_frame = true;
   window.counts_rows = kind.text == "rows";
   window.end = 0;
-  if (!in.take_words("between")) {
-    WEIR_TRY(window.begin, parse_frame_bound(in, true));
-  } else {
-    WEIR_TRY(window.begin, parse_frame_bound(in, true));
+  const bool has_end = in.take_words("between");
+  WEIR_TRY(window.begin, parse_bound(true, window.begin_offset));
+  if (has_end) {
     WEIR_CHECK(in.expect_words("and"));
-    WEIR_TRY(window.end, parse_frame_bound(in, false));
+    WEIR_TRY(window.end, parse_bound(false, window.end_offset));
+  }
+  if (is_range && window.begin && window.end && *window.begin > *window.end) {
+    return in.error_at(kind, SqlState::kWindowingError,
+                       *window.begin == 0 ? "frame starting from current row cannot have preceding rows"
+                                          : "frame starting from following row cannot have preceding rows",
+                       "write the earlier bound first, as in RANGE BETWEEN 5 PRECEDING AND CURRENT ROW");
   }
   const bool has_distance = window.begin.value_or(0) != 0 || window.end.value_or(0) != 0;
-  if (!window.counts_rows && has_distance)
-    return in.error_at(kind, SqlState::kFeatureNotSupported, "RANGE and GROUPS with offset PRECEDING/FOLLOWING are not supported",
-                       "use ROWS, as in ROWS BETWEEN 5 PRECEDING AND CURRENT ROW");
+  if (!window.counts_rows && !is_range && has_distance)
+    return in.error_at(kind, SqlState::kFeatureNotSupported, "GROUPS with offset PRECEDING/FOLLOWING is not supported",
+                       "use ROWS or RANGE, as in ROWS BETWEEN 5 PRECEDING AND CURRENT ROW");
   if (in.is_at("exclude")) return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "EXCLUDE is not supported", "remove it");
   return {};
 }
@@ -79,7 +101,7 @@ Result<std::shared_ptr<WindowSpec>> parse_window_spec(TokenStream& in, ParseStat
     } while (in.take_symbol(","));
   }
   if (in.take_words("order")) WEIR_CHECK(parse_order_by(in, state, window->order));
-  if (in.is_at("rows") || in.is_at("range") || in.is_at("groups")) WEIR_CHECK(parse_frame(in, *window));
+  if (in.is_at("rows") || in.is_at("range") || in.is_at("groups")) WEIR_CHECK(parse_frame(in, state, *window));
   if (!in.take_symbol(")")) return in.unexpected("PARTITION BY, ORDER BY, ROWS or \")\"");
   window->at = in.since(begin);
   return window;

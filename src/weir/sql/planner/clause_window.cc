@@ -1,5 +1,7 @@
 // Plans window functions: ranking, lag and lead, and aggregates over a frame.
 #include <algorithm>
+#include <cmath>
+#include <variant>
 
 #include <fmt/format.h>
 
@@ -62,6 +64,72 @@ Result<int64_t> constant_row_count(const SourceText& text, const Expr& expr) {
   return std::clamp(std::get<int64_t>(value->datum), -kRowsMax, kRowsMax);
 }
 
+// The type of a RANGE offset for an ORDER BY key of type `key`; kUnknown if it cannot have one.
+TypeKind range_offset_type(TypeKind key) {
+  if (columnar::is_number(key)) return columnar::is_integer(key) ? TypeKind::kBigint : key;
+  const bool is_time =
+      key == TypeKind::kDate || key == TypeKind::kTimestamp || key == TypeKind::kTimestamptz || key == TypeKind::kInterval;
+  return is_time ? TypeKind::kInterval : TypeKind::kUnknown;
+}
+
+// Returns the literal that a bound of RANGE adds to the value of `key`. `direction` is negative for PRECEDING.
+Result<ExpressionPtr> bind_range_offset(Binder& binder, const Expr& expr, const columnar::SortKey& key, int64_t direction) {
+  const SourceText& text = binder.text();
+  const std::string unsupported = fmt::format("RANGE with offset PRECEDING/FOLLOWING is not supported for column type {}",
+                                              name_of(columnar::without_modifiers(key.value->type())));
+  const columnar::Type type{range_offset_type(key.value->type().kind)};
+  if (type.kind == TypeKind::kUnknown)
+    return text.error_at(expr.at, SqlState::kFeatureNotSupported, unsupported, "order by a number or a time, or use ROWS");
+  WEIR_TRY(const ExpressionPtr written, binder.bind_operand(expr));
+  if (!columns_read(*written).empty())
+    return text.error_at(expr.at, SqlState::kInvalidColumnReference, "argument of RANGE must not contain variables");
+  const Result<ExpressionPtr> cast = columnar::make_cast(written, type, true);
+  if (!cast && written->type().kind == TypeKind::kUnknown) return text.error_at(expr.at, cast.error());
+  if (!cast) {
+    return text.error_at(expr.at, SqlState::kFeatureNotSupported,
+                         fmt::format("{} and offset type {}", unsupported, name_of(written->type())),
+                         fmt::format("cast the offset to {}", name_of(type)));
+  }
+  const auto evaluate = [&](const Result<ExpressionPtr>& value) -> Result<columnar::Value> {
+    Result<columnar::Value> result = value ? columnar::constant(**value) : fail(value.error());
+    if (!result) return text.error_at(expr.at, result.error());
+    return result;
+  };
+  WEIR_TRY(const columnar::Value size, evaluate(cast));
+  if (size.is_null() && written->parameter() != nullptr) return ExpressionPtr();  // the statement is only being described
+  if (size.is_null()) return text.error_at(expr.at, SqlState::kNullValueNotAllowed, "frame offset must not be null");
+  const ExpressionPtr offset = columnar::make_literal(size);
+  WEIR_TRY(const columnar::Value negated, evaluate(columnar::make_call("-", {offset})));
+  WEIR_TRY(const columnar::Value is_negative, evaluate(columnar::make_call("<", {offset, columnar::make_literal(negated)})));
+  const double* const number = std::get_if<double>(&size.datum);
+  if (std::get<bool>(is_negative.datum) || (number != nullptr && !std::isfinite(*number))) {
+    return text.error_at(expr.at, SqlState::kInvalidPrecedingOrFollowingSize,
+                         "invalid preceding or following size in window function", "use a finite offset that is not negative");
+  }
+  return (direction < 0) != key.order.is_descending ? columnar::make_literal(negated) : offset;
+}
+
+// Completes a frame of RANGE with offsets.
+Result<void> bind_range_frame(Binder& binder, const WindowSpec& over, std::vector<columnar::SortKey>& order,
+                              Function::Frame& frame) {
+  if (order.size() != 1) {
+    return binder.text().error_at(over.at, SqlState::kWindowingError,
+                                  "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column");
+  }
+  if (over.begin_offset != nullptr) {
+    WEIR_TRY(frame.begin_offset, bind_range_offset(binder, *over.begin_offset, order[0], *over.begin));
+    frame.begin = 0;
+  }
+  if (over.end_offset != nullptr) {
+    WEIR_TRY(frame.end_offset, bind_range_offset(binder, *over.end_offset, order[0], *over.end));
+    frame.end = 0;
+  }
+  if (order[0].value->type().kind == TypeKind::kDate) {  // the bounds are timestamps
+    WEIR_TRY(order[0].value, columnar::make_cast(order[0].value, {TypeKind::kTimestamp}));
+  }
+  return {};
+}
+
 }  // namespace
 
 bool is_window_function_name(std::string_view name) {
@@ -109,6 +177,8 @@ Result<void> ClausePlanner::bind_function(const Expr& expr, Binder& binder, Wind
   const WindowSpec& over = *expr.over;
   if (over.has_frame) {
     function.frame = {.begin = over.begin, .end = over.end, .counts_rows = over.counts_rows};
+    if (over.begin_offset != nullptr || over.end_offset != nullptr)
+      WEIR_CHECK(bind_range_frame(binder, over, window.order, function.frame));
   } else if (!over.order.empty()) {
     function.frame.end = 0;
   }

@@ -1,6 +1,6 @@
 // min and max over input with retractions. State: a sorted table (group, value) -> count.
-#include "weir/base/assert.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/ops/accumulate_extended.h"
 #include "weir/streams/ops/accumulator.h"
 #include "weir/streams/ops/key_list.h"
 
@@ -8,10 +8,6 @@ namespace weir::streams {
 
 using columnar::Aggregate;
 using columnar::AggregateKind;
-using columnar::Batch;
-using columnar::BatchBuilder;
-using columnar::Schema;
-using columnar::SchemaPtr;
 
 namespace {
 
@@ -21,55 +17,48 @@ class Extreme final : public Accumulator {
   Extreme(const Aggregate& aggregate, const AccumulatorLayout& layout)
       : Accumulator(layout.offset),
         is_max_(aggregate.kind == AggregateKind::kMax),
-        schema_(std::make_shared<const Schema>(Schema{{{"value", aggregate.argument->type()}}})),
         values_(layout.table, Table::Order::kSorted) {}
 
   size_t size() const override { return 0; }
   std::vector<Table*> tables() override { return {&values_}; }
 
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
-    const Batch batch{.schema = schema_, .columns = {values}, .weights = {}, .rows = values->rows};
-    std::string key;
+    keys_.clear();
     for (size_t i = 0; i < rows.rows.size(); ++i) {
-      key = groups.keys[rows.groups[i]];
-      append_key(key, *values, rows.rows[i]);
-      count(key, batch, rows.rows[i], rows.weights[i]);
+      keys_.next() += groups.keys[rows.groups[i]];
+      append_key(keys_.next(), *values, rows.rows[i]);
+      keys_.keep();
     }
+    const auto keys = keys_.views();
+    values_.prefetch(keys);
+    for (size_t i = 0; i < keys.size(); ++i) count(keys[i], *values, rows.rows[i], rows.weights[i]);
   }
 
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
-    BatchBuilder found(schema_);
+    std::string end;
     for (const std::string_view group : groups.keys) {
+      std::string_view cell;
       const auto read = [&](std::string_view key, std::string_view row) {
-        if (!key.starts_with(group)) return false;
-        const auto is_read = read_row(row.substr(sizeof(int64_t)), found);
-        WEIR_ASSERT(is_read.has_value(), values_.name());
+        if (key.starts_with(group)) cell = row.substr(sizeof(int64_t));
         return false;
       };
-      const uint32_t before = found.rows();
       if (is_max_) {
-        values_.scan_back(std::string(group) + kAboveAll, read);
+        values_.scan_back(end.assign(group) += kAboveAll, read);
       } else {
         values_.scan(group, read);
       }
-      if (found.rows() > before) continue;
-      found.column(0).add_null();
-      found.end_row();
+      add_cell(cell, into);
     }
-    const Batch results = found.finish();
-    for (uint32_t row = 0; row < results.rows; ++row) into.add_from(*results.columns[0], row);
   }
 
  private:
   static constexpr char kAboveAll = '\xFF';  // no value's key begins with it
 
-  void count(std::string_view key, const Batch& batch, uint32_t row, int64_t weight) {
-    if (!values_.find(key)) {
-      row_.assign(sizeof weight, '\0');
-      append_row(row_, batch, row);
-      values_.put(key, row_);
-    }
-    const std::span<char> place = values_.edit(key, 0).row;
+  void count(std::string_view key, const columnar::Column& values, uint32_t row, int64_t weight) {
+    cell_.clear();
+    append_cell(cell_, values, row);
+    const auto [stored_key, place, is_new] = values_.edit(key, sizeof weight + cell_.size());
+    if (is_new) std::memcpy(place.data() + sizeof weight, cell_.data(), cell_.size());
     int64_t count;
     std::memcpy(&count, place.data(), sizeof count);
     count += weight;
@@ -78,9 +67,9 @@ class Extreme final : public Accumulator {
   }
 
   bool is_max_;
-  SchemaPtr schema_;
   Table values_;
-  std::string row_;
+  KeyList keys_;
+  std::string cell_;
 };
 
 }  // namespace

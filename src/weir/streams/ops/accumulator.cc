@@ -74,7 +74,7 @@ AccumulatorPtr make_plain(const Aggregate& aggregate, const AccumulatorLayout& l
     case AggregateKind::kBoolAnd:
     case AggregateKind::kBoolOr: return std::make_unique<TruthCount>(layout.offset, aggregate.kind == AggregateKind::kBoolAnd);
     case AggregateKind::kCollect: return make_array_agg(aggregate, layout);
-    case AggregateKind::kExtended: break;
+    case AggregateKind::kExtended: return make_extended(aggregate, layout);
   }
   WEIR_UNREACHABLE(static_cast<int>(aggregate.kind));
 }

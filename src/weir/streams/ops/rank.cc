@@ -134,7 +134,7 @@ std::vector<Batch> Rank::compute(const std::string& partition, int64_t failure_w
   RankedPartition rows = read(partition);
   RowErrors errors;
   std::vector<std::vector<ColumnPtr>> ranks;
-  for (const RankFunction& function : functions_) ranks.push_back(values_of(function, rows, errors));
+  for (const RankFunction& function : functions_) ranks.push_back(values_of(function, rows, order_, errors));
   for (columnar::RowError& error : errors) out.failed_rows.push_back({std::move(error.reason), failure_weight, error.state});
   std::vector<Batch> batches;
   uint64_t begin = 0;

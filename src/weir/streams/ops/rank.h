@@ -1,5 +1,5 @@
-// The operator for window functions, top-N per partition and DISTINCT ON. It recomputes each changed partition, and emits the
-// difference to the previous result.
+// The general operator for window functions, top-N per partition and DISTINCT ON. It recomputes each changed partition, and
+// emits the difference to the previous result. From planner version 5 it runs only what those in rank_operators.h cannot.
 //
 // Invariants:
 // - The rows of a partition have a total order. Ties in ORDER BY are broken by the rows' bytes, so a restart changes nothing.

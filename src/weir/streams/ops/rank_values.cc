@@ -1,10 +1,13 @@
 #include "weir/streams/ops/rank_values.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
-#include "weir/streams/ops/accumulator.h"
+#include "weir/columnar/row.h"
+#include "weir/streams/ops/key_list.h"
+#include "weir/streams/ops/rank_frame.h"
 
 namespace weir::streams {
 
@@ -15,23 +18,50 @@ namespace {
 
 using Kind = RankFunction::Kind;
 
-struct RowRange {
-  size_t begin;
-  size_t end;
-};
-
-// The window frame of row `row`.
-RowRange frame_of(const RankFunction::Frame& frame, const RankedPartition& partition, size_t row) {
-  const auto rows = static_cast<int64_t>(partition.rows());
-  if (!frame.counts_rows) {
-    return {frame.begin ? partition.peers_begin[row] : 0, frame.end ? partition.peers_end[row] : partition.rows()};
+// The frames of the rows of a partition, which must be requested in order.
+class PartitionFrames {
+ public:
+  PartitionFrames(const RankFunction::Frame& frame, const RankedPartition& partition, std::span<const columnar::SortKey> order)
+      : frame_(frame), partition_(partition) {
+    if (frame.begin_offset == nullptr && frame.end_offset == nullptr) return;
+    const columnar::SortKey& by = order.front();
+    for (const Batch& batch : partition.batches) {
+      RowErrors none;  // the operator has skipped the rows whose keys fail
+      const ColumnPtr values = by.value->evaluate(batch, nullptr, none);
+      for (uint32_t row = 0; row < batch.rows; ++row) {
+        append_ordered_key(orders_.next(), *values, row, by.order);
+        orders_.keep();
+      }
+      if (frame.begin_offset != nullptr) RangeBound(by, frame.begin_offset).append_keys(values, begins_);
+      if (frame.end_offset != nullptr) RangeBound(by, frame.end_offset).append_keys(values, ends_);
+    }
   }
-  const auto at = static_cast<int64_t>(row);
-  // A frame offset may be any bigint.
-  const int64_t begin = frame.begin ? std::clamp<int64_t>(at + std::min(*frame.begin, rows), 0, rows) : 0;
-  const int64_t end = frame.end ? std::clamp<int64_t>(at + std::min(*frame.end, rows) + 1, begin, rows) : rows;
-  return {static_cast<size_t>(begin), static_cast<size_t>(end)};
-}
+
+  RowRange of(size_t row) {
+    const size_t rows = partition_.rows();
+    if (frame_.counts_rows) return rows_frame(frame_, row, {0, rows});
+    if (frame_.begin_offset != nullptr) {
+      while (last_.begin < rows && orders_[last_.begin] < begins_[row]) ++last_.begin;
+    } else {
+      last_.begin = frame_.begin ? partition_.peers_begin[row] : 0;
+    }
+    if (frame_.end_offset != nullptr) {
+      while (last_.end < rows && orders_[last_.end] <= ends_[row]) ++last_.end;
+    } else {
+      last_.end = frame_.end ? partition_.peers_end[row] : rows;
+    }
+    return {last_.begin, std::max(last_.begin, last_.end)};
+  }
+
+ private:
+  const RankFunction::Frame& frame_;
+  const RankedPartition& partition_;
+  // For RANGE with an offset: the keys of ORDER BY and of the bounds, by row.
+  KeyList orders_;
+  KeyList begins_;
+  KeyList ends_;
+  RowRange last_;
+};
 
 // Locates rows by their index in the partition.
 class RowLocator {
@@ -59,49 +89,32 @@ class RowLocator {
 class SlidingAggregate {
  public:
   SlidingAggregate(const RankFunction& function, const RankedPartition& partition, const RowLocator& locator)
-      : function_(function),
-        partition_(partition),
-        locator_(locator),
-        accumulator_(
-            make_accumulator(*function.aggregate, {.offset = 0, .is_append_only = !function.frame.begin, .table = "values"})),
-        state_(accumulator_->size() + 1) {}
+      : function_(function), partition_(partition), locator_(locator), aggregate_(function) {}
 
   void move_to(RowRange frame) {
     add(std::max(seen_.end, frame.begin), frame.end, 1);
     add(seen_.begin, std::min(frame.begin, seen_.end), -1);
     seen_ = frame;
   }
-  void finish(ColumnBuilder& into, RowErrors& errors) const { accumulator_->finish(states(), into, errors); }
+  void finish(ColumnBuilder& into, RowErrors& errors) const { aggregate_.finish(into, errors); }
 
  private:
-  GroupStates states() const { return {std::span(&kKey, 1), std::span(&state_begin_, 1)}; }
-
   void add(size_t begin, size_t end, int64_t weight) {
     while (begin < end) {
       const size_t batch = locator_.batch_of(begin);
       const size_t first = locator_.begin_of(batch);
       const size_t stop = std::min<size_t>(end, first + partition_.batches[batch].rows);
       const ColumnPtr values = function_.argument ? partition_.batches[batch].columns[*function_.argument] : nullptr;
-      std::vector<uint32_t> rows;
-      for (; begin < stop; ++begin) {
-        const auto row = static_cast<uint32_t>(begin - first);
-        if (values == nullptr || !values->is_null(row)) rows.push_back(row);
-      }
-      if (rows.empty()) continue;
-      const std::vector<int64_t> weights(rows.size(), weight);
-      const std::vector<uint32_t> groups(rows.size(), 0);
-      accumulator_->add(values, {rows, weights, groups}, states());
+      aggregate_.add(values, {begin - first, stop - first}, weight);
+      begin = stop;
     }
   }
 
-  static constexpr std::string_view kKey = "";
   const RankFunction& function_;
   const RankedPartition& partition_;
   const RowLocator& locator_;
-  AccumulatorPtr accumulator_;
-  std::vector<char> state_;
-  char* state_begin_ = state_.data();
-  RowRange seen_{0, 0};
+  FrameAggregate aggregate_;
+  RowRange seen_;
 };
 
 int64_t tile_of(size_t row, size_t rows, int64_t tiles) {
@@ -121,17 +134,16 @@ void add_lag_lead(const RankFunction& function, const RowLocator& locator, size_
 }
 
 void add_nth(const RankFunction& function, const RowLocator& locator, RowRange frame, ColumnBuilder& into) {
-  const auto begin = static_cast<int64_t>(frame.begin);
-  const auto end = static_cast<int64_t>(frame.end);
-  const int64_t row = function.offset > 0 ? begin + function.offset - 1 : end + function.offset;
-  if (row < begin || row >= end) return into.add_null();
-  locator.add_value(static_cast<size_t>(row), *function.argument, into);
+  const std::optional<size_t> row = nth_row(frame, function.offset);
+  row ? locator.add_value(*row, *function.argument, into) : into.add_null();
 }
 
 }  // namespace
 
-std::vector<ColumnPtr> values_of(const RankFunction& function, const RankedPartition& partition, RowErrors& errors) {
+std::vector<ColumnPtr> values_of(const RankFunction& function, const RankedPartition& partition,
+                                 std::span<const columnar::SortKey> order, RowErrors& errors) {
   const RowLocator locator(partition);
+  PartitionFrames frames(function.frame, partition, order);
   const size_t rows = partition.rows();
   std::optional<SlidingAggregate> aggregate;
   if (function.kind == Kind::kAggregate) aggregate.emplace(function, partition, locator);
@@ -163,9 +175,9 @@ std::vector<ColumnPtr> values_of(const RankFunction& function, const RankedParti
         case Kind::kCumeDist: into.add(static_cast<double>(partition.peers_end[row]) / static_cast<double>(rows)); break;
         case Kind::kNtile: into.add(static_cast<int32_t>(tile_of(row, rows, function.offset))); break;
         case Kind::kLagLead: add_lag_lead(function, locator, row, rows, into); break;
-        case Kind::kNthValue: add_nth(function, locator, frame_of(function.frame, partition, row), into); break;
+        case Kind::kNthValue: add_nth(function, locator, frames.of(row), into); break;
         case Kind::kAggregate:
-          aggregate->move_to(frame_of(function.frame, partition, row));
+          aggregate->move_to(frames.of(row));
           aggregate->finish(into, errors);
           break;
       }

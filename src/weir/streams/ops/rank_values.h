@@ -1,6 +1,7 @@
 // Evaluates window functions over the rows of one partition. Performs no I/O.
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "weir/columnar/batch.h"
@@ -19,6 +20,6 @@ struct RankedPartition {
 
 // Returns one column for each batch of `partition`.
 std::vector<columnar::ColumnPtr> values_of(const RankFunction& function, const RankedPartition& partition,
-                                           columnar::RowErrors& errors);
+                                           std::span<const columnar::SortKey> order, columnar::RowErrors& errors);
 
 }  // namespace weir::streams

@@ -1,0 +1,41 @@
+// The aggregates of kind kExtended: max_by, min_by, approximate aggregates, and percentiles with a constant fraction.
+//
+// Errors: the same as make_call().
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "weir/columnar/expression/collection.h"
+#include "weir/columnar/expression/expression.h"
+
+namespace weir::columnar {
+
+struct AggregateExtension {
+  enum class Function : uint8_t {
+    kMaxBy,  // the argument is packed like that of array_agg (collection.h), and the smallest sort key wins
+    kMinBy,
+    kApproxCountDistinct,
+    kApproxPercentile,  // like kPercentileDisc; the argument is rounded, so that it has few distinct values
+    kPercentileCont,
+    kPercentileDisc,
+  };
+  Function function = Function::kMaxBy;
+  double fraction = 0;  // of a percentile, from 0 to 1
+  bool is_descending = false;
+
+  // The call without FILTER. It is part of stored plans, so it must never change.
+  std::string text(const std::string& argument) const;
+};
+
+// In all of these, `filter` may be null.
+// max_by(value, key) and min_by. Rows with a NULL key are ignored. Among equal keys the smallest value wins.
+Result<Aggregate> make_extreme_by(bool is_max, ExpressionPtr value, ExpressionPtr key, ExpressionPtr filter);
+Result<Aggregate> make_approx_count_distinct(ExpressionPtr value, ExpressionPtr filter);
+// `percentile` is one of the three kinds of percentiles.
+Result<Aggregate> make_percentile(const AggregateExtension& percentile, ExpressionPtr value, ExpressionPtr filter);
+
+// The argument of max_by and min_by, which is NULL if the key is. Defined in collection.cc.
+ExpressionPtr make_keyed_value(ExpressionPtr value, SortKey key);
+
+}  // namespace weir::columnar

@@ -1,0 +1,368 @@
+// Incremental window functions. Each row is stored with its result.
+//
+// finish_epoch() first applies the epoch's changes to the table, and then recomputes segments of rows. A segment begins at the
+// first row that reaches a change. Segments follow each other until a row no longer reaches back to a change and keeps its result
+// and its carries, because then all further rows keep theirs too. Segments of many partitions are decoded together.
+//
+// Format of a result, in sized fields (rank_row.h): the cells of all functions; the carry of each function; and for each
+// function that failed, its SQLSTATE and the reason.
+#include <algorithm>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "weir/base/assert.h"
+#include "weir/base/memory_charge.h"
+#include "weir/base/sql_state.h"
+#include "weir/columnar/row.h"
+#include "weir/streams/operator.h"
+#include "weir/streams/ops/key_list.h"
+#include "weir/streams/ops/over_function.h"
+#include "weir/streams/ops/over_pruning.h"
+#include "weir/streams/ops/over_rows.h"
+#include "weir/streams/ops/rank_changes.h"
+#include "weir/streams/ops/rank_input.h"
+#include "weir/streams/ops/rank_operators.h"
+#include "weir/streams/ops/rank_output.h"
+#include "weir/streams/ops/rank_row.h"
+
+namespace weir::streams {
+namespace {
+
+class OverWindow final : public Operator {
+ public:
+  OverWindow(const PlanNode& step, const std::string& name, RankClosing closing)
+      : schema_(step.schema),
+        input_width_(step.inputs.at(0)->schema->fields.size()),
+        input_(step, name, closing),
+        codec_(step.inputs[0]->schema),
+        rows_(step, name),
+        pruning_(rows_, input_, closing),
+        output_(step.schema) {
+    WEIR_ASSERT(!step.first && step.skipped == 0 && !input_.has_ttl(), name);
+    for (const ExpressionPtr& offset : rows_.reach().offsets) bounds_.emplace_back(step.order.at(0), offset);
+    bound_keys_.resize(bounds_.size());
+    for (const RankFunction& function : step.ranks) functions_.push_back(make_over_function(function, rows_.reach().offsets));
+    for (const columnar::Field& field : schema_->fields) builders_.emplace_back(field.type);
+  }
+
+  Step change(size_t, const Batch& delta, Output& out) override {
+    const std::span<const uint32_t> rows = input_.read(delta, out);
+    for (size_t i = 0; i < bounds_.size(); ++i) {
+      bound_keys_[i].clear();
+      bounds_[i].append_keys(input_.order_columns().front(), bound_keys_[i]);
+    }
+    for (const uint32_t row : rows) {
+      key_.clear();
+      input_.append_partition(key_, row);
+      const auto partition_size = static_cast<uint32_t>(key_.size());
+      input_.append_order(key_, row);
+      const auto order_size = static_cast<uint32_t>(key_.size() - partition_size);
+      codec_.append(key_, delta, row);
+      scratch_.clear();
+      for (const KeyList& keys : bound_keys_) append_sized(scratch_, keys[row]);
+      changes_.add({{key_, partition_size, order_size}, scratch_, delta.weight(row)});
+    }
+    return Step::kDone;
+  }
+
+  Step finish_epoch(const Frontier& at, Output& out) override {
+    if (!apply_changes(out)) return output_.end_step(Step::kMoreOutput, out);
+    while (!jobs_.empty() || next_change_ < changed_keys_.size()) {
+      if (output_.is_step_over() || is_memory_denied()) return output_.end_step(Step::kMoreOutput, out);
+      run_round(out);
+    }
+    if (!pruning_.run(at.watermark, changed_keys_.size())) return output_.end_step(Step::kMoreOutput, out);
+    changed_keys_ = {};
+    changed_sizes_ = std::vector<KeySizes>();
+    changed_bytes_ = 0;
+    next_change_ = 0;
+    return output_.end_step(Step::kDone, out);
+  }
+
+  std::vector<Table*> tables() override {
+    std::vector<Table*> all = {&rows_.table()};
+    input_.add_tables(all);
+    return all;
+  }
+  size_t pending_bytes() const override { return changes_.bytes() + changed_bytes_; }
+
+ private:
+  // A segment computes at most this many rows, or as many as it loads besides. A round ends at the same number.
+  static constexpr size_t kSegmentRows = 1024;
+  // The rows of a round are decoded into single columns, whose offsets have 32 bits.
+  static constexpr size_t kRoundBytesMax = size_t{2} << 30;
+
+  struct KeySizes {
+    uint32_t partition;
+    uint32_t order;
+  };
+  // The recomputation of one partition.
+  struct Job {
+    size_t next_change = 0;  // index into changed_keys_
+    size_t end_change = 0;
+    std::string resume;          // the key at which the next segment begins; empty if it begins at the next change
+    uint64_t distance = 0;       // the rows since the last change that was passed
+    size_t extra_rows = 1;       // the rows to compute beyond the reach of a change; doubles while they change too
+    size_t context_rows = 0;     // the rows that the last segment loaded besides its targets
+    bool is_past_reach = false;  // the last target does not reach back to a change
+    bool is_at_end = false;      // the last target is the last row of the partition
+  };
+
+  RankKey changed_key(size_t index) const {
+    return {changed_keys_[index], changed_sizes_[index].partition, changed_sizes_[index].order};
+  }
+  void add_changed_key(const RankKey& key) {
+    changed_keys_.next() += key.bytes;
+    changed_keys_.keep();
+    changed_sizes_.push_back({key.partition_size, key.order_size});
+    changed_bytes_ += key.bytes.size() + sizeof(size_t) + sizeof(KeySizes);
+  }
+
+  // Inserts rows without a result, and retracts and erases others. Returns false if the step ends first.
+  bool apply_changes(Output& out) {
+    for (; changes_.peek() != nullptr; changes_.pop(), applied_weight_ = 0) {
+      const RankChanges::Change& change = *changes_.peek();
+      uint64_t copies = rows_.copies_of(change.key.bytes);
+      while (applied_weight_ != change.weight && (change.weight > 0 || copies > 0)) {
+        if (output_.is_step_over()) return false;
+        output_.add_work(change.key.bytes.size());
+        const RankKey key = rows_.key_of_copy(change.key, change.weight > 0 ? copies++ : --copies);
+        applied_weight_ += change.weight > 0 ? 1 : -1;
+        if (change.weight > 0) {
+          rows_.put({key, change.payload, {}});
+        } else {
+          retract(*rows_.find(key.bytes), out);
+          rows_.table().erase(key.bytes);
+        }
+        // Erased copies are adjacent, and come in descending order.
+        if (change.weight > 0 || applied_weight_ == -1) add_changed_key(key);
+      }
+    }
+    changes_.clear();
+    return true;
+  }
+
+  void retract(const OverRow& row, Output& out) {
+    columnar::BatchBuilder& into = output_.rows(-1);
+    codec_.read(OverRows::values_of(row), into);
+    std::string_view result = row.result;
+    std::string_view cells = take_sized(result);
+    for (size_t i = input_width_; i < schema_->fields.size(); ++i) take_cell(cells, schema_->fields[i], into.column(i));
+    output_.end_row(-1, row.key.bytes.size() + row.result.size(), out);
+    report_failures(row.result, -1, out);
+  }
+
+  void report_failures(std::string_view result, int64_t weight, Output& out) const {
+    for (size_t i = 0; i <= functions_.size(); ++i) take_sized(result);
+    while (!result.empty()) {
+      // An aggregate can only fail by overflow.
+      const bool is_interval = take_sized(result) == code_of(SqlState::kDatetimeFieldOverflow);
+      const SqlState state = is_interval ? SqlState::kDatetimeFieldOverflow : SqlState::kNumericValueOutOfRange;
+      out.failed_rows.push_back({std::string(take_sized(result)), weight, state});
+    }
+  }
+
+  // Computes one segment of each of some partitions.
+  void run_round(Output& out) {
+    loaded_.clear();
+    segments_.clear();
+    size_t bytes = 0;
+    while (loaded_.size() < kSegmentRows && bytes < kStepBytesMax && (segments_.size() < jobs_.size() || add_job())) {
+      const OverSegment& segment = segments_.emplace_back(load_segment(jobs_[segments_.size()]));
+      for (size_t row = segment.rows.begin; row < segment.rows.end; ++row) bytes += loaded_[row].key.bytes.size();
+      output_.add_work(0);
+    }
+    if (!charge_memory(bytes, bytes < kRoundBytesMax ? 0 : UINT32_MAX)) return;
+    const std::span<ColumnBuilder> inputs = std::span(builders_).first(input_width_);
+    for (const OverRow& row : loaded_) codec_.read(OverRows::values_of(row), inputs);
+    columns_.clear();
+    for (ColumnBuilder& builder : inputs) columns_.push_back(builder.finish());
+    if (!evaluate_segments()) return;
+    size_t target = 0;
+    for (const OverSegment& segment : segments_) {
+      Job job = std::move(jobs_.front());
+      jobs_.pop_front();
+      // Storing a row invalidates its key.
+      if (!job.is_at_end) job.resume.assign(loaded_[segment.targets.end - 1].key.bytes) += '\0';
+      bool has_changed = false;
+      for (size_t row = segment.targets.begin; row < segment.targets.end; ++row) has_changed = store_result(row, target++, out);
+      if (continue_job(job, has_changed)) jobs_.push_back(std::move(job));
+    }
+    columns_.clear();
+  }
+
+  bool add_job() {
+    if (next_change_ == changed_keys_.size()) return false;
+    Job& job = jobs_.emplace_back();
+    job.next_change = next_change_;
+    const std::string_view partition = changed_key(next_change_).partition();
+    while (next_change_ < changed_keys_.size() && changed_key(next_change_).partition() == partition) ++next_change_;
+    job.end_change = next_change_;
+    return true;
+  }
+
+  // Returns false if the job is done. `has_changed` refers to the last target of its segment.
+  static bool continue_job(Job& job, bool has_changed) {
+    if (job.is_at_end) return false;
+    if (job.is_past_reach && !has_changed) {
+      job.resume.clear();
+      job.extra_rows = 1;
+      return job.next_change < job.end_change;
+    }
+    job.extra_rows = std::min(job.extra_rows * 8, std::max(kSegmentRows, job.context_rows));
+    return true;
+  }
+
+  OverSegment load_segment(Job& job) {
+    const OverReach& reach = rows_.reach();
+    RankKey start = changed_key(job.resume.empty() ? job.next_change : job.next_change - 1);
+    if (!job.resume.empty()) start.bytes = job.resume;
+    OverSegment segment;
+    segment.rows.begin = loaded_.size();
+    const size_t reaching = rows_.load_before(start, job.resume.empty(), loaded_);
+    segment.targets = {loaded_.size() - reaching, loaded_.size()};
+    const size_t targets_max = reaching + std::max({kSegmentRows, job.context_rows, loaded_.size() - segment.rows.begin});
+    size_t rows_past_reach = 0;
+    job.is_at_end = true;
+    rows_.scan(start.partition(), start.bytes, [&](const OverRow& row) {
+      // Peers that share a frame are loaded together in any case.
+      const bool is_full = segment.targets.end - segment.targets.begin >= targets_max &&
+                           !(reach.has_range && row.key.order() == loaded_.back().key.order());
+      if (is_full || rows_past_reach >= job.extra_rows) job.is_at_end = false;
+      if (job.is_at_end) {
+        pass_changes(job, row);
+        rows_past_reach = job.is_past_reach ? rows_past_reach + 1 : 0;
+        ++segment.targets.end;
+      } else if (!reach.reaches_ahead(loaded_[segment.targets.end - 1], row.key.order(),
+                                      loaded_.size() - segment.targets.end + 1)) {
+        return false;
+      }
+      loaded_.push_back(row);
+      return charge_memory(sizeof row + row.key.bytes.size());
+    });
+    segment.rows.end = loaded_.size();
+    job.context_rows = (segment.rows.end - segment.rows.begin) - (segment.targets.end - segment.targets.begin);
+    return segment;
+  }
+
+  // Advances `job` to `row`, its next target.
+  void pass_changes(Job& job, const OverRow& row) const {
+    ++job.distance;
+    for (; job.next_change < job.end_change; ++job.next_change) {
+      const int order = changed_keys_[job.next_change].compare(row.key.bytes);
+      if (order > 0) break;
+      job.distance = order == 0 ? 0 : 1;
+    }
+    job.is_past_reach = !rows_.reach().reaches_back(row, changed_key(job.next_change - 1).order(), job.distance);
+  }
+
+  // Appends the result columns to `columns_`, with one row per target, and fills `carries_`. Returns false if memory is denied.
+  bool evaluate_segments() {
+    const std::span<ColumnBuilder> results = std::span(builders_).subspan(input_width_);
+    carries_.clear();
+    size_t charged_bytes = 0;
+    for (const OverSegment& segment : segments_) {
+      std::string_view carried;
+      if (segment.targets.begin > segment.rows.begin) {
+        carried = loaded_[segment.targets.begin - 1].result;
+        take_sized(carried);
+      }
+      for (const auto& function : functions_)
+        function->begin(loaded_, columns_, segment, carried.empty() ? carried : take_sized(carried));
+      for (size_t row = segment.targets.begin; row < segment.targets.end; ++row) {
+        evaluate_row(row, results);
+        // One wide value may be repeated for every row.
+        size_t bytes = 0;
+        for (const ColumnBuilder& result : results) bytes += result.heap_bytes();
+        const size_t added_bytes = bytes - std::exchange(charged_bytes, bytes);
+        if (added_bytes > 0 && !charge_memory(added_bytes, bytes < kRoundBytesMax ? 1 : UINT32_MAX)) return false;
+      }
+      for (const auto& function : functions_) function->end();
+    }
+    for (ColumnBuilder& result : results) columns_.push_back(result.finish());
+    return true;
+  }
+
+  void evaluate_row(size_t row, std::span<ColumnBuilder> results) {
+    RowErrors errors;
+    for (size_t i = 0; i < functions_.size(); ++i) {
+      scratch_.clear();
+      functions_[i]->evaluate(row, results[i], scratch_, errors);
+      append_sized(carries_.next(), scratch_);
+    }
+    for (const columnar::RowError& error : errors) {
+      append_sized(carries_.next(), code_of(error.state));
+      append_sized(carries_.next(), error.reason);
+    }
+    carries_.keep();
+  }
+
+  // Stores and emits the result of a loaded row, which is target number `target` of the round. Returns whether it has changed.
+  bool store_result(size_t row, size_t target, Output& out) {
+    OverRow stored = loaded_[row];
+    scratch_.clear();
+    for (size_t i = input_width_; i < columns_.size(); ++i) append_cell(scratch_, *columns_[i], static_cast<uint32_t>(target));
+    result_.clear();
+    append_sized(result_, scratch_);
+    const bool has_same_cells = stored.result.starts_with(result_);
+    result_ += carries_[target];
+    output_.add_work(0);
+    if (stored.result == result_) return false;
+    if (has_same_cells) {
+      report_failures(stored.result, -1, out);
+    } else {
+      if (!stored.result.empty()) retract(stored, out);
+      columnar::BatchBuilder& into = output_.rows(1);
+      for (size_t i = 0; i < columns_.size(); ++i)
+        into.column(i).add_from(*columns_[i], static_cast<uint32_t>(i < input_width_ ? row : target));
+      output_.end_row(1, stored.key.bytes.size() + result_.size(), out);
+    }
+    report_failures(result_, 1, out);
+    stored.result = result_;
+    rows_.put(stored);
+    return true;
+  }
+
+  SchemaPtr schema_;
+  size_t input_width_;
+  RankInput input_;
+  RankRowCodec codec_;
+  OverRows rows_;
+  OverPruning pruning_;
+  std::vector<RangeBound> bounds_;
+  std::vector<std::unique_ptr<OverFunction>> functions_;
+  RankOutput output_;
+
+  // Per-epoch state.
+  RankChanges changes_;
+  int64_t applied_weight_ = 0;  // of the next change
+  KeyList changed_keys_;        // the rows that were inserted or erased, in order
+  std::vector<KeySizes> changed_sizes_;
+  size_t changed_bytes_ = 0;
+  size_t next_change_ = 0;  // the first changed key without a job
+  std::deque<Job> jobs_;
+  // Per-round state.
+  std::vector<OverRow> loaded_;
+  std::vector<OverSegment> segments_;  // one for each of the first jobs
+  std::vector<ColumnBuilder> builders_;
+  std::vector<ColumnPtr> columns_;
+  KeyList carries_;  // by target: its result without the cells
+  // Buffers.
+  std::vector<KeyList> bound_keys_;
+  std::string key_;
+  std::string scratch_;
+  std::string result_;
+};
+
+}  // namespace
+
+std::unique_ptr<Operator> make_over_window(const PlanNode& step, const std::string& name, RankClosing closing) {
+  return std::make_unique<OverWindow>(step, name, closing);
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,68 @@
+#include "weir/streams/ops/rank_input.h"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+#include "weir/base/assert.h"
+#include "weir/columnar/value_limit.h"
+#include "weir/streams/ops/map.h"
+
+namespace weir::streams {
+
+RankInput::RankInput(const PlanNode& step, const std::string& name, RankClosing closing)
+    : partition_(step.columns), order_(step.order), ttl_time_(step.ttl_time), closing_(closing) {
+  WEIR_ASSERT(step.kind == PlanNode::Kind::kRank && (!has_ttl() || closing.kind == RankClosing::Kind::kNever), name);
+  if (has_ttl()) closing_.delay_us = shifted_time(step.ttl_us, 1);
+  if (closing.kind == RankClosing::Kind::kPartition) std::swap(partition_.front(), partition_.at(closing.key));
+  if (has_ttl() || closing.kind != RankClosing::Kind::kNever) progress_.emplace(name + ".closed");
+}
+
+std::span<const uint32_t> RankInput::read(const Batch& delta, Output& out) {
+  columnar::HeldValues held;
+  columnar::RowErrors errors;
+  partition_columns_.clear();
+  order_columns_.clear();
+  for (const ExpressionPtr& by : partition_) partition_columns_.push_back(held.hold(by->evaluate(delta, nullptr, errors)));
+  for (const columnar::SortKey& by : order_) order_columns_.push_back(held.hold(by.value->evaluate(delta, nullptr, errors)));
+  if (has_ttl()) times_ = ttl_time_->evaluate(delta, nullptr, errors);
+  if (closing_.kind == RankClosing::Kind::kPartition) times_ = partition_columns_.front();
+  if (closing_.kind == RankClosing::Kind::kOrder) times_ = order_columns_.front();
+  rows_.resize(delta.rows);
+  std::iota(rows_.begin(), rows_.end(), 0);
+  drop_failed_rows(std::move(errors), delta, rows_, out);
+  if (has_time()) skip_late_rows(out);
+  has_read_ = true;
+  return rows_;
+}
+
+void RankInput::skip_late_rows(Output& out) {
+  const TimestampUs until = closed_until();
+  const uint64_t late_before = out.late_rows;
+  std::erase_if(rows_, [&](uint32_t row) {
+    if (has_ttl() && times_->is_null(row)) {
+      ++out.untimed_rows;
+      out.last_untimed_row = row;
+      return true;
+    }
+    if (until == kNoTime || time(row) > until) return false;
+    ++out.late_rows;
+    out.last_late_row = row;
+    return true;
+  });
+  if (out.late_rows == late_before) return;
+  out.late_reason = has_ttl() ? "the watermark was past its time by more than the TTL"
+                              : "the watermark was past its time by more than the allowed lateness";
+}
+
+TimestampUs RankInput::advance(TimestampUs watermark, std::optional<TimestampUs> earliest) {
+  if (!progress_) return kNoTime;
+  const TimestampUs until = std::min(shifted_time(watermark, -closing_.delay_us), kNeverClosed - 1);
+  return progress_->advance(until, std::exchange(has_read_, false) || (earliest && *earliest <= until));
+}
+
+void RankInput::add_tables(std::vector<Table*>& tables) {
+  if (progress_) tables.push_back(&progress_->table());
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,45 @@
+// The encoding of rows in the tables of Top-N and of incremental window functions. Its bytes break the ties of ORDER BY and can
+// also be decoded, so a table stores each row once, in its key.
+//
+// Format: the keys of all columns (columnar/key.cc), then the cells of those columns whose key does not determine their value.
+// No encoded row is a prefix of another. Rows sort as they do in the general operator (rank.h).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/columnar/batch.h"
+
+namespace weir::streams {
+
+class RankRowCodec {
+ public:
+  explicit RankRowCodec(columnar::SchemaPtr schema);
+
+  void append(std::string& bytes, const columnar::Batch& batch, uint32_t row) const;
+  // Adds the values of a row to the first columns of `into`. The caller ends the row.
+  void read(std::string_view bytes, columnar::BatchBuilder& into) const;
+  void read(std::string_view bytes, std::span<columnar::ColumnBuilder> into) const;
+
+ private:
+  template <typename ColumnAt>
+  void read_into(std::string_view bytes, ColumnAt column_at) const;
+
+  columnar::SchemaPtr schema_;
+  std::vector<size_t> cell_columns_;
+};
+
+// Decodes the cell of type `field` at the start of `cells`, and removes it.
+void take_cell(std::string_view& cells, const columnar::Field& field, columnar::ColumnBuilder& into);
+
+// The fields of stored rows: a varint, and bytes that follow their size.
+void append_count(std::string& bytes, uint64_t count);
+uint64_t take_count(std::string_view& bytes);
+void append_sized(std::string& bytes, std::string_view field);
+std::string_view take_sized(std::string_view& bytes);
+
+}  // namespace weir::streams
