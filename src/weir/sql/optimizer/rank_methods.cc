@@ -12,6 +12,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/time/time_text.h"
+#include "weir/sql/optimizer/common_conjuncts.h"
 #include "weir/sql/optimizer/physical_plan.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/planner/columns.h"
@@ -196,17 +197,12 @@ std::optional<RankBound> rank_bound_of(const columnar::Expression& condition, co
   return std::nullopt;
 }
 
-void add_rank_conditions(const ExpressionPtr& condition, std::vector<ExpressionPtr>& conditions) {
-  if (condition->function() != "and") return conditions.push_back(condition);
-  for (const ExpressionPtr& operand : condition->operands()) add_rank_conditions(operand, conditions);
-}
-
 // Moves the limit in the condition of `map` into the kRank below it. If the numbers are then unused, they are removed, so that a
 // row whose number shifts is not emitted again.
 PlanPtr with_rank_limit(const PlanPtr& map, const PhysicalContext& context) {
   const PlanNode& rank = *map->inputs[0];
   std::vector<ExpressionPtr> conditions;
-  if (map->condition != nullptr) add_rank_conditions(map->condition, conditions);
+  if (map->condition != nullptr) conditions = conjuncts_of(map->condition);
   std::optional<TopNLimit> limit = row_limit_of(rank);
   for (const ExpressionPtr& condition : conditions) {
     const std::optional<RankBound> bound = rank_bound_of(*condition, rank);
