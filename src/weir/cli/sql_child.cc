@@ -10,6 +10,7 @@
 #include "weir/node/sql/sql_child.h"
 #include "weir/runtime/real/child_launcher.h"
 #include "weir/runtime/real/crash_handler.h"
+#include "weir/runtime/worker_pool.h"
 #include "weir/streams/memory_budget.h"
 
 namespace weir::cli {
@@ -32,7 +33,8 @@ uint64_t sql_heap_limit(uint64_t budget_bytes, uint64_t memory_bytes) {
   const bool is_exhausted = probe == nullptr;
   std::free(probe);
   const Activity current = current_activity();
-  const Activity largest = streams::largest_memory_account();
+  Activity largest;
+  runtime::call_on_owning_shard([&] { largest = streams::largest_memory_account(); });
   const bool blames_largest = is_exhausted && current.kind != Activity::Kind::kStatement && largest.kind != Activity::Kind::kNone;
   runtime::abort_out_of_memory(blames_largest ? largest : current);
 }

@@ -32,7 +32,11 @@ bool builds_replacement(const Objects& objects, uint64_t id) {
 }  // namespace
 
 JobManager::JobManager(EngineContext& context, ObjectStore& store)
-    : context_(context), store_(store), dispatcher_(context.env, context.options.sender) {}
+    : context_(context),
+      store_(store),
+      dispatcher_(context.env, context.options.sender),
+      readers_(std::make_unique<streams::TopicReaders>(context.env, context.cluster, context.workers.get(),
+                                                       streams::MemoryLimits{context.options.memory_max, &context.budget})) {}
 
 // Jobs remain only after a simulated crash. They are destroyed in any order.
 JobManager::~JobManager() {
@@ -112,6 +116,7 @@ Task<Result<void>> JobManager::remove_unused_directories() {
 Task<void> JobManager::stop_all() {
   for (const auto& [id, job] : jobs_) co_await job->stop();
   jobs_.clear();
+  co_await readers_->close();
 }
 
 Task<void> JobManager::stop_job(uint64_t id) {

@@ -2,6 +2,7 @@
 
 #include "weir/node/sql/broker_client.h"
 #include "weir/node/sql/child_service.h"
+#include "weir/node/sql/sql_instance.h"
 #include "weir/node/sql/state_disk.h"
 #include "weir/node/sql/statement_guard.h"
 
@@ -51,6 +52,7 @@ class SqlChild {
     engine::EngineOptions options = self->options_.engine;
     options.membership = self->start_.membership;
     options.crashed = self->start_.crashed;
+    options.workers.work_time_max = SqlInstance::kMissedHeartbeatsMax * SqlInstance::kHeartbeatInterval;
     if (self->start_.requires_login) options.authorizer = &self->broker_;
     client::ClientOptions client = self->broker_.client_options();
     client.identity = self->options_.identity;

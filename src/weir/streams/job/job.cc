@@ -3,11 +3,16 @@
 #include <algorithm>
 
 #include "weir/base/assert.h"
+#include "weir/runtime/temporary_file.h"
 #include "weir/streams/job/job_state.h"
+#include "weir/streams/source/topic_reader.h"
 
 namespace weir::streams {
 
 namespace {
+
+// How long open() waits for the start offsets. After that, run() keeps trying.
+constexpr Duration kStartOffsetsWait = 5s;
 
 LogCatalog log_catalog_of(const std::vector<SourceDefinition>& sources, const JobDataflows& dataflows) {
   LogCatalog catalog;
@@ -21,6 +26,17 @@ LogCatalog log_catalog_of(const std::vector<SourceDefinition>& sources, const Jo
   return catalog;
 }
 
+std::vector<SourceFeed::Read> source_reads_of(const JobDataflows& dataflows) {
+  std::vector<SourceFeed::Read> reads;
+  for (const size_t source : dataflows.sources_read()) reads.push_back({source, dataflows.columns_read(source)});
+  return reads;
+}
+
+std::unique_ptr<TopicReaders> own_readers_for(runtime::Environment& env, client::Cluster& cluster, const JobOptions& options) {
+  if (options.readers != nullptr) return nullptr;
+  return std::make_unique<TopicReaders>(env, cluster, options.workers, MemoryLimits{options.memory_max, options.budget});
+}
+
 }  // namespace
 
 Job::State::State(runtime::Environment& environment, client::Cluster& cluster, std::vector<SourceDefinition> definitions,
@@ -29,20 +45,30 @@ Job::State::State(runtime::Environment& environment, client::Cluster& cluster, s
       sources(std::move(definitions)),
       options(std::move(job_options)),
       watermarks(sources.size(), SourceWatermark(options.idle_partition)),
-      dataflows(environment, std::move(initial_dataflows), sources, {options.memory_max, options.budget},
+      dataflows(environment, std::move(initial_dataflows), sources, {options.memory_max, options.budget}, options.workers,
                 [this] { interrupt(); }),
-      feed(environment, cluster, sources, dataflows.sources_read(), watermarks),
+      own_readers(own_readers_for(environment, cluster, options)),
+      feed(own_readers != nullptr ? *own_readers : *options.readers, sources, source_reads_of(dataflows), watermarks,
+           !options.dir.empty()),
       log(environment, options.dir),
       tasks(environment.executor) {
-  for (size_t source = 0; source < sources.size(); ++source) rows.emplace_back(sources[source], dataflows.columns_read(source));
   for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow)
     std::ranges::copy(dataflows.tables(dataflow), std::back_inserter(tables));
 }
 
 Task<Result<void>> Job::State::open() {
   if (options.dir.empty()) co_return Result<void>();
-  WEIR_CO_TRY(const Recovered recovered, co_await log.open(log_catalog_of(sources, dataflows), tables));
-  if (recovered.epoch == 0) co_return Result<void>();
+  dataflows.enable_spilling(
+      {.create_file = [this] { return runtime::create_temporary_file(env.disk, options.dir); }, .bytes_max = options.spill_max});
+  const RecoverySpill spill = [this] { return dataflows.spill_recovered_step(); };
+  WEIR_CO_TRY(const Recovered recovered, co_await log.open(log_catalog_of(sources, dataflows), tables, spill));
+  if (recovered.epoch > 0) WEIR_CO_CHECK(catch_spill_failure([&] { restore(recovered); }));
+  has_unstored_start = feed.needs_start_offsets();
+  if (has_unstored_start) (void)co_await store_start_offsets({Deadline::at(now() + kStartOffsetsWait), runtime::StopToken()});
+  co_return Result<void>();
+}
+
+void Job::State::restore(const Recovered& recovered) {
   feed.restore(recovered.positions);
   for (size_t source = 0; source < sources.size(); ++source) {
     watermarks[source].restore(recovered.source_watermarks[source]);
@@ -52,12 +78,44 @@ Task<Result<void>> Job::State::open() {
   }
   stored_positions = recovered.positions;
   frontier = {recovered.epoch, {}, recovered.watermark, recovered.now};
-  for (const StoredPosition& stored : recovered.positions) frontier.positions.push_back(stored.position);
+  frontier.positions = known_positions(recovered.positions);
   for (const StoppedDataflow& stopped : recovered.stopped) dataflows.stop(stopped.dataflow, stopped.reason);
   dataflows.on_restored();
   notified_durable_epoch = recovered.epoch;
   durable_epoch_tracker->advance(recovered.epoch);
-  co_return Result<void>();
+}
+
+std::vector<Position> Job::State::known_positions(const std::vector<StoredPosition>& positions) {
+  std::vector<Position> known;
+  known.reserve(positions.size());
+  for (const StoredPosition& stored : positions) {
+    if (stored.position.next != kNoOffset) known.push_back(stored.position);
+  }
+  return known;
+}
+
+Task<Result<void>> Job::State::store_start_offsets(client::Patience patience) {
+  WEIR_CO_CHECK(co_await feed.find_start_offsets(patience));
+  const Result<void> stored = co_await store_before_first_epoch();
+  disk_error = stored ? std::nullopt : std::optional(stored.error().within("cannot store the start offsets"));
+  has_unstored_start = !stored;
+  co_return stored;
+}
+
+Task<Result<void>> Job::State::store_before_first_epoch() {
+  if (sync_failure) co_return fail(*sync_failure);
+  if (has_unwritten_record) WEIR_CO_CHECK(co_await log.write());
+  ++frontier.epoch;
+  frontier.now = wall_us();
+  stored_positions = feed.positions();
+  log.prepare(epoch_header());
+  has_unwritten_record = true;
+  WEIR_CO_CHECK(co_await log.write());
+  has_unwritten_record = false;
+  const Result<void> synced = co_await log.sync();
+  if (!synced && synced.error().code() != ErrorCode::kUnavailable) sync_failure = synced.error();
+  if (synced) durable_epoch_tracker->advance(log.durable_epoch());
+  co_return synced;
 }
 
 JobStatus Job::State::status() const {
@@ -66,14 +124,12 @@ JobStatus Job::State::status() const {
   status.durable_epoch = log.durable_epoch();
   status.records = records;
   status.late_rows = dataflows.late_rows();
-  for (const SourceRows& source : rows) {
-    const SourceCounts& counts = source.counts();
-    status.tombstones += counts.tombstones;
-    status.bad_records += counts.bad_records;
-    if (!counts.last_bad_record.empty()) status.last_bad_record = counts.last_bad_record;
-  }
+  status.tombstones = feed.counts().tombstones;
+  status.bad_records = feed.counts().bad_records;
+  status.last_bad_record = feed.counts().last_bad_record;
   status.records_lag = feed.lag();
   status.state_bytes = dataflows.bytes();
+  status.spilled_bytes = dataflows.spilled_bytes();
   for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
     if (dataflows.stopped(dataflow)) status.stopped.push_back({dataflows[dataflow].name(), *dataflows.stopped(dataflow)});
   }
@@ -144,22 +200,21 @@ DataflowStatus Job::dataflow_status(std::string_view dataflow) const {
 
 std::vector<StepStatistics> Job::statistics(std::string_view dataflow) const {
   const std::optional<size_t> number = state_->find_dataflow(dataflow);
-  return number ? state_->dataflows[*number].statistics() : std::vector<StepStatistics>();
+  return number ? state_->dataflows.statistics(*number) : std::vector<StepStatistics>();
 }
 
 uint64_t Job::read_ahead_bytes() const {
   const client::ConsumerOptions consumer;
   const uint64_t chunks = std::max<size_t>(state_->feed.positions().size(), 1) * client::Consumer::kChunksMax;
-  return std::min<uint64_t>(chunks * static_cast<uint64_t>(consumer.partition_bytes_max), consumer.prefetch_bytes);
+  return std::min<uint64_t>(chunks * static_cast<uint64_t>(consumer.partition_bytes_max), consumer.prefetch_bytes) +
+         TopicReader::kQueueBytesMax;
 }
 
 uint64_t Job::buffer_bytes() const { return state_->buffer_bytes(); }
 
 Task<Result<void>> Job::store_initial_state() {
-  WEIR_ASSERT(state_->frontier.epoch == 0 && !state_->options.dir.empty(), state_->frontier.epoch);
-  state_->log.prepare({.epoch = 1, .now = state_->wall_us(), .positions = {}, .stopped = {}});
-  WEIR_CO_CHECK(co_await state_->log.write());
-  co_return co_await state_->log.sync();
+  WEIR_ASSERT(state_->records == 0 && !state_->options.dir.empty(), state_->frontier.epoch);
+  return state_->store_before_first_epoch();
 }
 
 bool Job::has_abandoned_epoch() const { return state_->dataflows.is_abandoned(); }

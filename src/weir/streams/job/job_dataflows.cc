@@ -11,8 +11,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 // For a view the columns are derived from its plan. Other dataflows report them through reads_column().
@@ -29,8 +27,14 @@ std::vector<size_t> columns_read_by(const Dataflow& dataflow, size_t input, size
 }  // namespace
 
 JobDataflows::JobDataflows(runtime::Environment& env, std::vector<std::unique_ptr<Dataflow>> dataflows,
-                           const std::vector<SourceDefinition>& sources, MemoryLimits limits, Callback<> on_over_limit)
-    : env_(env), time_slice_(env), on_over_limit_(on_over_limit), source_readers_(sources.size()) {
+                           const std::vector<SourceDefinition>& sources, MemoryLimits limits, runtime::WorkerPool* workers,
+                           Callback<> on_over_limit)
+    : env_(env),
+      limits_(limits),
+      workers_(workers),
+      time_slice_(env),
+      on_over_limit_(on_over_limit),
+      source_readers_(sources.size()) {
   std::vector<const Dataflow*> all;
   for (std::unique_ptr<Dataflow>& dataflow : dataflows) {
     const size_t number = members_.size();
@@ -49,7 +53,10 @@ JobDataflows::JobDataflows(runtime::Environment& env, std::vector<std::unique_pt
     }
     all.push_back(dataflow.get());
     auto memory = std::make_unique<DataflowMemory>(*dataflow, limits, [this, number] { on_overrun(number); });
-    members_.push_back({std::move(dataflow), {}, {}, std::move(memory)});
+    const bool is_view = dynamic_cast<const View*>(dataflow.get()) != nullptr || dataflow->upstream_status() != nullptr;
+    has_only_views_ = has_only_views_ && is_view;
+    const WorkerCalls worker_calls = dataflow->worker_calls();
+    members_.push_back({std::move(dataflow), {}, {}, std::move(memory), worker_calls});
   }
   progress_ = std::make_unique<DataflowProgress>(all, sources);
 }
@@ -75,54 +82,18 @@ std::vector<size_t> JobDataflows::columns_read(size_t source) const {
 }
 
 uint64_t JobDataflows::late_rows() const {
+  if (is_away_) return while_away_.late_rows;
   uint64_t rows = 0;
   for (const Member& member : members_) rows += static_cast<uint64_t>(member.dataflow->dropped_rows().late.count);
   return rows;
 }
 
-Task<void> JobDataflows::change(size_t source, SourceRows* from, const SourceBatch* batch) {
-  for (const Reader& reader : source_readers_[source]) {
-    if (members_[reader.dataflow].stopped) continue;
-    RowIssue skipped;
-    const Batch rows = from->rows_for(*batch, reader.columns, skipped);
-    progress_->issues(reader.dataflow).add_skipped(skipped);
-    if (rows.rows > 0) co_await change(&reader, &rows);
-  }
+std::vector<StepStatistics> JobDataflows::statistics(size_t dataflow) const {
+  return is_away_ ? while_away_.statistics[dataflow] : members_[dataflow].dataflow->statistics();
 }
 
-Task<void> JobDataflows::change(const Reader* reader, const Batch* rows) {
-  const Member& member = members_[reader->dataflow];
-  for (Step step = Step::kMoreOutput; step == Step::kMoreOutput && !member.stopped && !is_abandoned();) {
-    if (runtime::WaitQueue* const room = member.dataflow->backpressure()) {
-      co_await time_slice_.wait(room);
-      continue;
-    }
-    member.memory->step([&] { step = member.dataflow->change(reader->input, *rows); });
-    if (time_slice_.is_expired()) co_await yield_turn();
-  }
-}
-
-Task<void> JobDataflows::finish_epoch(const Frontier* at) {
-  Frontier own = *at;
-  for (size_t dataflow = 0; dataflow < members_.size(); ++dataflow) {
-    const Member& member = members_[dataflow];
-    if (member.stopped) continue;
-    progress_->prepare(dataflow, own);
-    for (Step step = Step::kMoreOutput; step == Step::kMoreOutput && !is_abandoned();) {
-      member.memory->step([&] { step = member.dataflow->finish_epoch(own); });
-      if (step == Step::kMoreOutput && time_slice_.is_expired()) co_await yield_turn();
-    }
-    if (is_abandoned()) co_return;
-    if (member.readers.empty()) continue;
-    for (const Batch& rows : member.dataflow->changes()) {
-      for (const Reader& reader : member.readers) co_await change(&reader, &rows);
-    }
-  }
-}
-
-Task<void> JobDataflows::yield_turn() {
-  co_await time_slice_.yield_turn();
-  if (!stop_.stop_requested()) co_return;
+void JobDataflows::check_grace_period() {
+  if (!stop_.stop_requested()) return;
   if (!stop_requested_at_) stop_requested_at_ = env_.executor.now();
   grace_period_expired_ = env_.executor.now() >= *stop_requested_at_ + kStopGrace;
 }
@@ -143,6 +114,31 @@ void JobDataflows::on_durable(uint64_t epoch) {
   }
 }
 
+void JobDataflows::enable_spilling(const SpillOptions& options) {
+  for (const Member& member : members_) member.memory->enable_spilling(options);
+}
+
+Result<bool> JobDataflows::spill_recovered_step() {
+  for (const Member& member : members_) {
+    WEIR_TRY(const bool has_more, member.memory->spill_recovered_step());
+    if (has_more) return true;
+  }
+  return false;
+}
+
+runtime::Task<void> JobDataflows::spill() {
+  for (const Member& member : members_) {
+    if (member.stopped || !member.memory->is_near_limit()) continue;
+    while (!is_abandoned() && !stop_.stop_requested() && member.memory->spill_step()) {
+      if (time_slice_.is_expired()) co_await time_slice_.yield_turn();
+    }
+  }
+}
+
+bool JobDataflows::is_damaged() const {
+  return over_limit_ && std::ranges::any_of(members_, [](const Member& member) { return member.memory->is_damaged(); });
+}
+
 void JobDataflows::on_restored() {
   for (const Member& member : members_) {
     const ActivityScope activity(Activity::Kind::kObject, member.dataflow->name());
@@ -158,6 +154,10 @@ void JobDataflows::start(runtime::StopToken stop) {
 
 void JobDataflows::on_overrun(size_t dataflow) {
   if (over_limit_) return;
+  if (is_away_) {  // the report reads the tables
+    overrun_while_away_ = overrun_while_away_.value_or(dataflow);
+    return;
+  }
   over_limit_ = members_[dataflow].memory->over_limit();
   on_over_limit_();
 }
@@ -224,7 +224,15 @@ void JobDataflows::stop(size_t dataflow, std::string reason) {
   }
 }
 
+uint64_t JobDataflows::spilled_bytes() const {
+  if (is_away_) return while_away_.spilled_bytes;
+  uint64_t bytes = 0;
+  for (const Member& member : members_) bytes += member.memory->spilled_bytes();
+  return bytes;
+}
+
 uint64_t JobDataflows::bytes() const {
+  if (is_away_) return while_away_.bytes;
   uint64_t bytes = 0;
   for (const Member& member : members_) bytes += member.memory->table_bytes();
   return bytes;

@@ -2,12 +2,16 @@
 //
 // Owner: the job.
 //
+// Shard: runs on the job's shard. job_dataflow_calls.cc hands long computations to worker threads.
+//
 // Invariants:
 // - Dataflows are in dependency order: each finishes an epoch only after all of its inputs have finished it.
 // - A stopped dataflow keeps the state of its last epoch and receives no more rows. Its downstream dataflows stop too.
-// - Memory is checked after every step of a dataflow. Once an epoch is abandoned, no dataflow is called again.
+// - Memory is checked after every step of a dataflow, or after a few milliseconds of steps if no limit is near.
+// - Once an epoch is abandoned, no dataflow is called again.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,9 +31,10 @@ namespace weir::streams {
 class JobDataflows {
  public:
   // Every input of a dataflow is an earlier dataflow or one of `sources`, which outlive this object. `on_over_limit` wakes the
-  // job, which may be idle at that time.
+  // job, which may be idle at that time. `workers` may be null.
   JobDataflows(runtime::Environment& env, std::vector<std::unique_ptr<Dataflow>> dataflows,
-               const std::vector<SourceDefinition>& sources, MemoryLimits limits, Callback<> on_over_limit);
+               const std::vector<SourceDefinition>& sources, MemoryLimits limits, runtime::WorkerPool* workers,
+               Callback<> on_over_limit);
   JobDataflows(const JobDataflows&) = delete;
   JobDataflows& operator=(const JobDataflows&) = delete;
 
@@ -43,23 +48,35 @@ class JobDataflows {
   // The columns of a source that some dataflow reads, in ascending order.
   std::vector<size_t> columns_read(size_t source) const;
 
+  // Call it before recovery.
+  void enable_spilling(const SpillOptions& options);
+  // See RecoverySpill.
+  Result<bool> spill_recovered_step();
   // Called after recovery has filled the tables.
   void on_restored();
   // Starts charging the dataflows to the memory budget. An epoch still running kStopGrace after `stop` is abandoned.
   void start(runtime::StopToken stop);
 
-  // The phases of one epoch. The coroutines yield to the shard at the end of each time slice.
+  // The phases of one epoch. The coroutines yield to the shard at the end of each time slice. change() may only queue its
+  // calls, so that those of several batches are made together by run_calls().
   runtime::Task<void> change(size_t source, SourceRows* from, const SourceBatch* batch);
+  runtime::Task<void> run_calls();
   runtime::Task<void> finish_epoch(const Frontier* at);
   void publish(const Frontier& at);
   void on_durable(uint64_t epoch);
+  // Moves rows to disk if memory is short. Call it at the end of an epoch.
+  runtime::Task<void> spill();
 
   // If true, the current epoch must be neither published nor stored.
   bool is_abandoned() const { return over_limit_.has_value() || grace_period_expired_; }
+  // If true, a call was cut short, and the tables must not be stored even if the epoch was published.
+  bool is_damaged() const;
   const std::optional<OverLimit>& over_limit() const { return over_limit_; }
   // Whether the epoch should end, because its `record_bytes` of input or a dataflow's per-epoch state is large relative to the
   // memory limit.
   bool is_epoch_full(size_t record_bytes) const;
+  // Whether every dataflow is so far below its limits that it may receive several batches between two checks.
+  bool has_memory_headroom() const;
   // Whether the epoch must be stored now, because that frees memory or lets a sink send.
   bool needs_store() const;
   // Returns true if reading should pause until a sink has drained its backlog. May abandon the epoch.
@@ -70,12 +87,17 @@ class JobDataflows {
 
   bool has_unsynced_output() const;
   bool needs_epoch(TimestampUs now) const;
+  // False if the job has a sink or an alert.
+  bool has_only_views() const { return has_only_views_; }
 
   // The reason that a dataflow has stopped, or nullopt if it runs.
   const std::optional<std::string>& stopped(size_t dataflow) const { return members_[dataflow].stopped; }
   void stop(size_t dataflow, std::string reason);
+  // These may be called while a worker runs the dataflows.
   uint64_t bytes() const;
+  uint64_t spilled_bytes() const;
   uint64_t late_rows() const;
+  std::vector<StepStatistics> statistics(size_t dataflow) const;
 
  private:
   struct Reader {
@@ -88,12 +110,46 @@ class JobDataflows {
     std::vector<Reader> readers;
     std::optional<std::string> stopped;
     std::unique_ptr<DataflowMemory> memory;
+    WorkerCalls worker_calls = WorkerCalls::kNone;
+    Frontier watermarks = {};  // only the watermarks are set, for the epoch that is being finished
+    // The durations of recent calls, as a maximum that decays.
+    Duration change_time = {};
+    Duration finish_time = {};
+    bool has_run = false;  // in the current slice
   };
-  runtime::Task<void> change(const Reader* reader, const Batch* rows);
-  runtime::Task<void> yield_turn();
+  // A call of change(), or of finish_epoch() if `rows` is null.
+  struct Call {
+    size_t dataflow;
+    size_t input;
+    const Batch* rows;
+  };
+  struct Slice {
+    bool has_headroom;
+    uint64_t value_limit_bytes;
+    size_t last_dataflow = 0;
+    Result<void> last_result = {};
+  };
+  // What the shard reports while a worker runs the dataflows.
+  struct AwayStatus {
+    uint64_t bytes = 0;
+    uint64_t spilled_bytes = 0;
+    uint64_t late_rows = 0;
+    std::vector<std::vector<StepStatistics>> statistics;
+    MonoTime statistics_due;
+  };
+  bool can_run_on_worker(const Call& call) const;
+  // The number of calls at the front of the queue that are made on the shard; 0 if a worker should continue.
+  size_t count_inline_calls() const;
+  // Makes one step of the first call, and returns how long that call has taken so far.
+  Duration make_step();
+  runtime::Task<void> run_slice_on_worker();
+  void run_slice(Slice& slice);
+  void check_grace_period();
   void on_overrun(size_t dataflow);
 
   runtime::Environment& env_;
+  const MemoryLimits limits_;
+  runtime::WorkerPool* const workers_;
   TimeSlice time_slice_;
   Callback<> on_over_limit_;
   std::optional<OverLimit> over_limit_;
@@ -103,6 +159,16 @@ class JobDataflows {
   std::vector<Member> members_;
   std::vector<std::vector<Reader>> source_readers_;  // indexed by source
   std::unique_ptr<DataflowProgress> progress_;
+  bool has_only_views_ = true;
+
+  std::deque<Call> calls_;
+  std::deque<Batch> source_rows_;  // the rows of the queued calls
+  Frontier finishing_;             // the argument of finish_epoch()
+  Duration call_time_ = {};        // of the steps of the first call so far
+
+  bool is_away_ = false;  // a worker is running a slice
+  AwayStatus while_away_;
+  std::optional<size_t> overrun_while_away_;
 };
 
 }  // namespace weir::streams

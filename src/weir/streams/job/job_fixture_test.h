@@ -36,7 +36,9 @@ class CountingDataflow final : public Dataflow {
   const std::string& name() const override { return name_; }
   std::string plan_text() const override { return plan_; }
   const std::vector<std::string>& inputs() const override { return inputs_; }
-  bool reads_column(size_t input, size_t column) const override { return column != 1; }
+  bool reads_column(size_t input, size_t column) const override { return column != 1 && (column != 0 || reads_user); }
+  runtime::WaitQueue* backpressure() override { return blocked_on; }
+  bool needs_epoch(TimestampUs now) const override { return timer && now >= *timer && published.now < *timer; }
 
   Step change(size_t input, const Batch& delta) override {
     for (uint32_t row = 0; row < delta.rows; ++row) {
@@ -65,6 +67,9 @@ class CountingDataflow final : public Dataflow {
   uint64_t durable_epoch = 0;
   bool has_pending_output = false;
   bool saw_note = false;
+  bool reads_user = true;
+  runtime::WaitQueue* blocked_on = nullptr;
+  std::optional<TimestampUs> timer;
 
  private:
   std::string name_;

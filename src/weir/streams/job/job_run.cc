@@ -13,6 +13,15 @@ namespace weir::streams {
 namespace {
 
 constexpr Duration kIdleEpochInterval = 1s;  // advances time for windows and alerts when no records arrive
+// Idle epochs begin at multiples of this, so that the shard wakes up once for many jobs.
+constexpr Duration kIdleEpochGrid = 250ms;
+// How often a dataflow is asked whether it needs an epoch, if it will need one before the next idle epoch.
+constexpr Duration kTimerPollInterval = 50ms;
+// The chunks whose rows are passed to the dataflows together, so that a worker thread gets enough work.
+constexpr size_t kTakenChunksMax = 16;
+// With many jobs, those that have only views share this rate of stores, because each store is followed by an fsync.
+constexpr Duration kStoreIntervalPerSubscription = 100ms;
+constexpr Duration kStoreIntervalMax = 10s;
 constexpr Duration kDiskRetryDelay = 1s;
 constexpr Duration kBadRecordLogInterval = 60s;
 
@@ -24,9 +33,9 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   WEIR_ASSERT(!is_released);
   // The job of a query is never abandoned: its dataflow ends the work itself.
   dataflows.start(options.dir.empty() ? runtime::StopToken() : stop);
-  feed.start();
-  if (!options.dir.empty()) tasks.spawn(&sync_loop, this);
-  Result<void> running;
+  Result<void> running = co_await wait_for_start_offsets(stop);
+  if (running && !has_unstored_start) feed.start();
+  if (running && !options.dir.empty()) tasks.spawn(&sync_loop, this);
   while (running && !stop.stop_requested() && !dataflows.is_abandoned()) running = co_await run_epoch(stop);
   if (running && dataflows.over_limit()) running = fail(ErrorCode::kOutputTooLarge, dataflows.over_limit()->reason);
   if (!running) failure = running.error();
@@ -38,9 +47,21 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   co_return Result<void>();
 }
 
+Task<Result<void>> Job::State::wait_for_start_offsets(runtime::StopToken stop) {
+  while (has_unstored_start && !stop.stop_requested()) {
+    const Result<void> stored = co_await store_start_offsets({Deadline::never(), stop});
+    if (stored) break;
+    if (!feed.needs_start_offsets() && !is_retriable(stored.error())) co_return stored;
+    (void)co_await sleep_until(env.executor, now() + kDiskRetryDelay, stop);
+  }
+  co_return Result<void>();
+}
+
 // Syncs everything that was written, unless a sync has failed: the result of another would be meaningless.
 Task<void> Job::State::end() {
-  co_await feed.close();
+  taken.clear();
+  feed.close();
+  if (own_readers != nullptr) co_await own_readers->close();
   count_buffers();
   is_ending = true;
   sync_wakeups.notify_all();
@@ -49,10 +70,7 @@ Task<void> Job::State::end() {
   if (!dataflows.is_abandoned()) notify_durable();
 }
 
-void Job::State::interrupt() {
-  feed.interrupt();
-  interruptions.notify_all();
-}
+void Job::State::interrupt() { feed.wakeups().notify_all(); }
 
 void Job::State::release_state() {
   is_released = true;
@@ -60,10 +78,7 @@ void Job::State::release_state() {
   dataflows.release_state();
 }
 
-void Job::State::count_buffers() {
-  buffers.set_buffer_bytes(buffer_bytes());
-  feed.limit_prefetch(buffers.buffer_allowance());
-}
+void Job::State::count_buffers() { buffers.set_buffer_bytes(log.buffered_bytes()); }
 
 Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
   notify_durable();
@@ -76,67 +91,67 @@ Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
   co_return gathered;
 }
 
-// Reads until the epoch is over.
+Job::State::IdleWait Job::State::idle_wait() const {
+  const MonoTime latest = epoch_finished_at + kIdleEpochInterval;
+  const MonoTime epoch_at{latest.ns - latest.ns % kIdleEpochGrid.count()};
+  const TimestampUs wall = wall_us();
+  if (is_woken || dataflows.needs_epoch(wall)) {
+    const MonoTime soon = std::min(epoch_at, epoch_finished_at + kEpochIdleTimeout);
+    return {soon, soon};
+  }
+  const bool has_timer = now() < epoch_at && dataflows.needs_epoch(wall + (epoch_at - now()) / 1us);
+  return {epoch_at, has_timer ? std::min(epoch_at, now() + kTimerPollInterval) : epoch_at};
+}
+
+// Reads until the epoch is over. The readers wait for further records of a burst, so the job does not.
 Task<Result<void>> Job::State::read_records(runtime::StopToken stop) {
   size_t count = 0;
   size_t bytes = 0;
   MonoTime first;
-  while (!dataflows.is_abandoned()) {
-    MonoTime until = epoch_finished_at + kIdleEpochInterval;
+  while (!dataflows.is_abandoned() && !stop.stop_requested()) {
+    MonoTime until = first + kEpochTimeMax;
+    bool is_paused = false;
     if (count > 0) {
-      if (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= first + kEpochTimeMax || dataflows.is_epoch_full(bytes))
-        break;
-      until = std::min(first + kEpochTimeMax, now() + kEpochIdleTimeout);
+      if (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= until || dataflows.is_epoch_full(bytes)) break;
     } else {
-      if (is_woken || dataflows.needs_epoch(wall_us())) until = std::min(until, epoch_finished_at + kEpochIdleTimeout);
-      if (now() >= until || sync_failure) break;
-      if (dataflows.check_backpressure()) {
-        // Empty epochs continue, because they store the sink's next batches.
-        (void)co_await interruptions.wait(env.executor, Deadline::at(until), stop);
-        if (stop.stop_requested()) break;
-        notify_durable();
-        continue;
-      }
+      const IdleWait idle = idle_wait();
+      until = idle.poll_at;
+      // Empty epochs continue during backpressure, because they store the sink's next batches.
+      is_paused = dataflows.check_backpressure();
+      if (sync_failure || dataflows.is_abandoned() || (now() >= idle.epoch_at && (is_paused || !feed.has_input()))) break;
     }
-    const auto slice = co_await feed.next(kEpochRowsMax - count, {Deadline::at(until), stop});
-    if (!slice && slice.error().code() == ErrorCode::kCancelled) break;
-    if (!slice) co_return fail(slice.error());
-    if (!*slice) {
-      if (count > 0 && now() >= until) break;
+    WEIR_CO_TRY(SourceFeed::Input input, is_paused ? Result<SourceFeed::Input>() : feed.take());
+    if (input.chunk == nullptr) {
+      if (count > 0 && !feed.expects_more()) break;
+      (void)co_await feed.wakeups().wait(env.executor, Deadline::at(until), stop);
       if (count == 0) notify_durable();
       continue;
     }
     if (count == 0) first = now();
-    count += (*slice)->records.size();
+    count += input.chunk->records;
     epoch_records = count;
-    bytes += (*slice)->bytes;
-    co_await decode_slice(&**slice);
+    bytes += input.chunk->record_bytes;
+    if (options.planted_position_before_state) co_await process_taken();
+    taken.push_back(std::move(input));
+    const bool takes_more =
+        options.workers != nullptr && taken.size() < kTakenChunksMax && feed.has_input() && dataflows.has_memory_headroom();
+    if (!takes_more && !options.planted_position_before_state) co_await process_taken();
   }
   co_return Result<void>();
 }
 
-Task<void> Job::State::decode_slice(const SourceFeed::Slice* slice) {
-  for (const SourceFeed::Reader& reader : slice->readers) {
-    SourceRows& into = rows[reader.source];
-    watermarks[reader.source][reader.watermark_index].on_records_read();
-    dataflows.progress().on_records_read(reader.source, slice->partition, slice->records.front().offset,
-                                         slice->records.back().offset);
-    into.begin(slice->partition, reader.watermark_index);
-    for (std::span<const record::Record> left = slice->records; !left.empty();) {
-      if (into.is_full()) co_await flush(reader.source);
-      left = left.subspan(into.add(left));
+Task<void> Job::State::process_taken() {
+  for (const SourceFeed::Input& input : taken) {
+    for (size_t i = 0; i < input.sources.size(); ++i) {
+      for (const DecodedChunk::Range& range : input.chunk->ranges)
+        dataflows.progress().on_records_read(input.sources[i], range.partition, range.first,
+                                             Offset(range.after.next.value() - 1));
+      const DecodedChunk::Rows& rows = input.chunk->rows_of(input.decodings[i].decoding_text);
+      for (const SourceBatch& batch : rows.batches) co_await dataflows.change(input.sources[i], &rows.decoding->rows, &batch);
     }
   }
-}
-
-Task<void> Job::State::flush(size_t source) {
-  if (rows[source].is_empty()) co_return;
-  const SourceBatch batch = rows[source].take(watermarks[source]);
-  co_await dataflows.change(source, &rows[source], &batch);
-}
-
-Task<void> Job::State::flush_all() {
-  for (size_t source = 0; source < rows.size(); ++source) co_await flush(source);
+  co_await dataflows.run_calls();
+  taken.clear();
 }
 
 TimestampUs Job::State::advance_watermarks() {
@@ -161,11 +176,10 @@ TimestampUs Job::State::advance_watermarks() {
 }
 
 Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
-  if (!options.planted_position_before_state) co_await flush_all();
-  feed.report_log_ends();
+  if (!options.planted_position_before_state && !taken.empty()) co_await process_taken();
+  feed.update();
   std::vector<StoredPosition> positions = feed.positions();
-  Frontier next{frontier.epoch + 1, {}, advance_watermarks(), wall_us()};
-  for (const StoredPosition& stored : positions) next.positions.push_back(stored.position);
+  Frontier next{frontier.epoch + 1, known_positions(positions), advance_watermarks(), wall_us()};
   is_woken = false;
   co_await dataflows.finish_epoch(&next);
   if (dataflows.is_abandoned()) co_return Result<void>();
@@ -177,20 +191,30 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   publications.notify_all();
   if (options.on_published) options.on_published();
   log_bad_records();
+  if (dataflows.is_damaged()) co_return Result<void>();
   // An epoch in which only time has passed is not stored.
   Result<void> stored;
   const bool has_progress = positions != stored_positions || has_changes();
   const bool is_awaited = durable_epoch_tracker->requested_epoch() > log.written_epoch();
   if (is_awaited || (has_progress && !can_defer_store(stop))) stored = co_await store(std::move(positions), stop);
-  if (options.planted_position_before_state) co_await flush_all();
+  if (stored) co_await dataflows.spill();
+  if (options.planted_position_before_state) co_await process_taken();
   co_return stored;
 }
 
 bool Job::State::can_defer_store(const runtime::StopToken& stop) const {
-  if (is_last_epoch || stop.stop_requested() || dataflows.needs_store() || now() >= stored_at + options.sync_interval)
-    return false;
+  if (is_last_epoch || stop.stop_requested() || dataflows.needs_store()) return false;
+  if (const std::optional<Duration> interval = extended_store_interval())
+    return log.written_epoch() > 0 && now() < stored_at + *interval;
+  if (now() >= stored_at + options.sync_interval) return false;
   // Each store of a downstream job forces its upstream jobs to sync.
   return is_catching_up() || (options.inputs != nullptr && !dataflows.has_unsynced_output());
+}
+
+std::optional<Duration> Job::State::extended_store_interval() const {
+  if (options.readers == nullptr || !dataflows.has_only_views()) return std::nullopt;
+  const Duration share = static_cast<int64_t>(options.readers->subscriptions()) * kStoreIntervalPerSubscription;
+  return share > options.sync_interval ? std::optional(std::min(share, kStoreIntervalMax)) : std::nullopt;
 }
 
 void Job::State::on_sync_request() {
@@ -211,14 +235,7 @@ bool Job::State::has_changes() const {
   return std::ranges::any_of(tables, [](const Table* table) { return table->changes() > 0; });
 }
 
-Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runtime::StopToken stop) {
-  stored_positions = std::move(positions);
-  stored_at = now();
-  if (options.dir.empty()) {
-    for (Table* table : tables) table->take_changes([](std::string_view, std::optional<std::string_view>) {});
-    dataflows.on_durable(frontier.epoch);
-    co_return Result<void>();
-  }
+EpochHeader Job::State::epoch_header() const {
   EpochHeader head{.epoch = frontier.epoch,
                    .now = frontier.now,
                    .watermark = frontier.watermark,
@@ -228,7 +245,18 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
     if (dataflows.stopped(dataflow)) head.stopped.push_back({dataflow, *dataflows.stopped(dataflow)});
   }
   for (const SourceWatermark& of_source : watermarks) head.source_watermarks.push_back(of_source.watermark());
-  log.prepare(std::move(head));
+  return head;
+}
+
+Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runtime::StopToken stop) {
+  stored_positions = std::move(positions);
+  stored_at = now();
+  if (options.dir.empty()) {
+    for (Table* table : tables) table->take_changes([](std::string_view, std::optional<std::string_view>) {});
+    dataflows.on_durable(frontier.epoch);
+    co_return Result<void>();
+  }
+  log.prepare(epoch_header());
   count_buffers();
   if (options.inputs != nullptr) WEIR_CO_CHECK(co_await options.inputs->wait_until_durable(&env, stop));
   for (;;) {
@@ -278,15 +306,10 @@ void Job::State::notify_durable() {
 }
 
 void Job::State::log_bad_records() {
-  uint64_t bad = 0;
-  const std::string* last = nullptr;
-  for (const SourceRows& source : rows) {
-    bad += source.counts().bad_records;
-    if (!source.counts().last_bad_record.empty()) last = &source.counts().last_bad_record;
-  }
+  const uint64_t bad = feed.counts().bad_records;
   if (bad == bad_records_logged || (bad_records_logged > 0 && now() < bad_records_logged_at + kBadRecordLogInterval)) return;
   env.log.warning("records skipped because they do not match the source's schema: {}; last record: {}", bad - bad_records_logged,
-                  *last);
+                  feed.counts().last_bad_record);
   bad_records_logged = bad;
   bad_records_logged_at = now();
 }

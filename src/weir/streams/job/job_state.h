@@ -1,7 +1,6 @@
 // The private state of a Job. job.cc implements opening and status; job_run.cc implements the main loop.
 #pragma once
 
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,7 +12,7 @@
 #include "weir/streams/job/job_dataflows.h"
 #include "weir/streams/memory_budget.h"
 #include "weir/streams/source/source_feed.h"
-#include "weir/streams/source/source_rows.h"
+#include "weir/streams/source/topic_readers.h"
 #include "weir/streams/state/epoch_log.h"
 
 namespace weir::streams {
@@ -23,24 +22,40 @@ struct Job::State {
         std::vector<std::unique_ptr<Dataflow>> initial_dataflows, JobOptions job_options);
 
   Task<Result<void>> open();
+  void restore(const Recovered& recovered);
+  static std::vector<Position> known_positions(const std::vector<StoredPosition>& positions);
   Task<Result<void>> run(runtime::StopToken stop);
   JobStatus status() const;
   std::optional<size_t> find_dataflow(std::string_view name) const;
   DataflowStatus dataflow_status(size_t dataflow) const;
   bool is_stale(SourceFeed::Sources of) const;
 
+  // Retries store_start_offsets() until it succeeds or `stop` is requested. Errors are fatal.
+  Task<Result<void>> wait_for_start_offsets(runtime::StopToken stop);
   // Runs one epoch: reads records, computes and publishes the results, and writes the epoch's record. Errors are fatal.
   Task<Result<void>> run_epoch(runtime::StopToken stop);
   Task<Result<void>> read_records(runtime::StopToken stop);
-  Task<void> decode_slice(const SourceFeed::Slice* slice);
-  Task<void> flush(size_t source);
-  Task<void> flush_all();
+  // When the next epoch must begin if no records arrive, and when to ask the dataflows again.
+  struct IdleWait {
+    MonoTime epoch_at;
+    MonoTime poll_at;
+  };
+  IdleWait idle_wait() const;
+  // Passes the rows in `taken` to the dataflows.
+  Task<void> process_taken();
   Task<Result<void>> end_epoch(runtime::StopToken stop);
   Task<Result<void>> store(std::vector<StoredPosition> positions, runtime::StopToken stop);
+  EpochHeader epoch_header() const;
+  // Determines the start offsets of the sources that start at the log end or at a time, and stores them durably.
+  Task<Result<void>> store_start_offsets(client::Patience patience);
+  // Stores the positions and the tables durably, as an epoch of their own. May be retried.
+  Task<Result<void>> store_before_first_epoch();
   // Advances the watermark of each source, and returns that of the job.
   TimestampUs advance_watermarks();
   // Whether this epoch's changes may be stored together with those of later epochs.
   bool can_defer_store(const runtime::StopToken& stop) const;
+  // The interval between two stores of a job that has no output to release, if it exceeds the usual one.
+  std::optional<Duration> extended_store_interval() const;
   bool is_catching_up() const;
   bool has_changes() const;
   void log_bad_records();
@@ -54,7 +69,7 @@ struct Job::State {
   void interrupt();
   void release_state();
   uint64_t buffer_bytes() const { return feed.buffered_bytes() + log.buffered_bytes(); }
-  // Reports the size of the buffers to the budget, and limits prefetching to what the budget has left.
+  // Reports the size of the log's buffer to the budget. The readers report their own.
   void count_buffers();
 
   TimestampUs wall_us() const { return env.clock.wall_ms() * 1000; }
@@ -65,9 +80,10 @@ struct Job::State {
   const JobOptions options;
   std::vector<SourceWatermark> watermarks;  // indexed by source
   JobDataflows dataflows;
+  const std::unique_ptr<TopicReaders> own_readers;  // null if JobOptions::readers is set
   SourceFeed feed;
-  std::deque<SourceRows> rows;  // indexed by source
-  std::vector<Table*> tables;   // the tables of all dataflows, in order
+  std::vector<SourceFeed::Input> taken;  // not yet passed to the dataflows
+  std::vector<Table*> tables;            // the tables of all dataflows, in order
 
   Frontier frontier;
   std::vector<StoredPosition> stored_positions;
@@ -76,13 +92,14 @@ struct Job::State {
   std::optional<Error> failure;     // the fatal error that ended the job
   std::optional<Error> disk_error;  // a transient error that is being retried
   runtime::WaitQueue publications;
-  runtime::WaitQueue interruptions;
 
   MonoTime epoch_finished_at;
   MonoTime stored_at;
   bool is_last_epoch = false;
   bool is_woken = false;
   bool is_released = false;
+  bool has_unstored_start = false;
+  bool has_unwritten_record = false;  // store_before_first_epoch() has failed
   uint64_t bad_records_logged = 0;
   MonoTime bad_records_logged_at;
 

@@ -259,5 +259,21 @@ TEST(Job, notifies_dataflows_of_durable_epochs) {
   EXPECT_EQ(again->table.size(), 1U);
 }
 
+// Property: a dataflow's timer gets an epoch within 100 ms, and a job without timers runs one epoch per second. Fails if timers
+// wait for the next idle epoch, or if polling them runs epochs.
+TEST(Job, runs_an_epoch_when_a_timer_is_due) {
+  JobWorld at;
+  at.server.create("shop");
+  CountingDataflow* const dataflow = at.start();
+  for (const int64_t delay_ms : {1100, 1370, 1650, 1900}) {
+    dataflow->timer = (at.machine.clock().wall_ms() + delay_ms) * 1000;
+    ASSERT_TRUE(at.wait([&] { return dataflow->published.now >= *dataflow->timer; }));
+    EXPECT_LE(dataflow->published.now - *dataflow->timer, 100'000);
+  }
+  const uint64_t before = dataflow->published.epoch;
+  at.world.run_for(10s);
+  EXPECT_LE(dataflow->published.epoch - before, 11U);
+}
+
 }  // namespace
 }  // namespace weir::streams

@@ -19,8 +19,9 @@ class TimeSlice {
   }
   runtime::Task<void> yield_turn() {
     co_await runtime::yield(env_.executor);
-    began_ms_ = env_.clock.wall_ms();
+    restart();
   }
+  void restart() { began_ms_ = env_.clock.wall_ms(); }
   runtime::Task<void> wait(runtime::WaitQueue* queue) { (void)co_await queue->wait(env_.executor); }
 
  private:

@@ -1,75 +1,77 @@
-// Consumes the topics of a job's sources: discovers their partitions, tracks the position and lag of each, and reports errors.
+// The input of one job: subscribes to the topics of its sources, and tracks the job's own positions, lag and watermarks.
 //
-// - A partition is read from its stored position, or from its beginning if it has none.
-// - Metadata is refreshed every few seconds to find new partitions, and every second while a topic is missing.
-// - A partition ends at its last stable offset, so the records of open transactions do not count as lag.
-// - With ScanRange::stops_at_log_end, the end of each partition is fixed when its first records arrive.
-// - Transient errors (no broker, a missing topic, a missing permission) are retried, and reported by transient_error().
+// A partition is read from its stored position. If it has none, it is read from its beginning, or for a job without stored state
+// from the start of its scan range. A stored job turns a start at the log end or at a time into positions once, with
+// find_start_offsets(); partitions that are created later are read from their beginning.
 //
 // Owner: the job. Call close() before destruction.
 //
-// Errors: next() returns kOffsetOutOfRange if unread records were deleted or the log was truncated, and kUnknownTopicId if the
-// topic was recreated; continuing would silently skip records or count them twice. It returns kUnknownTopicOrPartition for a
-// source that does not wait for its topic.
+// Errors: take() returns the errors of TopicConsumer::next(), after the records that precede them.
 #pragma once
 
+#include <cstddef>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "weir/client/consumer.h"
-#include "weir/runtime/task_group.h"
-#include "weir/streams/plan.h"
 #include "weir/streams/source/partition_watermark.h"
+#include "weir/streams/source/topic_readers.h"
+#include "weir/streams/source/topic_subscription.h"
 #include "weir/streams/state/epoch_record.h"
 
 namespace weir::streams {
 
 class SourceFeed {
  public:
-  static constexpr Duration kMetadataRefreshInterval = 2s;
-  static constexpr Duration kMetadataRetryInterval = 1s;
   // A source is catching up if its published rows do not reach the end offsets that its partitions had this long ago.
   static constexpr Duration kStaleAfter = 5s;
 
-  // Reads the `sources` whose indexes are in `read`. Each discovered partition is added to the source's element of `watermarks`.
-  SourceFeed(runtime::Environment& env, client::Cluster& cluster, const std::vector<SourceDefinition>& sources,
-             const std::vector<size_t>& read, std::vector<SourceWatermark>& watermarks);
+  struct Read {
+    size_t source;
+    std::vector<size_t> columns;  // in ascending order
+  };
+  // Each discovered partition is added to its source's element of `watermarks`. The arguments outlive the feed, except `reads`.
+  SourceFeed(TopicReaders& readers, const std::vector<SourceDefinition>& sources, const std::vector<Read>& reads,
+             std::vector<SourceWatermark>& watermarks, bool is_stored);
+  SourceFeed(const SourceFeed&) = delete;
+  SourceFeed& operator=(const SourceFeed&) = delete;
+  ~SourceFeed();
 
   // Restores the stored positions. Call it before start().
   void restore(const std::vector<StoredPosition>& positions);
+  // If true, find_start_offsets() must succeed before start().
+  bool needs_start_offsets() const;
+  runtime::Task<Result<void>> find_start_offsets(client::Patience patience);
   void start();
 
-  // A source that reads a partition, and the index of the partition in its SourceWatermark.
-  struct Reader {
-    size_t source;
-    size_t watermark_index;
+  struct Input {
+    DecodedChunkPtr chunk;  // null if no records are waiting
+    std::span<const size_t> sources;
+    std::span<const TopicSubscription::Source> decodings;  // for each of `sources`
   };
-  struct Slice {
-    PartitionIndex partition;
-    std::span<const record::Record> records;
-    std::span<const Reader> readers;
-    size_t bytes;
-  };
-  // Returns at most `records_max` records, valid until the next call. Returns nullopt at the deadline of `patience`, or after
-  // interrupt().
-  runtime::Task<Result<std::optional<Slice>>> next(size_t records_max, client::Patience patience);
-  void interrupt() { consumer_.interrupt(); }
+  // Returns the next records, and advances the positions, watermarks and counts past them. Topics take turns.
+  Result<Input> take();
+  bool has_input() const;
+  // Whether more records are about to arrive.
+  bool expects_more() const;
+  // Notified when take() or expects_more() may have a new result.
+  runtime::WaitQueue& wakeups() { return wakeups_; }
 
-  // The memory of the fetched records, including the decompressed form of the current batch.
+  // The memory of the records that were fetched but not taken.
   size_t buffered_bytes() const;
-  // Stops fetching while `bytes` are buffered. The limit is raised to a minimum, so that reading always continues.
-  void limit_prefetch(uint64_t bytes);
+  // The totals of all sources, for the columns that this job reads.
+  const SourceCounts& counts() const { return counts_; }
 
-  // The positions after the last returned slice.
+  // The positions after the taken records. A position whose offset is kNoOffset only records that the start was determined.
   std::vector<StoredPosition> positions() const;
-  // Reports to the watermarks which partitions are confirmed to be read to their end.
-  void report_log_ends();
-  // Records that all records returned by next() are now reflected in the published results.
+  // Adopts new partitions and positions from the readers, and reports to the watermarks which partitions are read to their end.
+  void update();
+  // Records that all taken records are now reflected in the published results.
   void mark_published();
-  // Whether the source's topic was found, or is known not to exist.
+  // Whether the source's topic was found, or is known not to exist, as of update().
   bool has_partition_metadata(size_t source) const;
 
   // The next three functions consider the topics of the given sources, or all topics.
@@ -78,75 +80,56 @@ class SourceFeed {
   int64_t lag(Sources sources = {}) const;
   bool is_catching_up(Sources sources = {}) const;
   std::optional<Error> transient_error(Sources sources = {}) const;
-  // The topic that made next() fail, or empty.
+  // The topic that made take() fail, or empty.
   const std::string& failed_topic() const { return failed_topic_; }
 
-  runtime::Task<void> close();
+  void close();
 
  private:
   struct PartitionState {
-    std::vector<Reader> readers;
-    Offset next = kNoOffset;
-    LeaderEpoch epoch = kNoLeaderEpoch;
-    std::optional<Offset> end;  // the end of the scan range, exclusive
+    size_t watermark_index = 0;  // the same for all sources of the topic
+    LogPosition taken;
     Offset target = kNoOffset;  // the end offset at Topic::target_set_at
-    bool is_assigned = false;
-    bool has_read_records = false;     // records were read, so the position must not be reset to the beginning
-    bool ignores_range_start = false;  // the start of the scan range is outside this log
-    bool is_finished = false;          // the scan range has been read
-    std::optional<Error> transient_error;
   };
+  // The sources that read the same records.
   struct Topic {
-    std::string name;
+    TopicScan scan;
     std::vector<size_t> sources;
-    bool waits_if_missing = true;
-    ScanRange range;
-    Uuid id;
-    bool has_metadata = false;
-    bool exists = false;
+    TopicSubscription subscription;
     std::map<PartitionIndex, PartitionState> partitions;
-    // The consumer may never reach the end of a busy topic. Catch-up is therefore measured against a snapshot of the end offsets
-    // (the target), which is renewed each time it is reached.
+    bool has_metadata = false;
+    bool has_start = false;            // it has a start that is stored as positions
+    std::optional<ScanRange> start;    // that start, until the positions are known
+    std::optional<Error> start_error;  // why they are not known
+    TopicProgress last_progress;       // used while there is no reader
+    // The job may never reach the end of a busy topic. Catch-up is therefore measured against a snapshot of the end offsets (the
+    // target), which is renewed each time it is reached.
     std::optional<MonoTime> target_set_at;
     std::optional<MonoTime> reached_at;  // the target_set_at of the last target that was reached
 
     bool has_any_source(const Sources& sources) const;
+    const TopicProgress& progress() const;
+    // The position after the taken records, and after the transaction markers that follow them.
+    LogPosition position(PartitionIndex partition, const PartitionProgress& progress) const;
+    // The offset of the next record that take() returns; kNoOffset if it is not known.
+    Offset next_offset(PartitionIndex partition, const PartitionProgress& progress) const;
+    int64_t lag() const;
+    bool has_reached_target() const;
   };
-  static runtime::Task<void> refresh_metadata(SourceFeed* self);
-  void apply_metadata(const std::vector<client::TopicPtr>& metadata);
-  void apply_metadata(Topic& topic, const client::Topic& metadata);
-  void assign(const Topic& topic, PartitionIndex partition, PartitionState& state);
+  runtime::Task<Result<void>> find_start_offsets(Topic* topic, client::Patience patience);
   PartitionState& state(Topic& topic, PartitionIndex partition);
-  void trim_batch_to_range();
-  Slice next_slice(size_t records_max);
-  void on_partition_error(const Error& error);
-  void end(const std::string& topic, ErrorCode code, std::string reason);
-  void fail_topic_recreated(const std::string& topic);
-  Topic& topic(const std::string& name);
-  // Returns null for a source that is not read.
-  const Topic* topic_of(size_t source) const;
-  bool has_buffered_records(const Topic& topic, PartitionIndex partition) const;
-  // The offset of the next record that next() returns.
-  Offset next_offset(const Topic& topic, PartitionIndex partition, const PartitionState& state) const;
-  // Returns kNoOffset if the end offset is not known yet.
-  Offset end_offset(const Topic& topic, PartitionIndex partition, const PartitionState& state) const;
-  int64_t topic_lag(const Topic& topic) const;
-  bool has_reached_target(const Topic& topic) const;
+  void on_taken(Topic& topic, const DecodedChunk& chunk);
+  // The index in topics_; nullopt for a source that is not read.
+  std::optional<size_t> topic_of(size_t source) const;
 
-  runtime::Environment& env_;
-  client::Cluster& cluster_;
+  TopicReaders& readers_;
   const std::vector<SourceDefinition>& sources_;
   std::vector<SourceWatermark>& watermarks_;
-  std::vector<Topic> topics_;
-  client::Consumer consumer_;
-  std::optional<client::ConsumedBatch> batch_;
-  size_t returned_ = 0;  // the records of batch_ that next() has returned
-  std::optional<Error> fatal_error_;
+  std::vector<std::unique_ptr<Topic>> topics_;
+  size_t next_topic_ = 0;
+  SourceCounts counts_;
   std::string failed_topic_;
-  std::optional<Error> metadata_error_;
-  runtime::WaitQueue refresh_wakeups_;
-  runtime::StopSource stop_;
-  runtime::TaskGroup tasks_;
+  runtime::WaitQueue wakeups_;
 };
 
 }  // namespace weir::streams

@@ -70,5 +70,57 @@ TEST(SourceFeed, finds_new_partitions) {
   EXPECT_TRUE(at.wait([&] { return dataflow->table.size() == 3; }, 5s));
 }
 
+const CountingDataflow* start_from(JobWorld& at, const ScanRange& range) {
+  SourceDefinition source = counted_source("events", "shop");
+  source.range = range;
+  auto dataflow = std::make_unique<CountingDataflow>("counts", std::vector<std::string>{"events"});
+  const CountingDataflow* const counting = dataflow.get();
+  std::vector<std::unique_ptr<Dataflow>> dataflows;
+  dataflows.push_back(std::move(dataflow));
+  at.start({std::move(source)}, std::move(dataflows));
+  return counting;
+}
+
+// Property: a source that starts at the log end gets every record written after its job was opened, even if the machine crashes
+// at once, and all records of later partitions. Fails if the start is determined again after a restart, or for a new partition.
+TEST(SourceFeed, the_latest_offsets_are_stored_when_the_job_is_opened) {
+  JobWorld at;
+  at.server.create("shop", 2);
+  at.server.append("shop", 0, user_records(5));
+  start_from(at, {.starts_at_log_end = true});
+  at.crash();
+  at.server.append("shop", 0, user_records(1));
+  at.server.append("shop", 1, user_records(1));
+  at.server.topic("shop").partitions.emplace_back();
+  at.server.append("shop", 2, user_records(1));
+  const CountingDataflow* const dataflow = start_from(at, {.starts_at_log_end = true});
+  at.world.run_for(5s);
+  EXPECT_EQ(dataflow->counts(), (std::map<std::string, int>{{"events 0:5", 1}, {"events 1:0", 1}, {"events 2:0", 1}}));
+}
+
+// Property: a topic that is created after such a job is read from its beginning. Fails if a restart takes its end as the start.
+TEST(SourceFeed, a_later_topic_is_read_from_its_beginning) {
+  JobWorld at;
+  start_from(at, {.starts_at_log_end = true});
+  at.crash();
+  at.server.create("shop");
+  at.server.append("shop", 0, user_records(3));
+  const CountingDataflow* const dataflow = start_from(at, {.starts_at_log_end = true});
+  EXPECT_TRUE(at.wait([&] { return dataflow->table.size() == 3; }, 5s));
+}
+
+// Property: a source that starts at a time begins at the first such record of each partition, or at its end. Fails if a partition
+// with only older records is read from its beginning.
+TEST(SourceFeed, starts_at_a_time) {
+  JobWorld at;
+  at.server.create("shop", 2);
+  for (const int64_t timestamp_ms : {1000, 2000, 3000}) at.server.append_keyed("shop", 0, timestamp_ms, "k", R"({"user": 7})");
+  at.server.append_keyed("shop", 1, 1000, "k", R"({"user": 7})");
+  const CountingDataflow* const dataflow = start_from(at, {.since_ms = 1500});
+  at.world.run_for(5s);
+  EXPECT_EQ(dataflow->counts(), (std::map<std::string, int>{{"events 0:1", 1}, {"events 0:2", 1}}));
+  EXPECT_EQ(at.status().records_lag, 0);
+}
+
 }  // namespace
 }  // namespace weir::streams

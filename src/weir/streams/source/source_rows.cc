@@ -38,7 +38,7 @@ SourceRows::SourceRows(SourceDefinition definition, std::vector<size_t> used_col
 
 void SourceRows::begin(PartitionIndex partition, size_t watermark_index) {
   if (!runs_.empty() && runs_.back().first_row == builder_.rows()) runs_.pop_back();
-  runs_.push_back({watermark_index, builder_.rows()});
+  if (runs_.empty() || runs_.back().watermark_index != watermark_index) runs_.push_back({watermark_index, builder_.rows()});
   builder_.set_partition(partition);
 }
 
@@ -51,38 +51,59 @@ size_t SourceRows::add(std::span<const record::Record> records) {
 }
 
 SourceBatch SourceRows::take(SourceWatermark& watermarks) {
+  std::vector<EventTime> times;
+  SourceBatch batch = take(times);
+  for (const EventTime& time : times) time.advance(watermarks[time.watermark_index]);
+  return batch;
+}
+
+SourceBatch SourceRows::take(std::vector<EventTime>& times) {
   SourceBatch batch = builder_.finish();
   compute_columns(definition_, filled_columns_, batch);
   for (size_t i = 0; i < runs_.size(); ++i) {
     const uint32_t end = i + 1 < runs_.size() ? runs_[i + 1].first_row : batch.rows.rows;
-    advance_watermark(batch, runs_[i].first_row, end, watermarks[runs_[i].watermark_index]);
+    collect_times(batch, runs_[i], end, times);
   }
   // The next batch may continue with the same partition.
   if (!runs_.empty()) runs_ = {{runs_.back().watermark_index, 0}};
   std::ranges::sort(batch.bad_fields, {}, [](const SourceBatch::BadField& field) { return std::pair(field.row, field.column); });
-  std::vector<uint32_t> rows;
-  const DroppedRows skipped = skipped_for(batch, used_columns_, rows);
-  counts_.bad_records += static_cast<uint64_t>(skipped.count);
-  if (skipped.record) {
-    counts_.last_bad_record = fmt::format("{} {}:{}: {}", definition_.topic, skipped.record->partition, skipped.record->offset,
-                                          skipped.reason.substr(0, kReasonBytesMax));
-  }
+  count_skipped(batch, used_columns_, counts_);
   return batch;
 }
 
-void SourceRows::advance_watermark(SourceBatch& batch, uint32_t begin, uint32_t end, PartitionWatermark& watermark) const {
+void SourceRows::count_skipped(const SourceBatch& batch, std::span<const size_t> columns, SourceCounts& counts) const {
+  if (batch.bad_fields.empty() && batch.unreadable.count == 0) return;
+  std::vector<uint32_t> rows;
+  const DroppedRows skipped = skipped_for(batch, columns, rows);
+  counts.bad_records += static_cast<uint64_t>(skipped.count);
+  if (skipped.record) {
+    counts.last_bad_record = fmt::format("{} {}:{}: {}", definition_.topic, skipped.record->partition, skipped.record->offset,
+                                         skipped.reason.substr(0, kReasonBytesMax));
+  }
+}
+
+void SourceRows::collect_times(SourceBatch& batch, Run run, uint32_t end, std::vector<EventTime>& into) const {
   const size_t stamp_column = hidden(HiddenColumn::kTimestamp);
   const size_t time_column = definition_.time_column.value_or(stamp_column);
   const columnar::Column& stamps = *batch.rows.columns[stamp_column];
   const columnar::Column& times = *batch.rows.columns[time_column];
-  for (uint32_t row = begin; row < end; ++row) {
+  enum class Kind : uint8_t { kNone, kUnstamped, kStamped, kFuture };
+  Kind last = Kind::kNone;
+  // The effect of a time in the future depends on the rows before it, so such rows are not summarized.
+  const auto add = [&](Kind kind, TimestampUs time, TimestampUs stamp) {
+    if (std::exchange(last, kind) != kind || kind == Kind::kFuture)
+      into.push_back({run.watermark_index, time, stamp});
+    else if (time > into.back().time)
+      into.back() = {run.watermark_index, time, stamp};
+  };
+  for (uint32_t row = run.first_row; row < end; ++row) {
     if (times.is_null(row)) continue;
     const auto time = times.get<TimestampUs>(row);
     const auto stamp = stamps.get<TimestampUs>(row);
     if (stamps.is_null(row)) {
-      watermark.observe(time);
+      add(Kind::kUnstamped, time, kNoTime);
     } else if (time <= stamp + kEventTimeAheadMaxUs) {
-      watermark.observe_with_timestamp(time, stamp);
+      add(time > stamp + PartitionWatermark::kAheadToleranceUs ? Kind::kFuture : Kind::kStamped, time, stamp);
     } else {
       batch.bad_fields.push_back(
           {row, time_column,

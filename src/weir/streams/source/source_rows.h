@@ -9,7 +9,7 @@
 //   independent of the other dataflows.
 // - Late rows are not dropped here. Windows accept them until their state expires.
 //
-// Owner: the job.
+// Owner: a ChunkDecoder, or a Decoding. An object is used by one thread at a time.
 #pragma once
 
 #include <memory>
@@ -36,6 +36,20 @@ struct SourceCounts {
   std::string last_bad_record;  // "shop.events 3:4181020: " and the reason
 };
 
+// An event time of a partition. Consecutive rows are summarized by the one that advances the watermark most.
+struct EventTime {
+  size_t watermark_index;
+  TimestampUs time;
+  TimestampUs record_time;  // kNoTime if the record has no timestamp
+
+  void advance(PartitionWatermark& watermark) const {
+    if (record_time == kNoTime)
+      watermark.observe(time);
+    else
+      watermark.observe_with_timestamp(time, record_time);
+  }
+};
+
 class SourceRows {
  public:
   // `used_columns` lists the columns that any dataflow reads, in ascending order.
@@ -50,6 +64,10 @@ class SourceRows {
   bool is_empty() const { return builder_.is_empty(); }
   // Returns the batch so far, and advances `watermarks` by its event times.
   SourceBatch take(SourceWatermark& watermarks);
+  // Returns the batch so far, and appends its event times to `times`.
+  SourceBatch take(std::vector<EventTime>& times);
+  // Adds the records of `batch` that are skipped for a reader of `columns` to `counts`.
+  void count_skipped(const SourceBatch& batch, std::span<const size_t> columns, SourceCounts& counts) const;
   // The rows for a dataflow that reads `columns`, which are in ascending order. Sets `skipped` to the records that are skipped
   // for it.
   Batch rows_for(const SourceBatch& batch, std::span<const size_t> columns, RowIssue& skipped);
@@ -63,8 +81,8 @@ class SourceRows {
     uint32_t first_row;
   };
   size_t hidden(HiddenColumn column) const { return definition_.declared + static_cast<size_t>(column); }
-  // Advances `watermark` by the rows in [begin, end), and adds implausible event times to the batch's bad fields.
-  void advance_watermark(SourceBatch& batch, uint32_t begin, uint32_t end, PartitionWatermark& watermark) const;
+  // Appends the event times of the rows from `run` up to `end`, and adds implausible ones to the batch's bad fields.
+  void collect_times(SourceBatch& batch, Run run, uint32_t end, std::vector<EventTime>& into) const;
   // The records that are skipped for a dataflow that reads `columns`. Appends their row indexes to `rows`, in ascending order.
   DroppedRows skipped_for(const SourceBatch& batch, std::span<const size_t> columns, std::vector<uint32_t>& rows) const;
   columnar::ColumnPtr nulls(size_t column, uint32_t rows);

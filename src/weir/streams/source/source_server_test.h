@@ -34,6 +34,7 @@ class SourceServer {
     struct Stored {
       int64_t end;
       SharedBytes bytes;
+      int64_t timestamp_ms;
     };
     int64_t start = 0;
     int64_t end = 0;
@@ -61,7 +62,7 @@ class SourceServer {
     }
     const int64_t first = log.end;
     log.end += static_cast<int64_t>(values.size());
-    log.batches[first] = {log.end, SharedBytes::copy_of(*std::move(builder).build(codecs_))};
+    log.batches[first] = {log.end, SharedBytes::copy_of(*std::move(builder).build(codecs_)), machine_.clock().wall_ms()};
     wakeups_.notify_all();
   }
   // Appends one record with a key and a timestamp. An empty value becomes a tombstone.
@@ -71,7 +72,7 @@ class SourceServer {
     record::BatchBuilder builder({.base_offset = Offset(log.end), .leader_epoch = log.epoch});
     builder.add(timestamp_ms, as_bytes(key), value.empty() ? std::nullopt : std::optional(as_bytes(value)));
     const int64_t first = log.end++;
-    log.batches[first] = {log.end, SharedBytes::copy_of(*std::move(builder).build(codecs_))};
+    log.batches[first] = {log.end, SharedBytes::copy_of(*std::move(builder).build(codecs_)), timestamp_ms};
     wakeups_.notify_all();
   }
 
@@ -167,6 +168,14 @@ class SourceServer {
     return found == topics_.end() || index >= found->second.partitions.size() ? nullptr : &found->second.partitions[index];
   }
 
+  static Offset offset_at(const Log& log, int64_t timestamp_ms) {
+    if (timestamp_ms < 0) return Offset(timestamp_ms == -2 ? log.start : log.end);
+    for (const auto& [first, stored] : log.batches) {
+      if (first >= log.start && stored.timestamp_ms >= timestamp_ms) return Offset(first);
+    }
+    return kNoOffset;
+  }
+
   protocol::ListOffsetsResponse offsets(const protocol::ListOffsetsRequest& request) const {
     protocol::ListOffsetsResponse response;
     for (const auto& topic : request.topics) {
@@ -179,7 +188,7 @@ class SourceServer {
         if (log == nullptr)
           partition.error_code = ErrorCode::kUnknownTopicOrPartition;
         else
-          partition.offset = Offset(requested.timestamp == -2 ? log->start : log->end);
+          partition.offset = offset_at(*log, requested.timestamp);
       }
     }
     return response;

@@ -1,8 +1,81 @@
-// The readers of topics that jobs share.
+// The topic readers of an engine. Every subscription starts with a reader of its own, and readers of the same topic are merged
+// when their positions are close.
+//
+// Owner: the engine, or the SourceFeed of a job that reads alone. Call close() before destruction.
+//
+// Shard: runs on the engine's shard.
+//
+// Invariants: merging and separating never change which records a subscription receives, or their order within a partition.
 #pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "weir/runtime/task_group.h"
+#include "weir/streams/memory_budget.h"
+
+namespace weir::client {
+class Cluster;
+}
+
+namespace weir::runtime {
+struct Environment;
+class WorkerPool;
+}  // namespace weir::runtime
 
 namespace weir::streams {
 
-class TopicReaders {};
+class TopicReader;
+struct TopicScan;
+struct TopicSubscription;
+
+class TopicReaders {
+ public:
+  // Two readers are merged if the subscriptions in front wait for at most this many records, or for half of their lag.
+  static constexpr int64_t kMergeRecordsMax = 16'384;
+
+  // `workers` may be null. `limits` are those of one dataflow. All arguments outlive this object.
+  TopicReaders(runtime::Environment& env, client::Cluster& cluster, runtime::WorkerPool* workers, MemoryLimits limits);
+  ~TopicReaders();
+
+  // Starts to deliver the records from `subscription.delivered` on. TopicReader::remove() ends the subscription. Only scans
+  // without a range may share this object with other scans of their topic.
+  void subscribe(TopicSubscription& subscription, const TopicScan& scan);
+  // Waits for the readers to end. All subscriptions must have been removed.
+  runtime::Task<void> close();
+
+  size_t readers() const { return readers_.size(); }
+  size_t subscriptions() const { return subscriptions_; }
+
+  // The remaining functions are for TopicReader.
+  // Merges `reader`, which is between two rounds, with another reader if possible.
+  void merge(TopicReader& reader);
+  // The subscriptions are of one topic.
+  void move_to_new_reader(const std::vector<TopicSubscription*>& subscriptions);
+  void on_added() { ++subscriptions_; }
+  void on_removed() { --subscriptions_; }
+  runtime::Environment& environment() const { return env_; }
+  client::Cluster& cluster() const { return cluster_; }
+  runtime::WorkerPool* workers() const { return workers_; }
+  const MemoryLimits& limits() const { return limits_; }
+
+ private:
+  using Readers = std::multimap<std::string, std::unique_ptr<TopicReader>>;  // by topic
+  bool merge(TopicReader& reader, TopicReader& other);
+  void start(std::unique_ptr<TopicReader> reader);
+  static runtime::Task<void> run(TopicReaders* self, Readers::iterator reader);
+
+  runtime::Environment& env_;
+  client::Cluster& cluster_;
+  runtime::WorkerPool* workers_;
+  MemoryLimits limits_;
+  size_t subscriptions_ = 0;
+  Readers readers_;
+  runtime::TaskGroup tasks_;
+};
 
 }  // namespace weir::streams

@@ -1,0 +1,194 @@
+// Makes the change() and finish_epoch() calls of a job, on its shard or on a worker thread.
+//
+// A worker runs one slice: consecutive calls that Dataflow::worker_calls() allows, for about kWorkerSliceTime. The job's
+// coroutine is suspended meanwhile, so the slice owns the queue of calls and the operators. Everything else that runs on the
+// shard sees `while_away_` instead of the dataflows. Memory accounts are touched only on the shard.
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "weir/base/activity.h"
+#include "weir/base/memory_charge.h"
+#include "weir/columnar/value_limit.h"
+#include "weir/runtime/worker_pool.h"
+#include "weir/streams/job/job_dataflows.h"
+#include "weir/streams/state/spill.h"
+
+namespace weir::streams {
+
+using runtime::Task;
+
+namespace {
+
+// A handoff costs two thread wakeups, so less work than this stays on the shard.
+constexpr Duration kHandoffWorkMin = 1ms;
+constexpr Duration kWorkerSliceTime = 5ms;
+constexpr Duration kAwayStatisticsAgeMax = 200ms;
+// A slice cannot allocate this much. With less room below a limit, memory is checked after every step.
+constexpr uint64_t kSliceHeadroomBytes = 64 << 20;
+// What a step may charge without asking the shard, if there is that much room.
+constexpr uint64_t kWorkerChargeBytes = 8 << 20;
+
+// Decides the charges of one step on a worker thread.
+class WorkerMemoryLimit final : public MemoryLimit {
+ public:
+  WorkerMemoryLimit(MemoryAccount& account, uint64_t margin) : account_(account), margin_(margin), allowed_(margin) {}
+
+  bool allows(uint64_t bytes) override {
+    if (bytes <= allowed_) return true;
+    bool is_allowed = false;
+    runtime::call_on_owning_shard([&] { is_allowed = account_.allows(bytes); });
+    allowed_ = bytes + margin_;
+    return is_allowed;
+  }
+
+ private:
+  MemoryAccount& account_;
+  uint64_t margin_;
+  uint64_t allowed_;
+};
+
+}  // namespace
+
+Task<void> JobDataflows::change(size_t source, SourceRows* from, const SourceBatch* batch) {
+  for (const Reader& reader : source_readers_[source]) {
+    if (members_[reader.dataflow].stopped) continue;
+    RowIssue skipped;
+    Batch rows = from->rows_for(*batch, reader.columns, skipped);
+    progress_->issues(reader.dataflow).add_skipped(skipped);
+    if (rows.rows == 0) continue;
+    const bool is_copy = rows.rows != batch->rows.rows;
+    calls_.push_back({reader.dataflow, reader.input, &source_rows_.emplace_back(std::move(rows))});
+    if (is_copy) co_await run_calls();
+  }
+}
+
+Task<void> JobDataflows::finish_epoch(const Frontier* at) {
+  finishing_ = *at;
+  for (size_t dataflow = 0; dataflow < members_.size(); ++dataflow) {
+    Member& member = members_[dataflow];
+    if (member.stopped) continue;
+    progress_->prepare(dataflow, member.watermarks);
+    calls_.push_back({dataflow, 0, nullptr});
+    // The watermark of a view in another job is known only once its copy has finished.
+    if (member.dataflow->upstream_status() != nullptr) co_await run_calls();
+  }
+  co_await run_calls();
+}
+
+Task<void> JobDataflows::run_calls() {
+  size_t inline_calls = 0;
+  while (!calls_.empty() && !is_abandoned()) {
+    const Member& member = members_[calls_.front().dataflow];
+    if (runtime::WaitQueue* const room = calls_.front().rows != nullptr ? member.dataflow->backpressure() : nullptr) {
+      co_await time_slice_.wait(room);
+      continue;
+    }
+    if (inline_calls == 0) inline_calls = count_inline_calls();
+    if (inline_calls == 0) {
+      co_await run_slice_on_worker();
+      time_slice_.restart();
+      check_grace_period();
+      continue;
+    }
+    Duration took = {};
+    member.memory->step([&] { took = make_step(); });
+    inline_calls = took >= kHandoffWorkMin ? 0 : inline_calls - 1;
+    if (!time_slice_.is_expired()) continue;
+    co_await time_slice_.yield_turn();
+    check_grace_period();
+  }
+  calls_.clear();
+  source_rows_.clear();
+}
+
+bool JobDataflows::can_run_on_worker(const Call& call) const {
+  const WorkerCalls allowed = members_[call.dataflow].worker_calls;
+  return allowed == WorkerCalls::kChangeAndFinish || (allowed == WorkerCalls::kChange && call.rows != nullptr);
+}
+
+size_t JobDataflows::count_inline_calls() const {
+  if (workers_ == nullptr) return SIZE_MAX;
+  Duration expected = {};
+  size_t count = 0;
+  for (; count < calls_.size() && can_run_on_worker(calls_[count]); ++count) {
+    const Member& member = members_[calls_[count].dataflow];
+    expected += calls_[count].rows != nullptr ? member.change_time : member.finish_time;
+    if (expected >= kHandoffWorkMin) return 0;
+  }
+  return std::max<size_t>(count, 1);
+}
+
+Duration JobDataflows::make_step() {
+  const Call call = calls_.front();
+  Member& member = members_[call.dataflow];
+  const MonoTime began = workers_ != nullptr ? workers_->precise_now() : MonoTime();
+  Step step = Step::kDone;
+  if (call.rows != nullptr) {
+    step = member.dataflow->change(call.input, *call.rows);
+  } else {
+    finishing_.watermark = member.watermarks.watermark;
+    finishing_.inputs = member.watermarks.inputs;
+    step = member.dataflow->finish_epoch(finishing_);
+  }
+  const Duration took = workers_ != nullptr ? workers_->precise_now() - began : Duration();
+  call_time_ += took;
+  Duration& recent = call.rows != nullptr ? member.change_time : member.finish_time;
+  recent = std::max(call_time_, step == Step::kDone ? recent - recent / 4 : recent);
+  if (step == Step::kMoreOutput) return call_time_;
+  calls_.pop_front();
+  if (call.rows == nullptr && !member.readers.empty()) {
+    for (const Batch& rows : std::views::reverse(member.dataflow->changes())) {
+      for (const Reader& reader : std::views::reverse(member.readers)) {
+        if (!members_[reader.dataflow].stopped) calls_.push_front({reader.dataflow, reader.input, &rows});
+      }
+    }
+  }
+  return std::exchange(call_time_, {});
+}
+
+bool JobDataflows::has_memory_headroom() const {
+  if (limits_.budget != nullptr && limits_.budget->available() < kSliceHeadroomBytes) return false;
+  return std::ranges::all_of(members_, [this](const Member& member) {
+    return member.memory->account().bytes() + kSliceHeadroomBytes <= limits_.effective();
+  });
+}
+
+Task<void> JobDataflows::run_slice_on_worker() {
+  while_away_.bytes = bytes();
+  while_away_.spilled_bytes = spilled_bytes();
+  while_away_.late_rows = late_rows();
+  if (env_.executor.now() >= while_away_.statistics_due) {
+    while_away_.statistics.clear();
+    for (const Member& member : members_) while_away_.statistics.push_back(member.dataflow->statistics());
+    while_away_.statistics_due = env_.executor.now() + kAwayStatisticsAgeMax;
+  }
+  Slice slice{.has_headroom = has_memory_headroom(), .value_limit_bytes = limits_.effective()};
+  const auto work = [this, &slice] { run_slice(slice); };
+  is_away_ = true;
+  co_await workers_->run(work);
+  is_away_ = false;
+  members_[slice.last_dataflow].memory->check(slice.last_result);
+  for (Member& member : members_) {
+    if (std::exchange(member.has_run, false)) member.memory->update();
+  }
+  if (overrun_while_away_) on_overrun(*overrun_while_away_);
+}
+
+void JobDataflows::run_slice(Slice& slice) {
+  const MonoTime until = workers_->precise_now() + kWorkerSliceTime;
+  const columnar::ValueLimitScope values(slice.value_limit_bytes);
+  for (bool continues = true; continues;) {
+    slice.last_dataflow = calls_.front().dataflow;
+    Member& member = members_[slice.last_dataflow];
+    member.has_run = true;
+    WorkerMemoryLimit limit(member.memory->account(), slice.has_headroom ? kWorkerChargeBytes : 0);
+    const ActivityScope activity(Activity::Kind::kObject, member.dataflow->name());
+    const ChargeScope charges(limit);
+    slice.last_result = catch_spill_failure([this] { make_step(); });
+    continues = slice.last_result && slice.has_headroom && !is_memory_denied() && !calls_.empty() &&
+                can_run_on_worker(calls_.front()) && workers_->precise_now() < until;
+  }
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,76 @@
+#include "weir/streams/source/decoded_chunk.h"
+
+#include <algorithm>
+#include <numeric>
+#include <span>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+#include "weir/columnar/value_limit.h"
+#include "weir/streams/batch_bytes.h"
+#include "weir/streams/source/source_fields.h"
+
+namespace weir::streams {
+
+std::string decoding_text(const SourceDefinition& source) {
+  std::string text =
+      fmt::format("plain {} unit {} time {} tombstones {} key", source.is_plain, static_cast<int>(source.time_unit),
+                  source.time_column.value_or(source.schema->fields.size()), source.skips_tombstones);
+  for (const size_t column : source.key) text += fmt::format(" {}", column);
+  for (const columnar::Field& field : source.schema->fields)
+    text += fmt::format("\n{} {} {}", field.name.size(), field.name, columnar::name_of(field.type));
+  std::vector<size_t> declared(source.declared);
+  std::iota(declared.begin(), declared.end(), size_t{0});  // NOLINT(modernize-use-ranges): not in every standard library
+  return text + "\n" + fields_text(source, declared);
+}
+
+Decoding::Decoding(std::string decoding_text, const SourceDefinition& source, std::vector<size_t> used_columns)
+    : text(std::move(decoding_text)), columns(std::move(used_columns)), rows(source, columns) {}
+
+const DecodedChunk::Rows& DecodedChunk::rows_of(const std::string& decoding_text) const {
+  const auto found = std::ranges::find_if(rows, [&](const Rows& one) { return one.decoding->text == decoding_text; });
+  WEIR_ASSERT(found != rows.end(), decoding_text);
+  return *found;
+}
+
+ChunkDecoder::ChunkDecoder(Decodings decodings, uint64_t memory_max) : decodings_(std::move(decodings)), memory_max_(memory_max) {
+  for (const std::shared_ptr<Decoding>& decoding : decodings_)
+    decoders_.push_back(std::make_unique<SourceRows>(decoding->rows.definition(), decoding->columns));
+}
+
+DecodedChunkPtr ChunkDecoder::decode(const std::vector<RecordSlice>& slices) {
+  const columnar::ValueLimitScope values(memory_max_);
+  auto chunk = std::make_shared<DecodedChunk>();
+  std::vector<size_t> range_of_slice;
+  for (const RecordSlice& slice : slices) {
+    const PartitionIndex partition = slice.batch->partition;
+    const auto known = std::ranges::find(chunk->ranges, partition, &DecodedChunk::Range::partition);
+    const auto range = static_cast<size_t>(known - chunk->ranges.begin());
+    if (known == chunk->ranges.end()) chunk->ranges.push_back({partition, slice.records.front().offset, {}});
+    chunk->ranges[range].after = {slice.records.back().offset.next(), slice.batch->leader_epoch};
+    range_of_slice.push_back(range);
+    chunk->records += slice.records.size();
+    chunk->record_bytes += slice.bytes();
+  }
+  for (size_t decoding = 0; decoding < decodings_.size(); ++decoding) {
+    SourceRows& decoder = *decoders_[decoding];
+    DecodedChunk::Rows rows{.decoding = decodings_[decoding]};
+    const uint64_t tombstones_before = decoder.counts().tombstones;
+    for (size_t i = 0; i < slices.size(); ++i) {
+      decoder.begin(slices[i].batch->partition, range_of_slice[i]);
+      for (std::span<const record::Record> left = slices[i].records; !left.empty();) {
+        if (decoder.is_full()) rows.batches.push_back(decoder.take(rows.times));
+        left = left.subspan(decoder.add(left));
+      }
+    }
+    if (!decoder.is_empty()) rows.batches.push_back(decoder.take(rows.times));
+    rows.tombstones = decoder.counts().tombstones - tombstones_before;
+    for (const SourceBatch& batch : rows.batches) chunk->memory_bytes += memory_bytes(batch.rows);
+    chunk->rows.push_back(std::move(rows));
+  }
+  return chunk;
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,252 @@
+#include "weir/streams/source/topic_consumer.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include <fmt/core.h>
+
+#include "weir/base/assert.h"
+
+namespace weir::streams {
+
+using client::Start;
+using runtime::Task;
+
+namespace {
+
+constexpr std::string_view kRecreateHint = "drop and recreate the objects that read it to start from the available records";
+
+client::ConsumerOptions topic_consumer_options(const ScanRange& range) {
+  constexpr Duration kEndWait = 5ms;
+  client::ConsumerOptions options;
+  if (range.stops_at_log_end) options.wait_max = kEndWait;
+  options.read_committed = true;
+  options.keeps_to_its_log = true;
+  return options;
+}
+
+}  // namespace
+
+size_t RecordSlice::bytes() const {
+  return std::max(batch->bytes.size(), batch->scratch.size()) * records.size() / batch->records.size();
+}
+
+TopicConsumer::TopicConsumer(runtime::Environment& env, client::Cluster& cluster, TopicScan scan, const LogPositions& positions)
+    : env_(env),
+      cluster_(cluster),
+      scan_(std::move(scan)),
+      consumer_(cluster, topic_consumer_options(scan_.range)),
+      tasks_(env.executor) {
+  for (const auto& [partition, position] : positions) {
+    PartitionState& at = state(partition);
+    at.position = position;
+    at.has_fixed_position = position.next != kNoOffset;
+  }
+}
+
+TopicConsumer::PartitionState& TopicConsumer::state(PartitionIndex partition) {
+  const auto [at, is_new] = partitions_.try_emplace(partition);
+  if (is_new && scan_.range.end) at->second.end = Offset(std::max<int64_t>(*scan_.range.end, 0));
+  return at->second;
+}
+
+void TopicConsumer::start() { tasks_.spawn(&refresh_metadata, this); }
+
+Task<void> TopicConsumer::refresh_metadata(TopicConsumer* self) {
+  const runtime::StopToken stop = self->stop_.token();
+  const std::vector<std::string> names = {self->scan_.topic};
+  while (!stop.stop_requested()) {
+    const auto found = co_await self->cluster_.refresh(names, self->cluster_.one_attempt({Deadline::never(), stop}));
+    if (found) {
+      self->metadata_error_.reset();
+      const auto match = std::ranges::find(*found, names.front(), &client::Topic::name);
+      self->apply_metadata(match == found->end() ? nullptr : match->get());
+    } else {
+      self->metadata_error_ = found.error();
+    }
+    const auto waits = [](const auto& entry) { return !entry.second.is_assigned; };
+    runtime::Executor& executor = self->env_.executor;
+    if (found && self->exists_ && std::ranges::none_of(self->partitions_, waits))
+      (void)co_await self->refresh_wakeups_.wait(executor, Deadline::at(executor.now() + kMetadataRefreshInterval), stop);
+    (void)co_await sleep_until(executor, executor.now() + kMetadataRetryInterval, stop);
+  }
+}
+
+void TopicConsumer::apply_metadata(const client::Topic* metadata) {
+  has_metadata_ = true;
+  exists_ = metadata != nullptr;
+  if (metadata == nullptr) {
+    if (!scan_.waits_if_missing)
+      end(ErrorCode::kUnknownTopicOrPartition, fmt::format("topic \"{}\" does not exist", scan_.topic));
+    return;
+  }
+  if (!scan_.id.is_zero() && !metadata->id.is_zero() && scan_.id != metadata->id) return fail_topic_recreated();
+  scan_.id = metadata->id;
+  for (const client::Partition& partition : metadata->partitions) {
+    if (scan_.range.partition && *scan_.range.partition != partition.index.value()) continue;
+    PartitionState& at = state(partition.index);
+    if (!at.is_assigned && !at.is_finished) assign(partition.index, at);
+  }
+}
+
+void TopicConsumer::assign(PartitionIndex partition, PartitionState& state) {
+  state.is_assigned = true;
+  const ScanRange& range = scan_.range;
+  Start start{.topic_id = scan_.id};
+  if (range.offset && !state.ignores_range_start) {
+    start.kind = Start::Kind::kOffset;
+    start.value = *range.offset;
+  } else if (range.since_ms && !state.ignores_range_start) {
+    start.kind = Start::Kind::kTimestamp;
+    start.value = *range.since_ms;
+  } else if (range.starts_at_log_end) {
+    start.kind = Start::Kind::kEnd;
+  }
+  if (state.position.next != kNoOffset)
+    start = {Start::Kind::kOffset, state.position.next.value(), state.position.epoch, scan_.id};
+  consumer_.assign(scan_.topic, partition, start);
+}
+
+Task<Result<std::optional<RecordSlice>>> TopicConsumer::next(size_t records_max, Deadline deadline) {
+  WEIR_ASSERT(records_max > 0);
+  for (;;) {
+    if (fatal_error_) co_return fail(*fatal_error_);
+    if (batch_ != nullptr) co_return next_slice(records_max);
+    auto polled = co_await consumer_.poll({deadline, runtime::StopToken()});
+    if (!polled) {
+      on_partition_error(polled.error());
+      continue;
+    }
+    if (!is_validated_) validate(!polled->has_value());
+    if (!*polled && !fatal_error_) co_return std::optional<RecordSlice>();
+    if (!*polled) continue;
+    trim_to_range(**polled);
+    returned_ = 0;
+    if (!(*polled)->records.empty()) batch_ = std::make_shared<client::ConsumedBatch>(std::move(**polled));
+  }
+}
+
+// A response that reports a diverging log has an end offset too. Its error surfaces when the partition's turn comes.
+void TopicConsumer::validate(bool has_polled_all) {
+  const auto has_end = [this](const auto& entry) { return end_offset(entry.first, entry.second) != kNoOffset; };
+  polls_with_ends_ = exists_ && std::ranges::all_of(partitions_, has_end) ? polls_with_ends_ + 1 : 0;
+  is_validated_ = polls_with_ends_ > (has_polled_all ? 0 : partitions_.size());
+}
+
+size_t TopicConsumer::buffered_bytes() const {
+  if (batch_ == nullptr) return consumer_.buffered_bytes();
+  return consumer_.buffered_bytes() + batch_->scratch.capacity() + batch_->records.capacity() * sizeof(record::Record);
+}
+
+// Drops the records that are past the end of the scan range.
+void TopicConsumer::trim_to_range(client::ConsumedBatch& batch) {
+  PartitionState& state = partitions_.at(batch.partition);
+  if (scan_.range.stops_at_log_end) state.end = end_offset(batch.partition, state);
+  if (!state.end || batch.records.empty() || batch.records.back().offset.next() < *state.end) return;
+  const auto is_past_end = [&](const record::Record& record) { return record.offset >= *state.end; };
+  batch.records.erase(std::ranges::find_if(batch.records, is_past_end), batch.records.end());
+  state.is_finished = true;
+  state.is_assigned = false;
+  consumer_.unassign(batch.topic, batch.partition);
+}
+
+RecordSlice TopicConsumer::next_slice(size_t records_max) {
+  const std::span<const record::Record> left = std::span(batch_->records).subspan(returned_);
+  RecordSlice slice{batch_, left.first(std::min(records_max, left.size()))};
+  PartitionState& state = partitions_.at(batch_->partition);
+  state.has_fixed_position = true;
+  state.position = {slice.records.back().offset.next(), batch_->leader_epoch};
+  state.transient_error.reset();
+  returned_ += slice.records.size();
+  if (returned_ == batch_->records.size()) batch_.reset();
+  return slice;
+}
+
+void TopicConsumer::on_partition_error(const Error& error) {
+  const PartitionIndex partition = consumer_.failed()->index;
+  PartitionState& state = partitions_.at(partition);
+  if (error.code() == ErrorCode::kUnknownTopicId) return fail_topic_recreated();
+  if (error.code() == ErrorCode::kOffsetOutOfRange && state.has_fixed_position) {
+    return end(error.code(),
+               fmt::format("{}: unread records were deleted, or the log was truncated; {}", error.message(), kRecreateHint));
+  }
+  // If nothing was read yet, the log start offset has moved: start again from there. All other errors are transient.
+  if (error.code() == ErrorCode::kOffsetOutOfRange) {
+    state.position = {};
+    state.ignores_range_start = true;
+  } else {
+    state.transient_error = error;
+  }
+  state.is_assigned = false;
+  consumer_.unassign(scan_.topic, partition);
+  refresh_wakeups_.notify_all();
+}
+
+void TopicConsumer::fail_topic_recreated() {
+  end(ErrorCode::kUnknownTopicId, fmt::format("topic \"{}\" was deleted and recreated; {}", scan_.topic, kRecreateHint));
+}
+
+void TopicConsumer::end(ErrorCode code, std::string reason) {
+  if (fatal_error_) return;
+  fatal_error_ = Error(code, std::move(reason));
+  consumer_.interrupt();
+}
+
+Offset TopicConsumer::end_offset(PartitionIndex partition, const PartitionState& state) const {
+  if (state.is_finished) return state.end.value_or(state.position.next);
+  const Offset readable = consumer_.readable_end(scan_.topic, partition);
+  return readable == kNoOffset ? kNoOffset : std::min(readable, state.end.value_or(readable));
+}
+
+void TopicConsumer::update_ends(TopicProgress& progress) const {
+  progress.id = scan_.id;
+  progress.has_metadata = progress.has_metadata || has_metadata_;
+  for (const auto& [partition, state] : partitions_) {
+    Offset& known = progress.partitions[partition].end;
+    const Offset end = end_offset(partition, state);
+    if (end != kNoOffset || is_validated_) known = end;
+  }
+}
+
+void TopicConsumer::update_positions(TopicProgress& progress) {
+  for (auto& [partition, state] : partitions_) {
+    PartitionProgress& at = progress.partitions.at(partition);
+    const bool is_buffered = batch_ != nullptr && batch_->partition == partition;
+    at.end_confirmed_at = is_buffered ? std::nullopt : consumer_.end_heard(scan_.topic, partition);
+    if (at.end_confirmed_at) state.transient_error.reset();
+    // Until a broker has accepted the start offset, it may be replaced by the beginning of the log.
+    state.has_fixed_position = state.has_fixed_position || end_offset(partition, state) != kNoOffset;
+    if (!state.has_fixed_position) continue;
+    if (!is_buffered) {
+      // The consumer's position may be past the last record, because of transaction markers and compaction.
+      const Offset read_to = (state.is_finished ? state.end : consumer_.position(scan_.topic, partition)).value_or(kNoOffset);
+      state.position = {std::max(state.position.next, read_to),
+                        std::max(state.position.epoch, consumer_.position_epoch(scan_.topic, partition))};
+    }
+    at.position = state.position;
+  }
+}
+
+std::optional<Error> TopicConsumer::transient_error() const {
+  for (const auto& [partition, state] : partitions_) {
+    if (state.transient_error) return state.transient_error;
+  }
+  // Consumer errors about the topic are also reported for its partitions.
+  const std::optional<Error>& brokers = consumer_.trouble();
+  if (brokers && brokers->code() != ErrorCode::kUnknownTopicOrPartition &&
+      brokers->code() != ErrorCode::kTopicAuthorizationFailed)
+    return brokers;
+  if (metadata_error_) return metadata_error_;
+  if (!has_metadata_ || exists_) return std::nullopt;
+  return Error(ErrorCode::kUnknownTopicOrPartition,
+               fmt::format("topic \"{}\" does not exist; waiting for it to be created", scan_.topic));
+}
+
+Task<void> TopicConsumer::close() {
+  stop_.request_stop();
+  (void)co_await tasks_.join();
+  co_await consumer_.close();
+}
+
+}  // namespace weir::streams

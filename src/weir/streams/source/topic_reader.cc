@@ -1,0 +1,331 @@
+#include "weir/streams/source/topic_reader.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "weir/base/assert.h"
+#include "weir/runtime/worker_pool.h"
+#include "weir/streams/job/time_slice.h"
+#include "weir/streams/source/topic_readers.h"
+
+namespace weir::streams {
+
+using runtime::Task;
+
+namespace {
+
+// The work that one thread decodes in one round: a few milliseconds.
+constexpr size_t kDecodeTaskRecords = size_t{4} * columnar::kBatchRowsMax;
+constexpr size_t kDecodeTaskBytes = 4 << 20;
+// One job cannot process the rows of more threads than this.
+constexpr size_t kDecodeThreadsMax = 4;
+// Less than this is decoded on the shard, because the handoff would cost more than a few percent.
+constexpr size_t kDecodeHandoffBytesMin = 256 << 10;
+constexpr size_t kChunkBytesMax = 2 << 20;
+// The share of a dataflow's memory limit for the records of one chunk.
+constexpr uint64_t kChunkMemoryShare = 8;
+// Buffers are never limited to less, so that reading always continues.
+constexpr uint64_t kReaderBufferBytesMin = 1 << 20;
+constexpr Duration kMergeCheckInterval = 1s;
+constexpr Duration kSeparationMin = 2s;
+constexpr Duration kSeparationMax = 60s;
+
+LogPositions start_positions(const TopicProgress& start) {
+  LogPositions positions;
+  for (const auto& [partition, progress] : start.partitions) positions.emplace(partition, progress.position);
+  return positions;
+}
+
+bool needs_record(const TopicSubscription& subscription, PartitionIndex partition, Offset offset) {
+  const auto found = subscription.delivered.find(partition);
+  return found == subscription.delivered.end() || found->second.next <= offset;
+}
+
+}  // namespace
+
+TopicReader::TopicReader(TopicReaders& owner, const TopicScan& scan, TopicProgress start)
+    : owner_(owner),
+      env_(owner.environment()),
+      consumer_(env_, owner.cluster(), scan, start_positions(start)),
+      progress_(std::move(start)),
+      buffers_({.account_max = 0, .budget = owner.limits().budget}, {}),
+      decode_tasks_(env_.executor) {
+  for (auto& [partition, progress] : progress_.partitions) progress.end_confirmed_at.reset();
+}
+
+void TopicReader::add(TopicSubscription& subscription) {
+  WEIR_ASSERT(subscription.reader == nullptr && !is_decoding_ && !has_failed_, scan().topic);
+  subscription.reader = this;
+  subscriptions_.push_back(&subscription);
+  owner_.on_added();
+  has_new_subscriptions_ = true;
+  for (const auto& [partition, position] : subscription.delivered) {
+    const Offset own = progress_.partitions.at(partition).position.next;
+    WEIR_ASSERT(own <= position.next, scan().topic, own.value(), position.next.value());
+    if (own < position.next) boundaries_[partition].insert(position.next);
+  }
+}
+
+void TopicReader::remove(TopicSubscription& subscription) {
+  for (const auto& [partition, progress] : progress_.partitions) {
+    LogPosition& delivered = subscription.delivered[partition];
+    if (delivered.next < progress.position.next) delivered = progress.position;
+  }
+  std::erase(subscriptions_, &subscription);
+  owner_.on_removed();
+  subscription.reader = nullptr;
+  has_new_subscriptions_ = true;
+}
+
+void TopicReader::wake() {
+  wakeups_.notify_all();
+  if (subscriptions_.empty()) consumer_.interrupt();
+}
+
+DecodedChunkPtr TopicReader::take(TopicSubscription& subscription) {
+  const bool was_full = is_full(subscription);
+  DecodedChunkPtr chunk = std::move(subscription.queue.front());
+  subscription.queue.pop_front();
+  subscription.queued_records -= chunk->records;
+  subscription.queued_bytes -= chunk->memory_bytes;
+  if (was_full || subscription.queue.empty()) wakeups_.notify_all();
+  return chunk;
+}
+
+Task<void> TopicReader::run() {
+  owner_.merge(*this);
+  if (!subscriptions_.empty()) consumer_.start();
+  while (!subscriptions_.empty()) {
+    count_buffers();
+    if (has_failed_ || has_full_queue()) {
+      co_await wait_for_room();
+      continue;
+    }
+    owner_.merge(*this);
+    if (subscriptions_.empty()) break;
+    const bool expected_more = expects_more_;
+    const Result<void> collected = co_await collect();
+    const bool has_records = !collected_.empty();
+    if (has_records) co_await decode_and_deliver();
+    update_progress();
+    if (!collected) fail_subscriptions(collected.error());
+    if (has_records || expected_more || !collected) notify_subscriptions();
+  }
+  co_await consumer_.close();
+}
+
+bool TopicReader::is_full(const TopicSubscription& subscription) const {
+  return subscription.queued_records >= kQueueRecordsMax || subscription.queued_bytes >= queue_bytes_max_;
+}
+
+bool TopicReader::has_full_queue() const {
+  return std::ranges::any_of(subscriptions_, [this](const TopicSubscription* one) { return is_full(*one); });
+}
+
+bool TopicReader::can_merge() const {
+  const MonoTime now = env_.executor.now();
+  const auto delays = [&](const TopicSubscription* one) { return is_full(*one) || now < one->separate_until; };
+  return !subscriptions_.empty() && !has_failed_ && std::ranges::none_of(subscriptions_, delays);
+}
+
+Task<void> TopicReader::wait_for_room() {
+  const auto is_waiting = [](const TopicSubscription* one) { return one->queue.empty(); };
+  if (has_failed_ || std::ranges::none_of(subscriptions_, is_waiting)) {
+    (void)co_await wakeups_.wait(env_.executor);
+  } else if (delayed_ < kDelayMax) {
+    const MonoTime began = env_.executor.now();
+    (void)co_await wakeups_.wait(env_.executor, Deadline::at(began + (kDelayMax - delayed_)));
+    delayed_ += env_.executor.now() - began;
+  } else {
+    separate_slow_subscriptions();
+  }
+}
+
+void TopicReader::separate_slow_subscriptions() {
+  const MonoTime now = env_.executor.now();
+  std::vector<TopicSubscription*> slow;
+  std::vector<TopicSubscription*> fast;
+  for (TopicSubscription* const one : subscriptions_) (is_full(*one) ? slow : fast).push_back(one);
+  for (TopicSubscription* const one : slow) {
+    const bool is_repeated = now < one->separate_until + kSeparationMax;
+    one->separation = std::clamp<Duration>(is_repeated ? 2 * one->separation : kSeparationMin, kSeparationMin, kSeparationMax);
+    one->separate_until = now + one->separation;
+  }
+  delayed_ = {};
+  // The fast ones keep the fetched records, unless they are ahead and would have to wait for this reader.
+  owner_.move_to_new_reader(boundaries_.empty() ? slow : fast);
+}
+
+size_t TopicReader::decode_threads() const {
+  return owner_.workers() == nullptr ? 1 : std::min(owner_.workers()->threads(), kDecodeThreadsMax);
+}
+
+Task<Result<void>> TopicReader::collect() {
+  const size_t records_max = decode_threads() * kDecodeTaskRecords;
+  const size_t bytes_max = std::min(decode_threads() * kDecodeTaskBytes, queue_bytes_max_);
+  // A query has no use for small batches being combined.
+  const Duration idle_timeout = scan().range.stops_at_log_end ? Duration() : kIdleTimeout;
+  MonoTime until = env_.executor.now() + (expects_more_ ? kIdleTimeout : kMergeCheckInterval);
+  MonoTime latest = kFarFuture;
+  for (size_t records = 0; records < records_max && collected_bytes_ < bytes_max;) {
+    auto slice = co_await consumer_.next(records_max - records, Deadline::at(until));
+    if (!slice || !*slice) {
+      expects_more_ = false;
+      if (!slice) co_return fail(slice.error());
+      if (collected_.empty()) delayed_ = {};
+      co_return Result<void>();
+    }
+    if (collected_.empty()) latest = env_.executor.now() + kCollectTimeMax;
+    until = std::min(latest, env_.executor.now() + idle_timeout);
+    records += (*slice)->records.size();
+    collected_bytes_ += (*slice)->bytes();
+    collected_.push_back(std::move(**slice));
+  }
+  expects_more_ = true;
+  co_return Result<void>();
+}
+
+void TopicReader::update_decodings() {
+  if (!std::exchange(has_new_subscriptions_, false)) return;
+  std::map<std::string_view, std::pair<const SourceDefinition*, std::set<size_t>>> wanted;
+  for (const TopicSubscription* const subscription : subscriptions_) {
+    for (const TopicSubscription::Source& source : subscription->sources) {
+      auto& [definition, columns] = wanted[source.decoding_text];
+      definition = source.definition;
+      columns.insert(source.columns.begin(), source.columns.end());
+    }
+  }
+  const auto is_same = [](const auto& one, const std::shared_ptr<Decoding>& known) {
+    return one.first == known->text && std::ranges::equal(one.second.second, known->columns);
+  };
+  if (std::ranges::equal(wanted, decodings_, is_same)) return;
+  decodings_.clear();
+  decoders_.clear();
+  for (const auto& [text, use] : wanted) {
+    decodings_.push_back(
+        std::make_shared<Decoding>(std::string(text), *use.first, std::vector<size_t>(use.second.begin(), use.second.end())));
+  }
+}
+
+Task<void> TopicReader::decode_and_deliver() {
+  is_decoding_ = true;
+  update_decodings();
+  count_buffers();
+  const uint64_t memory_max = owner_.limits().effective();
+  std::vector<ChunkRecords> records =
+      divide_into_chunks(collected_, boundaries_, std::min<uint64_t>(kChunkBytesMax, memory_max / kChunkMemoryShare));
+  std::erase_if(records, [this](const ChunkRecords& chunk) {
+    const RecordSlice& first = chunk.slices.front();
+    return std::ranges::none_of(subscriptions_, [&](const TopicSubscription* one) {
+      return needs_record(*one, first.batch->partition, first.records.front().offset);
+    });
+  });
+  std::vector<DecodedChunkPtr> chunks(records.size());
+  const size_t tasks = std::clamp<size_t>(collected_bytes_ / (2 * kDecodeHandoffBytesMin), 1, decode_threads());
+  for (size_t task = 0; task < tasks; ++task) {
+    if (task == decoders_.size()) decoders_.push_back(std::make_unique<ChunkDecoder>(decodings_, memory_max));
+    const size_t begin = records.size() * task / tasks;
+    const size_t count = records.size() * (task + 1) / tasks - begin;
+    const DecodeTask part{decoders_[task].get(), std::span<const ChunkRecords>(records).subspan(begin, count),
+                          std::span(chunks).subspan(begin, count), collected_bytes_ / tasks};
+    if (count > 0) decode_tasks_.spawn(&TopicReader::decode, this, part);
+  }
+  (void)co_await decode_tasks_.join();
+  for (const DecodedChunkPtr& chunk : chunks) deliver(chunk);
+  collected_.clear();
+  collected_bytes_ = 0;
+  is_decoding_ = false;
+}
+
+// If all workers are busy, the shard decodes, so that a job with little work does not wait for those with much.
+Task<void> TopicReader::decode(TopicReader* self, DecodeTask task) {
+  runtime::WorkerPool* const workers = self->owner_.workers();
+  TimeSlice time_slice(self->env_);
+  time_slice.restart();
+  for (size_t next = 0; next < task.records.size(); ++next) {
+    if (workers != nullptr && task.bytes >= kDecodeHandoffBytesMin && workers->has_idle_thread()) {
+      const auto decode_rest = [&task, next] {
+        for (size_t i = next; i < task.records.size(); ++i) task.chunks[i] = task.decoder->decode(task.records[i].slices);
+      };
+      co_await workers->run(decode_rest);
+      co_return;
+    }
+    task.chunks[next] = task.decoder->decode(task.records[next].slices);
+    if (time_slice.is_expired()) co_await time_slice.yield_turn();
+  }
+}
+
+void TopicReader::deliver(const DecodedChunkPtr& chunk) {
+  const DecodedChunk::Range& first = chunk->ranges.front();
+  for (TopicSubscription* const subscription : subscriptions_) {
+    const bool is_needed = needs_record(*subscription, first.partition, first.first);
+    for (const DecodedChunk::Range& range : chunk->ranges) {
+      LogPosition& delivered = subscription->delivered[range.partition];
+      WEIR_ASSERT(is_needed ? delivered.next <= range.first : delivered.next >= range.after.next, scan().topic,
+                  delivered.next.value(), range.first.value());
+      if (!is_needed) continue;
+      delivered = range.after;
+      subscription->queued_until[range.partition] = range.after.next;
+    }
+    if (!is_needed) continue;
+    subscription->queue.push_back(chunk);
+    subscription->queued_records += chunk->records;
+    subscription->queued_bytes += chunk->memory_bytes;
+  }
+}
+
+void TopicReader::notify_subscriptions() {
+  for (const TopicSubscription* const subscription : subscriptions_) subscription->wakeups->notify_all();
+}
+
+// The error may concern only records that the subscriptions ahead of this reader do not need, so those try on their own.
+void TopicReader::fail_subscriptions(const Error& error) {
+  has_failed_ = true;
+  for (TopicSubscription* const subscription : std::vector(subscriptions_)) {
+    const auto is_ahead = [this](const auto& entry) {
+      return entry.second.next > progress_.partitions.at(entry.first).position.next;
+    };
+    if (std::ranges::none_of(subscription->delivered, is_ahead)) {
+      subscription->failure = error;
+      continue;
+    }
+    subscription->separate_until = env_.executor.now() + kSeparationMin;
+    owner_.move_to_new_reader({subscription});
+  }
+}
+
+const TopicProgress& TopicReader::progress() {
+  if (progress_updated_at_ != env_.executor.now()) update_progress();
+  return progress_;
+}
+
+void TopicReader::update_progress() {
+  progress_updated_at_ = env_.executor.now();
+  consumer_.update_ends(progress_);
+  if (!collected_.empty()) return;
+  consumer_.update_positions(progress_);
+  for (auto entry = boundaries_.begin(); entry != boundaries_.end();) {
+    std::set<Offset>& offsets = entry->second;
+    offsets.erase(offsets.begin(), offsets.upper_bound(progress_.partitions.at(entry->first).position.next));
+    entry = offsets.empty() ? boundaries_.erase(entry) : std::next(entry);
+  }
+}
+
+size_t TopicReader::buffered_bytes() const {
+  size_t queued = 0;
+  for (const TopicSubscription* const subscription : subscriptions_) queued = std::max(queued, subscription->queued_bytes);
+  return consumer_.buffered_bytes() + collected_bytes_ + queued;
+}
+
+// Reports the size of the buffers to the budget, and limits them to what the budget has left.
+void TopicReader::count_buffers() {
+  buffers_.set_buffer_bytes(buffered_bytes());
+  const uint64_t share = buffers_.buffer_allowance() / 3;  // for each of prefetched, collected and queued records
+  consumer_.limit_prefetch(std::clamp<uint64_t>(share, kReaderBufferBytesMin, client::ConsumerOptions().prefetch_bytes));
+  queue_bytes_max_ = std::clamp<uint64_t>(share, kReaderBufferBytesMin, kQueueBytesMax);
+}
+
+}  // namespace weir::streams
