@@ -1,7 +1,229 @@
+// Chooses the method of each join (streams/ops/join_method.h).
+//
+// A join is planned when the rule reaches it, and again with a kMap or kGroup above it: the join then computes only the columns
+// that this step reads, and takes over its condition if it is an inner join.
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/core.h>
+
+#include "weir/sql/optimizer/join_methods_bounds.h"
 #include "weir/sql/optimizer/physical_plan.h"
+#include "weir/sql/optimizer/steps.h"
+#include "weir/sql/planner/columns.h"
+#include "weir/streams/ops/join_pairs.h"
 
 namespace weir::sql {
+namespace {
 
-Result<streams::PlanPtr> choose_join_method(const streams::PlanPtr& step, const PhysicalContext& context) { return step; }
+using streams::AsOfJoinSpec;
+using streams::TemporalMatch;
+
+bool is_hash_join_step(const PlanNode& step) {
+  return step.kind == PlanNode::Kind::kJoin && (!step.temporal || step.temporal->kind == TemporalMatch::Kind::kCurrent);
+}
+
+// Adds `conditions` to those of `join`.
+Result<void> restrict_join(PlanNode& join, const std::vector<ExpressionPtr>& conditions, const PhysicalContext& context) {
+  std::vector<ExpressionPtr> all = streams::conjuncts_of_join(join.condition);
+  all.insert(all.end(), conditions.begin(), conditions.end());
+  if (all.empty()) return {};
+  order_join_conditions(all);
+  Result<ExpressionPtr> condition = columnar::make_call("and", std::move(all));
+  if (!condition) return context.text.error_at(context.at, condition.error());
+  join.condition = std::move(*condition);
+  return {};
+}
+
+Result<PlanPtr> with_hash_join_method(PlanNode join, const std::vector<ExpressionPtr>& conditions, std::vector<bool> output,
+                                      const PhysicalContext& context) {
+  // The inputs of an ad hoc query do not change, so the current rows are all rows.
+  if (context.is_ad_hoc) join.temporal.reset();
+  if (join.temporal && !properties_of(*join.inputs[0]).is_append_only) {
+    return context.text.error_at(context.at, SqlState::kFeatureNotSupported,
+                                 "FOR SYSTEM_TIME AS OF now() requires an append-only left input",
+                                 "use a plain join, or FOR SYSTEM_TIME AS OF a timestamp column of the left input");
+  }
+  WEIR_CHECK(restrict_join(join, conditions, context));
+  join.method =
+      streams::hash_join_method(plan_hash_join(join, std::move(output), context.is_ad_hoc ? nullptr : &context.options));
+  return std::make_shared<const PlanNode>(std::move(join));
+}
+
+Result<PlanPtr> merged_into_join(const PlanNode& step, const PhysicalContext& context) {
+  auto reader = std::make_shared<PlanNode>(step);
+  PlanNode join = *step.inputs[0];
+  join.keeps_left = join.keeps_left && !rejects_null_input(join, 1, step.condition);
+  join.keeps_right = join.keeps_right && !rejects_null_input(join, 0, step.condition);
+  std::vector<ExpressionPtr> conditions;
+  if (!join.keeps_left && !join.keeps_right) conditions = streams::conjuncts_of_join(std::exchange(reader->condition, nullptr));
+  std::vector<ExpressionPtr> expressions = reader->columns;
+  expressions.insert(expressions.end(), {reader->condition, reader->ttl_time});
+  for (const columnar::Aggregate& aggregate : reader->aggregates) {
+    expressions.push_back(aggregate.argument);
+    expressions.push_back(aggregate.filter);
+  }
+  std::vector<size_t> read;
+  for (const ExpressionPtr& expression : expressions) {
+    if (expression != nullptr) expression->collect_columns(read);
+  }
+  std::vector<bool> output(join.schema->fields.size());
+  for (const size_t column : read) output[column] = true;
+  WEIR_TRY(reader->inputs[0], with_hash_join_method(std::move(join), conditions, std::move(output), context));
+  return reader;
+}
+
+// The watermark column that `time` is a shift of, with the lag of `time` itself.
+std::optional<streams::WatermarkColumn> watermark_of_join_time(const ExpressionPtr& time, const streams::PlanProperties& input) {
+  const std::optional<streams::ShiftedColumn> shifted = streams::as_shifted_column(*time);
+  const streams::WatermarkColumn* const column = shifted ? input.watermark_column(shifted->column) : nullptr;
+  if (column == nullptr) return std::nullopt;
+  return streams::WatermarkColumn{column->column, column->lag_us - shifted->shift_us};
+}
+
+AsOfJoinSpec plan_as_of_join(const PlanNode& join, const TemporalMatch& match, const PhysicalContext& context) {
+  const streams::PlanProperties left = properties_of(*join.inputs[0]);
+  AsOfJoinSpec spec{.is_left_append_only = left.is_append_only};
+  if (context.is_ad_hoc) {
+    spec.stores_left = false;  // the right input is complete when the left rows are joined
+    return spec;
+  }
+  const bool has_versions = match.kind == TemporalMatch::Kind::kVersion;
+  if (has_versions) {
+    spec.wait = AsOfJoinSpec::Wait::kTable;
+    spec.stores_left = !left.is_append_only;
+    if (!spec.stores_left) spec.watermark_columns = left.watermark_columns;
+  }
+  const std::optional<streams::WatermarkColumn> left_time = watermark_of_join_time(match.left_time, left);
+  if (!left_time) return spec;
+  if (!has_versions && !match.is_forward) spec.wait = AsOfJoinSpec::Wait::kCatchUp;
+  const auto right_time = has_versions ? left_time : watermark_of_join_time(match.right_time, properties_of(*join.inputs[1]));
+  if (!right_time) return spec;
+  const int64_t lag_us = std::max(left_time->lag_us, right_time->lag_us);
+  spec.lag_us = lag_us + context.options.lateness_us;
+  if (match.is_forward || !spec.stores_left) return spec;
+  const int64_t shift_us = streams::as_shifted_column(*match.left_time).value_or(streams::ShiftedColumn()).shift_us;
+  spec.watermark_columns = {{left_time->column, lag_us + shift_us}};
+  if (context.options.emits_on_window_close && left.is_append_only) {
+    spec.wait = AsOfJoinSpec::Wait::kHorizon;
+    spec.stores_left = false;
+  }
+  return spec;
+}
+
+Result<PlanPtr> with_as_of_method(PlanNode join, const TemporalMatch& match, const PhysicalContext& context) {
+  if (match.left_time->type().kind == columnar::TypeKind::kJsonb) {
+    return context.text.error_at(context.at, SqlState::kFeatureNotSupported, "ASOF JOIN cannot compare values of type jsonb",
+                                 "cast both values to a timestamp or a number");
+  }
+  join.method = streams::as_of_join_method(plan_as_of_join(join, match, context));
+  return std::make_shared<const PlanNode>(std::move(join));
+}
+
+// A table as the right input of a join, in terms of the records of its topic.
+struct VersionedTable {
+  const PlanNode* upsert = nullptr;  // null if the input is not a table with a primary key
+  std::vector<ExpressionPtr> columns = {};
+  std::vector<ExpressionPtr> conditions = {};
+};
+
+VersionedTable versioned_table_of(const PlanNode& input) {
+  if (input.kind == PlanNode::Kind::kUpsert) return {&input, columns_of(*input.schema)};
+  if (input.kind != PlanNode::Kind::kMap) return {};
+  VersionedTable table = versioned_table_of(*input.inputs[0]);
+  if (table.upsert == nullptr) return table;
+  if (input.condition != nullptr) table.conditions.push_back(input.condition->substitute(table.columns));
+  std::vector<ExpressionPtr> columns;
+  columns.reserve(input.columns.size());
+  for (const ExpressionPtr& column : input.columns) columns.push_back(column->substitute(table.columns));
+  table.columns = std::move(columns);
+  return table;
+}
+
+// The column that `key` is, possibly after a cast that keeps different values different.
+std::optional<size_t> column_of_version_key(const ExpressionPtr& key) {
+  const bool is_exact_cast = key->function() == "::" && key->type().kind != columnar::TypeKind::kFloat8 &&
+                             key->type().precision == 0 && make_cast(key->operands()[0], key->type(), true).has_value();
+  return as_column(is_exact_cast ? *key->operands()[0] : *key);
+}
+
+// Keeps the join keys that are the table's primary key, by which versions are stored. Returns the others as conditions.
+Result<std::vector<ExpressionPtr>> keep_primary_join_keys(PlanNode& join, const VersionedTable& table,
+                                                          const PhysicalContext& context) {
+  const std::vector<ExpressionPtr> columns = columns_of(*join.schema);
+  const std::vector<ExpressionPtr> right(columns.begin() + std::ssize(join.inputs[0]->schema->fields), columns.end());
+  std::vector<size_t> missing = table.upsert->key;
+  std::vector<ExpressionPtr> conditions;
+  for (const streams::JoinKey& key : std::exchange(join.join_keys, {})) {
+    const std::optional<size_t> column = column_of_version_key(key.right->substitute(table.columns));
+    if (column && std::erase(missing, *column) > 0) {
+      join.join_keys.push_back(key);
+      continue;
+    }
+    WEIR_TRY(ExpressionPtr equal,
+             columnar::make_call(key.nulls_equal ? "is not distinct from" : "=", {key.left, key.right->substitute(right)}));
+    conditions.push_back(std::move(equal));
+  }
+  if (missing.empty()) return conditions;
+  return context.text.error_at(
+      context.at, SqlState::kFeatureNotSupported, "FOR SYSTEM_TIME AS OF requires a join on the table's whole primary key",
+      fmt::format("add an equality with column \"{}\" to the ON clause", table.upsert->schema->fields[missing.front()].name));
+}
+
+// Replaces the table by the records of its topic, which are its versions.
+Result<PlanPtr> with_table_versions(const PlanNode& step, const TemporalMatch& match, const PhysicalContext& context) {
+  VersionedTable table = versioned_table_of(*step.inputs[1]);
+  if (table.upsert == nullptr) {
+    return context.text.error_at(context.at, SqlState::kFeatureNotSupported,
+                                 "FOR SYSTEM_TIME AS OF a column requires a table with a primary key",
+                                 "use ASOF JOIN, or FOR SYSTEM_TIME AS OF now()");
+  }
+  PlanNode join = step;
+  WEIR_TRY(std::vector<ExpressionPtr> conditions, keep_primary_join_keys(join, table, context));
+  std::vector<std::string> names;
+  for (const columnar::Field& field : step.inputs[1]->schema->fields) names.push_back(field.name);
+  // A version that fails a filter still replaces the previous one.
+  if (!table.conditions.empty()) {
+    table.columns.push_back(all_of(table.conditions));
+    names.emplace_back("?visible?");
+    conditions.insert(conditions.begin(),
+                      columnar::make_column(step.schema->fields.size(), table.columns.back()->type(), names.back()));
+  }
+  const PlanPtr& records = table.upsert->inputs[0];
+  const size_t first_hidden = records->schema->fields.size() - streams::kHiddenColumns;
+  using enum streams::HiddenColumn;
+  for (const streams::HiddenColumn hidden : {kTimestamp, kPartition, kOffset}) {
+    table.columns.push_back(column_of(*records->schema, first_hidden + static_cast<size_t>(hidden)));
+    names.push_back(fmt::format("?{}?", table.columns.back()->text()));
+  }
+  join.inputs[1] = mapped(records, std::move(table.columns), std::move(names));
+  join.schema = joined(join.inputs[0], join.inputs[1], {}, false, false)->schema;
+  if (join.condition != nullptr) conditions.push_back(std::exchange(join.condition, nullptr));
+  WEIR_CHECK(restrict_join(join, conditions, context));
+  auto result = std::make_shared<PlanNode>();
+  result->schema = step.schema;
+  result->columns = columns_of(*join.schema);
+  result->columns.resize(step.schema->fields.size());
+  WEIR_TRY(result->inputs.emplace_back(), with_as_of_method(std::move(join), match, context));
+  return result;
+}
+
+}  // namespace
+
+Result<PlanPtr> choose_join_method(const PlanPtr& step, const PhysicalContext& context) {
+  const bool selects_columns =
+      step->kind == PlanNode::Kind::kGroup || (step->kind == PlanNode::Kind::kMap && step->method == nullptr);
+  if (selects_columns && is_hash_join_step(*step->inputs[0])) return merged_into_join(*step, context);
+  if (is_hash_join_step(*step))
+    return with_hash_join_method(*step, {}, std::vector<bool>(step->schema->fields.size(), true), context);
+  if (!step->temporal) return step;
+  const TemporalMatch& match = *step->temporal;
+  return match.kind == TemporalMatch::Kind::kAsOf ? with_as_of_method(*step, match, context)
+                                                  : with_table_versions(*step, match, context);
+}
 
 }  // namespace weir::sql

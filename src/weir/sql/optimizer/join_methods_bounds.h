@@ -1,0 +1,23 @@
+// Finds the comparisons between the two inputs of a join, and derives from them how each input is ordered and when it expires.
+#pragma once
+
+#include <vector>
+
+#include "weir/sql/state_options.h"
+#include "weir/streams/ops/join_method.h"
+
+namespace weir::sql {
+
+// Whether `condition`, which is over the columns of `join`, rejects every row in which the columns of `input` are NULL.
+bool rejects_null_input(const streams::PlanNode& join, size_t input, const columnar::ExpressionPtr& condition);
+
+// Moves the conditions that cannot fail to the front. A band may then skip pairs without hiding an error.
+void order_join_conditions(std::vector<columnar::ExpressionPtr>& conditions);
+
+// How far the watermark must be past a value of `column` for that value to be late.
+int64_t lateness_lag_us(const streams::WatermarkColumn& column, const StateOptions& options);
+
+// The parameters of a hash join whose condition has been ordered. Without `options`, no state expires.
+streams::HashJoinSpec plan_hash_join(const streams::PlanNode& join, std::vector<bool> output, const StateOptions* options);
+
+}  // namespace weir::sql

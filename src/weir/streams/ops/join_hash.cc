@@ -1,0 +1,418 @@
+// The hash join of planner version 5, which is also the band, interval, window and lookup join. A batch of changes is first
+// joined with the stored rows of the other input, then added to its own. This is correct for any order of changes, and for
+// self-joins.
+//
+// Invariants:
+// - A stored row of a preserved input counts its matches. It is in the result with NULLs while that count is zero. Such rows
+//   change only in finish_epoch(), because a match may appear and disappear within an epoch.
+// - A row expires only when every change of the other input that could match it is late. Result rows are kept.
+// - A lookup join (TemporalMatch::Kind::kCurrent) stores no left rows. It joins them at the end of an epoch in which the right
+//   input has caught up.
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <deque>
+#include <optional>
+#include <unordered_map>
+#include <utility>
+
+#include "weir/base/assert.h"
+#include "weir/streams/batch_bytes.h"
+#include "weir/streams/ops/event_time.h"
+#include "weir/streams/ops/join_band.h"
+#include "weir/streams/ops/join_keys.h"
+#include "weir/streams/ops/join_operators.h"
+#include "weir/streams/ops/join_pairs.h"
+#include "weir/streams/ops/join_rows.h"
+#include "weir/streams/ops/join_store.h"
+#include "weir/streams/ops/join_waiting.h"
+
+namespace weir::streams {
+namespace {
+
+// The pairs that one call may test, and the stored bytes that it may discard.
+constexpr size_t kTestedPairsPerStep = size_t{8} * columnar::kBatchRowsMax;
+constexpr size_t kExpiredJoinBytesPerStep = kStepBytesMax / 2;
+
+// The net changes to the unmatched rows of one input in the current epoch.
+class UnmatchedChanges {
+ public:
+  size_t bytes() const { return bytes_; }
+  bool is_empty() const { return weights_.empty(); }
+
+  void add(std::string_view row, int64_t weight) {
+    const auto [found, is_new] = weights_.try_emplace(std::string(row));
+    if (is_new) bytes_ += bytes_of(row);
+    found->second = static_cast<int64_t>(static_cast<uint64_t>(found->second) + static_cast<uint64_t>(weight));
+    if (found->second != 0) return;
+    bytes_ -= bytes_of(row);
+    weights_.erase(found);
+  }
+
+  // Emits one batch.
+  void emit_some(size_t input, const JoinPairs& pairs, Output& out) {
+    std::vector<const char*> cursors;
+    std::vector<int64_t> weights;
+    size_t bytes = 0;
+    auto end = weights_.begin();
+    for (; end != weights_.end() && cursors.size() < columnar::kBatchRowsMax && bytes < kStepBytesMax; ++end) {
+      cursors.push_back(end->first.data());
+      weights.push_back(end->second);
+      bytes += bytes_of(end->first);
+    }
+    pairs.emit_unmatched(input, cursors, std::move(weights), out);
+    bytes_ -= bytes;
+    weights_.erase(weights_.begin(), end);
+    if (weights_.empty()) weights_ = Weights();  // frees the buckets
+  }
+
+ private:
+  using Weights = std::unordered_map<std::string, int64_t>;
+  static size_t bytes_of(std::string_view row) { return kMapEntryBytes + sizeof(Weights::value_type) + row.size(); }
+
+  Weights weights_;
+  size_t bytes_ = 0;
+};
+
+class HashJoin final : public Operator {
+ public:
+  HashJoin(const PlanNode& step, const HashJoinSpec& spec, const std::string& name)
+      : sides_{Side(step, 0, spec.sides[0], name + " left"), Side(step, 1, spec.sides[1], name + " right")},
+        delays_unmatched_(spec.delays_unmatched),
+        pairs_(step, spec.output) {
+    if (step.temporal) waiting_.emplace(step.inputs[0]->schema, nullptr, name + " waiting");
+    if (spec.sides[0].expiry || spec.sides[1].expiry) progress_.emplace(name + " progress");
+    WEIR_ASSERT(!waiting_ || (!step.keeps_right && !progress_));
+  }
+
+  Step change(size_t input, const Batch& delta, Output& out) override {
+    has_input_ = true;
+    if (waiting_ && input == 0) {
+      waiting_->add(delta);
+    } else if (sides_[input].spec.nets_changes) {
+      deferred_input_ = input;
+      deferred_bytes_ += memory_bytes(deferred_.emplace_back(delta));
+    } else {
+      return join(input, delta, out);
+    }
+    return Step::kDone;
+  }
+
+  Step finish_epoch(const Frontier& at, Output& out) override {
+    if (!current_) current_ = take_deferred(at);
+    if (current_) {
+      if (join(deferred_input_, *current_, out) == Step::kDone) current_.reset();
+      return Step::kMoreOutput;
+    }
+    for (size_t input = 0; input < sides_.size(); ++input) {
+      if (sides_[input].unmatched.is_empty()) continue;
+      sides_[input].unmatched.emit_some(input, pairs_, out);
+      return Step::kMoreOutput;
+    }
+    if (progress_ && expire_some(*progress_, at.watermark)) return Step::kMoreOutput;
+    has_input_ = false;
+    return Step::kDone;
+  }
+
+  std::vector<Table*> tables() override {
+    std::vector<Table*> all;
+    if (waiting_)
+      all.push_back(&waiting_->table());
+    else
+      sides_[0].store.list_tables(all);
+    sides_[1].store.list_tables(all);
+    if (progress_) all.push_back(&progress_->table());
+    return all;
+  }
+
+  size_t pending_bytes() const override {
+    return sides_[0].unmatched.bytes() + sides_[1].unmatched.bytes() + deferred_bytes_ +
+           (waiting_ ? waiting_->pending_bytes() : 0);
+  }
+
+ private:
+  struct Side {
+    Side(const PlanNode& step, size_t input, const JoinSideSpec& side, const std::string& name)
+        : spec(side),
+          is_preserved(input == 0 ? step.keeps_left : step.keeps_right),
+          store(name, {side.counts_duplicates, is_preserved, side.expiry.has_value()}),
+          band(side.band),
+          rows(step, input) {}
+
+    JoinSideSpec spec;
+    bool is_preserved;
+    JoinStore store;
+    JoinBand band;
+    KeyedRows rows;  // of the current batch
+    UnmatchedChanges unmatched;
+  };
+  // The stored rows that have the key of a group of the current batch.
+  struct Partners {
+    JoinStore::Head head;
+    std::optional<JoinStore::Record> only;
+  };
+  // A pair of an outer join, until the condition is evaluated.
+  struct Candidate {
+    uint32_t row;
+    JoinStore::Record record;
+    JoinStore::Container container;
+  };
+
+  bool is_outer() const { return sides_[0].is_preserved || sides_[1].is_preserved; }
+
+  // The next batch that had to wait for the end of the epoch.
+  std::optional<Batch> take_deferred(const Frontier& at) {
+    if (waiting_) return waiting_->take(at.inputs.empty() || at.inputs[1].has_caught_up() ? kEndOfTime : kNoTime);
+    if (deferred_.empty()) return std::nullopt;
+    // A retraction and its insertion are netted only if they are in one batch.
+    columnar::BatchBuilder rows(deferred_.front().schema);
+    while (!deferred_.empty() && !rows.is_full() && rows.rows() + deferred_.front().rows <= columnar::kBatchRowsMax) {
+      const Batch& batch = deferred_.front();
+      for (uint32_t row = 0; row < batch.rows; ++row) rows.add_row(batch, row, batch.weight(row));
+      deferred_bytes_ -= memory_bytes(batch);
+      deferred_.pop_front();
+    }
+    return rows.finish();
+  }
+
+  Step join(size_t input, const Batch& delta, Output& out) {
+    if (!is_probing_) begin_probing(input, delta, out);
+    is_probing_ = true;
+    size_t tested_pairs = 0;
+    size_t tested_bytes = 0;
+    while (!probe(input, delta, out)) {
+      tested_pairs += columnar::kBatchRowsMax;
+      tested_bytes += pairs_.bytes();
+      flush_pairs(input, delta, out);
+      if (tested_pairs >= kTestedPairsPerStep || tested_bytes >= kStepBytesMax) return Step::kMoreOutput;
+    }
+    flush_pairs(input, delta, out);
+    is_probing_ = false;
+    const bool is_stored = !waiting_ || input == 1;
+    if (sides_[input].is_preserved) emit_finally_unmatched(sides_[input].rows, delta, is_stored, out);
+    if (is_stored) store(input, delta, out);
+    return Step::kDone;
+  }
+
+  void begin_probing(size_t input, const Batch& delta, Output& out) {
+    Side& own = sides_[input];
+    Side& other = sides_[1 - input];
+    own.rows.evaluate(delta, out);
+    if (own.band.is_ordered()) {
+      own.band.evaluate_values(delta);
+      for (uint32_t row = 0; row < delta.rows; ++row) {
+        if (own.band.has_null_value(row)) own.rows.set_unmatchable(row);
+      }
+    }
+    if (own.spec.late && progress_)
+      own.rows.skip_late(*delta.columns[own.spec.late->column], shifted_time(progress_->get(), -own.spec.late->lag_us), out);
+    own.rows.group();
+    other.store.prefetch(own.rows.keys());
+    partners_.clear();
+    bool needs_ranges = false;
+    for (const std::string_view key : own.rows.keys()) {
+      const JoinStore::Head head = other.store.find(key);
+      partners_.push_back({head, other.store.only_record(head)});
+      needs_ranges = needs_ranges || (head.exists() && !partners_.back().only);
+    }
+    if (needs_ranges) other.band.evaluate_bounds(delta);
+    if (own.spec.nets_changes) pair_replacements(own.rows, delta);
+    matches_.assign(own.is_preserved ? delta.rows : 0, 0);
+    pairs_.begin(input, delta);
+    next_row_ = 0;
+  }
+
+  // Pairs retractions with insertions of the same key. Any pairing gives the same result.
+  void pair_replacements(const KeyedRows& keyed, const Batch& delta) {
+    replacements_.assign(delta.rows, std::nullopt);
+    std::vector<uint32_t> unpaired;
+    for (uint32_t group = 0; group < keyed.keys().size(); ++group) {
+      unpaired.clear();
+      for (const uint32_t row : keyed.rows_of(group)) {
+        if (unpaired.empty() || delta.weight(unpaired.back()) != -delta.weight(row)) {
+          unpaired.push_back(row);
+          continue;
+        }
+        replacements_[row] = unpaired.back();
+        replacements_[unpaired.back()] = row;
+        unpaired.pop_back();
+      }
+    }
+  }
+
+  // Adds pairs from next_row_ on. Returns false if they have to be flushed before it can continue.
+  bool probe(size_t input, const Batch& delta, Output& out) {
+    const KeyedRows& keyed = sides_[input].rows;
+    for (; next_row_ < delta.rows; ++next_row_) {
+      if (!keyed.has_key(next_row_)) continue;
+      const Partners& partners = partners_[keyed.group_of(next_row_)];
+      if (!partners.head.exists()) continue;
+      if (pairs_.is_full()) return false;
+      if (partners.only)
+        add_pair(delta.weight(next_row_), *partners.only, {partners.head.key, partners.head.bytes.data(), true}, out);
+      else if (!probe_ranges(input, delta.weight(next_row_), partners.head, out))
+        return false;
+    }
+    return true;
+  }
+
+  bool probe_ranges(size_t input, int64_t weight, const JoinStore::Head& head, Output& out) {
+    Side& other = sides_[1 - input];
+    other.band.find_ranges(next_row_, head.classes, ranges_);
+    if (sides_[input].spec.nets_changes) {
+      if (const std::optional<uint32_t> replacement = replacements_[next_row_])
+        other.band.remove_common_range(next_row_, *replacement, ranges_);
+    }
+    const std::string_view resume_at = std::exchange(next_position_, {});
+    const auto add = [&](const JoinStore::Record& record, const JoinStore::Container& container) {
+      if (pairs_.is_full()) {
+        next_position_ = record.position;
+        return false;
+      }
+      add_pair(weight, record, container, out);
+      return true;
+    };
+    return std::ranges::all_of(ranges_, [&](const PositionRange& range) {
+      const std::string_view from = std::max<std::string_view>(range.from, resume_at);
+      return from >= range.before || other.store.scan(head, from, range.before, add);
+    });
+  }
+
+  void add_pair(int64_t weight, const JoinStore::Record& record, const JoinStore::Container& container, Output& out) {
+    int64_t product = 0;
+    if (__builtin_mul_overflow(weight, record.weight, &product)) return out.failed_rows.push_back(join_weight_overflow());
+    pairs_.add(next_row_, record.row, product);
+    if (is_outer()) candidates_.push_back({next_row_, record, container});
+  }
+
+  void flush_pairs(size_t input, const Batch& delta, Output& out) {
+    const std::span<const uint32_t> matched = pairs_.flush(delta, out);
+    if (!is_outer()) return;
+    Side& other = sides_[1 - input];
+    for (const uint32_t pair : matched) {
+      const auto& [row, record, container] = candidates_[pair];
+      if (sides_[input].is_preserved) matches_[row] += static_cast<uint64_t>(record.weight);
+      if (!other.is_preserved) continue;
+      const bool had_match = JoinStore::matches_of(record) != 0;
+      other.store.add_matches(record, container, delta.weight(row));
+      const bool has_match = JoinStore::matches_of(record) != 0;
+      if (had_match != has_match && !delays_unmatched_)
+        other.unmatched.add(record.row, has_match ? -record.weight : record.weight);
+    }
+    candidates_.clear();
+  }
+
+  // Emits the rows that no later change can match.
+  void emit_finally_unmatched(const KeyedRows& keyed, const Batch& delta, bool is_stored, Output& out) const {
+    std::vector<uint32_t> rows;
+    for (uint32_t row = 0; row < delta.rows; ++row) {
+      if (keyed.has_key(row) ? !is_stored && matches_[row] == 0 : keyed.group_of(row) == KeyedRows::kUnmatchable)
+        rows.push_back(row);
+    }
+    pairs_.emit_unmatched(delta, rows, out);
+  }
+
+  void store(size_t input, const Batch& delta, Output& out) {
+    Side& own = sides_[input];
+    const std::span<const std::string_view> keys = own.rows.keys();
+    own.store.prefetch(keys);
+    packed_.assign(delta, pairs_.packed_columns(input));
+    orders_.clear();
+    for (uint32_t row = 0; own.band.is_ordered() && row < delta.rows; ++row) {
+      if (own.rows.has_key(row)) own.band.append_order(row, orders_.next());
+      orders_.keep();
+    }
+    const columnar::Column* const times = own.spec.expiry ? delta.columns[own.spec.expiry->column].get() : nullptr;
+    for (uint32_t group = 0; group < keys.size(); ++group) {
+      changes_.clear();
+      TimestampUs due = kEndOfTime;
+      for (const uint32_t row : own.rows.rows_of(group)) {
+        const auto matches = static_cast<int64_t>(own.is_preserved ? matches_[row] : 0);
+        changes_.push_back({own.band.is_ordered() ? orders_[row] : std::string_view(), packed_[row], delta.weight(row), matches});
+        if (times != nullptr && !times->is_null(row)) due = std::min(due, times->get<TimestampUs>(row));
+        if (own.is_preserved && matches == 0 && !delays_unmatched_) own.unmatched.add(packed_[row], delta.weight(row));
+      }
+      if (!own.store.apply(keys[group], changes_, due)) out.failed_rows.push_back(join_weight_overflow());
+    }
+    own.store.flush_schedule();
+  }
+
+  // Returns false if no rows are left to expire.
+  bool expire_some(StoredTime& progress, TimestampUs watermark) {
+    watermark = std::max(watermark, progress.get());
+    size_t bytes = 0;
+    for (Side& side : sides_) {
+      if (!side.spec.expiry) continue;
+      const TimestampUs limit = shifted_time(watermark, -side.spec.expiry->lag_us);
+      const auto expire = [&](std::string_view key, TimestampUs due) {
+        if (bytes >= kExpiredJoinBytesPerStep) return side.store.schedule(key, due);
+        bytes += expire_key(side, key, due, limit);
+      };
+      while (bytes < kExpiredJoinBytesPerStep && side.store.take_due(limit, expire)) ++bytes;
+    }
+    progress.advance(watermark, has_input_ || bytes > 0);
+    return bytes > 0;
+  }
+
+  // Erases rows whose times are less than `limit`, and schedules the key again if rows remain. Returns the erased bytes.
+  size_t expire_key(Side& side, std::string_view key, TimestampUs due, TimestampUs limit) const {
+    size_t bytes = kMapEntryBytes;
+    const auto discard = [&](const JoinStore::Record& record) {
+      bytes += record.bytes.size();
+      if (delays_unmatched_ && side.is_preserved && JoinStore::matches_of(record) == 0)
+        side.unmatched.add(record.row, record.weight);
+    };
+    if (side.spec.expires_by_key) {
+      if (!side.store.erase(key, {}, kEndOfPositions, discard)) side.store.schedule(key, due);
+      return bytes;
+    }
+    for (uint64_t classes = side.store.find(key).classes; classes != 0; classes &= classes - 1) {
+      const int order_class = std::countr_zero(classes);
+      side.store.erase(key, time_order(kNoTime, order_class), time_order(limit, order_class), discard);
+    }
+    const JoinStore::Head head = side.store.find(key);
+    TimestampUs next = kEndOfTime;
+    for (uint64_t classes = head.classes; classes != 0; classes &= classes - 1) {
+      side.store.scan(head, time_order(kNoTime, std::countr_zero(classes)), kEndOfPositions,
+                      [&](const JoinStore::Record& record, const JoinStore::Container&) {
+                        next = std::min(next, time_of_order(record.position));
+                        return false;
+                      });
+    }
+    side.store.schedule(key, next);
+    return bytes;
+  }
+
+  std::array<Side, 2> sides_;
+  bool delays_unmatched_;
+  JoinPairs pairs_;
+  std::optional<WaitingRows> waiting_;  // the left rows of a lookup join
+  std::optional<StoredTime> progress_;  // the greatest watermark, if rows expire
+  bool has_input_ = false;              // in this epoch
+  // The changes that are joined in finish_epoch().
+  size_t deferred_input_ = 0;
+  std::deque<Batch> deferred_;
+  size_t deferred_bytes_ = 0;
+  std::optional<Batch> current_;
+  // The progress within the current batch.
+  bool is_probing_ = false;
+  uint32_t next_row_ = 0;
+  std::string_view next_position_;                     // the stored row at which next_row_ continues
+  std::vector<Partners> partners_;                     // indexed by group
+  std::vector<uint64_t> matches_;                      // indexed by row; only for a preserved input
+  std::vector<std::optional<uint32_t>> replacements_;  // indexed by row; only if changes are netted
+  std::vector<Candidate> candidates_;
+  // Buffers that are reused between batches.
+  std::vector<PositionRange> ranges_;
+  PackedRows packed_;
+  KeyList orders_;
+  std::vector<JoinStore::Change> changes_;
+};
+
+}  // namespace
+
+std::unique_ptr<Operator> make_hash_join(const PlanNode& step, const HashJoinSpec& spec, const std::string& name) {
+  return std::make_unique<HashJoin>(step, spec, name);
+}
+
+}  // namespace weir::streams
