@@ -1,7 +1,7 @@
 // The algorithm that executes a step of a physical plan, if it is not the general operator of the step's kind.
 //
-// A method is immutable, and holds the parameters that PlanNode lacks. The method of a kWindow, kGroup or kTimeFilter reads only
-// the columns that the step's fields refer to. Other methods may read all columns, so a kMap must separate them from a source.
+// A method is immutable, and holds the parameters that PlanNode lacks. It reads only the columns that the step's fields refer
+// to (source/source_columns.h), except that the method of a kRank may read all of them.
 #pragma once
 
 #include <memory>

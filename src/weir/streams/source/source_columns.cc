@@ -15,7 +15,7 @@ void add_columns(const ExpressionPtr& expression, std::vector<size_t>& columns) 
 std::vector<size_t> columns_below(const PlanNode& node, size_t input, const std::vector<size_t>& wanted) {
   using Kind = PlanNode::Kind;
   std::vector<size_t> columns;
-  if (node.method != nullptr && node.kind != Kind::kWindow && node.kind != Kind::kGroup && node.kind != Kind::kTimeFilter) {
+  if (node.method != nullptr && node.kind == Kind::kRank) {
     columns.resize(node.inputs[input]->schema->fields.size());
     std::iota(columns.begin(), columns.end(), 0);
     return columns;
@@ -25,7 +25,9 @@ std::vector<size_t> columns_below(const PlanNode& node, size_t input, const std:
     const bool is_second = node.kind == Kind::kJoin && input == 1;
     const size_t before = is_second ? node.inputs[0]->schema->fields.size() : 0;
     const size_t after = before + node.inputs[input]->schema->fields.size();
-    for (const size_t column : wanted) {
+    std::vector<size_t> read = wanted;
+    if (node.kind == Kind::kJoin) add_columns(node.condition, read);
+    for (const size_t column : read) {
       if (column >= before && column < after) columns.push_back(column - before);
     }
   }
@@ -39,7 +41,9 @@ std::vector<size_t> columns_below(const PlanNode& node, size_t input, const std:
   }
   columns.insert(columns.end(), node.key.begin(), node.key.end());
   // Every expression is evaluated, even if its result is unused.
-  for (const ExpressionPtr& one : {node.condition, node.ttl_time, node.valid_from, node.valid_until}) add_columns(one, columns);
+  if (node.kind != Kind::kJoin) add_columns(node.condition, columns);
+  if (node.temporal) add_columns(input == 0 ? node.temporal->left_time : node.temporal->right_time, columns);
+  for (const ExpressionPtr& one : {node.ttl_time, node.valid_from, node.valid_until}) add_columns(one, columns);
   for (const ExpressionPtr& column : node.columns) add_columns(column, columns);
   for (const columnar::Aggregate& aggregate : node.aggregates) {
     add_columns(aggregate.argument, columns);
