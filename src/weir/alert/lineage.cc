@@ -80,6 +80,15 @@ std::optional<Lineage::Window> window_in(const PlanNode& window, const Lineage& 
   return above.window;
 }
 
+// The lineages of a LEFT JOIN's inputs begin at `left` and `right`. If the right input determines less of the key, it only adds
+// columns to the row, and its records did not cause it.
+void omit_enrichment(std::vector<Lineage>& found, size_t left, size_t right) {
+  size_t most = 0;
+  for (size_t i = left; i < right; ++i) most = std::max(most, found[i].columns.size());
+  const auto determines_less = [most](const Lineage& lineage) { return lineage.columns.size() < most; };
+  found.erase(std::remove_if(found.begin() + static_cast<ptrdiff_t>(right), found.end(), determines_less), found.end());
+}
+
 // Returns false if a leaf is a view.
 bool trace(const PlanNode& node, Lineage above, std::vector<Lineage>& found) {
   using Kind = PlanNode::Kind;
@@ -89,13 +98,16 @@ bool trace(const PlanNode& node, Lineage above, std::vector<Lineage>& found) {
     found.push_back(std::move(above));
     return true;
   }
+  const size_t before = found.size();
   for (size_t input = 0; input < node.inputs.size(); ++input) {
     const bool computes = node.kind == Kind::kMap || node.kind == Kind::kGroup;
     const Expressions by = computes ? node.columns : identity_of(*node.inputs[input]->schema);
     Lineage next = node.kind == Kind::kJoin ? below_join(node, above, input) : below(above, by, by);
     if (node.kind == Kind::kMap && node.condition != nullptr) next.conditions.push_back(node.condition);
     if (node.kind == Kind::kWindow) next.window = window_in(node, above);
+    const size_t first = found.size();
     if (!trace(*node.inputs[input], std::move(next), found)) return false;
+    if (input == 1 && node.method != nullptr && node.keeps_left && !node.keeps_right) omit_enrichment(found, before, first);
   }
   return true;
 }
