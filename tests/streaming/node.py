@@ -46,9 +46,9 @@ class Node(_released.Node):
         subprocess.run(command, input=text, text=True, check=True, capture_output=True, env=self.environment)
 
     def wait_for_views(self):
-        """Waits until no materialized view has lag."""
+        """Waits until every view is up to date."""
         deadline = time.monotonic() + WAIT_SECONDS
-        while any(entry["kind"] == "materialized view" and entry["lag"] != 0 for entry in self.objects().values()):
+        while any(entry["state"] != "up to date" for entry in self.objects().values()):
             if time.monotonic() > deadline:
                 raise Failure(f"the views did not catch up: {self.objects()}")
             time.sleep(0.1)
