@@ -38,11 +38,26 @@ CREATE MATERIALIZED VIEW top_products AS
          count(*) FILTER (WHERE event = 'cart') AS carts, count(*) FILTER (WHERE event = 'purchase') AS purchases
   FROM TUMBLE(events, at, INTERVAL '10 minutes') GROUP BY window_start, product_id, product;
 
+-- Shoppers who viewed this also viewed: the three products that are opened most often within a minute after each product
+CREATE MATERIALIZED VIEW also_viewed WITH (allowed_lateness = '1 hour') AS
+  WITH pairs AS (
+    SELECT a.product_id, b.product_id AS other_id, b.product AS other, count(*) AS times
+    FROM events AS a JOIN events AS b ON b.user_id = a.user_id AND b.at BETWEEN a.at AND a.at + INTERVAL '1 minute'
+    WHERE a.event = 'click' AND b.event = 'click' AND b.product_id <> a.product_id
+    GROUP BY a.product_id, b.product_id, b.product)
+  SELECT product_id, place, other_id, other, times
+  FROM (SELECT *, row_number() OVER (PARTITION BY product_id ORDER BY times DESC, other_id) AS place FROM pairs) AS ranked
+  WHERE place <= 3;
+
 -- Offer a discount, at most once a day, to a shopper who views a product five times and does not buy it within 20 seconds
 CREATE ALERT hesitant_shopper AS
-  SELECT user_id, product_id, product, count(*) FILTER (WHERE event = 'view') AS looks
-  FROM events GROUP BY user_id, product_id, product
-  HAVING count(*) FILTER (WHERE event = 'view') >= 5 AND count(*) FILTER (WHERE event = 'purchase') = 0
+  WITH hesitant AS (
+    SELECT user_id, product_id, product, count(*) FILTER (WHERE event = 'view') AS looks
+    FROM events GROUP BY user_id, product_id, product
+    HAVING count(*) FILTER (WHERE event = 'view') >= 5 AND count(*) FILTER (WHERE event = 'purchase') = 0)
+  SELECT h.*, coalesce(r.other, 'rest of our range') AS recommended
+  FROM hesitant AS h LEFT JOIN also_viewed AS r ON r.product_id = h.product_id AND r.place = 1
   KEY (user_id, product_id) DELAY '20 seconds' COOLDOWN '1 day'
   NOTIFY email(to => 'shopper-{{user_id}}@shop.example', subject => 'Still thinking about the {{product}}?',
-               body => 'You looked at the {{product}} {{looks}} times. Take 10 % off today with the code STILL-{{product_id}}.');
+               body => 'You looked at the {{product}} {{looks}} times. Take 10 % off today with the code STILL-{{product_id}}.
+Shoppers who viewed it also viewed the {{recommended}}.');

@@ -8,6 +8,7 @@ constexpr int64_t kHourUs = 3'600'000'000;
 }  // namespace
 
 void ExpectedResults::apply(const ScenarioEvent& event) {
+  recommendations_.apply(event);
   User& user = users_[event.user];
   Hour& hour = hours_[event.at_us / kHourUs * kHourUs];
   const int64_t worth = int64_t{event.quantity} * catalogue()[event.product].price_cents;

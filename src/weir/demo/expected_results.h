@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "weir/demo/expected_recommendations.h"
 #include "weir/demo/scenario.h"
 
 namespace weir::demo {
@@ -34,6 +35,7 @@ class ExpectedResults {
 
   const std::map<int64_t, User>& users() const { return users_; }
   const std::map<int64_t, Hour>& hours() const { return hours_; }  // keyed by window start, in microseconds
+  const ExpectedRecommendations& recommendations() const { return recommendations_; }
   // Returns the pairs for which an email must have been sent by event time `until_us`.
   std::set<Pair> emails(int64_t until_us) const;
 
@@ -51,6 +53,7 @@ class ExpectedResults {
   std::map<int64_t, User> users_;
   std::map<int64_t, Hour> hours_;
   std::map<Pair, Interest> interests_;
+  ExpectedRecommendations recommendations_;
 };
 
 }  // namespace weir::demo

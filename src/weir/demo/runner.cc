@@ -19,9 +19,10 @@ std::string with_commas(uint64_t number) {
 }
 
 void print_verification(const Verification& verification) {
-  fmt::print("compared: page views of {} shoppers, {} carts, {} hours, {} emails sent and {} listed as missed\n",
-             with_commas(verification.users), with_commas(verification.carts), verification.hours,
-             with_commas(verification.emails), with_commas(verification.missed));
+  fmt::print(
+      "compared: page views of {} shoppers, {} carts, {} hours, {} recommendations, {} emails sent and {} listed as missed\n",
+      with_commas(verification.users), with_commas(verification.carts), verification.hours, verification.recommendations,
+      with_commas(verification.emails), with_commas(verification.missed));
   for (const std::string& difference : verification.differences) fmt::print("different: {}\n", difference);
 }
 

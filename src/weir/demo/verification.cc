@@ -128,6 +128,37 @@ void compare_hours(const JsonValue& rows, const ExpectedResults& expected, Verif
   verification.hours = rows.items.size();
 }
 
+void compare_recommendations(const JsonValue& rows, const ExpectedResults& expected, Verification& verification) {
+  Comparison compare(verification);
+  size_t wanted = 0;
+  for (uint32_t product = 0; product < catalogue().size(); ++product) wanted += expected.recommendations().best(product).size();
+  compare.expect("also_viewed", "the number of rows", static_cast<int64_t>(wanted), static_cast<int64_t>(rows.items.size()));
+  for (const JsonValue& row : rows.items) {
+    const int64_t product_id = whole(row, "product_id").value_or(0);
+    const int64_t place = whole(row, "place").value_or(0);
+    const std::string what = fmt::format("also_viewed of product {}, place {}", product_id, place);
+    const auto best = expected.recommendations().best(static_cast<uint32_t>(product_id - 1));
+    if (place < 1 || static_cast<size_t>(place) > best.size()) {
+      compare.add(what + ": unexpected row");
+      continue;
+    }
+    compare.expect(what, "other_id", best[static_cast<size_t>(place - 1)].product + 1, whole(row, "other_id"));
+    compare.expect(what, "times", best[static_cast<size_t>(place - 1)].times, whole(row, "times"));
+  }
+  verification.recommendations = rows.items.size();
+}
+
+// An email recommends the product that was the best when it was due.
+void compare_recommended(const JsonValue& firing, const JsonValue& row, uint32_t product, const ExpectedResults& expected,
+                         Comparison& compare) {
+  const JsonValue* const recommended = row.field("recommended");
+  const int64_t due_us = whole(firing, "due").value_or(0) * 1000;
+  const std::optional<uint32_t> best = expected.recommendations().best_before(product, due_us);
+  const std::string_view wanted = best ? catalogue()[*best].name : "rest of our range";
+  if (recommended == nullptr || recommended->text != wanted)
+    compare.add(fmt::format("an email about product {} does not recommend the {}", product + 1, wanted));
+}
+
 void compare_mails(const JsonValue& response, const ExpectedResults& expected, int64_t until_us, Verification& verification) {
   Comparison compare(verification);
   std::set<ExpectedResults::Pair> left = expected.emails(until_us);
@@ -148,6 +179,7 @@ void compare_mails(const JsonValue& response, const ExpectedResults& expected, i
     ++(state->text == "sent" ? verification.emails : verification.missed);
     const ExpectedResults::Pair pair{whole(*row, "user_id").value_or(-1),
                                      static_cast<uint32_t>(whole(*row, "product_id").value_or(0) - 1)};
+    compare_recommended(firing, *row, pair.second, expected, compare);
     if (left.erase(pair) == 0)
       compare.add(
           fmt::format("shopper {} received an unexpected or duplicate email about product {}", pair.first, pair.second + 1));
@@ -167,6 +199,8 @@ runtime::Task<Result<Verification>> verify(runtime::Environment& env, runtime::E
   compare_carts(carts, expected, result);
   WEIR_CO_TRY(const JsonValue hours, co_await rows_of(env, http, "conversion", deadline));
   compare_hours(hours, expected, result);
+  WEIR_CO_TRY(const JsonValue recommendations, co_await rows_of(env, http, "also_viewed", deadline));
+  compare_recommendations(recommendations, expected, result);
   WEIR_CO_TRY(const JsonValue firings,
               co_await get_json(env, http, "/api/firings?alert=hesitant_shopper&limit=1000000", deadline));
   compare_mails(firings, expected, until_us, result);

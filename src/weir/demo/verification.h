@@ -13,6 +13,7 @@ struct Verification {
   size_t users = 0;
   size_t carts = 0;
   size_t hours = 0;
+  size_t recommendations = 0;
   size_t emails = 0;                     // emails that were sent
   size_t missed = 0;                     // emails that were listed but not sent because they were over an hour late
   std::vector<std::string> differences;  // messages; at most kDifferencesMax
