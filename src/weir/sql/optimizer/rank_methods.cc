@@ -18,6 +18,7 @@
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/explain_step.h"
 #include "weir/streams/operator.h"
+#include "weir/streams/ops/rank.h"
 #include "weir/streams/ops/rank_operators.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/step_method.h"
@@ -99,20 +100,26 @@ class TopNMethod final : public streams::StepMethod {
   bool is_append_only_;
 };
 
-class OverWindowMethod final : public streams::StepMethod {
+class WindowFunctionMethod final : public streams::StepMethod {
  public:
-  explicit OverWindowMethod(RankClosing closing) : closing_(closing) {}
+  WindowFunctionMethod(bool is_incremental, RankClosing closing) : is_incremental_(is_incremental), closing_(closing) {}
 
-  std::string stored_text(const PlanNode&) const override { return "incremental window" + rank_closing_text(closing_); }
-  std::string describe(const PlanNode& step) const override { return "incremental " + explain_rank(step); }
+  std::string stored_text(const PlanNode&) const override {
+    return (is_incremental_ ? "incremental window" : "window") + rank_closing_text(closing_);
+  }
+  std::string describe(const PlanNode& step) const override {
+    return (is_incremental_ ? "incremental " : "") + explain_rank(step);
+  }
   StepState state(const PlanNode& step) const override {
     return with_rank_expiry({StepState::Growth::kPerRow, "all input rows"}, step, closing_);
   }
   std::unique_ptr<streams::Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    return make_over_window(step, name, closing_);
+    if (is_incremental_) return make_over_window(step, name, closing_);
+    return std::make_unique<streams::Rank>(step, name, closing_);
   }
 
  private:
+  bool is_incremental_;
   RankClosing closing_;
 };
 
@@ -164,11 +171,11 @@ PlanPtr with_rank_method(const PlanPtr& rank, const PhysicalContext& context) {
   if (const std::optional<TopNLimit> limit = row_limit_of(*rank); limit && only_numbers_rows(*rank))
     return with_top_n_method(*rank, *limit, context);
   WEIR_ASSERT(rank->ttl_time == nullptr && rank->skipped == 0, rank->ranks.size());
-  if (!std::ranges::all_of(rank->ranks, streams::is_incremental)) return rank;
+  const bool is_incremental = std::ranges::all_of(rank->ranks, streams::is_incremental);
+  const RankClosing closing = rank_closing_of(*rank, streams::properties_of(*rank->inputs[0]), is_incremental, context);
   auto node = std::make_shared<PlanNode>(*rank);
-  node->first.reset();  // it was derived from a condition, which the step above still has
-  node->method =
-      std::make_shared<OverWindowMethod>(rank_closing_of(*rank, streams::properties_of(*rank->inputs[0]), true, context));
+  if (is_incremental) node->first.reset();  // it was derived from a condition, which the step above still has
+  node->method = std::make_shared<WindowFunctionMethod>(is_incremental, closing);
   return node;
 }
 

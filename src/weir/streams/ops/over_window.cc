@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <deque>
 #include <memory>
-#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>

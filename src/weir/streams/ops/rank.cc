@@ -8,9 +8,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
-#include "weir/columnar/value_limit.h"
 #include "weir/streams/batch_bytes.h"
-#include "weir/streams/ops/map.h"
 
 namespace weir::streams {
 
@@ -44,38 +42,31 @@ size_t partition_result_bytes(const std::string& partition, const std::vector<Ba
 
 }  // namespace
 
-Rank::Rank(const PlanNode& plan, const std::string& name)
+Rank::Rank(const PlanNode& plan, const std::string& name, RankClosing closing)
     : input_schema_(plan.inputs.at(0)->schema),
       schema_(plan.schema),
-      partition_by_(plan.columns),
+      input_(plan, name, closing),
       order_(plan.order),
       functions_(plan.ranks),
       offset_(plan.skipped),
       limit_(plan.first),
-      rows_(name + ".rows", Table::Order::kSorted) {
+      rows_(name + ".rows", Table::Order::kSorted),
+      pruning_(rows_) {
+  WEIR_ASSERT(closing.kind != RankClosing::Kind::kOrder && !input_.has_ttl(), name);
   WEIR_ASSERT(plan.kind == PlanNode::Kind::kRank && schema_->fields.size() == input_schema_->fields.size() + functions_.size(),
               schema_->fields.size());
 }
 
 Step Rank::change(size_t, const Batch& delta, Output& out) {
-  columnar::HeldValues held;
-  RowErrors errors;
-  std::vector<ColumnPtr> partitions;
-  std::vector<ColumnPtr> order;
-  for (const ExpressionPtr& by : partition_by_) partitions.push_back(held.hold(by->evaluate(delta, nullptr, errors)));
-  for (const columnar::SortKey& by : order_) order.push_back(held.hold(by.value->evaluate(delta, nullptr, errors)));
-  std::vector<uint32_t> rows(delta.rows);
-  std::iota(rows.begin(), rows.end(), 0);
-  drop_failed_rows(std::move(errors), delta, rows, out);
   std::string key;
   std::string value;
-  for (const uint32_t row : rows) {
+  for (const uint32_t row : input_.read(delta, out)) {
     key.clear();
-    for (const ColumnPtr& by : partitions) append_key(key, *by, row);
+    input_.append_partition(key, row);
     if (!touched_.contains(key))
       touched_bytes_ += partition_result_bytes(key, touched_.emplace(key, compute(key, -1, out)).first->second);
     const size_t partition_bytes = key.size();
-    for (size_t i = 0; i < order.size(); ++i) append_ordered_key(key, *order[i], row, order_[i].order);
+    input_.append_order(key, row);
     const auto order_bytes = static_cast<uint32_t>(key.size() - partition_bytes);
     append_key(key, delta, row);
     const size_t row_begin = key.size();
@@ -186,7 +177,7 @@ void Rank::emit_difference(const Results& before, const Results& after, Output& 
   if (changed.rows() > 0) out.batches.push_back(changed.finish());
 }
 
-Step Rank::finish_epoch(const Frontier&, Output& out) {
+Step Rank::finish_epoch(const Frontier& at, Output& out) {
   size_t rows = 0;
   size_t bytes = 0;
   while (!touched_.empty()) {
@@ -199,7 +190,13 @@ Step Rank::finish_epoch(const Frontier&, Output& out) {
     touched_bytes_ -= partition_result_bytes(next->first, next->second);
     touched_.erase(next);
   }
-  return Step::kDone;
+  return pruning_.erase_until(input_.advance(at.watermark, std::nullopt)) ? Step::kDone : Step::kMoreOutput;
+}
+
+std::vector<Table*> Rank::tables() {
+  std::vector<Table*> all = {&rows_};
+  input_.add_tables(all);
+  return all;
 }
 
 }  // namespace weir::streams

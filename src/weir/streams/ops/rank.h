@@ -11,6 +11,9 @@
 #include <vector>
 
 #include "weir/streams/operator.h"
+#include "weir/streams/ops/rank_input.h"
+#include "weir/streams/ops/rank_operators.h"
+#include "weir/streams/ops/rank_pruning.h"
 #include "weir/streams/ops/rank_values.h"
 #include "weir/streams/plan.h"
 
@@ -19,10 +22,10 @@ namespace weir::streams {
 class Rank final : public Operator {
  public:
   // `plan` is of kind kRank. The table is named after `name`.
-  Rank(const PlanNode& plan, const std::string& name);
+  Rank(const PlanNode& plan, const std::string& name, RankClosing closing = {});
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step finish_epoch(const Frontier& at, Output& out) override;
-  std::vector<Table*> tables() override { return {&rows_}; }
+  std::vector<Table*> tables() override;
   size_t pending_bytes() const override { return touched_bytes_; }
 
  private:
@@ -35,13 +38,14 @@ class Rank final : public Operator {
 
   SchemaPtr input_schema_;
   SchemaPtr schema_;
-  std::vector<ExpressionPtr> partition_by_;
+  RankInput input_;
   std::vector<columnar::SortKey> order_;
   std::vector<RankFunction> functions_;
   uint64_t offset_;
   std::optional<uint64_t> limit_;
   // Maps (partition key, sort key, row bytes) to (count, sort key size, row).
   Table rows_;
+  RankPruning pruning_;
   std::unordered_map<std::string, Results> touched_;  // the partitions changed in this epoch, with their previous results
   size_t touched_bytes_ = 0;
 };

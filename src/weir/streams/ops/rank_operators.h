@@ -1,4 +1,5 @@
-// The operators that replace the general one (rank.h) for a step of kind kRank. sql/optimizer/rank_methods.cc chooses them.
+// The operators that usually replace the general one (rank.h) for a step of kind kRank. sql/optimizer/rank_methods.cc chooses
+// them.
 //
 // Invariants, for all of them:
 // - Ties in ORDER BY are broken by the values of all columns, so results depend on neither arrival order nor epochs.

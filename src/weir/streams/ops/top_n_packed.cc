@@ -3,8 +3,10 @@
 // Format: a hash table with one row per partition: its latest time if rows have times, then its entries in order. An entry is
 // the number of copies, the size of the key of ORDER BY, and that key and the row (rank_row.h) as one sized field.
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -76,6 +78,7 @@ class PackedTopN final : public Operator {
     RankOutput& output = difference_.output();
     for (; finished_ < partitions_.size(); ++finished_) {
       if (output.is_step_over()) return output.end_step(Step::kMoreOutput, out);
+      if (finished_ % kPrefetchedPartitions == 0) prefetch_changed_partitions();
       finish_partition(keys_[finished_], partitions_[finished_], out);
     }
     if (partitions_.size() > kRetainedPartitionsMax) {
@@ -104,6 +107,7 @@ class PackedTopN final : public Operator {
  private:
   static constexpr uint32_t kNoCandidate = UINT32_MAX;
   static constexpr size_t kRetainedPartitionsMax = 100'000;
+  static constexpr size_t kPrefetchedPartitions = 64;
   static constexpr size_t kExpiredPerStep = 512;
   // The memory of a partition in GroupNumbers, apart from its key.
   static constexpr size_t kNumberBytes = 32;
@@ -239,6 +243,15 @@ class PackedTopN final : public Operator {
     pending_bytes_ += merged_.size() - partition.changed.size();
     partition.changed = merged_;
     partition.is_changed = true;
+  }
+
+  void prefetch_changed_partitions() {
+    std::array<std::string_view, kPrefetchedPartitions> keys;
+    size_t count = 0;
+    for (size_t i = finished_; i < std::min(finished_ + keys.size(), partitions_.size()); ++i) {
+      if (partitions_[i].is_changed) keys[count++] = keys_[i];
+    }
+    table_.prefetch(std::span(keys).first(count));
   }
 
   void finish_partition(std::string_view key, Partition& partition, Output& out) {
