@@ -54,7 +54,8 @@ std::optional<Objects> JobSupervisor::next_objects() {
       changed().previous_dataflows.erase(entry.name);
     }
     if (can_resume(entry)) {
-      context_.env.log.info("{} \"{}\" resumed: enough memory is available", entry.kind, entry.name);
+      context_.env.log.info("{} \"{}\" resumed: {}", entry.kind, entry.name,
+                            is_waiting_for_budget(entry) ? "enough memory is available" : "its state may spill to disk");
       changed().entry(entry.name)->pause.reset();
     } else if (is_waiting_for_budget(entry) && resumptions_.try_emplace(entry.name).second) {
       // It stopped before this start, possibly at another limit.
@@ -106,7 +107,11 @@ bool JobSupervisor::is_waiting_for_budget(const ObjectEntry& entry) const {
 }
 
 bool JobSupervisor::can_resume(const ObjectEntry& entry) const {
-  if (!is_waiting_for_budget(entry)) return false;
+  if (!is_waiting_for_budget(entry)) {
+    // weir.sql.spill.max may have been raised, so an object that stopped at its own limit is tried once after each start.
+    const bool exceeded_own_limit = entry.pause && entry.pause->cause == Pause::Cause::kMemory;
+    return exceeded_own_limit && context_.options.spill_max > 0 && !resumptions_.contains(entry.name);
+  }
   const auto backoff = resumptions_.find(entry.name);
   if (backoff != resumptions_.end() && context_.env.executor.now() < backoff->second.next) return false;
   // Require a margin, or the object would stop again at once.

@@ -1,6 +1,5 @@
 #include "weir/runtime/temporary_file.h"
 
-#include <algorithm>
 #include <string>
 
 namespace weir::runtime {
@@ -15,7 +14,7 @@ class MemoryTemporaryFile final : public TemporaryFile {
 
   Result<void> read_at(uint64_t position, MutableBytes into) const override {
     if (position + into.size() > content_.size()) return fail(ErrorCode::kDiskError, "read beyond the end of a temporary file");
-    std::ranges::copy(as_bytes(content_).subspan(position, into.size()), into.begin());
+    content_.copy(reinterpret_cast<char*>(into.data()), into.size(), position);
     return {};
   }
 

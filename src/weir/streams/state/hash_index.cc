@@ -78,7 +78,7 @@ void HashIndex::rebuild(Range& range, size_t entries) {
   }
   const bool is_by_tag = range.slots.size() <= kSlotsByTagMax;
   for (size_t at = 0; at < count; ++at) {
-    if (!is_by_tag && at + kEntriesAhead < count) __builtin_prefetch(entry_of(old[at + kEntriesAhead]));
+    if (!is_by_tag && at + kEntriesAhead < count) prefetch_key(entry_of(old[at + kEntriesAhead]));
     size_t i = range.home(is_by_tag ? old[at] : hash_of_key(entry_of(old[at])->key()));
     while (range.slots[i] != kEmpty) i = range.after(i);
     range.slots[i] = old[at];

@@ -4,6 +4,7 @@
 // Owner: the table, which also owns the entries. Private to streams/state.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -44,9 +45,7 @@ class HashIndex {
     if (range.slots.empty()) return false;
     for (size_t i = range.home(hash); range.slots[i] != kEmpty; i = range.after(i)) {
       if (!has_tag(range.slots[i], hash)) continue;
-      const auto* const bytes = reinterpret_cast<const char*>(entry_of(range.slots[i]));
-      __builtin_prefetch(bytes, 1);
-      __builtin_prefetch(bytes + kSmallEntryBytes - 1, 1);
+      prefetch_key(entry_of(range.slots[i]));
       return true;
     }
     return false;
@@ -56,9 +55,19 @@ class HashIndex {
   template <typename Visit>
   bool each(size_t range, Visit visit) const {
     const std::vector<uint64_t>& slots = ranges_[range].slots;
-    for (size_t i = 0; i < slots.size(); ++i) {
-      if (i + 2 * kEntriesAhead < slots.size()) __builtin_prefetch(entry_of(slots[i + 2 * kEntriesAhead]));
-      if (slots[i] > kDeleted && !visit(entry_of(slots[i]))) return false;
+    if (slots.empty()) return true;
+    // Collecting the entries without a branch avoids a misprediction for every other slot.
+    std::array<Entry*, 4 * kEntriesAhead> entries{};
+    for (size_t begin = 0; begin < slots.size(); begin += entries.size()) {
+      size_t count = 0;
+      for (size_t i = begin; i < std::min(begin + entries.size(), slots.size()); ++i) {
+        entries[count] = entry_of(slots[i]);
+        count += slots[i] > kDeleted ? 1 : 0;
+      }
+      for (size_t i = 0; i < count; ++i) prefetch_key(entries[i]);
+      for (size_t i = 0; i < count; ++i) {
+        if (!visit(entries[i])) return false;
+      }
     }
     return true;
   }
@@ -83,7 +92,6 @@ class HashIndex {
   static constexpr uint64_t kTagMask = (uint64_t{1} << kTagBits) - 1;
   // Up to this size the tag alone selects the slot, so a range grows without reading its entries.
   static constexpr size_t kSlotsByTagMax = size_t{1} << (kTagBits - 3);
-  static constexpr size_t kSmallEntryBytes = 64;
 
   struct Range {
     std::vector<uint64_t> slots;  // the size is a power of two, or 0

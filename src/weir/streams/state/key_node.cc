@@ -108,7 +108,7 @@ void KeyNode::extend_prefix() {
   if (std::ranges::adjacent_find(heads) == heads.end()) return;
   const size_t size = std::min(kPrefixBytesMax, common_prefix_size(key(0), key(size_ - 1)));
   if (size <= prefix_size_) return;
-  for (size_t i = 0; i < size_; ++i) __builtin_prefetch(entries_[i]);
+  for (size_t i = 0; i < size_; ++i) prefetch_key(entries_[i]);
   set_prefix(key(0).substr(0, size));
   for (size_t i = 0; i < size_; ++i) heads_[i] = head_of(key(i), size);
 }

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <numeric>
 #include <span>
+#include <utility>
 
 #include "weir/base/assert.h"
 
@@ -23,11 +25,42 @@ struct HeadedEntry {
   KeyHead head() const { return KeyHead{high} << 64 | low; }
 };
 
+// A radix sort over those bytes of the heads that differ, which are few in keys of integers and timestamps. Returns false, and
+// does nothing, if comparing is faster.
+bool radix_sort_by_head(std::span<HeadedEntry> items) {
+  constexpr size_t kItemsMin = 256;
+  constexpr size_t kPassesMax = 8;
+  if (items.size() < kItemsMin) return false;
+  KeyHead differing = 0;
+  for (const HeadedEntry& item : items) differing |= item.head() ^ items.front().head();
+  std::vector<unsigned> shifts;
+  for (unsigned shift = 0; shift < 8 * sizeof differing; shift += 8) {
+    if (static_cast<uint8_t>(differing >> shift) != 0) shifts.push_back(shift);
+  }
+  if (shifts.size() > kPassesMax) return false;
+  std::vector<HeadedEntry> scratch(shifts.empty() ? 0 : items.size());
+  std::span<HeadedEntry> from = items;
+  std::span<HeadedEntry> to = scratch;
+  for (const unsigned shift : shifts) {
+    const auto digit = [shift](const HeadedEntry& item) {
+      return static_cast<uint8_t>((shift < 64 ? item.low : item.high) >> (shift % 64));
+    };
+    std::array<size_t, 256> next{};
+    for (const HeadedEntry& item : from) ++next[digit(item)];
+    std::exclusive_scan(next.begin(), next.end(), next.begin(), size_t{0});
+    for (const HeadedEntry& item : from) to[next[digit(item)]++] = item;
+    std::swap(from, to);
+  }
+  if (from.data() != items.data()) std::copy(from.begin(), from.end(), items.begin());
+  return true;
+}
+
 // Sorts by the 16 bytes from `depth` on. Returns false if no key has such bytes; the keys then differ only in trailing zeros.
 bool sort_by_head(std::span<HeadedEntry> items, size_t depth) {
   bool has_bytes = false;
+  for (size_t i = 0; i < std::min(kEntriesAhead, items.size()); ++i) prefetch_key(items[i].entry);
   for (size_t i = 0; i < items.size(); ++i) {
-    if (i + kEntriesAhead < items.size()) __builtin_prefetch(items[i + kEntriesAhead].entry);
+    if (i + kEntriesAhead < items.size()) prefetch_key(items[i + kEntriesAhead].entry);
     const std::string_view key = items[i].entry->key();
     const KeyHead head = head_of(key, depth);
     items[i].high = static_cast<uint64_t>(head >> 64);
@@ -37,6 +70,7 @@ bool sort_by_head(std::span<HeadedEntry> items, size_t depth) {
   if (!has_bytes) {
     for (HeadedEntry& item : items) item.low = item.entry->key_size;
   }
+  if (radix_sort_by_head(items)) return has_bytes;
   std::sort(items.begin(), items.end(), [](const HeadedEntry& a, const HeadedEntry& b) { return a.head() < b.head(); });
   return has_bytes;
 }
@@ -70,7 +104,7 @@ void KeyOrder::Cursor::next() {
     leaf_ = leaf_->next;
     index_ = 0;
   } else if (index_ + kCursorEntriesAhead < leaf_->size()) {
-    __builtin_prefetch(leaf_->entry(index_ + kCursorEntriesAhead));
+    prefetch_key(leaf_->entry(index_ + kCursorEntriesAhead));
   }
 }
 
@@ -79,7 +113,7 @@ void KeyOrder::Cursor::previous() {
     leaf_ = leaf_->previous;
     if (leaf_ != nullptr) index_ = leaf_->size() - 1;
   } else if (--index_ >= kCursorEntriesAhead) {
-    __builtin_prefetch(leaf_->entry(index_ - kCursorEntriesAhead));
+    prefetch_key(leaf_->entry(index_ - kCursorEntriesAhead));
   }
 }
 
@@ -103,7 +137,7 @@ void KeyOrder::free_separator(Entry* separator) {
 KeyOrder::KeyOrder(std::vector<Entry*> entries) : first_(make_node<Leaf>()), last_(first_), root_(first_) {
   sort_by_key(entries);
   for (size_t i = 0; i < entries.size(); ++i) {
-    if (i + kEntriesAhead < entries.size()) __builtin_prefetch(entries[i + kEntriesAhead]);
+    if (i + kEntriesAhead < entries.size()) prefetch_key(entries[i + kEntriesAhead]);
     insert(entries[i]);
   }
 }
@@ -208,7 +242,7 @@ void KeyOrder::merge_with_sibling(Path& path) {
   auto* const left = static_cast<Leaf*>(parent.node->children[parent.child - 1]);
   auto* const right = static_cast<Leaf*>(parent.node->children[parent.child]);
   if (left->size() + right->size() > kMergedLeafKeysMax) return;
-  for (size_t i = 0; i < right->size(); ++i) __builtin_prefetch(right->entry(i));
+  for (size_t i = 0; i < right->size(); ++i) prefetch_key(right->entry(i));
   for (size_t i = 0; i < right->size(); ++i) left->insert(left->size(), right->entry(i));
   remove_leaf(path, right);
 }

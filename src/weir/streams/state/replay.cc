@@ -11,7 +11,10 @@ namespace weir::streams {
 
 Result<void> Replay::apply(ByteView body) {
   Result<void> read;
-  WEIR_CHECK(catch_spill_failure([&] { read = read_frame(body, *this); }));
+  WEIR_CHECK(catch_spill_failure([&] {
+    read = read_frame(body, *this);
+    restore_queued();
+  }));
   return read;
 }
 
@@ -63,7 +66,20 @@ void Replay::row(size_t table, std::string_view key, std::optional<std::string_v
   if (table >= numbered_.size() || numbered_[table] == nullptr) return;
   const bool is_needed =
       section_ == Section::kChanges ? has_all_ranges_ || is_complete_[Table::range_of(key)] : section_ == Section::kFirstImage;
-  if (is_needed) numbered_[table]->rows().restore(key, row);
+  if (!is_needed) return;
+  constexpr size_t kQueuedRowsMax = 64;
+  if (queued_table_ != numbered_[table] || queued_keys_.size() == kQueuedRowsMax) restore_queued();
+  queued_table_ = numbered_[table];
+  queued_keys_.push_back(key);
+  queued_rows_.push_back(row);
+}
+
+void Replay::restore_queued() {
+  if (queued_keys_.empty()) return;
+  queued_table_->prefetch(queued_keys_);
+  for (size_t i = 0; i < queued_keys_.size(); ++i) queued_table_->rows().restore(queued_keys_[i], queued_rows_[i]);
+  queued_keys_.clear();
+  queued_rows_.clear();
 }
 
 void Replay::image(size_t range) {

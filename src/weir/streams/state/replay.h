@@ -6,6 +6,7 @@
 #include <bitset>
 #include <map>
 #include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -43,6 +44,7 @@ class Replay final : public FrameVisitor {
   Result<void> epoch(EpochHeader head) override;
   void row(size_t table, std::string_view key, std::optional<std::string_view> row) override;
   void image(size_t range) override;
+  void restore_queued();
 
   const LogCatalog& expected_;
   const std::vector<Table*>& tables_;
@@ -57,6 +59,10 @@ class Replay final : public FrameVisitor {
   std::bitset<kRanges> is_complete_;  // the range has had an image, or the log began with empty tables
   bool has_all_ranges_ = false;
   Section section_ = Section::kChanges;
+  // Rows of one table and of the current frame. They are restored in groups, which allows prefetching.
+  Table* queued_table_ = nullptr;
+  std::vector<std::string_view> queued_keys_;
+  std::vector<std::optional<std::string_view>> queued_rows_;
   std::map<std::pair<size_t, PartitionIndex>, StoredPosition> positions_;  // numbered as in catalog_
   std::map<size_t, std::string> stopped_;
 };

@@ -1,6 +1,7 @@
 #include "weir/streams/state/run.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "weir/base/crc32c.h"
@@ -14,6 +15,7 @@ namespace {
 
 constexpr size_t kRunWriteBytes = size_t{256} << 10;
 constexpr size_t kBlockTrailerBytes = sizeof(uint16_t) + sizeof(uint32_t);
+constexpr size_t kHashedBlocksNear = 48;
 // Blocks that hold a very long row are not cached.
 constexpr size_t kCachedBlockBytesMax = 4 * Run::kBlockBytes;
 
@@ -116,7 +118,16 @@ size_t Run::blocks_up_to(const RunKey& at) const {
     const size_t begin = &start == index_.data() ? 0 : (&start - 1)->separator_end;
     return std::string_view(separators_).substr(begin, start.separator_end - begin) <= at.key;
   };
-  return static_cast<size_t>(std::ranges::partition_point(index_, is_up_to) - index_.begin());
+  std::span<const BlockStart> candidates = index_;
+  if (order_ == RunOrder::kByHash && index_.size() > 4 * kHashedBlocksNear) {
+    // Hashes are uniform, so the block is almost always near its expected place.
+    const auto expected = static_cast<size_t>(static_cast<unsigned __int128>(at.number) * index_.size() >> 64);
+    const size_t middle = std::clamp(expected, kHashedBlocksNear, index_.size() - kHashedBlocksNear);
+    const auto near = candidates.subspan(middle - kHashedBlocksNear, 2 * kHashedBlocksNear);
+    if (is_up_to(near.front()) && !is_up_to(near.back())) candidates = near;
+  }
+  return static_cast<size_t>(candidates.data() - index_.data() +
+                             (std::ranges::partition_point(candidates, is_up_to) - candidates.begin()));
 }
 
 std::shared_ptr<const Run::Block> Run::read(size_t block) const {

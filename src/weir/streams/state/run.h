@@ -42,7 +42,7 @@ struct RunRow {
 
 class Run {
  public:
-  static constexpr size_t kBlockBytes = 4096;
+  static constexpr size_t kBlockBytes = 2048;
 
   // One block in memory.
   struct Block {

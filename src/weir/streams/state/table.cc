@@ -294,7 +294,7 @@ void Table::scan_range(size_t range, Visit visit) const {
 void Table::take_changes(VisitChange visit) {
   std::vector<Entry*>& changed = rows_->changed_;
   for (size_t i = 0; i < changed.size(); ++i) {
-    if (i + 2 * kEntriesAhead < changed.size()) __builtin_prefetch(changed[i + 2 * kEntriesAhead], 1);
+    if (i + 2 * kEntriesAhead < changed.size()) prefetch_key(changed[i + 2 * kEntriesAhead]);
     if (i + kEntriesAhead < changed.size() && changed[i + kEntriesAhead]->is_erased)
       rows_->index_.prefetch_slot(hash_of_key(changed[i + kEntriesAhead]->key()));
     Entry* const entry = changed[i];

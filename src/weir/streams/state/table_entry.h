@@ -62,6 +62,13 @@ struct Entry {
 // The distance at which loops over entries prefetch. They would otherwise miss the cache on every row.
 inline constexpr size_t kEntriesAhead = 16;
 
+// Prefetches the header and a short key, which may span two cache lines. Any address is allowed.
+inline void prefetch_key(const Entry* entry) {
+  constexpr uintptr_t kShortEntryBytes = 48;
+  __builtin_prefetch(entry);
+  __builtin_prefetch(reinterpret_cast<const void*>(reinterpret_cast<uintptr_t>(entry) + kShortEntryBytes - 1));
+}
+
 inline size_t common_prefix_size(std::string_view a, std::string_view b) {
   return static_cast<size_t>(std::ranges::mismatch(a, b).in1 - a.begin());
 }
