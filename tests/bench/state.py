@@ -127,9 +127,10 @@ def spill(broker, options):
 def restart(broker, options):
     broker.create_topic("ordered")
     produce(broker, "ordered", options.rows, lambda i: f'{{"k":{i % 1000},"v":{i * KEY_STEP % options.rows}}}')
-    # The rows of a table with a key can be retracted, but that table would be a second million rows of state.
+    # The window function keeps every row in order. The result is small.
     text = """CREATE SOURCE events (k bigint, v bigint) WITH (topic = 'ordered');
-        CREATE MATERIALIZED VIEW result AS SELECT k, percentile_disc(0.5) WITHIN GROUP (ORDER BY v) AS v FROM events GROUP BY k"""
+        CREATE MATERIALIZED VIEW result AS SELECT k, sum(step) AS span
+        FROM (SELECT k, v - lag(v) OVER (PARTITION BY k ORDER BY v) AS step FROM events) AS steps GROUP BY k"""
     engine = Engine(broker, "ordered", text, 0)
     print(f"{options.rows:,} rows of ordered state")
     with engine:
