@@ -3,6 +3,7 @@
 // A join is planned when the rule reaches it, and again with a kMap or kGroup above it: the join then computes only the columns
 // that this step reads, and takes over its condition if it is an inner join.
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,15 +28,20 @@ bool is_hash_join_step(const PlanNode& step) {
   return step.kind == PlanNode::Kind::kJoin && (!step.temporal || step.temporal->kind == TemporalMatch::Kind::kCurrent);
 }
 
+// Null if there are no conditions.
+Result<ExpressionPtr> conjunction_of(std::vector<ExpressionPtr> conditions, const PhysicalContext& context) {
+  if (conditions.empty()) return nullptr;
+  Result<ExpressionPtr> all = columnar::make_call("and", std::move(conditions));
+  if (!all) return context.text.error_at(context.at, all.error());
+  return all;
+}
+
 // Adds `conditions` to those of `join`.
 Result<void> restrict_join(PlanNode& join, const std::vector<ExpressionPtr>& conditions, const PhysicalContext& context) {
   std::vector<ExpressionPtr> all = streams::conjuncts_of_join(join.condition);
   all.insert(all.end(), conditions.begin(), conditions.end());
-  if (all.empty()) return {};
   order_join_conditions(all);
-  Result<ExpressionPtr> condition = columnar::make_call("and", std::move(all));
-  if (!condition) return context.text.error_at(context.at, condition.error());
-  join.condition = std::move(*condition);
+  WEIR_TRY(join.condition, conjunction_of(std::move(all), context));
   return {};
 }
 
@@ -54,26 +60,91 @@ Result<PlanPtr> with_hash_join_method(PlanNode join, const std::vector<Expressio
   return std::make_shared<const PlanNode>(std::move(join));
 }
 
-Result<PlanPtr> merged_into_join(const PlanNode& step, const PhysicalContext& context) {
+// Makes `join` an inner join as far as `conditions`, which follow it, reject its unmatched rows. Returns whether it is one.
+bool drop_rejected_nulls(PlanNode& join, const std::vector<ExpressionPtr>& conditions) {
+  join.keeps_left = join.keeps_left && !rejects_null_input(join, 1, conditions);
+  join.keeps_right = join.keeps_right && !rejects_null_input(join, 0, conditions);
+  return !join.keeps_left && !join.keeps_right;
+}
+
+void mark_join_columns(const ExpressionPtr& expression, std::vector<bool>& used, size_t first = 0) {
+  if (expression == nullptr) return;
+  for (const size_t column : columns_read(*expression)) used[first + column] = true;
+}
+
+// Removes from `conditions` those that an inner join in `input` can evaluate, and returns them in terms of that join's columns.
+// The logical plan keeps them above `join` because they can fail. They may move if they are safe, or if they come first and all
+// rows of the input would have reached them.
+std::vector<ExpressionPtr> take_lower_conditions(const PlanNode& join, size_t input, std::vector<ExpressionPtr>& conditions) {
+  const PlanNode& below = *join.inputs[input];
+  const bool is_map = below.kind == PlanNode::Kind::kMap;
+  PlanNode lower = is_map ? *below.inputs[0] : below;
+  if (!is_hash_join_step(lower) || (input == 0 ? join.keeps_right : join.keeps_left)) return {};
+  const std::vector<ExpressionPtr> columns = is_map ? below.columns : columns_of(*below.schema);
+  const auto is_plain = [&](size_t column) { return as_column(*columns[column]).has_value(); };
+  std::vector<ExpressionPtr> moved;
+  std::vector<ExpressionPtr> kept;
+  for (const ExpressionPtr& condition : conditions) {
+    const bool sees_all_rows = kept.empty() && (input == 0 ? join.keeps_left : join.keeps_right);
+    const ExpressionPtr own =
+        sees_all_rows || is_safe_join_condition(condition) ? over_join_input(join, input, condition) : nullptr;
+    if (own != nullptr && std::ranges::all_of(columns_read(*own), is_plain))
+      moved.push_back(own->substitute(columns));
+    else
+      kept.push_back(condition);
+  }
+  if (!drop_rejected_nulls(lower, moved)) return {};
+  conditions = std::move(kept);
+  return moved;
+}
+
+Result<PlanPtr> merged_into_join(const PlanNode& step, const std::vector<ExpressionPtr>& more, const PhysicalContext& context);
+
+// Plans `join` and the joins directly below it for a reader that applies `conditions` and then uses the columns in `output`.
+// Leaves in `conditions` those that the reader still has to apply.
+Result<PlanPtr> planned_for_reader(PlanNode join, std::vector<ExpressionPtr>& conditions, std::vector<bool> output,
+                                   const PhysicalContext& context) {
+  const std::vector<ExpressionPtr> all = conditions;
+  std::array<std::vector<ExpressionPtr>, 2> lower{take_lower_conditions(join, 0, conditions),
+                                                  take_lower_conditions(join, 1, conditions)};
+  const std::vector<ExpressionPtr> own =
+      drop_rejected_nulls(join, all) ? std::exchange(conditions, {}) : std::vector<ExpressionPtr>();
+  for (const ExpressionPtr& condition : conditions) mark_join_columns(condition, output);
+  const size_t left_columns = join.inputs[0]->schema->fields.size();
+  std::vector<bool> used = output;
+  mark_join_columns(join.condition, used);
+  for (const ExpressionPtr& condition : own) mark_join_columns(condition, used);
+  for (const streams::JoinKey& key : join.join_keys) {
+    mark_join_columns(key.left, used);
+    mark_join_columns(key.right, used, left_columns);
+  }
+  const auto middle = used.begin() + static_cast<ptrdiff_t>(left_columns);
+  for (size_t input = 0; input < lower.size(); ++input) {
+    PlanPtr& below = join.inputs[input];
+    if (is_hash_join_step(*below)) {
+      std::vector<bool> columns(input == 0 ? used.begin() : middle, input == 0 ? middle : used.end());
+      WEIR_TRY(below, planned_for_reader(*below, lower[input], std::move(columns), context));
+    } else if (!lower[input].empty()) {
+      WEIR_TRY(below, merged_into_join(*below, lower[input], context));
+    }
+  }
+  return with_hash_join_method(std::move(join), own, std::move(output), context);
+}
+
+// `step` is a kMap or a kGroup that reads a hash join, and `more` are further conditions on the rows of that join.
+Result<PlanPtr> merged_into_join(const PlanNode& step, const std::vector<ExpressionPtr>& more, const PhysicalContext& context) {
+  std::vector<bool> output(step.inputs[0]->schema->fields.size());
+  for (const ExpressionPtr& column : step.columns) mark_join_columns(column, output);
+  for (const columnar::Aggregate& aggregate : step.aggregates) {
+    mark_join_columns(aggregate.argument, output);
+    mark_join_columns(aggregate.filter, output);
+  }
+  mark_join_columns(step.ttl_time, output);
+  std::vector<ExpressionPtr> conditions = streams::conjuncts_of_join(step.condition);
+  conditions.insert(conditions.end(), more.begin(), more.end());
   auto reader = std::make_shared<PlanNode>(step);
-  PlanNode join = *step.inputs[0];
-  join.keeps_left = join.keeps_left && !rejects_null_input(join, 1, step.condition);
-  join.keeps_right = join.keeps_right && !rejects_null_input(join, 0, step.condition);
-  std::vector<ExpressionPtr> conditions;
-  if (!join.keeps_left && !join.keeps_right) conditions = streams::conjuncts_of_join(std::exchange(reader->condition, nullptr));
-  std::vector<ExpressionPtr> expressions = reader->columns;
-  expressions.insert(expressions.end(), {reader->condition, reader->ttl_time});
-  for (const columnar::Aggregate& aggregate : reader->aggregates) {
-    expressions.push_back(aggregate.argument);
-    expressions.push_back(aggregate.filter);
-  }
-  std::vector<size_t> read;
-  for (const ExpressionPtr& expression : expressions) {
-    if (expression != nullptr) expression->collect_columns(read);
-  }
-  std::vector<bool> output(join.schema->fields.size());
-  for (const size_t column : read) output[column] = true;
-  WEIR_TRY(reader->inputs[0], with_hash_join_method(std::move(join), conditions, std::move(output), context));
+  WEIR_TRY(reader->inputs[0], planned_for_reader(*step.inputs[0], conditions, std::move(output), context));
+  WEIR_TRY(reader->condition, conjunction_of(std::move(conditions), context));
   return reader;
 }
 
@@ -217,7 +288,7 @@ Result<PlanPtr> with_table_versions(const PlanNode& step, const TemporalMatch& m
 Result<PlanPtr> choose_join_method(const PlanPtr& step, const PhysicalContext& context) {
   const bool selects_columns =
       step->kind == PlanNode::Kind::kGroup || (step->kind == PlanNode::Kind::kMap && step->method == nullptr);
-  if (selects_columns && is_hash_join_step(*step->inputs[0])) return merged_into_join(*step, context);
+  if (selects_columns && is_hash_join_step(*step->inputs[0])) return merged_into_join(*step, {}, context);
   if (is_hash_join_step(*step))
     return with_hash_join_method(*step, {}, std::vector<bool>(step->schema->fields.size(), true), context);
   if (!step->temporal) return step;

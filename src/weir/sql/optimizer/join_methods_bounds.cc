@@ -34,13 +34,21 @@ bool is_ordering_comparison(const columnar::Expression& condition) {
   return condition.operands().size() == 2 && (name == "=" || name == "<" || name == "<=" || name == ">" || name == ">=");
 }
 
+// The two sides of a comparison. `a - b < interval`, for two times, is returned as `a < b + interval`.
+std::array<ExpressionPtr, 2> compared_operands(const columnar::Expression& comparison) {
+  const auto operands = comparison.operands();
+  for (const size_t at : {size_t{0}, size_t{1}}) {
+    const auto times = operands[at]->operands();
+    if (operands[at]->function() != "-" || times.size() != 2 || operands[at]->type().kind != TypeKind::kInterval) continue;
+    const Result<ExpressionPtr> sum = columnar::make_call("+", {times[1], operands[1 - at]});
+    if (!sum || !streams::as_shifted_column(**sum)) continue;
+    return at == 0 ? std::array{times[0], *sum} : std::array{*sum, times[0]};
+  }
+  return {operands[0], operands[1]};
+}
+
 // Shifting a time fails only at the end of its range.
 bool is_safe_join_operand(const ExpressionPtr& operand) { return !operand->can_fail() || streams::as_shifted_column(*operand); }
-
-bool is_safe_join_condition(const ExpressionPtr& condition) {
-  return !condition->can_fail() ||
-         (is_ordering_comparison(*condition) && std::ranges::all_of(condition->operands(), is_safe_join_operand));
-}
 
 size_t input_of_join_column(const PlanNode& join, size_t column) {
   return column < join.inputs[0]->schema->fields.size() ? 0 : 1;
@@ -49,15 +57,6 @@ size_t input_of_join_column(const PlanNode& join, size_t column) {
 bool reads_join_input(const PlanNode& join, size_t input, const columnar::Expression& expression) {
   return std::ranges::any_of(columns_read(expression),
                              [&](size_t column) { return input_of_join_column(join, column) == input; });
-}
-
-// `operand` as an expression over `input`, or null unless it reads that input and no other.
-ExpressionPtr over_join_input(const PlanNode& join, size_t input, const ExpressionPtr& operand) {
-  if (!reads_join_input(join, input, *operand) || reads_join_input(join, 1 - input, *operand) || has_effect(*operand))
-    return nullptr;
-  std::vector<ExpressionPtr> columns(input == 0 ? 0 : join.inputs[0]->schema->fields.size());
-  std::ranges::move(columns_of(*join.inputs[input]->schema), std::back_inserter(columns));
-  return operand->substitute(columns);
 }
 
 // The kind by which values are ordered in a band, or kUnknown if they cannot be.
@@ -175,7 +174,7 @@ class JoinSidePlanner {
   }
 
   void add_comparison(size_t index) {
-    const auto operands = conditions_[index]->operands();
+    const std::array<ExpressionPtr, 2> operands = compared_operands(*conditions_[index]);
     const char sign = conditions_[index]->function().front();
     for (const size_t at : {size_t{0}, size_t{1}}) {
       const ExpressionPtr own = over_join_input(join_, input_, operands[at]);
@@ -253,7 +252,20 @@ class JoinSidePlanner {
 
 }  // namespace
 
-bool rejects_null_input(const PlanNode& join, size_t input, const ExpressionPtr& condition) {
+bool is_safe_join_condition(const ExpressionPtr& condition) {
+  return !condition->can_fail() ||
+         (is_ordering_comparison(*condition) && std::ranges::all_of(compared_operands(*condition), is_safe_join_operand));
+}
+
+ExpressionPtr over_join_input(const PlanNode& join, size_t input, const ExpressionPtr& operand) {
+  if (!reads_join_input(join, input, *operand) || reads_join_input(join, 1 - input, *operand) || has_effect(*operand))
+    return nullptr;
+  std::vector<ExpressionPtr> columns(input == 0 ? 0 : join.inputs[0]->schema->fields.size());
+  std::ranges::move(columns_of(*join.inputs[input]->schema), std::back_inserter(columns));
+  return operand->substitute(columns);
+}
+
+bool rejects_null_input(const PlanNode& join, size_t input, const std::vector<ExpressionPtr>& conditions) {
   columnar::Batch nulls{.schema = join.inputs[input]->schema, .rows = 1};
   for (const columnar::Field& field : nulls.schema->fields) nulls.columns.push_back(null_column(field.type, 1));
   const auto is_null = [&](const ExpressionPtr& operand) {
@@ -261,7 +273,7 @@ bool rejects_null_input(const PlanNode& join, size_t input, const ExpressionPtr&
     columnar::RowErrors errors;
     return value != nullptr && value->evaluate(nulls, nullptr, errors)->is_null(0) && errors.empty();
   };
-  return std::ranges::any_of(streams::conjuncts_of_join(condition), [&](const ExpressionPtr& conjunct) {
+  return std::ranges::any_of(conditions, [&](const ExpressionPtr& conjunct) {
     return is_ordering_comparison(*conjunct) && std::ranges::any_of(conjunct->operands(), is_null);
   });
 }

@@ -8,8 +8,14 @@
 
 namespace weir::sql {
 
-// Whether `condition`, which is over the columns of `join`, rejects every row in which the columns of `input` are NULL.
-bool rejects_null_input(const streams::PlanNode& join, size_t input, const columnar::ExpressionPtr& condition);
+// Whether `condition` cannot fail, except at the end of the range of timestamps.
+bool is_safe_join_condition(const columnar::ExpressionPtr& condition);
+
+// `operand`, which is over the columns of `join`, as an expression over `input`. Null unless it reads that input and no other.
+columnar::ExpressionPtr over_join_input(const streams::PlanNode& join, size_t input, const columnar::ExpressionPtr& operand);
+
+// Whether `conditions`, which are over the columns of `join`, reject every row in which the columns of `input` are NULL.
+bool rejects_null_input(const streams::PlanNode& join, size_t input, const std::vector<columnar::ExpressionPtr>& conditions);
 
 // Moves the conditions that cannot fail to the front. A band may then skip pairs without hiding an error.
 void order_join_conditions(std::vector<columnar::ExpressionPtr>& conditions);
