@@ -157,6 +157,7 @@ Result<ConsumedBatch> Consumer::read_batch(const Place& place, SharedBytes bytes
   out.leader_epoch = view.leader_epoch();
   out.bytes = std::move(bytes);
   WEIR_TRY(record::Records records, record::Records::open(view, codecs_, options_.batch_bytes_max, out.scratch));
+  out.records.reserve(static_cast<size_t>(view.record_count()));  // open() has checked the count against the size
   for (;;) {
     WEIR_TRY(const std::optional<record::Record> one, records.next());
     if (!one) break;
