@@ -39,6 +39,8 @@ inline constexpr ConfigOption kWeirRows[] = {
      kHonoured, "Memory limit for each materialized view, sink, alert or query; only the one that exceeds it is stopped. 0 means no limit."},
     {"weir.sql.spill.max", kLong, "17179869184", at_least(0), kRestart,
      kHonoured, "Disk space for each materialized view or sink to hold state that does not fit into its memory limit. When both are full, it is stopped. 0 disables spilling."},
+    {"weir.sql.threads", kInt, "-1", between(-1, 256), kRestart,
+     kHonoured, "Worker threads that decode records and compute views and sinks. -1 means one per CPU, at most 8; 0 runs everything on the SQL engine's own thread."},
     {"weir.state.dir", kString, "", any(), kRestart,
      kHonoured, "Directory for the state of views and alerts; defaults to state/ in the data directory, or a sibling of the first log directory."},
     {"weir.tail.cache.bytes", kLong, "16777216", at_least(0), kRestart,
