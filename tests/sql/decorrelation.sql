@@ -110,3 +110,14 @@ SELECT e.id FROM shoppers s, products p, events e WHERE s.id < p.stock AND e.sho
 --> 3
 --> 8
 --> 9
+-- Unlike an aggregate without GROUP BY, a group has no row for empty input.
+SELECT name, (SELECT count(*) FROM events WHERE shopper = s.id GROUP BY s.id) FROM shoppers s ORDER BY 1;
+--> Ada|4
+--> Ben|3
+--> Cem|3
+--> Dora|NULL
+--> Eli|NULL
+-- ours
+SELECT name, (SELECT approx_count_distinct(product) FROM events WHERE shopper = s.id) FROM shoppers s WHERE id IN (2, 4) ORDER BY 1;
+--> Ben|1
+--> Dora|0

@@ -104,3 +104,22 @@ SELECT s.name, l.* FROM shoppers s, LATERAL (SELECT e.id, p.price FROM events e,
 --> Ada|2|29.90
 --> Ben|4|49.00
 --> Cem|7|120.00
+-- A relation before a comma is visible in the joins that follow it.
+SELECT s.name, p.price FROM shoppers s, LATERAL (SELECT product FROM events WHERE shopper = s.id ORDER BY id DESC LIMIT 1) e
+  LEFT JOIN products p USING (product) ORDER BY 1;
+--> Ada|4.50
+--> Ben|49.00
+--> Cem|NULL
+SELECT s.name, p.product, e.id FROM shoppers s, products p
+  LEFT JOIN LATERAL (SELECT id FROM events WHERE shopper = s.id AND product = p.product AND event = 'cart') e ON true
+  WHERE s.id < 3 AND p.price BETWEEN 4 AND 50 ORDER BY 1, 2;
+--> Ada|lamp|NULL
+--> Ada|mug|3
+--> Ada|pan|NULL
+--> Ben|lamp|5
+--> Ben|mug|NULL
+--> Ben|pan|NULL
+SELECT s.name, e.event FROM shoppers s, generate_series(s.id, 2) AS n JOIN events e ON e.id = n + 1 ORDER BY 1, 2;
+--> Ada|cart
+--> Ada|view
+--> Ben|cart

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/sql/planner/columns.h"
 
 namespace weir::sql {
@@ -63,6 +64,12 @@ Result<void> bind_grouping_element(const SourceText& text, const Expr& element, 
     }
   }
   return {};
+}
+
+bool is_zero_without_rows(const columnar::Aggregate& aggregate) {
+  if (aggregate.extension != nullptr)
+    return aggregate.extension->function == columnar::AggregateExtension::Function::kApproxCountDistinct;
+  return aggregate.kind == columnar::AggregateKind::kCount || aggregate.kind == columnar::AggregateKind::kCountRows;
 }
 
 PlanPtr grouped_by_set(const PlanPtr& input, const Grouping& grouping, const GroupingSet& set,
@@ -152,8 +159,7 @@ PlanPtr with_empty_groups(const PlanPtr& group, const PlanPtr& domain) {
       continue;
     }
     ExpressionPtr value = column_of(*all->schema, domain->schema->fields.size() + i);
-    const columnar::AggregateKind kind = group->aggregates[i - group->columns.size()].kind;
-    if (kind == columnar::AggregateKind::kCount || kind == columnar::AggregateKind::kCountRows) {
+    if (is_zero_without_rows(group->aggregates[i - group->columns.size()])) {
       const ExpressionPtr none = columnar::make_literal({{columnar::TypeKind::kBigint}, int64_t{0}});
       value = checked_call("coalesce", {std::move(value), none});
     }

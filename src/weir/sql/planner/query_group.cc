@@ -89,8 +89,10 @@ Result<PlanPtr> QueryPlanner::plan_groups(const Select& query, const Input& inpu
     WEIR_TRY(plan, with_sessions(std::move(plan), *input.sessions, grouping));
   }
   plan = grouped(std::move(plan), grouping.keys, grouping.aggregates, std::move(names));
-  const bool is_correlated_total = domain != nullptr && grouping.keys.size() == domain->schema->fields.size();
-  return is_correlated_total ? with_empty_groups(plan, domain) : plan;
+  if (domain == nullptr) return plan;
+  // Earlier versions treat GROUP BY with only outer columns as no GROUP BY.
+  const bool is_total = is_planner_before(5) ? grouping.keys.size() == domain->schema->fields.size() : sets.front().empty();
+  return is_total ? with_empty_groups(plan, domain) : plan;
 }
 
 Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input& input, Items items) {

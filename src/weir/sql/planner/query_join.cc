@@ -142,25 +142,44 @@ std::unexpected<Error> session_join_error(const SourceText& text, Span at) {
                        "form the sessions in a subquery in FROM, and join its result");
 }
 
+// Whether `a, from` equals the joins of `from` with `a` crossed with their first relation, and one of them could refer to `a`.
+bool can_join_in_sequence(const Relation& from) {
+  const auto is_lateral = [](const Relation& one) { return one.is_lateral || one.function != nullptr; };
+  const Join* const join = from.join.get();
+  if (join == nullptr || join->is_natural || (join->kind != JoinKind::kInner && join->kind != JoinKind::kLeft)) return false;
+  return is_lateral(join->left) || is_lateral(join->right) || can_join_in_sequence(join->left);
+}
+
 }  // namespace
 
 Result<QueryPlanner::Input> QueryPlanner::plan_join(const Join& join) {
-  WEIR_TRY(Input left, input(join.left));
+  WEIR_TRY(const Input left, input(join.left));
   if (left.sessions) return session_join_error(text_, left.sessions->at);
-  if (is_temporal_join(join) && (join.right.function != nullptr || join.right.is_lateral)) {
-    return text_.error_at(join.right.at, SqlState::kFeatureNotSupported,
+  return join_relation(join, left, join.right);
+}
+
+Result<QueryPlanner::Input> QueryPlanner::join_relation(const Join& join, const Input& left, const Relation& from) {
+  if (is_temporal_join(join) && (from.function != nullptr || from.is_lateral)) {
+    return text_.error_at(from.at, SqlState::kFeatureNotSupported,
                           "ASOF and FOR SYSTEM_TIME are not supported with a function or a LATERAL subquery",
                           "use a subquery without LATERAL");
   }
-  if (join.right.function != nullptr) return plan_function_join(join, left);
-  if (join.right.is_lateral && !is_planner_before(5)) return plan_lateral_join(join, std::move(left));
-  WEIR_TRY(const Input right, input(join.right, true));
+  if (from.function != nullptr) return plan_function_join(join, left, from);
+  if (from.is_lateral && !is_planner_before(5)) return plan_lateral_join(join, left, from);
+  Result<Input> planned = input(from, &from == &join.right);
+  // JOIN binds more tightly than a comma, but in `a, LATERAL (...) AS b JOIN c` the subquery can still refer to `a`.
+  if (!planned && is_undefined_name(planned.error()) && join.is_comma_join && can_join_in_sequence(from) &&
+      !is_planner_before(5)) {
+    WEIR_TRY(const Input first, join_relation(join, left, from.join->left));
+    return join_relation(*from.join, first, from.join->right);
+  }
+  WEIR_TRY(const Input right, std::move(planned));
   if (right.sessions) return session_join_error(text_, right.sessions->at);
   return plan_join_of_inputs(join, left, right);
 }
 
 // The function may refer to the columns on its left.
-Result<QueryPlanner::Input> QueryPlanner::plan_function_join(const Join& join, const Input& left) {
+Result<QueryPlanner::Input> QueryPlanner::plan_function_join(const Join& join, const Input& left, const Relation& from) {
   const bool is_plain = join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft;
   if (!is_plain || !join.using_columns.empty() || join.is_natural)
     return text_.error_at(join.at, SqlState::kFeatureNotSupported,
@@ -168,9 +187,9 @@ Result<QueryPlanner::Input> QueryPlanner::plan_function_join(const Join& join, c
                           "use FROM relation, function(...)");
   // A function without lateral references is an ordinary relation, which can be joined in any order.
   const bool may_be_alone = join.kind == JoinKind::kInner && outer_ == nullptr;
-  Result<Input> alone = may_be_alone ? plan_table_function(join.right, nullptr) : fail(ErrorCode::kInvalidArgument);
+  Result<Input> alone = may_be_alone ? plan_table_function(from, nullptr) : fail(ErrorCode::kInvalidArgument);
   if (alone) return plan_join_of_inputs(join, left, *alone);
-  WEIR_TRY(Input rows, plan_table_function(join.right, &left, join.kind == JoinKind::kLeft));
+  WEIR_TRY(Input rows, plan_table_function(from, &left, join.kind == JoinKind::kLeft));
   if (join.condition == nullptr) return rows;
   Result<std::vector<ExpressionPtr>> bound = Binder(text_, rows.scope, "ON").conditions(*join.condition);
   if (!bound && outer_ != nullptr && is_undefined_name(bound.error())) {

@@ -34,8 +34,7 @@ PlanPtr narrowed_to_values(const PlanPtr& rows, std::vector<ExpressionPtr>& valu
 
 }  // namespace
 
-Result<QueryPlanner::Input> QueryPlanner::plan_lateral_join(const Join& join, Input left) {
-  const Relation& from = join.right;
+Result<QueryPlanner::Input> QueryPlanner::plan_lateral_join(const Join& join, Input left, const Relation& from) {
   OuterReferences outer;
   const auto plan_right = [&] {
     outer = {};

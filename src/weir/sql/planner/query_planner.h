@@ -155,7 +155,9 @@ class QueryPlanner {
   Result<PlanPtr> with_sessions(PlanPtr plan, const SessionWindows& sessions, Grouping& grouping) const;
   // query_join.cc
   Result<Input> plan_join(const Join& join);
-  Result<Input> plan_function_join(const Join& join, const Input& left);
+  // `from` is the right side of `join`. For a comma, it may also be the relations with which that side begins.
+  Result<Input> join_relation(const Join& join, const Input& left, const Relation& from);
+  Result<Input> plan_function_join(const Join& join, const Input& left, const Relation& from);
   // `correlation`: the keys that pair the rows of a LATERAL subquery with their left rows.
   Result<Input> plan_join_of_inputs(const Join& join, const Input& left, const Input& right,
                                     std::vector<streams::JoinKey> correlation = {});
@@ -164,7 +166,7 @@ class QueryPlanner {
   Result<PlanPtr> plan_outer_join(const Join& join, const PlanPtr& left, const PlanPtr& right,
                                   const std::vector<ExpressionPtr>& conditions, std::vector<streams::JoinKey> correlation);
   // query_lateral.cc
-  Result<Input> plan_lateral_join(const Join& join, Input left);
+  Result<Input> plan_lateral_join(const Join& join, Input left, const Relation& from);
 
   const SourceText& text_;
   const Catalog& catalog_;
