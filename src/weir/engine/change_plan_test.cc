@@ -29,6 +29,13 @@ class ChangePlanTest : public testing::Test {
     EXPECT_THAT(objects_.invalid, IsEmpty());
     return plan.new_dataflows;
   }
+  // Makes the objects those of an earlier release.
+  void set_planner_version(int version) {
+    ObjectsFile file = objects_.file;
+    for (ObjectEntry& entry : file.objects) entry.planner = version;
+    objects_ = Objects::of(std::move(file));
+  }
+  int planner(std::string_view name) const { return objects_.entry(name)->planner; }
   uint64_t job(std::string_view name) const { return objects_.entry(name)->job; }
 
   Objects objects_;
@@ -104,6 +111,76 @@ TEST_F(ChangePlanTest, units_of_different_users_do_not_collide) {
   execute(sales_source(), "views.sql", "User:alice");
   EXPECT_EQ(objects_.entry("sums"), nullptr);
   EXPECT_NE(objects_.entry("one"), nullptr);
+}
+
+constexpr const char* kBestSales = "CREATE MATERIALIZED VIEW best AS SELECT v FROM s ORDER BY v DESC LIMIT 3;";
+
+// Property: an object of an earlier planner keeps its plan when it is reloaded or reworded, and a new follower expects the layout
+// that it really has. Fails if the view is rebuilt, or if the catalog describes a plan of the current planner.
+TEST_F(ChangePlanTest, an_old_object_keeps_its_planner_with_its_state) {
+  execute(sales_source() + kBestSales, "file");
+  const std::string current = state_signature(*objects_.dataflow("best"));
+  set_planner_version(4);
+  const std::string stored = state_signature(*objects_.dataflow("best"));
+  ASSERT_NE(stored, current);
+  EXPECT_THAT(execute(sales_source() + kBestSales, "file"), IsEmpty());
+  EXPECT_THAT(
+      execute(sales_source("note text, ") + "CREATE MATERIALIZED VIEW best AS select v from s order by v desc limit 3", "file"),
+      IsEmpty());
+  EXPECT_EQ(planner("best"), 4);
+  EXPECT_EQ(state_signature(*objects_.dataflow("best")), stored);
+  execute("CREATE MATERIALIZED VIEW later AS SELECT max(v) FROM best");
+  EXPECT_THAT(objects_.dataflow("later")->views,
+              ElementsAre(streams::layout_of(std::get<streams::ViewDefinition>(objects_.dataflow("best")->definition))));
+}
+
+// Property: an old object moves to the current planner when a plain view below it is replaced, and so does a follower whose
+// upstream layout changes as a result. Fails if planner 4 is given a session window, or the follower can never attach.
+TEST_F(ChangePlanTest, a_rebuilt_object_moves_to_the_current_planner) {
+  execute(sales_source() +
+          "CREATE VIEW p AS SELECT k, count(*) AS n FROM s GROUP BY k; CREATE MATERIALIZED VIEW m AS SELECT n FROM p;" + kSums);
+  execute("CREATE MATERIALIZED VIEW later AS SELECT sum(n) FROM m");
+  set_planner_version(4);
+  EXPECT_THAT(execute("CREATE OR REPLACE VIEW p AS SELECT k, count(*) AS n FROM SESSION(s, _timestamp, INTERVAL '1 minute') "
+                      "GROUP BY k, window_start"),
+              ElementsAre("later", "m"));
+  EXPECT_EQ(planner("m"), sql::kPlannerVersion);
+  EXPECT_EQ(planner("later"), sql::kPlannerVersion);
+  EXPECT_EQ(planner("sums"), 4);
+}
+
+// Property: a view keeps its state only if its options are equal, however they are written.
+TEST_F(ChangePlanTest, other_options_rebuild_a_view) {
+  const auto file = [](const std::string& options) {
+    return sales_source() + "CREATE MATERIALIZED VIEW sums " + options + " AS SELECT k, sum(v) AS v FROM s GROUP BY k";
+  };
+  execute(file(""), "file");
+  set_planner_version(4);
+  EXPECT_THAT(execute(file("WITH (allowed_lateness = '1 day')"), "file"), IsEmpty());
+  EXPECT_THAT(execute(file("WITH (ttl = '1 day')"), "file"), ElementsAre("sums"));
+  EXPECT_THAT(execute(file("WITH (ttl = '24 hours')"), "file"), IsEmpty());
+  EXPECT_THAT(execute(file("WITH (ttl = '2 days')"), "file"), ElementsAre("sums"));
+  EXPECT_THAT(execute(file("WITH (ttl = '2 days', allowed_lateness = '1 hour')"), "file"), ElementsAre("sums"));
+}
+
+// Property: a follower whose Top-N discards rows is rebuilt with an append-only view. Fails if it would receive retractions.
+TEST_F(ChangePlanTest, a_follower_that_cannot_retract_is_rebuilt) {
+  execute(sales_source() + "CREATE MATERIALIZED VIEW large AS SELECT k, v FROM s WHERE v > 1");
+  execute("CREATE MATERIALIZED VIEW top AS SELECT v FROM large ORDER BY v LIMIT 3");
+  execute("CREATE SINK forwarded FROM large");
+  EXPECT_THAT(execute("CREATE OR REPLACE MATERIALIZED VIEW large AS SELECT k, v FROM s WHERE v > 2"),
+              ElementsAre("large", "top"));
+}
+
+// Property: an index rebuilds nothing, keeps its generated name, survives a reload of its view, and is dropped with it.
+TEST_F(ChangePlanTest, an_index_goes_with_its_view) {
+  execute(sales_source() + kSums, "file");
+  EXPECT_THAT(execute("CREATE INDEX ON sums (v); CREATE INDEX ON sums (v); DROP INDEX sums_v_idx"), IsEmpty());
+  EXPECT_THAT(execute(sales_source() + kSums, "file"), IsEmpty());
+  ASSERT_EQ(objects_.catalog.indexes_of("sums").size(), 1U);
+  EXPECT_EQ(objects_.catalog.indexes_of("sums").front()->text, "CREATE INDEX sums_v_idx1 ON sums (v)");
+  execute(sales_source(), "file");
+  EXPECT_EQ(objects_.file.objects.size(), 1U);
 }
 
 }  // namespace

@@ -11,7 +11,7 @@ namespace weir::sql {
 // A view's query as written, with a semicolon. For other objects, the whole statement.
 std::string definition_text(const Object& object);
 
-// For the index of a PRIMARY KEY: its column list ("shop, id"), and its CREATE INDEX statement.
+// For an index: its column list ("shop, id"), and its CREATE INDEX statement.
 std::string key_text(const RelationEntry& index);
 std::string index_text(const RelationEntry& index);
 

@@ -78,7 +78,7 @@ TEST(SqlExplain, json) {
 
 // Property: an unsupported option is rejected.
 TEST(SqlExplain, rejected_options) {
-  for (const std::string_view options : {"ANALYZE", "ANALYSE VERBOSE", "(ANALYZE)", "(COSTS off, BUFFERS)", "(FORMAT XML)"}) {
+  for (const std::string_view options : {"(ANALYZE, TIMING)", "(COSTS off, BUFFERS)", "(FORMAT XML)"}) {
     EXPECT_EQ(explain_with(options), "0A000") << options;
   }
   for (const std::string_view options : {"(FAST)", "(VERBOSE maybe)", "(FORMAT)", "()", "(VERBOSE,)"}) {

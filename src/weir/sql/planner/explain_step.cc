@@ -1,6 +1,5 @@
 #include "weir/sql/planner/explain_step.h"
 
-#include <algorithm>
 #include <cstdlib>
 #include <optional>
 #include <string_view>
@@ -9,8 +8,8 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
-#include "weir/columnar/time/time_text.h"
 #include "weir/sql/replayed_source.h"
+#include "weir/streams/ops/time_steps.h"
 
 namespace weir::sql {
 namespace {
@@ -37,40 +36,9 @@ std::string explain_map(const PlanNode& step) {
   return step.condition == nullptr ? select : fmt::format("{} where {}", select, step.condition->text());
 }
 
-std::string explain_time_window(const PlanNode& step) {
-  const std::string& time = step.inputs.front()->schema->fields[step.time_column].name;
-  const std::string size = columnar::interval_text({.microseconds = step.window_us});
-  if (step.slide_us == 0) return fmt::format("tumbling window on {}, size {}", time, size);
-  return fmt::format("hopping window on {}, size {}, slide {}", time, size,
-                     columnar::interval_text({.microseconds = step.slide_us}));
-}
-
-std::string explain_group(const PlanNode& step) {
-  std::string text = step.columns.empty() ? "aggregate" : "group by " + column_list(step, true);
-  for (size_t i = 0; i < step.aggregates.size(); ++i) {
-    text += i == 0 ? ": " : ", ";
-    text += with_alias(step.aggregates[i].text(), step.schema->fields[step.columns.size() + i]);
-  }
-  return text;
-}
-
 StepState general_group_state(const PlanNode& step) {
-  using columnar::AggregateKind;
-  const bool retracts = !streams::is_append_only(*step.inputs.front());
-  StepState state{.growth = step.columns.empty() ? StepState::Growth::kBounded : StepState::Growth::kPerKey};
-  std::vector<std::string_view> with_values;
-  for (size_t i = 0; i < step.aggregates.size(); ++i) {
-    const columnar::Aggregate& aggregate = step.aggregates[i];
-    const bool is_extreme = aggregate.kind == AggregateKind::kMin || aggregate.kind == AggregateKind::kMax;
-    const bool has_all_values = aggregate.kind == AggregateKind::kCollect || (is_extreme && retracts);
-    if (!has_all_values && (!aggregate.is_distinct || is_extreme)) continue;
-    with_values.push_back(step.schema->fields[step.columns.size() + i].name);
-    state.growth = std::max(state.growth, has_all_values ? StepState::Growth::kPerRow : StepState::Growth::kPerKey);
-  }
-  if (!step.columns.empty()) state.keeps = with_values.empty() ? "one entry per group" : "one entry per group and ";
-  if (!with_values.empty()) state.keeps += fmt::format("the input values of {}", fmt::join(with_values, ", "));
-  if (streams::window_of(step)) return {StepState::Growth::kBounded, state.keeps, "one day after its window"};
-  return state;
+  const StepState state = streams::group_state(step, streams::is_append_only(*step.inputs.front()));
+  return streams::window_of(step) ? StepState{StepState::Growth::kBounded, state.keeps, "one day after its window"} : state;
 }
 
 std::string explain_join(const PlanNode& step) {
@@ -150,8 +118,8 @@ std::string describe_step(const PlanNode& step) {
     case PlanNode::Kind::kSource: return explain_source(step);
     case PlanNode::Kind::kView: return step.name.empty() ? "single row" : "view " + step.name;
     case PlanNode::Kind::kMap: return explain_map(step);
-    case PlanNode::Kind::kWindow: return explain_time_window(step);
-    case PlanNode::Kind::kGroup: return explain_group(step);
+    case PlanNode::Kind::kWindow: return streams::describe_window(step);
+    case PlanNode::Kind::kGroup: return streams::describe_group(step);
     case PlanNode::Kind::kJoin: return explain_join(step);
     case PlanNode::Kind::kUnion: return "union all";
     case PlanNode::Kind::kUnnest: return explain_unnest(step);
