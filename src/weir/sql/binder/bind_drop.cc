@@ -8,6 +8,7 @@
 #include "weir/base/text.h"
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/binder/statements.h"
+#include "weir/streams/source/source_fields.h"
 
 namespace weir::sql {
 
@@ -27,8 +28,9 @@ std::string description_of(const Object& object) {
   if (object.plan == nullptr)
     return fmt::format("{0} is {1}; use SHOW CREATE {0}\n", object.name, kind_with_article(object.kind));
   std::string text;
-  for (const columnar::Field& field : object.plan->schema->fields)
-    text += fmt::format("{} {}\n", field.name, name_of(field.type));
+  for (const columnar::Field& field : object.plan->schema->fields) {
+    if (!field.name.ends_with(streams::kRowPresenceField)) text += fmt::format("{} {}\n", field.name, name_of(field.type));
+  }
   return text;
 }
 

@@ -102,8 +102,10 @@ TEST_F(DataflowPlanTest, keys_are_derived) {
 // Property: state that grows with each record causes a warning, state that grows with each key a notice, and bounded state
 // neither.
 TEST_F(DataflowPlanTest, growth_is_reported) {
-  const auto message = [&](std::string_view sql) {
-    const GrowthMessage found = growth_message_of(*object_of(prepared(sql).value()), catalog_);
+  const auto message = [&](std::string_view sql) -> std::string {
+    const Result<Prepared> result = prepared(sql);
+    if (!result) return result.error().message();
+    const GrowthMessage found = growth_message_of(*object_of(*result), catalog_);
     return (found.warning.empty() ? "" : "WARNING " + found.warning) + (found.notice.empty() ? "" : "NOTICE " + found.notice);
   };
   EXPECT_THAT(message("CREATE SINK x AS SELECT a.v FROM e a JOIN e b USING (k)"),
