@@ -1,7 +1,5 @@
 """SELECT ... AS OF replays tables, sources and views, or fails if records are gone."""
 
-import json
-
 from node import NodeTest
 
 NEW_YEAR_MS = 1_767_225_600_000  # 2026-01-01
@@ -16,7 +14,7 @@ CREATE MATERIALIZED VIEW recent AS SELECT n FROM log WHERE _timestamp > now() - 
 
 def change(minute, item, n):
     value = None if n is None else {"item": item, "n": n}
-    return {"key": json.dumps({"item": item}, separators=(",", ":")), "value": value, "timestamp": NEW_YEAR_MS + minute * 60_000}
+    return {"key": item, "value": value, "timestamp": NEW_YEAR_MS + minute * 60_000}
 
 
 def at(minute):

@@ -385,6 +385,8 @@ Task<void> QueryService::run_subscription(QueryService* self, Subscription* subs
   subscription->end(ended.error());
 }
 
+Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration max_wait) { return fetch(id, max_wait, false); }
+
 Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration max_wait, bool is_authorized) {
   const auto found = cursors_.find(id);
   if (found == cursors_.end())

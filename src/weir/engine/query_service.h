@@ -38,7 +38,7 @@ class QueryService final : private SelectRunner {
                                               RequestPtr request);
   Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait, auth::Caller caller,
                                         RequestPtr request);
-  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait) { return fetch(id, max_wait, false); }
+  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait);
   Task<Result<void>> authorize(RequestPtr request);
   Task<void> close_cursor(uint64_t id);
 
