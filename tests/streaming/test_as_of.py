@@ -49,7 +49,7 @@ class AsOfTest(NodeTest):
         node = self.start_node()
         node.query("CREATE TABLE notes (n int)", "INSERT INTO notes VALUES (1), (2)")
         self.assertEqual(node.query("SELECT count(*) FROM notes AS OF now() + INTERVAL '1 hour'"), ["2"])
-        node.command("topic", "delete-records", "notes", "--before", "1", "--yes")
+        node.command("topic", "delete-records", "notes", "--before", "1")
         self.assertIn("before offset 1 of partition 0 have been deleted", node.psql("SELECT * FROM notes AS OF now()").stderr)
 
     def test_compaction(self):

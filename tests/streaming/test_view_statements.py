@@ -33,7 +33,7 @@ class ViewStatementsTest(NodeTest):
     def test_index(self):
         """Property: an index is built without rebuilding its view, follows changes, survives a crash and goes with the view."""
         node = self.start()
-        node.command("topic", "delete-records", "e", "--before", "1000", "--yes")
+        node.command("topic", "delete-records", "e", "--before", "1000")
 
         def memory():
             return self.statistics(node, "latest")[0]["memory_bytes"]

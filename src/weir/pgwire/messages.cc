@@ -135,8 +135,7 @@ void MessageWriter::command_complete(std::string_view tag) {
 }
 
 void MessageWriter::report(std::string_view severity, const Error& error) {
-  begin('E');
-  if (severity == "WARNING") out_.patch(length_offset_ - 1, static_cast<int8_t>('N'));
+  begin(severity == "WARNING" || severity == "NOTICE" ? 'N' : 'E');
   const auto field = [&](char name, std::string_view value) {
     out_.i8(name);
     text(value);

@@ -55,7 +55,7 @@ class GrowthAnalysis {
         [[fallthrough]];
       case PlanNode::Kind::kGroup:
         return step.columns.empty() || step.ttl_us != 0 ? Growth::kBounded : std::min(Growth::kPerKey, of_inputs(step));
-      case PlanNode::Kind::kUpsert: return Growth::kPerKey;
+      case PlanNode::Kind::kUpsert: return Growth::kBounded;  // by the size of its table, which the user controls
       case PlanNode::Kind::kTimeFilter: return step.valid_until != nullptr ? Growth::kBounded : of_inputs(step);
       case PlanNode::Kind::kJoin: return step.temporal ? of_result(*step.inputs.front()) : of_inputs(step);
       default: return of_inputs(step);
