@@ -211,9 +211,13 @@ bool JobDataflows::has_unsynced_output() const {
                              [](const Member& member) { return !member.stopped && member.dataflow->has_unsynced_output(); });
 }
 
+// Finding the next timer may read a spilled table.
 bool JobDataflows::needs_epoch(TimestampUs now) const {
-  return std::ranges::any_of(members_,
-                             [now](const Member& member) { return !member.stopped && member.dataflow->needs_epoch(now); });
+  return std::ranges::any_of(members_, [now](const Member& member) {
+    bool needs = false;
+    if (!member.stopped) member.memory->check(catch_spill_failure([&] { needs = member.dataflow->needs_epoch(now); }));
+    return needs;
+  });
 }
 
 void JobDataflows::stop(size_t dataflow, std::string reason) {
