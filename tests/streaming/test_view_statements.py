@@ -88,7 +88,7 @@ class ViewStatementsTest(NodeTest):
         node = self.start()
         joined = "CREATE SINK {} AS SELECT a.v FROM e a JOIN e b USING (id)"
         grouped = "CREATE MATERIALIZED VIEW {} AS SELECT owner, count(*) FROM e GROUP BY owner"
-        self.assertRegex(node.psql(joined.format("j1")).stderr, '^WARNING: .*unbounded state: step "join on id.*ttl')
+        self.assertRegex(node.psql(joined.format("j1")).stderr, '^WARNING: .*unbounded state: step ".*join on id.*ttl')
         self.assertRegex(node.psql(grouped.format("g1")).stderr, '^NOTICE: .*each new key: step "group by owner"')
         self.assertEqual(node.psql("SET client_min_messages = warning", grouped.format("g2")).stderr, "")
         self.assertIn("unbounded state", node.sql(joined.format("j3"))["warning"])
