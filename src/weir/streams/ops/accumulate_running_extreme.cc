@@ -87,10 +87,13 @@ class RunningExtremeInTable final : public Accumulator {
     }
     // Strings compare as their keys do, so only the best row of each group needs a lookup.
     if (candidates_.size() < groups.keys.size()) candidates_.resize(groups.keys.size(), kNoCandidate);
+    offered_keys_.clear();
     for (size_t i = 0; i < rows.rows.size(); ++i) {
       uint32_t& candidate = candidates_[rows.groups[i]];
+      if (candidate == kNoCandidate) offered_keys_.push_back(groups.keys[rows.groups[i]]);
       if (candidate == kNoCandidate || is_better(values->text(rows.rows[i]), values->text(candidate))) candidate = rows.rows[i];
     }
+    best_.prefetch(offered_keys_);
     for (const uint32_t group : rows.groups) {
       const uint32_t candidate = std::exchange(candidates_[group], kNoCandidate);
       if (candidate != kNoCandidate) offer_value(groups.keys[group], *values, candidate);
@@ -98,6 +101,7 @@ class RunningExtremeInTable final : public Accumulator {
   }
 
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
+    best_.prefetch(groups.keys);
     for (const std::string_view group : groups.keys) {
       if (const auto best = best_.find(group)) {
         const auto is_read = read_cells(best->substr(sizeof(uint32_t) + key_size_of(*best)), into);
@@ -145,6 +149,7 @@ class RunningExtremeInTable final : public Accumulator {
   Table best_;
   std::string row_;
   std::vector<uint32_t> candidates_;  // during add(), the best row of the batch by group number
+  std::vector<std::string_view> offered_keys_;
 };
 
 template <typename T>

@@ -33,6 +33,7 @@ constexpr size_t kEmittedPerStep = 4;
 // The number of rows that finish_epoch() scans for expired windows: a base amount, plus an amount per changed group.
 constexpr size_t kSweptRows = 4096;
 constexpr size_t kSweptRowsPerGroup = 4;
+constexpr size_t kPrefetchedGroupsAhead = 16;
 // The per-epoch memory of a changed group, apart from its key.
 constexpr size_t kNumberedGroupBytes = 56;
 
@@ -47,6 +48,13 @@ bool add_to_count(char* at, int64_t more) {
   const bool has_overflowed = __builtin_add_overflow(read_count(at), more, &count);
   std::memcpy(at, &count, sizeof count);
   return !has_overflowed;
+}
+
+// Loads a state into the CPU cache. The accumulators visit all groups one after the other, and each would wait for its own bytes.
+void prefetch_group_state(const char* state, size_t size) {
+  constexpr size_t kCacheLineBytes = 64;
+  for (size_t at = 0; at < size; at += kCacheLineBytes) __builtin_prefetch(state + at, 1);
+  __builtin_prefetch(state + size - 1, 1);
 }
 
 // Whether equal values may print differently.
@@ -173,6 +181,8 @@ Step Group::change(size_t, const Batch& delta, Output& out) {
   const GroupStates states{state_keys_, state_rows_};
   const GroupedRows grouped{rows_, weights_, numbers_.row_groups()};
   for (size_t i = 0; i < rows_.size(); ++i) {
+    if (i + kPrefetchedGroupsAhead < rows_.size())
+      prefetch_group_state(state_rows_[grouped.groups[i + kPrefetchedGroupsAhead]], state_size_);
     if (!add_to_count(state_rows_[grouped.groups[i]] + kRowsOffset, weights_[i]))
       out.failed_rows.push_back({"a group has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange});
   }
@@ -201,6 +211,7 @@ void Group::find_states(const std::vector<ColumnPtr>& keys) {
     const std::span<char> kept = place.row.subspan(state_size_);
     if (place.is_new) std::ranges::copy(form, kept.begin());
     if (place.is_new && sweep_) sweep_->add(place.key);
+    prefetch_group_state(place.row.data(), state_size_);
     number_bytes_ += kNumberedGroupBytes + place.key.size();
     state_keys_.push_back(place.key);
     state_rows_.push_back(place.row.data());
@@ -305,6 +316,7 @@ void Group::emit(Touched& touched, Output& out) {
   const uint32_t count = before.rows.rows;
   const GroupStates states{std::span(state_keys_).subspan(touched.begin, count),
                            std::span(state_rows_).subspan(touched.begin, count)};
+  for (const char* state : states.rows) prefetch_group_state(state, state_size_);
   GroupResults after{before.rows, std::vector<char>(count, 1)};
   RowErrors errors;
   for (size_t i = 0; i < results_.size(); ++i) {
