@@ -151,6 +151,7 @@ class HashJoin final : public Operator {
     JoinStore::Head head;
     std::optional<JoinStore::Record> only;
   };
+  static constexpr uint32_t kNoPartners = UINT32_MAX;
   // A pair of an outer join, until the condition is evaluated.
   struct Candidate {
     uint32_t row;
@@ -209,11 +210,14 @@ class HashJoin final : public Operator {
     own.rows.group();
     other.store.prefetch(own.rows.keys());
     partners_.clear();
+    partners_of_group_.clear();
     bool needs_ranges = false;
     for (const std::string_view key : own.rows.keys()) {
       const JoinStore::Head head = other.store.find(key);
+      partners_of_group_.push_back(head.exists() ? static_cast<uint32_t>(partners_.size()) : kNoPartners);
+      if (!head.exists()) continue;
       partners_.push_back({head, other.store.only_record(head)});
-      needs_ranges = needs_ranges || (head.exists() && !partners_.back().only);
+      needs_ranges = needs_ranges || !partners_.back().only;
     }
     if (needs_ranges) other.band.evaluate_bounds(delta);
     if (own.spec.nets_changes) pair_replacements(own.rows, delta);
@@ -245,8 +249,9 @@ class HashJoin final : public Operator {
     const KeyedRows& keyed = sides_[input].rows;
     for (; next_row_ < delta.rows; ++next_row_) {
       if (!keyed.has_key(next_row_)) continue;
-      const Partners& partners = partners_[keyed.group_of(next_row_)];
-      if (!partners.head.exists()) continue;
+      const uint32_t index = partners_of_group_[keyed.group_of(next_row_)];
+      if (index == kNoPartners) continue;
+      const Partners& partners = partners_[index];
       if (pairs_.is_full()) return false;
       if (partners.only)
         add_pair(delta.weight(next_row_), *partners.only, {partners.head.key, partners.head.bytes.data(), true}, out);
@@ -397,8 +402,9 @@ class HashJoin final : public Operator {
   // The progress within the current batch.
   bool is_probing_ = false;
   uint32_t next_row_ = 0;
-  std::string_view next_position_;                     // the stored row at which next_row_ continues
-  std::vector<Partners> partners_;                     // indexed by group
+  std::string_view next_position_;  // the stored row at which next_row_ continues
+  std::vector<Partners> partners_;
+  std::vector<uint32_t> partners_of_group_;            // indexes into partners_
   std::vector<uint64_t> matches_;                      // indexed by row; only for a preserved input
   std::vector<std::optional<uint32_t>> replacements_;  // indexed by row; only if changes are netted
   std::vector<Candidate> candidates_;

@@ -16,6 +16,10 @@ namespace {
 
 void add_cell_sizes(const Column& column, std::span<size_t> sizes) {
   const size_t width = fixed_width(column.type.kind);
+  if (width != 0 && column.valid.empty()) {
+    for (size_t& size : sizes) size += width;
+    return;
+  }
   for (uint32_t row = 0; row < sizes.size(); ++row) {
     if (column.is_null(row)) continue;
     const size_t size = width != 0 ? width : column.text(row).size();

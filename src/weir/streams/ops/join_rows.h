@@ -16,8 +16,10 @@ namespace weir::streams {
 
 // Stored bytes are checksummed, so these two do not check bounds. Each advances `at`.
 inline uint64_t take_packed_number(const char*& at) {
-  uint64_t value = 0;
-  for (unsigned shift = 0;; shift += 7) {
+  uint64_t value = static_cast<uint8_t>(*at++);
+  if (value < 0x80) return value;
+  value &= 0x7f;
+  for (unsigned shift = 7;; shift += 7) {
     const auto byte = static_cast<uint8_t>(*at++);
     value |= uint64_t{byte & 0x7fU} << shift;
     if (byte < 0x80) return value;

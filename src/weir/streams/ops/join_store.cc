@@ -32,6 +32,28 @@ class RecordSerial {
   std::array<std::byte, 1 + sizeof(uint64_t)> bytes_{};
 };
 
+// Like std::string_view::compare(). Positions differ within a few words, for which calling memcmp() costs more than comparing.
+int compare_positions(std::string_view a, std::string_view b) {
+  const auto* const left = reinterpret_cast<const std::byte*>(a.data());
+  const auto* const right = reinterpret_cast<const std::byte*>(b.data());
+  const size_t size = std::min(a.size(), b.size());
+  size_t at = 0;
+  for (; at + sizeof(uint64_t) <= size; at += sizeof(uint64_t)) {
+    const auto left_word = load_be<uint64_t>(left + at);
+    const auto right_word = load_be<uint64_t>(right + at);
+    if (left_word != right_word) return left_word < right_word ? -1 : 1;
+  }
+  for (; at < size; ++at) {
+    if (left[at] != right[at]) return left[at] < right[at] ? -1 : 1;
+  }
+  return a.size() == b.size() ? 0 : (a.size() < b.size() ? -1 : 1);
+}
+
+int compare_join_changes(const JoinStore::Change& a, const JoinStore::Change& b, bool by_row) {
+  const int order = compare_positions(a.order, b.order);
+  return order != 0 || !by_row ? order : compare_positions(a.row, b.row);
+}
+
 // The shortest prefix of `next` that is greater than `last`.
 std::string_view bound_between_positions(std::string_view last, std::string_view next) {
   const auto common = static_cast<size_t>(std::ranges::mismatch(last, next).in2 - next.begin());
@@ -79,8 +101,8 @@ JoinStore::Head JoinStore::find(std::string_view key) const {
   return head;
 }
 
-void JoinStore::put_head(const Head& head) {
-  if (head.chunks == 0 && head.records.empty()) {
+void JoinStore::put_head(const Head& head, std::string_view more_records) {
+  if (head.chunks == 0 && head.records.empty() && more_records.empty()) {
     heads_.erase(head.key);
     return;
   }
@@ -95,10 +117,11 @@ void JoinStore::put_head(const Head& head) {
   head_.assign(header.data(), static_cast<size_t>(end - header.data()));
   head_ += floor;
   head_ += head.records;
+  head_ += more_records;
   if (head_ != head.bytes) heads_.put(head.key, head_);
 }
 
-JoinStore::Record JoinStore::take_record(std::string_view& records) const {
+[[gnu::always_inline]] inline JoinStore::Record JoinStore::take_record(std::string_view& records) const {
   const char* const begin = records.data();
   const char* at = begin;
   const size_t position_size = take_packed_number(at);
@@ -146,9 +169,9 @@ JoinStore::ScanEnd JoinStore::scan_records(std::string_view records, std::string
   const bool is_bounded = before != kEndOfPositions;
   while (!records.empty()) {
     const Record record = take_record(records);
-    if (!from.empty() && record.position < from) continue;
+    if (!from.empty() && compare_positions(record.position, from) < 0) continue;
     from = {};
-    if (is_bounded && record.position >= before) return ScanEnd::kPastRange;
+    if (is_bounded && compare_positions(record.position, before) >= 0) return ScanEnd::kPastRange;
     if (!visit(record, container)) return ScanEnd::kStopped;
   }
   return ScanEnd::kExhausted;
@@ -180,7 +203,7 @@ std::optional<JoinStore::Record> JoinStore::last_record_before(std::string_view 
   std::optional<Record> last;
   while (!records.empty()) {
     const Record record = take_record(records);
-    if (record.position >= before) break;
+    if (compare_positions(record.position, before) >= 0) break;
     if (record.weight > 0) last = record;
   }
   return last;
@@ -220,11 +243,10 @@ bool JoinStore::apply(std::string_view key, std::span<Change> changes, Timestamp
   Head head = find(key);
   has_overflowed_ = false;
   changes_.clear();
-  if (options_.counts_duplicates) {
-    std::ranges::sort(changes, {}, [](const Change& change) { return std::pair(change.order, change.row); });
-  } else if (!std::ranges::is_sorted(changes, {}, &Change::order)) {
-    std::ranges::sort(changes, {}, &Change::order);
-  }
+  const auto is_before = [by_row = options_.counts_duplicates](const Change& a, const Change& b) {
+    return compare_join_changes(a, b, by_row) < 0;
+  };
+  if (!std::ranges::is_sorted(changes, is_before)) std::ranges::sort(changes, is_before);
   for (size_t next = 0; next < changes.size();) {
     Change change = changes[next++];
     if (!change.order.empty()) head.classes |= uint64_t{1} << change.order.front();
@@ -232,7 +254,7 @@ bool JoinStore::apply(std::string_view key, std::span<Change> changes, Timestamp
       append_record(changes_, change, RecordSerial(head.serial++).view());
       continue;
     }
-    for (; next < changes.size() && changes[next].row == change.row && changes[next].order == change.order; ++next)
+    for (; next < changes.size() && compare_join_changes(changes[next], change, true) == 0; ++next)
       has_overflowed_ = __builtin_add_overflow(change.weight, changes[next].weight, &change.weight) || has_overflowed_;
     if (change.weight != 0) append_record(changes_, change, {});
   }
@@ -242,7 +264,10 @@ bool JoinStore::apply(std::string_view key, std::span<Change> changes, Timestamp
     head.due = due;
     queue_.add(due, key);
   }
-  merge(head);
+  if (are_changes_last(head))
+    append(head);
+  else
+    merge(head);
   return !has_overflowed_;
 }
 
@@ -260,6 +285,23 @@ bool JoinStore::erase(std::string_view key, std::string_view from, std::string_v
   return is_complete;
 }
 
+bool JoinStore::are_changes_last(const Head& head) const {
+  if (!head.exists() || (!options_.counts_duplicates && head.classes == 0)) return true;
+  std::string_view changes = changes_;
+  const std::string_view first = take_record(changes).position;
+  if (head.records.empty()) return compare_positions(first, head.floor) >= 0;
+  std::string_view last;
+  for (std::string_view records = head.records; !records.empty();) last = take_record(records).position;
+  return compare_positions(first, last) > 0;
+}
+
+void JoinStore::append(Head head) {
+  if (head.records.size() + changes_.size() <= kChunkBytes) return put_head(head, changes_);
+  if (!head.records.empty()) merged_.assign(head.records).append(changes_);
+  head.records = split(head, head.records.empty() ? changes_ : merged_, true, head.floor);
+  put_head(head);
+}
+
 void JoinStore::merge(Head head) {
   std::string_view changes = changes_;
   while (head.chunks != 0 && !changes.empty()) {
@@ -269,7 +311,7 @@ void JoinStore::merge(Head head) {
   }
   if (!changes.empty()) {
     const bool is_appended = merge_records(head.records, changes, kEndOfPositions);
-    head.records = split(head, is_appended, head.floor);
+    head.records = split(head, merged_, is_appended, head.floor);
   }
   put_head(head);
 }
@@ -288,7 +330,7 @@ void JoinStore::merge_into_chunk(Head& head, std::string_view& changes) {
   });
   const bool is_appended = merge_records(old, changes, bound);
   std::string_view unused;
-  const std::string_view records = split(head, is_appended, unused);
+  const std::string_view records = split(head, merged_, is_appended, unused);
   if (records.empty())
     chunks_.erase(chunk_key(head.key, bound));
   else
@@ -306,14 +348,14 @@ bool JoinStore::merge_records(std::string_view old, std::string_view& changes, s
     }
     std::string_view later_changes = changes;
     const Record change = take_record(later_changes);
-    if (change.position >= bound) break;
+    if (compare_positions(change.position, bound) >= 0) break;
     changes = later_changes;
     const std::string_view unmerged = old;
     std::optional<Record> equal;
     while (!old.empty()) {
       std::string_view later = old;
       const Record record = take_record(later);
-      const int order = record.position.compare(change.position);
+      const int order = compare_positions(record.position, change.position);
       if (order == 0) equal = record;
       if (order >= 0) break;
       old = later;
@@ -333,8 +375,7 @@ bool JoinStore::merge_records(std::string_view old, std::string_view& changes, s
   return is_appended;
 }
 
-std::string_view JoinStore::split(Head& head, bool is_appended, std::string_view& bound) {
-  std::string_view rest = merged_;
+std::string_view JoinStore::split(Head& head, std::string_view rest, bool is_appended, std::string_view& bound) {
   if (rest.size() <= kChunkBytes) return rest;
   const size_t piece_bytes = is_appended ? kAppendedChunkBytes : kChunkBytes / 2;
   // After appending only the last record remains, because the next change will append again.

@@ -121,16 +121,20 @@ class JoinStore {
   std::string_view chunk_key(std::string_view key, std::string_view position);
   void set_due(std::string_view key, TimestampUs due);
 
-  // Merges the records of changes_ into the key.
+  // Whether the records of changes_ follow all records of the key.
+  bool are_changes_last(const Head& head) const;
+  // These two add the records of changes_ to the key. append() requires are_changes_last().
+  void append(Head head);
   void merge(Head head);
   // Merges those of `changes` that belong to one chunk, and removes them from `changes`.
   void merge_into_chunk(Head& head, std::string_view& changes);
   // Sets merged_ to `old` combined with the changes below `bound`, which it removes from `changes`. Returns whether they all
   // follow `old`.
   bool merge_records(std::string_view old, std::string_view& changes, std::string_view bound);
-  // Moves the start of merged_ to new chunks until the rest, which it returns, is small. Sets `bound` to that of the last one.
-  std::string_view split(Head& head, bool is_appended, std::string_view& bound);
-  void put_head(const Head& head);
+  // Moves the start of `rest` to new chunks until the remainder, which it returns, is small. Sets `bound` to that of the last
+  // one.
+  std::string_view split(Head& head, std::string_view rest, bool is_appended, std::string_view& bound);
+  void put_head(const Head& head, std::string_view more_records = {});
 
   Options options_;
   Table heads_;
