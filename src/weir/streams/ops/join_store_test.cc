@@ -42,7 +42,7 @@ size_t take_logged_join_bytes(JoinStore& store) {
 // store has no table rows. Fails if a chunk gets a wrong bound, or a record is lost or duplicated when chunks split or vanish.
 TEST(JoinStore, equals_a_sorted_map) {
   constexpr TimestampUs kTimes = 400;
-  std::mt19937 random(29);  // NOLINT(cert-msc32-c,cert-msc51-cpp): the test is repeatable
+  std::mt19937 random(29);
   const auto any_order = [&] { return time_order(static_cast<TimestampUs>(random() % kTimes)); };
   JoinStore store("s", {});
   std::map<std::string, JoinStoreModel> models{{"a", {}}, {"b", {}}};
