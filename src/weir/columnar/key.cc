@@ -17,6 +17,8 @@
 #include <array>
 #include <bit>
 #include <cmath>
+#include <optional>
+#include <utility>
 
 #include "weir/base/endian.h"
 #include "weir/columnar/array.h"
@@ -38,14 +40,34 @@ constexpr char kTextEnd = 0;
 constexpr char kEscape = 1;
 constexpr int kZeroHead = 0x80;
 
-void put_key(std::string& key, int64_t value) {
+constexpr size_t kIntegerKeyBytesMax = 1 + sizeof(int64_t);
+
+// Overwrites kIntegerKeyBytesMax bytes at `to`, and returns the size of the key.
+size_t write_integer_key(char* to, int64_t value) {
   const auto sign = static_cast<uint64_t>(value >> 63);
   const int count = (std::bit_width(static_cast<uint64_t>(value) ^ sign) + 7) / 8;
-  std::array<char, 1 + sizeof value> bytes;
-  bytes[0] = static_cast<char>(sign == 0 ? kZeroHead + count : kZeroHead - 1 - count);
+  to[0] = static_cast<char>(sign == 0 ? kZeroHead + count : kZeroHead - 1 - count);
   const uint64_t kept = count == 0 ? 0 : static_cast<uint64_t>(value) << (64 - 8 * count);
-  store_be(reinterpret_cast<std::byte*>(bytes.data() + 1), kept);
-  key.append(bytes.data(), static_cast<size_t>(count) + 1);
+  store_be(reinterpret_cast<std::byte*>(to + 1), kept);
+  return static_cast<size_t>(count) + 1;
+}
+
+void put_key(std::string& key, int64_t value) {
+  std::array<char, kIntegerKeyBytesMax> bytes;
+  key.append(bytes.data(), write_integer_key(bytes.data(), value));
+}
+
+// The value of a cell of type integer, bigint, date or timestamp that is not NULL.
+std::optional<int64_t> integer_cell(const Column& column, uint32_t row) {
+  if (column.is_null(row)) return std::nullopt;
+  switch (column.type.kind) {
+    case TypeKind::kInteger:
+    case TypeKind::kDate: return column.get<int32_t>(row);
+    case TypeKind::kBigint:
+    case TypeKind::kTimestamp:
+    case TypeKind::kTimestamptz: return column.get<int64_t>(row);
+    default: return std::nullopt;
+  }
 }
 
 void put_wide_key(std::string& key, __int128 value) {
@@ -103,7 +125,12 @@ void put_key(std::string& key, const Numeric& value) {
 }
 
 void put_key(std::string& key, std::string_view text) {
+  constexpr size_t kShortTextBytes = 16;  // above this, two vectorized searches are faster than the loop
   key += kValueKey;
+  if (text.size() > kShortTextBytes && !text.contains(kTextEnd) && !text.contains(kEscape)) {
+    key.append(text) += kTextEnd;
+    return;
+  }
   for (;;) {
     const auto plain = std::ranges::find_if(text, [](char c) { return c == kTextEnd || c == kEscape; }) - text.begin();
     key.append(text.data(), static_cast<size_t>(plain));
@@ -206,7 +233,9 @@ void put_text(std::string& key, std::string_view text, const Type& type, KeyUse 
 }
 
 void put_cell(std::string& key, const Column& column, uint32_t row, KeyUse use) {
+  if (const std::optional<int64_t> integer = integer_cell(column, row)) return put_key(key, *integer);
   if (column.is_null(row)) return put_key(key, std::monostate());
+  if (column.type.kind == TypeKind::kText) return put_key(key, column.text(row));
   if (fixed_width(column.type.kind) == 0) return put_text(key, column.text(row), column.type, use);
   with_fixed_type(column.type.kind, [&](auto zero) {
     using T = decltype(zero);
@@ -241,7 +270,17 @@ void append_ordered_key(std::string& key, const Column& column, uint32_t row, So
 }
 
 void append_key(std::string& key, const Batch& batch, uint32_t row) {
-  for (const ColumnPtr& column : batch.columns) append_key(key, *column, row);
+  // Consecutive integers are appended together.
+  std::array<char, 8 * kIntegerKeyBytesMax> integers;
+  size_t size = 0;
+  for (const ColumnPtr& column : batch.columns) {
+    const std::optional<int64_t> integer = integer_cell(*column, row);
+    if (integer) size += write_integer_key(integers.data() + size, *integer);
+    if (size > 0 && (!integer || size + kIntegerKeyBytesMax > integers.size()))
+      key.append(integers.data(), std::exchange(size, 0));
+    if (!integer) append_key(key, *column, row);
+  }
+  if (size > 0) key.append(integers.data(), size);
 }
 
 void append_key(std::string& key, const Batch& batch, uint32_t row, std::span<const size_t> columns) {

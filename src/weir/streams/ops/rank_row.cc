@@ -1,8 +1,10 @@
 #include "weir/streams/ops/rank_row.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/base/endian.h"
 #include "weir/base/varint.h"
 #include "weir/columnar/row.h"
 
@@ -44,29 +46,52 @@ size_t first_key_bytes(std::string_view key, const columnar::Type& type) {
   }
 }
 
-int64_t integer_of_key(std::string_view key) {
+// These decode the key at the start of `key`, and return its size.
+template <typename Integer>
+size_t read_integer_key(std::string_view key, ColumnBuilder& into) {
+  const size_t size = integer_key_bytes(key);
+  WEIR_ASSERT(size <= std::min(key.size(), 1 + sizeof(int64_t)), size, key.size());
   uint64_t value = static_cast<uint8_t>(key.front()) >= kRankZeroHead ? 0 : ~uint64_t{0};
-  for (const char byte : key.substr(1)) value = value << 8 | static_cast<uint8_t>(byte);
-  return static_cast<int64_t>(value);
+  if (size > 1 && size <= sizeof value && key.size() > sizeof value) {
+    const size_t bits = 8 * (size - 1);
+    value = value << bits | load_be<uint64_t>(reinterpret_cast<const std::byte*>(key.data() + 1)) >> (64 - bits);
+  } else {
+    for (size_t i = 1; i < size; ++i) value = value << 8 | static_cast<uint8_t>(key[i]);
+  }
+  into.add(static_cast<Integer>(value));
+  return size;
 }
 
-void add_text_of_key(std::string_view key, ColumnBuilder& into) {
-  const std::string_view escaped = key.substr(1, key.size() - 2);
-  if (!escaped.contains('\1')) return into.add_text(escaped);
+size_t read_text_key(std::string_view key, ColumnBuilder& into) {
+  const size_t end = key.find('\0');
+  WEIR_ASSERT(end != std::string_view::npos && end > 0, key.size());
+  const std::string_view escaped = key.substr(1, end - 1);
+  if (!escaped.contains('\1')) {
+    into.add_text(escaped);
+    return end + 1;
+  }
   std::string text;
   for (size_t i = 0; i < escaped.size(); ++i) text += escaped[i] == '\1' ? static_cast<char>(escaped[++i] - 1) : escaped[i];
   into.add_text(text);
+  return end + 1;
 }
 
-void add_value_of_key(std::string_view key, TypeKind kind, ColumnBuilder& into) {
-  if (key.front() == kRankNullKey) return into.add_null();
-  switch (kind) {
-    case TypeKind::kBoolean: return into.add(key.front() != 0);
-    case TypeKind::kText: return add_text_of_key(key, into);
-    case TypeKind::kSmallint: return into.add(static_cast<int16_t>(integer_of_key(key)));
+// Only skips the key of a type that needs a cell.
+size_t read_first_key(std::string_view key, const columnar::Type& type, ColumnBuilder& into) {
+  if (key.front() == kRankNullKey) {
+    if (!needs_cell(type.kind)) into.add_null();
+    return 1;
+  }
+  switch (type.kind) {
+    case TypeKind::kBoolean: into.add(key.front() != 0); return 1;
+    case TypeKind::kText: return read_text_key(key, into);
+    case TypeKind::kSmallint: return read_integer_key<int16_t>(key, into);
     case TypeKind::kInteger:
-    case TypeKind::kDate: return into.add(static_cast<int32_t>(integer_of_key(key)));
-    default: return into.add(integer_of_key(key));
+    case TypeKind::kDate: return read_integer_key<int32_t>(key, into);
+    case TypeKind::kBigint:
+    case TypeKind::kTimestamp:
+    case TypeKind::kTimestamptz: return read_integer_key<int64_t>(key, into);
+    default: return first_key_bytes(key, type);
   }
 }
 
@@ -87,11 +112,9 @@ template <typename ColumnAt>
 void RankRowCodec::read_into(std::string_view bytes, ColumnAt column_at) const {
   const std::vector<columnar::Field>& fields = schema_->fields;
   for (size_t i = 0; i < fields.size(); ++i) {
-    const columnar::Type& type = fields[i].type;
     WEIR_ASSERT(!bytes.empty(), i);
-    const size_t size = first_key_bytes(bytes, type);
+    const size_t size = read_first_key(bytes, fields[i].type, column_at(i));
     WEIR_ASSERT(size > 0 && size <= bytes.size(), i, size);
-    if (!needs_cell(type.kind)) add_value_of_key(bytes.substr(0, size), type.kind, column_at(i));
     bytes.remove_prefix(size);
   }
   for (const size_t column : cell_columns_) take_cell(bytes, fields[column], column_at(column));

@@ -79,6 +79,7 @@ class PackedTopN final : public Operator {
     for (; finished_ < partitions_.size(); ++finished_) {
       if (output.is_step_over()) return output.end_step(Step::kMoreOutput, out);
       if (finished_ % kPrefetchedPartitions == 0) prefetch_changed_partitions();
+      if (finished_ + kPartitionsAhead < partitions_.size()) prefetch_entries(partitions_[finished_ + kPartitionsAhead]);
       finish_partition(keys_[finished_], partitions_[finished_], out);
     }
     if (partitions_.size() > kRetainedPartitionsMax) {
@@ -108,6 +109,7 @@ class PackedTopN final : public Operator {
   static constexpr uint32_t kNoCandidate = UINT32_MAX;
   static constexpr size_t kRetainedPartitionsMax = 100'000;
   static constexpr size_t kPrefetchedPartitions = 64;
+  static constexpr size_t kPartitionsAhead = 2;
   static constexpr size_t kExpiredPerStep = 512;
   // The memory of a partition in GroupNumbers, apart from its key.
   static constexpr size_t kNumberBytes = 32;
@@ -252,6 +254,16 @@ class PackedTopN final : public Operator {
       if (partitions_[i].is_changed) keys[count++] = keys_[i];
     }
     table_.prefetch(std::span(keys).first(count));
+  }
+
+  // Each entry's size leads to the next one, so reading them would miss the cache one after the other.
+  static void prefetch_entries(const Partition& partition) {
+    constexpr size_t kLineBytes = 64;
+    constexpr size_t kBytesMax = 4096;
+    if (!partition.is_changed) return;
+    for (const std::string_view entries : {partition.stored, partition.entries()}) {
+      for (size_t at = 0; at < std::min(entries.size(), kBytesMax); at += kLineBytes) __builtin_prefetch(&entries[at]);
+    }
   }
 
   void finish_partition(std::string_view key, Partition& partition, Output& out) {
