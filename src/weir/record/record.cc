@@ -1,5 +1,7 @@
 #include "weir/record/record.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
@@ -30,6 +32,14 @@ Header read_header(Reader& reader) {
 
 TimestampMs add_wrapping(TimestampMs base, int64_t delta) {
   return static_cast<TimestampMs>(static_cast<uint64_t>(base) + static_cast<uint64_t>(delta));
+}
+
+// Each record's length locates the next one, so without this a batch that is not in the cache costs a miss per record.
+void prefetch_later_records(ByteView rest, size_t record_bytes) {
+  constexpr size_t kAheadBytes = 2048;
+  constexpr size_t kLineBytes = 64;
+  const size_t end = std::min(rest.size(), kAheadBytes + std::min(record_bytes, kAheadBytes / 2));
+  for (size_t at = kAheadBytes; at < end; at += kLineBytes) __builtin_prefetch(rest.data() + at);
 }
 
 }  // namespace
@@ -81,6 +91,7 @@ Result<std::optional<Record>> Records::next() {
   const int32_t length = reader_.varint();
   if (reader_.failed() || length < 0 || static_cast<size_t>(length) > reader_.remaining())
     return wrong("invalid record length");
+  prefetch_later_records(reader_.rest(), static_cast<size_t>(length));
   Reader reader(reader_.bytes(static_cast<size_t>(length)));
 
   reader.skip(1);  // attributes: none are defined
