@@ -14,6 +14,7 @@
 #include "weir/columnar/functions/characters.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
+#include "weir/columnar/functions/match_cache.h"
 #include "weir/columnar/functions/regex_syntax.h"
 
 namespace weir::columnar {
@@ -66,23 +67,26 @@ std::string error_message_of(const re2::RE2& pattern) {
   return "invalid regular expression: " + reason();
 }
 
-// Returns the compiled pattern. Each thread keeps its most recent ones, and with them the automata that RE2 builds while
-// matching.
-const std::shared_ptr<const re2::RE2>& recent_pattern(std::string_view pattern, std::string_view flags) {
+struct RecentPattern {
+  std::string pattern;
+  std::string flags;
+  std::shared_ptr<const re2::RE2> compiled;
+  MatchCache matches = {};  // of regexp_match
+};
+
+// Each thread keeps its most recent patterns, and with them the automata that RE2 builds while matching. The result is valid
+// until the next call.
+RecentPattern& recent_pattern(std::string_view pattern, std::string_view flags) {
   constexpr size_t kRecentPatternsMax = 8;
-  struct Recent {
-    std::string pattern;
-    std::string flags;
-    std::shared_ptr<const re2::RE2> compiled;
-  };
-  thread_local std::vector<Recent> recent;  // the latest first
-  auto found = std::ranges::find_if(recent, [&](const Recent& one) { return one.pattern == pattern && one.flags == flags; });
+  thread_local std::vector<RecentPattern> recent;  // the latest first
+  auto found =
+      std::ranges::find_if(recent, [&](const RecentPattern& one) { return one.pattern == pattern && one.flags == flags; });
   if (found == recent.end()) {
     if (recent.size() == kRecentPatternsMax) recent.pop_back();
     found = recent.insert(recent.end(), {std::string(pattern), std::string(flags), compiled(pattern, flags)});
   }
   std::rotate(recent.begin(), found, found + 1);
-  return recent.front().compiled;
+  return recent.front();
 }
 
 // Caches the compiled pattern, which is almost always the same for all rows.
@@ -93,7 +97,7 @@ class CachedRegex {
     if (compiled_ == nullptr || pattern != pattern_ || flags != flags_) {
       pattern_ = pattern;
       flags_ = flags;
-      compiled_ = recent_pattern(pattern, flags);
+      compiled_ = recent_pattern(pattern, flags).compiled;
     }
     if (std::string error = check_flags(flags); !error.empty()) {
       row.fail(SqlState::kInvalidParameterValue, std::move(error));
@@ -341,16 +345,16 @@ Result<Type> pattern_type(std::string_view, std::vector<ExpressionPtr>& argument
   return array_of(kText);
 }
 
-// The result is valid until the next pattern is looked up.
-const re2::RE2* pattern_of(const ArrayRow& row) {
+// Returns null and fails the row if the pattern or the flags are invalid.
+RecentPattern* pattern_of(const ArrayRow& row) {
   const std::string_view flags = row.arguments.size() > 2 ? row.get<std::string_view>(2) : "";
   if (std::string error = check_flags(flags); !error.empty()) {
     row.fail(SqlState::kInvalidParameterValue, std::move(error));
     return nullptr;
   }
-  const re2::RE2* const pattern = recent_pattern(row.get<std::string_view>(1), flags).get();
-  if (pattern->ok()) return pattern;
-  row.fail(SqlState::kInvalidRegularExpression, error_message_of(*pattern));
+  RecentPattern& pattern = recent_pattern(row.get<std::string_view>(1), flags);
+  if (pattern.compiled->ok()) return &pattern;
+  row.fail(SqlState::kInvalidRegularExpression, error_message_of(*pattern.compiled));
   return nullptr;
 }
 
@@ -370,20 +374,28 @@ std::string captured_array(const std::vector<re2::StringPiece>& parts) {
 }
 
 void first_match(const ArrayRow& row) {
-  const re2::RE2* const pattern = pattern_of(row);
-  if (pattern == nullptr) return;
+  RecentPattern* const recent = pattern_of(row);
+  if (recent == nullptr) return;
+  const re2::RE2* const pattern = recent->compiled.get();
   const auto text = row.get<std::string_view>(0);
+  const auto add = [&](std::string_view array) { array.empty() ? row.out.add_null() : row.out.add_text(array); };
+  if (const std::optional<std::string_view> known = recent->matches.find(text)) return add(*known);
   const int groups = pattern->NumberOfCapturingGroups();
   std::vector<re2::StringPiece> parts(static_cast<size_t>(groups) + 1);
-  if (!pattern->Match(piece(text), 0, text.size(), re2::RE2::UNANCHORED, parts.data(), groups + 1)) return row.out.add_null();
-  if (!row.check_result_size(captured_bytes(parts))) return;
-  row.out.add_text(captured_array(parts));
+  std::string array;
+  if (pattern->Match(piece(text), 0, text.size(), re2::RE2::UNANCHORED, parts.data(), groups + 1)) {
+    if (!row.check_result_size(captured_bytes(parts))) return;
+    array = captured_array(parts);
+  }
+  recent->matches.add(text, array);
+  add(array);
 }
 
 // Returns each match as an array literal. The planner turns them into rows of arrays.
 void all_matches(const ArrayRow& row) {
-  const re2::RE2* const pattern = pattern_of(row);
-  if (pattern == nullptr) return;
+  RecentPattern* const recent = pattern_of(row);
+  if (recent == nullptr) return;
+  const re2::RE2* const pattern = recent->compiled.get();
   const auto text = row.get<std::string_view>(0);
   const bool is_one = row.arguments.size() < 3 || !row.get<std::string_view>(2).contains('g');
   const int groups = pattern->NumberOfCapturingGroups();
@@ -399,8 +411,9 @@ void all_matches(const ArrayRow& row) {
 }
 
 void split_by_pattern(const ArrayRow& row) {
-  const re2::RE2* const pattern = pattern_of(row);
-  if (pattern == nullptr) return;
+  RecentPattern* const recent = pattern_of(row);
+  if (recent == nullptr) return;
+  const re2::RE2* const pattern = recent->compiled.get();
   const auto text = row.get<std::string_view>(0);
   ColumnBuilder parts({kText});
   size_t begin = 0;

@@ -1,5 +1,7 @@
 // String functions. Positions and lengths count characters, not bytes.
 #include <algorithm>
+#include <bit>
+#include <cstring>
 
 #include "weir/columnar/functions/characters.h"
 #include "weir/columnar/functions/each.h"
@@ -88,6 +90,28 @@ void repeat_text(std::string_view text, int32_t times, std::string& out, Row& ro
     append_copies(text, static_cast<size_t>(times), out);
 }
 
+// Field `number`, from 1, for a delimiter of one byte. Fields are usually short, so this compares eight bytes at a time instead
+// of starting a search for each.
+std::string_view field_between(std::string_view text, char delimiter, int64_t number) {
+  constexpr uint64_t kLowBits = 0x7F7F7F7F7F7F7F7F;
+  const uint64_t delimiters = uint64_t{0x0101010101010101} * static_cast<unsigned char>(delimiter);
+  size_t begin = 0;
+  for (size_t at = 0; at < text.size(); at += sizeof(uint64_t)) {
+    uint64_t word = ~delimiters;
+    if (text.size() - at >= sizeof word)
+      std::memcpy(&word, text.data() + at, sizeof word);
+    else
+      std::memcpy(&word, text.data() + at, text.size() - at);
+    word ^= delimiters;
+    for (uint64_t found = ~(((word & kLowBits) + kLowBits) | word | kLowBits); found != 0; found &= found - 1) {
+      const size_t end = at + static_cast<size_t>(std::countr_zero(found)) / 8;
+      if (--number == 0) return text.substr(begin, end - begin);
+      begin = end + 1;
+    }
+  }
+  return number == 1 ? text.substr(begin) : std::string_view();
+}
+
 // Field `number` counts from 1, or from -1 at the end.
 void split_part(std::string_view text, std::string_view delimiter, int32_t number, std::string& out, Row& row) {
   if (number == 0) return row.fail(SqlState::kInvalidParameterValue, "field position must not be zero");
@@ -103,13 +127,17 @@ void split_part(std::string_view text, std::string_view delimiter, int32_t numbe
     wanted += parts + 1;
     if (wanted < 1) return;
   }
+  if (delimiter.size() == 1) {
+    out += field_between(text, delimiter.front(), wanted);
+    return;
+  }
   size_t begin = 0;
   for (; wanted > 1; --wanted) {
-    const size_t found = find_part(text, delimiter, begin);
+    const size_t found = text.find(delimiter, begin);
     if (found == std::string_view::npos) return;
     begin = found + delimiter.size();
   }
-  out += text.substr(begin, find_part(text, delimiter, begin) - begin);
+  out += text.substr(begin, text.find(delimiter, begin) - begin);
 }
 
 int32_t find_text(std::string_view text, std::string_view part) {

@@ -115,11 +115,11 @@ const JsonTemplate* JsonTemplates::match(std::string_view record, bool& is_ascii
     return nullptr;
   }
   for (size_t i = 0; i < templates_.size(); ++i) {
-    if (!templates_[i].match(record, gaps_.data(), is_ascii)) continue;
+    if (!templates_[i]->match(record, gaps_.data(), is_ascii)) continue;
     if (miss_cost_ > 0) --miss_cost_;
-    if (i == 0) return templates_.data();
+    if (i == 0) return templates_[0].get();
     std::swap(templates_[i], templates_[i - 1]);
-    return &templates_[i - 1];
+    return templates_[i - 1].get();
   }
   miss_cost_ += kTemplateMissCost;
   if (miss_cost_ > kTemplateMissCostMax) {
@@ -131,7 +131,7 @@ const JsonTemplate* JsonTemplates::match(std::string_view record, bool& is_ascii
 
 void JsonTemplates::add(JsonTemplate learned) {
   if (templates_.size() == kTemplatesMax) templates_.pop_back();
-  templates_.push_back(std::move(learned));
+  templates_.push_back(std::make_unique<JsonTemplate>(std::move(learned)));
 }
 
 }  // namespace weir::columnar::detail

@@ -12,7 +12,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -77,7 +77,7 @@ class JsonTemplates {
   void add(JsonTemplate learned);
 
  private:
-  std::vector<JsonTemplate> templates_;  // roughly by descending frequency
+  std::vector<std::unique_ptr<JsonTemplate>> templates_;  // roughly by descending frequency
   std::vector<JsonGap> gaps_ = std::vector<JsonGap>(JsonTemplate::kGapsMax);
   size_t miss_cost_ = 0;  // raised by a miss and lowered by a match
   size_t paused_records_ = 0;
