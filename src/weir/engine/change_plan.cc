@@ -4,6 +4,8 @@
 #include <map>
 #include <set>
 
+#include <fmt/format.h>
+
 #include "weir/streams/plan_properties.h"
 
 namespace weir::engine {
@@ -12,11 +14,46 @@ namespace {
 // The maximum size of an alert's plan with the views of its job inlined. A larger alert subscribes to those views instead.
 constexpr size_t kInlinedStepsMax = 100'000;
 
-// The result signature that the current planner gives these statements, or that of `dataflow` if the planner rejects them.
-std::string current_signature(const DataflowDefinition& dataflow, PlanRecipe recipe) {
-  for (StoredStatement& statement : recipe.statements) statement.planner = sql::kPlannerVersion;
-  const Result<DataflowDefinition> planned = plan_recipe(dataflow.name, recipe);
-  return result_signature(planned ? *planned : dataflow);
+void use_logical_plan(sql::Prepared& prepared) {
+  if (auto* const view = std::get_if<sql::CreateMaterializedView>(&prepared.what)) view->view.plan = view->object->logical_plan;
+  if (auto* const sink = std::get_if<sql::CreateSink>(&prepared.what)) sink->sink.plan = sink->object->logical_plan;
+  if (auto* const alert = std::get_if<sql::CreateAlert>(&prepared.what)) alert->plan = alert->object->logical_plan;
+}
+
+// The options of the materialized views that the dataflow `name` recomputes.
+std::string inlined_options_text(const sql::Catalog& catalog, const std::string& name,
+                                 const std::vector<std::string>& not_inlined) {
+  std::set<std::string> seen(not_inlined.begin(), not_inlined.end());
+  std::string text;
+  for (std::vector<std::string> open = catalog.find(name)->reads; !open.empty();) {
+    const sql::ObjectPtr read = catalog.find(open.back());
+    open.pop_back();
+    if (read == nullptr || !seen.insert(read->name).second) continue;
+    open.insert(open.end(), read->reads.begin(), read->reads.end());
+    const sql::StateOptions& options = read->state_options;
+    if (options == sql::StateOptions()) continue;
+    text +=
+        fmt::format("\n{} {} {} {}", read->name, options.ttl_us.value_or(0), options.lateness_us, options.emits_on_window_close);
+  }
+  return text;
+}
+
+// The result signature that the current planner gives these statements, or that of `dataflow` if the planner rejects them. It is
+// taken from the logical plans, because the text of a method depends on the positions of columns that it does not read.
+std::string current_signature(const DataflowDefinition& dataflow, const PlanRecipe& recipe) {
+  sql::Catalog catalog;
+  Definitions definitions;
+  for (const StoredStatement& statement : recipe.statements) {
+    Result<std::vector<sql::Prepared>> prepared = sql::prepare(statement.sql, catalog);
+    if (!prepared) return result_signature(dataflow);
+    for (sql::Prepared& one : *prepared) {
+      use_logical_plan(one);
+      definitions.add(one);
+    }
+  }
+  if (!definitions.has_dataflow(dataflow.name)) return result_signature(dataflow);
+  return result_signature(definitions.for_job(dataflow.name, recipe.not_inlined)) +
+         (recipe.not_inlined ? inlined_options_text(catalog, dataflow.name, *recipe.not_inlined) : "");
 }
 
 streams::ViewLayout layout_of_view(const DataflowDefinition& view) {
@@ -88,14 +125,20 @@ bool upgrade_planner_versions(const ChangePlan& plan, ObjectsFile& file) {
   return is_changed;
 }
 
-// Whether a step above a leaf that reads `view` may rely on the view's rows being final or in time order.
-bool relies_on_view_history(const streams::PlanNode& step, std::string_view view, bool is_below_method) {
-  if (step.name == view) {
-    const streams::PlanProperties* const known = step.leaf_properties.get();
-    return is_below_method && known != nullptr && (known->is_append_only || !known->watermark_columns.empty());
+// Whether a method above a leaf that reads the view `rebuilt` may rely on its rows being final or in time order, or on a key that
+// it no longer has.
+bool relies_on_old_view(const streams::PlanNode& step, const streams::ViewDefinition& rebuilt, bool is_below_method) {
+  if (step.name != rebuilt.name) {
+    return std::ranges::any_of(step.inputs, [&](const streams::PlanPtr& input) {
+      return relies_on_old_view(*input, rebuilt, is_below_method || step.method != nullptr);
+    });
   }
-  return std::ranges::any_of(step.inputs, [&](const streams::PlanPtr& input) {
-    return relies_on_view_history(*input, view, is_below_method || step.method != nullptr);
+  const streams::PlanProperties* const old = step.leaf_properties.get();
+  if (!is_below_method || old == nullptr) return false;
+  if (old->is_append_only || !old->watermark_columns.empty()) return true;
+  const streams::PlanProperties now = streams::properties_of(*rebuilt.plan);
+  return std::ranges::any_of(old->unique_keys, [&](const std::vector<size_t>& key) {
+    return !now.is_unique(key) && (key.empty() || !std::ranges::is_permutation(key, rebuilt.key));
   });
 }
 
@@ -165,7 +208,8 @@ class ChangePlanner {
     return std::ranges::all_of(running.views, [&](const streams::ViewLayout& view) {
       if (!plan_.new_dataflows.contains(view.name)) return true;
       const DataflowDefinition rebuilt = plan_.next.definitions.for_job(view.name, std::nullopt);
-      return rebuilt.is_view() && layout_of_view(rebuilt) == view && !relies_on_view_history(*running.plan(), view.name, false);
+      return rebuilt.is_view() && layout_of_view(rebuilt) == view &&
+             !relies_on_old_view(*running.plan(), std::get<streams::ViewDefinition>(rebuilt.definition), false);
     });
   }
 

@@ -149,6 +149,23 @@ TEST_F(ChangePlanTest, a_rebuilt_object_moves_to_the_current_planner) {
   EXPECT_EQ(planner("sums"), 4);
 }
 
+// Property: a join keeps its state when its source gains a column, although its physical plan would have another text.
+TEST_F(ChangePlanTest, a_join_survives_a_new_column) {
+  const std::string views = "CREATE MATERIALIZED VIEW pairs AS SELECT a.v, b.v AS w FROM s a JOIN s b USING (k)";
+  execute(sales_source() + views, "file");
+  EXPECT_THAT(execute(sales_source("note text, ") + views, "file"), IsEmpty());
+}
+
+// Property: an alert that recomputes a view is rebuilt when the view's options change.
+TEST_F(ChangePlanTest, an_alert_follows_the_options_of_its_view) {
+  const auto file = [](const std::string& ttl) {
+    return sales_source() + "CREATE MATERIALIZED VIEW sums WITH (ttl = '" + ttl +
+           "') AS SELECT k, sum(v) AS v FROM s GROUP BY k;" + "CREATE ALERT high AS SELECT k FROM sums WHERE v > 5";
+  };
+  execute(file("1 day"), "file");
+  EXPECT_THAT(execute(file("2 days"), "file"), ElementsAre("high", "sums"));
+}
+
 // Property: a view keeps its state only if its options are equal, however they are written.
 TEST_F(ChangePlanTest, other_options_rebuild_a_view) {
   const auto file = [](const std::string& options) {

@@ -46,7 +46,7 @@ class TestCursors {
 Task<Result<std::vector<int32_t>>> fetch_integers(Cursor* cursor, size_t count = SIZE_MAX) {
   std::vector<int32_t> values;
   for (bool is_last = false; !is_last && values.size() < count;) {
-    WEIR_CO_TRY(const ResultChunk found, co_await cursor->fetch(Duration::max()));
+    WEIR_CO_TRY(const ResultChunk found, co_await cursor->fetch(Deadline::never()));
     for (const columnar::Batch& batch : found.batches) {
       for (uint32_t row = 0; row < batch.rows; ++row) values.push_back(batch.columns[0]->get<int32_t>(row));
     }
@@ -146,10 +146,10 @@ TEST(QueryLimits, an_endless_query_can_be_closed) {
     Cursor* const cursor = cursors.open(
         "SELECT a FROM generate_series(1, 9000) AS a, generate_series(1, 9000) AS b, generate_series(1, 9000) AS c WHERE a + b + "
         "c = 0");
-    const Result<ResultChunk> none = co_await cursor->fetch(1ms);
+    const Result<ResultChunk> none = co_await cursor->fetch(Deadline::at(env.executor.now() + 1ms));
     EXPECT_TRUE(none && !none->is_last);
     co_await cursors.close();
-    const Result<ResultChunk> closed = co_await cursor->fetch(1ms);
+    const Result<ResultChunk> closed = co_await cursor->fetch(Deadline::at(env.executor.now() + 1ms));
     EXPECT_TRUE(!closed && closed.error().code() == ErrorCode::kCancelled);
     co_return 0;
   });

@@ -65,9 +65,7 @@ void Subscription::add_ready(const EpochChanges& changes) {
 Result<void> Subscription::add_snapshot(const streams::View& view) {
   const streams::ReadRequest everything{
       .equals = {}, .order = {}, .limit = std::numeric_limits<size_t>::max(), .accepts_any_order = true};
-  EpochChanges snapshot{.epoch = std::max(view.changed_epoch(), jobs_.status(view.name()).frontier.epoch),
-                        .time = context_.env.clock.wall_ms() * 1000,
-                        .batches = {}};
+  EpochChanges snapshot{.epoch = view.changed_epoch(), .time = context_.env.clock.wall_ms() * 1000, .batches = {}};
   WEIR_CHECK(read_view(control_, [&] { snapshot.batches = view.snapshot(everything); }));
   add_ready(snapshot);
   update_memory_usage();

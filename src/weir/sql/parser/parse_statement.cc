@@ -121,8 +121,9 @@ Result<Statement> parse_show(TokenStream& in, ParseState& state) {
   in.take();
   ShowStatement show;
   if (in.take_words("create")) {
+    const bool is_name_only = in.peek(1).kind == TokenKind::kEnd || in.peek(1).is_symbol(";");
     for (const KindWords& kind : kKinds) {
-      if (in.take_words(kind.one)) break;
+      if ((is_name_only && kind.one == "index") || in.take_words(kind.one)) break;
     }
     WEIR_TRY(show.name, parse_relation_name(in, state, "a name"));
   } else if (in.take_words("statistics")) {
