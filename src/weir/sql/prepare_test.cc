@@ -32,10 +32,11 @@ TEST(SqlPrepare, plans_of_the_shop) {
   std::map<std::string, std::string> plans;
   for (const Prepared& one : *prepared) {
     if (const auto* view = std::get_if<CreateMaterializedView>(&one.what))
-      plans[view->view.name] = streams::text_of(*view->view.plan);
-    if (const auto* alert = std::get_if<CreateAlert>(&one.what)) plans[alert->object->name] = streams::text_of(*alert->plan);
+      plans[view->view.name] = streams::text_of(*view->object->logical_plan);
+    if (const auto* alert = std::get_if<CreateAlert>(&one.what))
+      plans[alert->object->name] = streams::text_of(*alert->object->logical_plan);
   }
-  ASSERT_EQ(plans.size(), 7U);
+  ASSERT_EQ(plans.size(), 8U);
   EXPECT_EQ(plans["views_per_user"],
             "group by user_id: count(*) AS views, count(DISTINCT product_id) AS products, max(at) AS last_look; "
             "state grows with the number of user_id, for ever\n"
@@ -51,11 +52,15 @@ TEST(SqlPrepare, plans_of_the_shop) {
             "  windows of 00:00:10 by at\n"
             "    source events\n");
   EXPECT_EQ(plans["hesitant_shopper"],
-            "select user_id, product_id, product, looks where ((looks >= 5) AND (count = 0))\n"
-            "  group by user_id, product_id, product: count(*) FILTER (WHERE (event = 'view')) AS looks, "
+            "select user_id, product_id, product, looks, coalesce(other, 'rest of our range') AS recommended\n"
+            "  left join on product_id = product_id; keeps the rows of both sides\n"
+            "    select user_id, product_id, product, looks where ((looks >= 5) AND (count = 0))\n"
+            "      group by user_id, product_id, product: count(*) FILTER (WHERE (event = 'view')) AS looks, "
             "count(*) FILTER (WHERE (event = 'purchase')) AS count; "
             "state grows with the number of user_id, product_id, product, for ever\n"
-            "    source events\n");
+            "        source events\n"
+            "    select product_id, other where (place = 1)\n"
+            "      view also_viewed\n");
 }
 
 // Property: the clauses outside the queries are preserved.
@@ -77,8 +82,8 @@ TEST(SqlPrepare, clauses_of_the_shop) {
   ASSERT_EQ(alert.notifications.size(), 1U);
   EXPECT_EQ(alert.notifications[0].arguments[0],
             std::make_pair(std::string("to"), std::string("shopper-{{user_id}}@shop.example")));
-  EXPECT_THAT(catalog.dependents("events"), ::testing::SizeIs(7));
-  EXPECT_TRUE(catalog.find("hesitant_shopper")->text.starts_with("CREATE ALERT hesitant_shopper AS\n  SELECT user_id"));
+  EXPECT_THAT(catalog.dependents("events"), ::testing::SizeIs(8));
+  EXPECT_TRUE(catalog.find("hesitant_shopper")->text.starts_with("CREATE ALERT hesitant_shopper AS\n  SELECT "));
 }
 
 Catalog shop() {

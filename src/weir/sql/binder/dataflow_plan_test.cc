@@ -113,7 +113,7 @@ TEST_F(DataflowPlanTest, growth_is_reported) {
   EXPECT_THAT(message("CREATE MATERIALIZED VIEW x AS SELECT k FROM e"), testing::MatchesRegex("WARNING .* all result rows.*"));
   EXPECT_THAT(message("CREATE ALERT x AS SELECT k, count(*) FROM e GROUP BY k"),
               testing::MatchesRegex("NOTICE .*\"group by k\".*"));
-  EXPECT_THAT(message("CREATE SINK x AS SELECT * FROM sums a JOIN sums b USING (k)"), testing::StartsWith("NOTICE"));
+  EXPECT_THAT(message("CREATE SINK x AS SELECT k, a.total FROM sums a JOIN sums b USING (k)"), testing::StartsWith("NOTICE"));
   for (const std::string_view sql :
        {"CREATE SINK x FROM e", "CREATE MATERIALIZED VIEW x AS SELECT count(*) FROM e",
         "CREATE MATERIALIZED VIEW x AS SELECT v FROM e ORDER BY v LIMIT 3", "CREATE MATERIALIZED VIEW x AS SELECT * FROM recent",

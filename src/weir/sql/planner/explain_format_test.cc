@@ -40,7 +40,7 @@ TEST(SqlExplain, steps_and_notes) {
       {"SELECT window_end FROM TUMBLE(s, _timestamp, '1 hour') GROUP BY 1", "expires 1 day after the end of its window\n"},
       {"SELECT window_end FROM TUMBLE(s, _timestamp, '1 hour')", "tumbling window on _timestamp, size 01:00:00\n"},
       {"SELECT window_end FROM HOP(s, _timestamp, '1 minute', '1 hour')", "on _timestamp, size 01:00:00, slide 00:01:00\n"},
-      {"SELECT x.a FROM s x LEFT JOIN s y USING (a)", "left join on a = a; state: all rows of both inputs, never expires\n"},
+      {"SELECT x.a FROM s x LEFT JOIN s y USING (a)", "left join on a = a; state: the rows of both inputs, never expires\n"},
       {"SELECT a FROM s UNION ALL SELECT a FROM s", "union all\n"},
       {"SELECT n FROM s, unnest(ARRAY[a]) WITH ORDINALITY AS u (n, i)", " with ordinality\n"},
       {"SELECT a FROM s ORDER BY a DESC LIMIT 3 OFFSET 1", "top-n order by a DESC limit 3 offset 1; state: 4 rows\n"},
