@@ -4,10 +4,10 @@
 
 #include <bit>
 #include <cstdint>
-#include <iterator>
 #include <map>
 #include <mutex>
 #include <new>
+#include <vector>
 
 namespace weir::runtime {
 namespace {
@@ -15,14 +15,16 @@ namespace {
 constexpr size_t kHugePageBytes = size_t{2} << 20;
 constexpr uint32_t kAllSlabsFree = UINT32_MAX;
 static_assert(kHugePageBytes / kSlabBytes == 32);
-// Some unused pages are kept, because write buffers are freed and allocated again in every epoch.
-constexpr size_t kUnusedHugePagesMax = 4;
+// Unused pages are kept, because write buffers are freed and allocated again in every epoch, and the kernel has to clear a new
+// page. The limit is a few pages, plus a share of those in use.
+constexpr size_t kUnusedHugePagesMin = 4;
+constexpr size_t kUnusedHugePagesShare = 3;
 
 struct SlabPool {
   std::mutex mutex;
-  std::map<char*, uint32_t> free_slabs;  // huge page -> a bit for each free slab; never 0
-  size_t unused_pages = 0;
-  bool has_mapped = false;
+  std::map<char*, uint32_t> free_slabs;  // huge page -> a bit for each free slab; neither none nor all
+  std::vector<char*> unused_pages;
+  size_t used_pages = 0;
 };
 
 // Never destroyed, because tables with static storage may outlive it.
@@ -42,26 +44,38 @@ char* map_huge_page() {
   return page;
 }
 
+char* take_huge_page(SlabPool& pool) {
+  if (pool.unused_pages.empty()) {
+    pool.unused_pages.push_back(map_huge_page());
+    // A process that needs only a few slabs should not pay for a whole page.
+    if (pool.used_pages > 0) ::madvise(pool.unused_pages.back(), kHugePageBytes, MADV_HUGEPAGE);
+  }
+  char* const page = pool.unused_pages.back();
+  pool.unused_pages.pop_back();
+  ++pool.used_pages;
+  return page;
+}
+
+void release_huge_page(SlabPool& pool, char* page) {
+  --pool.used_pages;
+  pool.unused_pages.push_back(page);
+  while (pool.unused_pages.size() > kUnusedHugePagesMin + pool.used_pages / kUnusedHugePagesShare) {
+    ::munmap(pool.unused_pages.back(), kHugePageBytes);
+    pool.unused_pages.pop_back();
+  }
+}
+
 }  // namespace
 
 void* allocate_slab() {
   SlabPool& pool = slab_pool();
   const std::scoped_lock lock(pool.mutex);
-  if (pool.free_slabs.empty()) {
-    char* const page = map_huge_page();
-    // A process that needs only a few slabs should not pay for a whole page.
-    if (pool.has_mapped) ::madvise(page, kHugePageBytes, MADV_HUGEPAGE);
-    pool.has_mapped = true;
-    pool.free_slabs.emplace(page, kAllSlabsFree);
-    ++pool.unused_pages;
-  }
-  // Always using the oldest addresses lets the newer pages become unused.
-  const auto chosen = std::prev(pool.free_slabs.end());
-  auto& [page, free] = *chosen;
-  if (free == kAllSlabsFree) --pool.unused_pages;
+  if (pool.free_slabs.empty()) pool.free_slabs.emplace(take_huge_page(pool), kAllSlabsFree);
+  // Always preferring the same pages lets the others become unused.
+  auto& [page, free] = *pool.free_slabs.begin();
   char* const slab = page + static_cast<size_t>(std::countr_zero(free)) * kSlabBytes;
   free &= free - 1;
-  if (free == 0) pool.free_slabs.erase(chosen);
+  if (free == 0) pool.free_slabs.erase(pool.free_slabs.begin());
   return slab;
 }
 
@@ -73,12 +87,8 @@ void free_slab(void* slab) {
   uint32_t& free = pool.free_slabs[page];
   free |= uint32_t{1} << (offset / kSlabBytes);
   if (free != kAllSlabsFree) return;
-  if (pool.unused_pages < kUnusedHugePagesMax) {
-    ++pool.unused_pages;
-    return;
-  }
   pool.free_slabs.erase(page);
-  ::munmap(page, kHugePageBytes);
+  release_huge_page(pool, page);
 }
 
 }  // namespace weir::runtime

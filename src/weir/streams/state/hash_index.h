@@ -26,7 +26,7 @@ class HashIndex {
     for (size_t i = range.home(hash);; i = range.after(i)) {
       const uint64_t slot = range.slots[i];
       if (slot == kEmpty) return nullptr;
-      if (has_tag(slot, hash) && entry_of(slot)->key() == key) return entry_of(slot);
+      if (has_tag(slot, hash) && is_same_key(entry_of(slot)->key(), key)) return entry_of(slot);
     }
   }
   // The key must be new.
@@ -39,13 +39,16 @@ class HashIndex {
     const Range& range = ranges_[range_of_hash(hash)];
     if (!range.slots.empty()) __builtin_prefetch(&range.slots[range.home(hash)]);
   }
-  // Returns false if the key does not exist.
-  bool prefetch_entry(uint64_t hash) const {
+  // Prefetches the key and the start of the row. Returns false if the key does not exist.
+  bool prefetch_entry(uint64_t hash, size_t key_size) const {
     const Range& range = ranges_[range_of_hash(hash)];
     if (range.slots.empty()) return false;
     for (size_t i = range.home(hash); range.slots[i] != kEmpty; i = range.after(i)) {
       if (!has_tag(range.slots[i], hash)) continue;
-      prefetch_key(entry_of(range.slots[i]));
+      const auto* const entry = reinterpret_cast<const char*>(entry_of(range.slots[i]));
+      __builtin_prefetch(entry);
+      __builtin_prefetch(entry + sizeof(Entry) + key_size / 2);
+      __builtin_prefetch(entry + sizeof(Entry) + key_size + kPrefetchedRowBytes);
       return true;
     }
     return false;
@@ -92,6 +95,8 @@ class HashIndex {
   static constexpr uint64_t kTagMask = (uint64_t{1} << kTagBits) - 1;
   // Up to this size the tag alone selects the slot, so a range grows without reading its entries.
   static constexpr size_t kSlotsByTagMax = size_t{1} << (kTagBits - 3);
+
+  static constexpr size_t kPrefetchedRowBytes = 16;
 
   struct Range {
     std::vector<uint64_t> slots;  // the size is a power of two, or 0

@@ -1,4 +1,4 @@
-// The hash of a table's keys. Private to streams/state.
+// Hashes and compares the keys of a table. Private to streams/state.
 #pragma once
 
 #include <cstddef>
@@ -49,6 +49,18 @@ inline uint64_t hash_of_key(std::string_view key) {
   }
   return folded(folded(low ^ kSecond, high ^ state), kFirst);
 }
+// Most keys are so short that calling memcmp() takes longer than comparing them.
+inline bool is_same_key(std::string_view a, std::string_view b) {
+  using namespace key_hash;
+  constexpr size_t kShortKeyBytesMax = 64;
+  const size_t size = a.size();
+  if (size != b.size()) return false;
+  if (size < 8 || size > kShortKeyBytesMax) return a == b;
+  uint64_t difference = load_8(a.data() + size - 8) ^ load_8(b.data() + size - 8);
+  for (size_t at = 0; at + 8 < size && difference == 0; at += 8) difference = load_8(a.data() + at) ^ load_8(b.data() + at);
+  return difference == 0;
+}
+
 inline size_t range_of_hash(uint64_t hash) { return hash >> 56; }
 inline uint64_t first_hash_of(size_t range) { return uint64_t{range} << 56; }
 

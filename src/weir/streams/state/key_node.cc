@@ -6,6 +6,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/bytes.h"
 #include "weir/base/endian.h"
+#include "weir/streams/state/key_hash.h"
 
 namespace weir::streams {
 
@@ -28,8 +29,8 @@ KeyHead head_of(std::string_view key, size_t from) {
 }
 
 size_t KeyNode::rank(std::string_view key, bool counts_equal) const {
-  if (const int order = key.substr(0, prefix_size_).compare(prefix()); order != 0) return order < 0 ? 0 : size_;
   if (size_ == 0) return 0;
+  if (!is_same_key(key.substr(0, prefix_size_), prefix())) return key < prefix() ? 0 : size_;
   const KeyHead head = head_of(key, prefix_size_);
   size_t low = 0;
   for (size_t left = size_; left > 1; left -= left / 2) low += heads_[low + left / 2 - 1] < head ? left / 2 : 0;
@@ -60,7 +61,7 @@ void KeyNode::insert(size_t index, Entry* entry) {
   const std::string_view key = entry->key();
   if (size_ == 0) {
     set_prefix(key);
-  } else if (!key.starts_with(prefix())) {
+  } else if (!is_same_key(key.substr(0, prefix_size_), prefix())) {
     shorten_prefix(common_prefix_size(key, prefix()));
   }
   std::copy_backward(heads_.data() + index, heads_.data() + size_, heads_.data() + size_ + 1);

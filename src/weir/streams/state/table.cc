@@ -247,7 +247,7 @@ void Table::prefetch(std::span<const std::string_view> keys) const {
       rows_->index_.prefetch_slot(hashes[i]);
     }
     for (size_t i = 0; i < count; ++i) {
-      if (!rows_->index_.prefetch_entry(hashes[i]) && rows_->spilled_) rows_->spilled_->prefetch(hashes[i]);
+      if (!rows_->index_.prefetch_entry(hashes[i], keys[i].size()) && rows_->spilled_) rows_->spilled_->prefetch(hashes[i]);
     }
   }
 }
