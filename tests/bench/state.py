@@ -4,7 +4,7 @@
 spill      builds a GROUP BY view without a memory limit and with one, then updates groups that are spread over all keys
 restart    builds a sorted table, and measures the time from the start of the process until the view can be read
 
-CPU time and peak memory are those of a `weir sql run` process; the broker is not counted.
+CPU time and peak memory are those of a `weir sql run` process; the broker is not counted. Needs kcat.
 """
 
 import argparse
@@ -85,7 +85,8 @@ class Engine:
 
 def produce(broker, topic, count, record_of):
     for first in range(0, count, LINES_PER_CALL):
-        broker.produce_lines(topic, map(record_of, range(first, min(count, first + LINES_PER_CALL))))
+        lines = "\n".join(map(record_of, range(first, min(count, first + LINES_PER_CALL))))
+        subprocess.run(["kcat", "-P", "-b", f"127.0.0.1:{broker.port}", "-t", topic], input=lines, text=True, check=True)
 
 
 def measure_groups(broker, groups, updates, memory_max):

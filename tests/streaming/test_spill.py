@@ -44,7 +44,7 @@ class Spill(NodeTest):
     def start_view(self, *overrides):
         node = self.start_node(MEMORY, *overrides)
         node.create_topic("visits")
-        node.query(SOURCE, VIEW)
+        node.sql(f"{SOURCE}; {VIEW}")
         return node
 
     def visit(self, node, keys, n):

@@ -25,20 +25,24 @@ struct HeadedEntry {
   KeyHead head() const { return KeyHead{high} << 64 | low; }
 };
 
-// A radix sort over those bytes of the heads that differ, which are few in keys of integers and timestamps. Returns false, and
-// does nothing, if comparing is faster.
-bool radix_sort_by_head(std::span<HeadedEntry> items) {
+void compare_sort_by_head(std::span<HeadedEntry> items) {
+  std::sort(items.begin(), items.end(), [](const HeadedEntry& a, const HeadedEntry& b) { return a.head() < b.head(); });
+}
+
+// A radix sort over the first bytes of the heads that differ. Keys of integers and timestamps have many bytes that do not.
+void radix_sort_by_head(std::span<HeadedEntry> items) {
   constexpr size_t kItemsMin = 256;
-  constexpr size_t kPassesMax = 8;
-  if (items.size() < kItemsMin) return false;
+  constexpr size_t kPassesMax = 5;
+  if (items.size() < kItemsMin) return compare_sort_by_head(items);
   KeyHead differing = 0;
   for (const HeadedEntry& item : items) differing |= item.head() ^ items.front().head();
   std::vector<unsigned> shifts;
   for (unsigned shift = 0; shift < 8 * sizeof differing; shift += 8) {
     if (static_cast<uint8_t>(differing >> shift) != 0) shifts.push_back(shift);
   }
-  if (shifts.size() > kPassesMax) return false;
-  std::vector<HeadedEntry> scratch(shifts.empty() ? 0 : items.size());
+  if (shifts.empty()) return;
+  if (shifts.size() > kPassesMax) shifts.erase(shifts.begin(), shifts.end() - kPassesMax);
+  std::vector<HeadedEntry> scratch(items.size());
   std::span<HeadedEntry> from = items;
   std::span<HeadedEntry> to = scratch;
   for (const unsigned shift : shifts) {
@@ -52,7 +56,10 @@ bool radix_sort_by_head(std::span<HeadedEntry> items) {
     std::swap(from, to);
   }
   if (from.data() != items.data()) std::copy(from.begin(), from.end(), items.begin());
-  return true;
+  for (size_t begin = 0, end = 0; begin < items.size(); begin = end) {
+    while (end < items.size() && (items[end].head() ^ items[begin].head()) >> shifts.front() == 0) ++end;
+    if (end - begin > 1) compare_sort_by_head(items.subspan(begin, end - begin));
+  }
 }
 
 // Sorts by the 16 bytes from `depth` on. Returns false if no key has such bytes; the keys then differ only in trailing zeros.
@@ -70,8 +77,7 @@ bool sort_by_head(std::span<HeadedEntry> items, size_t depth) {
   if (!has_bytes) {
     for (HeadedEntry& item : items) item.low = item.entry->key_size;
   }
-  if (radix_sort_by_head(items)) return has_bytes;
-  std::sort(items.begin(), items.end(), [](const HeadedEntry& a, const HeadedEntry& b) { return a.head() < b.head(); });
+  radix_sort_by_head(items);
   return has_bytes;
 }
 

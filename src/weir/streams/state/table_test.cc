@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "weir/base/prng.h"
+#include "weir/streams/state/table_rows.h"
 
 namespace weir::streams {
 namespace {
@@ -143,6 +144,25 @@ TEST(Table, large_sorted_tables_stay_in_order) {
     }
     ASSERT_EQ(table.size(), 0U);
   }
+}
+
+// Property: restored rows are in order, however many bytes of their keys differ. Fails if the radix sort leaves rows unsorted
+// that differ only in bytes that it did not use.
+TEST(Table, restored_rows_are_sorted) {
+  Prng random(1);
+  Table table("t", Table::Order::kSorted);
+  std::set<std::string> keys;
+  for (size_t i = 0; i < 3000; ++i) {
+    std::string key(16 + random.below(20), '\0');
+    for (size_t at = 16; at < key.size(); ++at) key[at] = random.chance(30) ? '\xff' : '\0';
+    table.rows().restore(*keys.insert(key).first, "");
+  }
+  std::vector<std::string> seen;
+  table.scan({}, [&](std::string_view key, std::string_view) {
+    seen.emplace_back(key);
+    return true;
+  });
+  EXPECT_EQ(seen, std::vector(keys.begin(), keys.end()));
 }
 
 // Property: memory is counted, and is freed when rows are erased. Fails if erased rows stay forever, which would stop a small
