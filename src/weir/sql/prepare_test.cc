@@ -83,7 +83,7 @@ TEST(SqlPrepare, clauses_of_the_shop) {
   EXPECT_EQ(alert.notifications[0].arguments[0],
             std::make_pair(std::string("to"), std::string("shopper-{{user_id}}@shop.example")));
   EXPECT_THAT(catalog.dependents("events"), ::testing::SizeIs(8));
-  EXPECT_TRUE(catalog.find("hesitant_shopper")->text.starts_with("CREATE ALERT hesitant_shopper AS\n  SELECT "));
+  EXPECT_TRUE(catalog.find("hesitant_shopper")->text.starts_with("CREATE ALERT hesitant_shopper AS\n  WITH hesitant"));
 }
 
 Catalog shop() {
