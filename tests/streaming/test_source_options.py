@@ -34,7 +34,7 @@ class SourceOptions(NodeTest):
         self.assertEqual(node.query(*(f"SELECT sum(n) FROM {relation}" for relation in ad_hoc)), ["14", "14", "15", "15"])
 
     def test_replaced_expression(self):
-        """Property: a view is rebuilt when a computed column that it reads changes. Fails if the signature omits the expression."""
+        """Property: a view is rebuilt when a computed column that it reads changes. Fails if the signature omits it."""
         node = self.start_node()
         node.create_topic("e")
         node.produce_lines("e", [json.dumps({"bid": {"price": 5}})])

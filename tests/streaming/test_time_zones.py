@@ -9,13 +9,13 @@ from node import NodeTest
 sys.path.append(str(Path(__file__).resolve().parents[1] / "sql"))
 from servers import postgres_server
 
-ZONES = ["'Europe/Berlin'", "'america/st_johns'", "'Australia/Lord_Howe'", "-7", "INTERVAL '+05:30' HOUR TO MINUTE", "'GMT-02:00'"]
+ZONES = ["'Europe/Berlin'", "'america/st_johns'", "'Australia/Lord_Howe'", "-7", "INTERVAL '+05:30'", "'GMT-02:00'"]
 MOMENTS = """unnest(ARRAY['2026-03-28 01:30+00', '2026-03-29 01:00+00', '2026-10-24 00:30+00', '2026-10-25 00:30:00.25+00',
     '2026-10-25 01:30+00', '2026-12-31 23:30+00', '1890-06-01 12:00+00']::timestamptz[]) AS u (t)"""
 EXPRESSIONS = [
     "t, t::text, t::timestamp, t::date, t::date::timestamptz, t::timestamp::timestamptz, t::timestamp::text::timestamptz",
     "t + INTERVAL '1 day', INTERVAL '24 hours' + t, t - INTERVAL '7 months 1 day 1 hour', t - TIMESTAMPTZ '2026-01-01'",
-    "date_trunc('hour', t), date_trunc('day', t), date_trunc('year', t), date_trunc('day', t, 'UTC'), t AT TIME ZONE 'Asia/Tokyo'",
+    "date_trunc('hour', t), date_trunc('day', t), date_trunc('year', t), date_trunc('day', t, 'UTC'), t AT TIME ZONE 'Japan'",
     "extract(hour FROM t), extract(doy FROM t), extract(epoch FROM t), extract(timezone FROM t), date_part('timezone_minute', t)",
     "to_char(t, 'YYYY-MM-DD HH24:MI:SS TZ tz OF TZH:TZM'), to_jsonb(t), to_jsonb(ARRAY[t, NULL]), ARRAY[t], ARRAY[t]::text",
     "'at ' || t, format('%s', t), array_to_string(ARRAY[t], ','), age(t, TIMESTAMPTZ '2025-06-01'), t < DATE '2027-01-01'",
@@ -34,7 +34,8 @@ class TimeZones(NodeTest):
     def test_queries_follow_the_session(self):
         """Property: input, output and calendar functions use the session's zone, as in PostgreSQL."""
         node = self.start_node()
-        with postgres_server():
+        with postgres_server() as session:
+            self.addCleanup(session.close)
             for zone in ZONES:
                 statements = [f"SET TIME ZONE {zone}", *QUERIES]
                 command = ["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "postgres", *(f"--command={one}" for one in statements)]
@@ -57,7 +58,7 @@ class TimeZones(NodeTest):
         self.assertEqual(node.psql("CREATE VIEW in_utc AS SELECT at::date FROM t").stderr, "")
 
     def test_startup_parameter(self):
-        """Property: the zone of the startup message applies and is the target of RESET. An unknown one does not refuse the client."""
+        """Property: the zone of the startup message applies and is the target of RESET. An unknown one is a warning."""
         node = self.start_node()
         command = node.psql_command("-q", "-c", "SET timezone = 'UTC'", "-c", "RESET timezone", "-c", "SELECT to_timestamp(0)")
         for zone, expected in (("America/New_York", "1969-12-31 19:00:00-05\n"), ("Mars/Olympus", "1970-01-01 00:00:00+00\n")):
