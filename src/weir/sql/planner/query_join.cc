@@ -91,14 +91,16 @@ std::vector<ExpressionPtr> for_swapped_sides(std::vector<ExpressionPtr> conditio
   return conditions;
 }
 
-// Sets the key of `both`, the join of `left` and `right`.
-void derive_join_key(JoinKind kind, const Query& left, const Query& right, bool is_planner_v1, Query& both) {
+// Sets the key of `both`, the join of `left` and `right`. It is the same in all planner versions (see Query::key), so it ignores
+// the keys of a join that has a condition, or whose keys come from an OR (`has_written_keys` is false).
+void derive_join_key(JoinKind kind, bool has_written_keys, const Query& left, const Query& right, bool is_planner_v1,
+                     Query& both) {
   // If each row of one side has at most one match, the key of that side identifies the joined row.
   const auto is_join_key = [&](size_t column) {
     return std::ranges::any_of(both.plan->join_keys, [&](const JoinKey& key) { return as_column(*key.right) == column; });
   };
-  const bool is_found_by_key =
-      right.is_keyed && both.plan->kind == PlanNode::Kind::kJoin && std::ranges::all_of(right.key, is_join_key);
+  const bool is_found_by_key = has_written_keys && right.is_keyed && both.plan->kind == PlanNode::Kind::kJoin &&
+                               both.plan->condition == nullptr && std::ranges::all_of(right.key, is_join_key);
   both.is_keyed = left.is_keyed && right.is_keyed;
   both.key = left.key;
   // An unmatched left row and an unmatched right row whose keys are both NULL have identical key columns.
@@ -231,7 +233,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_join_of_inputs(const Join& join, 
     both.query.is_keyed = left.query.is_keyed;
     both.query.has_ambiguous_null_key = left.query.has_ambiguous_null_key;
   } else {
-    derive_join_key(join.kind, left.query, right.query, is_planner_v1(), both.query);
+    derive_join_key(join.kind, !bound.is_factored, left.query, right.query, is_planner_v1(), both.query);
   }
   if (join.kind == JoinKind::kFull && !bound.merged.empty())
     add_coalesced_columns(bound.merged, left.query, right.query, both.query);
@@ -277,7 +279,9 @@ Result<QueryPlanner::BoundJoin> QueryPlanner::bind_join(const Join& join, const 
                           "in a correlated subquery, a function or LATERAL subquery is not supported on this side of the join",
                           "move it to the end of the FROM clause");
   }
+  const size_t written = both.conditions.size();
   both.conditions = with_common_conjuncts(both.conditions);
+  both.is_factored = both.conditions.size() != written;
   return both;
 }
 

@@ -11,7 +11,6 @@
 #include "weir/sql/planner/planning_budget.h"
 #include "weir/sql/planner/scan_range.h"
 #include "weir/sql/planner/time_condition.h"
-#include "weir/streams/plan_properties.h"
 
 namespace weir::sql {
 
@@ -26,28 +25,6 @@ std::optional<std::vector<size_t>> visible_key(const std::vector<size_t>& key, s
     visible.push_back(static_cast<size_t>(found - columns.begin()));
   }
   return visible;
-}
-
-// A copy of `plan` whose materialized views have the properties that the catalog records.
-PlanPtr with_keys_of_views(const PlanPtr& plan, const Catalog& catalog) {
-  auto node = std::make_shared<PlanNode>(*plan);
-  for (PlanPtr& input : node->inputs) input = with_keys_of_views(input, catalog);
-  if (const ObjectPtr view = node->kind == PlanNode::Kind::kView ? catalog.find(node->name) : nullptr) {
-    streams::PlanProperties properties{.is_append_only = view->is_append_only};
-    if (view->has_key && !view->has_ambiguous_null_key) properties.unique_keys.push_back(view->key);
-    node->leaf_properties = std::make_shared<const streams::PlanProperties>(std::move(properties));
-  }
-  return node;
-}
-
-// Gives a query without a key the smallest unique key of its plan. An append-only result needs none.
-void derive_missing_key(Query& query, const Catalog& catalog) {
-  if (query.is_keyed && !query.has_ambiguous_null_key) return;
-  streams::PlanProperties properties = streams::properties_of(*with_keys_of_views(query.plan, catalog));
-  if (properties.is_append_only || properties.unique_keys.empty()) return;
-  query.key = std::move(properties.unique_keys.front());
-  query.is_keyed = true;
-  query.has_ambiguous_null_key = false;
 }
 
 }  // namespace
@@ -76,7 +53,6 @@ Result<Query> QueryPlanner::plan(const Select& query) {
   is_view_ = true;
   WEIR_TRY(Query planned, plan_select(query, QueryRole::kView));
   WEIR_TRY(planned.plan, optimize(query.at, planned.plan));
-  if (!is_planner_before(5)) derive_missing_key(planned, catalog_);
   return planned;
 }
 

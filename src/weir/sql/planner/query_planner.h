@@ -25,6 +25,8 @@ struct ResultOrder {
 // A planned query. Its columns are the visible ones, then those used only by ORDER BY, then the outer columns that it refers to.
 struct Query {
   PlanPtr plan;
+  // The default key of alerts, so a planner version must not change it for a query that an earlier one accepted. Views and sinks
+  // without a key derive one from the properties of their plan.
   std::vector<size_t> key;  // the columns that identify a row; empty for all columns or a single row
   bool is_keyed = false;    // false if rows can repeat, or if the select list omits a GROUP BY column
   size_t visible = 0;
@@ -112,6 +114,7 @@ class QueryPlanner {
     Scope scope;                                    // the columns of both sides
     std::vector<ExpressionPtr> conditions;          // over `scope`
     std::vector<std::pair<size_t, size_t>> merged;  // the left and right column of each name in USING
+    bool is_factored = false;                       // conjuncts were factored out of an OR
   };
   enum class QueryRole : uint8_t { kNested, kView, kAdHoc };
 

@@ -163,9 +163,18 @@ TEST(QueryPlanner, derives_keys) {
   EXPECT_EQ(planned_key("SELECT k, j, grouping(k) FROM t GROUP BY CUBE (k, j)"), std::nullopt);
   EXPECT_EQ(planned_key("SELECT k, j, grouping(j, k), count(*) FROM t GROUP BY CUBE (k, j)"), (Key{0, 1, 2}));
   EXPECT_EQ(planned_key("SELECT * FROM t a FULL JOIN (SELECT k, j FROM t) b USING (j, k)"), (Key{0, 1}));
-  const std::string_view ranked = "SELECT k, v FROM (SELECT *, row_number() OVER (PARTITION BY k) AS n FROM e) r WHERE n = 1";
-  EXPECT_EQ(planned_key(ranked), Key{0});
-  EXPECT_EQ(planned_key(ranked, 4), std::nullopt);
+}
+
+// Property: a query has the same key as in planner version 4. Fails if a new alert without KEY would fire at other times.
+TEST(QueryPlanner, keeps_the_keys_of_version_4) {
+  for (const std::string_view text : {
+           "SELECT k, v FROM (SELECT *, row_number() OVER (PARTITION BY k) AS n FROM e) r WHERE n = 1",
+           "SELECT t.k, j, f.at FROM t LEFT JOIN firsts f ON f.k = t.k AND f.k > t.v",
+           "SELECT t.k, j, f.at FROM t LEFT JOIN firsts f ON f.k = t.k AND f.k > 0",
+           "SELECT t.k, j, f.at FROM t JOIN firsts f ON (f.k = t.k AND v = 1) OR (f.k = t.k AND v = 2)",
+       }) {
+    EXPECT_EQ(planned_key(text), planned_key(text, 4)) << text;
+  }
 }
 
 // Property: from version 5 on, every join has a key, and a subquery that is correlated by equalities does not read the outer
