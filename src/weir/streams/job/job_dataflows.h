@@ -61,6 +61,8 @@ class JobDataflows {
   // calls, so that those of several batches are made together by run_calls().
   runtime::Task<void> change(size_t source, SourceRows* from, const SourceBatch* batch);
   runtime::Task<void> run_calls();
+  // Called when the job has been suspended, so that a small epoch runs in one piece.
+  void begin_time_slice() { time_slice_.restart(); }
   runtime::Task<void> finish_epoch(const Frontier* at);
   void publish(const Frontier& at);
   void on_durable(uint64_t epoch);

@@ -114,16 +114,20 @@ Task<Result<void>> Job::State::read_records(runtime::StopToken stop) {
     if (count > 0) {
       if (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= until || dataflows.is_epoch_full(bytes)) break;
     } else {
-      const IdleWait idle = idle_wait();
-      until = idle.poll_at;
       // Empty epochs continue during backpressure, because they store the sink's next batches.
       is_paused = dataflows.check_backpressure();
-      if (sync_failure || dataflows.is_abandoned() || (now() >= idle.epoch_at && (is_paused || !feed.has_input()))) break;
+      if (is_paused || !feed.has_input()) {
+        const IdleWait idle = idle_wait();
+        if (now() >= idle.epoch_at) break;
+        until = idle.poll_at;
+      }
+      if (sync_failure || dataflows.is_abandoned()) break;
     }
     WEIR_CO_TRY(SourceFeed::Input input, is_paused ? Result<SourceFeed::Input>() : feed.take());
     if (input.chunk == nullptr) {
       if (count > 0 && !feed.expects_more()) break;
       (void)co_await feed.wakeups().wait(env.executor, Deadline::at(until), stop);
+      dataflows.begin_time_slice();
       if (count == 0) notify_durable();
       continue;
     }
