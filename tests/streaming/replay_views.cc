@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/streams/state/spill.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/source/source_columns.h"
 
@@ -165,6 +166,9 @@ void Views::finish_epoch(columnar::TimestampUs now) {
     store(one);
   }
   if (mode_ == Mode::kRestart) restart();
+  if (mode_ == Mode::kSpill) {
+    for (Member& one : members_) streams::spill_to_memory(one.view->tables());
+  }
 }
 
 void Views::check_properties(const streams::View& view, const std::vector<Batch>& changes) {
