@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "weir/streams/state/spill.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/source/source_columns.h"
+#include "weir/streams/state/spill.h"
 
 namespace weir::replay {
 namespace {

@@ -44,7 +44,7 @@ class SourceFieldWriter {
       const std::string field = identifier(column.name.is_quoted ? column.name.text : text_.at(column.name.at));
       const std::string name = path + column.name.text;
       const std::string type = column.fields.empty() ? leaf(name, parent + field) : row(column, name, parent + field);
-      if (!type.empty()) declarations.push_back(field + " " + type);
+      if (!type.empty()) declarations.push_back(fmt::format("{} {}", field, type));
     }
     return declarations;
   }

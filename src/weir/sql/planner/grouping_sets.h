@@ -3,11 +3,11 @@
 // Errors: kInvalidArgument, positioned at the element of GROUP BY that exceeds a limit.
 #pragma once
 
-#include <functional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "weir/base/function_ref.h"
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/optimizer/steps.h"
 
@@ -17,7 +17,7 @@ namespace weir::sql {
 using GroupingSet = std::set<size_t>;
 
 // Binds one expression of GROUP BY and returns its position among the keys.
-using GroupKeyBinder = std::function<Result<size_t>(const Expr&)>;
+using GroupKeyBinder = FunctionRef<Result<size_t>(const Expr&)>;
 // The sets that the elements of a GROUP BY stand for. A plain GROUP BY has one.
 Result<std::vector<GroupingSet>> bind_grouping_sets(const SourceText& text, const std::vector<ExprPtr>& elements,
                                                     const GroupKeyBinder& bind_key);

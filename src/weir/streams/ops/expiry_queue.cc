@@ -41,7 +41,8 @@ void ExpiryQueue::add(TimestampUs time, std::string_view item) {
 }
 
 void ExpiryQueue::flush() {
-  if (!std::ranges::is_sorted(buffered_, {}, &Buffered::time)) std::ranges::stable_sort(buffered_, {}, &Buffered::time);
+  if (!std::ranges::is_sorted(buffered_, {}, &Buffered::time))
+    std::ranges::sort(buffered_, {}, [](const Buffered& item) { return std::pair(item.time, item.begin); });
   std::string row;
   for (const Buffered& item : buffered_) {
     row.append(bytes_, item.begin, item.size);
