@@ -2,7 +2,7 @@
 
 import random
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 TABLES = {
@@ -60,10 +60,17 @@ class Node:
     sort: str
     parts: "list[str | Node]" = field(default_factory=list)
     simplest: str | None = None
+    postgres: str = ""  # an equivalent for PostgreSQL, if it lacks the syntax; {0}, {1} and so on are the child nodes
 
     def text(self) -> str:
         """The part as SQL."""
         return "".join(part if isinstance(part, str) else part.text() for part in self.parts)
+
+    def postgres_text(self) -> str:
+        """The part as SQL for PostgreSQL."""
+        if self.postgres:
+            return self.postgres.format(*(part.postgres_text() for part in self.parts if isinstance(part, Node)))
+        return "".join(part if isinstance(part, str) else part.postgres_text() for part in self.parts)
 
     def nodes(self) -> "Iterator[Node]":
         """This node and all its descendants."""
@@ -80,7 +87,7 @@ class Node:
         for place, part in enumerate(self.parts):
             if isinstance(part, Node):
                 for less in part.smaller():
-                    yield Node(self.sort, [*self.parts[:place], less, *self.parts[place + 1 :]], self.simplest)
+                    yield replace(self, parts=[*self.parts[:place], less, *self.parts[place + 1 :]])
 
 
 @dataclass

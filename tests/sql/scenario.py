@@ -7,6 +7,7 @@ from enum import Enum, auto
 from grammar import Node
 from queries import Queries, Relation, Scope, optional, ordinals
 from sorts import SORTS, any_sort, any_value, literal, quoted
+from translation import for_postgres
 
 PHASES = 4
 
@@ -16,11 +17,12 @@ class Kind(Enum):
 
     TOPIC = auto()  # creates the topic `name` with `sql` partitions
     WRITE = auto()  # DDL or DML that must succeed on both sides
-    RECORDS = auto()  # PostgreSQL inserts rows; their JSON is produced to the topic `name`
+    RECORDS = auto()  # PostgreSQL inserts rows; the envelopes that it returns are produced to the topic `name`
     VIEW = auto()  # creates the view `name` for the query
     STOP = auto()  # a clean restart
     KILL = auto()  # a restart after SIGKILL
     CHECK = auto()  # every view must reach PostgreSQL's rows
+    SPILLED = auto()  # some view must have state on disk
     QUERY = auto()  # the same rows, in any order
     SORTED = auto()  # the same rows in the same order
     PROBE = auto()  # the same text of each value, or the same SQLSTATE
@@ -36,26 +38,38 @@ class Step:
     name: str = ""
     postgres: str = ""
     is_materialized: bool = True
+    options: str = ""  # of a view
 
     def text(self) -> str:
         """The statement, or the query of a view."""
         return self.sql if isinstance(self.sql, str) else self.sql.text()
 
+    def postgres_text(self) -> str:
+        """The same for PostgreSQL."""
+        return self.postgres or (self.sql if isinstance(self.sql, str) else for_postgres(self.sql.postgres_text()))
+
     def statement(self) -> str:
         """The statement that is sent to Weir."""
         if self.kind != Kind.VIEW:
             return self.text()
-        return f"CREATE {'MATERIALIZED ' if self.is_materialized else ''}VIEW {self.name} AS {self.text()}"
+        options = f" WITH ({self.options})" if self.options else ""
+        return f"CREATE {'MATERIALIZED ' if self.is_materialized else ''}VIEW {self.name}{options} AS {self.text()}"
 
 
 class Scenario:
     """Two tables with a primary key, one without, and a source; each has its own topic."""
+
+    settings: tuple[str, ...] = ()  # of the node
 
     def __init__(self, seed: int) -> None:
         """The same seed gives the same `steps`."""
         self.rng = random.Random(seed)
         self.steps: list[Step] = []
         self.tables = [self.create_table("t0", ["id"]), self.create_table("t1", ["id", "s"]), self.create_table("t2", [])]
+        self.add_steps()
+
+    def add_steps(self) -> None:
+        """Everything after the tables."""
         self.source = self.create_source("events")
         self.queries = Queries(self.rng, [*self.tables, self.source])
         for phase in range(PHASES):
@@ -94,21 +108,20 @@ class Scenario:
             row = {name: any_value(self.rng, sort) for name, sort in table.columns.items()} | {"id": str(number)}
             if "s" in table.key:
                 row["s"] = self.rng.choice(["a", "x y"])
-            if table is self.source:  # in a record, a JSON null is NULL
+            if table.event_time:  # in a record, a JSON null is NULL
                 row = {name: None if value == "null" else value for name, value in row.items()}
             texts = {name: quoted(value) for name, value in row.items()}
-            if self.rng.random() < 0.1 and table is not self.source:
+            if self.rng.random() < 0.1 and not table.event_time:
                 texts["k"] = "DEFAULT"
             rows.append(f"({', '.join(texts.values())})")
         return "VALUES " + ", ".join(rows)
 
-    def add_write(self) -> None:
+    def add_write(self, table: Relation) -> None:
         """One statement that changes rows."""
-        table = self.rng.choice([*self.tables, *self.tables[:2], self.source])
         scope = Scope({f"{table.name}.{name}": sort for name, sort in table.columns.items()}, rows=table.rows)
         changeable = [name for name in table.columns if name not in table.key]
-        if table is self.source:
-            insert = f"INSERT INTO {table.name} {self.rows(table, 2)} RETURNING to_jsonb({table.name})"
+        if table.event_time:
+            insert = f"INSERT INTO {table.name} {self.rows(table, 2)} RETURNING jsonb_build_object('value', {table.name})"
             self.steps.append(Step(Kind.RECORDS, insert, table.name))
         elif not table.key and self.rng.random() < 0.2:
             insert = f"INSERT INTO {table.name} (s, id) SELECT s, id FROM t0 WHERE id < {self.rng.randint(1, 4)}"
@@ -136,7 +149,7 @@ class Scenario:
             self.queries.relations.append(query.relation(name))
         restart_at = self.rng.randrange(16)
         for number in range(10):
-            self.add_write()
+            self.add_write(self.rng.choice([*self.tables, *self.tables[:2], self.source]))
             if number == restart_at:
                 self.steps.append(Step(self.rng.choice([Kind.STOP, Kind.KILL])))
             elif number == 4:

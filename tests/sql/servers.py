@@ -65,8 +65,9 @@ def free_ports(count: int) -> range:
 class Weir:
     """A node with an empty data directory, and one SQL session. The session ends if the node or its SQL process crashes."""
 
-    def __init__(self, program: Path) -> None:
-        """Does not start the node."""
+    def __init__(self, program: Path, settings: tuple[str, ...]) -> None:
+        """Does not start the node. Each setting is "option=value"."""
+        self.settings = settings
         self.program = program
         self.directory = Path(tempfile.mkdtemp(prefix="weir-differential-"))
         self.environment = os.environ | dict.fromkeys(("HOME", "XDG_RUNTIME_DIR", "XDG_STATE_HOME"), str(self.directory))
@@ -78,6 +79,7 @@ class Weir:
         command = [self.program, "serve", "--data-dir", self.directory / "data", "--port", str(self.kafka_port)]
         command += ["--override", f"weir.http.listener=127.0.0.1:{self.http_port}"]
         command += ["--override", f"weir.postgres.listener=127.0.0.1:{port}"]
+        command += [word for setting in self.settings for word in ("--override", setting)]
         with (self.directory / "log").open("ab") as log:
             self.process = subprocess.Popen(command, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.session = connect_when_ready(self.process, lambda: Connection(("127.0.0.1", port), "weir", "weir"))
@@ -91,15 +93,16 @@ class Weir:
         return code
 
     def create_topic(self, topic: str, partitions: int) -> None:
-        """Creates the topic as an operator would."""
-        command = [self.program, "topic", "create", topic, "--partitions", str(partitions)]
+        """Creates the topic as an operator would. It keeps records with old timestamps."""
+        command = [self.program, "topic", "create", topic, "--partitions", str(partitions), "--config", "retention.ms=-1"]
         command += ["--bootstrap-server", f"127.0.0.1:{self.kafka_port}"]
         subprocess.run(command, env=self.environment, check=True, stdout=subprocess.DEVNULL)
 
-    def produce(self, topic: str, record: str) -> None:
-        """Writes one record, without SQL."""
+    def produce(self, topic: str, envelopes: str) -> None:
+        """Writes records, without SQL."""
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        opener.open(f"http://127.0.0.1:{self.http_port}/topics/{topic}", record.encode(), START_TIMEOUT_S).close()
+        url = f"http://127.0.0.1:{self.http_port}/topics/{topic}?envelope=true"
+        opener.open(url, envelopes.encode(), START_TIMEOUT_S).close()
 
     def log_end(self) -> str:
         """The last lines of the log: after a crash, the backtrace."""

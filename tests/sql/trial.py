@@ -1,6 +1,5 @@
 """Runs the steps of a scenario on PostgreSQL and on a new Weir node, and reports where they disagree."""
 
-import re
 import signal
 import time
 from collections import Counter
@@ -14,19 +13,7 @@ from verdict import documented, same_rows
 from wire import Connection, ConnectionLostError, Outcome
 
 CRASH = "crash"
-WINDOWS = re.compile(r"(?:TUMBLE|HOP)\((\w+), (\w+), (INTERVAL '[^']*')(?:, (INTERVAL '[^']*'))?\)")
-
-
-def for_postgres(sql: str) -> str:
-    """TUMBLE and HOP in standard SQL."""
-
-    def windows(call: re.Match[str]) -> str:
-        relation, column, slide, length = call[1], call[2], call[3], call[4] or call[3]
-        last = f"date_bin({slide}, {column}, TIMESTAMPTZ '1970-01-01 00:00:00+00')"
-        starts = f"generate_series({last} - {length} + {slide}, {last}, {slide}) AS window_start"
-        return f"(SELECT *, window_start + {length} AS window_end FROM {relation}, {starts})"
-
-    return WINDOWS.sub(windows, sql)
+SPILLED_BYTES = 7  # the column of SHOW STATISTICS
 
 
 @dataclass
@@ -46,10 +33,10 @@ class Failure:
 class Trial:
     """Both databases, in the same state."""
 
-    def __init__(self, postgres: Connection, program: Path, patience_s: float) -> None:
+    def __init__(self, postgres: Connection, program: Path, patience_s: float, settings: tuple[str, ...]) -> None:
         """`patience_s` is how long views may take to catch up."""
         self.postgres = postgres
-        self.weir = Weir(program)
+        self.weir = Weir(program, settings)
         self.patience_s = patience_s
         self.views: list[Step] = []
         self.counts: Counter[str] = Counter()
@@ -108,18 +95,18 @@ class Trial:
 
     def compare(self, step: Step) -> Failure | None:
         """Runs a statement that changes nothing."""
-        theirs = Outcome() if step.kind == Kind.MUTATED else self.postgres.run(for_postgres(step.text()))
+        theirs = Outcome() if step.kind == Kind.MUTATED else self.postgres.run(step.postgres_text())
         return self.judge(step, theirs, self.ask(step.text()))
 
     def write(self, step: Step) -> Failure | None:
         """A statement that PostgreSQL rejects is not sent to Weir."""
-        theirs = self.postgres.run(step.postgres or step.text())
+        theirs = self.postgres.run(step.postgres_text())
         if theirs.state:
             self.counts["undecided"] += 1
             return None
         if step.kind == Kind.RECORDS:
-            for (record,) in theirs.rows:
-                self.weir.produce(step.name, str(record))
+            for (envelopes,) in theirs.rows:
+                self.weir.produce(step.name, str(envelopes))
             return None
         ours = self.ask(step.text())
         self.counts["writes"] += 1
@@ -128,7 +115,7 @@ class Trial:
 
     def create_view(self, step: Step) -> Failure | None:
         """Afterwards both have the view, or neither."""
-        theirs = self.postgres.run(f"CREATE VIEW {step.name} AS {for_postgres(step.text())}")
+        theirs = self.postgres.run(f"CREATE VIEW {step.name} AS {step.postgres_text()}")
         if theirs.state:
             return self.judge(step, theirs, self.ask(step.text()))
         ours = self.ask(step.statement())
@@ -152,6 +139,13 @@ class Trial:
                 self.views.remove(view)
                 yield failure
 
+    def check_spilling(self, step: Step) -> Failure | None:
+        """Counts the views that have state on disk; there must be one."""
+        statistics = [self.ask(f"SHOW STATISTICS FOR {view.name}") for view in self.views]
+        spilled = sum(any(int(row[SPILLED_BYTES] or 0) > 0 for row in steps.rows) for steps in statistics)
+        self.counts["spilled views"] += spilled
+        return None if spilled else Failure(step, Outcome(), Outcome(state="none", message="no view has spilled"), self.at)
+
     def run(self, steps: list[Step]) -> Iterator[Failure]:
         """Yields each failure while the databases are still in the state that showed it."""
         for at, step in enumerate(steps):
@@ -170,6 +164,8 @@ class Trial:
                     failure = Failure(step, Outcome(), ours, at) if ours.state else None
                 case Kind.CHECK:
                     yield from self.check_views()
+                case Kind.SPILLED:
+                    failure = self.check_spilling(step)
                 case _:
                     failure = self.compare(step)
             if failure:
