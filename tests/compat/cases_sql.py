@@ -34,7 +34,7 @@ LISTS = {
     **dict.fromkeys((r"\d nothing", r"\dt", r"\dm", r"\di", r"\ds", r"\dE", r"\drds")),
     **dict.fromkeys(rf"\d{letters}" for letters in EMPTY),
 }
-LONG = "SELECT count(*) FROM sales a, sales b, sales c, sales d, sales e, sales f, sales g, sales h, sales i, sales j;\n"
+LONG = "SELECT sum(a + b + c) FROM generate_series(1, 9999) a, generate_series(1, 9999) b, generate_series(1, 9999) c;\n"
 
 
 @case(limit=60)

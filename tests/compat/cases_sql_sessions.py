@@ -16,7 +16,7 @@ from cases_sql_access import PASSWORD, add_user, address, allow, ask
 from harness import HERE, case
 from sql_shop import door, psql, same
 
-ENDLESS = "SELECT count(*) FROM generate_series(1, 30000) a, generate_series(1, 30000) b, generate_series(1, 30000) c"
+ENDLESS = "SELECT sum(a + b + c) FROM generate_series(1, 30000) a, generate_series(1, 30000) b, generate_series(1, 30000) c"
 SLEEP = "SELECT pg_sleep(600)"
 
 

@@ -19,7 +19,7 @@ import org.postgresql.PGConnection;
 /** pgjdbc:  Jdbc HOST PORT. Prints the answers as JSON. With options (user=ann): who one is after logging in with them, or the code of the error. */
 public class Jdbc {
   static final String LONG =
-      "SELECT count(*) FROM sales a, sales b, sales c, sales d, sales e, sales f, sales g, sales h, sales i, sales j";
+      "SELECT sum(a + b + c) FROM generate_series(1, 9999) a, generate_series(1, 9999) b, generate_series(1, 9999) c";
   static final Map<String, Object> answers = new LinkedHashMap<>();
 
   public static void main(String[] args) throws Exception {

@@ -26,7 +26,7 @@ MISTAKES = [
     "SELECT (SELECT id FROM sales)",
 ]
 # A tenfold cross join of ten sales, which never finishes in time.
-LONG = "SELECT count(*) FROM sales a, sales b, sales c, sales d, sales e, sales f, sales g, sales h, sales i, sales j"
+LONG = "SELECT sum(a + b + c) FROM generate_series(1, 9999) a, generate_series(1, 9999) b, generate_series(1, 9999) c"
 COPY = "COPY (SELECT customer, worth, NULL AS nothing FROM per_customer ORDER BY 1) TO STDOUT WITH (FORMAT csv, HEADER)"
 
 

@@ -2,7 +2,7 @@
 const pg = require("pg");
 const Cursor = require("pg-cursor");
 
-const LONG = "SELECT count(*) FROM sales a, sales b, sales c, sales d, sales e, sales f, sales g, sales h, sales i, sales j";
+const LONG = "SELECT sum(a + b + c) FROM generate_series(1, 9999) a, generate_series(1, 9999) b, generate_series(1, 9999) c";
 const [host, port] = process.argv.slice(2);
 const way = { host, port: Number(port), user: "me", database: "weir" };
 

@@ -6,7 +6,7 @@ use serde_json::{json, Value};
 use std::time::Duration;
 use tokio_postgres::{Client, Error, NoTls};
 
-const LONG: &str = "SELECT count(*) FROM sales a, sales b, sales c, sales d, sales e, sales f, sales g, sales h, sales i, sales j";
+const LONG: &str = "SELECT sum(a + b + c) FROM generate_series(1, 9999) a, generate_series(1, 9999) b, generate_series(1, 9999) c";
 
 async fn state_of(session: &Client, sql: &str) -> String {
     match session.query(sql, &[]).await {
