@@ -114,6 +114,21 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
     await sql('DROP SOURCE sales CASCADE');
   });
 
+  // Fails if the notice or the warning that CREATE returns is not shown.
+  test('growing state is reported', async () => {
+    const statements = [
+      "CREATE SOURCE visits (shopper int) WITH (topic = 'visits')",
+      'CREATE MATERIALIZED VIEW per_shopper AS SELECT shopper, count(*) FROM visits GROUP BY shopper',
+      'CREATE MATERIALIZED VIEW every_visit AS SELECT shopper FROM visits',
+    ];
+    const page = await fixture.page(link(statements.join('; ')));
+    await is_held(page);
+    await click(page, '.acts button', 'Run');
+    await until(page, () => document.querySelectorAll('.done').length === 3, 'they are done');
+    assert.match(await text(page, '#p-rows'), /"per_shopper" grows with each new key.*"every_visit" has unbounded state/s);
+    await sql('DROP SOURCE visits CASCADE');
+  });
+
   // Fails if a spreadsheet would evaluate a cell or a column name, or if numbers and ordinary text are altered.
   test('CSV has no formulas', async () => {
     const cells = [

@@ -14,6 +14,7 @@ export interface End {
   tag: string; // "SELECT 12", "CREATE VIEW"
   text: string | null; // the output of EXPLAIN and SHOW
   warning: string | null;
+  notice?: string; // remarks that need no action
 }
 type Line = { columns?: Column[]; rows?: Cell[][]; progress?: Progress; end?: End; error?: string };
 

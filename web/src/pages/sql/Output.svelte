@@ -96,6 +96,7 @@
         <pre class="code" tabindex="0" role="region" aria-label={end.tag}>{end.text}</pre>
       {:else if end}<p class="done"><b>{end.tag}</b>, done.</p>{/if}
       <Warning text={end?.warning} />
+      {#if end?.notice}<p class="note">{end.notice}</p>{/if}
     {/each}
     {#if result}
       {#key result}<Grid columns={result.columns} rows={result.rows} count={rows} />{/key}
