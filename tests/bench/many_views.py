@@ -29,7 +29,10 @@ QUIET_CORES = 0.1
 
 def processes(node):
     pid = node.process.pid
-    return [pid, *(int(child) for task in Path(f"/proc/{pid}/task").iterdir() for child in (task / "children").read_text().split())]
+    return [
+        pid,
+        *(int(child) for task in Path(f"/proc/{pid}/task").iterdir() for child in (task / "children").read_text().split()),
+    ]
 
 
 def cpu_ms(node):
@@ -65,7 +68,9 @@ def measure(node, options, is_one_file):
     node.create_topic("e")
     node.produce("e", [{"value": record(0)}])
     node.query("CREATE SOURCE e (i bigint, k int, v int) WITH (topic = 'e', format = 'json')")
-    views = [f"CREATE MATERIALIZED VIEW v{n} AS SELECT k, count(*) FROM e WHERE v = {n} GROUP BY k;" for n in range(options.views)]
+    views = [
+        f"CREATE MATERIALIZED VIEW v{n} AS SELECT k, count(*) FROM e WHERE v = {n} GROUP BY k;" for n in range(options.views)
+    ]
     if is_one_file:
         node.sql("\n".join(views))
     else:

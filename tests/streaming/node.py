@@ -23,7 +23,20 @@ class Node(_released.Node):
     """Adds psql, bulk input and metrics to the node of the upgrade test."""
 
     def psql_command(self, *options):
-        return ["psql", "-XAt", "-v", "ON_ERROR_STOP=1", "-h", "127.0.0.1", "-p", str(self.port + 3), "-U", "me", "weir", *options]
+        return [
+            "psql",
+            "-XAt",
+            "-v",
+            "ON_ERROR_STOP=1",
+            "-h",
+            "127.0.0.1",
+            "-p",
+            str(self.port + 3),
+            "-U",
+            "me",
+            "weir",
+            *options,
+        ]
 
     def psql(self, *statements):
         """Runs the statements in one session. Returns the completed process, whose stderr has the warnings and errors."""

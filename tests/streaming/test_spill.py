@@ -56,7 +56,7 @@ class Spill(NodeTest):
         self.eventually(lambda: node.query(*lookups), [f"{key}|{visits}|{n}|{note_of(key)}" for key in SAMPLE])
 
     def test_a_view_larger_than_its_limit_survives_a_crash(self):
-        """Property: a view with several times its limit of state has the right rows, also after kill -9, and DROP frees its files.
+        """Property: a view with state far above its limit has the right rows, also after kill -9, and DROP frees its files.
 
         Fails if the view stops, if an update misses a spilled group, or if recovery needs all state in memory.
         """

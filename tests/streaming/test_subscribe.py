@@ -1,17 +1,16 @@
 """SUBSCRIBE through psql, weir sql, HTTP and psycopg."""
 
-import importlib
-import importlib.util
 import json
 import queue
 import signal
 import subprocess
 import threading
-import unittest
 import urllib.request
 
+import pypi
 from node import WAIT_SECONDS, NodeTest
 
+PSYCOPG_VERSION = "3.3.10"
 SETUP = """
 CREATE TABLE t (k int PRIMARY KEY, v text);
 CREATE MATERIALIZED VIEW v AS SELECT k, v FROM t;
@@ -86,7 +85,9 @@ class SubscribeTest(NodeTest):
     def test_fetch_and_http(self):
         """Property: FETCH returns the rows that are ready; a replaced or paused view ends a subscription with an error."""
         node = self.start()
-        rows = node.query("BEGIN", "DECLARE c CURSOR FOR SUBSCRIBE v", "FETCH ALL c", "INSERT INTO t VALUES (2, 'b')", "FETCH 9 c")
+        rows = node.query(
+            "BEGIN", "DECLARE c CURSOR FOR SUBSCRIBE v", "FETCH ALL c", "INSERT INTO t VALUES (2, 'b')", "FETCH 9 c"
+        )
         self.assertEqual([row.split("|")[2:] for row in rows], [["1", "1", "a"], ["1", "2", "b"]])
         declare = "DECLARE c CURSOR WITH HOLD FOR SUBSCRIBE v WITH (snapshot = false)"
         rows = node.query(declare, "INSERT INTO t VALUES (3, 'c')", "FETCH ALL c")
@@ -105,7 +106,9 @@ class SubscribeTest(NodeTest):
     def test_slow_client(self):
         """Property: a client that does not fetch gets an error, while the view continues."""
         node = self.start("weir.sql.memory.max=4000000")
-        session = subprocess.Popen(node.psql_command("-q"), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        session = subprocess.Popen(
+            node.psql_command("-q"), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+        )
         self.addCleanup(session.kill)
         session.stdin.write("DECLARE c CURSOR WITH HOLD FOR SUBSCRIBE v WITH (snapshot = false);\nSELECT 'declared';\n")
         session.stdin.flush()
@@ -116,11 +119,12 @@ class SubscribeTest(NodeTest):
         _, errors = session.communicate("FETCH c;\n", timeout=WAIT_SECONDS)
         self.assertRegex(errors, "the client is more than .* of changes behind")
 
-    @unittest.skipUnless(importlib.util.find_spec("psycopg"), "needs psycopg")
     def test_driver(self):
         """Property: a driver that uses the extended protocol gets typed rows as they come."""
+        pypi.require(PSYCOPG_VERSION, "psycopg", "psycopg-binary")
+        import psycopg
+
         node = self.start()
-        psycopg = importlib.import_module("psycopg")
         with psycopg.connect(host="127.0.0.1", port=node.port + 3, user="me", dbname="weir") as connection:
             with connection.cursor("changes") as cursor:
                 cursor.execute("SUBSCRIBE v")

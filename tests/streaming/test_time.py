@@ -40,7 +40,8 @@ class TimeTest(NodeTest):
                WITH (topic = 'pairs', ttl = '5 days')""",
             "CREATE SOURCE visits_read (n int) WITH (topic = 'visits', format = 'json')",
             "CREATE SOURCE pairs_read (n int) WITH (topic = 'pairs', format = 'json')",
-            "CREATE MATERIALIZED VIEW seen AS SELECT 'visit' AS what, n FROM visits_read UNION ALL SELECT 'pair', n FROM pairs_read",
+            """CREATE MATERIALIZED VIEW seen AS
+               SELECT 'visit' AS what, n FROM visits_read UNION ALL SELECT 'pair', n FROM pairs_read""",
         )
         self.eventually(lambda: node.query("SELECT * FROM seen WHERE what = 'pair' ORDER BY n"), ["pair|1", "pair|2"])
         self.eventually(lambda: node.query("SELECT n FROM seen WHERE what = 'visit' AND n > 1"), ["2"])

@@ -51,12 +51,14 @@ class ViewStatementsTest(NodeTest):
             node.query("SELECT indexdef FROM pg_indexes", "SELECT count(*) FROM pg_constraint"),
             ["CREATE INDEX latest_owner_idx ON public.latest USING btree (owner)", "0"],
         )
-        self.assertIn("index lookup in view latest: latest_owner_idx (owner)", node.query("EXPLAIN SELECT * FROM latest WHERE owner = 8"))
+        self.assertIn(
+            "index lookup in view latest: latest_owner_idx (owner)", node.query("EXPLAIN SELECT * FROM latest WHERE owner = 8")
+        )
         node.query("DROP MATERIALIZED VIEW latest")
         self.assertEqual(node.query("SHOW INDEXES"), [])
 
     def test_statistics(self):
-        """Property: each step reports the rows that passed through it and its state; conditions are pushed into views and topics."""
+        """Property: each step reports its row counts and its state; conditions are pushed into views and topics."""
         node = self.start()
         steps = self.statistics(node, "latest")
         self.assertEqual((steps[0]["operation"], steps[0]["state_rows"]), ("materialized view latest", 1000))
@@ -160,7 +162,12 @@ class PermissionsTest(NodeTest):
             return subprocess.run([*bob, "-c", statement], capture_output=True, text=True, env=environment)
 
         self.eventually(lambda: as_bob("SELECT * FROM v").stdout, "0\n")
-        for statement in ["SHOW STATISTICS v", "EXPLAIN MATERIALIZED VIEW v", "SELECT * FROM v AS OF now()", "CREATE INDEX i ON v (n)"]:
+        for statement in [
+            "SHOW STATISTICS v",
+            "EXPLAIN MATERIALIZED VIEW v",
+            "SELECT * FROM v AS OF now()",
+            "CREATE INDEX i ON v (n)",
+        ]:
             error = as_bob(statement).stderr
             self.assertIn("permission denied", error, statement)
             self.assertNotIn("secret", error, statement)

@@ -79,7 +79,21 @@ class Engine:
         return json.loads(self.request("/sql", text))["results"][-1]
 
     def csv(self, query):
-        command = ["psql", "-X", "--csv", "-t", "-P", r"null=\N", "-h", "127.0.0.1", "-p", str(self.port + 1), "weir", "-c", query]
+        command = [
+            "psql",
+            "-X",
+            "--csv",
+            "-t",
+            "-P",
+            r"null=\N",
+            "-h",
+            "127.0.0.1",
+            "-p",
+            str(self.port + 1),
+            "weir",
+            "-c",
+            query,
+        ]
         return subprocess.run(command, check=True, capture_output=True, text=True).stdout
 
     def has_read(self, records):

@@ -27,7 +27,9 @@ DAY = "to_char(dateTime, 'YYYY-MM-DD')"
 BID_COUNTS = per_band("count(*)", "bids")
 ALL_COUNTS = f"{BID_COUNTS}, {per_band('count(DISTINCT bidder)', 'bidders')}, {per_band('count(DISTINCT auction)', 'auctions')}"
 VALID_BIDS = "auction AS a JOIN bid AS b ON a.id = b.auction AND b.dateTime BETWEEN a.dateTime AND a.expires"
-AUCTION_COLUMNS = "a.itemName, a.description, a.initialBid, a.reserve, a.dateTime AS opened, a.expires, a.seller, a.category, a.extra"
+AUCTION_COLUMNS = (
+    "a.itemName, a.description, a.initialBid, a.reserve, a.dateTime AS opened, a.expires, a.seller, a.category, a.extra"
+)
 CHANNEL_ID = "(regexp_match(url, '(&|^)channel_id=([^&]*)'))[2]"
 WINDOW = "window_start, window_end"
 
@@ -93,7 +95,8 @@ QUERIES = {
     ),
     "q12": (
         "window by arrival time",
-        f"SELECT bidder, count(*) AS bids, {WINDOW} FROM TUMBLE(arrivals, arrived, INTERVAL '10' SECOND) GROUP BY bidder, {WINDOW}",
+        f"SELECT bidder, count(*) AS bids, {WINDOW} FROM TUMBLE(arrivals, arrived, INTERVAL '10' SECOND) "
+        f"GROUP BY bidder, {WINDOW}",
     ),
     "q13": (
         "lookup join",
@@ -153,7 +156,7 @@ QUERIES = {
 
 # Flink has no OVER window on updated rows (q6), and no lookup connector for a topic (q13).
 NOT_ON_FLINK = {"q6", "q13"}
-# Rows with equal sort keys may be ranked in any order, and q12 depends on the time of loading. These columns are the same for all.
+# Rows with equal sort keys may be ranked in any order, and q12 depends on the time of loading. These columns are deterministic.
 COMPARED_COLUMNS = {
     "q9": "id, itemName, description, opened, expires, seller, extra, auction, price, placed",
     "q12": "sum(bids)",
@@ -210,7 +213,8 @@ CREATE VIEW arrivals AS SELECT bidder, PROCTIME() AS arrived FROM bid;
 def duckdb_schema(files):
     types = {"event_type": "int", **{entity: f"STRUCT({fields})" for entity, fields in ROW_TYPES.items()}}
     return f"""
-CREATE TABLE events AS SELECT *, {EVENT_TIME} AS event_time FROM read_json({files}, format = 'newline_delimited', columns = {types});
+CREATE TABLE events AS SELECT *, {EVENT_TIME} AS event_time
+  FROM read_json({files}, format = 'newline_delimited', columns = {types});
 {entity_views()}
 CREATE VIEW arrivals AS SELECT bidder, dateTime AS arrived FROM bid;
 CREATE VIEW side_input AS SELECT range AS id, range::text AS label FROM range({SIDE_ROWS});
@@ -235,7 +239,10 @@ GROUP BY bidder, number"""
 def duckdb_query(name):
     if name == "q11":
         return DUCKDB_SESSIONS
-    window = r"(?:TUMBLE|HOP)\((?P<relation>\w+), (?P<time>\w+), (?:INTERVAL '(?P<slide>\d+)' SECOND, )?INTERVAL '(?P<size>\d+)' SECOND\)"
+    window = (
+        r"(?:TUMBLE|HOP)\((?P<relation>\w+), (?P<time>\w+), "
+        r"(?:INTERVAL '(?P<slide>\d+)' SECOND, )?INTERVAL '(?P<size>\d+)' SECOND\)"
+    )
     text = re.sub(window, duckdb_windows, QUERIES[name][1]).replace(" FOR SYSTEM_TIME AS OF now()", "")
     text = re.sub(r"\(regexp_match\((.*?')\)\)\[2\]", r"CASE WHEN regexp_matches(\1) THEN regexp_extract(\1, 2) END", text)
     return text.replace("to_char(", "strftime(").replace("YYYY-MM-DD", "%Y-%m-%d").replace("HH24:MI", "%H:%M")

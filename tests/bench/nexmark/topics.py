@@ -60,7 +60,9 @@ class Broker(nodes.Node):
         self.create_topic(topic, len(files))
         for partition, file in enumerate(files):
             batching = ["-X", "batch.size=1000000", "-X", "linger.ms=50"]
-            subprocess.run(["kcat", "-P", "-b", self.bootstrap, "-t", topic, "-p", str(partition), *batching, "-l", file], check=True)
+            subprocess.run(
+                ["kcat", "-P", "-b", self.bootstrap, "-t", topic, "-p", str(partition), *batching, "-l", file], check=True
+            )
         marker.touch()
         return topic
 
