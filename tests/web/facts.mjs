@@ -75,6 +75,13 @@ describe('facts', () => {
     assert.deepEqual(page.problems, []);
   });
 
+  // Fails if a rule whose condition is in a WITH query is described by its whole statement.
+  test('alerts: the condition of a rule', async () => {
+    const page = await fixture.page('/alerts');
+    await until(page, () => document.querySelector('.rules tbody tr'), 'there are rules');
+    assert.match(await text(page, '.rules td.w'), /^count\(\*\) FILTER .* >= 5 AND .* = 0$/);
+  });
+
   // Fails if an email is not shown verbatim.
   test('inbox: an email is shown as sent', async () => {
     const page = await fixture.page('/inbox');

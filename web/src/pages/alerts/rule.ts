@@ -1,14 +1,15 @@
 // Describes when a rule fires, using the comment above its statement or, without one, its condition.
 const kClauses = /^(?:having|where|group|key|delay|cooldown|notify|order|limit)\b/i;
 
-// The text of the clause that begins with `word`, outside parentheses.
-const clause = (text: string, word: string): string | null => {
+// The text of the clause that begins with `word`, inside `level` pairs of parentheses.
+const clause = (text: string, word: string, level = 0): string | null => {
   let depth = 0;
   let from = -1;
   for (let i = 0; i < text.length; ++i) {
     if (text[i] === '(') ++depth;
     else if (text[i] === ')') --depth;
-    if (depth || /\w/.test(text[i - 1] ?? ' ') || !kClauses.test(text.slice(i, i + 10))) continue;
+    if (from >= 0 && depth < level) return text.slice(from, i);
+    if (depth !== level || /\w/.test(text[i - 1] ?? ' ') || !kClauses.test(text.slice(i, i + 10))) continue;
     if (from >= 0) return text.slice(from, i);
     if (text.slice(i, i + word.length).toLowerCase() === word) from = i + word.length;
   }
@@ -17,6 +18,7 @@ const clause = (text: string, word: string): string | null => {
 
 export const fires_when = (text: string): string => {
   const comment = /^\s*((?:--[^\n]*\n\s*)+)/.exec(text)?.[1];
-  const words = comment ? comment.replace(/^\s*--\s*/gm, '') : (clause(text, 'having') ?? clause(text, 'where') ?? text);
+  const condition = clause(text, 'having') ?? clause(text, 'where') ?? clause(text, 'having', 1);
+  const words = comment ? comment.replace(/^\s*--\s*/gm, '') : (condition ?? text);
   return words.replace(/\s+/g, ' ').trim();
 };
