@@ -41,7 +41,8 @@ struct Node {
   std::unique_ptr<Operator> op;
   std::vector<Edge> edges;  // several if the step is shared
   bool is_window = false;
-  Frontier at;  // the watermarks of the current epoch
+  bool waits_for_table = false;  // holds back the rows of its first input until its second has no lag
+  Frontier at;                   // the watermarks of the current epoch
   StepStatistics totals = {};
   uint64_t epoch_rows = 0;   // the input of the current epoch
   uint64_t small_calls = 0;  // see timed()
@@ -140,7 +141,10 @@ struct Graph::State {
     const size_t number = nodes.size();
     const auto first_line = static_cast<ptrdiff_t>(lines.size());
     lines.push_back({.node = number});
-    nodes.push_back({.op = make_operator(plan, std::to_string(number)), .edges = {edge}, .is_window = closes_windows(plan)});
+    nodes.push_back({.op = make_operator(plan, std::to_string(number)),
+                     .edges = {edge},
+                     .is_window = closes_windows(plan),
+                     .waits_for_table = plan.temporal && plan.temporal->kind == TemporalMatch::Kind::kVersion});
     nodes.back().at.inputs.resize(plan.inputs.size());
     for (size_t input = 0; input < plan.inputs.size(); ++input)
       add(*plan.inputs[input], {.node = number, .input = input}, shared);
@@ -230,6 +234,8 @@ struct Graph::State {
         Frontier& reader = nodes[*edge.node].at;
         reader.inputs[edge.input].merge(below);
         reader.watermark = std::min(reader.watermark, node.is_window ? node.at.watermark : limit);
+        if (node.waits_for_table && !node.at.inputs[1].is_at_end())
+          reader.watermark = std::min(reader.watermark, node.at.inputs[1].for_windows());
       }
     }
   }

@@ -210,6 +210,7 @@ PlanPtr with_rank_limit(const PlanPtr& map, const PhysicalContext& context) {
   const PlanNode& rank = *map->inputs[0];
   std::vector<ExpressionPtr> conditions;
   if (map->condition != nullptr) conditions = conjuncts_of(map->condition);
+  if (conditions.size() > kConditionsMax) return map;
   std::optional<TopNLimit> limit = row_limit_of(rank);
   for (const ExpressionPtr& condition : conditions) {
     const std::optional<RankBound> bound = rank_bound_of(*condition, rank);

@@ -14,6 +14,10 @@ Closing Closing::of(const WatermarkColumn& column, int64_t lateness_us) {
 
 TimestampUs Closing::closed_at(TimestampUs watermark) const { return shifted_time(watermark, -(lag_us + lateness_us)); }
 
+std::optional<TimestampUs> Closing::closes_at(std::optional<TimestampUs> value) const {
+  return value ? std::optional(shifted_time(*value, lag_us + lateness_us)) : std::nullopt;
+}
+
 void Closing::count_late(uint64_t rows, uint32_t last, Output& out) const {
   if (rows == 0) return;
   out.late_rows += rows;

@@ -16,6 +16,8 @@ struct Closing {
 
   // The greatest value that is closed at `watermark`; kNoTime if none is.
   TimestampUs closed_at(TimestampUs watermark) const;
+  // The watermark at which `value` closes.
+  std::optional<TimestampUs> closes_at(std::optional<TimestampUs> value) const;
   // Counts `rows` rows as late. `last` is the index of the last one in its batch.
   void count_late(uint64_t rows, uint32_t last, Output& out) const;
   std::string stored_text() const;

@@ -97,6 +97,10 @@ class AsOfJoin final : public Operator {
     return all;
   }
   size_t pending_bytes() const override { return waiting_.pending_bytes(); }
+  std::optional<TimestampUs> next_watermark_timer() const override {
+    if (spec_.wait != AsOfJoinSpec::Wait::kHorizon || !spec_.lag_us || waiting_.earliest() == kEndOfTime) return std::nullopt;
+    return shifted_time(waiting_.earliest(), *spec_.lag_us + 1);
+  }
 
  private:
   enum class Phase : uint8_t { kIdle, kRetracting, kEmitting };

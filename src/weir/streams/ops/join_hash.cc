@@ -114,6 +114,16 @@ class HashJoin final : public Operator {
     return Step::kDone;
   }
 
+  std::optional<TimestampUs> next_watermark_timer() const override {
+    std::optional<TimestampUs> earliest;
+    for (const Side& side : sides_) {
+      const std::optional<TimestampUs> due =
+          delays_unmatched_ && side.is_preserved && side.spec.expiry ? side.store.next_due() : std::nullopt;
+      if (due) earliest = std::min(earliest.value_or(INT64_MAX), shifted_time(*due, side.spec.expiry->lag_us + 1));
+    }
+    return earliest;
+  }
+
   std::vector<Table*> tables() override {
     std::vector<Table*> all;
     if (waiting_)

@@ -109,6 +109,8 @@ class HashJoinMethod final : public StepMethod {
     for (const WatermarkColumn& column : spec_.watermark_columns) {
       if (properties.watermark_column(column.column) == nullptr) properties.watermark_columns.push_back(column);
     }
+    // A column that the reader does not use is NULL.
+    std::erase_if(properties.watermark_columns, [&](const WatermarkColumn& column) { return !spec_.output[column.column]; });
   }
 
   std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {

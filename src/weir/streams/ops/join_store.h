@@ -106,6 +106,7 @@ class JoinStore {
   void schedule(std::string_view key, TimestampUs due);
   // Call this after apply() and schedule(), before the epoch ends. take_due() calls it.
   void flush_schedule() { queue_.flush(); }
+  std::optional<TimestampUs> next_due() const { return queue_.next_time(); }
   // Visits some keys that are due before `before`, and clears their due times. Returns false if there are none.
   bool take_due(TimestampUs before, FunctionRef<void(std::string_view key, TimestampUs due)> visit);
 

@@ -40,6 +40,7 @@ class TimeFilter final : public Operator {
   std::vector<Table*> tables() override { return {&schedule_.table(), &clock_.table()}; }
   size_t pending_bytes() const override { return waiting_bytes_ + schedule_.pending_bytes(); }
   std::optional<TimestampUs> next_timer() const override { return has_ttl_ ? std::nullopt : schedule_.next_time(); }
+  std::optional<TimestampUs> next_watermark_timer() const override { return has_ttl_ ? schedule_.next_time() : std::nullopt; }
 
   Step change(size_t, const Batch& delta, Output& out) override {
     const std::vector<columnar::ColumnPtr> bounds = evaluate_keys(bounds_, delta, rows_, out);

@@ -19,6 +19,9 @@ class WindowHold final : public Operator {
 
   std::vector<Table*> tables() override { return {&held_.table(), &progress_.table()}; }
   size_t pending_bytes() const override { return held_.pending_bytes(); }
+  std::optional<TimestampUs> next_watermark_timer() const override {
+    return closing_ ? closing_->closes_at(held_.next_time()) : std::nullopt;
+  }
 
   Step change(size_t, const Batch& delta, Output& out) override {
     has_input_ = true;

@@ -46,6 +46,9 @@ class SessionGroup final : public Operator {
     return all;
   }
   size_t pending_bytes() const override { return pending_bytes_ + expiry_.pending_bytes(); }
+  std::optional<TimestampUs> next_watermark_timer() const override {
+    return closing_ && (has_ttl_ || emits_on_close_) ? closing_->closes_at(expiry_.next_time()) : std::nullopt;
+  }
 
   Step change(size_t, const Batch& delta, Output& out) override {
     const WindowStates::Keys keys = states_.keys_of(delta, rows_, out);
@@ -163,7 +166,7 @@ class SessionGroup final : public Operator {
   }
 
   // The first session of a key whose anchor is `anchor` or later, or the last one whose anchor is earlier.
-  std::optional<Found> neighbour(std::string_view prefix, TimestampUs anchor, bool is_forward) {
+  std::optional<Found> neighbor(std::string_view prefix, TimestampUs anchor, bool is_forward) {
     key_ = prefix;
     append_sorted_time(key_, anchor);
     std::optional<Found> found;
@@ -182,13 +185,13 @@ class SessionGroup final : public Operator {
 
   // Points `cursor` to the session of `time`, which it creates, extends or merges from two. Returns false if the row is late.
   bool seek(Cursor& cursor, std::string_view prefix, TimestampUs time, bool is_closed, const Batch& others, uint32_t row) {
-    std::optional<Found> earlier = neighbour(prefix, INT64_MAX, false);
+    std::optional<Found> earlier = neighbor(prefix, INT64_MAX, false);
     std::optional<Found> later;
     bool is_later_last = true;
     if (earlier && read_sorted_time(earlier->key.substr(prefix.size())) > time) {
-      later = neighbour(prefix, time + 1, true);
+      later = neighbor(prefix, time + 1, true);
       is_later_last = later->key == earlier->key;
-      earlier = neighbour(prefix, time + 1, false);
+      earlier = neighbor(prefix, time + 1, false);
     }
     const bool joins_earlier = earlier && time <= earlier->header.end;
     const bool joins_later = later && time + gap_us_ >= later->header.start;

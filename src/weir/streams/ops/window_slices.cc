@@ -94,6 +94,10 @@ class SlicedGroup final : public Operator {
 
   std::vector<Table*> tables() override { return {&slices_, &expiry_.table(), &closed_.table()}; }
   size_t pending_bytes() const override { return keys_.size() * kSliceBytes + previous_states_.size() + expiry_.pending_bytes(); }
+  std::optional<TimestampUs> next_watermark_timer() const override {
+    const std::optional<int64_t> window = closing_ && emits_on_close_ ? expiry_.next_time() : std::nullopt;
+    return window ? closing_->closes_at(grid_.end_of(*window)) : std::nullopt;
+  }
 
   Step change(size_t, const Batch& delta, Output& out) override {
     const WindowStates::Keys keys = states_.keys_of(delta, rows_, out);
@@ -356,7 +360,7 @@ class SlicedGroup final : public Operator {
   }
 
   WindowStates states_;
-  WindowGrid grid_;
+  mutable WindowGrid grid_;  // caches its last lookup
   std::optional<Closing> closing_;
   bool emits_on_close_;
   Table slices_;
@@ -401,6 +405,9 @@ class SlicedGroupMethod final : public StepMethod {
   }
   void refine(const PlanNode&, const std::vector<PlanProperties>&, PlanProperties& properties) const override {
     properties.is_append_only = group_.emits_on_close;
+    // Another column may have closed by the time that a row is emitted.
+    if (group_.emits_on_close)
+      std::erase_if(properties.watermark_columns, [](const WatermarkColumn& column) { return !column.is_window_bound; });
   }
   std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
     return std::make_unique<SlicedGroup>(step, group_, name);
