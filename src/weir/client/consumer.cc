@@ -10,10 +10,9 @@
 namespace weir::client {
 
 namespace {
-constexpr size_t kRecordPrefetchBytes = 2048;
-constexpr size_t kCacheLineBytes = 64;
 
 std::string name_of(const PartitionKey& key) { return fmt::format("{}-{}", key.topic, key.index); }
+
 }  // namespace
 
 Consumer::Consumer(Cluster& cluster, ConsumerOptions options)
@@ -161,15 +160,9 @@ Result<ConsumedBatch> Consumer::read_batch(const Place& place, SharedBytes bytes
   out.bytes = std::move(bytes);
   WEIR_TRY(record::Records records, record::Records::open(view, codecs_, options_.batch_bytes_max, out.scratch));
   out.records.reserve(static_cast<size_t>(view.record_count()));  // open() has checked the count against the size
-  const ByteView body = records.body();
-  size_t prefetched = 0;
   for (;;) {
     WEIR_TRY(const std::optional<record::Record> one, records.next());
     if (!one) break;
-    // Each record is found through the length of the one before it, so every cache miss would be waited for in full.
-    const auto read = static_cast<size_t>(one->headers.bytes().data() - body.data());
-    const size_t until = std::min(read + kRecordPrefetchBytes, body.size());
-    for (prefetched = std::max(prefetched, read); prefetched < until; prefetched += kCacheLineBytes) __builtin_prefetch(&body[prefetched]);
     if (one->offset >= *place.deliver_from) out.records.push_back(*one);
   }
   return out;

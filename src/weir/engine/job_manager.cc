@@ -7,6 +7,7 @@
 
 #include "weir/streams/source/topic_readers.h"
 #include "weir/streams/state/copy_log.h"
+#include "weir/streams/state/spill.h"
 
 namespace weir::engine {
 namespace {
@@ -195,7 +196,7 @@ Task<Result<void>> JobManager::write_inherited_state(uint64_t id, JobSpec spec) 
       co_await stored->stop();
       jobs_.emplace(old, std::move(stored));
     }
-    job->inherit(name, *jobs_.at(old));
+    WEIR_CO_CHECK(streams::catch_spill_failure([&] { job->inherit(name, *jobs_.at(old)); }));
   }
   co_return co_await job->store_inherited_state();
 }

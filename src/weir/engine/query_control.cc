@@ -16,6 +16,14 @@ Error out_of_query_memory(const std::string& why, std::string_view hint) {
       .with(SqlDetail{.summary = summary, .hint = std::string(hint)});
 }
 
+Error spilled_read_too_long() {
+  const std::string summary = fmt::format("reading a view that has spilled to disk exceeded the limit of {} seconds",
+                                          QueryControl::kBlockingTimeMax / 1s);
+  const std::string hint = "Filter by the view's key, or use CREATE INDEX on the columns of the filter.";
+  return Error(SqlState::kProgramLimitExceeded, fmt::format("{}. {}", summary, hint))
+      .with(SqlDetail{.summary = summary, .hint = hint});
+}
+
 }  // namespace
 
 QueryControl::QueryControl(runtime::Environment& env, streams::MemoryLimits limits, std::string_view text, Callback<> on_stop)
@@ -37,6 +45,7 @@ void QueryControl::cancel_on(const runtime::StopToken& token) {
 
 Result<void> QueryControl::check() const {
   if (!is_stopped()) return {};
+  if (has_blocked_too_long_) return fail(spilled_read_too_long());
   const std::optional<streams::MemoryOverrun>& overrun = account_.overrun() ? account_.overrun() : read_ahead_.overrun();
   if (!overrun) return fail(ErrorCode::kCancelled, "canceling statement due to user request");
   if (!overrun->is_budget_limit)
@@ -50,6 +59,17 @@ Result<void> QueryControl::check() const {
 runtime::Task<Result<void>> QueryControl::yield_and_check() {
   co_await runtime::yield(env_.executor);
   co_return check();
+}
+
+// Uses the wall clock, because the monotonic time of a shard does not advance within one turn.
+bool QueryControl::may_block() {
+  if (is_stopped()) return false;
+  const MonoTime turn = env_.executor.now();
+  const TimestampMs wall_ms = env_.clock.wall_ms();
+  if (std::exchange(blocking_turn_, turn) != turn || wall_ms < blocking_since_ms_) blocking_since_ms_ = wall_ms;
+  has_blocked_too_long_ = wall_ms - blocking_since_ms_ >= kBlockingTimeMax / 1ms;
+  if (has_blocked_too_long_) cancel();
+  return !has_blocked_too_long_;
 }
 
 void QueryControl::set_working_bytes(uint64_t bytes) {

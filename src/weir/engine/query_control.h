@@ -8,11 +8,12 @@
 // - Every loop of a query calls check() or yield_and_check() between two steps, and every wait takes token().
 // - After a failed check, the output of the last step is discarded.
 //
-// Errors: kOutputTooLarge (53200) if a memory limit was exceeded; kCancelled (57014).
+// Errors: kOutputTooLarge (53200) if a memory limit was exceeded; 54000 at kBlockingTimeMax; kCancelled (57014).
 #pragma once
 
 #include <list>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "weir/base/callback.h"
@@ -24,6 +25,9 @@ namespace weir::engine {
 
 class QueryControl {
  public:
+  // A consistent read of a spilled view cannot yield. This is well below the time after which a stalled shard aborts the process.
+  static constexpr Duration kBlockingTimeMax = 10s;
+
   // `text` outlives this object. `on_stop` is called once, possibly in the middle of a step.
   QueryControl(runtime::Environment& env, streams::MemoryLimits limits, std::string_view text, Callback<> on_stop = {});
 
@@ -34,6 +38,10 @@ class QueryControl {
   Result<void> check() const;
   // Yields to the shard, then checks.
   runtime::Task<Result<void>> yield_and_check();
+
+  // Called repeatedly by work that cannot yield. Stops the query once such work has taken kBlockingTimeMax in one turn of the
+  // event loop. Returns false if the query is stopped.
+  bool may_block();
 
   // Runs synchronous work under the limits.
   template <typename Call>
@@ -74,6 +82,9 @@ class QueryControl {
   streams::MemoryAccount read_ahead_;
   uint64_t working_bytes_ = 0;
   uint64_t result_bytes_ = 0;
+  std::optional<MonoTime> blocking_turn_;
+  TimestampMs blocking_since_ms_ = 0;
+  bool has_blocked_too_long_ = false;
 };
 
 }  // namespace weir::engine

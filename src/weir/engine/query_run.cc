@@ -171,9 +171,9 @@ Result<void> QueryRun::add_snapshot(size_t input, const streams::View& view, con
   const bool has_spilled = view.row_table().spilled_bytes() > 0;
   const auto consume = [&](Batch rows) {
     if (has_spilled) {
-      while (change(input, rows) == Step::kMoreOutput && needs_input()) {
+      while (change(input, rows) == Step::kMoreOutput && needs_input() && control_.may_block()) {
       }
-      return needs_input();
+      return needs_input() && control_.may_block();
     }
     snapshot_bytes_ += streams::memory_bytes(rows);
     snapshots_.push_back({input, std::move(rows)});

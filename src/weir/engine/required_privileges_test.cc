@@ -143,5 +143,20 @@ TEST(RequiredPrivileges, a_job_requires_its_inputs_and_its_sink_topic) {
   EXPECT_THAT(job_privileges(*catalog.find("notes"), catalog), IsEmpty());
 }
 
+// Property: AS OF replays a view only for a user who may see everything below it. Fails if EXPLAIN could show the expressions of
+// a hidden plain view.
+TEST(VisibleObjects, as_of_does_not_reveal_a_hidden_view) {
+  const sql::Catalog all = catalog_of(
+      fmt::format("{} CREATE VIEW dearer AS SELECT * FROM dear; CREATE MATERIALIZED VIEW m AS SELECT id FROM dearer", kObjects));
+  const auto replay_error_for = [&](const Names& describable) {
+    sql::Catalog catalog = VisibleObjects{.describable = describable}.filter(all);
+    const auto prepared = sql::prepare("EXPLAIN SELECT * FROM m AS OF '2026-01-01'", catalog);
+    return prepared ? std::string() : std::string(prepared.error().message());
+  };
+  EXPECT_EQ(replay_error_for({"m", "dearer", "dear", "orders"}), "");
+  EXPECT_THAT(replay_error_for({"m", "dearer", "orders"}), testing::HasSubstr("permission denied"));
+  EXPECT_THAT(replay_error_for({"m", "orders"}), testing::HasSubstr("permission denied"));
+}
+
 }  // namespace
 }  // namespace weir::engine

@@ -21,13 +21,13 @@ constexpr Duration kHistoryFetchTimeout = 30s;
 constexpr int32_t kHistoryFetchBytes = 1 << 20;
 constexpr int16_t kFetchByNameVersionMax = 12;
 
-std::unexpected<Error> records_gone(const std::string& topic, std::string_view reason, std::string_view hint) {
+std::unexpected<Error> replay_error(const std::string& topic, std::string_view reason, std::string_view hint) {
   const std::string summary = fmt::format("AS OF cannot replay topic \"{}\": {}", topic, reason);
   return fail(Error(SqlState::kObjectNotInPrerequisiteState, fmt::format("{}. {}", summary, hint))
                   .with(SqlDetail{.summary = summary, .hint = std::string(hint)}));
 }
 
-// What the batch headers of a partition tell. A consumer cannot tell removed records from the markers of transactions.
+// A summary of a partition's batch headers. A consumer cannot tell removed records from the markers of transactions.
 struct PartitionHistory {
   Offset next;
   bool has_later_record = false;
@@ -109,7 +109,7 @@ Task<Result<void>> check_log_starts(client::Cluster* cluster, const streams::Sou
   for (const client::PartitionOffset& start : starts) {
     const auto first = std::ranges::find(firsts, start.partition, &client::PartitionOffset::partition);
     if (start.offset.value() == 0 || (first != firsts.end() && first->offset > start.offset)) continue;
-    co_return records_gone(
+    co_return replay_error(
         source->topic,
         fmt::format("the records before offset {} of partition {} have been deleted", start.offset, start.partition),
         "Set retention.ms = -1 on topics that must be replayed, or filter the remaining records by _timestamp.");
@@ -134,7 +134,7 @@ Task<Result<void>> check_not_compacted(client::Cluster* cluster, const streams::
     needs_all_records = needs_all_records || history.has_later_record || history.ends_with_gap;
     if (history.has_gap) compacted = starts[i].partition;
     if (!compacted || !needs_all_records) continue;
-    co_return records_gone(topic, fmt::format("compaction has removed records of partition {}", *compacted),
+    co_return replay_error(topic, fmt::format("compaction has removed records of partition {}", *compacted),
                            "Raise min.compaction.lag.ms on topics that must be replayed.");
   }
   co_return Result<void>();

@@ -44,8 +44,10 @@ streams::ReadRequest make_read_request(const sql::SelectRows& statement, std::st
 }
 
 Result<void> read_view(QueryControl& control, FunctionRef<void()> read) {
-  WEIR_CHECK(control.step([&] { return streams::catch_spill_failure(read); }));
-  return control.check();
+  const streams::SpillReadScope scope([&control] { return control.may_block(); });
+  Result<void> done = control.step([&] { return streams::catch_spill_failure(read); });
+  WEIR_CHECK(control.check());  // the reason why a read was interrupted
+  return done;
 }
 
 }  // namespace weir::engine

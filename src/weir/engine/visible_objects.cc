@@ -1,6 +1,9 @@
 #include "weir/engine/visible_objects.h"
 
 #include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -13,6 +16,22 @@ bool names_only(const sql::Object& object, const Names& describable) {
   return is_topic_known && std::ranges::all_of(object.reads, [&](const std::string& name) { return describable.contains(name); });
 }
 
+using DependencyVisibility = std::map<const sql::Object*, bool>;
+
+// `known` caches the results, because many paths may lead to one object.
+bool are_dependencies_visible(const VisibleObjects& visible, const sql::Object& object, const sql::Catalog& catalog,
+                              DependencyVisibility& known) {
+  if (visible.own.contains(object.name)) return true;
+  if (const auto found = known.find(&object); found != known.end()) return found->second;
+  const auto is_input_visible = [&](const std::string& name) {
+    const sql::ObjectPtr read = catalog.find(name);
+    return read == nullptr || are_dependencies_visible(visible, *read, catalog, known);
+  };
+  const bool is_visible = names_only(object, visible.describable) && std::ranges::all_of(object.reads, is_input_visible);
+  known.emplace(&object, is_visible);
+  return is_visible;
+}
+
 }  // namespace
 
 bool VisibleObjects::can_see_definition(const sql::Object& object) const {
@@ -21,25 +40,30 @@ bool VisibleObjects::can_see_definition(const sql::Object& object) const {
 }
 
 bool VisibleObjects::can_see_dependencies(const sql::Object& object, const sql::Catalog& catalog) const {
-  if (own.contains(object.name)) return true;
-  return names_only(object, describable) && std::ranges::all_of(object.reads, [&](const std::string& name) {
-           const sql::ObjectPtr read = catalog.find(name);
-           return read == nullptr || can_see_dependencies(*read, catalog);
-         });
+  DependencyVisibility known;
+  return are_dependencies_visible(*this, object, catalog, known);
 }
 
 sql::Catalog VisibleObjects::filter(const sql::Catalog& catalog) const {
   sql::Catalog filtered = catalog;
+  DependencyVisibility known;
   for (const auto& [name, object] : catalog.all()) {
     if (!describable.contains(name)) {
       filtered.remove(name);
-    } else if (!can_see_definition(*object)) {
-      auto redacted = std::make_shared<sql::Object>(*object);
+      continue;
+    }
+    const bool hides_definition = !can_see_definition(*object);
+    // The plan includes the expressions of the plain views that it reads, and EXPLAIN with AS OF would show them.
+    const bool hides_plan = object->logical_plan != nullptr && !are_dependencies_visible(*this, *object, catalog, known);
+    if (!hides_definition && !hides_plan) continue;
+    auto redacted = std::make_shared<sql::Object>(*object);
+    if (hides_plan) redacted->logical_plan = nullptr;
+    if (hides_definition) {
       redacted->text = fmt::format("-- permission denied for the definition of {} \"{}\"", sql::name_of(object->kind), name);
       redacted->reads.clear();
       redacted->topic.clear();
-      filtered.add(std::move(redacted));
     }
+    filtered.add(std::move(redacted));
   }
   return filtered;
 }

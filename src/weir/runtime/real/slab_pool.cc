@@ -33,9 +33,10 @@ SlabPool& slab_pool() {
   return *pool;
 }
 
+// Returns null if there is no memory.
 char* map_huge_page() {
   void* const mapped = ::mmap(nullptr, 2 * kHugePageBytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  if (mapped == MAP_FAILED) throw std::bad_alloc();
+  if (mapped == MAP_FAILED) return nullptr;
   // The upper of the aligned pages is adjacent to the previous mapping, so the kernel merges the two.
   const size_t before = kHugePageBytes - reinterpret_cast<uintptr_t>(mapped) % kHugePageBytes;
   char* const page = static_cast<char*>(mapped) + before;
@@ -46,7 +47,9 @@ char* map_huge_page() {
 
 char* take_huge_page(SlabPool& pool) {
   if (pool.unused_pages.empty()) {
-    pool.unused_pages.push_back(map_huge_page());
+    char* const mapped = map_huge_page();
+    if (mapped == nullptr) return nullptr;
+    pool.unused_pages.push_back(mapped);
     // A process that needs only a few slabs should not pay for a whole page.
     if (pool.used_pages > 0) ::madvise(pool.unused_pages.back(), kHugePageBytes, MADV_HUGEPAGE);
   }
@@ -65,18 +68,32 @@ void release_huge_page(SlabPool& pool, char* page) {
   }
 }
 
-}  // namespace
-
-void* allocate_slab() {
+void* try_allocate_slab() {
   SlabPool& pool = slab_pool();
   const std::scoped_lock lock(pool.mutex);
-  if (pool.free_slabs.empty()) pool.free_slabs.emplace(take_huge_page(pool), kAllSlabsFree);
+  if (pool.free_slabs.empty()) {
+    char* const taken = take_huge_page(pool);
+    if (taken == nullptr) return nullptr;
+    pool.free_slabs.emplace(taken, kAllSlabsFree);
+  }
   // Always preferring the same pages lets the others become unused.
   auto& [page, free] = *pool.free_slabs.begin();
   char* const slab = page + static_cast<size_t>(std::countr_zero(free)) * kSlabBytes;
   free &= free - 1;
   if (free == 0) pool.free_slabs.erase(pool.free_slabs.begin());
   return slab;
+}
+
+}  // namespace
+
+// Fails as operator new does. The handler runs without the mutex, because it may wait for a thread that needs a slab.
+void* allocate_slab() {
+  for (;;) {
+    if (void* const slab = try_allocate_slab()) return slab;
+    const std::new_handler handler = std::get_new_handler();
+    if (handler == nullptr) throw std::bad_alloc();
+    handler();
+  }
 }
 
 void free_slab(void* slab) {

@@ -59,7 +59,8 @@ class ReplayPlanner {
     if (step->name.empty()) return step;
     if (parse_leaf_name(step->name).as_of_us) return cannot_replay("a query that has its own AS OF", "remove one of them");
     const ObjectPtr object = catalog_.find(step->name);
-    if (object == nullptr) {
+    // The catalog of a user omits the logical plans that depend on objects which the user may not see.
+    if (object == nullptr || (object->logical_plan == nullptr && object->physical_plan != nullptr)) {
       return text_.error_at(at_, SqlState::kInsufficientPrivilege, "permission denied for an underlying object of the view",
                             "AS OF requires the READ permission on everything that the view is computed from");
     }

@@ -81,7 +81,7 @@ void DataflowMemory::choose_tables_to_spill() {
   uint64_t left = account_.bytes();
   for (Table* const table : tables) {
     const uint64_t bytes = spillable_bytes(*table);
-    if (left <= target || bytes < spillable_bytes(*tables.front()) / kSpillShare) break;
+    if (left <= target || bytes == 0 || bytes < spillable_bytes(*tables.front()) / kSpillShare) break;
     if (table->changes() > 0) continue;
     spiller_->add(*table);
     left -= std::min(left, bytes);

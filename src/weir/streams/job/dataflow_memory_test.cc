@@ -112,6 +112,15 @@ TEST(DataflowMemory, a_failed_read_stops_the_dataflow) {
   EXPECT_TRUE(dataflow.stopped->reason.contains("I/O error")) << dataflow.stopped->reason;
 }
 
+// Property: a table with one row stays in memory. Fails if View::missing(), which cannot report an error, could read from disk.
+TEST(DataflowMemory, a_single_row_is_not_spilled) {
+  SpillingDataflow dataflow({.account_max = kSpillingLimit});
+  dataflow.table.rows().restore("only", std::string(kSpillingLimit * 3 / 4, 'r'));
+  while (dataflow.memory.spill_step()) {
+  }
+  EXPECT_EQ(dataflow.memory.spilled_bytes(), 0U);
+}
+
 // Property: dataflows spill when their shared budget is short, although each is far below it. Fails if only its own size counts.
 TEST(DataflowMemory, a_short_budget_makes_dataflows_spill) {
   MemoryBudget budget(2 * kSpillingLimit);

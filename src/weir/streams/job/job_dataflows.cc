@@ -135,6 +135,12 @@ runtime::Task<void> JobDataflows::spill() {
   }
 }
 
+void JobDataflows::on_unreadable(const Table& table, const Error& error) {
+  for (const Member& member : members_) {
+    if (std::ranges::count(member.dataflow->tables(), &table) > 0) member.memory->check(fail(error));
+  }
+}
+
 bool JobDataflows::is_damaged() const {
   return over_limit_ && std::ranges::any_of(members_, [](const Member& member) { return member.memory->is_damaged(); });
 }

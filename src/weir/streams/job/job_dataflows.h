@@ -68,6 +68,8 @@ class JobDataflows {
   void on_durable(uint64_t epoch);
   // Moves rows to disk if memory is short. Call it at the end of an epoch.
   runtime::Task<void> spill();
+  // Stops the dataflow that owns `table`, as if one of its own steps had failed to read a spilled row.
+  void on_unreadable(const Table& table, const Error& error);
 
   // If true, the current epoch must be neither published nor stored.
   bool is_abandoned() const { return over_limit_.has_value() || grace_period_expired_; }

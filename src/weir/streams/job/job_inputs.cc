@@ -4,6 +4,7 @@
 
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/job/job.h"
+#include "weir/streams/state/spill.h"
 #include "weir/streams/view/row_copy.h"
 #include "weir/streams/view/view.h"
 
@@ -119,6 +120,7 @@ bool JobInputs::can_start() const {
 }
 
 Step JobInputs::read_changes() {
+  if (!comparison_) rethrow_spill_failure(comparison_.error());
   if (stage_ == Stage::kConsumed) return Step::kDone;
   stage_ = Stage::kComparing;
   for (Input* const input : inputs_) {
@@ -137,7 +139,9 @@ Step JobInputs::read_changes() {
 }
 
 void JobInputs::finish_comparison() {
-  while (stage_ == Stage::kComparing) read_changes();
+  comparison_ = catch_spill_failure([this] {
+    while (stage_ == Stage::kComparing) read_changes();
+  });
 }
 
 Task<Result<void>> JobInputs::wait_until_durable(runtime::Environment* env, runtime::StopToken stop) {

@@ -76,6 +76,7 @@ class JobInputs {
   std::map<std::shared_ptr<DurableEpochTracker>, uint64_t>
       required_epochs_;  // the epoch that each upstream job must make durable
   bool needs_reopen_ = false;
+  Result<void> comparison_;  // of finish_comparison(); the job's next step reports an error
 };
 
 }  // namespace weir::streams

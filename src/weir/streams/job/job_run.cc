@@ -266,6 +266,7 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
   for (;;) {
     const Result<void> written = co_await log.write();
     if (written) break;
+    if (const Table* const table = log.unreadable_table()) dataflows.on_unreadable(*table, written.error());
     if (!is_retriable(written.error())) co_return written;
     if (!disk_error) env.log.warning("job in {} cannot store its state; retrying: {}", options.dir, written.error().describe());
     disk_error = written.error().within("waiting for disk space to store the state");

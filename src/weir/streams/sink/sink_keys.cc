@@ -1,6 +1,9 @@
 #include "weir/streams/sink/sink_keys.h"
 
+#include <cstdint>
 #include <string>
+
+#include "weir/streams/state/row_weights.h"
 
 namespace weir::streams {
 namespace {
@@ -10,13 +13,13 @@ constexpr std::string_view kStaleKey = "stale";
 
 }  // namespace
 
+SinkKeys::SinkKeys() {
+  set_row_weight(keys_, [](std::string_view row) -> int64_t { return row == kStaleKey ? 1 : 0; });
+}
+
 void SinkKeys::on_restored() {
   is_tracked_ = metadata_.find(kTrackedKey).has_value();
-  stale_ = 0;
-  keys_.scan_all([&](std::string_view, std::string_view row) {
-    if (row == kStaleKey) ++stale_;
-    return true;
-  });
+  stale_ = static_cast<size_t>(total_weight(keys_));
 }
 
 void SinkKeys::start_tracking() {

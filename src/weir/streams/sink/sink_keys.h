@@ -22,6 +22,8 @@ class SinkKeys {
  public:
   using VisitKey = FunctionRef<void(std::string_view key)>;
 
+  SinkKeys();
+
   std::vector<Table*> tables() { return {&keys_, &metadata_}; }
   const Table& key_table() const { return keys_; }
   Table& key_table() { return keys_; }

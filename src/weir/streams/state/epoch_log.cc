@@ -90,6 +90,7 @@ void EpochLog::add_images(EpochWriter& record) {
     record.begin_image(next_range_);
     for (size_t number = 0; number < tables_.size(); ++number) {
       bool is_begun = false;
+      scanned_table_ = tables_[number];
       tables_[number]->scan_range(next_range_, [&](std::string_view key, std::string_view row) {
         if (!is_begun) record.begin_table(number);
         is_begun = true;

@@ -42,6 +42,8 @@ class EpochLog {
   void prepare(EpochHeader head);
   // Writes the prepared record.
   runtime::Task<Result<void>> write();
+  // The table of which prepare() could not read a spilled row, or null.
+  const Table* unreadable_table() const { return preparation_ ? nullptr : scanned_table_; }
 
   // Makes everything that was written before the call durable.
   runtime::Task<Result<void>> sync();
@@ -83,6 +85,7 @@ class EpochLog {
   Bytes prepared_catalog_;  // precedes the record; may be empty
   SlabBuffer prepared_;
   Result<void> preparation_;
+  const Table* scanned_table_ = nullptr;  // the last one that an image has read
   uint64_t prepared_epoch_ = 0;
   uint64_t written_epoch_ = 0;
   uint64_t durable_epoch_ = 0;

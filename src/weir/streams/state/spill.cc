@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -21,6 +22,7 @@ constexpr size_t kSpillRowCostBytes = 128;
 constexpr size_t kMergeRatioPercent = 250;
 // All runs are merged once they have this many rows for each row of the table. The others are superseded, or are tombstones.
 constexpr size_t kSpilledRowsPerRowMax = 2;
+constexpr std::string_view kUnreadableSpillPrefix = "spilled state is unreadable: ";
 
 RunRow run_row_of(const RunKey& at, const Entry* entry) {
   return {at, entry->is_erased ? std::nullopt : std::optional(entry->row())};
@@ -49,14 +51,14 @@ class Spiller::TableSpill {
   // Returns false when all is done.
   Result<bool> step() {
     if (table_.changes() > 0) return false;
-    for (work_bytes_ = 0; stage_ != Stage::kDone && has_time();) WEIR_CHECK(work());
+    for (work_bytes_ = 0; stage_ != Stage::kDone && has_step_budget();) WEIR_CHECK(work());
     return stage_ != Stage::kDone;
   }
 
  private:
   enum class Stage : uint8_t { kBegin, kWriteByHash, kWriteByKey, kChooseMerge, kMerge, kDone };
 
-  bool has_time() const { return work_bytes_ < kSpillStepBytes; }
+  bool has_step_budget() const { return work_bytes_ < kSpillStepBytes; }
 
   Result<void> work() {
     switch (stage_) {
@@ -112,7 +114,7 @@ class Spiller::TableSpill {
   }
 
   Result<void> write_by_key() {
-    while (has_time()) {
+    while (has_step_budget()) {
       const Entry* entry = next_entry_.entry();
       if (next_tombstone_ < tombstones_.size() && (entry == nullptr || tombstones_[next_tombstone_]->key() < entry->key())) {
         entry = tombstones_[next_tombstone_++];
@@ -164,7 +166,7 @@ class Spiller::TableSpill {
 
   Result<void> merge() {
     for (; merge_input_->row() != nullptr; merge_input_->advance()) {
-      if (!has_time()) return {};
+      if (!has_step_budget()) return {};
       const RunRow& row = *merge_input_->row();
       count(row);
       if (row.row || keeps_tombstones()) WEIR_CHECK(merged_->add(row));
@@ -219,15 +221,22 @@ Result<void> Spiller::step() {
   return {};
 }
 
-size_t spillable_bytes(const Table& table) { return table.rows().evictable_bytes(); }
+size_t spillable_bytes(const Table& table) {
+  return table.size() == 1 && table.spilled_bytes() == 0 ? 0 : table.rows().evictable_bytes();
+}
 
 Result<void> catch_spill_failure(FunctionRef<void()> call) {
   try {
     call();
   } catch (const SpillFailure& failure) {
-    return fail(ErrorCode::kDiskError, std::string("spilled state is unreadable: ") + failure.what());
+    return fail(ErrorCode::kDiskError, std::string(kUnreadableSpillPrefix) + failure.what());
   }
   return {};
+}
+
+void rethrow_spill_failure(const Error& failure) {
+  WEIR_ASSERT(failure.message().starts_with(kUnreadableSpillPrefix), failure.message());
+  throw SpillFailure(std::string(failure.message().substr(kUnreadableSpillPrefix.size())));
 }
 
 void spill_to_memory(std::span<Table* const> tables) {

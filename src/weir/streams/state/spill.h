@@ -54,12 +54,31 @@ class Spiller {
   std::vector<std::unique_ptr<TableSpill>> queue_;
 };
 
-// The memory that spilling the table would free.
+// The memory that spilling the table would free. It is 0 for a table that has only one row and nothing on disk: such a table is
+// not spilled, so its row can be read without catch_spill_failure().
 size_t spillable_bytes(const Table& table);
 
 // Runs `call`, which ends early if a table cannot read a spilled row. The tables stay readable, but whatever was changing them
 // is left incomplete. Errors: kDiskError.
 Result<void> catch_spill_failure(FunctionRef<void()> call);
+// Passes an error of catch_spill_failure() on to the enclosing call of that function.
+[[noreturn]] void rethrow_spill_failure(const Error& failure);
+
+// While it exists, each read of a spill file on this thread first calls `may_read`, and fails if that returns false. It covers
+// synchronous work only.
+class SpillReadScope {
+ public:
+  explicit SpillReadScope(Callback<bool> may_read);
+  SpillReadScope(const SpillReadScope&) = delete;
+  SpillReadScope& operator=(const SpillReadScope&) = delete;
+  ~SpillReadScope();
+
+ private:
+  friend class SpillFile;
+
+  Callback<bool> may_read_;
+  const SpillReadScope* outer_;
+};
 
 // For tests: spills all rows to files in memory. Changes that were not taken are discarded.
 void spill_to_memory(std::span<Table* const> tables);

@@ -8,6 +8,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/state/key_hash.h"
+#include "weir/streams/state/row_weights.h"
 #include "weir/streams/state/spilled_rows.h"
 #include "weir/streams/state/table_rows.h"
 
@@ -138,6 +139,7 @@ void TableRows::mark_changed(Entry* entry) {
   if (entry->change != 0) return;
   WEIR_ASSERT(changed_.size() < Entry::kChangesMax, name_);
   changed_.push_back(entry);
+  was_changed_ = true;
   entry->change = static_cast<uint32_t>(changed_.size());
 }
 
@@ -162,12 +164,33 @@ void TableRows::restore(std::string_view key, std::optional<std::string_view> ro
   order_.reset();
   const uint64_t hash = hash_of_key(key);
   Entry* const entry = find_for_change(key, hash);
+  if (weight_ != nullptr) {
+    if (entry != nullptr && !entry->is_erased) restored_weight_ -= weight_(entry->row());
+    if (row) restored_weight_ += weight_(*row);
+  }
   if (row) {
     fill_entry(place(entry, key, hash, row->size()), *row);
   } else if (entry != nullptr && !entry->is_erased) {
     mark_erased(entry);
     retire(entry, hash);
   }
+}
+
+void set_row_weight(Table& table, RowWeight weight) {
+  WEIR_ASSERT(table.size() == 0, table.name());
+  table.rows().weight_ = weight;
+}
+
+int64_t total_weight(const Table& table) {
+  const TableRows& rows = table.rows();
+  WEIR_ASSERT(rows.weight_ != nullptr, table.name());
+  if (!rows.was_changed_) return rows.restored_weight_;
+  int64_t total = 0;
+  table.scan_all([&](std::string_view, std::string_view row) {
+    total += rows.weight_(row);
+    return true;
+  });
+  return total;
 }
 
 Table::Table(std::string name, Order order) : rows_(std::make_unique<TableRows>(std::move(name), order)) {}

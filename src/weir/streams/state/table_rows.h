@@ -18,6 +18,7 @@
 #include "weir/streams/state/entry_allocator.h"
 #include "weir/streams/state/hash_index.h"
 #include "weir/streams/state/key_order.h"
+#include "weir/streams/state/row_weights.h"
 #include "weir/streams/state/table.h"
 
 namespace weir::streams {
@@ -51,6 +52,8 @@ class TableRows {
 
  private:
   friend class Table;
+  friend void set_row_weight(Table& table, RowWeight weight);
+  friend int64_t total_weight(const Table& table);
 
   // The entry of `key`, which may be erased, or null. A spilled row becomes an entry of the index.
   Entry* find_for_change(std::string_view key, uint64_t hash);
@@ -80,6 +83,9 @@ class TableRows {
   std::string read_buffer_;
   size_t size_ = 0;
   uint64_t data_bytes_ = 0;
+  RowWeight weight_ = nullptr;
+  int64_t restored_weight_ = 0;
+  bool was_changed_ = false;  // other than by restore()
 };
 
 }  // namespace weir::streams

@@ -12,6 +12,7 @@
 #include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/state/row_weights.h"
 
 namespace weir::streams {
 
@@ -75,18 +76,14 @@ PublishedRows::PublishedRows(ViewLayout layout)
       is_counted_(format_.is_counted()),
       is_row_the_key_(format_.layout().stores_rows_once),
       has_variants_(is_counted_ && !is_row_the_key_ && std::ranges::any_of(schema_->fields, has_several_forms)),
-      table_("rows", Table::Order::kHashed) {}
+      table_("rows", Table::Order::kHashed) {
+  if (is_counted_) set_row_weight(table_, &copies_of);
+}
 
 void PublishedRows::on_restored() {
   cached_orders_.clear();
   indexes_.on_restored();
-  size_ = static_cast<int64_t>(table_.size());
-  if (!is_counted_) return;
-  size_ = 0;
-  table_.scan_all([&](std::string_view, std::string_view row) {
-    size_ += copies_of(row);
-    return true;
-  });
+  size_ = is_counted_ ? total_weight(table_) : static_cast<int64_t>(table_.size());
 }
 
 // Retractions are applied before insertions, because an update is one of each. Almost always the retracted row is stored. If it

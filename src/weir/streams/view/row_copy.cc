@@ -59,7 +59,9 @@ void RowCopy::compare_dirty(const Table& view) {
 }
 
 void RowCopy::update(std::string_view key, std::optional<std::string_view> row) {
-  const std::optional<std::string_view> stored = rows_.find(key);
+  // A comparison visits every row in one epoch, so spilled rows that are unchanged must stay on disk.
+  std::string buffer;
+  const std::optional<std::string_view> stored = rows_.peek(key, buffer);
   if (stored == row) return;
   const StoredRow before = stored ? format_.row_of(key, *stored) : StoredRow();
   const StoredRow after = row ? format_.row_of(key, *row) : StoredRow();

@@ -1,10 +1,15 @@
 #include "weir/streams/view/row_copy.h"
 
 #include <map>
+#include <memory>
+#include <optional>
 #include <random>
+#include <string_view>
 
 #include <gtest/gtest.h>
 
+#include "weir/streams/state/observed_files_test.h"
+#include "weir/streams/state/table_rows.h"
 #include "weir/streams/view/published_rows.h"
 
 namespace weir::streams {
@@ -59,6 +64,79 @@ TEST(RowCopy, follows_a_view_that_changes_during_the_comparison) {
       ASSERT_TRUE(copy.is_current());
     }
   }
+}
+
+constexpr int64_t kSpilledViewRows = 3000;
+
+ViewLayout spilled_view_layout() {
+  const columnar::Type number{columnar::TypeKind::kBigint};
+  return {"view", std::make_shared<const columnar::Schema>(columnar::Schema{{{"n", number}}}), {}, true};
+}
+
+void add_numbered_rows(PublishedRows& view, int64_t first, int64_t end, int64_t weight) {
+  for (int64_t number = first; number < end; ++number) {
+    columnar::BatchBuilder builder(spilled_view_layout().schema);
+    builder.column(0).add(number);
+    builder.end_row(weight);
+    view.apply({builder.finish()});
+  }
+}
+
+// Replays the changes of `from` as recovery does, and spills the result.
+void recover_and_spill(Table& from, Table& into, ObservedFiles& files) {
+  from.take_changes([&](std::string_view key, std::optional<std::string_view> row) { into.rows().restore(key, row); });
+  Spiller spiller(files.options());
+  spiller.add(into);
+  while (spiller.is_busy()) ASSERT_TRUE(spiller.step());
+}
+
+// Property: the comparison after a restart leaves unchanged rows on disk. Fails if it loads the whole copy into memory.
+TEST(RowCopy, compares_spilled_rows_without_loading_them) {
+  ObservedFiles files;
+  PublishedRows view(spilled_view_layout());
+  RowCopy copy(spilled_view_layout());
+  add_numbered_rows(view, 0, kSpilledViewRows, 1);
+  recover_and_spill(view.table(), copy.table(), files);
+  const size_t bytes = spillable_bytes(copy.table());
+  while (copy.needs_comparison()) copy.compare_range(view.table());
+  EXPECT_TRUE(copy.take_changes().empty());
+  EXPECT_EQ(spillable_bytes(copy.table()), bytes);
+}
+
+// Property: recovery counts the rows of a view without a key while it replays them. Fails if on_restored() reads the spill files,
+// or if a replaced or erased row is still counted.
+TEST(SpilledView, is_counted_during_recovery) {
+  ObservedFiles files;
+  PublishedRows view(spilled_view_layout());
+  PublishedRows restored(spilled_view_layout());
+  add_numbered_rows(view, 0, kSpilledViewRows, 2);
+  recover_and_spill(view.table(), restored.table(), files);
+  add_numbered_rows(view, 0, 10, -2);
+  add_numbered_rows(view, 10, 20, 5);
+  recover_and_spill(view.table(), restored.table(), files);
+  files.reads = 0;
+  restored.on_restored();
+  EXPECT_EQ(restored.size(), size_t{2 * kSpilledViewRows - 20 + 50});
+  EXPECT_EQ(files.reads, 0U);
+}
+
+// Property: a SpillReadScope ends a full read, and later reads are complete. Fails if a read ignores the scope, or if
+// an interrupted read leaves an incomplete order in the cache.
+TEST(SpilledView, a_read_can_be_interrupted) {
+  ObservedFiles files;
+  PublishedRows view(spilled_view_layout());
+  PublishedRows spilled(spilled_view_layout());
+  add_numbered_rows(view, 0, kSpilledViewRows, 1);
+  recover_and_spill(view.table(), spilled.table(), files);
+  spilled.on_restored();
+  const ReadRequest all{.equals = {}, .order = {{0, true}}, .limit = kSpilledViewRows};
+  {
+    files.reads = 0;
+    const SpillReadScope scope([&files] { return files.reads < 2; });
+    EXPECT_FALSE(catch_spill_failure([&] { spilled.read(all); }));
+    EXPECT_EQ(files.reads, 2U);
+  }
+  EXPECT_EQ(spilled.read(all).size(), size_t{kSpilledViewRows});
 }
 
 }  // namespace
