@@ -1,5 +1,7 @@
 #include "weir/engine/query_control.h"
 
+#include <optional>
+#include <string>
 #include <utility>
 
 #include <fmt/core.h>
@@ -8,6 +10,18 @@
 
 namespace weir::engine {
 namespace {
+
+// A query may block this long even if others have used up kBlockingTimeMax, so that lookups do not fail.
+constexpr Duration kBlockingTimeMin = 100ms;
+
+// Returns how long work has blocked since the first call in the current turn of the event loop. Uses the wall clock, because the
+// monotonic time of a shard does not advance within one turn.
+Duration blocked_time(runtime::Environment& env, std::optional<MonoTime>& turn, TimestampMs& since_ms) {
+  const MonoTime now = env.executor.now();
+  const TimestampMs wall_ms = env.clock.wall_ms();
+  if (std::exchange(turn, now) != now || wall_ms < since_ms) since_ms = wall_ms;
+  return (wall_ms - since_ms) * 1ms;
+}
 
 Error out_of_query_memory(const std::string& why, std::string_view hint) {
   const std::string summary = "the query needs too much memory: " + why;
@@ -61,13 +75,14 @@ runtime::Task<Result<void>> QueryControl::yield_and_check() {
   co_return check();
 }
 
-// Uses the wall clock, because the monotonic time of a shard does not advance within one turn.
+// The queries of one turn share the limit, because together they stall the shard.
 bool QueryControl::may_block() {
   if (is_stopped()) return false;
-  const MonoTime turn = env_.executor.now();
-  const TimestampMs wall_ms = env_.clock.wall_ms();
-  if (std::exchange(blocking_turn_, turn) != turn || wall_ms < blocking_since_ms_) blocking_since_ms_ = wall_ms;
-  has_blocked_too_long_ = wall_ms - blocking_since_ms_ >= kBlockingTimeMax / 1ms;
+  thread_local std::optional<MonoTime> shard_turn;
+  thread_local TimestampMs shard_since_ms = 0;
+  const Duration by_shard = blocked_time(env_, shard_turn, shard_since_ms);
+  const Duration by_query = blocked_time(env_, blocking_turn_, blocking_since_ms_);
+  has_blocked_too_long_ = by_shard >= kBlockingTimeMax && by_query >= kBlockingTimeMin;
   if (has_blocked_too_long_) cancel();
   return !has_blocked_too_long_;
 }
