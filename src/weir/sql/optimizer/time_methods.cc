@@ -24,6 +24,8 @@ using streams::WindowOutput;
 
 // The maximum number of windows into which a row is copied.
 constexpr int64_t kWindowCopiesMax = 10'000;
+// The maximum number of windows that contain a row. Even with slices, the row changes the result of each.
+constexpr int64_t kWindowsPerRowMax = 100'000;
 
 PlanPtr with_time_method(const PlanNode& step, std::shared_ptr<const streams::StepMethod> method) {
   auto node = std::make_shared<PlanNode>(step);
@@ -88,6 +90,11 @@ Result<PlanPtr> choose_window_method(const PlanPtr& window, const PhysicalContex
     return context.text.error_at(context.at, SqlState::kFeatureNotSupported,
                                  "EMIT ON WINDOW CLOSE does not support windows over rows that expire by a ttl",
                                  "remove the ttl, or limit the join with a time bound or FOR SYSTEM_TIME AS OF");
+  }
+  if (windows_per_row(*window) > kWindowsPerRowMax) {
+    return context.text.error_at(context.at, SqlState::kProgramLimitExceeded,
+                                 fmt::format("each row would be in {} windows; the limit is {}", windows_per_row(*window), kWindowsPerRowMax),
+                                 "use a longer slide or step");
   }
   if (is_session_window(*window) || windows_per_row(*window) > kWindowCopiesMax) return window;
   return with_time_method(*window, streams::make_window_method(WindowOutput::kWindows, closing_of_window(*window, context)));
