@@ -32,6 +32,8 @@ class SourceOptions(NodeTest):
         self.eventually(sums, ["15|14|12"])
         ad_hoc = ["timed", "timed WHERE _offset >= 0", "late", "topics.e"]
         self.assertEqual(node.query(*(f"SELECT sum(n) FROM {relation}" for relation in ad_hoc)), ["14", "14", "15", "15"])
+        rebuilt = node.psql("CREATE OR REPLACE MATERIALIZED VIEW late_sum AS SELECT count(*) AS n FROM late")
+        self.assertIn("the results will lack all earlier records", rebuilt.stderr)
 
     def test_replaced_expression(self):
         """Property: a view is rebuilt when a computed column that it reads changes. Fails if the signature omits it."""

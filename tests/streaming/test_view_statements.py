@@ -100,6 +100,17 @@ class ViewStatementsTest(NodeTest):
         self.assertRegex(node.run("sql", "load", file).stderr, "(?s)unbounded state.*each new key")
         self.assertEqual(node.run("sql", "load", file).stderr, "")
 
+    def test_follower_of_a_replaced_append_only_view(self):
+        """Property: a view that relies on append-only input is rebuilt with it. Fails if it receives a retraction instead."""
+        node = self.start_node()
+        node.query("CREATE TABLE t (k text, v int)", "INSERT INTO t VALUES ('a', 1), ('a', 2)")
+        node.query("CREATE MATERIALIZED VIEW base AS SELECT k, v FROM t")
+        node.query("CREATE MATERIALIZED VIEW greatest_v AS SELECT k, max(v) FROM base GROUP BY k")
+        node.query("CREATE MATERIALIZED VIEW top_v AS SELECT DISTINCT ON (k) k, v FROM base ORDER BY k, v DESC")
+        self.eventually(lambda: node.query("SELECT * FROM greatest_v, top_v"), ["a|2|a|2"])
+        node.query("CREATE OR REPLACE MATERIALIZED VIEW base AS SELECT k, v FROM t WHERE v < 2")
+        self.eventually(lambda: node.query("SELECT * FROM greatest_v, top_v"), ["a|1|a|1"])
+
     def test_follower_of_a_view_without_key(self):
         """Property: a view without a key counts duplicates, and another job can follow it, also after a crash."""
         node = self.start()

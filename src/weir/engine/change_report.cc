@@ -53,9 +53,15 @@ void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& pre
   last.changes = plan.changes;
   last.unit = options.unit;
   std::vector<std::string> lossy;
+  std::vector<std::string> restarted;
   std::vector<std::string> dropped;
   for (const ObjectChange& change : plan.changes) {
-    if (change.loses_records) lossy.push_back(described(change));
+    if (change.loses_records) {
+      const auto starts_at_end = [](const streams::SourceDefinition& source) { return source.range.starts_at_log_end; };
+      const DataflowDefinition* const rebuilt = plan.next.dataflow(change.name);
+      (rebuilt != nullptr && std::ranges::any_of(rebuilt->sources, starts_at_end) ? restarted : lossy)
+          .push_back(described(change));
+    }
     if (change.action == ObjectChange::Action::kDropped && !is_dropped_by_name(change.name, prepared))
       dropped.push_back(described(change));
   }
@@ -64,6 +70,11 @@ void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& pre
                    fmt::format("rebuilding {} from topics that no longer have all of their records: the results will lack the "
                                "deleted records",
                                fmt::join(lossy, ", ")));
+  }
+  if (!restarted.empty()) {
+    append_warning(last.warning,
+                   fmt::format("rebuilding {} from a source with start = 'latest': the results will lack all earlier records",
+                               fmt::join(restarted, ", ")));
   }
   if (!dropped.empty())
     append_warning(last.warning, fmt::format("dropping {}: no longer defined in \"{}\"", fmt::join(dropped, ", "), options.unit));

@@ -207,7 +207,7 @@ Task<void> DdlExecutor::mark_lost_records(ChangePlan* plan) {
         has_lost[source.topic] = co_await has_lost_records(&context_.cluster, source.topic, context_.patience(kOffsetsTimeMax));
       const RunningJob* const old = jobs_.serving(change.name);
       const bool was_recreated = old != nullptr && old->status().failed_topic == source.topic;
-      change.loses_records = change.loses_records || has_lost[source.topic] || was_recreated;
+      change.loses_records = change.loses_records || has_lost[source.topic] || was_recreated || source.range.starts_at_log_end;
     }
   }
 }

@@ -18,7 +18,7 @@ struct ObjectChange {
   std::string name;
   std::string kind;
   Action action = Action::kKept;
-  bool loses_records = false;  // kRebuilt: records have been deleted from an input topic
+  bool loses_records = false;  // kRebuilt: an input topic has lost records, or is read from its end
 };
 
 inline std::string_view name_of(ObjectChange::Action action) {

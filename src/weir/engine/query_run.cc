@@ -179,7 +179,10 @@ Result<void> QueryRun::add_snapshot(size_t input, const streams::View& view, con
     snapshots_.push_back({input, std::move(rows)});
     return true;
   };
-  if (needs_input()) WEIR_CHECK(read_view(control_, [&] { view.scan(request, consume); }));
+  // Key order would need all keys in memory.
+  streams::ReadRequest wanted = request;
+  wanted.accepts_any_order = request.accepts_any_order || has_spilled;
+  if (needs_input()) WEIR_CHECK(read_view(control_, [&] { view.scan(wanted, consume); }));
   update_memory_usage();
   return control_.check();
 }

@@ -92,9 +92,10 @@ Result<PlanPtr> choose_window_method(const PlanPtr& window, const PhysicalContex
                                  "remove the ttl, or limit the join with a time bound or FOR SYSTEM_TIME AS OF");
   }
   if (windows_per_row(*window) > kWindowsPerRowMax) {
-    return context.text.error_at(context.at, SqlState::kProgramLimitExceeded,
-                                 fmt::format("each row would be in {} windows; the limit is {}", windows_per_row(*window), kWindowsPerRowMax),
-                                 "use a longer slide or step");
+    return context.text.error_at(
+        context.at, SqlState::kProgramLimitExceeded,
+        fmt::format("each row would be in {} windows; the limit is {}", windows_per_row(*window), kWindowsPerRowMax),
+        "use a longer slide or step");
   }
   if (is_session_window(*window) || windows_per_row(*window) > kWindowCopiesMax) return window;
   return with_time_method(*window, streams::make_window_method(WindowOutput::kWindows, closing_of_window(*window, context)));

@@ -52,7 +52,7 @@ class SourceFeed {
     std::span<const size_t> sources;
     std::span<const TopicSubscription::Source> decodings;  // for each of `sources`
   };
-  // Returns the next records, and advances the positions, watermarks and counts past them. Topics take turns.
+  // Returns the next records, and advances the positions, watermarks and counts past them. Topics are read round-robin.
   Result<Input> take();
   bool has_input() const;
   // Whether more records are about to arrive.
