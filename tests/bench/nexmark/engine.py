@@ -104,7 +104,8 @@ class Engine:
 
     def materialize(self, query, records):
         """Creates the view `result`, and waits until it has read `records` records."""
-        self.sql(f"CREATE MATERIALIZED VIEW result AS {query}")
+        # Like Flink, it discards state as soon as the watermark allows.
+        self.sql(f"CREATE MATERIALIZED VIEW result WITH (allowed_lateness = '0 seconds') AS {query}")
         self.wait(lambda: self.has_read(records))
 
     def discard(self, query, records):
