@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/streams/shifted_watermark.h"
 #include "weir/streams/step_method.h"
 
 namespace weir::streams {
@@ -73,14 +74,6 @@ void add_constant_columns(const columnar::Expression& condition, std::vector<siz
       if (column && operands[1 - side]->literal() != nullptr) columns.push_back(*column);
     }
   }
-}
-
-// What is known about `expression`, if it is a shifted watermark column of `input`.
-std::optional<WatermarkColumn> shifted_watermark(const columnar::Expression& expression, const PlanProperties& input) {
-  const std::optional<ShiftedColumn> shifted = as_shifted_column(expression);
-  const WatermarkColumn* const below = shifted ? input.watermark_column(shifted->column) : nullptr;
-  if (below == nullptr) return std::nullopt;
-  return WatermarkColumn{below->column, below->lag_us - shifted->shift_us, below->is_window_bound};
 }
 
 std::vector<WatermarkColumn> projected_watermarks(const std::vector<ExpressionPtr>& columns, const PlanProperties& input) {

@@ -17,6 +17,7 @@
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/ops/join_pairs.h"
+#include "weir/streams/shifted_watermark.h"
 
 namespace weir::sql {
 namespace {
@@ -148,14 +149,6 @@ Result<PlanPtr> merged_into_join(const PlanNode& step, const std::vector<Express
   return reader;
 }
 
-// The watermark column that `time` is a shift of, with the lag of `time` itself.
-std::optional<streams::WatermarkColumn> watermark_of_join_time(const ExpressionPtr& time, const streams::PlanProperties& input) {
-  const std::optional<streams::ShiftedColumn> shifted = streams::as_shifted_column(*time);
-  const streams::WatermarkColumn* const column = shifted ? input.watermark_column(shifted->column) : nullptr;
-  if (column == nullptr) return std::nullopt;
-  return streams::WatermarkColumn{column->column, column->lag_us - shifted->shift_us};
-}
-
 AsOfJoinSpec plan_as_of_join(const PlanNode& join, const TemporalMatch& match, const PhysicalContext& context) {
   const streams::PlanProperties left = properties_of(*join.inputs[0]);
   AsOfJoinSpec spec{.is_left_append_only = left.is_append_only};
@@ -169,10 +162,11 @@ AsOfJoinSpec plan_as_of_join(const PlanNode& join, const TemporalMatch& match, c
     spec.stores_left = !left.is_append_only;
     if (!spec.stores_left) spec.watermark_columns = left.watermark_columns;
   }
-  const std::optional<streams::WatermarkColumn> left_time = watermark_of_join_time(match.left_time, left);
+  const std::optional<streams::WatermarkColumn> left_time = streams::shifted_watermark(*match.left_time, left);
   if (!left_time) return spec;
   if (!has_versions && !match.is_forward) spec.wait = AsOfJoinSpec::Wait::kCatchUp;
-  const auto right_time = has_versions ? left_time : watermark_of_join_time(match.right_time, properties_of(*join.inputs[1]));
+  const auto right_time =
+      has_versions ? left_time : streams::shifted_watermark(*match.right_time, properties_of(*join.inputs[1]));
   if (!right_time) return spec;
   const int64_t lag_us = std::max(left_time->lag_us, right_time->lag_us);
   spec.lag_us = lag_us + context.options.lateness_us;

@@ -9,6 +9,7 @@
 
 #include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/planner/columns.h"
+#include "weir/streams/ops/closing.h"
 #include "weir/streams/ops/join_pairs.h"
 
 namespace weir::sql {
@@ -286,8 +287,9 @@ void order_join_conditions(std::vector<ExpressionPtr>& conditions) {
 }
 
 int64_t lateness_lag_us(const WatermarkColumn& column, const StateOptions& options) {
-  // A window closes when the watermark reaches its bound, not when it passes it.
-  return column.lag_us + options.lateness_us - (column.is_window_bound ? 1 : 0);
+  // A value closes when the watermark reaches the closing time, that is, when it passes the microsecond before.
+  const streams::Closing closing = streams::Closing::of(column, options.lateness_us);
+  return closing.lag_us + closing.lateness_us - 1;
 }
 
 streams::HashJoinSpec plan_hash_join(const PlanNode& join, std::vector<bool> output, const StateOptions* options) {

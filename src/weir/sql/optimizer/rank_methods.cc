@@ -18,9 +18,11 @@
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/explain_step.h"
 #include "weir/streams/operator.h"
+#include "weir/streams/ops/closing.h"
 #include "weir/streams/ops/rank.h"
 #include "weir/streams/ops/rank_operators.h"
 #include "weir/streams/plan_properties.h"
+#include "weir/streams/shifted_watermark.h"
 #include "weir/streams/step_method.h"
 
 namespace weir::sql {
@@ -133,10 +135,10 @@ bool only_numbers_rows(const PlanNode& rank) {
 // The time after which the watermark closes a value of `key`, if it does.
 std::optional<int64_t> rank_key_delay_us(const columnar::Expression& key, const streams::PlanProperties& input,
                                          const StateOptions& options) {
-  const std::optional<streams::ShiftedColumn> shifted = streams::as_shifted_column(key);
-  const streams::WatermarkColumn* const column = shifted ? input.watermark_column(shifted->column) : nullptr;
-  if (column == nullptr) return std::nullopt;
-  return column->lag_us - shifted->shift_us + options.lateness_us + (column->is_window_bound ? 0 : 1);
+  const std::optional<streams::WatermarkColumn> column = streams::shifted_watermark(key, input);
+  if (!column) return std::nullopt;
+  const streams::Closing closing = streams::Closing::of(*column, options.lateness_us);
+  return closing.lag_us + closing.lateness_us;
 }
 
 RankClosing rank_closing_of(const PlanNode& rank, const streams::PlanProperties& input, bool can_close_order,
