@@ -11,7 +11,6 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
-#include "weir/columnar/time/time_text.h"
 #include "weir/sql/optimizer/common_conjuncts.h"
 #include "weir/sql/optimizer/physical_plan.h"
 #include "weir/sql/optimizer/steps.h"
@@ -43,9 +42,8 @@ std::string rank_closing_text(const RankClosing& closing) {
 StepState with_rank_expiry(StepState state, const PlanNode& step, const RankClosing& closing) {
   const auto interval = [](int64_t us) {
     constexpr int64_t kSecondUs = 1'000'000;
-    constexpr int64_t kDayUs = 86'400 * kSecondUs;
     if (us % kSecondUs == 1) --us;  // a time is closed when the watermark has passed it
-    return columnar::interval_text({.days = static_cast<int32_t>(us / kDayUs), .microseconds = us % kDayUs});
+    return streams::span_text(us);
   };
   if (step.ttl_time != nullptr) {
     state.growth = StepState::Growth::kBounded;

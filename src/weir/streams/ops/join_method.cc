@@ -8,7 +8,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
-#include "weir/columnar/time/time_text.h"
+#include "weir/streams/ops/closing.h"
 #include "weir/streams/ops/join_operators.h"
 #include "weir/streams/step_method.h"
 
@@ -59,10 +59,7 @@ std::string describe_join_expiry(std::string_view time, int64_t lag_us) {
   if (is_reached) ++lag_us;
   std::string text = fmt::format("the watermark {} {}", is_reached ? "reaches" : "passes", time);
   if (lag_us == 0) return text;
-  constexpr int64_t kDayUs = int64_t{24} * 3600 * 1'000'000;
-  const int64_t size_us = lag_us < 0 ? -lag_us : lag_us;
-  const columnar::Interval size{.days = static_cast<int32_t>(size_us / kDayUs), .microseconds = size_us % kDayUs};
-  return fmt::format("{} {} {}", text, lag_us < 0 ? '-' : '+', columnar::interval_text(size));
+  return fmt::format("{} {} {}", text, lag_us < 0 ? '-' : '+', span_text(lag_us < 0 ? -lag_us : lag_us));
 }
 
 class HashJoinMethod final : public StepMethod {
