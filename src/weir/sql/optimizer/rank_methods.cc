@@ -123,13 +123,6 @@ class WindowFunctionMethod final : public streams::StepMethod {
   RankClosing closing_;
 };
 
-bool only_numbers_rows(const PlanNode& rank) {
-  return std::ranges::all_of(rank.ranks, [](const RankFunction& function) {
-    using enum RankFunction::Kind;
-    return function.kind == kRowNumber || function.kind == kRank || function.kind == kDenseRank;
-  });
-}
-
 // The time after which the watermark closes a value of `key`, if it does.
 std::optional<int64_t> rank_key_delay_us(const columnar::Expression& key, const streams::PlanProperties& input,
                                          const StateOptions& options) {
@@ -168,7 +161,7 @@ std::shared_ptr<PlanNode> with_top_n_method(const PlanNode& rank, TopNLimit limi
 }
 
 PlanPtr with_rank_method(const PlanPtr& rank, const PhysicalContext& context) {
-  if (const std::optional<TopNLimit> limit = row_limit_of(*rank); limit && only_numbers_rows(*rank))
+  if (const std::optional<TopNLimit> limit = row_limit_of(*rank); limit && streams::only_numbers_rows(*rank))
     return with_top_n_method(*rank, *limit, context);
   WEIR_ASSERT(rank->ttl_time == nullptr && rank->skipped == 0, rank->ranks.size());
   const bool is_incremental = std::ranges::all_of(rank->ranks, streams::is_incremental);
@@ -245,7 +238,7 @@ Result<PlanPtr> choose_rank_method(const PlanPtr& step, const PhysicalContext& c
   if (step->kind == PlanNode::Kind::kRank) return with_rank_method(step, context);
   if (step->kind != PlanNode::Kind::kMap) return step;
   const PlanNode& input = *step->inputs[0];
-  const bool is_numbering = input.kind == PlanNode::Kind::kRank && !input.ranks.empty() && only_numbers_rows(input);
+  const bool is_numbering = input.kind == PlanNode::Kind::kRank && !input.ranks.empty() && streams::only_numbers_rows(input);
   return is_numbering ? with_rank_limit(step, context) : step;
 }
 

@@ -13,6 +13,7 @@
 #include "weir/sql/optimizer/time_columns.h"
 #include "weir/sql/optimizer/ttl_time.h"
 #include "weir/sql/planner/columns.h"
+#include "weir/streams/ops/rank.h"
 
 namespace weir::sql {
 namespace {
@@ -100,11 +101,7 @@ class TtlRule {
 
   // An aggregate without GROUP BY must keep its row.
   static bool can_expire_by_key(const PlanNode& step) {
-    const auto is_place = [](const streams::RankFunction& function) {
-      using enum streams::RankFunction::Kind;
-      return function.kind == kRowNumber || function.kind == kRank || function.kind == kDenseRank;
-    };
-    const bool is_top_n = step.kind == Kind::kRank && step.first && std::ranges::all_of(step.ranks, is_place);
+    const bool is_top_n = step.kind == Kind::kRank && step.first && streams::only_numbers_rows(step);
     return (is_top_n || step.kind == Kind::kGroup) && !step.columns.empty() &&
            streams::properties_of(*step.inputs[0]).is_append_only;
   }

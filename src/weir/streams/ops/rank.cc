@@ -199,4 +199,11 @@ std::vector<Table*> Rank::tables() {
   return all;
 }
 
+bool only_numbers_rows(const PlanNode& rank) {
+  return std::ranges::all_of(rank.ranks, [](const RankFunction& function) {
+    using enum RankFunction::Kind;
+    return function.kind == kRowNumber || function.kind == kRank || function.kind == kDenseRank;
+  });
+}
+
 }  // namespace weir::streams

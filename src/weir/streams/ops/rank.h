@@ -50,4 +50,7 @@ class Rank final : public Operator {
   size_t touched_bytes_ = 0;
 };
 
+// Whether all functions of `rank`, a step of kind kRank, are row_number, rank or dense_rank.
+bool only_numbers_rows(const PlanNode& rank);
+
 }  // namespace weir::streams
