@@ -3,7 +3,6 @@
 #include "weir/streams/ops/group.h"
 
 #include <algorithm>
-#include <cstring>
 #include <numeric>
 #include <utility>
 
@@ -11,6 +10,7 @@
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/group_changes.h"
 #include "weir/streams/ops/window.h"
+#include "weir/streams/stored_count.h"
 
 namespace weir::streams {
 
@@ -36,19 +36,6 @@ constexpr size_t kSweptRowsPerGroup = 4;
 constexpr size_t kPrefetchedGroupsAhead = 16;
 // The per-epoch memory of a changed group, apart from its key.
 constexpr size_t kNumberedGroupBytes = 56;
-
-int64_t read_count(const char* from) {
-  int64_t count;
-  std::memcpy(&count, from, sizeof count);
-  return count;
-}
-// Returns false if the count overflowed.
-bool add_to_count(char* at, int64_t more) {
-  int64_t count = 0;
-  const bool has_overflowed = __builtin_add_overflow(read_count(at), more, &count);
-  std::memcpy(at, &count, sizeof count);
-  return !has_overflowed;
-}
 
 // Loads a state into the CPU cache. The accumulators visit all groups one after the other, and each would wait for its own bytes.
 void prefetch_group_state(const char* state, size_t size) {

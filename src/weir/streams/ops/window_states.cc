@@ -7,19 +7,9 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/stored_count.h"
 
 namespace weir::streams {
-namespace {
-
-// Returns false if the count overflowed.
-bool add_to_state_count(char* at, int64_t more) {
-  int64_t count = 0;
-  const bool has_overflowed = __builtin_add_overflow(load_header<int64_t>(at), more, &count);
-  store_header(at, count);
-  return !has_overflowed;
-}
-
-}  // namespace
 
 std::string WindowedGroup::stored_text() const {
   std::string text = "keys ";
@@ -85,7 +75,7 @@ void WindowStates::add(const Batch& delta, std::span<const uint32_t> rows, std::
   weights_.resize(rows.size());
   for (size_t i = 0; i < rows.size(); ++i) {
     weights_[i] = delta.weight(rows[i]);
-    if (!add_to_state_count(states.rows[groups[i]], weights_[i]))
+    if (!add_to_count(states.rows[groups[i]], weights_[i]))
       out.failed_rows.push_back({"a group has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange});
   }
   RowErrors errors;
@@ -97,14 +87,14 @@ void WindowStates::add(const Batch& delta, std::span<const uint32_t> rows, std::
   }
   for (columnar::RowError& error : errors) {
     const auto i = static_cast<size_t>(std::ranges::lower_bound(rows, error.row) - rows.begin());
-    add_to_state_count(states.rows[groups[i]] + sizeof(int64_t), weights_[i]);
+    add_to_count(states.rows[groups[i]] + sizeof(int64_t), weights_[i]);
     out.failed_rows.push_back({std::move(error.reason), weights_[i], error.state, error.row});
   }
 }
 
 void WindowStates::merge(std::string_view from_key, const char* from, std::string_view into_key, char* into) {
-  add_to_state_count(into, rows_of(from));
-  add_to_state_count(into + sizeof(int64_t), failures_of(from));
+  add_to_count(into, rows_of(from));
+  add_to_count(into + sizeof(int64_t), failures_of(from));
   for (const Result& result : results_) {
     if (result.argument) result.accumulator->merge(from_key, from, into_key, into);
   }

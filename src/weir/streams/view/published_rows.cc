@@ -13,6 +13,7 @@
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/state/row_weights.h"
+#include "weir/streams/stored_count.h"
 
 namespace weir::streams {
 
@@ -29,11 +30,7 @@ constexpr size_t kUnreadEpochsMax = 1000;
 // A cached order holds some extra rows, so that retractions rarely force a new scan.
 constexpr size_t kSpareRows = 100;
 
-int64_t copies_of(std::string_view row) {
-  int64_t copies = 0;
-  std::memcpy(&copies, row.data(), sizeof copies);
-  return copies;
-}
+int64_t copies_of(std::string_view row) { return read_count(row.data()); }
 
 // Whether equal values of the field may print differently.
 bool has_several_forms(const columnar::Field& field) {

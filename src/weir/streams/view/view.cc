@@ -1,7 +1,6 @@
 #include "weir/streams/view/view.h"
 
 #include <algorithm>
-#include <cstring>
 #include <iterator>
 #include <utility>
 
@@ -9,6 +8,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/stored_count.h"
 #include "weir/streams/view/published_rows.h"
 
 namespace weir::streams {
@@ -23,11 +23,6 @@ constexpr std::string_view kMissingKey = "missing";
 // The overhead of a published row: its entry, its slot and its element of the change list.
 constexpr size_t kPublishedRowBytes = 48;
 
-int64_t read_number(std::string_view bytes) {
-  int64_t number = 0;
-  std::memcpy(&number, bytes.data(), sizeof number);
-  return number;
-}
 std::string_view bytes_of(const int64_t& number) { return {reinterpret_cast<const char*>(&number), sizeof number}; }
 
 }  // namespace
@@ -61,7 +56,7 @@ struct View::State {
 void View::State::note(const std::vector<FailedRow>& faults) {
   for (const FailedRow& fault : faults) {
     const auto known = missing.find(kMissingKey);
-    const int64_t count = (known ? read_number(*known) : 0) + fault.weight;
+    const int64_t count = (known ? read_count(known->data()) : 0) + fault.weight;
     if (count == 0) {
       missing.erase(kMissingKey);
       continue;
@@ -116,14 +111,14 @@ MissingRows View::missing() const {
   std::string buffer;
   const auto row = state_->missing.peek(kMissingKey, buffer);
   if (!row) return {};
-  return {read_number(*row), fmt::format("{} in view \"{}\"", row->substr(sizeof(int64_t)), name())};
+  return {read_count(row->data()), fmt::format("{} in view \"{}\"", row->substr(sizeof(int64_t)), name())};
 }
 
 DroppedRowCounts View::dropped_rows() const {
   DroppedRowCounts dropped = state_->graph.dropped_rows();
   // The stored count includes the rows from before a restart.
   const auto row = state_->missing.find(kMissingKey);
-  dropped.failed.count = row ? read_number(*row) : 0;
+  dropped.failed.count = row ? read_count(row->data()) : 0;
   if (row && dropped.failed.reason.empty()) dropped.failed.reason = row->substr(sizeof(int64_t));
   return dropped;
 }
