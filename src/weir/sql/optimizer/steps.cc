@@ -9,6 +9,7 @@
 #include "weir/sql/optimizer/join_conditions.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/plan_properties.h"
+#include "weir/streams/value_forms.h"
 
 namespace weir::sql {
 
@@ -135,10 +136,7 @@ ExpressionPtr checked_call(std::string_view function, std::vector<ExpressionPtr>
 
 ExpressionPtr all_of(std::vector<ExpressionPtr> conditions) { return checked_call("and", std::move(conditions)); }
 
-bool has_canonical_form(columnar::TypeKind kind) {
-  using enum columnar::TypeKind;
-  return kind != kNumeric && kind != kFloat8 && kind != kInterval && kind != kJsonb;
-}
+bool has_canonical_form(columnar::TypeKind kind) { return !streams::has_multiple_forms(kind); }
 
 size_t plan_depth(const PlanNode& plan) {
   size_t most = 0;

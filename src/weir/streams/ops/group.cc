@@ -11,6 +11,7 @@
 #include "weir/streams/ops/group_changes.h"
 #include "weir/streams/ops/window.h"
 #include "weir/streams/stored_count.h"
+#include "weir/streams/value_forms.h"
 
 namespace weir::streams {
 
@@ -22,7 +23,6 @@ using columnar::Field;
 using columnar::kBatchRowsMax;
 using columnar::RowError;
 using columnar::Schema;
-using columnar::TypeKind;
 
 namespace {
 
@@ -42,11 +42,6 @@ void prefetch_group_state(const char* state, size_t size) {
   constexpr size_t kCacheLineBytes = 64;
   for (size_t at = 0; at < size; at += kCacheLineBytes) __builtin_prefetch(state + at, 1);
   __builtin_prefetch(state + size - 1, 1);
-}
-
-// Whether equal values may print differently.
-bool has_multiple_forms(TypeKind kind) {
-  return kind == TypeKind::kNumeric || kind == TypeKind::kFloat8 || kind == TypeKind::kInterval || kind == TypeKind::kJsonb;
 }
 
 std::optional<Closing> closing_of_window_key(const PlanNode& plan) {

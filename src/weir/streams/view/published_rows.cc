@@ -14,6 +14,7 @@
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/state/row_weights.h"
 #include "weir/streams/stored_count.h"
+#include "weir/streams/value_forms.h"
 
 namespace weir::streams {
 
@@ -36,7 +37,7 @@ int64_t copies_of(std::string_view row) { return read_count(row.data()); }
 bool has_several_forms(const columnar::Field& field) {
   using enum columnar::TypeKind;
   const columnar::TypeKind kind = field.type.kind == kArray ? field.type.element : field.type.kind;
-  return (kind == kNumeric && field.type.precision == 0) || kind == kFloat8 || kind == kInterval || kind == kJsonb;
+  return kind == kNumeric ? field.type.precision == 0 : has_multiple_forms(kind);
 }
 
 // Sums, for each distinct row, its weights in `gone` and its positive weights in `changes`. Omits rows whose sum is 0.
