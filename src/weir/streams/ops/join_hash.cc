@@ -157,11 +157,11 @@ class HashJoin final : public Operator {
     UnmatchedChanges unmatched;
   };
   // The stored rows that have the key of a group of the current batch.
-  struct Partners {
+  struct KeyMatches {
     JoinStore::Head head;
     std::optional<JoinStore::Record> only;
   };
-  static constexpr uint32_t kNoPartners = UINT32_MAX;
+  static constexpr uint32_t kNoKeyMatches = UINT32_MAX;
   // A pair of an outer join, until the condition is evaluated.
   struct Candidate {
     uint32_t row;
@@ -219,15 +219,15 @@ class HashJoin final : public Operator {
       own.rows.skip_late(*delta.columns[own.spec.late->column], shifted_time(progress_->get(), -own.spec.late->lag_us), out);
     own.rows.group();
     other.store.prefetch(own.rows.keys());
-    partners_.clear();
-    partners_of_group_.clear();
+    key_matches_.clear();
+    key_matches_of_group_.clear();
     bool needs_ranges = false;
     for (const std::string_view key : own.rows.keys()) {
       const JoinStore::Head head = other.store.find(key);
-      partners_of_group_.push_back(head.exists() ? static_cast<uint32_t>(partners_.size()) : kNoPartners);
+      key_matches_of_group_.push_back(head.exists() ? static_cast<uint32_t>(key_matches_.size()) : kNoKeyMatches);
       if (!head.exists()) continue;
-      partners_.push_back({head, other.store.only_record(head)});
-      needs_ranges = needs_ranges || !partners_.back().only;
+      key_matches_.push_back({head, other.store.only_record(head)});
+      needs_ranges = needs_ranges || !key_matches_.back().only;
     }
     if (needs_ranges) other.band.evaluate_bounds(delta);
     if (own.spec.nets_changes) pair_replacements(own.rows, delta);
@@ -259,13 +259,13 @@ class HashJoin final : public Operator {
     const KeyedRows& keyed = sides_[input].rows;
     for (; next_row_ < delta.rows; ++next_row_) {
       if (!keyed.has_key(next_row_)) continue;
-      const uint32_t index = partners_of_group_[keyed.group_of(next_row_)];
-      if (index == kNoPartners) continue;
-      const Partners& partners = partners_[index];
+      const uint32_t index = key_matches_of_group_[keyed.group_of(next_row_)];
+      if (index == kNoKeyMatches) continue;
+      const KeyMatches& matches = key_matches_[index];
       if (pairs_.is_full()) return false;
-      if (partners.only)
-        add_pair(delta.weight(next_row_), *partners.only, {partners.head.key, partners.head.bytes.data(), true}, out);
-      else if (!probe_ranges(input, delta.weight(next_row_), partners.head, out))
+      if (matches.only)
+        add_pair(delta.weight(next_row_), *matches.only, {matches.head.key, matches.head.bytes.data(), true}, out);
+      else if (!probe_ranges(input, delta.weight(next_row_), matches.head, out))
         return false;
     }
     return true;
@@ -413,8 +413,8 @@ class HashJoin final : public Operator {
   bool is_probing_ = false;
   uint32_t next_row_ = 0;
   std::string_view next_position_;  // the stored row at which next_row_ continues
-  std::vector<Partners> partners_;
-  std::vector<uint32_t> partners_of_group_;            // indexes into partners_
+  std::vector<KeyMatches> key_matches_;
+  std::vector<uint32_t> key_matches_of_group_;         // indexes into key_matches_
   std::vector<uint64_t> matches_;                      // indexed by row; only for a preserved input
   std::vector<std::optional<uint32_t>> replacements_;  // indexed by row; only if changes are netted
   std::vector<Candidate> candidates_;
