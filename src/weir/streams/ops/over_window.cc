@@ -72,7 +72,7 @@ class OverWindow final : public Operator {
 
   Step finish_epoch(const Frontier& at, Output& out) override {
     if (!apply_changes(out)) return output_.end_step(Step::kMoreOutput, out);
-    while (!jobs_.empty() || next_change_ < changed_keys_.size()) {
+    while (!recomputations_.empty() || next_change_ < changed_keys_.size()) {
       if (output_.is_step_over() || is_memory_denied()) return output_.end_step(Step::kMoreOutput, out);
       run_round(out);
     }
@@ -102,12 +102,12 @@ class OverWindow final : public Operator {
     uint32_t order;
   };
   // The recomputation of one partition.
-  struct Job {
+  struct Recomputation {
     size_t next_change = 0;  // index into changed_keys_
     size_t end_change = 0;
     std::string resume;          // the key at which the next segment begins; empty if it begins at the next change
     uint64_t distance = 0;       // the rows since the last change that was passed
-    size_t extra_rows = 1;       // the rows to compute beyond the reach of a change; doubles while they change too
+    size_t extra_rows = 1;       // the rows to compute beyond the reach of a change; grows while they change too
     size_t context_rows = 0;     // the rows that the last segment loaded besides its targets
     bool is_past_reach = false;  // the last target does not reach back to a change
     bool is_at_end = false;      // the last target is the last row of the partition
@@ -172,8 +172,9 @@ class OverWindow final : public Operator {
     loaded_.clear();
     segments_.clear();
     size_t bytes = 0;
-    while (loaded_.size() < kSegmentRows && bytes < kStepBytesMax && (segments_.size() < jobs_.size() || add_job())) {
-      const OverSegment& segment = segments_.emplace_back(load_segment(jobs_[segments_.size()]));
+    while (loaded_.size() < kSegmentRows && bytes < kStepBytesMax &&
+           (segments_.size() < recomputations_.size() || add_recomputation())) {
+      const OverSegment& segment = segments_.emplace_back(load_segment(recomputations_[segments_.size()]));
       for (size_t row = segment.rows.begin; row < segment.rows.end; ++row) bytes += loaded_[row].key.bytes.size();
       output_.add_work(0);
     }
@@ -185,58 +186,58 @@ class OverWindow final : public Operator {
     if (!evaluate_segments()) return;
     size_t target = 0;
     for (const OverSegment& segment : segments_) {
-      Job job = std::move(jobs_.front());
-      jobs_.pop_front();
+      Recomputation work = std::move(recomputations_.front());
+      recomputations_.pop_front();
       // Storing a row invalidates its key.
-      if (!job.is_at_end) job.resume.assign(loaded_[segment.targets.end - 1].key.bytes) += '\0';
+      if (!work.is_at_end) work.resume.assign(loaded_[segment.targets.end - 1].key.bytes) += '\0';
       bool has_changed = false;
       for (size_t row = segment.targets.begin; row < segment.targets.end; ++row) has_changed = store_result(row, target++, out);
-      if (continue_job(job, has_changed)) jobs_.push_back(std::move(job));
+      if (continue_recomputation(work, has_changed)) recomputations_.push_back(std::move(work));
     }
     columns_.clear();
   }
 
-  bool add_job() {
+  bool add_recomputation() {
     if (next_change_ == changed_keys_.size()) return false;
-    Job& job = jobs_.emplace_back();
-    job.next_change = next_change_;
+    Recomputation& work = recomputations_.emplace_back();
+    work.next_change = next_change_;
     const std::string_view partition = changed_key(next_change_).partition();
     while (next_change_ < changed_keys_.size() && changed_key(next_change_).partition() == partition) ++next_change_;
-    job.end_change = next_change_;
+    work.end_change = next_change_;
     return true;
   }
 
-  // Returns false if the job is done. `has_changed` refers to the last target of its segment.
-  static bool continue_job(Job& job, bool has_changed) {
-    if (job.is_at_end) return false;
-    if (job.is_past_reach && !has_changed) {
-      job.resume.clear();
-      job.extra_rows = 1;
-      return job.next_change < job.end_change;
+  // Returns false if `work` is done. `has_changed` refers to the last target of its segment.
+  static bool continue_recomputation(Recomputation& work, bool has_changed) {
+    if (work.is_at_end) return false;
+    if (work.is_past_reach && !has_changed) {
+      work.resume.clear();
+      work.extra_rows = 1;
+      return work.next_change < work.end_change;
     }
-    job.extra_rows = std::min(job.extra_rows * 8, std::max(kSegmentRows, job.context_rows));
+    work.extra_rows = std::min(work.extra_rows * 8, std::max(kSegmentRows, work.context_rows));
     return true;
   }
 
-  OverSegment load_segment(Job& job) {
+  OverSegment load_segment(Recomputation& work) {
     const OverReach& reach = rows_.reach();
-    RankKey start = changed_key(job.resume.empty() ? job.next_change : job.next_change - 1);
-    if (!job.resume.empty()) start.bytes = job.resume;
+    RankKey start = changed_key(work.resume.empty() ? work.next_change : work.next_change - 1);
+    if (!work.resume.empty()) start.bytes = work.resume;
     OverSegment segment;
     segment.rows.begin = loaded_.size();
-    const size_t reaching = rows_.load_before(start, job.resume.empty(), loaded_);
+    const size_t reaching = rows_.load_before(start, work.resume.empty(), loaded_);
     segment.targets = {loaded_.size() - reaching, loaded_.size()};
-    const size_t targets_max = reaching + std::max({kSegmentRows, job.context_rows, loaded_.size() - segment.rows.begin});
+    const size_t targets_max = reaching + std::max({kSegmentRows, work.context_rows, loaded_.size() - segment.rows.begin});
     size_t rows_past_reach = 0;
-    job.is_at_end = true;
+    work.is_at_end = true;
     rows_.scan(start.partition(), start.bytes, [&](const OverRow& row) {
       // Peers that share a frame are loaded together in any case.
       const bool is_full = segment.targets.end - segment.targets.begin >= targets_max &&
                            !(reach.has_range && row.key.order() == loaded_.back().key.order());
-      if (is_full || rows_past_reach >= job.extra_rows) job.is_at_end = false;
-      if (job.is_at_end) {
-        pass_changes(job, row);
-        rows_past_reach = job.is_past_reach ? rows_past_reach + 1 : 0;
+      if (is_full || rows_past_reach >= work.extra_rows) work.is_at_end = false;
+      if (work.is_at_end) {
+        pass_changes(work, row);
+        rows_past_reach = work.is_past_reach ? rows_past_reach + 1 : 0;
         ++segment.targets.end;
       } else if (!reach.reaches_ahead(loaded_[segment.targets.end - 1], row.key.order(),
                                       loaded_.size() - segment.targets.end + 1)) {
@@ -246,19 +247,19 @@ class OverWindow final : public Operator {
       return charge_memory(sizeof row + row.key.bytes.size());
     });
     segment.rows.end = loaded_.size();
-    job.context_rows = (segment.rows.end - segment.rows.begin) - (segment.targets.end - segment.targets.begin);
+    work.context_rows = (segment.rows.end - segment.rows.begin) - (segment.targets.end - segment.targets.begin);
     return segment;
   }
 
-  // Advances `job` to `row`, its next target.
-  void pass_changes(Job& job, const OverRow& row) const {
-    ++job.distance;
-    for (; job.next_change < job.end_change; ++job.next_change) {
-      const int order = changed_keys_[job.next_change].compare(row.key.bytes);
+  // Advances `work` to `row`, its next target.
+  void pass_changes(Recomputation& work, const OverRow& row) const {
+    ++work.distance;
+    for (; work.next_change < work.end_change; ++work.next_change) {
+      const int order = changed_keys_[work.next_change].compare(row.key.bytes);
       if (order > 0) break;
-      job.distance = order == 0 ? 0 : 1;
+      work.distance = order == 0 ? 0 : 1;
     }
-    job.is_past_reach = !rows_.reach().reaches_back(row, changed_key(job.next_change - 1).order(), job.distance);
+    work.is_past_reach = !rows_.reach().reaches_back(row, changed_key(work.next_change - 1).order(), work.distance);
   }
 
   // Appends the result columns to `columns_`, with one row per target, and fills `carries_`. Returns false if memory is denied.
@@ -344,11 +345,11 @@ class OverWindow final : public Operator {
   KeyList changed_keys_;        // the rows that were inserted or erased, in order
   std::vector<KeySizes> changed_sizes_;
   size_t changed_bytes_ = 0;
-  size_t next_change_ = 0;  // the first changed key without a job
-  std::deque<Job> jobs_;
+  size_t next_change_ = 0;  // the first changed key without a recomputation
+  std::deque<Recomputation> recomputations_;
   // Per-round state.
   std::vector<OverRow> loaded_;
-  std::vector<OverSegment> segments_;  // one for each of the first jobs
+  std::vector<OverSegment> segments_;  // one for each of the first recomputations
   std::vector<ColumnBuilder> builders_;
   std::vector<ColumnPtr> columns_;
   KeyList carries_;  // by target: its result without the cells
