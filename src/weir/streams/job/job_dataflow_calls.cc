@@ -2,7 +2,7 @@
 //
 // A worker runs one slice: consecutive calls that Dataflow::worker_calls() allows, for about kWorkerSliceTime. The job's
 // coroutine is suspended meanwhile, so the slice owns the queue of calls and the operators. Everything else that runs on the
-// shard sees `while_away_` instead of the dataflows. Memory accounts are touched only on the shard.
+// shard sees `status_snapshot_` instead of the dataflows. Memory accounts are touched only on the shard.
 #include <algorithm>
 #include <ranges>
 #include <utility>
@@ -23,7 +23,7 @@ namespace {
 // A handoff costs two thread wakeups, so less work than this stays on the shard.
 constexpr Duration kHandoffWorkMin = 1ms;
 constexpr Duration kWorkerSliceTime = 5ms;
-constexpr Duration kAwayStatisticsAgeMax = 200ms;
+constexpr Duration kSnapshotStatisticsAgeMax = 200ms;
 // A slice cannot allocate this much. With less room below a limit, memory is checked after every step.
 constexpr uint64_t kSliceHeadroomBytes = 64 << 20;
 // What a step may charge without asking the shard, if there is that much room.
@@ -155,24 +155,24 @@ bool JobDataflows::has_memory_headroom() const {
 }
 
 Task<void> JobDataflows::run_slice_on_worker() {
-  while_away_.bytes = bytes();
-  while_away_.spilled_bytes = spilled_bytes();
-  while_away_.late_rows = late_rows();
-  if (env_.executor.now() >= while_away_.statistics_due) {
-    while_away_.statistics.clear();
-    for (const Member& member : members_) while_away_.statistics.push_back(member.dataflow->statistics());
-    while_away_.statistics_due = env_.executor.now() + kAwayStatisticsAgeMax;
+  status_snapshot_.bytes = bytes();
+  status_snapshot_.spilled_bytes = spilled_bytes();
+  status_snapshot_.late_rows = late_rows();
+  if (env_.executor.now() >= status_snapshot_.statistics_due) {
+    status_snapshot_.statistics.clear();
+    for (const Member& member : members_) status_snapshot_.statistics.push_back(member.dataflow->statistics());
+    status_snapshot_.statistics_due = env_.executor.now() + kSnapshotStatisticsAgeMax;
   }
   Slice slice{.has_headroom = has_memory_headroom(), .value_limit_bytes = limits_.effective()};
   const auto work = [this, &slice] { run_slice(slice); };
-  is_away_ = true;
+  is_on_worker_ = true;
   co_await workers_->run(work);
-  is_away_ = false;
+  is_on_worker_ = false;
   members_[slice.last_dataflow].memory->check(slice.last_result);
   for (Member& member : members_) {
     if (std::exchange(member.has_run, false)) member.memory->update();
   }
-  if (overrun_while_away_) on_overrun(*overrun_while_away_);
+  if (deferred_overrun_) on_overrun(*deferred_overrun_);
 }
 
 void JobDataflows::run_slice(Slice& slice) {

@@ -82,14 +82,14 @@ std::vector<size_t> JobDataflows::columns_read(size_t source) const {
 }
 
 uint64_t JobDataflows::late_rows() const {
-  if (is_away_) return while_away_.late_rows;
+  if (is_on_worker_) return status_snapshot_.late_rows;
   uint64_t rows = 0;
   for (const Member& member : members_) rows += static_cast<uint64_t>(member.dataflow->dropped_rows().late.count);
   return rows;
 }
 
 std::vector<StepStatistics> JobDataflows::statistics(size_t dataflow) const {
-  return is_away_ ? while_away_.statistics[dataflow] : members_[dataflow].dataflow->statistics();
+  return is_on_worker_ ? status_snapshot_.statistics[dataflow] : members_[dataflow].dataflow->statistics();
 }
 
 void JobDataflows::check_grace_period() {
@@ -141,7 +141,7 @@ void JobDataflows::on_unreadable(const Table& table, const Error& error) {
   }
 }
 
-bool JobDataflows::is_damaged() const {
+bool JobDataflows::has_read_failure() const {
   return over_limit_ && std::ranges::any_of(members_, [](const Member& member) { return member.memory->is_damaged(); });
 }
 
@@ -160,8 +160,8 @@ void JobDataflows::start(runtime::StopToken stop) {
 
 void JobDataflows::on_overrun(size_t dataflow) {
   if (over_limit_) return;
-  if (is_away_) {  // the report reads the tables
-    overrun_while_away_ = overrun_while_away_.value_or(dataflow);
+  if (is_on_worker_) {  // the report reads the tables
+    deferred_overrun_ = deferred_overrun_.value_or(dataflow);
     return;
   }
   over_limit_ = members_[dataflow].memory->over_limit();
@@ -235,14 +235,14 @@ void JobDataflows::stop(size_t dataflow, std::string reason) {
 }
 
 uint64_t JobDataflows::spilled_bytes() const {
-  if (is_away_) return while_away_.spilled_bytes;
+  if (is_on_worker_) return status_snapshot_.spilled_bytes;
   uint64_t bytes = 0;
   for (const Member& member : members_) bytes += member.memory->spilled_bytes();
   return bytes;
 }
 
 uint64_t JobDataflows::bytes() const {
-  if (is_away_) return while_away_.bytes;
+  if (is_on_worker_) return status_snapshot_.bytes;
   uint64_t bytes = 0;
   for (const Member& member : members_) bytes += member.memory->table_bytes();
   return bytes;

@@ -73,8 +73,8 @@ class JobDataflows {
 
   // If true, the current epoch must be neither published nor stored.
   bool is_abandoned() const { return over_limit_.has_value() || grace_period_expired_; }
-  // If true, a call was cut short, and the tables must not be stored even if the epoch was published.
-  bool is_damaged() const;
+  // If true, a call failed to read spilled rows, and the tables must not be stored even if the epoch was published.
+  bool has_read_failure() const;
   const std::optional<OverLimit>& over_limit() const { return over_limit_; }
   // Whether the epoch should end, because its `record_bytes` of input or a dataflow's per-epoch state is large relative to the
   // memory limit.
@@ -134,7 +134,7 @@ class JobDataflows {
     Result<void> last_result = {};
   };
   // What the shard reports while a worker runs the dataflows.
-  struct AwayStatus {
+  struct StatusSnapshot {
     uint64_t bytes = 0;
     uint64_t spilled_bytes = 0;
     uint64_t late_rows = 0;
@@ -170,9 +170,9 @@ class JobDataflows {
   Frontier finishing_;             // the argument of finish_epoch()
   Duration call_time_ = {};        // of the steps of the first call so far
 
-  bool is_away_ = false;  // a worker is running a slice
-  AwayStatus while_away_;
-  std::optional<size_t> overrun_while_away_;
+  bool is_on_worker_ = false;  // a worker is running a slice
+  StatusSnapshot status_snapshot_;
+  std::optional<size_t> deferred_overrun_;
 };
 
 }  // namespace weir::streams

@@ -195,7 +195,7 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   publications.notify_all();
   if (options.on_published) options.on_published();
   log_bad_records();
-  if (dataflows.is_damaged()) co_return Result<void>();
+  if (dataflows.has_read_failure()) co_return Result<void>();
   // An epoch in which only time has passed is not stored.
   Result<void> stored;
   const bool has_progress = positions != stored_positions || has_changes();
