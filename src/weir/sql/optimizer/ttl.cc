@@ -1,6 +1,6 @@
 // Applies WITH (ttl = ...) to a logical plan.
 //
-// Rows pass upward unchanged until they reach a step that would keep them for ever. A group or a Top-N over append-only input
+// Rows pass upward unchanged until they reach a step that would keep them forever. A group or a Top-N over append-only input
 // then expires by key. Any other such step, and the result, get a kTimeFilter that retracts each row. The steps above only apply
 // those retractions.
 #include <algorithm>

@@ -7,9 +7,8 @@
 // Invariants:
 // - The position of a record is its order, then a serial number unless duplicates are counted, then its row. Positions are unique
 //   within a key, and none is a prefix of another.
-// - A chunk's key is the join key, then an exclusive upper bound of its positions. The floor of a head is a lower bound of its
-// own
-//   positions, and at least the bound of each chunk.
+// - A chunk's key is the join key, then an exclusive upper bound of its positions. The floor of a head is a lower bound of
+//   its own positions, and at least the bound of each chunk.
 // - A key with a due time is in the queue under that time. Other items of the queue are ignored.
 //
 // Format (numbers are varints):

@@ -3,9 +3,8 @@
 //
 // Invariants:
 // - In UTC, slices begin at multiples of the slide since 1970-01-01. This also holds before 1970.
-// - In a time zone, a slice that is longer than an hour begins when the local clock first reaches such a multiple, so a day has
-// 23
-//   to 25 hours. Shorter slices all have the same length, and follow the zone's offset on 2025-01-01.
+// - In a time zone, a slice that is longer than an hour begins when the local clock first reaches such a multiple, so a day
+//   has 23 to 25 hours. Shorter slices all have the same length, and follow the zone's offset on 2025-01-01.
 // - The windows of CUMULATE start where tumbling windows of the full size would.
 #pragma once
 
