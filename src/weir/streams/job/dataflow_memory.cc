@@ -14,9 +14,10 @@ namespace {
 constexpr uint64_t kBufferShare = 8;
 // The share of the limit that is still free when a dataflow counts as near its limit.
 constexpr uint64_t kHeadroomShare = 4;
-// Spilling begins above the first share of the limit, in eighths, and aims at the second. One epoch can add about a quarter.
+// Spilling begins above this share of the limit, in eighths. One epoch can add about a quarter.
 constexpr uint64_t kSpillFromEighths = 5;
-constexpr uint64_t kSpillToEighths = 3;
+// An epoch has at least one whole batch, so under a small limit spilling begins earlier, to leave this much for it.
+constexpr uint64_t kSpillHeadroomBytesMin = 3 << 20;
 // Spilling must free this share of the dataflow's memory, and a table this share of the largest one. Smaller runs are not worth
 // their files.
 constexpr uint64_t kSpillShare = 8;
@@ -24,6 +25,11 @@ constexpr uint64_t kSpillShare = 8;
 constexpr uint64_t kBudgetSpillBytesMin = 1 << 20;
 // After a failure, spilling is tried again when the dataflow has grown by this share of the limit.
 constexpr uint64_t kSpillRetryShare = 16;
+
+uint64_t spill_threshold(uint64_t limit) {
+  return std::clamp(limit - std::min(limit, kSpillHeadroomBytesMin), limit / 4,
+                    std::max(limit / 8 * kSpillFromEighths, limit / 4));
+}
 
 }  // namespace
 
@@ -67,7 +73,7 @@ bool DataflowMemory::is_budget_short() const {
 
 bool DataflowMemory::should_spill() const {
   if (spiller_ == nullptr || account_.bytes() < retry_from_bytes_) return false;
-  const bool is_large = account_.bytes() > account_.limits().effective() / 8 * kSpillFromEighths;
+  const bool is_large = account_.bytes() > spill_threshold(account_.limits().effective());
   if (!is_large && (account_.bytes() < kBudgetSpillBytesMin || !is_budget_short())) return false;
   uint64_t freed = 0;
   for (const Table* const table : spillable_) freed += spillable_bytes(*table);
@@ -77,7 +83,7 @@ bool DataflowMemory::should_spill() const {
 void DataflowMemory::choose_tables_to_spill() {
   std::vector<Table*> tables = spillable_;
   std::ranges::sort(tables, [](const Table* a, const Table* b) { return spillable_bytes(*a) > spillable_bytes(*b); });
-  const uint64_t target = is_budget_short() ? 0 : account_.limits().effective() / 8 * kSpillToEighths;
+  const uint64_t target = is_budget_short() ? 0 : spill_threshold(account_.limits().effective()) / 5 * 3;
   uint64_t left = account_.bytes();
   for (Table* const table : tables) {
     const uint64_t bytes = spillable_bytes(*table);

@@ -13,7 +13,7 @@
 namespace weir::streams {
 namespace {
 
-constexpr uint64_t kSpillingLimit = 4 << 20;
+constexpr uint64_t kSpillingLimit = 8 << 20;
 constexpr size_t kSpillingRowBytes = 2000;
 constexpr size_t kSpillingRowsPerEpoch = 50;
 constexpr size_t kEpochsPerLimit = kSpillingLimit / kSpillingRowBytes / kSpillingRowsPerEpoch;
