@@ -125,17 +125,11 @@ bool upgrade_planner_versions(const ChangePlan& plan, ObjectsFile& file) {
   return is_changed;
 }
 
-// Whether a method above a leaf that reads the view `rebuilt` may rely on its rows being final or in time order, or on a key that
-// it no longer has.
-bool relies_on_old_view(const streams::PlanNode& step, const streams::ViewDefinition& rebuilt, bool is_below_method) {
-  if (step.name != rebuilt.name) {
-    return std::ranges::any_of(step.inputs, [&](const streams::PlanPtr& input) {
-      return relies_on_old_view(*input, rebuilt, is_below_method || step.method != nullptr);
-    });
-  }
-  const streams::PlanProperties* const old = step.leaf_properties.get();
-  if (!is_below_method || old == nullptr) return false;
-  if (old->is_append_only || !old->watermark_columns.empty()) return true;
+// Whether `plan` relies on the order of the changes of the view `rebuilt`, or on a key that it no longer has.
+bool relies_on_old_view(const streams::PlanNode& plan, const streams::ViewDefinition& rebuilt) {
+  const streams::PlanProperties* const old = assumed_properties(plan, rebuilt.name);
+  if (old == nullptr) return false;
+  if (relies_on_history(plan, rebuilt.name)) return true;
   const streams::PlanProperties now = streams::properties_of(*rebuilt.plan);
   return std::ranges::any_of(old->unique_keys, [&](const std::vector<size_t>& key) {
     return !now.is_unique(key) && (key.empty() || !std::ranges::is_permutation(key, rebuilt.key));
@@ -209,7 +203,7 @@ class ChangePlanner {
       if (!plan_.new_dataflows.contains(view.name)) return true;
       const DataflowDefinition rebuilt = plan_.next.definitions.for_job(view.name, std::nullopt);
       return rebuilt.is_view() && layout_of_view(rebuilt) == view &&
-             !relies_on_old_view(*running.plan(), std::get<streams::ViewDefinition>(rebuilt.definition), false);
+             !relies_on_old_view(*running.plan(), std::get<streams::ViewDefinition>(rebuilt.definition));
     });
   }
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/streams/plan_properties.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/source/source_fields.h"
 
@@ -176,6 +177,21 @@ DataflowDefinition Definitions::for_job(std::string_view name, const std::option
     made.views.push_back(streams::layout_of(view));
   }
   return made;
+}
+
+const streams::PlanProperties* assumed_properties(const PlanNode& plan, std::string_view view) {
+  for (std::vector<std::pair<const PlanNode*, bool>> open{{&plan, false}}; !open.empty();) {
+    const auto [step, is_below_method] = open.back();
+    open.pop_back();
+    if (step->name == view && is_below_method) return step->leaf_properties.get();
+    for (const streams::PlanPtr& input : step->inputs) open.emplace_back(input.get(), is_below_method || step->method != nullptr);
+  }
+  return nullptr;
+}
+
+bool relies_on_history(const PlanNode& plan, std::string_view view) {
+  const streams::PlanProperties* const assumed = assumed_properties(plan, view);
+  return assumed != nullptr && (assumed->is_append_only || !assumed->watermark_columns.empty());
 }
 
 }  // namespace weir::engine

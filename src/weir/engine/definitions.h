@@ -56,4 +56,9 @@ class Definitions {
   std::map<std::string, DataflowDefinition, std::less<>> dataflows_;
 };
 
+// The properties of `view` by which the methods of `plan` were chosen; null if no method reads the view.
+const streams::PlanProperties* assumed_properties(const streams::PlanNode& plan, std::string_view view);
+// Whether `plan` assumes that `view` is append-only or in time order. The difference between two versions of a view is neither.
+bool relies_on_history(const streams::PlanNode& plan, std::string_view view);
+
 }  // namespace weir::engine
