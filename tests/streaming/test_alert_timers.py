@@ -25,7 +25,7 @@ START_MS = 1_577_836_800_000  # 2020-01-01
 
 class AlertTimersTest(NodeTest):
     def test_rows_appear_at_their_event_time(self):
-        # Property: an alert sees a row in the second in which its condition or window is due. Fails if it waits for the next record.
+        # Property: an alert sees a row as soon as its condition or window is due. Fails if it waits for the next record.
         node = self.start_node()
         node.create_topic("readings")
         times = ((1, "2020-01-01 00:00:30"), (3, "2020-01-01 01:00:00"))
