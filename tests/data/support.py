@@ -1,0 +1,11 @@
+"""Imports the helpers of tests/streaming for the tests of this folder."""
+
+import sys
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "streaming"))
+
+from node import WAIT_SECONDS, Failure, NodeTest, free_ports
+from pypi import require
+
+__all__ = ["WAIT_SECONDS", "Failure", "NodeTest", "free_ports", "require"]
