@@ -100,10 +100,10 @@ struct SeedOptions {
 };
 
 struct NodeOptions {
-  server::ServerOptions server;               // node id and listeners among it; cluster_id is filled in at the start
-  bool has_node_id = false;                   // somebody chose it; else a formatted directory's counts, or a free one (join.h)
-  std::vector<runtime::Endpoint> join;        // nodes of the cluster that a fresh directory joins; none: it begins a cluster
-  auth::Secret join_secret;                   // by which it is let in (enrolment.h)
+  server::ServerOptions server;         // node id and listeners among it; cluster_id is filled in at the start
+  bool has_node_id = false;             // somebody chose it; else a formatted directory's counts, or a free one (join.h)
+  std::vector<runtime::Endpoint> join;  // nodes of the cluster that a fresh directory joins; none: it begins a cluster
+  auth::Secret join_secret;             // by which it is let in (enrolment.h)
   SeedOptions seeds;
   bool is_broker = true;  // false for a dedicated controller (process.roles=controller)
   WayToNodes to_controllers;
@@ -111,7 +111,7 @@ struct NodeOptions {
   std::vector<runtime::Endpoint> advertised;  // as long as server.listeners; port 0 becomes the port really listened on
   std::map<std::string, ListenerTls> tls;     // by the name of the listener
   DoorSecurity doors;
-  std::string state_dir;                      // of what is ours alone; Kafka's files lie elsewhere
+  std::string state_dir;  // of what is ours alone; Kafka's files lie elsewhere
   std::optional<std::string> rack;
   storage::LogManagerOptions logs;  // the first directory holds the metadata log
   raft::QuorumOptions quorum;       // dir, node_id, directory_id and listeners are filled in at the start
@@ -119,14 +119,16 @@ struct NodeOptions {
   int64_t snapshot_interval_ms = 3'600'000;
   metadata::StaticConfig static_config;
   std::optional<HttpOptions> http;
-  std::optional<HttpOptions> postgres;  // where SQL clients connect; only with sql_launcher
-  engine::EngineOptions engine;  // of views and alerts
+  std::optional<HttpOptions> postgres;             // where SQL clients connect; only with sql_launcher
+  std::optional<HttpOptions> registry;             // serves only the schema registry; requires `http`
+  std::optional<HttpOptions> mqtt;                 // where MQTT clients publish
+  engine::EngineOptions engine;                    // of views and alerts
   runtime::ChildLauncher* sql_launcher = nullptr;  // starts the SQL process; null: this node has no SQL. Outlives the node
-  coordinator::PlantedBugs planted_groups;  // tests of the tests
+  coordinator::PlantedBugs planted_groups;         // tests of the tests
   coordinator::txn::PlantedBugs planted_transactions;
-  Duration heartbeat_interval = 500ms;      // broker.heartbeat.interval.ms
-  Duration drain = 5s;                      // how long a stop waits for requests under way
-  Duration first_retention_check = 30s;     // after the start; then every retention_check
+  Duration heartbeat_interval = 500ms;   // broker.heartbeat.interval.ms
+  Duration drain = 5s;                   // how long a stop waits for requests under way
+  Duration first_retention_check = 30s;  // after the start; then every retention_check
   Duration retention_check = std::chrono::minutes(5);
   const Process* process = nullptr;  // none in a simulation; outlives the node
 };
