@@ -41,6 +41,8 @@ class RunningJob {
   // Stops the job permanently, and reports these reasons.
   Task<void> pause(PauseReasons reasons);
 
+  // Takes over the keys that the sink `name` of a stopped job has written. Errors: kDiskError if spilled keys cannot be read.
+  Task<Result<void>> inherit_keys(std::string_view name, const RunningJob* predecessor);
   // Takes over the undelivered output of the alert or sink `name` of a stopped job.
   void inherit(std::string_view name, const RunningJob& predecessor);
   Task<Result<void>> store_inherited_state();

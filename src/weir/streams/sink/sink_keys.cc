@@ -38,8 +38,8 @@ void SinkKeys::track(std::string_view key, bool is_tombstone) {
     keys_.put(key, "");
 }
 
-void SinkKeys::for_each_key(VisitKey visit) const {
-  keys_.scan_all([&](std::string_view key, std::string_view) {
+void SinkKeys::for_each_key(size_t range, VisitKey visit) const {
+  keys_.scan_range(range, [&](std::string_view key, std::string_view) {
     visit(key);
     return true;
   });

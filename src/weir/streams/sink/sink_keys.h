@@ -34,8 +34,8 @@ class SinkKeys {
   bool is_tracked() const { return is_tracked_; }
   // Records that the sink writes a record with this key.
   void track(std::string_view key, bool is_tombstone);
-  // Visits all keys, including stale ones.
-  void for_each_key(VisitKey visit) const;
+  // Visits the keys of one of the kRanges ranges, including stale ones.
+  void for_each_key(size_t range, VisitKey visit) const;
 
   // Must be called before the sink's first record.
   void add_stale(std::string_view key);

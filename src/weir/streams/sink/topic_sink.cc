@@ -108,7 +108,7 @@ bool TopicSink::inherit(const TopicSink& replaced) {
   initialize();
   if (definition_.key && replaced.definition_.key && replaced.definition_.topic == definition_.topic) {
     const auto add = [&](std::string_view key) { keys_.add_stale(key); };
-    replaced.keys_.for_each_key(add);
+    for (size_t range = 0; range < kRanges; ++range) replaced.keys_.for_each_key(range, add);
     // A key whose tombstone was not sent still has a value in the topic.
     replaced.outbox_->for_each_unsent_key(add);
     // After an abandoned epoch, such tombstones may be in neither the key list nor the outbox.

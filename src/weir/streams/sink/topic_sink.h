@@ -38,8 +38,10 @@ class TopicSink final : public Dataflow {
   BatchOutbox* batch_outbox() { return batch_outbox_; }
   TxnOutbox* txn_outbox() { return txn_outbox_; }
 
-  // Takes over the keys that `replaced` has written, or had yet to write, to the same topic. Call it before the first epoch,
-  // while the job of `replaced` is not running. Returns the same value as can_inherit().
+  // Takes over one of the kRanges ranges of the keys that `replaced` has written to the same topic. Call it for each range, and
+  // then inherit(), before the first epoch and while the job of `replaced` is not running.
+  void inherit_range(const TopicSink& replaced, size_t range);
+  // Takes over the keys that `replaced` had yet to write. Returns the same value as can_inherit().
   bool inherit(const TopicSink& replaced);
   // Returns false if rows written by `replaced` could remain in the topic even if the new query does not return them.
   bool can_inherit(const TopicSink& replaced) const;

@@ -10,8 +10,7 @@
 // - The keys changed since the last take_changes() are tracked, so that the epoch log can write them.
 // - Each key belongs to one of kRanges ranges by its hash. The log checkpoints one range at a time.
 // - The address of a row is stable until the row is erased or resized, or the table is spilled. A spilled row that find(),
-// edit(),
-//   scan() or scan_back() returns therefore stays in memory. peek(), scan_all() and scan_range() keep nothing in memory.
+//   edit(), scan() or scan_back() returns therefore stays in memory. peek(), scan_all() and scan_range() keep nothing in memory.
 //
 // Errors: if a spilled row cannot be read, the call does not return; see catch_spill_failure() in spill.h.
 #pragma once
