@@ -26,11 +26,13 @@ add_custom_command(
   DEPENDS wiregen ${pages} ${dir}/served.txt
   COMMENT "wiregen: pages to C++"
   VERBATIM)
-set(WEIR_GENERATED_protocol ${sources} ${headers} ${WEIR_PROTOCOL_OUT}/wiregen.stamp)
+add_custom_target(weir_wire_sources DEPENDS ${WEIR_PROTOCOL_OUT}/wiregen.stamp)
+set(WEIR_GENERATED_protocol ${sources} ${headers})
 
 # Call after weir_read_floors(). The generated sources are tables without helpers, so batches suit every preset.
 macro(weir_finish_protocol)
+  add_dependencies(weir_protocol weir_wire_sources)
   target_include_directories(weir_protocol PUBLIC ${WEIR_PROTOCOL_OUT})
-  set_target_properties(weir_protocol PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 24)
+  set_target_properties(weir_protocol PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 56)
   target_compile_definitions(weir_protocol_test PRIVATE WEIR_GENERATED_DIR="${WEIR_PROTOCOL_OUT}")
 endmacro()
