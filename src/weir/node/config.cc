@@ -8,10 +8,10 @@
 
 #include "weir/node/ignored_settings.h"
 #include "weir/node/join/cluster_config.h"
-#include "weir/node/sql/engine_config.h"
-#include "weir/node/service_listeners.h"
 #include "weir/node/listeners.h"
+#include "weir/node/service_listeners.h"
 #include "weir/node/settings.h"
+#include "weir/node/sql/engine_config.h"
 #include "weir/storage/log_options.h"
 
 namespace weir::node {
@@ -175,6 +175,8 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
     ServiceListeners doors = read_service_listeners(settings, input, *listeners, problems);
     options.http = std::move(doors.http);
     options.postgres = std::move(doors.postgres);
+    options.registry = std::move(doors.registry);
+    options.mqtt = std::move(doors.mqtt);
     options.doors = std::move(doors.security);
     choose_cluster(settings, *listeners, chosen, problems);
     if (!options.join.empty()) std::ranges::move(listeners->missing, std::back_inserter(problems));
@@ -192,9 +194,10 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
   const bool is_loopback_only =
       std::ranges::all_of(options.server.listeners,
                           [](const server::ListenerOptions& one) { return is_loopback(one.bind.host); }) &&
+      (!options.registry || is_loopback(options.registry->bind.host)) &&
+      (!options.mqtt || is_loopback(options.mqtt->bind.host)) &&
       (!options.http || (is_loopback(options.http->bind.host) && !options.http->proxy.url));
-  options.engine =
-      read_engine_options(settings, input, state_dir, is_loopback_only, problems);
+  options.engine = read_engine_options(settings, input, state_dir, is_loopback_only, problems);
   if (!problems.empty()) return std::unexpected(std::move(problems));
 
   const std::string rack = text_of(settings, "broker.rack");

@@ -11,22 +11,24 @@ namespace {
 
 struct Kind {
   std::string_view option;
-  int port;         // the default
+  int port;         // the default; 0 if the listener is off by default
   int port_offset;  // added to --port
   std::string_view warning;
-  bool has_tls_scheme;  // PostgreSQL clients negotiate TLS after connecting, so their listener has no scheme
+  // With "s" appended, it selects TLS. PostgreSQL clients negotiate TLS after connecting, so their listener has no scheme.
+  std::string_view scheme;
 };
-constexpr Kind kHttp{"weir.http.listener", kDefaultHttpPort, 2, "http://{} is reachable from other machines", true};
+constexpr Kind kHttp{"weir.http.listener", kDefaultHttpPort, 2, "http://{} is reachable from other machines", "http"};
 constexpr Kind kPostgres{"weir.postgres.listener", kDefaultPostgresPort, 3,
-                         "the SQL listener {} is reachable from other machines", false};
+                         "the SQL listener {} is reachable from other machines", ""};
+constexpr Kind kRegistryListener{"weir.registry.listener", 0, 0, "the schema registry {} is reachable from other machines",
+                                 "http"};
+constexpr Kind kMqttListener{"weir.mqtt.listener", 0, 0, "the MQTT listener {} is reachable from other machines", "mqtt"};
 constexpr std::string_view kAuditRequired = "weir.audit.required";
 constexpr std::string_view kPublicUrl = "weir.http.public.url";
 constexpr std::string_view kTrustedProxies = "weir.http.trusted.proxies";
 // The node keeps serving these at the root, so a base path that starts with one would be ambiguous.
-constexpr std::string_view kOwnPathSegments[] = {"alerts", "api",        "assets", "healthz", "inbox",  "metrics", "overview",
-                                                 "readyz", "rebalances", "shop",   "sql",     "topics", "views"};
-constexpr std::string_view kPlainScheme = "http://";
-constexpr std::string_view kTlsScheme = "https://";
+constexpr std::string_view kOwnPathSegments[] = {"alerts", "api",        "assets",   "healthz", "inbox", "metrics", "overview",
+                                                 "readyz", "rebalances", "registry", "shop",    "sql",   "topics",  "views"};
 
 class ServiceListenerChooser {
  public:
@@ -45,8 +47,14 @@ class ServiceListenerChooser {
     chosen_.http = choose(kHttp);
     add_proxy();
     chosen_.postgres = choose(kPostgres);
+    chosen_.registry = choose(kRegistryListener);
+    chosen_.mqtt = choose(kMqttListener);
+    if (chosen_.registry && text_of(settings_, kHttp.option).empty() && settings_.contains(kHttp.option))
+      reject(kRegistryListener.option, text_of(settings_, kRegistryListener.option), "it requires weir.http.listener");
+    const auto encrypts = [](const std::optional<HttpOptions>& listener) { return listener && listener->is_encrypted; };
     const auto reached = [](const std::optional<HttpOptions>& listener) { return listener && !is_loopback(listener->bind.host); };
-    const bool wants_tls = (chosen_.http && chosen_.http->is_encrypted) || (chosen_.security.asks && reached(chosen_.postgres));
+    const bool wants_tls = encrypts(chosen_.http) || encrypts(chosen_.registry) || encrypts(chosen_.mqtt) ||
+                           (chosen_.security.asks && reached(chosen_.postgres));
     if (wants_tls) secure();
     return std::move(chosen_);
   }
@@ -94,14 +102,15 @@ class ServiceListenerChooser {
   }
 
   std::optional<HttpOptions> choose(const Kind& kind) {
-    if (!settings_.contains(kind.option)) return by_default(kind);
+    if (!settings_.contains(kind.option)) return kind.port == 0 ? std::nullopt : std::optional(by_default(kind));
     const std::string text = text_of(settings_, kind.option);
     if (text.empty()) return std::nullopt;
     std::string_view address = text;
     std::optional<bool> has_tls_scheme;
-    for (const std::string_view scheme : {kPlainScheme, kTlsScheme}) {
-      if (!kind.has_tls_scheme || !address.starts_with(scheme)) continue;
-      has_tls_scheme = scheme == kTlsScheme;
+    for (const bool is_tls : {false, true}) {
+      const std::string scheme = fmt::format("{}{}://", kind.scheme, is_tls ? "s" : "");
+      if (kind.scheme.empty() || !address.starts_with(scheme)) continue;
+      has_tls_scheme = is_tls;
       address.remove_prefix(scheme.size());
     }
     const auto endpoint = runtime::Endpoint::parse(address);
@@ -110,7 +119,8 @@ class ServiceListenerChooser {
       return std::nullopt;
     }
     HttpOptions listener{.bind = *endpoint};
-    listener.is_encrypted = kind.has_tls_scheme && has_tls_scheme.value_or(chosen_.security.asks && !is_loopback(endpoint->host));
+    listener.is_encrypted =
+        !kind.scheme.empty() && has_tls_scheme.value_or(chosen_.security.asks && !is_loopback(endpoint->host));
     warn(kind, listener);
     return listener;
   }
@@ -121,7 +131,7 @@ class ServiceListenerChooser {
     if (!opens_securely(settings_, input_)) return listener;
     listener.bind.host.clear();
     listener.told_host = *input_.host;
-    listener.is_encrypted = kind.has_tls_scheme;
+    listener.is_encrypted = !kind.scheme.empty();
     return listener;
   }
 
@@ -131,10 +141,10 @@ class ServiceListenerChooser {
     if (!chosen_.security.asks) {
       chosen_.warnings.push_back(
           problem_at(where_set(settings_, kind.option), reached + " and does not require authentication; see docs/security.md"));
-    } else if (kind.has_tls_scheme && !listener.is_encrypted && proxy_.trusted.empty()) {
-      chosen_.warnings.push_back(
-          problem_at(where_set(settings_, kind.option),
-                     reached + " without TLS, so passwords from those machines are rejected; use https://"));
+    } else if (!kind.scheme.empty() && !listener.is_encrypted && (kind.scheme != "http" || proxy_.trusted.empty())) {
+      chosen_.warnings.push_back(problem_at(
+          where_set(settings_, kind.option),
+          fmt::format("{} without TLS, so passwords from those machines are rejected; use {}s://", reached, kind.scheme)));
     }
   }
 

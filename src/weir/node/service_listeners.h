@@ -1,8 +1,8 @@
-// Derives the HTTP and PostgreSQL listeners from the configuration: their addresses, TLS and authentication.
+// Derives the HTTP, PostgreSQL, schema registry and MQTT listeners from the configuration: addresses, TLS and authentication.
 //
 // - They require authentication if any Kafka listener does.
-// - A listener that requires authentication and is reachable from other machines uses TLS. A scheme in weir.http.listener
-//   (https:// or http://) overrides this.
+// - A listener that requires authentication and is reachable from other machines uses TLS. A scheme in its address, such as
+//   https:// or http://, overrides this.
 #pragma once
 
 #include "weir/node/listeners.h"
@@ -12,6 +12,8 @@ namespace weir::node {
 struct ServiceListeners {
   std::optional<HttpOptions> http;
   std::optional<HttpOptions> postgres;
+  std::optional<HttpOptions> registry;
+  std::optional<HttpOptions> mqtt;
   DoorSecurity security;
   std::vector<std::string> warnings;
 };
