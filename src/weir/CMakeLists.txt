@@ -11,6 +11,8 @@ find_library(SIMDJSON_LIBRARY simdjson REQUIRED)
 find_library(CCTZ_LIBRARY NAMES libcctz.a cctz REQUIRED)
 find_library(RE2_LIBRARY NAMES libre2.a re2 REQUIRED)  # the archive: one library fewer to load at a start
 find_library(UTF8PROC_LIBRARY NAMES libutf8proc.a REQUIRED)  # the archive: the Unicode version is fixed by the build
+find_library(PROTOBUF_LIBRARY NAMES libprotobuf.a REQUIRED)  # the archive: only the parts in use are linked
+find_file(PROTOBUF_PARSER_HEADER google/protobuf/compiler/parser.h REQUIRED)  # Debian has it in libprotoc-dev
 find_package(ZLIB REQUIRED)
 find_package(Boost 1.81 REQUIRED)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-cpp)
@@ -24,6 +26,7 @@ weir_module_libraries(shell PkgConfig::EDIT)
 weir_module_libraries(alert PkgConfig::CURL PkgConfig::IDN2)
 weir_module_libraries(auth PkgConfig::OPENSSL)
 weir_module_libraries(codec PkgConfig::ISAL PkgConfig::LZ4 PkgConfig::ZSTD ${SNAPPY_LIBRARY} ${DEFLATE_LIBRARY} ${UTF8PROC_LIBRARY} ZLIB::ZLIB Boost::headers)
+weir_module_libraries(schema ${PROTOBUF_LIBRARY} Threads::Threads)
 weir_module_libraries(coordinator ${RE2_LIBRARY} Threads::Threads)
 weir_module_libraries(metadata ${RE2_LIBRARY})
 weir_module_libraries(columnar ${SIMDJSON_LIBRARY} ${CCTZ_LIBRARY} ${RE2_LIBRARY} Threads::Threads)

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/codec/nested_json.h"
+
 namespace weir::codec {
 
 namespace {
@@ -38,7 +40,9 @@ class TreeBuilder {
   bool on_string_part(json::string_view part, size_t, json::error_code&) { return more(part); }
   bool on_string(json::string_view part, size_t, json::error_code&) { return leaf(JsonValue::Kind::kText, part); }
   bool on_number_part(json::string_view part, json::error_code&) { return more(part); }
-  bool on_int64(int64_t number, json::string_view part, json::error_code&) { return leaf(JsonValue::Kind::kNumber, part, number); }
+  bool on_int64(int64_t number, json::string_view part, json::error_code&) {
+    return leaf(JsonValue::Kind::kNumber, part, number);
+  }
   bool on_uint64(uint64_t, json::string_view part, json::error_code&) { return leaf(JsonValue::Kind::kNumber, part); }
   bool on_double(double, json::string_view part, json::error_code&) { return leaf(JsonValue::Kind::kNumber, part); }
   bool on_bool(bool flag, json::error_code&) {
@@ -57,8 +61,10 @@ class TreeBuilder {
   // A new value where the next one belongs. Parents do not move while their last child is open.
   JsonValue& place(JsonValue::Kind kind) {
     JsonValue* value = &root_;
-    if (!open_.empty() && open_.back()->kind == JsonValue::Kind::kArray) value = &open_.back()->items.emplace_back();
-    else if (!open_.empty()) value = &open_.back()->fields.emplace_back(JsonField{std::exchange(key_, {}), {}}).value;
+    if (!open_.empty() && open_.back()->kind == JsonValue::Kind::kArray)
+      value = &open_.back()->items.emplace_back();
+    else if (!open_.empty())
+      value = &open_.back()->fields.emplace_back(JsonField{std::exchange(key_, {}), {}}).value;
     value->kind = kind;
     return *value;
   }
@@ -102,8 +108,12 @@ const JsonValue* JsonValue::field(std::string_view name) const {
   return nullptr;
 }
 
-Result<JsonValue> parse_json(std::string_view text) {
-  json::basic_parser<TreeBuilder> parser{json::parse_options()};
+Result<JsonValue> parse_json(std::string_view text) { return parse_nested_json(text, json::parse_options().max_depth); }
+
+Result<JsonValue> parse_nested_json(std::string_view text, size_t depth_max) {
+  json::parse_options options;
+  options.max_depth = depth_max;
+  json::basic_parser<TreeBuilder> parser{options};
   json::error_code error;
   const size_t read = parser.write_some(false, text.data(), text.size(), error);
   if (!error && text.substr(read).find_first_not_of(" \t\r\n") != std::string_view::npos) error = json::error::extra_data;
@@ -121,8 +131,10 @@ std::string json_string(std::string_view text) {
       case '\r': out += "\\r"; break;
       case '\t': out += "\\t"; break;
       default:
-        if (static_cast<unsigned char>(c) < 0x20) out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
-        else out += c;
+        if (static_cast<unsigned char>(c) < 0x20)
+          out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
+        else
+          out += c;
     }
   }
   return out + "\"";
@@ -140,7 +152,8 @@ std::string json_text_of(const JsonValue& value) {
       for (const JsonValue& item : value.items) out += (out.empty() ? "" : ",") + json_text_of(item);
       return "[" + out + "]";
     case Kind::kObject:
-      for (const auto& [name, field] : value.fields) out += (out.empty() ? "" : ",") + json_string(name) + ":" + json_text_of(field);
+      for (const auto& [name, field] : value.fields)
+        out += (out.empty() ? "" : ",") + json_string(name) + ":" + json_text_of(field);
       return "{" + out + "}";
   }
   return out;

@@ -1,0 +1,228 @@
+// Validates a JSON Schema and resolves each "$ref". Nothing is downloaded.
+#include "weir/schema/json/json_schema.h"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/codec/nested_json.h"
+#include "weir/schema/limits.h"
+#include "weir/schema/value_text.h"
+
+namespace weir::schema {
+namespace {
+
+using codec::JsonValue;
+using Holds = JsonKeyword::Holds;
+
+constexpr JsonKeyword kJsonKeywords[] = {
+    {"$ref", Holds::kValue, true},
+    {"type", Holds::kValue, true},
+    {"enum", Holds::kValue, true},
+    {"const", Holds::kValue, true},
+    {"required", Holds::kValue, true},
+    {"uniqueItems", Holds::kValue, true},
+    {"exclusiveMinimum", Holds::kValue, true},  // a boolean in draft 4
+    {"exclusiveMaximum", Holds::kValue, true},
+    {"minimum", Holds::kNumber, true},
+    {"maximum", Holds::kNumber, true},
+    {"minLength", Holds::kNumber, true},
+    {"maxLength", Holds::kNumber, true},
+    {"minItems", Holds::kNumber, true},
+    {"maxItems", Holds::kNumber, true},
+    {"minProperties", Holds::kNumber, true},
+    {"maxProperties", Holds::kNumber, true},
+    {"properties", Holds::kNamedSchemas, true},
+    {"additionalProperties", Holds::kSchemas, true},
+    {"items", Holds::kSchemas, true},
+    {"oneOf", Holds::kSchemas, false},
+    {"anyOf", Holds::kSchemas, false},
+    {"allOf", Holds::kSchemas, false},
+    {"not", Holds::kSchemas, false},
+    {"if", Holds::kSchemas, false},
+    {"then", Holds::kSchemas, false},
+    {"else", Holds::kSchemas, false},
+    {"contains", Holds::kSchemas, false},
+    {"prefixItems", Holds::kSchemas, false},
+    {"additionalItems", Holds::kSchemas, false},
+    {"unevaluatedItems", Holds::kSchemas, false},
+    {"unevaluatedProperties", Holds::kSchemas, false},
+    {"propertyNames", Holds::kSchemas, false},
+    {"patternProperties", Holds::kNamedSchemas, false},
+    {"dependentSchemas", Holds::kNamedSchemas, false},
+    {"dependencies", Holds::kNamedSchemas, false},  // or arrays of names
+    {"dependentRequired", Holds::kValue, false},
+    {"multipleOf", Holds::kNumber, false},
+    {"minContains", Holds::kNumber, false},
+    {"maxContains", Holds::kNumber, false},
+    {"pattern", Holds::kValue, false},
+    {"format", Holds::kValue, false},
+    {"contentEncoding", Holds::kValue, false},
+    {"contentMediaType", Holds::kValue, false},
+    {"$dynamicRef", Holds::kValue, false},
+    {"$recursiveRef", Holds::kValue, false},
+};
+
+// One segment of a JSON pointer in a URI fragment, without its escapes.
+std::string unescape_pointer_segment(std::string_view text) {
+  std::string name;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const std::string_view next = text.substr(i + 1, 2);
+    uint8_t byte = 0;
+    if (text[i] == '%' && next.size() == 2 && std::from_chars(next.data(), next.data() + 2, byte, 16).ptr == next.data() + 2) {
+      name += static_cast<char>(byte);
+      i += 2;
+    } else if (text[i] == '~' && (next.starts_with('0') || next.starts_with('1'))) {
+      name += text[++i] == '0' ? '~' : '/';
+    } else {
+      name += text[i];
+    }
+  }
+  return name;
+}
+
+const JsonValue* follow_json_pointer(const JsonValue* value, std::string_view pointer) {
+  while (value != nullptr && !pointer.empty()) {
+    const size_t end = std::min(pointer.find('/', 1), pointer.size());
+    const std::string name = unescape_pointer_segment(pointer.substr(1, end - 1));
+    size_t index = SIZE_MAX;
+    std::from_chars(name.data(), name.data() + name.size(), index);
+    value = index < value->items.size() ? &value->items[index] : value->field(name);
+    pointer.remove_prefix(end);
+  }
+  return value;
+}
+
+Result<void> check_json_keyword(std::string_view name, const JsonValue& value, Holds holds) {
+  const bool is_array = value.kind == JsonValue::Kind::kArray;
+  const auto is_text = [](const JsonValue& item) { return item.kind == JsonValue::Kind::kText; };
+  const auto is_type = [](const JsonValue& item) { return json_type_bits(item.text) != 0; };
+  std::string_view expected;
+  if (holds == Holds::kNumber && value.kind != JsonValue::Kind::kNumber) expected = "a number";
+  if (holds == Holds::kNamedSchemas && value.kind != JsonValue::Kind::kObject) expected = "an object";
+  if (name.starts_with("exclusive") && value.kind != JsonValue::Kind::kNumber && value.kind != JsonValue::Kind::kBool)
+    expected = "a number";
+  if ((name == "enum" || name.ends_with("Of")) && holds != Holds::kNumber && !is_array) expected = "an array";
+  if (name == "additionalProperties" && is_array) expected = "an object or a boolean";
+  if (name == "required" && !(is_array && std::ranges::all_of(value.items, is_text))) expected = "an array of strings";
+  if (name == "$ref" && !is_text(value)) expected = "a string";
+  if (name == "type" && !(is_array ? std::ranges::all_of(value.items, is_type) : is_type(value))) {
+    expected = "null, boolean, integer, number, string, array or object, or an array of these";
+  }
+  if (expected.empty()) return {};
+  return invalid(fmt::format("\"{}\" must be {}", name, expected));
+}
+
+class JsonSchemaParser {
+ public:
+  Result<JsonSchema> run(std::string_view text, std::span<const Reference> references) {
+    WEIR_CHECK(add_document("", text));
+    for (const Reference& reference : references) {
+      const Result<void> added = add_document(reference.name, reference.text);
+      if (!added) return fail(added.error().within(fmt::format("reference \"{}\"", reference.name)));
+    }
+    while (!unresolved_.empty()) {
+      const auto [schema, base] = unresolved_.back();
+      unresolved_.pop_back();
+      WEIR_CHECK(resolve(*schema, base));
+    }
+    return std::move(result_);
+  }
+
+ private:
+  Result<void> add_document(std::string_view name, std::string_view text) {
+    WEIR_TRY(JsonValue json, codec::parse_nested_json(text, kJsonDepthMax));
+    const JsonValue* root = result_.documents.emplace_back(std::make_unique<JsonValue>(std::move(json))).get();
+    if (!name.empty()) resources_[std::string(name)] = root;
+    return visit(*root, root);
+  }
+
+  // `base` is the schema that "#" means.
+  Result<void> visit(const JsonValue& schema, const JsonValue* base) {
+    if (schema.kind == JsonValue::Kind::kBool || !visited_.insert(&schema).second) return {};
+    if (schema.kind != JsonValue::Kind::kObject) return invalid("a schema must be an object or a boolean");
+    if (const JsonValue* id = schema.field("$id"); id != nullptr && id->text.starts_with('#')) {
+      anchors_[{base, id->text.substr(1)}] = &schema;
+    } else if (id != nullptr && !id->text.empty()) {
+      base = &schema;
+      resources_.try_emplace(id->text.substr(0, id->text.find('#')), base);
+    }
+    if (const JsonValue* anchor = schema.field("$anchor")) anchors_[{base, anchor->text}] = &schema;
+    if (schema.field("$ref") != nullptr) unresolved_.emplace_back(&schema, base);
+    for (const auto& [name, value] : schema.fields) {
+      const JsonKeyword* keyword = find_json_keyword(name);
+      if (keyword == nullptr && name != "definitions" && name != "$defs") continue;
+      const Holds holds = keyword == nullptr ? Holds::kNamedSchemas : keyword->holds;
+      WEIR_CHECK(check_json_keyword(name, value, holds));
+      if (holds == Holds::kNamedSchemas) {
+        for (const codec::JsonField& field : value.fields) {
+          if (name == "dependencies" && field.value.kind == JsonValue::Kind::kArray) continue;
+          if (const Result<void> done = visit(field.value, base); !done) return fail(done.error().within(field.name));
+        }
+      } else if (holds == Holds::kSchemas) {
+        for (const JsonValue& item : value.items) WEIR_CHECK(visit(item, base));
+        if (value.kind != JsonValue::Kind::kArray) WEIR_CHECK(visit(value, base));
+      }
+    }
+    return {};
+  }
+
+  // A resource is named as in the "$ref", or by its URL relative to the "$id" of `base`.
+  const JsonValue* find_resource(std::string_view name, const JsonValue* base) const {
+    if (name.empty()) return base;
+    auto found = resources_.find(std::string(name));
+    if (name.starts_with("./")) name.remove_prefix(2);
+    if (found == resources_.end()) found = resources_.find(std::string(name));
+    if (const JsonValue* id = base->field("$id"); id != nullptr && found == resources_.end()) {
+      const size_t kept = name.starts_with('/') ? id->text.find('/', id->text.find("//") + 2) : id->text.rfind('/') + 1;
+      found = resources_.find(id->text.substr(0, kept).append(name));
+    }
+    return found == resources_.end() ? nullptr : found->second;
+  }
+
+  Result<void> resolve(const JsonValue& schema, const JsonValue* base) {
+    const std::string_view url = schema.field("$ref")->text;
+    const size_t hash = std::min(url.find('#'), url.size());
+    const std::string_view fragment = url.substr(std::min(hash + 1, url.size()));
+    base = find_resource(url.substr(0, hash), base);
+    const JsonValue* target = nullptr;
+    if (fragment.empty() || fragment.starts_with('/'))
+      target = follow_json_pointer(base, fragment);
+    else if (const auto anchor = anchors_.find({base, std::string(fragment)}); anchor != anchors_.end())
+      target = anchor->second;
+    if (target == nullptr) return invalid(fmt::format("$ref \"{}\" is neither in the schema nor in its references", url));
+    result_.targets[&schema] = target;
+    return visit(*target, base);
+  }
+
+  JsonSchema result_;
+  std::set<const JsonValue*> visited_;
+  std::map<std::string, const JsonValue*> resources_;
+  std::map<std::pair<const JsonValue*, std::string>, const JsonValue*> anchors_;
+  std::vector<std::pair<const JsonValue*, const JsonValue*>> unresolved_;  // a schema with "$ref", and its base
+};
+
+}  // namespace
+
+const JsonKeyword* find_json_keyword(std::string_view name) {
+  for (const JsonKeyword& keyword : kJsonKeywords) {
+    if (keyword.name == name) return &keyword;
+  }
+  return nullptr;
+}
+
+unsigned json_type_bits(std::string_view name) {
+  for (unsigned i = 0; i < std::size(kJsonTypeNames); ++i) {
+    if (kJsonTypeNames[i] == name) return (1U << i) | (name == "number" ? json_type_bits("integer") : 0);
+  }
+  return 0;
+}
+
+Result<JsonSchema> parse_json_schema(std::string_view text, std::span<const Reference> references) {
+  return JsonSchemaParser().run(text, references);
+}
+
+}  // namespace weir::schema

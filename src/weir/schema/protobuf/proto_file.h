@@ -1,0 +1,93 @@
+// The model of a .proto file, and the operations on it. Pure. It does not depend on libprotobuf, which only builds it.
+//
+// Invariants: fields refer to types by their index in `ProtoFile::messages` or `ProtoFile::enums`.
+//
+// Errors: kInvalidArgument, with what is wrong.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/base/error.h"
+#include "weir/schema/schema.h"
+
+namespace weir::schema {
+
+// The numbers are those of descriptor.proto.
+enum class ProtoType : uint8_t {
+  kDouble = 1,
+  kFloat,
+  kInt64,
+  kUint64,
+  kInt32,
+  kFixed64,
+  kFixed32,
+  kBool,
+  kString,
+  kGroup,
+  kMessage,
+  kBytes,
+  kUint32,
+  kEnum,
+  kSfixed32,
+  kSfixed64,
+  kSint32,
+  kSint64
+};
+
+struct ProtoField {
+  std::string name;
+  int32_t number = 0;
+  ProtoType type = ProtoType::kInt32;
+  std::string type_name;  // "int32", or the full name of the message or enum
+  uint32_t target = 0;    // the index of the message or enum
+  std::string oneof;      // empty outside a oneof
+  bool is_repeated = false;
+  bool is_required = false;
+  bool has_presence = false;  // unset differs from the default value
+
+  bool is_message() const { return type == ProtoType::kMessage || type == ProtoType::kGroup; }
+};
+
+struct ProtoMessage {
+  std::string name;                // the full name
+  std::vector<ProtoField> fields;  // ordered by number
+  std::vector<uint32_t> nested;    // in the order that message indexes count
+  bool is_map_entry = false;       // its two fields are the key and the value
+  bool is_imported = false;
+  bool is_built_in = false;  // from a file that Weir provides, so its fields are known
+
+  const ProtoField* field(int32_t number) const {
+    const auto found = std::ranges::lower_bound(fields, number, {}, &ProtoField::number);
+    return found != fields.end() && found->number == number ? &*found : nullptr;
+  }
+};
+
+struct ProtoFile {
+  std::string package;
+  std::vector<ProtoMessage> messages;  // including the imported messages that are used
+  std::vector<uint32_t> top_level;
+  std::vector<std::map<int32_t, std::string>> enums;
+  std::string text;  // see Schema::text()
+  std::string normalized_text;
+  std::string descriptor;  // the serialized FileDescriptorProto
+};
+
+// `text` is .proto text or a FileDescriptorProto in base64.
+Result<ProtoFile> parse_proto(std::string_view text, std::span<const Reference> references = {});
+
+// The text of a file that can be imported without a reference, other than google/protobuf/*. Empty if there is none.
+std::string built_in_proto(std::string_view path);
+
+// The reasons why `reader` cannot read all messages of `writer`.
+std::vector<std::string> proto_incompatibilities(const ProtoFile& reader, const ProtoFile& writer);
+
+// One message of the type `file.messages[message]` as JSON (docs/decoding.md).
+Result<std::string> proto_to_json(const ProtoFile& file, uint32_t message, std::string_view payload);
+
+}  // namespace weir::schema

@@ -1,0 +1,338 @@
+// Parses and validates a Protobuf schema with libprotobuf, and builds its model. No other file includes libprotobuf.
+//
+// Invariants: libprotobuf never logs. Input on which it would recurse too deeply or take quadratic time is rejected first.
+#include <google/protobuf/any.pb.h>
+#include <google/protobuf/api.pb.h>
+#include <google/protobuf/compiler/parser.h>
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/duration.pb.h>
+#include <google/protobuf/empty.pb.h>
+#include <google/protobuf/field_mask.pb.h>
+#include <google/protobuf/io/tokenizer.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <google/protobuf/struct.pb.h>
+#include <google/protobuf/timestamp.pb.h>
+#include <google/protobuf/wrappers.pb.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/base/text.h"
+#include "weir/base/utf8.h"
+#include "weir/schema/limits.h"
+#include "weir/schema/protobuf/proto_file.h"
+#include "weir/schema/value_text.h"
+
+namespace weir::schema {
+namespace {
+
+namespace pb = google::protobuf;
+
+constexpr std::string_view kOwnProtoName = "default";  // the file name that clients expect
+
+// Keeps the first error of the tokenizer, the parser or the descriptor pool.
+class FirstProtoError final : public pb::io::ErrorCollector, public pb::DescriptorPool::ErrorCollector {
+ public:
+  void AddError(int line, int column, const std::string& message) override {
+    if (text.empty()) text = fmt::format("line {}, column {}: {}", line + 1, column + 1, message);
+  }
+  void AddError(const std::string&, const std::string& element, const pb::Message*, ErrorLocation,
+                const std::string& message) override {
+    if (text.empty()) text = element == kOwnProtoName ? message : fmt::format("{}: {}", element, message);
+  }
+  // Messages can quote single bytes of the input.
+  std::unexpected<Error> failure() const { return invalid(is_utf8(text) && !text.empty() ? text : "invalid Protobuf schema"); }
+
+  std::string text;
+};
+
+// The parsers of .proto text and of option values recurse for each bracket, without a limit.
+Result<void> check_proto_nesting(std::string_view text) {
+  pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
+  FirstProtoError error;
+  pb::io::Tokenizer tokens(&stream, &error);
+  size_t braces = 0;
+  size_t angles = 0;
+  while (tokens.Next()) {
+    const std::string& token = tokens.current().text;
+    size_t& open = token == "{" || token == "}" ? braces : angles;
+    if ((token == "{" || token == "<") && ++open > kDepthMax) return nested_too_deeply();
+    if ((token == "}" || token == ">") && open > 0) --open;
+  }
+  return {};
+}
+
+// Checks every part of a FileDescriptorProto. `ranges` counts its reserved and extension ranges.
+Result<void> check_proto_limits(const pb::Message& part, size_t& ranges) {
+  if (part.GetDescriptor()->name().ends_with("Range") && ++ranges > kProtoRangesMax) {
+    return invalid(fmt::format("the schema exceeds the limit of {} reserved and extension ranges", kProtoRangesMax));
+  }
+  if (const auto* option = pb::DynamicCastToGenerated<pb::UninterpretedOption>(&part)) {
+    // The tokenizer of option values has other comments than that of .proto text, so every bracket is counted.
+    const auto brackets = std::ranges::count_if(option->aggregate_value(), [](char c) { return c == '{' || c == '<'; });
+    if (static_cast<size_t>(option->name_size()) > kDepthMax || static_cast<size_t>(brackets) > kOptionBracketsMax)
+      return nested_too_deeply();
+  }
+  const pb::Reflection& reflection = *part.GetReflection();
+  std::vector<const pb::FieldDescriptor*> fields;
+  reflection.ListFields(part, &fields);
+  for (const pb::FieldDescriptor* field : fields) {
+    if (field->message_type() == nullptr) continue;
+    if (!field->is_repeated()) WEIR_CHECK(check_proto_limits(reflection.GetMessage(part, field), ranges));
+    for (int i = 0; field->is_repeated() && i < reflection.FieldSize(part, field); ++i) {
+      WEIR_CHECK(check_proto_limits(reflection.GetRepeatedMessage(part, field, i), ranges));
+    }
+  }
+  return {};
+}
+
+// Valid .proto text is never valid base64: it has a semicolon or a brace.
+Result<void> read_proto(std::string_view text, pb::FileDescriptorProto& file) {
+  if (const std::optional<Bytes> bytes = base64_decode(trim(text))) {
+    if (!file.ParseFromArray(bytes->data(), static_cast<int>(bytes->size()))) {
+      return invalid("the schema is neither .proto text nor a FileDescriptorProto in base64");
+    }
+  } else {
+    WEIR_CHECK(check_proto_nesting(text));
+    pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
+    FirstProtoError error;
+    pb::io::Tokenizer tokens(&stream, &error);
+    pb::compiler::Parser parser;
+    parser.RecordErrorsTo(&error);
+    if (!parser.Parse(&tokens, &file) || !error.text.empty()) return error.failure();
+  }
+  file.clear_source_code_info();
+  size_t ranges = 0;
+  return check_proto_limits(file, ranges);
+}
+
+const pb::FileDescriptor* well_known_proto(std::string_view path) {
+  if (!path.starts_with("google/protobuf/")) return nullptr;
+  for (const pb::Descriptor* type :
+       {pb::Any::descriptor(), pb::Api::descriptor(), pb::Duration::descriptor(), pb::Empty::descriptor(),
+        pb::FieldMask::descriptor(), pb::FileDescriptorProto::descriptor(), pb::SourceContext::descriptor(),
+        pb::Struct::descriptor(), pb::Timestamp::descriptor(), pb::Type::descriptor(), pb::BoolValue::descriptor()}) {
+    if (type->file()->name() == path) return type->file();
+  }
+  return nullptr;
+}
+
+// Compilers differ in whether they state the default JSON name of a field, which must not change the text.
+void clear_default_json_name(pb::FieldDescriptorProto& field) {
+  std::string derived;
+  bool follows_underscore = false;
+  for (const char c : field.name()) {
+    if (c != '_') derived += follows_underscore ? ascii_upper(c) : c;
+    follows_underscore = c == '_';
+  }
+  if (field.json_name() == derived) field.clear_json_name();
+}
+
+// libprotobuf prints a map as map<K, V> after all nested messages, which would change the index of a nested message that is
+// declared after a map. Such an entry type is printed as a message instead, with this obsolete option in place of map_entry.
+constexpr std::string_view kMapEntryPlaceholder = " option no_standard_descriptor_accessor = true;\n";
+constexpr std::string_view kMapEntryOption = " option map_entry = true;\n";
+
+void prepare_for_printing(pb::DescriptorProto& message, bool is_normalized) {
+  if (message.has_options()) message.mutable_options()->clear_no_standard_descriptor_accessor();
+  for (pb::FieldDescriptorProto& field : *message.mutable_field()) clear_default_json_name(field);
+  for (pb::FieldDescriptorProto& field : *message.mutable_extension()) clear_default_json_name(field);
+  bool precedes_message = false;
+  for (int i = message.nested_type_size() - 1; i >= 0; --i) {
+    pb::DescriptorProto& nested = *message.mutable_nested_type(i);
+    prepare_for_printing(nested, is_normalized);
+    if (!nested.options().map_entry()) {
+      precedes_message = true;
+    } else if (precedes_message) {
+      nested.mutable_options()->clear_map_entry();
+      nested.mutable_options()->set_no_standard_descriptor_accessor(true);
+    }
+  }
+  if (!is_normalized) return;
+  // By number, but the fields of a oneof must stay together.
+  std::map<int32_t, int32_t> first_of_oneof;
+  for (const pb::FieldDescriptorProto& field : message.field()) {
+    if (!field.has_oneof_index()) continue;
+    int32_t& first = first_of_oneof.try_emplace(field.oneof_index(), field.number()).first->second;
+    first = std::min(first, field.number());
+  }
+  const auto place = [&](const pb::FieldDescriptorProto* field) {
+    return std::pair(field->has_oneof_index() ? first_of_oneof[field->oneof_index()] : field->number(), field->number());
+  };
+  std::sort(message.mutable_field()->pointer_begin(), message.mutable_field()->pointer_end(),
+            [&](const pb::FieldDescriptorProto* a, const pb::FieldDescriptorProto* b) { return place(a) < place(b); });
+}
+
+// The imports of one schema. The pool also keeps the schema itself.
+class ProtoPool {
+ public:
+  explicit ProtoPool(std::span<const Reference> references) : references_(references) { pool_.EnforceWeakDependencies(true); }
+
+  Result<const pb::FileDescriptor*> add(std::string_view text) {
+    pb::FileDescriptorProto file;
+    WEIR_CHECK(read_proto(text, file));
+    return build(file, std::string(kOwnProtoName), 0);
+  }
+
+  Result<const pb::FileDescriptor*> build(pb::FileDescriptorProto& file, const std::string& name, size_t depth) {
+    if (depth > kDepthMax) return invalid(fmt::format("imports are cyclic or exceed the limit of {} levels", kDepthMax));
+    file.set_name(name);
+    for (const std::string& path : file.dependency()) {
+      if (pool_.FindFileByName(path) != nullptr) continue;
+      const Result<void> loaded = load(path, depth + 1);
+      if (!loaded) return fail(depth == 0 ? loaded.error().within(fmt::format("import \"{}\"", path)) : loaded.error());
+    }
+    FirstProtoError error;
+    const pb::FileDescriptor* built = pool_.BuildFileCollectingErrors(file, &error);
+    if (built == nullptr) return error.failure();
+    return built;
+  }
+
+  bool is_built_in(const pb::FileDescriptor& file) const { return built_in_.contains(file.name()); }
+
+ private:
+  // libprotobuf's own files take precedence over references, which take precedence over the other built-in files.
+  Result<void> load(const std::string& path, size_t depth) {
+    pb::FileDescriptorProto file;
+    const auto reference = std::ranges::find(references_, path, &Reference::name);
+    if (const pb::FileDescriptor* known = well_known_proto(path)) {
+      known->CopyTo(&file);
+      built_in_.insert(path);
+    } else if (reference != references_.end()) {
+      WEIR_CHECK(read_proto(reference->text, file));
+    } else if (const std::string text = built_in_proto(path); !text.empty()) {
+      WEIR_CHECK(read_proto(text, file));
+      built_in_.insert(path);
+    } else {
+      return invalid(fmt::format("\"{}\" is not among the references of the schema", path));
+    }
+    WEIR_CHECK(build(file, path, depth));
+    return {};
+  }
+
+  std::span<const Reference> references_;
+  pb::DescriptorPool pool_;
+  std::set<std::string> built_in_;
+};
+
+Result<std::string> print_proto(const pb::FileDescriptor& source, std::span<const Reference> references, bool is_normalized) {
+  pb::FileDescriptorProto file;
+  source.CopyTo(&file);
+  for (pb::DescriptorProto& message : *file.mutable_message_type()) prepare_for_printing(message, is_normalized);
+  for (pb::FieldDescriptorProto& field : *file.mutable_extension()) clear_default_json_name(field);
+  // Public and weak imports are identified by their position.
+  if (is_normalized && file.public_dependency().empty() && file.weak_dependency().empty()) {
+    std::sort(file.mutable_dependency()->begin(), file.mutable_dependency()->end());
+  }
+  ProtoPool pool(references);
+  WEIR_TRY(const pb::FileDescriptor* prepared, pool.build(file, source.name(), 0));
+  const std::string printed = prepared->DebugString();
+  std::string text;
+  size_t from = 0;
+  for (size_t at = 0; (at = printed.find(kMapEntryPlaceholder, from)) != std::string::npos;
+       from = at + kMapEntryPlaceholder.size()) {
+    text.append(printed, from, at - from).append(kMapEntryOption);
+  }
+  text.append(printed, from);
+  return std::string(trim(text)) + "\n";
+}
+
+class ProtoModelBuilder {
+ public:
+  ProtoModelBuilder(const ProtoPool& pool, const pb::FileDescriptor& file, ProtoFile& model)
+      : pool_(pool), file_(file), model_(model) {}
+
+  void run() {
+    model_.package = file_.package();
+    for (int i = 0; i < file_.message_type_count(); ++i) model_.top_level.push_back(index_of(file_.message_type(i)));
+    // Converting a message can discover more.
+    while (model_.messages.size() < found_.size()) model_.messages.push_back(convert(*found_[model_.messages.size()]));
+  }
+
+ private:
+  uint32_t index_of(const pb::Descriptor* message) {
+    const auto [entry, is_new] = indexes_.try_emplace(message, static_cast<uint32_t>(found_.size()));
+    if (is_new) found_.push_back(message);
+    return entry->second;
+  }
+
+  uint32_t index_of(const pb::EnumDescriptor* type) {
+    const auto [entry, is_new] = indexes_.try_emplace(type, static_cast<uint32_t>(model_.enums.size()));
+    if (is_new) model_.enums.emplace_back();
+    for (int i = 0; is_new && i < type->value_count(); ++i)
+      model_.enums.back().try_emplace(type->value(i)->number(), type->value(i)->name());
+    return entry->second;
+  }
+
+  ProtoMessage convert(const pb::Descriptor& source) {
+    ProtoMessage message{.name = source.full_name(),
+                         .is_map_entry = source.options().map_entry() && source.field_count() == 2,
+                         .is_imported = source.file() != &file_,
+                         .is_built_in = pool_.is_built_in(*source.file())};
+    for (int i = 0; i < source.nested_type_count(); ++i) message.nested.push_back(index_of(source.nested_type(i)));
+    for (int i = 0; i < source.field_count(); ++i) {
+      const pb::FieldDescriptor& from = *source.field(i);
+      ProtoField field{.name = from.name(),
+                       .number = from.number(),
+                       .type = static_cast<ProtoType>(from.type()),
+                       .type_name = from.type_name(),
+                       .is_repeated = from.is_repeated(),
+                       .is_required = from.is_required(),
+                       .has_presence = from.has_presence()};
+      if (from.real_containing_oneof() != nullptr) field.oneof = from.real_containing_oneof()->name();
+      if (from.message_type() != nullptr) {
+        field.type_name = from.message_type()->full_name();
+        field.target = index_of(from.message_type());
+      } else if (from.enum_type() != nullptr) {
+        field.type_name = from.enum_type()->full_name();
+        field.target = index_of(from.enum_type());
+      }
+      message.fields.push_back(std::move(field));
+    }
+    std::ranges::sort(message.fields, {}, &ProtoField::number);
+    return message;
+  }
+
+  const ProtoPool& pool_;
+  const pb::FileDescriptor& file_;
+  ProtoFile& model_;
+  std::vector<const pb::Descriptor*> found_;
+  std::map<const void*, uint32_t> indexes_;
+};
+
+// The model is built from the printed text, so that it is the same when the stored text is parsed later.
+Result<ProtoFile> build_proto_file(std::string_view text, std::span<const Reference> references) {
+  ProtoFile model;
+  ProtoPool given(references);
+  WEIR_TRY(const pb::FileDescriptor* file, given.add(text));
+  WEIR_TRY(model.text, print_proto(*file, references, false));
+  ProtoPool stored(references);
+  const bool is_stored_text = model.text == text;
+  if (!is_stored_text) {
+    WEIR_TRY(file, stored.add(model.text));
+  }
+  WEIR_TRY(model.normalized_text, print_proto(*file, references, true));
+  ProtoModelBuilder(is_stored_text ? given : stored, *file, model).run();
+  pb::FileDescriptorProto descriptor;
+  file->CopyTo(&descriptor);
+  file->CopyJsonNameTo(&descriptor);
+  model.descriptor = descriptor.SerializeAsString();
+  return model;
+}
+
+}  // namespace
+
+Result<ProtoFile> parse_proto(std::string_view text, std::span<const Reference> references) {
+  [[maybe_unused]] static const auto kReplacedLogHandler = pb::SetLogHandler(nullptr);
+  try {
+    return build_proto_file(text, references);
+  } catch (const pb::FatalException& error) {  // a failed check inside libprotobuf
+    return invalid(fmt::format("invalid Protobuf schema: {}", error.message()));
+  }
+}
+
+}  // namespace weir::schema
