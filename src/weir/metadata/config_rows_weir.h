@@ -27,6 +27,8 @@ inline constexpr ConfigOption kWeirRows[] = {
      kHonoured, "Allowed destinations of webhooks and email: public, private, loopback, link-local, a CIDR range or host:port. If empty: public and private, plus loopback if this node listens only on loopback."},
     {"weir.postgres.listener", kString, "localhost:5433", any(), kRestart,
      kHonoured, "Address for psql and other PostgreSQL clients, as host:port; empty disables the listener."},
+    {"weir.registry.listener", kString, "", any(), kRestart,
+     kHonoured, "Additional address that serves the schema registry at its root, as host:port or https://host:port; empty disables the listener."},
     {"weir.smtp.from", kString, "", any(), kRestart,
      kHonoured, "Sender address of alert emails."},
     {"weir.smtp.password.file", kString, "", any(), kRestart,

@@ -43,5 +43,17 @@ TEST(ServiceListeners, invalid_proxy_options_are_rejected) {
   EXPECT_THAT(problem("weir.http.trusted.proxies=10.0.0.0/33\n"), testing::HasSubstr("CIDR range"));
 }
 
+// Property: the registry listener is off by default, uses TLS when it needs logins from other machines, and requires the HTTP
+// listener. Fails if it would accept passwords in clear text, or is ignored in silence.
+TEST(ServiceListeners, registry_listener_is_optional_and_secured) {
+  EXPECT_FALSE(configure_services("").value().options.registry);
+  const std::string listener = "weir.registry.listener=10.0.0.1:8081\n";
+  const Configuration secure = configure_services("listeners=SASL_SSL://10.0.0.1:9092\n" + listener).value();
+  EXPECT_TRUE(secure.options.registry.value().is_encrypted);
+  EXPECT_TRUE(secure.options.doors.tls);
+  EXPECT_THAT(configure_services(listener).value().warnings, testing::Contains(testing::HasSubstr("schema registry")));
+  EXPECT_FALSE(configure_services("weir.http.listener=\n" + listener));
+}
+
 }  // namespace
 }  // namespace weir::node

@@ -105,7 +105,7 @@ void check_listeners(const std::string& subject, const Options& options, Finding
     warn(fmt::format("a reverse proxy publishes the HTTP API at {} without authentication by the node", url),
          "enable authentication on the node or in the proxy; see docs/security.md");
   }
-  for (const std::string_view listener : {"weir.http.listener", "weir.postgres.listener"}) {
+  for (const std::string_view listener : {"weir.http.listener", "weir.postgres.listener", "weir.registry.listener"}) {
     std::string_view address = option_of(options, listener);
     if (address.starts_with("https://") || address.empty()) continue;
     if (address.starts_with("http://")) address.remove_prefix(std::string_view("http://").size());

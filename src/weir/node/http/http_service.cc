@@ -17,21 +17,25 @@ console::HostNames allowed_host_names(const HttpServiceOptions& options) {
   return names;
 }
 
+runtime::Environment listening_environment(const runtime::Environment& base, runtime::Network* tls_network) {
+  return {base.executor, base.clock,   base.random, tls_network == nullptr ? base.network : *tls_network,
+          base.disk,     base.offload, base.log};
+}
+
 }  // namespace
 
 HttpService::HttpService(runtime::Environment environment, const HttpServiceOptions& options)
     : environment_(environment),
-      listener_environment_{environment.executor, environment.clock,
-                            environment.random,   options.tls_network == nullptr ? environment.network : *options.tls_network,
-                            environment.disk,     environment.offload,
-                            environment.log},
+      listener_environment_(listening_environment(environment, options.tls_network)),
       sampler_(environment_, options.node_info),
       users_({environment_, options.access_control, options.backends, sampler_, options.fallback, allowed_host_names(options)}),
-      auth_handler_(environment_, options.access_control, http::CsrfGuard(allowed_host_names(options)),
-                    authenticated_handler(options.quotas), options.fallback, options.provider, options.revoked_logins),
+      registry_routes_(options.registry, http::CsrfGuard(allowed_host_names(options)), authenticated_handler(options.quotas)),
+      auth_handler_(environment_, options.access_control, http::CsrfGuard(allowed_host_names(options)), registry_routes_,
+                    options.fallback, options.provider, options.revoked_logins),
       start_gate_(start_gate_for(options, auth_handler_)),
       owner_start_gate_(start_gate_for(options, owner_handler_)),
-      proxied_(options.proxy, start_gate_ ? static_cast<http::Handler&>(*start_gate_) : auth_handler_),
+      registry_errors_(start_gate_ ? static_cast<http::Handler&>(*start_gate_) : auth_handler_),
+      proxied_(options.proxy, registry_errors_),
       server_(listener_environment_, proxied_),
       serving_(environment.executor) {}
 
@@ -51,14 +55,24 @@ Task<Result<void>> HttpService::listen_for_owner(std::string file) {
   co_return listening;
 }
 
+Task<Result<void>> HttpService::listen_for_registry(runtime::Endpoint at, runtime::Network* tls_network) {
+  registry_server_.emplace(registry_environment_.emplace(listening_environment(environment_, tls_network)), registry_root_);
+  const Result<void> listening = co_await registry_server_->listen(std::move(at));
+  if (!listening) registry_server_.reset();
+  if (listening) environment_.log.info("the schema registry listens on {}", registry_server_->local().text());
+  co_return listening;
+}
+
 void HttpService::serve() {
   serving_.spawn(&HttpService::run, &server_);
   if (owner_server_) serving_.spawn(&HttpService::run, &*owner_server_);
+  if (registry_server_) serving_.spawn(&HttpService::run, &*registry_server_);
 }
 
 Task<void> HttpService::stop() {
   server_.request_stop();
   if (owner_server_) owner_server_->request_stop();
+  if (registry_server_) registry_server_->request_stop();
   auth_handler_.request_stop();
   if (quotas_) quotas_->request_stop();
   (void)co_await serving_.join();

@@ -1,4 +1,5 @@
-// The HTTP server of a process. It authenticates requests and serves the web console, record ingestion and the status pages.
+// The HTTP server of a process. It authenticates requests and serves the web console, record ingestion, the schema
+// registry and the status pages.
 //
 // Owner: Node, or `weir sql run`. All arguments must outlive the service. Call listen(), serve() and stop() in that order.
 #pragma once
@@ -11,6 +12,7 @@
 #include "weir/http/proxied_handler.h"
 #include "weir/http/server.h"
 #include "weir/node/http/http_quotas.h"
+#include "weir/node/http/registry_routes.h"
 #include "weir/node/options.h"
 #include "weir/node/pages.h"
 #include "weir/runtime/task_group.h"
@@ -30,6 +32,7 @@ struct HttpServiceOptions {
   server::Services* quotas = nullptr;                // provides the client quotas
   http::ProxyOptions proxy = {};
   runtime::Network* tls_network = nullptr;  // the TLS network to listen on; null: the environment's network
+  registry::Registry* registry = nullptr;
 };
 
 class HttpService {
@@ -41,6 +44,8 @@ class HttpService {
   // Also listens on a Unix socket that only the node's owner can open, without authentication. Returns the same errors as
   // listen().
   Task<Result<void>> listen_for_owner(std::string file);
+  // Also listens on an address that serves only the schema registry. `tls_network` may be null. Returns the same errors.
+  Task<Result<void>> listen_for_registry(runtime::Endpoint at, runtime::Network* tls_network);
   const runtime::Endpoint& local() const { return server_.local(); }
   void serve();
   Task<void> stop();
@@ -63,13 +68,18 @@ class HttpService {
   console::NodeSampler sampler_;
   console::UserContextCache users_;
   std::optional<HttpQuotas> quotas_;
+  RegistryRoutes registry_routes_;
   console::AuthHandler auth_handler_;
   OwnerHandler owner_handler_{users_};
   std::optional<StartGate> start_gate_;
   std::optional<StartGate> owner_start_gate_;
+  RegistryErrorFormat registry_errors_;
   http::ProxiedHandler proxied_;
   http::Server server_;
   std::optional<http::Server> owner_server_;
+  RegistryRoot registry_root_{proxied_};
+  std::optional<runtime::Environment> registry_environment_;
+  std::optional<http::Server> registry_server_;
   runtime::TaskGroup serving_;
 };
 

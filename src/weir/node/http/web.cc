@@ -4,7 +4,6 @@
 
 #include "weir/node/http/caller_transport.h"
 #include "weir/node/inter_broker_listener.h"
-#include "weir/node/loopback_transport.h"
 #include "weir/node/sql/sql_service.h"
 #include "weir/node/version.h"
 
@@ -15,10 +14,9 @@ Web::Web(NodeContext& context, const Directories& directories, const Controller&
     : context_(context), directories_(directories), controller_(controller), broker_(broker), sql_(sql), security_(security) {}
 
 Task<Result<void>> Web::check() {
-  const std::optional<HttpOptions>& http = context_.options.http;
-  if (!http || http->next_free_port) co_return Result<void>();
-  const auto found = co_await context_.environment.network.probe(http->bind);
-  if (!found) co_return fail(found.error());
+  for (const std::optional<HttpOptions>* listener : {&context_.options.http, &context_.options.registry}) {
+    if (*listener && !(*listener)->next_free_port) WEIR_CO_CHECK(co_await context_.environment.network.probe((*listener)->bind));
+  }
   co_return Result<void>();
 }
 
@@ -38,21 +36,32 @@ Task<Result<void>> Web::open() {
                                                .telemetry = broker_.services().telemetry,
                                                .sql = sql_});
   logouts_ = std::make_unique<SharedLogouts>(context_.named("http"), controller_.metadata());
-  http_service_ = std::make_unique<HttpService>(
-      context_.named("http", context_.to_brokers),
-      HttpServiceOptions{.access_control = security_.access_control,
-                         .backends = *this,
-                         .node_info = *this,
-                         .fallback = *pages_,
-                         .names = names(),
-                         .ready = &context_.ready,
-                         .has_console = options.is_broker,
-                         .provider = security_.access_control.provider(),
-                         .revoked_logins = logouts_.get(),
-                         .quotas = &broker_.services(),
-                         .proxy = options.http->proxy,
-                         .tls_network = options.http->is_encrypted ? security_.encryption.service_network() : nullptr});
+  registry_transport_.emplace(context_.environment.executor, broker_.services(), inter_broker_address(options), "weir-registry");
+  client::ClientOptions registry_client = registry_transport_->client();
+  registry_client.identity = options.to_brokers.identity;
+  registry_client.retry_backoff.first = 20ms;
+  registry_cluster_.emplace(context_.named("registry", context_.to_brokers), std::move(registry_client));
+  registry_.emplace(*registry_cluster_, security_.access_control);
+  const auto tls_network = [this](const HttpOptions& listener) {
+    return listener.is_encrypted ? security_.encryption.service_network() : nullptr;
+  };
+  http_service_ = std::make_unique<HttpService>(context_.named("http", context_.to_brokers),
+                                                HttpServiceOptions{.access_control = security_.access_control,
+                                                                   .backends = *this,
+                                                                   .node_info = *this,
+                                                                   .fallback = *pages_,
+                                                                   .names = names(),
+                                                                   .ready = &context_.ready,
+                                                                   .has_console = options.is_broker,
+                                                                   .provider = security_.access_control.provider(),
+                                                                   .revoked_logins = logouts_.get(),
+                                                                   .quotas = &broker_.services(),
+                                                                   .proxy = options.http->proxy,
+                                                                   .tls_network = tls_network(*options.http),
+                                                                   .registry = &*registry_});
   WEIR_CO_CHECK(co_await http_service_->listen(*options.http));
+  if (options.registry)
+    WEIR_CO_CHECK(co_await http_service_->listen_for_registry(options.registry->bind, tls_network(*options.registry)));
   if (security_.access_control.requires_authentication()) co_await listen_for_owner();
   http_service_->serve();
   co_return Result<void>();
@@ -94,8 +103,10 @@ Task<void> Web::listen_for_owner() {
 
 Task<Result<void>> Web::stop() {
   if (http_service_ == nullptr) co_return Result<void>();
+  registry_->request_stop();
   co_await http_service_->stop();
   http_service_.reset();
+  co_await registry_cluster_->shut_down();
   co_await logouts_->close();
   if (security_.access_control.requires_authentication())
     (void)co_await context_.environment.disk.remove(fmt::format("{}/{}", context_.options.state_dir, kWebSocket));

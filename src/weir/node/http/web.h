@@ -1,4 +1,4 @@
-// The node's HTTP component: the web console, record ingestion, metrics and health checks.
+// The node's HTTP component: the web console, record ingestion, the schema registry, metrics and health checks.
 #pragma once
 
 #include <memory>
@@ -10,6 +10,7 @@
 #include "weir/node/component.h"
 #include "weir/node/http/http_service.h"
 #include "weir/node/http/shared_logouts.h"
+#include "weir/node/loopback_transport.h"
 #include "weir/node/pages.h"
 
 namespace weir::node {
@@ -46,6 +47,9 @@ class Web final : public Component, public console::NodeInfoSource, console::Use
   const ServiceSecurity& security_;
   std::unique_ptr<Pages> pages_;
   std::unique_ptr<SharedLogouts> logouts_;
+  std::optional<LoopbackTransport> registry_transport_;
+  std::optional<client::Cluster> registry_cluster_;
+  std::optional<registry::Registry> registry_;
   std::unique_ptr<HttpService> http_service_;
 };
 

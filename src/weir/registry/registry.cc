@@ -1,0 +1,192 @@
+#include "weir/registry/registry.h"
+
+#include <fmt/format.h>
+
+#include "weir/client/transaction.h"
+#include "weir/http/text.h"
+#include "weir/registry/call.h"
+#include "weir/registry/topic_reader.h"
+#include "weir/runtime/semaphore.h"
+
+namespace weir::registry {
+namespace {
+
+constexpr Duration kRequestTimeout = 25s;  // less than the default of Confluent's clients
+constexpr Duration kTransactionTimeout = 10s;
+constexpr std::string_view kTransactionalId = "__weir_schema_registry";
+
+class CallerPermissions final : public Permissions {
+ public:
+  CallerPermissions(const auth::AccessControl& access_control, const auth::Caller& caller)
+      : access_control_(access_control), caller_(caller) {}
+  bool allows(auth::Permission permission, std::string_view topic) const override {
+    return topic.empty() ? access_control_.is_allowed_on_cluster(caller_, permission)
+                         : access_control_.is_allowed(caller_, permission, topic);
+  }
+
+ private:
+  const auth::AccessControl& access_control_;
+  const auth::Caller& caller_;
+};
+
+client::NewTopic new_schemas_topic() {
+  return {.name = std::string(kSchemasTopic),
+          .partitions = 1,
+          .configs = {{"cleanup.policy", "compact"}, {"max.message.bytes", std::to_string(2 * kRequestBytesMax)}}};
+}
+
+ApiResult<Reply> flatten_store_error(Result<ApiResult<Reply>> outcome) {
+  if (outcome) return std::move(*outcome);
+  const ErrorCode code = outcome.error().code();
+  const bool is_too_large = code == ErrorCode::kMessageTooLarge || code == ErrorCode::kRecordListTooLarge;
+  return reject(is_too_large                           ? ApiCode::kSchemaTooLarge
+                : code == ErrorCode::kDeadlineExceeded ? ApiCode::kStoreTimeout
+                                                       : ApiCode::kStoreError,
+                fmt::format("cannot use topic {}: {}", kSchemasTopic, outcome.error().describe()));
+}
+
+// The errors of a transaction whose ID another node has taken.
+bool is_write_conflict(ErrorCode code) {
+  using enum ErrorCode;
+  return code == kProducerFenced || code == kInvalidProducerEpoch || code == kInvalidTxnState || code == kTransactionAbortable ||
+         code == kInvalidProducerIdMapping || code == kConcurrentTransactions;
+}
+
+}  // namespace
+
+// Evaluates calls against the topic. The outer Result has the errors of the topic, the inner one those of the call.
+class Registry::Store {
+ public:
+  explicit Store(client::Cluster& cluster) : cluster_(cluster), executor_(cluster.environment().executor), reader_(cluster) {}
+
+  client::Patience new_patience() const { return {Deadline::at(executor_.now() + kRequestTimeout), stop_.token()}; }
+  void request_stop() { stop_.request_stop(); }
+
+  // Catches up and evaluates `call`, if it is not null. Writes nothing.
+  Task<Result<ApiResult<Reply>>> evaluate(const Call* call, client::Isolation end_by, client::Patience patience) {
+    WEIR_CO_CHECK(co_await read_lock_.acquire(executor_, 1, patience.deadline, patience.stop));
+    const runtime::HeldPermit held(read_lock_);
+    WEIR_CO_TRY(const client::TopicPtr topic, co_await find_topic(patience));
+    if (topic == nullptr) reader_.reset();
+    if (topic != nullptr) WEIR_CO_CHECK(co_await reader_.catch_up(topic, end_by, patience));
+    if (call == nullptr) co_return ApiResult<Reply>();
+    const auto run = [this, call] { return call->route->evaluate(reader_.subjects(), *call); };
+    if (call->route->method != "POST") co_return run();
+    // Parsing and comparing schemas would delay the broker.
+    co_return co_await cluster_.environment().offload.run(executor_, run);
+  }
+
+  // Evaluates `call` as the only writer of the cluster, and commits its records.
+  Task<Result<ApiResult<Reply>>> change(const Call* call, client::Patience patience) {
+    WEIR_CO_CHECK(co_await write_lock_.acquire(executor_, 1, patience.deadline, patience.stop));
+    const runtime::HeldPermit held(write_lock_);
+    WEIR_CO_CHECK(co_await prepare_topic(patience));
+    for (int attempt = 0;; ++attempt) {
+      client::Transaction transaction(cluster_,
+                                      {.id = std::string(kTransactionalId), .timeout = kTransactionTimeout, .producer = {}});
+      Result<ApiResult<Reply>> outcome = co_await change_once(call, &transaction, patience);
+      co_await transaction.close();
+      if (outcome || !is_write_conflict(outcome.error().code())) co_return outcome;
+      WEIR_CO_CHECK(co_await cluster_.back_off(attempt, outcome.error(), patience));
+    }
+  }
+
+ private:
+  // Null if the topic does not exist. The controller confirms that, because this node's metadata may be behind.
+  Task<Result<client::TopicPtr>> find_topic(client::Patience patience) {
+    const std::string name(kSchemasTopic);
+    WEIR_CO_TRY(const auto known, co_await cluster_.refresh({name}, patience));
+    if (!known.empty()) co_return known.front();
+    client::Admin admin(cluster_);
+    const auto creatable = co_await admin.create_topic(new_schemas_topic(), true, patience);
+    if (creatable) co_return client::TopicPtr();
+    if (creatable.error().code() != ErrorCode::kTopicAlreadyExists) co_return fail(creatable.error());
+    cluster_.forget(name);
+    co_return co_await cluster_.topic(name, patience);
+  }
+
+  // Creates the topic, or checks that retention will not delete schemas from one that a user created.
+  Task<Result<void>> prepare_topic(client::Patience patience) {
+    client::Admin admin(cluster_);
+    WEIR_CO_TRY(const client::TopicPtr topic, co_await find_topic(patience));
+    if (topic == nullptr) {
+      const auto created = co_await admin.create_topic(new_schemas_topic(), false, patience);
+      if (!created && created.error().code() != ErrorCode::kTopicAlreadyExists) co_return fail(created.error());
+      co_return Result<void>();
+    }
+    WEIR_CO_TRY(const auto configs, co_await admin.describe_configs({client::ResourceType::kTopic, topic->name}, patience));
+    for (const client::ConfigEntry& config : configs) {
+      if (config.name == "cleanup.policy" && config.value != "compact")
+        co_return fail(ErrorCode::kInvalidConfig, "its cleanup.policy must be compact, or retention would delete schemas");
+    }
+    co_return Result<void>();
+  }
+
+  // begin() fences every earlier writer and ends its transaction. If commit() succeeds, no other writer has begun since, so the
+  // records were computed from the latest state.
+  Task<Result<ApiResult<Reply>>> change_once(const Call* call, client::Transaction* transaction, client::Patience patience) {
+    WEIR_CO_CHECK(co_await transaction->begin(patience));
+    WEIR_CO_TRY(ApiResult<Reply> reply, co_await evaluate(call, client::Isolation::kReadUncommitted, patience));
+    if (!reply || reply->records.empty()) co_return reply;
+    for (const SchemasRecord& record : reply->records) {
+      client::OutRecord out{.topic = kSchemasTopic, .partition = PartitionIndex(0), .key = as_bytes(record.key)};
+      if (record.value) out.value = as_bytes(*record.value);
+      WEIR_CO_CHECK(co_await transaction->send(out, patience));
+    }
+    WEIR_CO_CHECK(co_await transaction->commit(patience));
+    // The commit marker is written later. Once it has been read here, a read on any node sees the change.
+    WEIR_CO_CHECK(co_await evaluate(nullptr, client::Isolation::kReadUncommitted, patience));
+    co_return reply;
+  }
+
+  client::Cluster& cluster_;
+  runtime::Executor& executor_;
+  TopicReader reader_;
+  runtime::Semaphore read_lock_{1};   // guards reader_
+  runtime::Semaphore write_lock_{1};  // keeps the requests of this node from fencing each other
+  runtime::StopSource stop_;
+};
+
+bool is_registry_path(std::string_view path) {
+  return path.starts_with(kRootPath) && (path.size() == kRootPath.size() || path[kRootPath.size()] == '/');
+}
+
+http::Response error_response(int32_t code, std::string_view message) {
+  codec::JsonWriter json;
+  json.begin_object().field("error_code", code).field("message", http::sanitize_utf8(message)).end_object();
+  return {
+      .status = code < 1000 ? code : code / 100, .content_type = std::string(kContentType), .fields = {}, .body = json.take()};
+}
+
+Registry::Registry(client::Cluster& cluster, const auth::AccessControl& access_control)
+    : access_control_(access_control), store_(std::make_unique<Store>(cluster)) {}
+Registry::~Registry() = default;
+
+void Registry::request_stop() { store_->request_stop(); }
+
+Task<http::Response> Registry::handle(auth::Caller caller, http::Request request) {
+  const auto respond = [](const ApiError& error) { return error_response(static_cast<int32_t>(error.code), error.message); };
+  const CallerPermissions permissions(access_control_, caller);
+  const std::string target = request.target.substr(kRootPath.size());
+  const ApiResult<Call> call = parse_call(request, target, permissions);
+  if (!call) co_return respond(call.error());
+  const std::string action(call->route->action);
+  const std::string resource = http::sanitize_utf8(request.method + " " + target);
+  if (const ApiResult<void> allowed = authorize(*call); !allowed) {
+    if (!action.empty()) access_control_.audit_change(caller, action, resource, allowed.error().message);
+    co_return respond(allowed.error());
+  }
+  const client::Patience patience = store_->new_patience();
+  // Most registrations repeat an existing schema, and need no transaction.
+  ApiResult<Reply> reply = flatten_store_error(co_await store_->evaluate(&*call, client::Isolation::kReadCommitted, patience));
+  if (reply && !reply->records.empty()) {
+    if (const Result<void> audited = co_await access_control_.begin_change(caller, action, resource); !audited)
+      co_return respond({ApiCode::kStoreError, audited.error().message()});
+    reply = flatten_store_error(co_await store_->change(&*call, patience));
+    co_await access_control_.end_change(caller, action, resource, reply ? std::string() : reply.error().message);
+  }
+  if (!reply) co_return respond(reply.error());
+  co_return http::Response{.content_type = std::string(kContentType), .fields = {}, .body = std::move(reply->body)};
+}
+
+}  // namespace weir::registry

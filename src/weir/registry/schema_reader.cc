@@ -1,0 +1,69 @@
+#include "weir/registry/schema_reader.h"
+
+#include <map>
+#include <optional>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "weir/registry/topic_reader.h"
+#include "weir/runtime/semaphore.h"
+
+namespace weir::registry {
+namespace {
+
+constexpr Duration kErrorLifetime = 1s;
+constexpr Duration kTopicErrorLifetime = 5s;
+// At most this many unknown IDs cause a read per kErrorLifetime. Binary data that only looks like a prefix has many.
+constexpr size_t kUnknownIdsMax = 100;
+
+}  // namespace
+
+struct SchemaReader::State {
+  explicit State(client::Cluster& cluster) : cluster(cluster), reader(cluster) {}
+
+  client::Cluster& cluster;
+  TopicReader reader;
+  runtime::Semaphore lock{1};
+  std::map<int32_t, Result<SchemaPtr>> parsed;
+  std::set<int32_t> unknown;  // IDs that caused a read
+  MonoTime unknown_until;
+  std::optional<Error> topic_error;
+  MonoTime topic_error_until;
+};
+
+SchemaReader::SchemaReader(client::Cluster& cluster) : state_(std::make_unique<State>(cluster)) {}
+SchemaReader::~SchemaReader() = default;
+
+Task<Result<SchemaPtr>> SchemaReader::by_id(int32_t id, client::Patience patience) {
+  State& state = *state_;
+  if (const auto cached = state.parsed.find(id); cached != state.parsed.end()) co_return cached->second;
+  runtime::Executor& executor = state.cluster.environment().executor;
+  WEIR_CO_CHECK(co_await state.lock.acquire(executor, 1, patience.deadline, patience.stop));
+  const runtime::HeldPermit held(state.lock);
+  if (state.topic_error && executor.now() < state.topic_error_until) co_return fail(*state.topic_error);
+  if (executor.now() >= state.unknown_until) {
+    state.unknown.clear();
+    state.unknown_until = executor.now() + kErrorLifetime;
+  }
+  const Subjects& subjects = state.reader.subjects();
+  const bool is_missing = subjects.with_id(id).empty();
+  if (state.topic_error || (is_missing && state.unknown.size() < kUnknownIdsMax && state.unknown.insert(id).second)) {
+    const Result<client::TopicPtr> topic = co_await state.cluster.topic(std::string(kSchemasTopic), patience);
+    Result<void> read;
+    if (topic) read = co_await state.reader.catch_up(*topic, client::Isolation::kReadCommitted, patience);
+    if (!topic) read = fail(topic.error());
+    state.topic_error.reset();
+    if (!read) {
+      const bool is_absent = read.error().code() == ErrorCode::kUnknownTopicOrPartition;
+      state.topic_error = is_absent ? Error(ErrorCode::kNotFound, "the schema registry has no schemas") : read.error();
+      state.topic_error_until = executor.now() + (is_absent ? kTopicErrorLifetime : kErrorLifetime);
+      co_return fail(*state.topic_error);
+    }
+  }
+  const VersionList versions = subjects.with_id(id);
+  if (versions.empty()) co_return fail(ErrorCode::kNotFound, fmt::format("schema {} does not exist", id));
+  co_return state.parsed.emplace(id, subjects.parse(versions.front()->source)).first->second;
+}
+
+}  // namespace weir::registry
