@@ -2,6 +2,7 @@
 
 import json
 import signal
+import socket
 import ssl
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
@@ -213,7 +214,7 @@ class Access(RegistryTest):
 
         Fails if a user reads or changes a subject without the permission on its topic.
         """
-        server = self.start_server("--host", "127.0.0.1", scheme="https")
+        server = self.start_server("--host", socket.gethostname(), scheme="https")
         password = server.work / "password"
         password.write_text("a long test password")
         for user, *grants in (["admin"], ["writer", "--write", "orders"], ["reader", "--read", "orders"]):

@@ -43,7 +43,7 @@ class Serializers(RegistryTest):
 
         def client():
             """A new client has an empty cache."""
-            return SchemaRegistryClient({"url": server.url})
+            return self.enterContext(SchemaRegistryClient({"url": server.url}))
 
         order = order_class()
         json_schema = json.dumps({"title": "Order", "type": "object", "properties": {"a": {"type": "integer"}}})
