@@ -45,3 +45,20 @@ class TimeTest(NodeTest):
         )
         self.eventually(lambda: node.query("SELECT * FROM seen WHERE what = 'pair' ORDER BY n"), ["pair|1", "pair|2"])
         self.eventually(lambda: node.query("SELECT n FROM seen WHERE what = 'visit' AND n > 1"), ["2"])
+
+    def test_late_rows_of_a_ttl_are_reported(self):
+        # Property: a reader is warned of a row whose group had expired, but not of a late row for a new key. Fails if the view
+        # differs from a backfill without a warning.
+        node = self.start_node()
+        node.create_topic("a")
+        node.produce_lines("a", records((1, 1), (2, 8)))
+        node.query(
+            SOURCE.format("a"), "CREATE MATERIALIZED VIEW v WITH (ttl = '5 days') AS SELECT k, count(*) FROM a GROUP BY k"
+        )
+        read = "SELECT * FROM v ORDER BY k"
+        self.eventually(lambda: node.query(read), ["2|1"])
+        node.produce_lines("a", records((1, 5), (3, 5)))
+        self.eventually(lambda: node.query(read), ["1|1", "2|1", "3|1"])
+        self.assertRegex(
+            node.psql(read).stderr, "received 1 late row for expired state; last reason: the row's key had already expired"
+        )

@@ -8,11 +8,16 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
   const ObjectEntry* const entry = store_.objects().entry(name);
   const RunningJob* const job = jobs_.serving(name);
   if (entry == nullptr) return {.kind = "", .name = std::string(name), .status = {}};
-  return {.kind = entry->kind,
-          .name = entry->name,
-          .status = jobs_.status(name),
-          .is_paused = job != nullptr && job->is_paused(),
-          .failure_mentions_pause = job != nullptr && job->reason_mentions_pause(name)};
+  WarningSubject subject{.kind = entry->kind,
+                         .name = entry->name,
+                         .status = jobs_.status(name),
+                         .is_paused = job != nullptr && job->is_paused(),
+                         .failure_mentions_pause = job != nullptr && job->reason_mentions_pause(name)};
+  subject.has_ttl = std::ranges::any_of(subject.status.issues, [&](const streams::RowIssue& issue) {
+    const sql::ObjectPtr object = store_.objects().catalog.find(issue.view.empty() ? entry->name : issue.view);
+    return object != nullptr && object->state_options.ttl_us.has_value();
+  });
+  return subject;
 }
 
 Task<std::vector<std::vector<std::string>>> ObjectWarnings::lines(std::vector<WarningSubject> subjects,

@@ -13,19 +13,22 @@ std::string counted_noun(int64_t count, std::string_view noun) {
   return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
 }
 
-std::string issue_summary(const RowIssue& issue) {
+std::string issue_summary(const RowIssue& issue, bool has_ttl) {
   switch (issue.kind) {
     case RowIssue::Kind::kSkipped: return fmt::format("skipped {} that could not be read", counted_noun(issue.count, "record"));
-    case RowIssue::Kind::kLate: return fmt::format("skipped {} for closed windows", counted_noun(issue.count, "late row"));
+    case RowIssue::Kind::kLate:
+      // With a ttl, some late rows are applied.
+      if (has_ttl) return fmt::format("received {} for expired state", counted_noun(issue.count, "late row"));
+      return fmt::format("skipped {} for closed windows", counted_noun(issue.count, "late row"));
     case RowIssue::Kind::kFailed: return fmt::format("omitted {} because of evaluation errors", counted_noun(issue.count, "row"));
   }
   return {};
 }
 
-std::string issue_text(const RowIssue& issue, bool shows_details) {
+std::string issue_text(const RowIssue& issue, bool has_ttl, bool shows_details) {
   std::string text;
   if (!issue.view.empty()) text = shows_details ? fmt::format("reads view \"{}\", which ", issue.view) : "reads a view that ";
-  text += issue_summary(issue);
+  text += issue_summary(issue, has_ttl);
   if (!shows_details) return text;
   if (!issue.reason.empty()) text += "; last reason: " + issue.reason;
   if (!issue.location.empty()) text += fmt::format(" ({})", issue.location);
@@ -67,7 +70,7 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
     add(fmt::format("is catching up: {} behind", counted_noun(status.records_lag, "record")));
   else if (status.is_catching_up)
     add("is catching up");
-  for (const RowIssue& issue : status.issues) add(issue_text(issue, shows_details));
+  for (const RowIssue& issue : status.issues) add(issue_text(issue, subject.has_ttl, shows_details));
   return warnings;
 }
 

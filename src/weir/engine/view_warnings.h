@@ -15,6 +15,7 @@ struct WarningSubject {
   streams::JobStatus status;  // the status of this object only
   bool is_paused = false;
   bool failure_mentions_pause = false;  // the message of status.failure already says "paused"
+  bool has_ttl = false;                 // the object has a ttl, or reports the issues of a view that has one
 };
 
 // Returns one line per warning, in valid UTF-8 without control characters, or none if the result is complete. Without

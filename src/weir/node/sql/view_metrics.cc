@@ -52,7 +52,7 @@ void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objec
              [](const Status& object) -> Value { return object.job.records; });
   add_family(text, objects, "weir_view_bad_records_total", "counter", "Records skipped because they could not be read.",
              [](const Status& object) -> Value { return object.job.bad_records; });
-  add_family(text, objects, "weir_view_late_rows_total", "counter", "Rows skipped because their windows were closed.",
+  add_family(text, objects, "weir_view_late_rows_total", "counter", "Rows that arrived for closed windows or expired state.",
              [](const Status& object) -> Value { return object.job.late_rows; });
   add_family(text, objects, "weir_view_state_bytes", "gauge",
              "Memory used by the object's state, which is shared with the other views of the same SQL file.",

@@ -9,11 +9,13 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "weir/columnar/row.h"
 #include "weir/streams/operator.h"
 #include "weir/streams/ops/event_time.h"
+#include "weir/streams/ops/expired_keys.h"
 #include "weir/streams/ops/rank_operators.h"
 #include "weir/streams/plan.h"
 
@@ -52,6 +54,16 @@ class RankInput {
   std::optional<TimestampUs> expiry_of(std::optional<TimestampUs> earliest) const {
     return has_ttl() && earliest ? std::optional(shifted_time(*earliest, closing_.delay_us)) : std::nullopt;
   }
+  // Counts a row that is applied, but for which the TTL may give a different result in another order of arrival. `latest` is the
+  // time of its partition before the row, or kNoTime.
+  void count_if_late(std::string_view partition, uint32_t row, TimestampUs latest, Output& out) const;
+  // Call it when a partition is deleted.
+  void on_expired(std::string_view partition, TimestampUs latest) {
+    if (has_ttl()) expired_keys_.add(partition, latest);
+  }
+  void on_restored() {
+    if (has_ttl()) expired_keys_.restore(closed_until());
+  }
   void add_tables(std::vector<Table*>& tables);
 
  private:
@@ -62,6 +74,7 @@ class RankInput {
   ExpressionPtr ttl_time_;
   RankClosing closing_;
   std::optional<StoredTime> progress_;
+  ExpiredKeys expired_keys_;
   bool has_read_ = false;  // since the last advance()
 
   std::vector<columnar::ColumnPtr> partition_columns_;

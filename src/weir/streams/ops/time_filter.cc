@@ -5,6 +5,7 @@
 // - The clock never goes back, also across restarts. Rows are filtered in finish_epoch(), by the clock of their own epoch.
 // - The schedule has exactly the changes that are due after the clock. A retraction schedules the opposite of its insertion.
 // - A row with a NULL bound is never in the result. For a TTL it is counted and skipped.
+// - For a TTL, a row that had expired before its epoch is counted as late.
 #include <algorithm>
 #include <deque>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "weir/base/assert.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/ops/event_time.h"
+#include "weir/streams/ops/expired_keys.h"
 #include "weir/streams/ops/group_changes.h"
 #include "weir/streams/ops/row_schedule.h"
 #include "weir/streams/ops/time_steps.h"
@@ -54,6 +56,8 @@ class TimeFilter final : public Operator {
       }
       const Validity validity{has_from_ ? bounds.front()->get<TimestampUs>(row) : kNoTime,
                               has_until_ ? bounds.back()->get<TimestampUs>(row) : INT64_MAX};
+      if (has_ttl_ && validity.until <= std::max(clock, last_time_) && delta.weight(row) > 0)
+        count_late_row(kExpiredOnArrival, row, out);
       if (validity.until <= std::max(validity.from, clock)) continue;
       rows_[kept++] = row;
       waiting.validities.push_back(validity);
@@ -68,6 +72,7 @@ class TimeFilter final : public Operator {
 
   Step finish_epoch(const Frontier& at, Output& out) override {
     const TimestampUs time = has_ttl_ ? at.watermark : at.now;
+    last_time_ = time;
     const bool is_due = schedule_.next_time().value_or(INT64_MAX) <= std::max(time, clock_.get());
     const TimestampUs clock = earliest_ ? std::max(time, *earliest_) : clock_.advance(time, is_due || !waiting_.empty());
     // The scheduled changes come first, so that a retraction follows its insertion.
@@ -117,7 +122,8 @@ class TimeFilter final : public Operator {
   std::vector<ExpressionPtr> bounds_;  // those that are set
   RowSchedule schedule_;
   StoredTime clock_;
-  std::deque<Waiting> waiting_;  // the input of this epoch
+  TimestampUs last_time_ = kNoTime;  // of the last epoch; clock_ may be behind it while there is no input
+  std::deque<Waiting> waiting_;      // the input of this epoch
   size_t waiting_bytes_ = 0;
   std::vector<uint32_t> rows_;
 };

@@ -66,7 +66,7 @@ class PackedTopN final : public Operator {
     if (rows.empty() || last_ == 0) return Step::kDone;
     numbers_.assign(input_.partition_columns(), rows);
     find_partitions();
-    select_candidates(rows);
+    select_candidates(rows, out);
     for (const uint32_t number : selected_) {
       encode_candidates(partitions_[number], delta);
       merge_candidates(partitions_[number]);
@@ -100,6 +100,7 @@ class PackedTopN final : public Operator {
     input_.add_tables(all);
     return all;
   }
+  void on_restored() override { input_.on_restored(); }
   std::optional<TimestampUs> next_watermark_timer() const override {
     return input_.has_ttl() ? input_.expiry_of(expiry_->next_time()) : std::nullopt;
   }
@@ -158,7 +159,7 @@ class PackedTopN final : public Operator {
   }
 
   // Drops the rows that sort after the last entry of a full partition, and links the others to their partitions.
-  void select_candidates(std::span<const uint32_t> rows) {
+  void select_candidates(std::span<const uint32_t> rows, Output& out) {
     orders_.clear();
     candidates_.clear();
     selected_.clear();
@@ -166,7 +167,10 @@ class PackedTopN final : public Operator {
     for (size_t i = 0; i < rows.size(); ++i) {
       Partition& partition = partitions_[numbers[i]];
       const bool is_selected = partition.last_candidate != kNoCandidate;
-      if (expiry_) add_time(partition, input_.time(rows[i]));
+      if (expiry_) {
+        input_.count_if_late(keys_[numbers[i]], rows[i], partition.latest, out);
+        add_time(partition, input_.time(rows[i]));
+      }
       input_.append_order(orders_.next(), rows[i]);
       if (partition.is_full && orders_.pending() > partition.cutoff()) {
         orders_.drop();
@@ -303,6 +307,7 @@ class PackedTopN final : public Operator {
       WEIR_ASSERT(stored.has_value(), table_.name());
       if (const TimestampUs latest = read_sorted_time(*stored); latest > until) return expiry_->add(latest, key);
       if (input_.has_ttl()) emit_difference(stored->substr(kSortedTimeBytes), {}, out);
+      input_.on_expired(key, read_sorted_time(*stored));
       table_.erase(key);
     });
   }

@@ -60,7 +60,7 @@ class SortedTopN final : public Operator {
   }
 
   Step change(size_t, const Batch& delta, Output& out) override {
-    for (const uint32_t row : input_.read(delta, out)) add_row(delta, row);
+    for (const uint32_t row : input_.read(delta, out)) add_row(delta, row, out);
     return Step::kDone;
   }
 
@@ -80,6 +80,7 @@ class SortedTopN final : public Operator {
     input_.add_tables(all);
     return all;
   }
+  void on_restored() override { input_.on_restored(); }
   std::optional<TimestampUs> next_watermark_timer() const override {
     return input_.has_ttl() ? input_.expiry_of(expiry_->next_time()) : std::nullopt;
   }
@@ -98,11 +99,11 @@ class SortedTopN final : public Operator {
     std::optional<std::string> cutoff;
   };
 
-  void add_row(const Batch& delta, uint32_t row) {
+  void add_row(const Batch& delta, uint32_t row, Output& out) {
     key_.clear();
     input_.append_partition(key_, row);
     const auto partition_size = static_cast<uint32_t>(key_.size());
-    if (expiry_) add_time(key_, input_.time(row));
+    if (expiry_) add_time(key_, row, out);
     const std::optional<std::string_view> stored = heads_.find(key_);
     input_.append_order(key_, row);
     const auto order_size = static_cast<uint32_t>(key_.size() - partition_size);
@@ -139,8 +140,10 @@ class SortedTopN final : public Operator {
     if (heads_.find(partition) != std::optional<std::string_view>(head_)) heads_.put(partition, head_);
   }
 
-  void add_time(std::string_view partition, TimestampUs time) {
+  void add_time(std::string_view partition, uint32_t row, Output& out) {
+    const TimestampUs time = input_.time(row);
     SortedTopNHead head = head_of(partition);
+    input_.count_if_late(partition, row, head.latest, out);
     if (time <= head.latest) return;
     if (head.latest == kNoTime && time != RankInput::kNeverClosed) expiry_->add(time, partition);
     if (input_.has_expired(head.latest, time)) {
@@ -276,6 +279,7 @@ class SortedTopN final : public Operator {
         return !output.is_step_over();
       });
       if (output.is_step_over()) break;
+      input_.on_expired(expired_.back(), head_of(expired_.back()).latest);
       heads_.erase(expired_.back());
       difference_.begin_partition();
     }

@@ -4,7 +4,7 @@
 // Invariants:
 // - The sessions of a key do not overlap or touch. A session ends one gap after its last row.
 // - A session's anchor is the time of one of its rows, and never changes. Anchors are therefore in the order of the sessions.
-// - A row is late if it could belong to a session that has closed. With a TTL no row is late.
+// - A row is late if it could belong to a session that has closed. With a TTL it is counted, but still applied.
 // - The expiry queue has an item for each session, at or before its end.
 //
 // Format: a sorted table (other keys, anchor) -> the state (window_states.h), a Header, and the values of the other keys.
@@ -18,6 +18,7 @@
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/ops/event_time.h"
+#include "weir/streams/ops/expired_keys.h"
 #include "weir/streams/ops/expiry_queue.h"
 #include "weir/streams/ops/group_numbers.h"
 #include "weir/streams/ops/window_states.h"
@@ -36,6 +37,7 @@ class SessionGroup final : public Operator {
         sessions_(name + ".sessions", Table::Order::kSorted),
         expiry_(name + ".expiry"),
         progress_(name + ".progress"),
+        expired_keys_(gap_us_, true),
         empty_row_(states_.size() + sizeof(Header), '\0') {
     WEIR_ASSERT(group.is_append_only && gap_us_ > 0, gap_us_);
   }
@@ -44,6 +46,9 @@ class SessionGroup final : public Operator {
     std::vector<Table*> all = states_.tables();
     all.insert(all.end(), {&sessions_, &expiry_.table(), &progress_.table()});
     return all;
+  }
+  void on_restored() override {
+    if (has_ttl_) expired_keys_.restore(shifted_time(closing_->closed_at(progress_.get()), -gap_us_));
   }
   size_t pending_bytes() const override { return pending_bytes_ + expiry_.pending_bytes(); }
   std::optional<TimestampUs> next_watermark_timer() const override {
@@ -146,6 +151,10 @@ class SessionGroup final : public Operator {
       if (!extend(cursor, time) && !seek(cursor, prefixes_[numbers[i]], time, time <= closed, keys.others, row)) {
         last_late = row;
         continue;
+      }
+      if (expired_keys_.is_behind(time)) {
+        const Header header = header_of(state_rows_[cursor.session]);
+        expired_keys_.count_if_late(prefixes_[numbers[i]], {row, time, header.end - gap_us_, time == header.start}, out);
       }
       rows_[row_sessions_.size()] = row;
       row_sessions_.push_back(cursor.session);
@@ -324,9 +333,11 @@ class SessionGroup final : public Operator {
   // Returns the time up to which the ends of sessions have closed.
   TimestampUs advance(TimestampUs watermark) {
     if (!closing_) return kNoTime;
-    if (has_ttl_) return closing_->closed_at(watermark);
     const bool is_needed = !cursors_.empty() || expiry_.next_time().value_or(INT64_MAX) <= closing_->closed_at(watermark);
-    return closing_->closed_at(progress_.advance(watermark, is_needed));
+    const TimestampUs stored = progress_.advance(watermark, is_needed);
+    const TimestampUs closed = closing_->closed_at(has_ttl_ ? watermark : stored);
+    if (has_ttl_) expired_keys_.advance(shifted_time(closed, -gap_us_));
+    return closed;
   }
 
   // Removes some of the sessions that have closed. Returns whether none are left.
@@ -355,6 +366,7 @@ class SessionGroup final : public Operator {
     for (size_t i = 0; i < keys.size(); ++i) {
       const int64_t failures = WindowStates::failures_of(rows[i]);
       if (has_ttl_ && failures != 0) out.failed_rows.push_back({"the row's group has expired", -failures});
+      if (has_ttl_) expired_keys_.add(keys[i].substr(0, keys[i].size() - kSortedTimeBytes), headers[i].end - gap_us_);
       key_ = keys[i];
       states_.erase(key_, rows[i]);
       sessions_.erase(key_);
@@ -369,8 +381,9 @@ class SessionGroup final : public Operator {
   std::optional<Closing> closing_;  // of the end of a session
   Table sessions_;
   ExpiryQueue expiry_;
-  StoredTime progress_;    // the watermark
-  std::string empty_row_;  // a state and a header of zeros; it also stands for the sessions that were merged
+  StoredTime progress_;       // the watermark
+  ExpiredKeys expired_keys_;  // only used with a TTL
+  std::string empty_row_;     // a state and a header of zeros; it also stands for the sessions that were merged
 
   // Per-epoch state, by the number of the other keys.
   GroupNumbers numbers_;
