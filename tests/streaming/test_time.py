@@ -1,6 +1,7 @@
 """Steps that depend on time, in a real node."""
 
 import json
+import re
 
 from node import NodeTest
 
@@ -62,3 +63,21 @@ class TimeTest(NodeTest):
         self.assertRegex(
             node.psql(read).stderr, "received 1 late row for expired state; last reason: the row's key had already expired"
         )
+
+    def test_readers_of_expiring_rows_are_warned(self):
+        # Property: CREATE warns of a sink that can miss expired windows, and the query that it advises writes all of them. Fails
+        # if a view in between hides the ttl, or if a sink over the source is warned.
+        node = self.start_node()
+        node.create_topic("a")
+        node.produce_lines("a", records((1, 1), (1, 2), (1, 19), (1, 20), (1, 22)))
+        days = "SELECT window_start, count(*) FROM TUMBLE(a, at, INTERVAL '1 day') GROUP BY window_start EMIT ON WINDOW CLOSE"
+        node.query(SOURCE.format("a"))
+        created = node.psql(
+            f"""CREATE MATERIALIZED VIEW days WITH (ttl = '5 days') AS {days};
+                CREATE MATERIALIZED VIEW above AS SELECT * FROM days;
+                CREATE SINK direct FROM days; CREATE SINK indirect FROM above; CREATE SINK own AS {days}"""
+        )
+        warned = re.findall(r'WARNING: +(.*) reads view "(.*)", whose rows expire by a ttl', created.stderr)
+        self.assertEqual(warned, [('sink "direct"', "days"), ('sink "indirect"', "above")], created.stderr)
+        self.eventually(lambda: node.psql("SELECT count(*) FROM topics.own").stdout, "4\n")
+        self.eventually(lambda: node.psql("SELECT count(*) FROM topics.direct").stdout, "2\n")

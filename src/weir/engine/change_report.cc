@@ -1,6 +1,7 @@
 #include "weir/engine/change_report.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -31,11 +32,47 @@ std::string followed_views_notice(const sql::Prepared& statement, const ChangePl
       dataflow->name);
 }
 
+// The view that `plan` reads and whose rows expire by its own ttl, or by that of a view below it. Empty if there is none. The
+// table of a lookup does not count, because only its current rows matter.
+std::string expiring_input_of(const streams::PlanNode& plan, const sql::Catalog& catalog) {
+  struct Visit {
+    const streams::PlanNode* step;
+    std::string view;  // the input of `plan` that the step belongs to
+  };
+  std::set<const streams::PlanNode*> seen;
+  for (std::vector<Visit> open{{&plan, ""}}; !open.empty();) {
+    auto [step, view] = std::move(open.back());
+    open.pop_back();
+    if (!seen.insert(step).second) continue;
+    for (size_t i = 0; i < (step->temporal ? 1 : step->inputs.size()); ++i) open.push_back({step->inputs[i].get(), view});
+    const sql::ObjectPtr read = step->name.empty() ? nullptr : catalog.find(step->name);
+    if (read == nullptr || read->physical_plan == nullptr) continue;
+    if (view.empty()) view = read->name;
+    if (read->state_options.ttl_us) return view;
+    open.push_back({read->physical_plan.get(), view});
+  }
+  return "";
+}
+
+// A view publishes only the net changes of an epoch, so its readers never see a row that appears and expires within one.
+std::string expiring_input_warning(const sql::Object& object, const sql::Catalog& catalog) {
+  if (object.physical_plan == nullptr || object.kind == sql::ObjectKind::kMaterializedView) return "";
+  const std::string view = expiring_input_of(*object.physical_plan, catalog);
+  if (view.empty()) return "";
+  return fmt::format(
+      "{} \"{}\" reads view \"{}\", whose rows expire by a ttl: it misses rows that expire before it reads them, as in a "
+      "backfill "
+      "or after downtime. To receive every row or window, give it its own query over the source",
+      name_of(object.kind), object.name, view);
+}
+
 // An object that keeps its state was reported when it was created.
-void report_growth(const sql::Prepared& statement, const ChangePlan& plan, StatementResult& result) {
+void report_new_dataflow(const sql::Prepared& statement, const ChangePlan& plan, StatementResult& result) {
   const sql::ObjectPtr created = sql::object_of(statement);
   if (created == nullptr || statement.is_skipped || !plan.new_dataflows.contains(created->name)) return;
-  const sql::GrowthMessage message = sql::growth_message_of(*plan.next.catalog.find(created->name), plan.next.catalog);
+  const sql::ObjectPtr object = plan.next.catalog.find(created->name);
+  append_warning(result.warning, warning_line(expiring_input_warning(*object, plan.next.catalog)));
+  const sql::GrowthMessage message = sql::growth_message_of(*object, plan.next.catalog);
   append_warning(result.warning, warning_line(message.warning));
   append_warning(result.notice, warning_line(message.notice));
 }
@@ -46,7 +83,7 @@ void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& pre
                    std::vector<StatementResult>& results) {
   for (size_t i = 0; i < prepared.size(); ++i) {
     append_warning(results[i].warning, followed_views_notice(prepared[i], plan));
-    report_growth(prepared[i], plan, results[i]);
+    report_new_dataflow(prepared[i], plan, results[i]);
   }
   if (results.empty()) results.push_back({.tag = "", .text = ""});
   StatementResult& last = results.back();
