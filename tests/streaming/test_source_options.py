@@ -15,21 +15,21 @@ class SourceOptions(NodeTest):
         node.produce_lines("e", [json.dumps({"n": 1})])
         (between,) = node.query("SELECT max(_timestamp) + INTERVAL '1 millisecond' FROM topics.e")
         node.produce_lines("e", [json.dumps({"n": 2})])
-        for name, start in (("early", "earliest"), ("timed", between), ("late", "latest")):
+        for name, start in (("early", "earliest"), ("timed", between), ("late", "latest"), ("future", "2999-01-01")):
             node.query(
                 f"CREATE SOURCE {name} (n int) {WITH}, start = '{start}');"
                 f"CREATE MATERIALIZED VIEW {name}_sum AS SELECT coalesce(sum(n), 0) AS n FROM {name}"
             )
 
         def sums():
-            return node.query("SELECT * FROM early_sum, timed_sum, late_sum")
+            return node.query("SELECT * FROM early_sum, timed_sum, late_sum, future_sum")
 
-        self.eventually(sums, ["3|2|0"])
+        self.eventually(sums, ["3|2|0|0"])
         node.produce_lines("e", [json.dumps({"n": 4})])
-        self.eventually(sums, ["7|6|4"])
+        self.eventually(sums, ["7|6|4|0"])
         node.restart()
         node.produce_lines("e", [json.dumps({"n": 8})])
-        self.eventually(sums, ["15|14|12"])
+        self.eventually(sums, ["15|14|12|0"])
         ad_hoc = ["timed", "timed WHERE _offset >= 0", "late", "topics.e"]
         self.assertEqual(node.query(*(f"SELECT sum(n) FROM {relation}" for relation in ad_hoc)), ["14", "14", "15", "15"])
         rebuilt = node.psql("CREATE OR REPLACE MATERIALIZED VIEW late_sum AS SELECT count(*) AS n FROM late")

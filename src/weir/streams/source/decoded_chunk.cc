@@ -19,6 +19,7 @@ std::string decoding_text(const SourceDefinition& source) {
       fmt::format("plain {} unit {} time {} tombstones {} key", source.is_plain, static_cast<int>(source.time_unit),
                   source.time_column.value_or(source.schema->fields.size()), source.skips_tombstones);
   for (const size_t column : source.key) text += fmt::format(" {}", column);
+  if (source.range.since_ms) text += fmt::format(" since {}", *source.range.since_ms);
   for (const columnar::Field& field : source.schema->fields)
     text += fmt::format("\n{} {} {}", field.name.size(), field.name, columnar::name_of(field.type));
   std::vector<size_t> declared(source.declared);

@@ -92,17 +92,19 @@ Task<Result<void>> SourceFeed::find_start_offsets(client::Patience patience) {
 }
 
 Task<Result<void>> SourceFeed::find_start_offsets(Topic* topic, client::Patience patience) {
-  const std::vector<std::string> names = {topic->scan.topic};
-  WEIR_CO_TRY(const std::vector<client::TopicPtr> metadata, co_await readers_.cluster().refresh(names, patience));
-  const auto found = std::ranges::find(metadata, names.front(), &client::Topic::name);
-  if (found == metadata.end()) co_return Result<void>();
+  const std::string& name = topic->scan.topic;
+  // Cluster::refresh() would omit a topic with any error, and only a missing topic may be read from its beginning.
+  readers_.cluster().forget(name);
+  const Result<client::TopicPtr> found = co_await readers_.cluster().topic(name, patience);
+  if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition) co_return Result<void>();
+  if (!found) co_return fail(found.error());
   client::Admin admin(readers_.cluster());
   constexpr client::Isolation kIsolation = client::Isolation::kReadCommitted;
   // The end offsets are listed first, so that a record that arrives between the two requests is not skipped.
-  WEIR_CO_TRY(auto offsets, co_await admin.list_offsets(names.front(), {}, client::kLatest, patience, kIsolation));
+  WEIR_CO_TRY(auto offsets, co_await admin.list_offsets(name, {}, client::kLatest, patience, kIsolation));
   if (topic->start->since_ms) {
     const int64_t since_ms = std::max<int64_t>(*topic->start->since_ms, 0);  // negative values have special meanings
-    WEIR_CO_TRY(const auto by_time, co_await admin.list_offsets(names.front(), {}, since_ms, patience, kIsolation));
+    WEIR_CO_TRY(const auto by_time, co_await admin.list_offsets(name, {}, since_ms, patience, kIsolation));
     for (const client::PartitionOffset& first : by_time) {
       const auto end = std::ranges::find(offsets, first.partition, &client::PartitionOffset::partition);
       if (end != offsets.end() && first.offset != kNoOffset) end->offset = first.offset;

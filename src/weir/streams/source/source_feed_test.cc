@@ -109,6 +109,36 @@ TEST(SourceFeed, a_later_topic_is_read_from_its_beginning) {
   EXPECT_TRUE(at.wait([&] { return dataflow->table.size() == 3; }, 5s));
 }
 
+// Property: a job waits for its start offsets while the topic's metadata has an error. Fails if it takes the topic to be missing,
+// and reads it from its beginning.
+TEST(SourceFeed, a_metadata_error_delays_the_start) {
+  for (const ErrorCode error : {ErrorCode::kLeaderNotAvailable, ErrorCode::kTopicAuthorizationFailed}) {
+    JobWorld at;
+    at.server.create("shop");
+    at.server.append("shop", 0, user_records(3));
+    at.server.topic("shop").metadata_error = error;
+    const CountingDataflow* const dataflow = start_from(at, {.starts_at_log_end = true});
+    at.world.run_for(10s);
+    at.server.topic("shop").metadata_error = ErrorCode::kNone;
+    at.world.run_for(10s);
+    at.server.append("shop", 0, user_records(1));
+    at.world.run_for(5s);
+    EXPECT_EQ(dataflow->counts(), (std::map<std::string, int>{{"events 0:3", 1}}));
+  }
+}
+
+// Property: records before the start time are skipped, whenever they are written. Fails if a future time acts as the log end.
+TEST(SourceFeed, skips_records_before_a_future_start) {
+  JobWorld at;
+  at.server.create("shop");
+  const CountingDataflow* const dataflow = start_from(at, {.since_ms = 2000});
+  for (const int64_t timestamp_ms : {1000, 1999, 2000, 1500, 3000, 1000})
+    at.server.append_keyed("shop", 0, timestamp_ms, "k", R"({"user": 7})");
+  at.world.run_for(5s);
+  EXPECT_EQ(dataflow->counts(), (std::map<std::string, int>{{"events 0:2", 1}, {"events 0:4", 1}}));
+  EXPECT_EQ(at.status().records_lag, 0);
+}
+
 // Property: a source that starts at a time begins at the first such record of each partition, or at its end. Fails if a partition
 // with only older records is read from its beginning.
 TEST(SourceFeed, starts_at_a_time) {

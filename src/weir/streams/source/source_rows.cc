@@ -44,6 +44,14 @@ void SourceRows::begin(PartitionIndex partition, size_t watermark_index) {
 
 size_t SourceRows::add(std::span<const record::Record> records) {
   WEIR_ASSERT(!runs_.empty() && !is_full());
+  if (const std::optional<int64_t> since_ms = definition_.range.since_ms) {
+    const auto is_early = [&](const record::Record& record) {
+      return record.timestamp != kNoTimestamp && record.timestamp < *since_ms;
+    };
+    if (const auto first = std::ranges::find_if_not(records, is_early); first != records.begin())
+      return static_cast<size_t>(first - records.begin());
+    records = {records.begin(), std::ranges::find_if(records, is_early)};
+  }
   const size_t count = decoder_->decode(records, builder_);
   WEIR_ASSERT(count > 0 || records.empty(), records.size());
   counts_.tombstones = builder_.tombstones();

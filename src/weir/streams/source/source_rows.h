@@ -7,6 +7,7 @@
 // - A record with an invalid field is skipped only for the dataflows that read that column, and a dataflow sees NULL in the
 //   columns that it does not read. Every valid event time advances the watermark. The result of a dataflow is therefore
 //   independent of the other dataflows.
+// - A record with a timestamp before the start time of the source produces no row.
 // - Late rows are not dropped here. Windows accept them until their state expires.
 //
 // Owner: a ChunkDecoder, or a Decoding. An object is used by one thread at a time.

@@ -45,6 +45,7 @@ class SourceServer {
   struct Topic {
     Uuid id;
     std::vector<Log> partitions;
+    ErrorCode metadata_error = ErrorCode::kNone;
   };
 
   explicit SourceServer(runtime::SimNode& machine) : machine_(machine) { machine.spawn(&listen, this); }
@@ -147,10 +148,8 @@ class SourceServer {
       auto& topic = response.topics.emplace_back();
       topic.name = requested.name;
       const auto found = topics_.find(*requested.name);
-      if (found == topics_.end()) {
-        topic.error_code = ErrorCode::kUnknownTopicOrPartition;
-        continue;
-      }
+      topic.error_code = found == topics_.end() ? ErrorCode::kUnknownTopicOrPartition : found->second.metadata_error;
+      if (topic.error_code != ErrorCode::kNone) continue;
       topic.topic_id = found->second.id;
       for (size_t i = 0; i < found->second.partitions.size(); ++i) {
         auto& partition = topic.partitions.emplace_back();
