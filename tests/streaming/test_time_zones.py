@@ -26,6 +26,7 @@ QUERIES = [
     "SELECT TIMESTAMPTZ '2026-03-29 02:30', TIMESTAMPTZ '2026-03-29T02:30:00Z', '{2026-07-01}'::timestamptz[], to_timestamp(0)",
     "SELECT make_timestamptz(2026, 7, 1, 12, 0, 0), to_timestamp('2026-07-01 12', 'YYYY-MM-DD HH24'), current_date = now()::date",
     "SELECT generate_series(TIMESTAMPTZ '2026-03-28', '2026-03-30', INTERVAL '1 day') ORDER BY 1",
+    "SELECT * FROM pg_timezone_names WHERE name ~ '^(Europe/|Australia/|America/St_|UTC)' ORDER BY name COLLATE \"C\"",
     "COPY (SELECT TIMESTAMPTZ '2026-07-01 12:00+00') TO STDOUT",
 ]
 

@@ -296,7 +296,7 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
   for (const size_t input : system_tables) {
     sql::Catalog catalog = queries->visible_catalog ? *queries->visible_catalog : store_.objects().catalog;
     catalog.set_session(session_of(queries->request));
-    for (const columnar::Batch& rows : sql::rows_of_system_table(query->inputs()[input], catalog))
+    for (const columnar::Batch& rows : sql::rows_of_system_table(query->inputs()[input], catalog, statement->now))
       WEIR_CO_CHECK(co_await query->feed(input, &rows));
   }
   WEIR_CO_CHECK(co_await query->feed_snapshots());

@@ -18,7 +18,8 @@ columnar::SchemaPtr schema_of(const SystemRelation& relation) {
   return std::make_shared<const columnar::Schema>(std::move(schema));
 }
 
-SystemRows::SystemRows(const SystemRelation& relation) : relation_(relation), builder_(schema_of(relation)) {
+SystemRows::SystemRows(const SystemRelation& relation, columnar::TimestampUs now)
+    : relation_(relation), now_(now), builder_(schema_of(relation)) {
   for (size_t i = 0; i < relation.columns.size(); ++i) {
     Cell& cell = default_row_.emplace_back();
     if (relation.columns[i].is_nullable) continue;

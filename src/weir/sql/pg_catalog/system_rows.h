@@ -15,8 +15,10 @@ namespace weir::sql {
 
 class SystemRows {
  public:
-  explicit SystemRows(const SystemRelation& relation);
+  SystemRows(const SystemRelation& relation, columnar::TimestampUs now);
 
+  // The time of the query.
+  columnar::TimestampUs now() const { return now_; }
   // Starts a row. Nullable columns default to NULL, and others to 0, false or ''.
   SystemRows& add();
   // Sets a column of the current row. `column` must exist in the table.
@@ -26,6 +28,7 @@ class SystemRows {
   SystemRows& set(std::string_view column, std::string_view value) { return put(column, std::string(value)); }
   SystemRows& set(std::string_view column, const char* value) { return put(column, std::string(value)); }
   SystemRows& set(std::string_view column, char value) { return put(column, std::string(1, value)); }
+  SystemRows& set(std::string_view column, columnar::Interval value) { return put(column, value); }
   SystemRows& set_list(std::string_view column, std::span<const int64_t> values);
 
   std::vector<columnar::Batch> finish();
@@ -36,6 +39,7 @@ class SystemRows {
   void end_row();
 
   const SystemRelation& relation_;
+  columnar::TimestampUs now_;
   columnar::BatchBuilder builder_;
   std::vector<Cell> default_row_;
   std::vector<Cell> row_;

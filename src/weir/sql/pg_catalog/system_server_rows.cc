@@ -1,7 +1,11 @@
 // Rows for schemas, roles, the database and other server-wide objects.
 #include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "weir/columnar/keywords.h"
+#include "weir/columnar/time/time_zone.h"
 #include "weir/sql/pg_catalog/system_rows.h"
 
 namespace weir::sql {
@@ -68,7 +72,15 @@ void fill_language(const OidMap&, SystemRows& rows) {
 }
 
 void fill_timezone_names(const OidMap&, SystemRows& rows) {
-  rows.add().set("name", "UTC").set("abbrev", "UTC").set("is_dst", false);
+  std::vector<std::string> names = columnar::TimeZone::names();
+  if (names.empty()) names.emplace_back("UTC");  // it needs no tz database
+  for (const std::string& name : names) {
+    const std::optional<columnar::TimeZone> zone = columnar::TimeZone::find_setting(name);
+    if (!zone) continue;
+    const columnar::ZonePeriod period = zone->period_at(rows.now());
+    rows.add().set("name", name).set("abbrev", zone->abbreviation_at(rows.now()));
+    rows.set("utc_offset", columnar::Interval{.microseconds = period.offset_us}).set("is_dst", period.is_daylight_saving);
+  }
 }
 
 // Lists the restricted keywords only. PostgreSQL also lists the unreserved ones.

@@ -26,10 +26,10 @@ ObjectPtr system_table(std::string_view name) {
   return relation == nullptr ? nullptr : objects.at(relation);
 }
 
-std::vector<columnar::Batch> rows_of_system_table(std::string_view name, const Catalog& catalog) {
+std::vector<columnar::Batch> rows_of_system_table(std::string_view name, const Catalog& catalog, columnar::TimestampUs now) {
   const SystemRelation* const relation = system_relation(name);
   WEIR_ASSERT(relation != nullptr, name);
-  SystemRows rows(*relation);
+  SystemRows rows(*relation, now);
   for (const auto& tables :
        {relation_tables(), key_tables(), type_tables(), server_tables(), session_tables(), information_schema_tables()}) {
     const auto found = std::ranges::find(tables, relation->full_name, &SystemTableFiller::table);
