@@ -33,6 +33,19 @@ void collect_signed_terms(const Expr& expr, bool is_negative, std::vector<Signed
     collect_signed_terms(*expr.operands[i], is_negative != (i > 0 && expr.words[i - 1].text == "-"), terms);
 }
 
+// Rejects a side of a comparison that uses the current time other than as a summand, such as date_trunc('day', now()).
+Result<void> check_now_is_summand(const SourceText& text, const Expr& side) {
+  std::vector<SignedTerm> terms;
+  collect_signed_terms(side, false, terms);
+  for (const SignedTerm& term : terms) {
+    const Expr* const call = find_current_time(*term.expr);
+    if (call == nullptr || is_now(*term.expr)) continue;
+    return text.error_at(call->at, SqlState::kFeatureNotSupported, "a view cannot use the current time here",
+                         "compare with now() itself; for the rows of today: date_trunc('day', at) + INTERVAL '1 day' > now()");
+  }
+  return {};
+}
+
 // Adds the interval `value` to `sum_us`.
 Result<void> add_now_shift(const SourceText& text, const SignedTerm& term, const columnar::Expression& value, int64_t& sum_us) {
   const auto* const interval = value.literal() == nullptr ? nullptr : std::get_if<columnar::Interval>(&value.literal()->datum);
@@ -56,6 +69,7 @@ Result<void> add_now_shift(const SourceText& text, const SignedTerm& term, const
 Result<void> bind_now_comparison(const Expr& left, const Expr& right, bool is_strict, Span at, Binder& binder,
                                  TimeBounds& bounds) {
   const SourceText& text = binder.text();
+  for (const Expr* const side : {&left, &right}) WEIR_CHECK(check_now_is_summand(text, *side));
   std::vector<SignedTerm> terms;
   collect_signed_terms(left, false, terms);
   collect_signed_terms(right, true, terms);
@@ -65,7 +79,7 @@ Result<void> bind_now_comparison(const Expr& left, const Expr& right, bool is_st
   int64_t shift_us = 0;
   for (const SignedTerm& term : terms) {
     if (const Expr* const call = find_current_time(*term.expr)) {
-      if (now != nullptr || !is_now(*term.expr)) return current_time_error(text, call->at);
+      if (now != nullptr) return current_time_error(text, call->at);
       now = &term;
       continue;
     }
@@ -142,6 +156,9 @@ Result<void> bind_time_condition(const Expr& condition, Binder& binder, TimeBoun
   const std::string_view sign = condition.kind == Expr::Kind::kInfix ? std::string_view(condition.words[0].text) : "";
   if (sign == "<" || sign == "<=") return bind_now_comparison(*sides[0], *sides[1], sign == "<", at, binder, bounds);
   if (sign == ">" || sign == ">=") return bind_now_comparison(*sides[1], *sides[0], sign == ">", at, binder, bounds);
+  if (sign == "=") {
+    for (const ExprPtr& side : sides) WEIR_CHECK(check_now_is_summand(binder.text(), *side));
+  }
   return current_time_error(binder.text(), at);
 }
 
