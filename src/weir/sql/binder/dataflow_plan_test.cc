@@ -114,8 +114,11 @@ TEST_F(DataflowPlanTest, growth_is_reported) {
   EXPECT_THAT(message("CREATE ALERT x AS SELECT k, count(*) FROM e GROUP BY k"),
               testing::MatchesRegex("NOTICE .*\"group by k\".*"));
   EXPECT_THAT(message("CREATE SINK x AS SELECT k, a.total FROM sums a JOIN sums b USING (k)"), testing::StartsWith("NOTICE"));
+  EXPECT_THAT(message("CREATE SINK x AS SELECT k, approx_percentile(v, 0.5) AS p FROM e GROUP BY k"),
+              testing::MatchesRegex("NOTICE .* keeps one entry per group and a histogram for [^ ]*;.*"));
   for (const std::string_view sql :
-       {"CREATE SINK x FROM e", "CREATE MATERIALIZED VIEW x AS SELECT count(*) FROM e",
+       {"CREATE SINK x FROM e", "CREATE MATERIALIZED VIEW x AS SELECT approx_percentile(v, 0.5) FROM e",
+        "CREATE MATERIALIZED VIEW x AS SELECT count(*) FROM e",
         "CREATE MATERIALIZED VIEW x AS SELECT v FROM e ORDER BY v LIMIT 3", "CREATE MATERIALIZED VIEW x AS SELECT * FROM recent",
         "CREATE MATERIALIZED VIEW x WITH (ttl = '1 day') AS SELECT k, v, at FROM e",
         "CREATE MATERIALIZED VIEW x WITH (ttl = '1 day') AS SELECT k, sum(v) FROM e GROUP BY k",

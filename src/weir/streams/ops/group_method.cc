@@ -1,9 +1,12 @@
 // The method of a GROUP BY that Group executes.
 #include <algorithm>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include <fmt/format.h>
 
+#include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/streams/ops/group.h"
 #include "weir/streams/ops/time_steps.h"
 
@@ -43,15 +46,22 @@ std::shared_ptr<const StepMethod> make_group_method(bool is_append_only, std::op
 StepState group_state(const PlanNode& group, bool is_append_only) {
   StepState state{.growth = group.columns.empty() ? StepState::Growth::kBounded : StepState::Growth::kPerKey};
   std::vector<std::string_view> with_values;
+  std::vector<std::string_view> with_histograms;
   for (size_t i = 0; i < group.aggregates.size(); ++i) {
     const columnar::Aggregate& aggregate = group.aggregates[i];
     const AccumulatorPtr accumulator = make_accumulator(aggregate, {.is_append_only = is_append_only});
     if (accumulator->can_merge() || accumulator->tables().empty()) continue;
-    with_values.push_back(group.schema->fields[group.columns.size() + i].name);
+    const bool is_histogram = aggregate.extension != nullptr &&
+                              aggregate.extension->function == columnar::AggregateExtension::Function::kApproxPercentile;
+    (is_histogram ? with_histograms : with_values).push_back(group.schema->fields[group.columns.size() + i].name);
+    if (is_histogram) continue;
     state.growth = std::max(state.growth, aggregate.is_distinct ? StepState::Growth::kPerKey : StepState::Growth::kPerRow);
   }
-  if (!group.columns.empty()) state.keeps = with_values.empty() ? "one entry per group" : "one entry per group and ";
-  if (!with_values.empty()) state.keeps += fmt::format("the input values of {}", fmt::join(with_values, ", "));
+  std::vector<std::string> parts;
+  if (!group.columns.empty()) parts.emplace_back("one entry per group");
+  if (!with_histograms.empty()) parts.push_back(fmt::format("a histogram for {}", fmt::join(with_histograms, ", ")));
+  if (!with_values.empty()) parts.push_back(fmt::format("the input values of {}", fmt::join(with_values, ", ")));
+  state.keeps = fmt::format("{}", fmt::join(parts, " and "));
   return state;
 }
 
