@@ -53,9 +53,7 @@ class TimeTest(NodeTest):
         node = self.start_node()
         node.create_topic("a")
         node.produce_lines("a", records((1, 1), (2, 8)))
-        node.query(
-            SOURCE.format("a"), "CREATE MATERIALIZED VIEW v WITH (ttl = '5 days') AS SELECT k, count(*) FROM a GROUP BY k"
-        )
+        node.query(SOURCE.format("a"), "CREATE MATERIALIZED VIEW v WITH (ttl = '5 days') AS SELECT k, count(*) FROM a GROUP BY k")
         read = "SELECT * FROM v ORDER BY k"
         self.eventually(lambda: node.query(read), ["2|1"])
         node.produce_lines("a", records((1, 5), (3, 5)))
