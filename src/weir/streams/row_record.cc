@@ -9,6 +9,7 @@
 #include "weir/base/utf8.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
+#include "weir/columnar/json/json_envelope.h"
 #include "weir/columnar/json/json_reader.h"
 
 namespace weir::streams {
@@ -51,20 +52,23 @@ std::unexpected<Error> no_key(std::string_view key, std::string_view wanted) {
   return fail(ErrorCode::kInvalidArgument, fmt::format("the key is {}, not {}", shown.empty() ? "empty" : shown, wanted));
 }
 
-// Whether `text` is the key that stands for NULL in a string column, {"name":null}, or that key wrapped in such objects. A string
-// that equals one of these is wrapped once more, so that different values have different keys.
-bool is_reserved_key(const columnar::Field& field, std::string_view text) {
-  if (!is_object(text) || !text.contains(":null}")) return false;
-  const std::string name = codec::json_string(field.name);
-  std::string reserved = fmt::format("{{{}:null}}", name);
-  while (reserved.size() < text.size()) reserved = fmt::format("{{{}:{}}}", name, codec::json_string(reserved));
-  return reserved == text;
+// Whether `text`, as the key of a string column, is not the string itself: it is wrapped (json_envelope.h), or it is an object
+// with only that column, as Debezium writes keys and as NULL is written. A string of such a form is written as an object too, so
+// that different values have different keys.
+bool is_reserved_key(const columnar::Schema& schema, const columnar::Field& field, std::string_view text) {
+  if (columnar::unwrap_json(text, schema.fields).size() != text.size()) return true;
+  if (!is_object(text)) return false;
+  const Result<codec::JsonValue> object = codec::parse_json(text);
+  return object && object->fields.size() == 1 && equals_ignore_case(object->fields[0].name, field.name);
 }
 
 // The key's columns as the members of a JSON object, without the braces.
-Result<std::string> key_fields(const columnar::Schema& schema, std::span<const size_t> key, std::string_view text) {
+Result<std::string> key_fields(const columnar::Schema& schema, std::span<const size_t> key, std::string_view written) {
   const columnar::Field& first = schema.fields[key.front()];
-  const bool is_text = first.type.kind == TypeKind::kText && !is_reserved_key(first, text);
+  const std::string_view text = columnar::unwrap_json(written, schema.fields);
+  if (key.size() == 1 && text.size() != written.size() && !text.starts_with('{'))  // a payload that is a single JSON value
+    return fmt::format("{}:{}", codec::json_string(first.name), text);
+  const bool is_text = first.type.kind == TypeKind::kText && !is_reserved_key(schema, first, text);
   if (key.size() == 1 && (is_text || !is_object(trimmed(text)))) {
     if (is_bare(first.type.kind) ? !is_token(text) : !is_utf8(text)) return no_key(text, name_of(first.type));
     return fmt::format("{}:{}", codec::json_string(first.name),
@@ -109,7 +113,8 @@ std::string table_record_value(const columnar::Schema& schema, std::span<const V
 
 std::string record_key(const columnar::Schema& schema, std::span<const Value> row, std::span<const size_t> key) {
   const auto is_reserved = [&](const Value& value) {
-    return value.type.kind == TypeKind::kText && is_reserved_key(schema.fields[key.front()], std::get<std::string>(value.datum));
+    return value.type.kind == TypeKind::kText &&
+           is_reserved_key(schema, schema.fields[key.front()], std::get<std::string>(value.datum));
   };
   if (key.size() == 1 && !row[key.front()].is_null() && !is_reserved(row[key.front()])) {
     const Value& value = row[key.front()];
@@ -128,7 +133,7 @@ Result<std::string> record_fields(const columnar::Schema& schema, std::span<cons
                                   std::optional<std::string_view> value) {
   WEIR_TRY(std::string fields, key_fields(schema, key, key_text));
   if (!value) return "{" + fields + "}";
-  const std::string_view object = trimmed(*value);
+  const std::string_view object = trimmed(columnar::unwrap_json(*value, schema.fields));
   if (!is_object(object)) return std::string(*value);  // the JSON reader reports the error
   const std::string_view inside = object.substr(0, object.size() - 1);
   const bool is_empty = trimmed(inside.substr(1)).empty();

@@ -19,8 +19,19 @@ size_t end_of_string(std::string_view json, size_t at) {
   return at + 1;
 }
 
-// The offset after the first value in `json`. Other values may follow it.
-size_t end_of_value(std::string_view json) {
+bool contains_element(std::string_view array, std::string_view part) {
+  for (JsonItems items(array); items.next();) {
+    const std::string_view item = items.value();
+    const bool is_found =
+        is_json_scalar(part) ? json_equal(item, part) : item.front() == part.front() && json_contains(item, part);
+    if (is_found) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+size_t detail::end_of_value(std::string_view json) {
   size_t depth = 0;
   for (size_t at = 0; at < json.size();) {
     switch (json[at]) {
@@ -45,18 +56,6 @@ size_t end_of_value(std::string_view json) {
   return json.size();
 }
 
-bool contains_element(std::string_view array, std::string_view part) {
-  for (JsonItems items(array); items.next();) {
-    const std::string_view item = items.value();
-    const bool is_found =
-        is_json_scalar(part) ? json_equal(item, part) : item.front() == part.front() && json_contains(item, part);
-    if (is_found) return true;
-  }
-  return false;
-}
-
-}  // namespace
-
 std::string_view json_type(std::string_view json) {
   switch (json.front()) {
     case '{': return "object";
@@ -70,7 +69,7 @@ std::string_view json_type(std::string_view json) {
 }
 
 std::string_view JsonItems::take_value() {
-  const size_t end = end_of_value(rest_);
+  const size_t end = detail::end_of_value(rest_);
   const std::string_view value = rest_.substr(0, end);
   rest_.remove_prefix(end);
   return value;

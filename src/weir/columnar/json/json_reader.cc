@@ -12,6 +12,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
+#include "weir/columnar/json/json_envelope.h"
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/json/json_template.h"
 #include "weir/columnar/json/json_text.h"
@@ -227,11 +228,9 @@ const FieldSlot& JsonReader::State::slot_of(ObjectColumns& object, size_t index,
 
 std::unexpected<Error> JsonReader::State::type_error(std::string_view value, size_t column) const {
   const Field& field = schema->fields[column];
-  const bool wants_unit = (field.type.kind == TypeKind::kTimestamp || field.type.kind == TypeKind::kTimestamptz) &&
-                          unit == EpochUnit::kNone && value.find_first_not_of("-0123456789.") == std::string_view::npos;
   return fail(SqlState::kInvalidTextRepresentation,
               fmt::format("field {}: cannot parse {} as {}{}", field.name, shortened(value), name_of(field.type),
-                          wants_unit ? "; to read numbers as timestamps, set time_unit on the source" : ""));
+                          detail::json_value_hint(field.type.kind, value, unit)));
 }
 
 bool JsonReader::State::add_value(std::string_view value, ColumnBuilder& column) {
@@ -250,7 +249,7 @@ bool JsonReader::State::add_value(std::string_view value, ColumnBuilder& column)
     if (!append_unescaped(unescaped, characters)) return false;
     characters = unescaped;
   }
-  return detail::add_json_string(column, characters);
+  return detail::add_json_string(column, characters, unit);
 }
 
 Result<void> JsonReader::State::reject_field(size_t column, std::unexpected<Error> error, BatchBuilder& into) {
@@ -366,7 +365,7 @@ inline bool JsonReader::State::add_gap(const detail::JsonGap& gap, const char* e
   const std::string_view value(gap.begin, end);
   if (gap.is_plain_string && kind != TypeKind::kJsonb) {
     const std::string_view characters(gap.begin + 1, end - 1);
-    if (kind != TypeKind::kText) return detail::add_json_string(column, characters);
+    if (kind != TypeKind::kText) return detail::add_json_string(column, characters, unit);
     column.add_text(characters);
     return true;
   }
@@ -402,6 +401,7 @@ void JsonReader::State::load(std::string_view text) {
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   constexpr size_t kPadding = std::max(simdjson::SIMDJSON_PADDING, detail::JsonTemplate::kPaddingBytes);
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  text = unwrap_json(text, schema->fields);
   if (buffer.size() < text.size() + kPadding) buffer.resize(text.size() + kPadding);
   text.copy(buffer.data(), text.size());
   buffer[text.size()] = '\0';  // matches no token, so parsing stops at the end
@@ -467,6 +467,8 @@ Result<void> JsonReader::read(std::string_view record, BatchBuilder& into, std::
     state.field_errors = field_errors;
     read = state.parse(into);
     if (!read) state.discard_row(into);
+    if (!read && has_registry_prefix(state.record))
+      read = invalid_json("it starts like a schema registry's prefix, and may be Avro or Protobuf");
   }
   if (record.size() > kRetainedBytesMax) {
     state.finder.release();

@@ -6,10 +6,11 @@
 // - Records are UTF-8. A byte order mark and whitespace around the object are skipped.
 // - A missing or null field is NULL. Of duplicate fields, the last one wins.
 // - A field matches a column case-insensitively, because SQL folds userId to userid. An exact match takes precedence.
-// - A number must fit its type, or the record is rejected: 2.0 is not an integer, 40000 not a smallint, and "12" not a number.
+// - A schema registry's prefix and Kafka Connect's envelope are removed (json_envelope.h).
+// - A number may be quoted. It must fit its type, or the record is rejected: 2.0 is an integer, but 2.5 is not.
 // - numeric keeps the digits as written. numeric(10,2) rounds to its scale, as in PostgreSQL: many programs write 129.90 as
 //   129.9.
-// - Times are ISO 8601 strings. A number is rejected unless the source declares its unit.
+// - Times are ISO 8601 strings. A number is rejected unless the source declares its unit, and so is an ambiguous date.
 // - jsonb and text accept any value. A text column receives a string without its quotes and escapes.
 #pragma once
 

@@ -72,22 +72,22 @@ TEST(JsonReader, matches_field_names) {
   EXPECT_EQ(read_one(reader, schema, R"({"n\u0061me":"x","na\"me":"y","userid\\":3,"useri":4,"userid2":5})"), "NULL|x|");
 }
 
-// Property: each type accepts the values that fit and rejects the rest. Fails if 2.0 is read as an integer, a number is truncated
+// Property: each type accepts the values that fit and rejects the rest. Fails if 2.5 is read as an integer, a number is truncated
 // to 16 bits, or the unit of a time is guessed.
 TEST(JsonReader, types) {
   const std::pair<Type, std::vector<std::pair<const char*, const char*>>> rows[] = {
-      {{TypeKind::kBoolean}, {{"true", "t"}, {"false", "f"}, {"1", ""}, {"\"true\"", ""}, {"truer", ""}}},
+      {{TypeKind::kBoolean}, {{"true", "t"}, {"false", "f"}, {"1", ""}, {"\"true\"", "t"}, {"truer", ""}}},
       {{TypeKind::kSmallint}, {{"-32768", "-32768"}, {"32768", ""}, {"40000", ""}}},
       {{TypeKind::kInteger},
        {{"0", "0"},
         {"-0", "0"},
         {"2147483647", "2147483647"},
         {"2147483648", ""},
-        {"2.0", ""},
-        {"1e3", ""},
+        {"2.0", "2"}, {"2.5", ""}, {"2147483648.0", ""},
+        {"1e3", "1000"},
         {"01", ""},
         {"-", ""},
-        {"\"12\"", ""},
+        {"\"12\"", "12"}, {"\" +007\"", "7"}, {"\"1,234\"", ""},
         {"[]", ""}}},
       {{TypeKind::kBigint},
        {{"-9223372036854775808", "-9223372036854775808"}, {"9223372036854775808", ""}, {"+1", ""}, {"1_0", ""}}},
@@ -95,21 +95,21 @@ TEST(JsonReader, types) {
        {{"129.90", "129.90"},
         {"-1e2", "-100"},
         {"12345678901234567890.123456789", "12345678901234567890.123456789"},
-        {"\"12\"", ""},
+        {"\"19.90\"", "19.90"},
         {".5", ""},
         {"5.", ""},
         {"007", ""}}},
       {{TypeKind::kNumeric, 5, 2}, {{"129.9", "129.90"}, {"0.30000000000000004", "0.30"}, {"999.995", ""}, {"1000", ""}}},
-      {{TypeKind::kFloat8}, {{"0.1", "0.1"}, {"1E400", ""}, {"\"NaN\"", "NaN"}, {"\"-Infinity\"", "-Infinity"}, {"\"1\"", ""}}},
+      {{TypeKind::kFloat8}, {{"0.1", "0.1"}, {"1E400", ""}, {"\"NaN\"", "NaN"}, {"\"-Infinity\"", "-Infinity"}, {"\"1\"", "1"}, {"\"1x\"", ""}}},
       {{TypeKind::kText},
        {{"\"\"", ""},
         {"\"a\\n\\u00e9\\ud83d\\ude00\\\\\"", "a\n\u00e9\U0001F600\\"},
         {"12.0", "12.0"},
         {"{\"a\": 1}", "{\"a\": 1}"},
         {"true", "true"}}},
-      {{TypeKind::kDate}, {{"\"2026-03-29\"", "2026-03-29"}, {"\"2026-02-29\"", ""}, {"20541", ""}}},
+      {{TypeKind::kDate}, {{"\"2026-03-29\"", "2026-03-29"}, {"\"2026-02-29\"", ""}, {"20541", ""}, {"\"04.03.2026\"", ""}, {"\"Wed, 4/3/2026\"", ""}, {"\"04/04/05\"", ""}, {"\"4/4/2026\"", "2026-04-04"}, {"\"3/29/2026\"", "2026-03-29"}, {"\"4 Mar 2026\"", "2026-03-04"}, {"\"Mar 4, 2026\"", "2026-03-04"}}},
       {{TypeKind::kTimestamptz},
-       {{"\"2026-03-29T01:30:00+02:00\"", "2026-03-28 23:30:00+00"}, {"1765985339", ""}, {"\"soon\"", ""}}},
+       {{"\"2026-03-29T01:30:00+02:00\"", "2026-03-28 23:30:00+00"}, {"1765985339", ""}, {"\"soon\"", ""}, {"\"1/2/2026 10:00\"", ""}}},
       {{TypeKind::kInterval}, {{"\"P1DT2H\"", "1 day 02:00:00"}, {"20", ""}}},
       {{TypeKind::kJsonb},
        {{"{\"bb\": 1e2, \"a\": [1.50, null], \"bb\": \"\\u0041\"}", "{\"a\": [1.50, null], \"bb\": \"A\"}"},
@@ -134,6 +134,7 @@ TEST(JsonReader, epoch_units) {
   const Type type{TypeKind::kTimestamptz};
   EXPECT_EQ(read_one(type, "1765985339", EpochUnit::kSeconds), "2025-12-17 15:28:59+00|");
   EXPECT_EQ(read_one(type, "1765985339.5", EpochUnit::kSeconds), "2025-12-17 15:28:59.5+00|");
+  EXPECT_EQ(read_one(type, "\"1765985339\"", EpochUnit::kSeconds), "2025-12-17 15:28:59+00|");
   EXPECT_EQ(read_one(type, "-1", EpochUnit::kMilliseconds), "1969-12-31 23:59:59.999+00|");
   EXPECT_EQ(read_one(type, "1765985339000001", EpochUnit::kMicroseconds), "2025-12-17 15:28:59.000001+00|");
   EXPECT_EQ(read_one(type, "\"2026-03-29\"", EpochUnit::kSeconds), "2026-03-29 00:00:00+00|");
@@ -180,6 +181,23 @@ TEST(JsonReader, rejects_malformed_records_with_a_reason) {
   EXPECT_EQ(read_one(reader, schema, R"({"event":"view"})").substr(0, 10), "view|NULL|");
 }
 
+// Property: only a complete envelope is removed, and only if no column reads it. Fails if an ordinary record is unwrapped.
+TEST(JsonReader, removes_envelopes_and_prefixes) {
+  const SchemaPtr schema = schema_of({{"a", {TypeKind::kBigint}}});
+  JsonReader reader(schema, 1);
+  const std::string prefix("\0\0\0\0\7", 5);
+  const std::string envelope = R"({"schema":{"type":"struct","name":"}"},"payload":{"a":1}})";
+  for (const std::string& record : {envelope, prefix + envelope, prefix + R"({"a":1})"}) EXPECT_EQ(read_one(reader, schema, record), "1|");
+  EXPECT_EQ(read_one(reader, schema, R"( { "payload" : {"a":1} , "schema" : null } )"), "1|");
+  EXPECT_EQ(read_one(reader, schema, R"({"schema":null,"payload":{"a":1},"a":2})"), "2|");
+  EXPECT_EQ(read_one(reader, schema, R"({"schema":"v1","payload":{"a":1}})"), "NULL|");
+  for (size_t size = 0; size < envelope.size(); ++size) EXPECT_TRUE(read_one(reader, schema, envelope.substr(0, size)).starts_with("record is not"));
+  EXPECT_TRUE(read_one(reader, schema, prefix + "\6hat").contains("Avro"));
+  const SchemaPtr raw = schema_of({{"payload", {TypeKind::kText}}});
+  JsonReader raw_reader(raw, 1);
+  EXPECT_EQ(read_one(raw_reader, raw, envelope), R"({"a":1}|)");
+}
+
 // Property: unrequested columns are NULL whatever their fields contain, and columns beyond the reader's are left to the caller.
 TEST(JsonReader, reads_only_requested_columns) {
   const SchemaPtr schema = schema_of(
@@ -201,7 +219,7 @@ TEST(JsonReader, reads_arrays) {
   EXPECT_EQ(read_one(array_of(TypeKind::kInteger), "[]"), "{}|");
   EXPECT_EQ(read_one(array_of(TypeKind::kJsonb), R"(["a", [1]])"), R"({"\"a\"",[1]}|)");
   EXPECT_EQ(read_one(array_of(TypeKind::kTimestamptz), "[0]", EpochUnit::kSeconds), R"({"1970-01-01 00:00:00+00"}|)");
-  for (const std::string_view wrong : {"[1, \"2\"]", "[[1]]", "[3000000000]", "[1,]", "{\"a\":1}", "\"{1}\"", "1"}) {
+  for (const std::string_view wrong : {"[1, \"two\"]", "[[1]]", "[3000000000]", "[1,]", "{\"a\":1}", "\"{1}\"", "1"}) {
     EXPECT_TRUE(read_one(array_of(TypeKind::kInteger), wrong).starts_with("field x: ")) << wrong;
   }
 }

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <string_view>
 
 namespace weir::columnar::detail {
 
@@ -54,5 +55,8 @@ class StringScanner {
  private:
   ByteBlock seen_ = {};
 };
+
+// The offset after the first value in `json`. Other values may follow it. If `json` is invalid, the result may exceed its size.
+size_t end_of_value(std::string_view json);
 
 }  // namespace weir::columnar::detail

@@ -7,6 +7,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
+#include "weir/columnar/json/json_envelope.h"
 #include "weir/columnar/numeric.h"
 
 namespace weir::columnar {
@@ -41,18 +42,30 @@ TypeKind wider(TypeKind a, TypeKind b) {
 }
 static_assert(TypeKind::kBigint < TypeKind::kNumeric && TypeKind::kNumeric < TypeKind::kFloat8);
 
+// Whether reading the string as a number loses nothing, as it would for "007".
+bool is_quoted_number(const codec::JsonValue& value) {
+  const auto number = value.kind == codec::JsonValue::Kind::kText ? parse_numeric(value.text) : std::nullopt;
+  return number && text_of(*number) == value.text;
+}
+
 }  // namespace
 
 bool JsonShape::add(std::string_view record) {
-  const Result<codec::JsonValue> read = codec::parse_json(record);
+  Result<codec::JsonValue> read = codec::parse_json(unwrap_json(record, {}));
+  // With a column of such a name, the reader keeps the envelope.
+  if (read && std::ranges::any_of(read->fields, is_envelope_field, &codec::JsonField::name)) {
+    const Field payload{"payload", {.kind = TypeKind::kJsonb}};
+    read = codec::parse_json(unwrap_json(record, {&payload, 1}));
+  }
   if (!read || read->kind != codec::JsonValue::Kind::kObject) return false;
   for (const codec::JsonField& field : read->fields) {
-    const TypeKind type = type_of(field.value);
-    const auto known = std::ranges::find(fields_, field.name, &InferredField::name);
-    if (known != fields_.end())
-      known->type = wider(known->type, type);
-    else if (fields_.size() < kFieldsMax)
-      fields_.push_back({field.name, type});
+    auto known = std::ranges::find(fields_, field.name, &InferredField::name);
+    if (known == fields_.end() && fields_.size() == kFieldsMax) continue;
+    if (known == fields_.end()) known = fields_.insert(known, InferredField{field.name});
+    if (is_quoted_number(field.value))
+      known->quoted_type = wider(known->quoted_type, type_of_number(field.value.text));
+    else
+      known->type = wider(known->type, type_of(field.value));
   }
   return true;
 }
@@ -63,7 +76,7 @@ std::vector<Field> JsonShape::fields() const {
   std::vector<Field> fields;
   for (const InferredField& field : fields_) {
     const std::string small = ascii_lower(field.name);
-    const TypeKind type = field.type == TypeKind::kUnknown ? TypeKind::kText : field.type;
+    const TypeKind type = field.type == TypeKind::kUnknown ? TypeKind::kText : wider(field.type, field.quoted_type);
     fields.push_back({taken.insert(small).second ? small : field.name, {.kind = type}});
   }
   return fields;

@@ -2,7 +2,8 @@
 //
 // A column gets the narrowest type that accepts all sampled values: bigint, numeric or double precision for numbers, jsonb for
 // objects and arrays, and text for strings and mixed values. Its name is lowercased, like an unquoted SQL identifier, unless that
-// would collide with another field.
+// would collide with another field. A quoted number counts as a number only if the field also has unquoted ones. Records are
+// unwrapped as by JsonReader (json_envelope.h).
 //
 // Owner: the caller that samples the records.
 #pragma once
@@ -27,7 +28,8 @@ class JsonShape {
  private:
   struct InferredField {
     std::string name;
-    TypeKind type = TypeKind::kUnknown;  // kUnknown while only null has been seen
+    TypeKind type = TypeKind::kUnknown;         // kUnknown while only null has been seen
+    TypeKind quoted_type = TypeKind::kUnknown;  // of the strings that contain a number, which `type` ignores
   };
   std::vector<InferredField> fields_;
 };

@@ -1,9 +1,10 @@
 #include "weir/columnar/json/json_value.h"
 
 #include <charconv>
-#include <cmath>
+#include <cstdint>
 #include <limits>
 
+#include "weir/base/text.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/json/json_text.h"
@@ -42,7 +43,7 @@ bool is_json_number(std::string_view text) {
   return at == end;
 }
 
-// Accepts only a sign and digits: 2.0 is not an integer.
+// The fast path for integers: accepts only a sign and digits.
 std::optional<int64_t> parse_json_integer(std::string_view token) {
   const bool is_negative = token.starts_with('-');
   const std::string_view digits = token.substr(is_negative ? 1 : 0);
@@ -62,16 +63,27 @@ std::optional<int64_t> parse_json_integer(std::string_view token) {
   return is_negative ? -value : value;
 }
 
+// Accepts 3.0 and 1e3, but never rounds.
+std::optional<int64_t> parse_integral_numeric(std::string_view text) {
+  const auto parsed = parse_numeric(text);
+  if (!parsed) return std::nullopt;
+  const Numeric value = trim_scale(*parsed);
+  if (value.scale != 0 || value.units() < INT64_MIN || value.units() > INT64_MAX) return std::nullopt;
+  return static_cast<int64_t>(value.units());
+}
+
+// In these functions a quoted number may have any form that PostgreSQL accepts, such as "+007" or ".5".
 template <typename T>
-bool add_integer(ColumnBuilder& into, std::string_view token) {
-  const auto value = parse_json_integer(token);
+bool add_integer(ColumnBuilder& into, std::string_view token, bool is_quoted = false) {
+  auto value = parse_json_integer(token);
+  if (!value && (is_quoted || is_json_number(token))) value = parse_integral_numeric(token);
   if (!value || *value < std::numeric_limits<T>::min() || *value > std::numeric_limits<T>::max()) return false;
   into.add(static_cast<T>(*value));
   return true;
 }
 
-bool add_decimal(ColumnBuilder& into, std::string_view token) {
-  if (!is_json_number(token)) return false;
+bool add_decimal(ColumnBuilder& into, std::string_view token, bool is_quoted = false) {
+  if (!is_quoted && !is_json_number(token)) return false;
   auto value = parse_numeric(token);
   if (!value) return false;
   const Type& type = into.type();
@@ -88,10 +100,13 @@ bool add_decimal(ColumnBuilder& into, std::string_view token) {
   return true;
 }
 
-bool add_double(ColumnBuilder& into, std::string_view token) {
+bool add_double(ColumnBuilder& into, std::string_view token, bool is_quoted = false) {
   double value = 0;
-  if (!is_json_number(token)) return false;
-  if (std::from_chars(token.data(), token.data() + token.size(), value).ec != std::errc()) return false;
+  if (!is_quoted && !is_json_number(token)) return false;
+  if (token.starts_with('+') && !token.starts_with("+-")) token.remove_prefix(1);
+  // from_chars also reads NaN and Infinity, which json_of writes as strings.
+  const auto [end, error] = std::from_chars(token.data(), token.data() + token.size(), value);
+  if (error != std::errc() || end != token.data() + token.size()) return false;
   into.add(value);
   return true;
 }
@@ -121,29 +136,52 @@ bool add_parsed(ColumnBuilder& into, const std::optional<T>& value) {
   return value.has_value();
 }
 
+// Whether `text` starts with a date such as 04.03.2026 or 4/3/26, which has another meaning if the day comes first.
+bool is_ambiguous_date(std::string_view text) {
+  constexpr int kMonths = 12;
+  if (text.size() > 2 && is_json_digit(text[0]) && is_json_digit(text[1]) && is_json_digit(text[2])) return false;
+  int numbers[3] = {};
+  size_t digits = 0;
+  size_t at = text.find_first_of("0123456789");
+  for (int& number : numbers) {
+    if (digits > 2 || at >= text.size() || !is_json_digit(text[at])) return false;
+    for (digits = 0; digits < 4 && at < text.size() && is_json_digit(text[at]); ++digits)
+      number = number * 10 + (text[at++] - '0');
+    at = text.find_first_not_of("./-, ", at);
+  }
+  return numbers[0] <= kMonths && numbers[1] <= kMonths && (numbers[0] != numbers[1] || digits <= 2);
+}
+
 }  // namespace
 
-bool add_json_string(ColumnBuilder& into, std::string_view characters) {
+bool add_json_string(ColumnBuilder& into, std::string_view characters, EpochUnit unit) {
   switch (into.type().kind) {
     case TypeKind::kText: into.add_text(characters); return true;
-    case TypeKind::kDate: return add_parsed(into, parse_date(characters));
-    case TypeKind::kTimestamp: return add_parsed(into, parse_timestamp(characters));
-    case TypeKind::kTimestamptz: return add_parsed(into, parse_timestamptz(characters));
+    case TypeKind::kDate: return !is_ambiguous_date(characters) && add_parsed(into, parse_date(characters));
+    case TypeKind::kTimestamp:
+      return !is_ambiguous_date(characters) &&
+             (add_parsed(into, parse_timestamp(characters)) || add_epoch(into, characters, unit));
+    case TypeKind::kTimestamptz:
+      return !is_ambiguous_date(characters) &&
+             (add_parsed(into, parse_timestamptz(characters)) || add_epoch(into, characters, unit));
     case TypeKind::kInterval: return add_parsed(into, parse_interval(characters));
-    case TypeKind::kFloat8: {  // the non-finite values, as json_of writes them
-      constexpr double kInfinity = std::numeric_limits<double>::infinity();
-      if (characters == "NaN")
-        into.add(std::numeric_limits<double>::quiet_NaN());
-      else if (characters == "Infinity")
-        into.add(kInfinity);
-      else if (characters == "-Infinity")
-        into.add(-kInfinity);
-      else
-        return false;
-      return true;
-    }
+    case TypeKind::kBoolean: return add_json_token(into, ascii_lower(characters), unit);
+    case TypeKind::kSmallint: return add_integer<int16_t>(into, trim(characters), true);
+    case TypeKind::kInteger: return add_integer<int32_t>(into, trim(characters), true);
+    case TypeKind::kBigint: return add_integer<int64_t>(into, trim(characters), true);
+    case TypeKind::kNumeric: return add_decimal(into, trim(characters), true);
+    case TypeKind::kFloat8: return add_double(into, trim(characters), true);
     default: return false;
   }
+}
+
+std::string_view json_value_hint(TypeKind kind, std::string_view json, EpochUnit unit) {
+  const bool is_timestamp = kind == TypeKind::kTimestamp || kind == TypeKind::kTimestamptz;
+  if (is_timestamp && unit == EpochUnit::kNone && is_json_number(trim(json, "\"")))
+    return "; to read numbers as timestamps, set time_unit on the source";
+  if ((is_timestamp || kind == TypeKind::kDate) && is_ambiguous_date(json))
+    return "; the order of day and month is ambiguous: write YYYY-MM-DD, or declare the column as text and use to_date()";
+  return "";
 }
 
 bool add_json_token(ColumnBuilder& into, std::string_view token, EpochUnit unit) {
@@ -187,7 +225,7 @@ bool add_json_array(ColumnBuilder& into, std::string_view json, EpochUnit unit) 
     } else if (value.front() == '"') {
       characters.clear();
       append_json_characters(characters, value);
-      fits = add_json_string(elements, characters);
+      fits = add_json_string(elements, characters, unit);
     } else {
       fits = add_json_token(elements, value, unit);
     }
