@@ -8,10 +8,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <system_error>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "weir/base/text_file.h"
+#include "weir/command/report.h"
 
 namespace weir::cli {
 
@@ -33,6 +35,7 @@ std::string input_name(const std::string& path) { return path == "-" ? std::stri
 
 InputLines::InputLines(runtime::Environment& env, std::vector<std::string> paths, bool whole) : env_(env), paths_(std::move(paths)), whole_(whole) {
   if (paths_.empty()) paths_.push_back("-");
+  records_.resize(paths_.size());
   uint64_t total = 0;
   for (const std::string& path : paths_) {
     struct stat about{};
@@ -71,6 +74,13 @@ Result<void> InputLines::check(const std::vector<std::string>& paths) {
 
 Result<void> InputLines::pass_mark() {
   has_begun_ = true;
+  if (format_ == Format::kLinesWithHint) {
+    const std::string hint = input_format_hint(input_name(paths_[next_path_ - 1]), pending_);
+    if (!hint.empty()) {
+      command::report_hint(hint);
+      format_ = Format::kLines;
+    }
+  }
   WEIR_TRY(const std::string_view text, text_of_first_piece(pending_));
   at_ = pending_.size() - text.size();
   return {};
@@ -93,6 +103,7 @@ Result<bool> InputLines::open_next() {
   if (fd_ < 0) return unreadable(errno);
   at_end_ = false;
   has_begun_ = whole_;
+  has_reader_ = has_passed_end_ = false;
   line_end_ = '\n';
   return true;
 }
@@ -125,13 +136,75 @@ runtime::Task<Result<size_t>> InputLines::read_more(runtime::StopToken stop) {
   co_return static_cast<size_t>(count);
 }
 
+// Decides whether the open input consists of lines. Returns false if it needs more input.
+bool InputLines::choose_reader() {
+  if (has_reader_) return true;
+  const std::string_view text = from_first_character(pending_);
+  if (format_ == Format::kJson && text.empty() && !at_end_ && pending_.size() < kReadBytes) return false;
+  std::unique_ptr<InputRecords>& records = records_[next_path_ - 1];
+  if (records == nullptr && format_ == Format::kCsv) records = make_csv_records(csv_);
+  if (records == nullptr && format_ == Format::kJson && text.starts_with('[')) records = make_array_records();
+  has_reader_ = true;
+  return true;
+}
+
+runtime::Task<Result<void>> InputLines::prepare(Format format, codec::CsvOptions csv, runtime::StopToken stop) {
+  format_ = format;
+  csv_ = std::move(csv);
+  for (size_t i = 0; i < paths_.size() && (format == Format::kJson || format == Format::kCsv); ++i) {
+    struct stat about{};
+    if (paths_[i] == "-" || ::stat(paths_[i].c_str(), &about) != 0 || !S_ISREG(about.st_mode)) continue;
+    next_path_ = i;
+    WEIR_CO_CHECK(open_next());
+    while (!at_end_) {
+      WEIR_CO_CHECK(co_await read_more(stop));
+      if (!choose_reader()) continue;
+      if (!has_values()) break;
+      const Result<void> valid = records_[i]->inspect(pending_);
+      line_ = records_[i]->line();
+      if (!valid) co_return valid;
+      pending_.clear();
+    }
+    pending_.clear();
+    ::close(std::exchange(fd_, -1));
+  }
+  next_path_ = 0;
+  bytes_read_ = 0;
+  co_return Result<void>();
+}
+
+// Returns nullopt when all input that has been read is used up.
+Result<std::optional<std::string_view>> InputLines::next_value() {
+  InputRecords& records = *records_[next_path_ - 1];
+  for (;;) {
+    Result<std::optional<std::string_view>> value = records.next();
+    line_ = records.line();
+    if (!value || *value) return value;
+    if (has_passed_end_) break;
+    if (pending_.empty() && !at_end_) return std::nullopt;
+    has_passed_end_ = pending_.empty();
+    const Result<void> added = records.add(pending_);
+    line_ = records.line();
+    if (!added) return fail(added.error());
+    pending_.clear();
+  }
+  for (const std::string& note : records.notes())
+    command::report_warning(fmt::format("{}, {}", input_name(paths_[next_path_ - 1]), note));
+  records_[next_path_ - 1].reset();
+  return std::nullopt;
+}
+
 runtime::Task<Result<std::optional<std::string_view>>> InputLines::next(runtime::StopToken stop) {
   const auto failed = [this](const Error& why) {
     ++line_;  // of this line
     return fail(why);
   };
   for (;;) {
-    if (fd_ >= 0) {
+    const bool is_readable = fd_ >= 0 && choose_reader();
+    if (is_readable && has_values()) {
+      const Result<std::optional<std::string_view>> value = next_value();
+      if (!value || *value) co_return value;
+    } else if (is_readable) {
       const size_t end = whole_ ? std::string::npos : pending_.find(line_end_, std::max(at_, searched_));
       if (end == std::string::npos && has_only_cr()) {
         line_end_ = '\r';

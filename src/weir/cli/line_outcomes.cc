@@ -35,6 +35,10 @@ void LineOutcomes::on_failed(LinePosition at, const Error& reason) {
 std::string LineOutcomes::range_text(const LineRange& range) const {
   const std::string& input = inputs_.at(range.first.input);
   if (!has_lines_) return input;
+  if (const uint64_t first = range.first.element; first != 0) {
+    if (range.last.element > first) return fmt::format("elements {} to {} of {}", first, range.last.element, input);
+    return fmt::format("element {} on line {} of {}", first, range.first.line, input);
+  }
   if (range.first.line == range.last.line) return fmt::format("line {} of {}", range.first.line, input);
   return fmt::format("lines {} to {} of {}", range.first.line, range.last.line, input);
 }
@@ -45,7 +49,7 @@ std::string LineOutcomes::stored_summary() const {
     const std::string before =
         fmt::format("{} before it {} stored, and none after it", counted(stored_, "record"), stored_ == 1 ? "was" : "were");
     const LineRange& first = failed_.front();
-    if (!has_lines_) return before;
+    if (!has_lines_ || !first.first.can_resume) return before;
     const std::string& input = inputs_.at(first.first.input);
     return fmt::format("{}; the remaining input is: tail -n +{}{}", before, first.first.line,
                        input == kStandardInput ? "" : " " + input);
@@ -59,13 +63,16 @@ std::string LineOutcomes::stored_summary() const {
     const auto& [first, last] = failed_[i];
     const bool is_same_input = i > 0 && failed_[i - 1].first.input == first.input;
     if (i > 0) text += is_same_input ? ", " : fmt::format(" of {}, ", inputs_.at(failed_[i - 1].first.input));
-    if (!is_same_input) text += "lines ";
-    text += first.line == last.line ? fmt::to_string(first.line) : fmt::format("{}-{}", first.line, last.line);
+    if (!is_same_input || (first.element == 0) != (failed_[i - 1].first.element == 0))
+      text += first.element != 0 ? "elements " : "lines ";
+    const uint64_t from = first.element != 0 ? first.element : first.line;
+    const uint64_t to = first.element != 0 ? last.element : last.line;
+    text += from >= to ? fmt::to_string(from) : fmt::format("{}-{}", from, to);
   }
   const bool is_cut = failed_.size() > kRangesShownMax;
   text += fmt::format("{} of {}", is_cut ? " and others" : "",
                       inputs_.at(failed_[std::min(failed_.size(), kRangesShownMax) - 1].first.input));
-  if (has_unread_input_) text += fmt::format(", and everything after line {} of {}", last_.line, inputs_.at(last_.input));
+  if (has_unread_input_) text += fmt::format(", and everything after {}", range_text({last_, last_}));
   return fmt::format("stored: {}; not stored: {}", counted(stored_, "record"), text);
 }
 

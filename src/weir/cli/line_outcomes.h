@@ -16,6 +16,8 @@ inline constexpr std::string_view kStandardInput = "standard input";
 struct LinePosition {
   size_t input = 0;
   uint64_t line = 0;
+  uint64_t element = 0;    // the 1-based index in a JSON array, whose elements may share a line
+  bool can_resume = true;  // the input from this line on is valid by itself
 };
 
 class LineOutcomes {

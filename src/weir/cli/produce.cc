@@ -46,9 +46,18 @@ input
   -k, --separator TEXT        separator between key and value (\t for TAB); by default the whole line is the value
   --input json                read one JSON object per line, as written by weir consume --json: key, value, headers
                               and timestamp; use key_base64 and value_base64 for binary data; a value that is not
-                              a string is stored as JSON
+                              a string is stored as JSON. If the input is a JSON array, each element is a value
+  --input csv                 store each row of a CSV file as a JSON object with typed values
   --whole                     send each file as one record
   --empty-is-null, -Z         send an empty key or value as null; a null value is a tombstone
+
+CSV (detected from the file unless specified)
+  --delimiter CHARACTER       comma, semicolon, tab, pipe, none or any ASCII character
+  --decimal MARK              point or comma
+  --encoding NAME             utf-8, utf-16 or windows-1252
+  --skip-lines N              the number of lines above the header
+  --columns NAME,...          the column names of a file without a header
+  --text-columns NAME,...     store the values of these columns as strings
 
 records
   --key KEY                   use this key for every record
@@ -79,14 +88,16 @@ examples
   weir demo events --count 100000 | weir produce shop -k '\t' --compression lz4
   weir consume clicks --json | weir produce copy --input json
   echo '{"key":"a","value":{"n":1},"headers":{"trace":"7"}}' | weir produce clicks --input json
-  weir produce prices prices.csv --transactional-id price-list
+  weir produce prices prices.csv --input csv --transactional-id price-list
 )";
 
 struct ProduceArgs {
   ClusterArgs cluster;
   std::string topic;
   std::vector<std::string> files;        // none: standard input
-  std::string input = "lines";           // or json
+  std::string input;                     // lines, json or csv; if empty, lines with a hint
+  codec::CsvOptions csv;
+  bool has_csv_option = false;
   bool whole = false;                    // a file is a record
   std::optional<std::string> separator;  // between key and value
   bool empty_is_null = false;
@@ -127,10 +138,13 @@ class LineProducer {
     for (const auto& [key, value] : pairs_) headers_.push_back({key, as_bytes(value)});
     if (lines_.is_terminal()) report_hint(rules_.json ? "enter one JSON object per line; press Ctrl-D to finish" : "enter one record per line; press Ctrl-D to finish");
     began_ = context_.env.executor.now();
-    Result<void> read;
-    if (transaction_) read = co_await transaction_->begin({Deadline::never(), context_.stop});
+    Result<void> read = co_await lines_.prepare(input_format(), args_.csv, context_.stop);
+    if (!read) outcomes_.on_failed(lines_.place(), read.error());
+    if (!read) read = fail(outcomes_.first_failure().value_or(read.error()));
+    if (read && transaction_) read = co_await transaction_->begin({Deadline::never(), context_.stop});
     if (!read) {
-      co_await transaction_->close();
+      if (producer_) co_await producer_->close();
+      else co_await transaction_->close();
       co_return read;
     }
     read = co_await send_input();
@@ -164,6 +178,12 @@ class LineProducer {
     LinePosition place;
   };
 
+  InputLines::Format input_format() const {
+    using enum InputLines::Format;
+    if (args_.input.empty()) return args_.separator || lines_.is_terminal() ? kLines : kLinesWithHint;
+    return args_.input == "csv" ? kCsv : rules_.json ? kJson : kLines;
+  }
+
   Task<Result<void>> send_input() {
     for (;;) {
       WEIR_CO_TRY(const auto line, co_await lines_.next(context_.stop));
@@ -176,7 +196,7 @@ class LineProducer {
 
   // Errors: kCancelled when a record before was refused.
   Task<Result<void>> send_line(std::string_view line) {
-    const auto parsed = args_.whole ? LineRecord{.value = std::string(line)} : parse_line(line, rules_);
+    const auto parsed = args_.whole || lines_.has_values() ? LineRecord{.value = std::string(line)} : parse_line(line, rules_);
     if (!parsed) co_return fail(parsed.error());
     if (parsed->timestamp != kNoTimestamp) co_await look_at_time(parsed->timestamp);
     client::OutRecord record;
@@ -336,6 +356,10 @@ Task<Result<void>> produce(ClientContext& context, ProduceArgs args) {
   if (args.whole && (args.separator || args.input == "json")) {
     co_return fail(ErrorCode::kInvalidArgument, "--whole cannot be used with --separator or --input json");
   }
+  if (args.input == "csv" && (args.whole || args.separator)) {
+    co_return fail(ErrorCode::kInvalidArgument, "--input csv cannot be used with --whole or --separator; --delimiter sets the character between fields");
+  }
+  if (args.has_csv_option && args.input != "csv") co_return fail(ErrorCode::kInvalidArgument, "the CSV options require --input csv");
   if (args.separator && args.separator->empty()) co_return fail(ErrorCode::kInvalidArgument, "--separator must not be empty");
   if (args.transactional_id && (args.transactional_id->empty() || args.acks != "all")) {
     co_return fail(ErrorCode::kInvalidArgument, "--transactional-id must not be empty, and requires --acks all");
@@ -356,7 +380,13 @@ std::function<int()> declare_produce(OptionList& options) {
   options.cluster(args->cluster);
   options.text("topic", args->topic).required();
   options.texts("files", args->files);
-  options.one_of("--input", args->input, {"lines", "json"});
+  options.one_of("--input", args->input, {"lines", "json", "csv"});
+  for (const std::string_view name : codec::CsvOptions::kNames) {
+    options.parsed(fmt::format("--{}", name).c_str(), [args, name](const std::string& value) {
+      args->has_csv_option = true;
+      return args->csv.set(name, value);
+    });
+  }
   options.flag("--whole", args->whole);
   options.text("-k,--separator", args->separator);
   options.flag("--empty-is-null,-Z", args->empty_is_null);

@@ -32,6 +32,7 @@ runtime::Task<void> DeliveryTracker::wait_for_oldest(runtime::Executor& executor
   failure_ = std::move(stored).error();
   failed_record_ = number;
   failed_line_.reset();
+  names_record_ = true;
 }
 
 void DeliveryTracker::reject_next(Error error, std::optional<size_t> line) {
@@ -41,8 +42,15 @@ void DeliveryTracker::reject_next(Error error, std::optional<size_t> line) {
   failed_line_ = line;
 }
 
+void DeliveryTracker::reject_line(const Error& error, size_t line) {
+  if (failure_) return;
+  reject_next(error, line);
+  names_record_ = false;
+}
+
 std::string DeliveryTracker::error_message() const {
   std::string text = fmt::format("record {}{}: ", failed_record_, failed_line_ ? fmt::format(" on line {}", *failed_line_) : "");
+  if (!names_record_) text = fmt::format("line {}: ", *failed_line_);
   const ErrorCode code = failure_->code();
   // A user without any write permission is denied a producer id too.
   if (code == ErrorCode::kTopicAuthorizationFailed || code == ErrorCode::kClusterAuthorizationFailed)
@@ -56,7 +64,7 @@ std::string DeliveryTracker::error_message() const {
   return text + (stored_ == 1 ? "; only record 1 was stored" : fmt::format("; only records 1 to {} were stored", stored_));
 }
 
-http::Response DeliveryTracker::response() const {
+http::Response DeliveryTracker::response(const std::vector<std::string>& warnings) const {
   codec::JsonWriter json;
   json.begin_object();
   if (failure_) json.field("error", http::sanitize_utf8(error_message()));
@@ -66,6 +74,7 @@ http::Response DeliveryTracker::response() const {
     json.field("first", span.first).field("last", span.last).end_object();
   }
   json.end_array();
+  if (!warnings.empty()) json.key("warnings").array(warnings);
   if (failure_) {
     json.key("not_stored").begin_array();
     for (const auto& [from, to] : not_stored_) json.begin_array().value(from).value(to).end_array();

@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -24,10 +25,12 @@ class DeliveryTracker {
   runtime::Task<void> wait_for_oldest(runtime::Executor& executor);
   // Rejects the next record, which ends the request. `line` is its line in the body, if known.
   void reject_next(Error error, std::optional<size_t> line = std::nullopt);
+  // Like reject_next(), for an error that may be far ahead of the next record.
+  void reject_line(const Error& error, size_t line);
   bool has_failed() const { return failure_.has_value(); }
   ErrorCode failure() const { return failure_ ? failure_->code() : ErrorCode::kNone; }
 
-  http::Response response() const;
+  http::Response response(const std::vector<std::string>& warnings) const;
 
  private:
   struct Span {
@@ -47,6 +50,7 @@ class DeliveryTracker {
   std::optional<Error> failure_;
   uint64_t failed_record_ = 0;
   std::optional<size_t> failed_line_;
+  bool names_record_ = true;
 };
 
 }  // namespace weir::intake

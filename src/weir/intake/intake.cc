@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/client/produce.h"
+#include "weir/codec/csv_converter.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 #include "weir/intake/delivery_tracker.h"
@@ -23,6 +25,8 @@ constexpr std::string_view kTypes[] = {"application/json",
                                        "application/x-ndjson",
                                        "application/ndjson",
                                        "application/jsonl",
+                                       "text/csv",
+                                       "text/tab-separated-values",
                                        "application/x-www-form-urlencoded",
                                        ""};
 constexpr Duration kDeliveryTimeout = 30s;
@@ -43,16 +47,40 @@ bool is_in_lines(const http::Request& request) {
   return type != nullptr && std::ranges::find(kLines, http::media_type(*type)) != std::end(kLines);
 }
 
-Result<RecordRules> rules_of(const http::Request& request) {
+// The options that the content type implies. Returns nullopt if the body is not CSV.
+Result<std::optional<codec::CsvOptions>> csv_options_of(const http::Request& request) {
+  const std::string* const field = request.field("Content-Type");
+  const std::string type = field == nullptr ? "" : ascii_lower(*field);
+  if (!http::media_type(type).starts_with("text/")) return std::nullopt;
+  codec::CsvOptions options;
+  options.is_in_url = true;
+  if (http::media_type(type) != "text/csv") options.delimiter = '\t';
+  constexpr std::string_view kCharset = "charset=";
+  if (const size_t at = type.find(kCharset); at != std::string::npos) {
+    const std::string_view rest = std::string_view(type).substr(at + kCharset.size());
+    WEIR_CHECK(options.set("encoding", trim(rest.substr(0, rest.find(';')), "\" ")));
+  }
+  const bool names_columns = std::ranges::find(request.parameters, "columns", &http::Field::name) != request.parameters.end();
+  if (type.contains("header=absent") && !names_columns)
+    return fail(ErrorCode::kInvalidArgument, "CSV without a header requires the parameter columns=NAME,NAME,...");
+  return options;
+}
+
+// Also applies the CSV parameters to `csv`.
+Result<RecordRules> rules_of(const http::Request& request, std::optional<codec::CsvOptions>& csv) {
   RecordRules rules;
   for (const auto& [name, value] : request.parameters) {
     if (name == "key") {
       rules.key_field = value;
+    } else if (csv && std::ranges::find(codec::CsvOptions::kNames, name) != std::end(codec::CsvOptions::kNames)) {
+      WEIR_CHECK(csv->set(name, value));
     } else if (name == "envelope" && (value.empty() || value == "true" || value == "false")) {
       rules.uses_envelopes = value != "false";
     } else {
       return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("invalid parameter \"{}={}\"; supported parameters: key=FIELD, envelope=true", name, value));
+                  fmt::format("invalid parameter \"{}={}\"; supported parameters: key=FIELD, envelope=true, and with "
+                              "Content-Type: text/csv also delimiter, decimal, encoding, skip-lines, columns and text-columns",
+                              name, value));
     }
   }
   if (rules.key_field && rules.uses_envelopes)
@@ -67,18 +95,29 @@ struct IngestRequest {
   std::string topic;
   RecordRules rules;
   RecordSplitter splitter;
+  std::unique_ptr<codec::CsvConverter> csv;  // if set, it replaces the splitter
   DeliveryTracker deliveries;
+
+  // An empty piece ends the body.
+  void add(std::string_view piece) {
+    if (csv == nullptr) {
+      piece.empty() ? splitter.end() : splitter.add(piece);
+    } else if (const Result<void> added = csv->add(piece); !added) {
+      deliveries.reject_line(added.error(), csv->line());
+    }
+  }
+  size_t line() const { return csv != nullptr ? csv->line() : splitter.line(); }
 
   // Sends every complete record received so far. Returns false after a failure.
   Task<bool> send_all() {
     for (;;) {
-      const Result<std::optional<std::string_view>> text = splitter.next();
-      if (!text) deliveries.reject_next(text.error(), splitter.line());
+      const Result<std::optional<std::string_view>> text = csv != nullptr ? csv->next() : splitter.next();
+      if (!text) deliveries.reject_next(text.error(), line());
       if (deliveries.has_failed()) co_return false;
       if (!*text) co_return true;
       const Result<ParsedRecord> record = read_record(**text, rules);
       if (!record) {
-        deliveries.reject_next(record.error(), splitter.line());
+        deliveries.reject_next(record.error(), line());
         co_return false;
       }
       co_await send(*record);
@@ -150,7 +189,9 @@ Task<Result<void>> Intake::find_topic(std::string name) {
 }
 
 Task<http::Response> Intake::produce(http::Request request) {
-  const Result<RecordRules> rules = rules_of(request);
+  Result<std::optional<codec::CsvOptions>> csv = csv_options_of(request);
+  if (!csv) co_return http::json_error(csv.error());
+  const Result<RecordRules> rules = rules_of(request, *csv);
   if (!rules) co_return http::json_error(rules.error());
   const std::string topic = request.path_value("name");
   const Result<void> found = co_await find_topic(topic);
@@ -163,27 +204,29 @@ Task<http::Response> Intake::produce(http::Request request) {
                        .topic = topic,
                        .rules = *rules,
                        .splitter = RecordSplitter(!is_in_lines(request)),
+                       .csv = *csv ? std::make_unique<codec::CsvConverter>(**csv) : nullptr,
                        .deliveries = DeliveryTracker(topic)};
+  bool is_empty = true;
   for (bool continues = true, is_over = false; continues && !is_over;) {
     const Result<std::string> piece = co_await http::next_piece(request);
     is_over = piece && piece->empty();
-    if (!piece)
-      ingest.deliveries.reject_next(piece.error());
-    else if (is_over)
-      ingest.splitter.end();
+    is_empty = is_empty && is_over;
+    if (piece)
+      ingest.add(*piece);
     else
-      ingest.splitter.add(*piece);
+      ingest.deliveries.reject_next(piece.error());
     continues = co_await ingest.send_all();
     co_await runtime::yield(executor);
   }
-  if (ingest.splitter.is_blank() && !ingest.deliveries.has_failed()) {
+  if (*csv && is_empty) co_return http::json_error(400, "the request body is empty; send a header and rows");
+  if (!*csv && ingest.splitter.is_blank() && !ingest.deliveries.has_failed()) {
     co_return http::json_error(400, "the request body is empty; send a JSON value, an array of values, or one value per line");
   }
   while (ingest.deliveries.in_flight_count() > 0) co_await ingest.deliveries.wait_for_oldest(executor);
   // A user without any write permission is denied a producer id, which is fatal for the producer. The permission may be granted
   // later.
   if (ingest.deliveries.failure() == ErrorCode::kClusterAuthorizationFailed) replace_producer(producer);
-  co_return ingest.deliveries.response();
+  co_return ingest.deliveries.response(*csv ? ingest.csv->notes() : std::vector<std::string>());
 }
 
 }  // namespace weir::intake

@@ -83,11 +83,15 @@ TEST(JsonReader, types) {
         {"-0", "0"},
         {"2147483647", "2147483647"},
         {"2147483648", ""},
-        {"2.0", "2"}, {"2.5", ""}, {"2147483648.0", ""},
+        {"2.0", "2"},
+        {"2.5", ""},
+        {"2147483648.0", ""},
         {"1e3", "1000"},
         {"01", ""},
         {"-", ""},
-        {"\"12\"", "12"}, {"\" +007\"", "7"}, {"\"1,234\"", ""},
+        {"\"12\"", "12"},
+        {"\" +007\"", "7"},
+        {"\"1,234\"", ""},
         {"[]", ""}}},
       {{TypeKind::kBigint},
        {{"-9223372036854775808", "-9223372036854775808"}, {"9223372036854775808", ""}, {"+1", ""}, {"1_0", ""}}},
@@ -100,16 +104,30 @@ TEST(JsonReader, types) {
         {"5.", ""},
         {"007", ""}}},
       {{TypeKind::kNumeric, 5, 2}, {{"129.9", "129.90"}, {"0.30000000000000004", "0.30"}, {"999.995", ""}, {"1000", ""}}},
-      {{TypeKind::kFloat8}, {{"0.1", "0.1"}, {"1E400", ""}, {"\"NaN\"", "NaN"}, {"\"-Infinity\"", "-Infinity"}, {"\"1\"", "1"}, {"\"1x\"", ""}}},
+      {{TypeKind::kFloat8},
+       {{"0.1", "0.1"}, {"1E400", ""}, {"\"NaN\"", "NaN"}, {"\"-Infinity\"", "-Infinity"}, {"\"1\"", "1"}, {"\"1x\"", ""}}},
       {{TypeKind::kText},
        {{"\"\"", ""},
         {"\"a\\n\\u00e9\\ud83d\\ude00\\\\\"", "a\n\u00e9\U0001F600\\"},
         {"12.0", "12.0"},
         {"{\"a\": 1}", "{\"a\": 1}"},
         {"true", "true"}}},
-      {{TypeKind::kDate}, {{"\"2026-03-29\"", "2026-03-29"}, {"\"2026-02-29\"", ""}, {"20541", ""}, {"\"04.03.2026\"", ""}, {"\"Wed, 4/3/2026\"", ""}, {"\"04/04/05\"", ""}, {"\"4/4/2026\"", "2026-04-04"}, {"\"3/29/2026\"", "2026-03-29"}, {"\"4 Mar 2026\"", "2026-03-04"}, {"\"Mar 4, 2026\"", "2026-03-04"}}},
+      {{TypeKind::kDate},
+       {{"\"2026-03-29\"", "2026-03-29"},
+        {"\"2026-02-29\"", ""},
+        {"20541", ""},
+        {"\"04.03.2026\"", ""},
+        {"\"Wed, 4/3/2026\"", ""},
+        {"\"04/04/05\"", ""},
+        {"\"4/4/2026\"", "2026-04-04"},
+        {"\"3/29/2026\"", "2026-03-29"},
+        {"\"4 Mar 2026\"", "2026-03-04"},
+        {"\"Mar 4, 2026\"", "2026-03-04"}}},
       {{TypeKind::kTimestamptz},
-       {{"\"2026-03-29T01:30:00+02:00\"", "2026-03-28 23:30:00+00"}, {"1765985339", ""}, {"\"soon\"", ""}, {"\"1/2/2026 10:00\"", ""}}},
+       {{"\"2026-03-29T01:30:00+02:00\"", "2026-03-28 23:30:00+00"},
+        {"1765985339", ""},
+        {"\"soon\"", ""},
+        {"\"1/2/2026 10:00\"", ""}}},
       {{TypeKind::kInterval}, {{"\"P1DT2H\"", "1 day 02:00:00"}, {"20", ""}}},
       {{TypeKind::kJsonb},
        {{"{\"bb\": 1e2, \"a\": [1.50, null], \"bb\": \"\\u0041\"}", "{\"a\": [1.50, null], \"bb\": \"A\"}"},
@@ -187,11 +205,13 @@ TEST(JsonReader, removes_envelopes_and_prefixes) {
   JsonReader reader(schema, 1);
   const std::string prefix("\0\0\0\0\7", 5);
   const std::string envelope = R"({"schema":{"type":"struct","name":"}"},"payload":{"a":1}})";
-  for (const std::string& record : {envelope, prefix + envelope, prefix + R"({"a":1})"}) EXPECT_EQ(read_one(reader, schema, record), "1|");
+  for (const std::string& record : {envelope, prefix + envelope, prefix + R"({"a":1})"})
+    EXPECT_EQ(read_one(reader, schema, record), "1|");
   EXPECT_EQ(read_one(reader, schema, R"( { "payload" : {"a":1} , "schema" : null } )"), "1|");
   EXPECT_EQ(read_one(reader, schema, R"({"schema":null,"payload":{"a":1},"a":2})"), "2|");
   EXPECT_EQ(read_one(reader, schema, R"({"schema":"v1","payload":{"a":1}})"), "NULL|");
-  for (size_t size = 0; size < envelope.size(); ++size) EXPECT_TRUE(read_one(reader, schema, envelope.substr(0, size)).starts_with("record is not"));
+  for (size_t size = 0; size < envelope.size(); ++size)
+    EXPECT_TRUE(read_one(reader, schema, envelope.substr(0, size)).starts_with("record is not"));
   EXPECT_TRUE(read_one(reader, schema, prefix + "\6hat").contains("Avro"));
   const SchemaPtr raw = schema_of({{"payload", {TypeKind::kText}}});
   JsonReader raw_reader(raw, 1);

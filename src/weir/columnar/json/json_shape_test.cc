@@ -24,7 +24,8 @@ TEST(JsonShape, infers_the_narrowest_type) {
 
 // Property: quoted numbers are numbers only beside unquoted ones, and envelopes are removed. Fails if "007" becomes a number.
 TEST(JsonShape, reads_what_the_reader_reads) {
-  EXPECT_EQ(columns_of({R"({"a":"1.5","b":"2","c":"007"})", R"({"schema":null,"payload":{"a":1,"b":"3","c":7}})"}), "a numeric, b text, c text");
+  EXPECT_EQ(columns_of({R"({"a":"1.5","b":"2","c":"007"})", R"({"schema":null,"payload":{"a":1,"b":"3","c":7}})"}),
+            "a numeric, b text, c text");
   EXPECT_EQ(columns_of({R"({"schema":null,"payload":{"payload":1}})"}), "schema text, payload jsonb");
 }
 

@@ -1,0 +1,182 @@
+#include "weir/codec/csv_converter.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/base/text.h"
+#include "weir/codec/csv_number.h"
+#include "weir/codec/json_writer.h"
+
+namespace weir::codec {
+namespace {
+
+// These mean null only in a column of numbers or booleans.
+bool is_csv_null(std::string_view text) {
+  constexpr std::string_view kMarkers[] = {"", "null", "na", "n/a", "#n/a", "nan", "\\n"};
+  return std::ranges::any_of(kMarkers, [&](std::string_view marker) { return equals_ignore_case(text, marker); });
+}
+
+bool is_csv_boolean(std::string_view text) { return equals_ignore_case(text, "true") || equals_ignore_case(text, "false"); }
+
+}  // namespace
+
+void CsvConverter::Column::observe(std::string_view text, uint64_t line) {
+  is_filled = is_filled || !text.empty();
+  if (is_csv_null(text)) return;
+  const auto keep = [&](Example& example) {
+    if (example.line == 0) example = {csv_excerpt(text), line};
+  };
+  ++values;
+  booleans += is_csv_boolean(text) ? 1 : 0;
+  const std::optional<std::string> point = csv_number(text, '.');
+  const std::optional<std::string> comma = csv_number(text, ',');
+  point ? void(++with_point) : keep(not_with_point);
+  comma ? void(++with_comma) : keep(not_with_comma);
+  if (!point || !comma || *point == *comma) return;
+  keep(ambiguous);
+  has_ambiguous_comma = has_ambiguous_comma || text.contains(',');
+}
+
+std::unexpected<Error> CsvConverter::ambiguous_number(size_t column, const Example& example) {
+  const CsvOptions& options = first_pass_.options();
+  line_ = example.line;
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("{} in column {} is ambiguous: it has either a decimal mark or a thousands separator; specify {} or {}",
+                          example.excerpt, csv_excerpt(first_pass_.columns()[column].name), options.spelled("decimal", "point"),
+                          options.spelled("decimal", "comma")));
+}
+
+Result<void> CsvConverter::choose_types() {
+  const CsvOptions& options = first_pass_.options();
+  const std::vector<CsvTable::Column>& names = first_pass_.columns();
+  columns_.resize(names.size());
+  for (const std::string& name : options.text_columns) {
+    if (names.empty() || std::ranges::find(names, name, &CsvTable::Column::name) != names.end()) continue;
+    line_ = 1;
+    return fail(ErrorCode::kInvalidArgument, fmt::format("{}: the column does not exist", options.spelled("text-columns", name)));
+  }
+  bool file_has_point = false, file_has_comma = false;
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    Column& column = columns_[i];
+    if (!names[i].has_heading && column.is_filled)
+      type_notes_.push_back(fmt::format("field {}: the header has no name for it, so it is named {}", i + 1, names[i].name));
+    if (column.values == 0 || std::ranges::find(options.text_columns, names[i].name) != options.text_columns.end()) continue;
+    const bool fits_point = column.with_point == column.values && options.decimal_mark != ',';
+    const bool fits_comma = column.with_comma == column.values && options.decimal_mark != '.';
+    if (column.booleans == column.values) column.type = Column::Type::kBoolean;
+    if (fits_point || fits_comma) column.type = Column::Type::kNumber;
+    if (fits_point != fits_comma) {
+      column.decimal_mark = fits_point ? '.' : ',';
+      (fits_point ? file_has_point : file_has_comma) = true;
+    }
+    if (column.type != Column::Type::kText || 2 * std::max(column.with_point, column.with_comma) < column.values) continue;
+    const bool is_point = options.decimal_mark ? options.decimal_mark == '.' : column.with_point >= column.with_comma;
+    const Example& cause = is_point ? column.not_with_point : column.not_with_comma;
+    type_notes_.push_back(
+        fmt::format("line {}: column {} is read as text because of {}", cause.line, csv_excerpt(names[i].name), cause.excerpt));
+  }
+  // A column that fits both marks follows the other columns. Between commas, 1.234 is the number as it is written.
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    Column& column = columns_[i];
+    if (column.type != Column::Type::kNumber || column.decimal_mark) continue;
+    if (file_has_point != file_has_comma)
+      column.decimal_mark = file_has_point ? '.' : ',';
+    else if (column.ambiguous.line != 0 && options.delimiter == ',' && !file_has_comma && !column.has_ambiguous_comma)
+      column.decimal_mark = '.';
+    else if (column.ambiguous.line != 0)
+      return ambiguous_number(i, column.ambiguous);
+  }
+  has_types_ = true;
+  return {};
+}
+
+Result<void> CsvConverter::inspect(std::string_view piece) {
+  first_pass_.add(piece);
+  for (;;) {
+    const Result<bool> has_row = first_pass_.next(row_);
+    line_ = first_pass_.line();
+    if (!has_row) return fail(has_row.error());
+    if (!*has_row) return piece.empty() ? choose_types() : Result<void>();
+    columns_.resize(row_.fields.size());
+    for (size_t i = 0; i < columns_.size(); ++i) columns_[i].observe(trim(row_.fields[i].text), row_.line);
+  }
+}
+
+Result<void> CsvConverter::add(std::string_view piece) {
+  second_pass_.add(piece);
+  if (has_types_) return {};
+  const std::string_view inspected = piece.substr(0, bytes_to_inspect_);
+  WEIR_CHECK(inspect(inspected));
+  bytes_to_inspect_ -= inspected.size();
+  if (bytes_to_inspect_ > 0) return {};
+  if (first_pass_.columns().empty()) return fail(ErrorCode::kInvalidArgument, "no table was found at the start of the input");
+  return choose_types();
+}
+
+Result<std::optional<std::string_view>> CsvConverter::next() {
+  if (!has_types_) return std::nullopt;
+  const Result<bool> has_row = second_pass_.next(row_);
+  line_ = second_pass_.line();
+  if (!has_row) return fail(has_row.error());
+  if (!*has_row) return std::nullopt;
+  if (row_.fields.size() != columns_.size()) return fail(ErrorCode::kInvalidArgument, "the file changed while it was read");
+  // As in PostgreSQL, "" is an empty string, unless the writer quotes every field.
+  const bool quotes_all = std::ranges::all_of(row_.fields, &CsvField::is_quoted);
+  JsonWriter json;
+  json.begin_object();
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    Column& column = columns_[i];
+    const CsvField& field = row_.fields[i];
+    const std::string_view text = trim(field.text);
+    if (!second_pass_.columns()[i].has_heading && !column.is_filled && text.empty()) continue;
+    json.key(second_pass_.columns()[i].name);
+    if (column.type == Column::Type::kText) {
+      field.text.empty() && (!field.is_quoted || quotes_all) ? json.null() : json.value(field.text);
+      continue;
+    }
+    std::optional<std::string> value;
+    if (column.type == Column::Type::kNumber) value = csv_number(text, column.decimal_mark.value_or('.'));
+    if (column.type == Column::Type::kNumber && !column.decimal_mark) {  // so far it had only integers
+      const std::optional<std::string> with_comma = csv_number(text, ',');
+      const bool is_as_written = value == text && second_pass_.options().delimiter == ',';
+      if (value && with_comma && value != with_comma && !is_as_written) return ambiguous_number(i, {csv_excerpt(text), line_});
+      if (value != with_comma) column.decimal_mark = value ? '.' : ',';
+      if (!value) value = with_comma;
+    }
+    if (column.type == Column::Type::kBoolean && is_csv_boolean(text)) value = ascii_lower(text);
+    if (!value && is_csv_null(text)) value = "null";
+    if (!value && first_mismatch_.line == 0) first_mismatch_ = {csv_excerpt(text), line_};
+    value ? json.raw(*value) : json.value(field.text);
+  }
+  object_ = json.end_object().take();
+  return object_;
+}
+
+std::vector<std::string> CsvConverter::notes() const {
+  std::vector<std::string> notes = second_pass_.notes();
+  notes.insert(notes.end(), type_notes_.begin(), type_notes_.end());
+  if (first_mismatch_.line != 0) {
+    notes.push_back(fmt::format("line {}: {} does not have the type of the values above it; such values are read as text",
+                                first_mismatch_.line, first_mismatch_.excerpt));
+  }
+  return notes;
+}
+
+bool looks_like_csv(std::string_view head) {
+  constexpr size_t kHeadBytes = 16 << 10;
+  head = head.substr(0, kHeadBytes);
+  if (head.size() == kHeadBytes) head = head.substr(0, head.find_last_of("\r\n"));
+  CsvTable table({});
+  if (!head.empty()) table.add(head);
+  table.add({});
+  CsvRow row;
+  size_t rows = 0;
+  for (; table.next(row).value_or(false); ++rows) {
+    if (row.fields.size() == 2 && row.fields.back().text.empty()) return false;  // prose in which some lines have a comma
+  }
+  const auto is_json = [](const CsvTable::Column& column) { return column.name.find_first_of("{\"") != std::string::npos; };
+  return rows > 0 && table.columns().size() > 1 && std::ranges::none_of(table.columns(), is_json);
+}
+
+}  // namespace weir::codec

@@ -1,0 +1,82 @@
+// Converts the rows of streamed CSV to JSON objects with typed values (docs/command-line.md, "CSV files"). No I/O.
+//
+// Owner: the reader of one input.
+//
+// The input is read twice. The first pass validates it and infers the type of each column; the second converts it. A caller that
+// can read its input twice passes all of it to inspect() first. Otherwise the first kInspectedBytes are buffered and inspected.
+//
+// Invariants:
+// - No row is returned if the inspected input has an error.
+// - A later value that does not have its column's type is a string.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/base/error.h"
+#include "weir/codec/csv_table.h"
+
+namespace weir::codec {
+
+class CsvConverter {
+ public:
+  static constexpr size_t kInspectedBytes = 16 << 20;
+
+  explicit CsvConverter(const CsvOptions& options, size_t inspected_bytes = kInspectedBytes)
+      : first_pass_(options), second_pass_(options), bytes_to_inspect_(inspected_bytes) {}
+
+  // In both functions an empty piece ends the input. All errors are kInvalidArgument, and refer to line().
+  Result<void> inspect(std::string_view piece);
+  Result<void> add(std::string_view piece);
+  // The next object, valid until the next call. Returns nullopt if more input is needed, or if none remains.
+  Result<std::optional<std::string_view>> next();
+
+  uint64_t line() const { return line_; }
+  // What the user should know about how the input was read.
+  std::vector<std::string> notes() const;
+
+ private:
+  struct Example {
+    std::string excerpt;
+    uint64_t line = 0;  // 0 if there is none
+  };
+  struct Column {
+    enum class Type : uint8_t { kText, kNumber, kBoolean };
+    Type type = Type::kText;
+    std::optional<char> decimal_mark;
+    // The numbers of inspected values, without nulls.
+    uint64_t values = 0;
+    uint64_t booleans = 0;
+    uint64_t with_point = 0;  // are numbers if the decimal mark is a point
+    uint64_t with_comma = 0;
+    Example not_with_point;
+    Example not_with_comma;
+    Example ambiguous;  // a number whose value depends on the mark
+    bool has_ambiguous_comma = false;
+    bool is_filled = false;
+
+    void observe(std::string_view text, uint64_t line);
+  };
+  Result<void> choose_types();
+  std::unexpected<Error> ambiguous_number(size_t column, const Example& example);
+
+  CsvTable first_pass_;
+  CsvTable second_pass_;
+  size_t bytes_to_inspect_;
+  bool has_types_ = false;
+  std::vector<Column> columns_;
+  std::vector<std::string> type_notes_;
+  Example first_mismatch_;  // the first value after the inspected input that does not have its column's type
+  CsvRow row_;
+  std::string object_;
+  uint64_t line_ = 1;
+};
+
+// Whether `head`, the start of an input, has a header with several columns, and rows that fit it.
+bool looks_like_csv(std::string_view head);
+
+}  // namespace weir::codec

@@ -1,0 +1,75 @@
+// Splits streamed CSV into rows of UTF-8 fields. It detects the encoding and the delimiter unless they are given. No I/O.
+//
+// Owner: the reader of one input.
+//
+// Input: RFC 4180, and these deviations from it:
+// - Lines end in LF, CR LF or CR. A first line such as "sep=;" names the delimiter.
+// - A quote that does not start a field is an ordinary character. Spaces around a quoted field are ignored.
+// - The text is UTF-8, UTF-16 or Windows-1252. Without a byte order mark, the first field that is not ASCII decides.
+//
+// Invariants: the rows do not depend on how the input is divided into pieces.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/base/error.h"
+#include "weir/codec/csv_options.h"
+#include "weir/codec/text_decoder.h"
+
+namespace weir::codec {
+
+struct CsvField {
+  std::string text;
+  bool is_quoted = false;
+};
+
+struct CsvRow {
+  std::vector<CsvField> fields;  // an empty line has one
+  uint64_t line = 0;             // where the row starts, counted from 1
+};
+
+class CsvReader {
+ public:
+  static constexpr size_t kRowBytesMax = 16 << 20;
+  static constexpr size_t kFieldsMax = 16'384;
+
+  explicit CsvReader(CsvOptions options);
+
+  // An empty piece ends the input.
+  void add(std::string_view piece);
+  // Returns false if no complete row is buffered. Errors: kInvalidArgument, for the row at line().
+  Result<bool> next(CsvRow& row);
+
+  uint64_t line() const { return line_; }
+  bool is_ended() const { return is_ended_; }
+  // Includes the delimiter and the encoding, once they are detected.
+  const CsvOptions& options() const { return options_; }
+  // The line from which the encoding was detected, or 0.
+  uint64_t encoding_line() const { return encoding_line_; }
+
+ private:
+  std::string_view unread() const { return std::string_view(buffer_).substr(position_); }
+  Result<bool> read_start();
+  Result<void> decode(std::string& text);
+
+  CsvOptions options_;
+  TextDecoder decoder_;
+  std::optional<Error> decoder_error_;
+  std::string buffer_;
+  size_t position_ = 0;
+  size_t wanted_bytes_ = 0;  // an incomplete long row is scanned again when this many bytes are unread
+  uint64_t line_ = 1;
+  uint64_t encoding_line_ = 0;
+  bool has_begun_ = false;
+  bool is_ended_ = false;
+};
+
+// A value for a message: in quotes, and truncated if it is long.
+std::string csv_excerpt(std::string_view text);
+
+}  // namespace weir::codec

@@ -1,0 +1,97 @@
+"""CSV files and JSON arrays, through `weir produce` and POST /topics/NAME."""
+
+import json
+import subprocess
+import urllib.error
+import urllib.request
+
+from support import WAIT_SECONDS, NodeTest
+
+CLEAN = 'id,name,zip,price\n1,"Hat, red",01234,1234.50\n2,Café,99999,\n'
+GERMAN = "Preise;;;\r\n;;;\r\nid;name;zip;price\r\n1;Hat, red;01234;1.234,50\r\n\r\n2;Café;99999;\r\n"
+VARIANTS = [CLEAN.encode(), CLEAN.encode("utf-8-sig"), GERMAN.encode("cp1252"), GERMAN.replace(";", "\t").encode("utf-16")]
+RECORDS = ['{"id":1,"name":"Hat, red","zip":"01234","price":1234.50}', '{"id":2,"name":"Café","zip":"99999","price":null}']
+
+
+class Files(NodeTest):
+    def setUp(self):
+        self.node = self.start_node()
+        self.node.create_topic("t")
+
+    def file(self, name, content):
+        path = self.node.work / name
+        path.write_bytes(content)
+        return path
+
+    def produce(self, *words, stdin=b""):
+        """Returns whether the command succeeded, and its standard error."""
+        command = [self.node.weir, "produce", "t", *words, "-b", f"127.0.0.1:{self.node.port}"]
+        done = subprocess.run(command, input=stdin, capture_output=True, env=self.node.environment, timeout=WAIT_SECONDS)
+        return done.returncode == 0, done.stderr.decode()
+
+    def post(self, body, query="", content_type="text/csv"):
+        request = urllib.request.Request(f"{self.node.url}/topics/t{query}", body, {"Content-Type": content_type})
+        try:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=WAIT_SECONDS) as response:
+                return response.status, json.load(response)
+        except urllib.error.HTTPError as error:
+            return error.code, json.load(error)
+
+    def stored(self):
+        return self.node.command("consume", "t").splitlines()
+
+    def assert_fails(self, result, *parts):
+        self.assertFalse(result[0], result[1])
+        for part in parts:
+            self.assertIn(part, result[1])
+
+    def test_csv_variants(self):
+        """Property: files, pipes and POST store the same records for each variant. Fails if one of them reads CSV differently."""
+        succeeded, messages = self.produce("--input", "csv", *(self.file(f"{i}.csv", one) for i, one in enumerate(VARIANTS)))
+        self.assertTrue(succeeded, messages)
+        self.assertIn("2.csv, line 1: skipped, because the header is on line 3", messages)
+        for variant in VARIANTS:
+            self.assertTrue(self.produce("--input", "csv", stdin=variant)[0])
+            status, response = self.post(variant, "?key=id")
+            self.assertEqual((status, response["stored"]), (200, 2))
+        self.assertIn("line 1: skipped, because the header is on line 3", response["warnings"])
+        self.assertEqual(self.stored(), RECORDS * len(VARIANTS) * 3)
+
+    def test_bad_csv_stores_nothing(self):
+        """Property: an error names its line and option, and nothing is stored. Fails if rows are sent before validation."""
+        ambiguous = b"name;amount\na;5\nb;1.234\n"
+        files = [self.file("good.csv", VARIANTS[0]), self.file("bad.csv", ambiguous)]
+        self.assert_fails(self.produce("--input", "csv", *files), "line 3 of", "bad.csv", "--decimal comma", "nothing was stored")
+        long = b"a,b\n" + (b"1," + b"x" * 300 + b"\n") * 1000 + b"1,2,3\n"
+        self.assert_fails(self.produce("--input", "csv", stdin=long), "line 1002 of standard input", "nothing was stored")
+        self.assert_fails(self.produce("--decimal", "comma"), "require --input csv")
+        status, response = self.post(ambiguous)
+        self.assertEqual(status, 400)
+        self.assertRegex(response["error"], "^line 3: .*decimal=comma; no records were stored")
+        self.assertEqual(self.post(ambiguous, content_type="text/csv; charset=shift_jis")[0], 400)
+        self.assertEqual(self.post(b"")[0], 400)
+        self.assertEqual(self.stored(), [])
+        self.assertEqual(self.post(ambiguous, "?decimal=comma")[0], 200)
+        self.assertTrue(self.produce("--input", "csv", "--decimal", "point", files[1])[0])
+        self.assertEqual([json.loads(line)["amount"] for line in self.stored()], [5, 1234, 5, 1.234])
+
+    def test_json_array(self):
+        """Property: each element is a record, and a failure says what was stored. Fails if half of a broken array is loaded."""
+        array = json.dumps([{"a": 'x " y'}, [1, 2]], indent=2)
+        self.assert_fails(self.produce("--input", "json", self.file("cut.json", array[:-1].encode())), "nothing was stored")
+        self.assert_fails(self.produce("--input", "json", stdin=b"[1,\n2,\nx]"), "line 3 of standard input", "nothing was stored")
+        files = [self.file("array.json", array.encode("utf-16")), self.file("lines.json", b'{"value":"v"}\n')]
+        self.assertTrue(self.produce("--input", "json", *files)[0])
+        result = self.produce("--input", "json", stdin=json.dumps([7, "x" * 1_100_000]).encode())
+        self.assert_fails(result, "element 2 on line 1", "1 record before it was stored")
+        self.assertNotIn("tail", result[1])
+        self.assertEqual(self.stored(), ['{"a":"x \\" y"}', "[1,2]", "v", "7"])
+
+    def test_hint(self):
+        """Property: without --input, lines are stored, and only CSV and arrays get a hint. Fails if a log gets one."""
+        self.assertIn("use --input csv", self.produce(stdin=VARIANTS[0])[1])
+        self.assertEqual(self.stored(), CLEAN.splitlines())
+        self.assertIn("use --input json", self.produce(stdin=b'[\n{"a":1}\n]\n')[1])
+        self.assertNotIn("--input", self.produce("--input", "lines", stdin=VARIANTS[0])[1])
+        for lines in (b'{"a":1,"b":2}\n{"a":3,"b":4}\n', b"[info] a, b\n[info] c, d\n", b"2026-01-01 10:00:00,123 up\n" * 3):
+            self.assertNotIn("--input", self.produce(stdin=lines)[1])
