@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/cli/consume_group.h"
+#include "weir/cli/consume_output.h"
 #include "weir/cli/consume_range.h"
 #include "weir/cli/record_filter.h"
 #include "weir/cli/record_format.h"
@@ -16,7 +17,6 @@
 #include "weir/command/gaps.h"
 #include "weir/command/output.h"
 #include "weir/command/partition_list.h"
-#include "weir/command/terminal_output.h"
 #include "weir/command/when.h"
 
 namespace weir::cli {
@@ -64,6 +64,9 @@ output
                               %D timestamp as a date, %h headers, %K and %V key and value size in bytes,
                               %k{hex}, %v{base64}, %v{json}, \n, \t, \x00, %%
   --json                      same as --format json; weir produce --input json reads this format
+  --decode                    print keys and values that have a schema registry's prefix (Avro, Protobuf, JSON Schema)
+                              as JSON (default on a terminal); --where still examines the stored bytes
+  --no-decode                 print keys and values as they are stored (default for a pipe or file)
 
 Control characters in records are shown as \xNN on a terminal, and written unchanged to a pipe or file.
 
@@ -89,6 +92,7 @@ examples
   weir consume clicks --follow --format '%p/%o %k: %v\n'
   weir consume clicks --from -15m --where key^=user-4 --where value~purchase
   weir consume clicks --from 2026-11-28T10:00 --until 2026-11-28T11:00 --json
+  weir consume orders --decode | jq .total
   weir consume clicks --group billing --max 1000
 )";
 
@@ -119,7 +123,7 @@ std::optional<std::string> behind_the_end(const When& from, const std::optional<
 class Printer {
  public:
   Printer(ClientContext& context, ConsumeArgs args, RecordFormat format, RecordFilter filter)
-      : context_(context), args_(std::move(args)), format_(std::move(format)), filter_(std::move(filter)), consumer_(context.cluster, options()) {}
+      : context_(context), args_(std::move(args)), output_(context, args_, std::move(format)), filter_(std::move(filter)), consumer_(context.cluster, options()) {}
 
   Task<Result<void>> run(client::TopicPtr topic, When from, std::optional<When> until) {
     WEIR_CO_TRY(const std::vector<PartitionIndex> partitions, parse_partitions(args_.partitions, *topic));
@@ -238,13 +242,14 @@ class Printer {
         if (is_reader_gone(STDOUT_FILENO)) break;
         continue;
       }
+      WEIR_CO_CHECK(co_await output_.prepare((*batch)->records));
       const auto stretch = std::ranges::find(stretches_, (*batch)->partition, &Stretch::partition);
       for (const record::Record& record : (*batch)->records) {
         if (stretch != stretches_.end() && record.offset >= stretch->end) break;
         if (stretch != stretches_.end() && record.offset < stretch->not_before) continue;
         ++examined;
         if (!filter_.holds((*batch)->partition, record)) continue;
-        format_.print((*batch)->topic, (*batch)->partition, record, out_);
+        output_.print((*batch)->topic, (*batch)->partition, record, out_);
         if (++printed == args_.max) {
           (void)write_out();
           co_return Result<void>();
@@ -258,7 +263,7 @@ class Printer {
 
   ClientContext& context_;
   ConsumeArgs args_;
-  RecordFormat format_;
+  ConsumeOutput output_;
   RecordFilter filter_;
   client::Consumer consumer_;
   std::vector<Stretch> stretches_;
@@ -279,7 +284,7 @@ Task<Result<void>> run_consume(ClientContext& context, ConsumeArgs args) {
       co_return fail(ErrorCode::kInvalidArgument, "invalid value for --until: expected end, an offset or a time");
     }
   }
-  WEIR_CO_TRY(RecordFormat format, RecordFormat::parse(args.cluster.json ? "json" : args.format.value_or("plain"), command::is_output_terminal()));
+  WEIR_CO_TRY(RecordFormat format, ConsumeOutput::parse_format(args));
   WEIR_CO_TRY(RecordFilter filter, RecordFilter::parse(args.where, now));
   WEIR_CO_TRY(const client::TopicPtr topic, co_await find_topic(context, args.topic));
   Printer printer(context, std::move(args), std::move(format), std::move(filter));
@@ -307,6 +312,8 @@ std::function<int()> declare_consume(OptionList& options) {
   options.texts("--partition,-p", args->partitions);
   options.texts("--where", args->where);
   options.text("--format", args->format);
+  const Option decode = options.flag("--decode", args->decode);
+  options.flag("--no-decode", args->no_decode).excludes(decode);
   options.number("--max,-n", args->max);
   const Option follow = options.flag("--follow,-f", args->follow);
   options.flag("--exit-at-end,-e").excludes(follow);  // the default, for those who know it from kcat

@@ -7,12 +7,12 @@
 #include <fmt/format.h>
 
 #include "weir/cli/consume_group.h"
+#include "weir/cli/consume_output.h"
 #include "weir/cli/record_filter.h"
 #include "weir/cli/record_format.h"
 #include "weir/client/group_consumer.h"
 #include "weir/command/gaps.h"
 #include "weir/command/output.h"
-#include "weir/command/terminal_output.h"
 
 namespace weir::cli {
 
@@ -28,7 +28,7 @@ namespace {
 class GroupPrinter {
  public:
   GroupPrinter(ClientContext& context, ConsumeArgs args, RecordFormat format, RecordFilter filter)
-      : context_(context), args_(std::move(args)), format_(std::move(format)), filter_(std::move(filter)) {}
+      : context_(context), args_(std::move(args)), output_(context, args_, std::move(format)), filter_(std::move(filter)) {}
 
   Task<Result<void>> run() {
     client::GroupOptions options;
@@ -101,11 +101,12 @@ class GroupPrinter {
       const MonoTime now = context_.env.executor.now();
       if (*batch) {
         last = now;
+        WEIR_CO_CHECK(co_await output_.prepare((*batch)->records));
         const client::PartitionKey key{(*batch)->topic, (*batch)->partition};
         for (const record::Record& record : (*batch)->records) {
           printed_[key] = {record.offset.next(), (*batch)->leader_epoch, ""};
           if (!filter_.holds(key.index, record)) continue;
-          format_.print(key.topic, key.index, record, out_);
+          output_.print(key.topic, key.index, record, out_);
           if (args_.max > 0 && ++count == args_.max) break;
         }
         const bool written = write_output(out_);
@@ -126,7 +127,7 @@ class GroupPrinter {
 
   ClientContext& context_;
   ConsumeArgs args_;
-  RecordFormat format_;
+  ConsumeOutput output_;
   RecordFilter filter_;
   client::GroupConsumer* consumer_ = nullptr;
   client::CommittedOffsets printed_;  // and not committed
@@ -149,7 +150,7 @@ Result<void> check_group_args(const ConsumeArgs& args) {
 
 Task<Result<void>> run_consume_group(ClientContext& context, ConsumeArgs args) {
   WEIR_CO_CHECK(check_group_args(args));
-  WEIR_CO_TRY(RecordFormat format, RecordFormat::parse(args.cluster.json ? "json" : args.format.value_or("plain"), command::is_output_terminal()));
+  WEIR_CO_TRY(RecordFormat format, ConsumeOutput::parse_format(args));
   WEIR_CO_TRY(RecordFilter filter, RecordFilter::parse(args.where, context.env.clock.wall_ms()));
   WEIR_CO_CHECK(co_await find_topic(context, args.topic));
   GroupPrinter printer(context, std::move(args), std::move(format), std::move(filter));

@@ -18,6 +18,8 @@ struct ConsumeArgs {
   std::vector<std::string> where;
   std::optional<std::string> format;
   uint64_t max = 0;  // 0: no limit
+  bool decode = false;  // if neither this nor `no_decode` is set, records are decoded for a terminal
+  bool no_decode = false;
   bool follow = false;
   bool read_committed = false;
   std::optional<std::string> group;  // as a member of it

@@ -1,13 +1,15 @@
 // weir consume --share-group.
 #include <unistd.h>
 
+#include <utility>
+
 #include <fmt/format.h>
 
 #include "weir/cli/consume_group.h"
+#include "weir/cli/consume_output.h"
 #include "weir/cli/record_format.h"
 #include "weir/client/share_consumer.h"
 #include "weir/command/output.h"
-#include "weir/command/terminal_output.h"
 
 namespace weir::cli {
 namespace {
@@ -16,7 +18,7 @@ constexpr Duration kSharePollMax = 200ms;
 constexpr Duration kShareLeaveTimeout = 10s;
 
 // Printed records are acknowledged by the next poll, so records printed just before a crash are delivered again.
-Task<Result<void>> print_shared(ClientContext& context, const ConsumeArgs& args, RecordFormat& format,
+Task<Result<void>> print_shared(ClientContext& context, const ConsumeArgs& args, ConsumeOutput& output,
                                 client::ShareConsumer& consumer) {
   runtime::Executor& executor = context.env.executor;
   uint64_t count = 0;
@@ -36,12 +38,17 @@ Task<Result<void>> print_shared(ClientContext& context, const ConsumeArgs& args,
     }
     last = now;
     const client::ConsumedBatch& batch = (*found)->batch;
+    const Result<void> prepared = co_await output.prepare(batch.records);
+    if (!prepared) {
+      consumer.release_from(Offset(0));
+      co_return prepared;
+    }
     for (const record::Record& record : batch.records) {
       if (args.max > 0 && count == args.max) {
         consumer.release_from(record.offset);
         break;
       }
-      format.print(batch.topic, batch.partition, record, out);
+      output.print(batch.topic, batch.partition, record, out);
       ++count;
     }
     if (!command::write_output(out)) {  // the pipe is closed or the disk is full
@@ -74,11 +81,11 @@ Result<void> check_share_args(const ConsumeArgs& args) {
 
 Task<Result<void>> run_consume_share(ClientContext& context, ConsumeArgs args) {
   WEIR_CO_CHECK(check_share_args(args));
-  WEIR_CO_TRY(RecordFormat format,
-              RecordFormat::parse(args.cluster.json ? "json" : args.format.value_or("plain"), command::is_output_terminal()));
+  WEIR_CO_TRY(RecordFormat format, ConsumeOutput::parse_format(args));
   WEIR_CO_CHECK(co_await command::find_topic(context, args.topic));
   client::ShareConsumer consumer(context.cluster, {.group = *args.share_group, .topics = {args.topic}});
-  const Result<void> done = co_await print_shared(context, args, format, consumer);
+  ConsumeOutput output(context, args, std::move(format));
+  const Result<void> done = co_await print_shared(context, args, output, consumer);
   const Result<void> left = co_await consumer.close({Deadline::at(context.env.executor.now() + kShareLeaveTimeout), {}});
   if (!done) co_return done;
   co_return left;

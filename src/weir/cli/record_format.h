@@ -23,7 +23,14 @@ class RecordFormat {
   // `is_for_terminal`: control characters in records are escaped; those in `text` itself are not.
   static Result<RecordFormat> parse(std::string_view text, bool is_for_terminal = false);
 
-  void print(std::string_view topic, PartitionIndex partition, const record::Record& record, std::string& out) const;
+  void print(std::string_view topic, PartitionIndex partition, const record::Record& record, std::string& out) const {
+    print_decoded(topic, partition, record, record, out);
+  }
+  // Text and JSON show the key and value of `decoded`. Sizes, hex and base64 show those of `record`.
+  void print_decoded(std::string_view topic, PartitionIndex partition, const record::Record& record, const record::Record& decoded, std::string& out) const;
+
+  bool prints_key_text() const { return prints_text("k"); }
+  bool prints_value_text() const { return prints_text("vs"); }
 
  private:
   enum class As : uint8_t { kBytes, kHex, kBase64, kJson };
@@ -31,7 +38,10 @@ class RecordFormat {
     char what;  // 0: text
     As as = As::kBytes;
     std::string text;
+
+    bool is_text() const { return as == As::kBytes || as == As::kJson; }
   };
+  bool prints_text(std::string_view letters) const;
   void literal(char c);
   void print_bytes(const std::optional<ByteView>& bytes, As as, std::string& out) const;
   static void print_json(std::string_view topic, PartitionIndex partition, const record::Record& record, std::string& out);

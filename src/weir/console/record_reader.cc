@@ -3,6 +3,7 @@
 #include <set>
 
 #include "weir/client/consumer.h"
+#include "weir/registry/record_schemas.h"
 
 namespace weir::console {
 namespace {
@@ -31,6 +32,7 @@ runtime::Task<std::map<RecordPosition, std::optional<std::string>>> read_records
   for (const auto& [partition, offset] : positions) wanted[partition].insert(offset);
 
   const client::Patience patience{Deadline::at(cluster.environment().executor.now() + timeout), {}};
+  registry::SchemaReader schema_reader(cluster);
   client::Consumer consumer(cluster, record_reader_options());
   for (const auto& [partition, offsets] : wanted) consumer.assign(topic, partition, at_offset(*offsets.begin()));
   while (!wanted.empty()) {
@@ -40,9 +42,11 @@ runtime::Task<std::map<RecordPosition, std::optional<std::string>>> read_records
     if (!batch) continue;  // one partition failed and is paused; the others continue
     const auto offsets = wanted.find((*batch)->partition);
     if (offsets == wanted.end() || (*batch)->records.empty()) continue;
+    const registry::RecordSchemas schemas = co_await registry::RecordSchemas::find(&schema_reader, (*batch)->records, patience);
     for (const record::Record& record : (*batch)->records) {
       if (!offsets->second.contains(record.offset)) continue;
-      const auto value = record.value ? std::optional(std::string(as_text(*record.value))) : std::nullopt;
+      auto value = record.value ? std::optional(std::string(as_text(*record.value))) : std::nullopt;
+      if (const auto decoded = schemas.decode(record.value); decoded && decoded->json) value = *decoded->json;
       found.emplace(RecordPosition{(*batch)->partition, record.offset}, value);
     }
     const Offset last = (*batch)->records.back().offset;

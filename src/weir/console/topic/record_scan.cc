@@ -26,18 +26,24 @@ struct PartitionBuffer {
 };
 using PartitionBuffers = std::map<PartitionIndex, PartitionBuffer>;
 
-std::optional<std::string> preview_of(const std::optional<ByteView>& bytes) {
-  if (!bytes) return std::nullopt;
-  size_t size = std::min(bytes->size(), kPreviewBytes);
+DataPreview preview_of(std::optional<ByteView> bytes, const registry::RecordSchemas& schemas, size_t bytes_max) {
+  DataPreview preview;
+  if (!bytes) return preview;
+  const std::optional<registry::DecodedData> decoded = schemas.decode(bytes);
+  if (decoded) preview.schema_id = decoded->schema_id;
+  if (decoded && decoded->json) bytes = as_bytes(*decoded->json);
+  if (decoded && !decoded->json) preview.decode_error = decoded->json.error().message();
+  size_t size = std::min(bytes->size(), bytes_max);
   const auto is_within_character = [&] { return (static_cast<uint8_t>((*bytes)[size]) & 0xC0) == 0x80; };
   while (size > 0 && size < bytes->size() && is_within_character()) --size;
-  return std::string(as_text(bytes->first(size)));
+  preview.text = std::string(as_text(bytes->first(size)));
+  return preview;
 }
 
 class RecordScan {
  public:
-  RecordScan(client::Cluster& cluster, std::string topic, bool is_backward)
-      : cluster_(cluster), topic_(std::move(topic)), is_backward_(is_backward) {
+  RecordScan(client::Cluster& cluster, registry::SchemaReader& schemas, std::string topic, bool is_backward)
+      : cluster_(cluster), schemas_(schemas), topic_(std::move(topic)), is_backward_(is_backward) {
     client::ConsumerOptions options;
     options.wait_max = 100ms;
     options.partition_bytes_max = 256 << 10;
@@ -114,7 +120,11 @@ class RecordScan {
       }
       const client::Patience patience{Deadline::at(cluster_.environment().executor.now() + kPollTimeout), {}};
       WEIR_CO_TRY(const std::optional<client::ConsumedBatch> batch, co_await consumer_->poll(patience));
-      if (batch) take(*batch, wanted);
+      if (batch) {
+        const registry::RecordSchemas schemas =
+            co_await registry::RecordSchemas::find(&schemas_, batch->records, schema_patience_);
+        take(*batch, schemas, wanted);
+      }
       std::erase_if(wanted, [&](const auto& one) {
         const std::optional<Offset> position = consumer_->position(topic_, one.first);
         // Transaction markers and compacted offsets yield no records.
@@ -126,18 +136,14 @@ class RecordScan {
     co_return Result<void>();
   }
 
-  void take(const client::ConsumedBatch& batch, const std::map<PartitionIndex, OffsetRange>& wanted) {
+  void take(const client::ConsumedBatch& batch, const registry::RecordSchemas& schemas,
+            const std::map<PartitionIndex, OffsetRange>& wanted) {
     const auto span = wanted.find(batch.partition);
     if (span == wanted.end()) return;
     std::deque<RecordPreview>& records = buffers_.at(batch.partition).records;
     for (const record::Record& record : batch.records) {
       if (record.offset < span->second.begin || record.offset >= span->second.end) continue;
-      RecordPreview preview{.partition = batch.partition,
-                            .offset = record.offset,
-                            .time = record.timestamp,
-                            .key = preview_of(record.key),
-                            .value = preview_of(record.value),
-                            .bytes = record.value ? record.value->size() : 0};
+      RecordPreview preview = preview_record(batch.partition, record, schemas, kPreviewBytes);
       if (is_backward_)
         records.push_front(std::move(preview));
       else
@@ -146,6 +152,9 @@ class RecordScan {
   }
 
   client::Cluster& cluster_;
+  registry::SchemaReader& schemas_;
+  // Ends before the scan does, so that records are listed even if their schemas are unavailable.
+  client::Patience schema_patience_{Deadline::at(cluster_.environment().executor.now() + kWalkTimeMax / 2), {}};
   std::string topic_;
   bool is_backward_;
   std::optional<client::Consumer> consumer_;
@@ -153,20 +162,32 @@ class RecordScan {
   ScannedRecords found_;
 };
 
-Task<Result<ScannedRecords>> scan_records(client::Cluster* cluster, std::string topic, OffsetRanges spans, size_t limit,
-                                          bool is_backward) {
-  RecordScan scan(*cluster, std::move(topic), is_backward);
+Task<Result<ScannedRecords>> scan_records(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
+                                          OffsetRanges spans, size_t limit, bool is_backward) {
+  RecordScan scan(*cluster, *schemas, std::move(topic), is_backward);
   co_return co_await scan.run(std::move(spans), limit);
 }
 
 }  // namespace
 
-Task<Result<ScannedRecords>> scan_backward(client::Cluster* cluster, std::string topic, OffsetRanges spans, size_t limit) {
-  return scan_records(cluster, std::move(topic), std::move(spans), limit, true);
+RecordPreview preview_record(PartitionIndex partition, const record::Record& record, const registry::RecordSchemas& schemas,
+                             size_t bytes_max) {
+  return {.partition = partition,
+          .offset = record.offset,
+          .time = record.timestamp,
+          .key = preview_of(record.key, schemas, bytes_max),
+          .value = preview_of(record.value, schemas, bytes_max),
+          .bytes = record.value ? record.value->size() : 0};
 }
 
-Task<Result<ScannedRecords>> scan_forward(client::Cluster* cluster, std::string topic, OffsetRanges spans, size_t limit) {
-  return scan_records(cluster, std::move(topic), std::move(spans), limit, false);
+Task<Result<ScannedRecords>> scan_backward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
+                                           OffsetRanges spans, size_t limit) {
+  return scan_records(cluster, schemas, std::move(topic), std::move(spans), limit, true);
+}
+
+Task<Result<ScannedRecords>> scan_forward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
+                                          OffsetRanges spans, size_t limit) {
+  return scan_records(cluster, schemas, std::move(topic), std::move(spans), limit, false);
 }
 
 }  // namespace weir::console

@@ -11,19 +11,31 @@
 #include <vector>
 
 #include "weir/client/cluster.h"
+#include "weir/registry/record_schemas.h"
 
 namespace weir::console {
 
 using runtime::Task;
 
+// A key or value. It is JSON if it has a schema registry's prefix and can be decoded.
+struct DataPreview {
+  std::optional<std::string> text;
+  std::optional<int32_t> schema_id;  // from the prefix
+  std::string decode_error;
+};
+
 struct RecordPreview {
   PartitionIndex partition;
   Offset offset;
   TimestampMs time = kNoTimestamp;
-  std::optional<std::string> key;  // the key and the value are truncated to a preview
-  std::optional<std::string> value;
-  size_t bytes = 0;  // the size of the full value
+  DataPreview key;
+  DataPreview value;
+  size_t bytes = 0;  // the size of the stored value
 };
+
+// The key and the value are truncated to `bytes_max`.
+RecordPreview preview_record(PartitionIndex partition, const record::Record& record, const registry::RecordSchemas& schemas,
+                             size_t bytes_max);
 
 // The offsets from `begin` up to, but excluding, `end`.
 struct OffsetRange {
@@ -41,8 +53,10 @@ struct ScannedRecords {
 };
 
 // The newest `limit` records of `spans`, newest first.
-Task<Result<ScannedRecords>> scan_backward(client::Cluster* cluster, std::string topic, OffsetRanges spans, size_t limit);
+Task<Result<ScannedRecords>> scan_backward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
+                                           OffsetRanges spans, size_t limit);
 // The oldest `limit` records, oldest first.
-Task<Result<ScannedRecords>> scan_forward(client::Cluster* cluster, std::string topic, OffsetRanges spans, size_t limit);
+Task<Result<ScannedRecords>> scan_forward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
+                                          OffsetRanges spans, size_t limit);
 
 }  // namespace weir::console

@@ -51,10 +51,17 @@ std::optional<std::string> sanitized(const std::optional<std::string>& bytes) {
   return bytes ? std::optional(http::sanitize_utf8(*bytes)) : std::nullopt;
 }
 
+void add_decoding_fields(codec::JsonWriter& json, const std::string& name, const DataPreview& data) {
+  if (data.schema_id) json.field(name + "_schema_id", *data.schema_id);
+  if (!data.decode_error.empty()) json.field(name + "_decode_error", http::sanitize_utf8(data.decode_error));
+}
+
 void add_record_fields(codec::JsonWriter& json, const RecordPreview& record) {
   json.field("partition", record.partition).field("offset", record.offset);
   json.field("time", record.time == kNoTimestamp ? std::nullopt : std::optional(record.time));
-  json.field("key", sanitized(record.key)).field("value", sanitized(record.value)).field("bytes", record.bytes);
+  json.field("key", sanitized(record.key.text)).field("value", sanitized(record.value.text)).field("bytes", record.bytes);
+  add_decoding_fields(json, "key", record.key);
+  add_decoding_fields(json, "value", record.value);
 }
 
 void add_headers(codec::JsonWriter& json, const record::Headers& headers) {
@@ -213,8 +220,9 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
     const Offset at = std::clamp(place == offsets.end() ? Offset(*offset) : place->second, span.begin, span.end);
     (is_backward ? span.end : span.begin) = at;
   }
-  const Result<ScannedRecords> scanned = is_backward ? co_await scan_backward(&cluster_, name, std::move(*found), limit)
-                                                     : co_await scan_forward(&cluster_, name, std::move(*found), limit);
+  const Result<ScannedRecords> scanned = is_backward
+                                             ? co_await scan_backward(&cluster_, &schemas_, name, std::move(*found), limit)
+                                             : co_await scan_forward(&cluster_, &schemas_, name, std::move(*found), limit);
   if (!scanned) co_return http::json_error(scanned.error());
   codec::JsonWriter json;
   json.begin_object().key("records").begin_array();
@@ -256,12 +264,8 @@ Task<http::Response> TopicRoutes::record(http::Request request) {
   if (!*batch || (*batch)->records.empty() || (*batch)->records.front().offset.value() != *offset)
     co_return http::json_error(404, gone);
   const record::Record& record = (*batch)->records.front();
-  const auto whole = [](const std::optional<ByteView>& bytes) {
-    return bytes ? std::optional(std::string(as_text(*bytes))) : std::nullopt;
-  };
-  RecordPreview preview{.partition = span->first, .offset = record.offset, .time = record.timestamp, .key = whole(record.key)};
-  preview.value = whole(record.value);
-  preview.bytes = record.value ? record.value->size() : 0;
+  const registry::RecordSchemas schemas = co_await registry::RecordSchemas::find(&schemas_, {&record, 1}, patience());
+  const RecordPreview preview = preview_record(span->first, record, schemas, SIZE_MAX);
   codec::JsonWriter json;
   add_record_fields(json.begin_object(), preview);
   add_headers(json, record.headers);

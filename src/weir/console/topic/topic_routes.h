@@ -1,4 +1,4 @@
-// GET /api/topics/NAME and the routes for its raw records (docs/http.md, "Records of a topic").
+// GET /api/topics/NAME and the routes for its records (docs/http.md, "Records of a topic").
 //
 // Owner: Console. `cluster` must outlive it.
 #pragma once
@@ -15,7 +15,7 @@ class TopicRoutes {
   static constexpr size_t kRecordsMax = 1000;
   static constexpr size_t kBucketsMax = 200;
 
-  explicit TopicRoutes(client::Cluster& cluster) : cluster_(cluster) {}
+  explicit TopicRoutes(client::Cluster& cluster) : cluster_(cluster), schemas_(cluster) {}
   void add_routes(http::Router& router);
 
  private:
@@ -31,6 +31,7 @@ class TopicRoutes {
   Task<Result<std::string>> records_over_time(std::string topic, const OffsetRanges* spans, const http::Request* request);
 
   client::Cluster& cluster_;
+  registry::SchemaReader schemas_;
 };
 
 }  // namespace weir::console
