@@ -6,6 +6,7 @@
 #include "weir/node/broker.h"
 #include "weir/node/auth/encryption.h"
 #include "weir/node/auth/broker_access_control.h"
+#include "weir/node/mqtt/mqtt_service.h"
 #include "weir/node/sql/sql_service.h"
 #include "weir/node/sql/pg_service.h"
 #include "weir/node/version.h"
@@ -34,6 +35,7 @@ Node::Node(runtime::Environment environment, NodeOptions options)
   sql_door_ = &add<PgService>(around_.named("sql"), postgres, *sql_, entrance_.get(), around_.options.state_dir);
   sql_->advertise(*sql_door_);
   web_ = &add<Web>(around_, *directories_, *controller_, broker, *sql_, *entrance_);
+  if (around_.options.mqtt) parts_.push_back(make_mqtt_service(around_, broker, *entrance_));
 }
 
 Node::~Node() {
