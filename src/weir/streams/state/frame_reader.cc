@@ -1,6 +1,8 @@
 #include "weir/streams/state/frame_reader.h"
 
 #include <algorithm>
+#include <cstring>
+#include <utility>
 
 #include "weir/base/endian.h"
 #include "weir/streams/state/epoch_record.h"
@@ -26,20 +28,28 @@ size_t find_later_epoch(ByteView bytes, uint64_t epoch) {
 }  // namespace
 
 Task<Result<ByteView>> FrameReader::peek(uint64_t count) {
-  const uint64_t buffered_to = buffered_at_ + buffer_.size();
+  const uint64_t buffered_to = buffered_at_ + buffered_;
   if (position_ + count > buffered_to) {
     WEIR_CO_TRY(const uint64_t size, file_.size());
     const uint64_t wanted_to = std::min(size, position_ + std::max<uint64_t>(count, kReadBytes));
     if (wanted_to > buffered_to) {
-      buffer_.erase(buffer_.begin(), buffer_.begin() + static_cast<std::ptrdiff_t>(position_ - buffered_at_));
+      const ByteView kept = ByteView(buffer_.get(), buffered_).subspan(position_ - buffered_at_);
+      const size_t wanted = wanted_to - position_;
+      std::unique_ptr<std::byte[]> previous;
+      if (wanted > capacity_) {
+        capacity_ = std::max(wanted, 2 * capacity_);
+        previous = std::exchange(buffer_, std::make_unique_for_overwrite<std::byte[]>(capacity_));
+      }
+      if (!kept.empty()) std::memmove(buffer_.get(), kept.data(), kept.size());
+      previous.reset();
       buffered_at_ = position_;
-      const size_t kept = buffer_.size();
-      buffer_.resize(wanted_to - position_);
-      WEIR_CO_TRY(const size_t read, co_await file_.read_at(position_ + kept, MutableBytes(buffer_).subspan(kept)));
-      buffer_.resize(kept + read);
+      buffered_ = kept.size();
+      const MutableBytes rest = MutableBytes(buffer_.get(), wanted).subspan(buffered_);
+      WEIR_CO_TRY(const size_t read, co_await file_.read_at(position_ + buffered_, rest));
+      buffered_ += read;
     }
   }
-  const ByteView available = ByteView(buffer_).subspan(position_ - buffered_at_);
+  const ByteView available = ByteView(buffer_.get(), buffered_).subspan(position_ - buffered_at_);
   co_return available.first(std::min<uint64_t>(count, available.size()));
 }
 

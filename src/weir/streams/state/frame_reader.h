@@ -3,6 +3,7 @@
 // Owner: recovery. The reader borrows the file.
 #pragma once
 
+#include <memory>
 #include <optional>
 
 #include "weir/runtime/disk.h"
@@ -29,7 +30,9 @@ class FrameReader {
 
   runtime::File& file_;
   uint64_t position_;
-  Bytes buffer_;
+  std::unique_ptr<std::byte[]> buffer_;  // not a vector, which would be cleared before each read
+  size_t capacity_ = 0;
+  size_t buffered_ = 0;
   uint64_t buffered_at_;  // the file position of the start of the buffer
 };
 

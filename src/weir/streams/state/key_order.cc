@@ -1,8 +1,11 @@
 #include "weir/streams/state/key_order.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstdint>
+#include <cstring>
 #include <numeric>
+#include <optional>
 #include <span>
 #include <utility>
 
@@ -17,68 +20,96 @@ constexpr size_t kMergedLeafKeysMax = KeyNode::kKeysMax * 3 / 4;
 // The prefetch distance of a cursor. Many scans end after a few rows.
 constexpr size_t kCursorEntriesAhead = 4;
 
-struct HeadedEntry {
-  uint64_t high = 0;
-  uint64_t low = 0;
-  Entry* entry = nullptr;
+// Fewer entries than this are sorted by comparisons.
+constexpr size_t kRadixSortedMin = 16;
+constexpr size_t kRadixBitsMax = 11;
+constexpr size_t kSampledKeysMax = 64;
 
-  KeyHead head() const { return KeyHead{high} << 64 | low; }
+struct HeadedEntry {
+  uint64_t head = 0;  // eight bytes of the key, without those that all keys share
+  Entry* entry = nullptr;
 };
 
-void compare_sort_by_head(std::span<HeadedEntry> items) {
-  std::sort(items.begin(), items.end(), [](const HeadedEntry& a, const HeadedEntry& b) { return a.head() < b.head(); });
-}
-
-// A radix sort over the first bytes of the heads that differ. Keys of integers and timestamps have many bytes that do not.
+// An in-place radix sort that begins at the highest bit in which the heads differ.
 void radix_sort_by_head(std::span<HeadedEntry> items) {
-  constexpr size_t kItemsMin = 256;
-  constexpr size_t kPassesMax = 5;
-  if (items.size() < kItemsMin) return compare_sort_by_head(items);
-  KeyHead differing = 0;
-  for (const HeadedEntry& item : items) differing |= item.head() ^ items.front().head();
-  std::vector<unsigned> shifts;
-  for (unsigned shift = 0; shift < 8 * sizeof differing; shift += 8) {
-    if (static_cast<uint8_t>(differing >> shift) != 0) shifts.push_back(shift);
+  if (items.size() < kRadixSortedMin)
+    return std::sort(items.begin(), items.end(), [](const HeadedEntry& a, const HeadedEntry& b) { return a.head < b.head; });
+  uint64_t differing = 0;
+  for (const HeadedEntry& item : items) differing |= item.head ^ items.front().head;
+  if (differing == 0) return;
+  const auto width = static_cast<size_t>(std::bit_width(differing));
+  const size_t bits = std::min({width, kRadixBitsMax, static_cast<size_t>(std::bit_width(items.size())) - 1});
+  const size_t digits = size_t{1} << bits;
+  const auto digit_of = [shift = width - bits, digits](const HeadedEntry& item) { return item.head >> shift & (digits - 1); };
+  std::vector<size_t> next(digits);
+  std::vector<size_t> ends(digits);
+  for (const HeadedEntry& item : items) ++ends[digit_of(item)];
+  std::exclusive_scan(ends.begin(), ends.end(), next.begin(), size_t{0});
+  std::inclusive_scan(ends.begin(), ends.end(), ends.begin());
+  // Each swap puts one item into its bucket. The swaps of one sweep do not depend on each other, so their cache misses overlap.
+  for (bool is_placed = false; !is_placed;) {
+    is_placed = true;
+    for (size_t digit = 0; digit < digits; ++digit) {
+      for (size_t i = next[digit]; i < ends[digit]; ++i) std::swap(items[i], items[next[digit_of(items[i])]++]);
+      is_placed = is_placed && next[digit] == ends[digit];
+    }
   }
-  if (shifts.empty()) return;
-  if (shifts.size() > kPassesMax) shifts.erase(shifts.begin(), shifts.end() - kPassesMax);
-  std::vector<HeadedEntry> scratch(items.size());
-  std::span<HeadedEntry> from = items;
-  std::span<HeadedEntry> to = scratch;
-  for (const unsigned shift : shifts) {
-    const auto digit = [shift](const HeadedEntry& item) {
-      return static_cast<uint8_t>((shift < 64 ? item.low : item.high) >> (shift % 64));
-    };
-    std::array<size_t, 256> next{};
-    for (const HeadedEntry& item : from) ++next[digit(item)];
-    std::exclusive_scan(next.begin(), next.end(), next.begin(), size_t{0});
-    for (const HeadedEntry& item : from) to[next[digit(item)]++] = item;
-    std::swap(from, to);
-  }
-  if (from.data() != items.data()) std::copy(from.begin(), from.end(), items.begin());
-  for (size_t begin = 0, end = 0; begin < items.size(); begin = end) {
-    while (end < items.size() && (items[end].head() ^ items[begin].head()) >> shifts.front() == 0) ++end;
-    if (end - begin > 1) compare_sort_by_head(items.subspan(begin, end - begin));
+  size_t begin = 0;
+  for (const size_t end : ends) {
+    if (end - begin > 1) radix_sort_by_head(items.subspan(begin, end - begin));
+    begin = end;
   }
 }
 
-// Sorts by the 16 bytes from `depth` on. Returns false if no key has such bytes; the keys then differ only in trailing zeros.
-bool sort_by_head(std::span<HeadedEntry> items, size_t depth) {
+// The bytes of a key from some position on, padded with zeros.
+using KeyPart = std::array<uint8_t, 32>;
+
+KeyPart key_part(std::string_view key, size_t from) {
+  KeyPart part{};
+  if (key.size() >= from + part.size()) {
+    std::memcpy(part.data(), key.data() + from, part.size());
+  } else if (key.size() > from) {
+    std::memcpy(part.data(), key.data() + from, key.size() - from);
+  }
+  return part;
+}
+
+// The positions of the first bytes that are not zero, as many as fit into a head.
+std::vector<size_t> head_positions(const KeyPart& differing) {
+  std::vector<size_t> positions;
+  for (size_t at = 0; at < differing.size() && positions.size() < sizeof(uint64_t); ++at) {
+    if (differing[at] != 0) positions.push_back(at);
+  }
+  return positions;
+}
+
+// Sets the heads to the first bytes from `depth` on in which the keys differ; integers and timestamps have many in which they do
+// not. Returns the position up to which keys with equal heads are equal, or nullopt if no key has a byte at `depth`.
+std::optional<size_t> set_heads(std::span<HeadedEntry> items, size_t depth) {
+  const KeyPart first = key_part(items.front().entry->key(), depth);
+  KeyPart differing{};
   bool has_bytes = false;
-  for (size_t i = 0; i < std::min(kEntriesAhead, items.size()); ++i) prefetch_key(items[i].entry);
-  for (size_t i = 0; i < items.size(); ++i) {
-    if (i + kEntriesAhead < items.size()) prefetch_key(items[i + kEntriesAhead].entry);
-    const std::string_view key = items[i].entry->key();
-    const KeyHead head = head_of(key, depth);
-    items[i].high = static_cast<uint64_t>(head >> 64);
-    items[i].low = static_cast<uint64_t>(head);
-    has_bytes = has_bytes || key.size() > depth;
-  }
-  if (!has_bytes) {
-    for (HeadedEntry& item : items) item.low = item.entry->key_size;
-  }
-  radix_sort_by_head(items);
-  return has_bytes;
+  const auto read = [&](const HeadedEntry& item) {
+    const KeyPart part = key_part(item.entry->key(), depth);
+    for (size_t at = 0; at < part.size(); ++at) differing[at] |= static_cast<uint8_t>(part[at] ^ first[at]);
+    has_bytes = has_bytes || item.entry->key_size > depth;
+    return part;
+  };
+  // The positions are taken from a sample. If other keys differ elsewhere, all are read a second time.
+  for (size_t i = 0; i < items.size(); i += items.size() / kSampledKeysMax + 1) read(items[i]);
+  std::vector<size_t> positions;
+  do {
+    positions = head_positions(differing);
+    for (size_t i = 0; i < items.size(); ++i) {
+      if (i + kEntriesAhead < items.size()) prefetch_key(items[i + kEntriesAhead].entry);
+      const KeyPart part = read(items[i]);
+      uint64_t head = 0;
+      for (const size_t at : positions) head = head << 8 | part[at];
+      items[i].head = head;
+    }
+  } while (positions != head_positions(differing));
+  if (!has_bytes) return std::nullopt;
+  return depth + (positions.size() == sizeof(uint64_t) ? positions.back() + 1 : first.size());
 }
 
 }  // namespace
@@ -90,16 +121,22 @@ void sort_by_key(std::vector<Entry*>& entries) {
   for (Entry* const entry : entries) items.push_back({.entry = entry});
   struct Unsorted {
     std::span<HeadedEntry> items;
-    size_t depth;  // the keys are equal up to here
+    size_t depth;  // the keys are equal up to here, if they are padded with zeros
   };
   std::vector<Unsorted> groups = {{items, 0}};
   while (!groups.empty()) {
     const Unsorted group = groups.back();
     groups.pop_back();
-    if (!sort_by_head(group.items, group.depth)) continue;
+    const std::optional<size_t> depth = group.items.size() < kRadixSortedMin ? std::nullopt : set_heads(group.items, group.depth);
+    if (!depth) {
+      std::sort(group.items.begin(), group.items.end(),
+                [](const HeadedEntry& a, const HeadedEntry& b) { return a.entry->key() < b.entry->key(); });
+      continue;
+    }
+    radix_sort_by_head(group.items);
     for (size_t begin = 0, end = 0; begin < group.items.size(); begin = end) {
-      while (end < group.items.size() && group.items[end].head() == group.items[begin].head()) ++end;
-      if (end - begin > 1) groups.push_back({group.items.subspan(begin, end - begin), group.depth + sizeof(KeyHead)});
+      while (end < group.items.size() && group.items[end].head == group.items[begin].head) ++end;
+      if (end - begin > 1) groups.push_back({group.items.subspan(begin, end - begin), *depth});
     }
   }
   std::ranges::transform(items, entries.begin(), &HeadedEntry::entry);
@@ -144,7 +181,11 @@ KeyOrder::KeyOrder(std::vector<Entry*> entries) : first_(make_node<Leaf>()), las
   sort_by_key(entries);
   for (size_t i = 0; i < entries.size(); ++i) {
     if (i + kEntriesAhead < entries.size()) prefetch_key(entries[i + kEntriesAhead]);
-    insert(entries[i]);
+    if (last_->is_full()) {
+      insert(entries[i]);
+    } else {
+      last_->insert(last_->size(), entries[i]);
+    }
   }
 }
 
