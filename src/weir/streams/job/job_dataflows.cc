@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/base/prefetch.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/view/view.h"
 
@@ -70,7 +71,7 @@ std::vector<Table*> JobDataflows::tables(size_t dataflow) const {
 std::vector<size_t> JobDataflows::sources_read() const {
   std::vector<size_t> read;
   for (size_t source = 0; source < source_readers_.size(); ++source) {
-    if (!source_readers_[source].empty()) read.push_back(source);
+    if (reads_source(source)) read.push_back(source);
   }
   return read;
 }
@@ -90,6 +91,19 @@ uint64_t JobDataflows::late_rows() const {
 
 std::vector<StepStatistics> JobDataflows::statistics(size_t dataflow) const {
   return is_on_worker_ ? status_snapshot_.statistics[dataflow] : members_[dataflow].dataflow->statistics();
+}
+
+void JobDataflows::prefetch() const {
+  prefetch_front(members_);
+  prefetch_front(source_readers_);
+  prefetch_front(finishing_.positions);
+  prefetch_front(finishing_.inputs);
+  prefetch_object(*progress_);
+  if (members_.empty()) return;
+  __builtin_prefetch(members_.front().dataflow.get());
+  prefetch_object(*members_.front().memory);
+  prefetch_front(members_.front().watermarks.inputs);
+  if (!source_readers_.empty()) prefetch_front(source_readers_.front());
 }
 
 void JobDataflows::check_grace_period() {

@@ -45,6 +45,7 @@ class JobDataflows {
   DataflowProgress& progress() const { return *progress_; }
   // The sources that some dataflow reads, in ascending order.
   std::vector<size_t> sources_read() const;
+  bool reads_source(size_t source) const { return !source_readers_[source].empty(); }
   // The columns of a source that some dataflow reads, in ascending order.
   std::vector<size_t> columns_read(size_t source) const;
 
@@ -63,6 +64,8 @@ class JobDataflows {
   runtime::Task<void> run_calls();
   // Called when the job has been suspended, so that a small epoch runs in one piece.
   void begin_time_slice() { time_slice_.restart(); }
+  // Loads the start of what an epoch needs into the CPU cache.
+  void prefetch() const;
   runtime::Task<void> finish_epoch(const Frontier* at);
   void publish(const Frontier& at);
   void on_durable(uint64_t epoch);

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/base/prefetch.h"
 #include "weir/streams/job/job_inputs.h"
 #include "weir/streams/job/job_state.h"
 
@@ -36,7 +37,18 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   Result<void> running = co_await wait_for_start_offsets(stop);
   if (running && !has_unstored_start) feed.start();
   if (running && !options.dir.empty()) tasks.spawn(&sync_loop, this);
-  while (running && !stop.stop_requested() && !dataflows.is_abandoned()) running = co_await run_epoch(stop);
+  while (running && !stop.stop_requested() && !dataflows.is_abandoned()) {
+    notify_durable();
+    count_buffers();
+    // Waiting here lets all jobs reuse the same coroutine frames for their epochs.
+    while (should_wait(stop)) {
+      (void)co_await feed.wakeups().wait(env.executor, Deadline::never(), stop);
+      prefetch();
+      dataflows.begin_time_slice();
+      notify_durable();
+    }
+    running = co_await run_epoch(stop);
+  }
   if (running && dataflows.over_limit()) running = fail(ErrorCode::kOutputTooLarge, dataflows.over_limit()->reason);
   if (!running) failure = running.error();
   if (dataflows.over_limit()) release_state();
@@ -59,6 +71,7 @@ Task<Result<void>> Job::State::wait_for_start_offsets(runtime::StopToken stop) {
 
 // Syncs everything that was written, unless a sync has failed: the result of another would be meaningless.
 Task<void> Job::State::end() {
+  idle_timer.disarm();
   taken.clear();
   feed.close();
   if (own_readers != nullptr) co_await own_readers->close();
@@ -81,8 +94,6 @@ void Job::State::release_state() {
 void Job::State::count_buffers() { buffers.set_buffer_bytes(log.buffered_bytes()); }
 
 Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
-  notify_durable();
-  count_buffers();
   Result<void> gathered = co_await read_records(stop);
   // The records that were read before the error are still processed.
   is_last_epoch = !gathered;
@@ -94,13 +105,47 @@ Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
 Job::State::IdleWait Job::State::idle_wait() const {
   const MonoTime latest = epoch_finished_at + kIdleEpochInterval;
   const MonoTime epoch_at{latest.ns - latest.ns % kIdleEpochGrid.count()};
+  if (now() >= epoch_at) return {epoch_at, epoch_at};
   const TimestampUs wall = wall_us();
-  if (is_woken || dataflows.needs_epoch(wall)) {
-    const MonoTime soon = std::min(epoch_at, epoch_finished_at + kEpochIdleTimeout);
-    return {soon, soon};
-  }
-  const bool has_timer = now() < epoch_at && dataflows.needs_epoch(wall + (epoch_at - now()) / 1us);
-  return {epoch_at, has_timer ? std::min(epoch_at, now() + kTimerPollInterval) : epoch_at};
+  if (!is_woken && !dataflows.needs_epoch(wall + (epoch_at - now()) / 1us)) return {epoch_at, epoch_at};
+  if (!is_woken && !dataflows.needs_epoch(wall)) return {epoch_at, std::min(epoch_at, now() + kTimerPollInterval)};
+  const MonoTime soon = std::min(epoch_at, epoch_finished_at + kEpochIdleTimeout);
+  return {soon, soon};
+}
+
+bool Job::State::should_wait(const runtime::StopToken& stop) {
+  if (dataflows.is_abandoned() || stop.stop_requested() || sync_failure) return false;
+  // Empty epochs continue during backpressure, because they store the sink's next batches.
+  is_paused = dataflows.check_backpressure();
+  if (!is_paused && feed.can_take()) return false;
+  const IdleWait idle = idle_wait();
+  if (now() >= idle.epoch_at || dataflows.is_abandoned()) return false;
+  idle_timer.set(idle.poll_at);
+  return true;
+}
+
+void Job::State::IdleTimer::set(MonoTime due) {
+  due_ = due;
+  if (is_armed() && armed_for_ <= due) return;
+  armed_for_ = due;
+  job_.env.executor.arm(*this, due);
+}
+
+void Job::State::IdleTimer::on_fire() {
+  if (armed_for_ < due_) return set(due_);
+  job_.interrupt();
+}
+
+void Job::State::prefetch() const {
+  prefetch_object(*this);
+  prefetch_front(sources);
+  prefetch_front(watermarks);
+  prefetch_front(frontier.positions);
+  prefetch_front(stored_positions);
+  __builtin_prefetch(taken.data());
+  __builtin_prefetch(durable_epoch_tracker.get());
+  dataflows.prefetch();
+  feed.prefetch();
 }
 
 // Reads until the epoch is over. The readers wait for further records of a burst, so the job does not.
@@ -108,27 +153,16 @@ Task<Result<void>> Job::State::read_records(runtime::StopToken stop) {
   size_t count = 0;
   size_t bytes = 0;
   MonoTime first;
+  if (is_paused || sync_failure) co_return Result<void>();
   while (!dataflows.is_abandoned() && !stop.stop_requested()) {
-    MonoTime until = first + kEpochTimeMax;
-    bool is_paused = false;
-    if (count > 0) {
-      if (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= until || dataflows.is_epoch_full(bytes)) break;
-    } else {
-      // Empty epochs continue during backpressure, because they store the sink's next batches.
-      is_paused = dataflows.check_backpressure();
-      if (is_paused || !feed.has_input()) {
-        const IdleWait idle = idle_wait();
-        if (now() >= idle.epoch_at) break;
-        until = idle.poll_at;
-      }
-      if (sync_failure || dataflows.is_abandoned()) break;
-    }
-    WEIR_CO_TRY(SourceFeed::Input input, is_paused ? Result<SourceFeed::Input>() : feed.take());
+    const MonoTime until = first + kEpochTimeMax;
+    if (count > 0 && (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= until || dataflows.is_epoch_full(bytes)))
+      break;
+    WEIR_CO_TRY(SourceFeed::Input input, feed.take());
     if (input.chunk == nullptr) {
-      if (count > 0 && !feed.expects_more()) break;
+      if (count == 0 || !feed.expects_more()) break;
       (void)co_await feed.wakeups().wait(env.executor, Deadline::at(until), stop);
       dataflows.begin_time_slice();
-      if (count == 0) notify_durable();
       continue;
     }
     if (count == 0) first = now();
@@ -160,7 +194,8 @@ Task<void> Job::State::process_taken() {
 
 TimestampUs Job::State::advance_watermarks() {
   Watermark all;
-  for (const size_t source : dataflows.sources_read()) {
+  for (size_t source = 0; source < sources.size(); ++source) {
+    if (!dataflows.reads_source(source)) continue;
     const bool is_known = feed.has_partition_metadata(source);
     const bool has_time_column = sources[source].time_column.has_value();
     SourceWatermark& own = watermarks[source];

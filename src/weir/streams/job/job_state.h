@@ -35,6 +35,10 @@ struct Job::State {
   // Runs one epoch: reads records, computes and publishes the results, and writes the epoch's record. Errors are fatal.
   Task<Result<void>> run_epoch(runtime::StopToken stop);
   Task<Result<void>> read_records(runtime::StopToken stop);
+  // Returns false if the next epoch should begin now. Otherwise sets `idle_timer`.
+  bool should_wait(const runtime::StopToken& stop);
+  // With many jobs, the state of one has left the CPU cache by its next epoch.
+  void prefetch() const;
   // When the next epoch must begin if no records arrive, and when to ask the dataflows again.
   struct IdleWait {
     MonoTime epoch_at;
@@ -93,6 +97,21 @@ struct Job::State {
   std::optional<Error> disk_error;  // a transient error that is being retried
   runtime::WaitQueue publications;
 
+  // Interrupts the wait between two epochs. Each epoch postpones it, which is cheaper than arming it again.
+  class IdleTimer final : public runtime::Timer {
+   public:
+    explicit IdleTimer(State& job) : job_(job) {}
+    void set(MonoTime due);
+
+   private:
+    void on_fire() override;
+
+    State& job_;
+    MonoTime due_;
+    MonoTime armed_for_;
+  };
+  IdleTimer idle_timer{*this};
+  bool is_paused = false;  // a sink's backlog keeps the current epoch from reading
   MonoTime epoch_finished_at;
   MonoTime stored_at;
   bool is_last_epoch = false;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/base/prefetch.h"
 #include "weir/client/admin.h"
 #include "weir/streams/source/topic_reader.h"
 
@@ -174,6 +175,23 @@ void SourceFeed::on_taken(Topic& topic, const DecodedChunk& chunk) {
 
 bool SourceFeed::has_input() const {
   return std::ranges::any_of(topics_, [](const std::unique_ptr<Topic>& topic) { return !topic->subscription.queue.empty(); });
+}
+
+bool SourceFeed::can_take() const {
+  return std::ranges::any_of(topics_, [](const std::unique_ptr<Topic>& topic) {
+    return !topic->subscription.queue.empty() || topic->subscription.failure.has_value();
+  });
+}
+
+void SourceFeed::prefetch() const {
+  for (const std::unique_ptr<Topic>& topic : topics_) {
+    prefetch_object(*topic);
+    prefetch_front(topic->sources);
+    prefetch_front(topic->partitions);
+    prefetch_front(topic->subscription.sources);
+    prefetch_front(topic->subscription.delivered);
+    prefetch_front(topic->subscription.queued_until);
+  }
 }
 
 bool SourceFeed::expects_more() const {

@@ -55,6 +55,10 @@ class SourceFeed {
   // Returns the next records, and advances the positions, watermarks and counts past them. Topics are read round-robin.
   Result<Input> take();
   bool has_input() const;
+  // Whether take() would return records or an error.
+  bool can_take() const;
+  // Loads the start of what an epoch needs into the CPU cache.
+  void prefetch() const;
   // Whether more records are about to arrive.
   bool expects_more() const;
   // Notified when take() or expects_more() may have a new result.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/base/prefetch.h"
 #include "weir/runtime/worker_pool.h"
 #include "weir/streams/job/time_slice.h"
 #include "weir/streams/source/topic_readers.h"
@@ -234,6 +235,11 @@ Task<void> TopicReader::decode_and_deliver() {
     if (count > 0) decode_tasks_.spawn(&TopicReader::decode, this, part);
   }
   (void)co_await decode_tasks_.join();
+  for (const TopicSubscription* const subscription : subscriptions_) {
+    prefetch_object(*subscription);
+    prefetch_front(subscription->delivered);
+    prefetch_front(subscription->queued_until);
+  }
   for (const DecodedChunkPtr& chunk : chunks) deliver(chunk);
   collected_.clear();
   collected_bytes_ = 0;

@@ -6,6 +6,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/bytes.h"
 #include "weir/base/endian.h"
+#include "weir/base/prefetch.h"
 #include "weir/streams/state/key_hash.h"
 
 namespace weir::streams {
@@ -87,10 +88,7 @@ void KeyNode::split(size_t index, KeyNode& right) {
   right.extend_prefix();
 }
 
-void KeyNode::prefetch() const {
-  constexpr size_t kCacheLineBytes = 64;
-  for (size_t at = 0; at < sizeof *this; at += kCacheLineBytes) __builtin_prefetch(reinterpret_cast<const char*>(this) + at);
-}
+void KeyNode::prefetch() const { prefetch_object(*this); }
 
 void KeyNode::set_prefix(std::string_view prefix) {
   prefix_size_ = static_cast<uint8_t>(prefix.copy(prefix_.data(), kPrefixBytesMax));
