@@ -24,7 +24,6 @@ constexpr Duration kTopicTimeMax = 30s;  // for creating a topic
 constexpr Duration kPublishTimeMax = 5s;
 constexpr Duration kOffsetsTimeMax = 10s;
 constexpr Duration kOwnerCheck = 1s;
-constexpr Duration kIndexCheck = 1s;  // for views that were reopened
 constexpr std::string_view kRedactedPause =
     "paused: its owner lacks a required permission";  // for users who may not see the object's inputs
 
@@ -230,7 +229,7 @@ Task<void> DdlExecutor::restart_resumed(const std::vector<sql::Prepared>* prepar
 }
 
 void DdlExecutor::update_indexes() {
-  next_index_check_ = context_.env.executor.now() + kIndexCheck;
+  indexed_jobs_ = jobs_.opened_jobs();
   const sql::Catalog& catalog = store_.objects().catalog;
   std::map<std::string_view, std::vector<std::vector<size_t>>> indexes;  // by view
   for (const auto& [name, object] : catalog.all()) {
@@ -273,7 +272,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql,
 Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   if (!lock_.try_acquire()) co_return;
   co_await supervisor_.check();
-  if (context_.env.executor.now() >= next_index_check_) update_indexes();
+  if (indexed_jobs_ != jobs_.opened_jobs()) update_indexes();
   co_await table_retention_.check(stopping);
   if (names_.is_publish_due()) {
     const Result<void> published = co_await names_.publish(kTopicTimeMax, stopping);

@@ -62,7 +62,7 @@ class DdlExecutor {
   TableRetention table_retention_{context_, store_};
   runtime::Semaphore lock_{1};
   MonoTime next_owner_check_;
-  MonoTime next_index_check_;
+  uint64_t indexed_jobs_ = 0;  // JobManager::opened_jobs() at the last update_indexes()
 };
 
 }  // namespace weir::engine

@@ -250,12 +250,15 @@ Task<void> JobManager::open_job(uint64_t id, JobSpec spec) {
   if (!opened) context_.env.log.error("cannot open job {}; its objects are unavailable: {}", id, opened.error().describe());
   job->start();
   jobs_.emplace(id, std::move(job));
+  ++opened_jobs_;
   context_.notifier.notify();
 }
 
 void JobManager::connect_inputs() {
   const Objects& objects = store_.objects();
+  has_failed_job_ = false;
   for (const auto& [id, job] : jobs_) {
+    has_failed_job_ = has_failed_job_ || job->has_failed();
     for (size_t input = 0; input < job->spec().inputs.size(); ++input) {
       const ObjectEntry* const view = objects.entry(job->spec().inputs[input].name);
       // A replacement never subscribes to a version that is itself being replaced: that version could read the replacement.

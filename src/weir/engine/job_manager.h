@@ -31,6 +31,9 @@ class JobManager {
   // The status of an object. The `failure` field is also set if the object is invalid or its new definition has stopped.
   streams::JobStatus status(std::string_view name) const;
   const std::map<uint64_t, std::unique_ptr<RunningJob>>& jobs() const { return jobs_; }
+  bool has_failed_job() const { return has_failed_job_; }
+  // The number of times that a job was opened.
+  uint64_t opened_jobs() const { return opened_jobs_; }
 
   Task<Result<void>> start_stored(Unauthorized unauthorized);
   Task<void> stop_all();
@@ -53,7 +56,8 @@ class JobManager {
   Task<void> reconcile();
   void destroy_job(uint64_t id);
   Task<void> open_job(uint64_t id, JobSpec spec);
-  // Connects each job's inputs to the views that currently serve reads.
+  // Connects each job's inputs to the views that currently serve reads, and notes whether a job has failed. Called after each
+  // change of the jobs, and when one has caught up or failed.
   void connect_inputs();
 
   EngineContext& context_;
@@ -62,6 +66,8 @@ class JobManager {
   std::unique_ptr<streams::TopicReaders> readers_;
   std::map<uint64_t, std::unique_ptr<RunningJob>> jobs_;
   Unauthorized unauthorized_;
+  bool has_failed_job_ = false;
+  uint64_t opened_jobs_ = 0;
 };
 
 }  // namespace weir::engine

@@ -35,6 +35,7 @@ Task<void> JobSupervisor::check() {
       handled_failures_.clear();
     }
   }
+  if (!jobs_.has_failed_job()) co_return;
   const auto rolled_back =
       std::ranges::find_if(jobs_.jobs(), [](const auto& one) { return one.second->needs_reopen() && one.second->has_failed(); });
   if (rolled_back != jobs_.jobs().end()) co_await jobs_.restart(rolled_back->first);
@@ -45,6 +46,7 @@ std::optional<Objects> JobSupervisor::next_objects() {
   const auto changed = [&]() -> Objects& { return next ? *next : next.emplace(store_.objects()); };
   std::erase_if(handled_failures_, [&](uint64_t id) { return !jobs_.jobs().contains(id) || !jobs_.jobs().at(id)->has_failed(); });
   for (const auto& [id, job] : jobs_.jobs()) {
+    if (!jobs_.has_failed_job()) break;
     if (job->is_open() && job->has_failed() && !job->needs_reopen() && handled_failures_.insert(id).second)
       isolate_failure(id, *job, changed());
   }
