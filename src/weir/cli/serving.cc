@@ -1,6 +1,7 @@
 #include "weir/cli/serving.h"
 
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -54,6 +55,14 @@ runtime::Task<void> watch_signals(runtime::Signals* signals, runtime::StopSource
   }
 }
 
+// Since Linux 6.2 the size of the directory is the number of its entries. Listing them takes time for each.
+uint64_t count_own_descriptors() {
+  struct stat directory{};
+  if (::stat("/proc/self/fd", &directory) == 0 && directory.st_size > 0) return static_cast<uint64_t>(directory.st_size);
+  const uint64_t listed = count_entries("/proc/self/fd");
+  return listed > 0 ? listed - 1 : 0;  // excludes the descriptor used for listing
+}
+
 }  // namespace
 
 node::ProcessStats ServedProcess::stats() const {
@@ -63,8 +72,7 @@ node::ProcessStats ServedProcess::stats() const {
   const std::string status = proc_text("/proc/self/status");
   stats.virtual_bytes = number_behind(status, "VmSize:") * 1024;
   stats.resident_bytes = number_behind(status, "VmRSS:") * 1024;
-  const uint64_t descriptors = count_entries("/proc/self/fd");
-  stats.open_descriptors = descriptors > 0 ? descriptors - 1 : 0;  // excludes the descriptor used for listing
+  stats.open_descriptors = count_own_descriptors();
   rlimit limit;
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0) stats.descriptors_max = limit.rlim_cur;
   static const double started = start_unix_seconds();
