@@ -63,6 +63,7 @@ void radix_sort_by_head(std::span<HeadedEntry> items) {
 
 // The bytes of a key from some position on, padded with zeros.
 using KeyPart = std::array<uint8_t, 32>;
+using KeyWords = std::array<uint64_t, 4>;
 
 KeyPart key_part(std::string_view key, size_t from) {
   KeyPart part{};
@@ -77,6 +78,7 @@ KeyPart key_part(std::string_view key, size_t from) {
 // The positions of the first bytes that are not zero, as many as fit into a head.
 std::vector<size_t> head_positions(const KeyPart& differing) {
   std::vector<size_t> positions;
+  positions.reserve(sizeof(uint64_t));
   for (size_t at = 0; at < differing.size() && positions.size() < sizeof(uint64_t); ++at) {
     if (differing[at] != 0) positions.push_back(at);
   }
@@ -86,17 +88,21 @@ std::vector<size_t> head_positions(const KeyPart& differing) {
 // Sets the heads to the first bytes from `depth` on in which the keys differ; integers and timestamps have many in which they do
 // not. Returns the position up to which keys with equal heads are equal, or nullopt if no key has a byte at `depth`.
 std::optional<size_t> set_heads(std::span<HeadedEntry> items, size_t depth) {
+  const size_t sample_step = items.size() / kSampledKeysMax + 1;
+  for (size_t i = 0; i < items.size(); i += sample_step) prefetch_key(items[i].entry);
   const KeyPart first = key_part(items.front().entry->key(), depth);
   KeyPart differing{};
   bool has_bytes = false;
   const auto read = [&](const HeadedEntry& item) {
     const KeyPart part = key_part(item.entry->key(), depth);
-    for (size_t at = 0; at < part.size(); ++at) differing[at] |= static_cast<uint8_t>(part[at] ^ first[at]);
+    auto words = std::bit_cast<KeyWords>(differing);
+    for (size_t i = 0; i < words.size(); ++i) words[i] |= std::bit_cast<KeyWords>(part)[i] ^ std::bit_cast<KeyWords>(first)[i];
+    differing = std::bit_cast<KeyPart>(words);
     has_bytes = has_bytes || item.entry->key_size > depth;
     return part;
   };
   // The positions are taken from a sample. If other keys differ elsewhere, all are read a second time.
-  for (size_t i = 0; i < items.size(); i += items.size() / kSampledKeysMax + 1) read(items[i]);
+  for (size_t i = 0; i < items.size(); i += sample_step) read(items[i]);
   std::vector<size_t> positions;
   do {
     positions = head_positions(differing);
