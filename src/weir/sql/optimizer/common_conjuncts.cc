@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "weir/columnar/expression/conjuncts.h"
 #include "weir/sql/optimizer/steps.h"
 
 namespace weir::sql {
@@ -26,11 +27,6 @@ std::set<std::string> texts_in_all_branches(std::span<const ExpressionPtr> branc
 }
 
 }  // namespace
-
-std::vector<ExpressionPtr> conjuncts_of(const ExpressionPtr& condition) {
-  if (condition->function() != "and") return {condition};
-  return {condition->operands().begin(), condition->operands().end()};
-}
 
 std::vector<ExpressionPtr> with_common_conjuncts(const std::vector<ExpressionPtr>& conditions) {
   std::vector<ExpressionPtr> result;

@@ -11,7 +11,4 @@ namespace weir::sql {
 // Returns conditions whose conjunction equals that of `conditions`. A conjunct that can fail stays in its branches.
 std::vector<columnar::ExpressionPtr> with_common_conjuncts(const std::vector<columnar::ExpressionPtr>& conditions);
 
-// The operands of an AND, or else `condition` itself.
-std::vector<columnar::ExpressionPtr> conjuncts_of(const columnar::ExpressionPtr& condition);
-
 }  // namespace weir::sql

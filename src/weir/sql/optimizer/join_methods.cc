@@ -12,11 +12,11 @@
 
 #include <fmt/core.h>
 
+#include "weir/columnar/expression/conjuncts.h"
 #include "weir/sql/optimizer/join_methods_bounds.h"
 #include "weir/sql/optimizer/physical_plan.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/planner/columns.h"
-#include "weir/streams/ops/join_pairs.h"
 #include "weir/streams/shifted_watermark.h"
 
 namespace weir::sql {
@@ -39,7 +39,7 @@ Result<ExpressionPtr> conjunction_of(std::vector<ExpressionPtr> conditions, cons
 
 // Adds `conditions` to those of `join`.
 Result<void> restrict_join(PlanNode& join, const std::vector<ExpressionPtr>& conditions, const PhysicalContext& context) {
-  std::vector<ExpressionPtr> all = streams::conjuncts_of_join(join.condition);
+  std::vector<ExpressionPtr> all = conjuncts_of(join.condition);
   all.insert(all.end(), conditions.begin(), conditions.end());
   order_join_conditions(all);
   WEIR_TRY(join.condition, conjunction_of(std::move(all), context));
@@ -141,7 +141,7 @@ Result<PlanPtr> merged_into_join(const PlanNode& step, const std::vector<Express
     mark_join_columns(aggregate.filter, output);
   }
   mark_join_columns(step.ttl_time, output);
-  std::vector<ExpressionPtr> conditions = streams::conjuncts_of_join(step.condition);
+  std::vector<ExpressionPtr> conditions = conjuncts_of(step.condition);
   conditions.insert(conditions.end(), more.begin(), more.end());
   auto reader = std::make_shared<PlanNode>(step);
   WEIR_TRY(reader->inputs[0], planned_for_reader(*step.inputs[0], conditions, std::move(output), context));

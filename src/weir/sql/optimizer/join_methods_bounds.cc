@@ -7,10 +7,10 @@
 #include <string_view>
 #include <utility>
 
+#include "weir/columnar/expression/conjuncts.h"
 #include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/ops/closing.h"
-#include "weir/streams/ops/join_pairs.h"
 
 namespace weir::sql {
 namespace {
@@ -72,11 +72,7 @@ TypeKind band_kind_of(const ExpressionPtr& value) {
 class JoinSidePlanner {
  public:
   JoinSidePlanner(const PlanNode& join, size_t input, const std::array<PlanProperties, 2>& inputs)
-      : join_(join),
-        input_(input),
-        own_(inputs[input]),
-        other_(inputs[1 - input]),
-        conditions_(streams::conjuncts_of_join(join.condition)) {
+      : join_(join), input_(input), own_(inputs[input]), other_(inputs[1 - input]), conditions_(conjuncts_of(join.condition)) {
     for (const streams::JoinKey& key : join.join_keys) {
       const ExpressionPtr& own = input == 0 ? key.left : key.right;
       if (const std::optional<size_t> column = as_column(*own)) key_columns_.push_back(*column);

@@ -11,7 +11,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
-#include "weir/sql/optimizer/common_conjuncts.h"
+#include "weir/columnar/expression/conjuncts.h"
 #include "weir/sql/optimizer/physical_plan.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/planner/columns.h"

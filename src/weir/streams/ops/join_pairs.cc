@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/expression/conjuncts.h"
 #include "weir/streams/ops/join_rows.h"
 #include "weir/streams/ops/map.h"
 
@@ -26,14 +27,8 @@ void keep_selected_pairs(std::vector<T>& values, std::span<const uint32_t> selec
 
 FailedRow join_weight_overflow() { return {"a join has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange}; }
 
-std::vector<ExpressionPtr> conjuncts_of_join(const ExpressionPtr& condition) {
-  if (condition == nullptr) return {};
-  if (condition->function() != "and") return {condition};
-  return {condition->operands().begin(), condition->operands().end()};
-}
-
 JoinPairs::JoinPairs(const PlanNode& join, std::vector<bool> output)
-    : schema_(join.schema), output_(std::move(output)), conditions_(conjuncts_of_join(join.condition)) {
+    : schema_(join.schema), output_(std::move(output)), conditions_(conjuncts_of(join.condition)) {
   sides_[1].first = join.inputs.at(0)->schema->fields.size();
   WEIR_ASSERT(
       output_.size() == schema_->fields.size() && output_.size() == sides_[1].first + join.inputs.at(1)->schema->fields.size(),

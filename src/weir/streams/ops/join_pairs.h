@@ -73,7 +73,4 @@ class JoinPairs {
   std::vector<uint32_t> selected_;
 };
 
-// The operands of an AND, or else `condition` itself. Empty for null.
-std::vector<ExpressionPtr> conjuncts_of_join(const ExpressionPtr& condition);
-
 }  // namespace weir::streams
