@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
+#include "weir/engine/query_error.h"
 
 namespace weir::engine {
 namespace {
@@ -33,9 +34,8 @@ Error out_of_query_memory(const std::string& why, std::string_view hint) {
 Error spilled_read_too_long() {
   const std::string summary = fmt::format("reading a view that has spilled to disk exceeded the limit of {} seconds",
                                           QueryControl::kBlockingTimeMax / 1s);
-  const std::string hint = "Filter by the view's key, or use CREATE INDEX on the columns of the filter.";
-  return Error(SqlState::kProgramLimitExceeded, fmt::format("{}. {}", summary, hint))
-      .with(SqlDetail{.summary = summary, .hint = hint});
+  return query_error(SqlState::kProgramLimitExceeded, summary,
+                     "Filter by the view's key, or use CREATE INDEX on the columns of the filter.");
 }
 
 }  // namespace

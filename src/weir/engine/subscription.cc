@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
+#include "weir/engine/query_error.h"
 #include "weir/engine/view_reading.h"
 #include "weir/streams/batch_bytes.h"
 
@@ -26,9 +27,7 @@ uint64_t subscription_backlog_max(const QueryControl& control) {
 }
 
 std::unexpected<Error> subscription_error(SqlState state, std::string_view view, std::string_view reason, std::string_view hint) {
-  const std::string summary = fmt::format("the subscription to view \"{}\" has ended because {}", view, reason);
-  return fail(Error(state, hint.empty() ? summary : fmt::format("{}. {}", summary, hint))
-                  .with(SqlDetail{.summary = summary, .hint = std::string(hint)}));
+  return fail(query_error(state, fmt::format("the subscription to view \"{}\" has ended because {}", view, reason), hint));
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
+#include "weir/engine/query_error.h"
 #include "weir/protocol/fetch.h"
 #include "weir/record/batches.h"
 
@@ -23,8 +24,7 @@ constexpr int16_t kFetchByNameVersionMax = 12;
 
 std::unexpected<Error> replay_error(const std::string& topic, std::string_view reason, std::string_view hint) {
   const std::string summary = fmt::format("AS OF cannot replay topic \"{}\": {}", topic, reason);
-  return fail(Error(SqlState::kObjectNotInPrerequisiteState, fmt::format("{}. {}", summary, hint))
-                  .with(SqlDetail{.summary = summary, .hint = std::string(hint)}));
+  return fail(query_error(SqlState::kObjectNotInPrerequisiteState, summary, hint));
 }
 
 // A summary of a partition's batch headers. A consumer cannot tell removed records from the markers of transactions.
