@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/memory_charge.h"
 #include "weir/engine/view_reading.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/runtime/task_group.h"
@@ -175,9 +176,10 @@ Result<void> QueryRun::add_snapshot(size_t input, const streams::View& view, con
       }
       return needs_input() && control_.may_block();
     }
-    snapshot_bytes_ += streams::memory_bytes(rows);
+    const size_t bytes = streams::memory_bytes(rows);
+    snapshot_bytes_ += bytes;
     snapshots_.push_back({input, std::move(rows)});
-    return true;
+    return charge_memory(bytes);
   };
   // Key order would need all keys in memory.
   streams::ReadRequest wanted = request;

@@ -205,23 +205,20 @@ void PublishedRows::scan_candidates(const RowOrder& order, Table::Visit visit) c
   }
 }
 
-void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t charged) const {
+void PublishedRows::for_each_match(const RowOrder& order,
+                                   FunctionRef<bool(std::string_view place, size_t key_begin)> visit) const {
   BatchBuilder builder(schema_);
   KeyList keys;  // of the rows in the builder
   std::string place;
-  bool is_denied = false;
-  const auto rank = [&] {
+  bool wants_more = true;
+  const auto filter = [&] {
     const Batch batch = builder.finish();
-    for (uint32_t row = 0; row < batch.rows; ++row) {
+    for (uint32_t row = 0; row < batch.rows && wants_more; ++row) {
       place.clear();
       if (!append_place(place, order, batch, row)) continue;
       const size_t key_begin = place.size();
       place += keys[row];
-      if (charged > 0) {
-        --charged;
-        is_denied = !charge_memory(kMapEntryBytes + sizeof(std::string) + place.size());
-      }
-      into.add(place, key_begin);
+      wants_more = visit(place, key_begin);
     }
     keys.clear();
   };
@@ -230,10 +227,19 @@ void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t cha
     WEIR_ASSERT(is_read.has_value(), table_.name());
     keys.next() += key;
     keys.keep();
-    if (builder.is_full()) rank();
-    return !is_denied;
+    if (builder.is_full()) filter();
+    return wants_more;
   });
-  rank();
+  filter();
+}
+
+void PublishedRows::rank_all(const RowOrder& order, RankedRows& into, size_t charged) const {
+  for_each_match(order, [&](std::string_view place, size_t key_begin) {
+    into.add(place, key_begin);
+    if (charged == 0) return true;
+    --charged;
+    return charge_memory(kMapEntryBytes + sizeof(std::string) + place.size());
+  });
 }
 
 RankedRows& PublishedRows::ranked(const RowOrder& order, size_t limit) {
@@ -273,6 +279,8 @@ void PublishedRows::for_each_row(const ReadRequest& request, FunctionRef<bool(st
     ranked(order, limit).for_each_key(give_key);
   } else if (is_whole_table && request.accepts_any_order) {
     table_.scan_all(give);
+  } else if (request.order.empty() && request.accepts_any_order) {
+    for_each_match(order, [&](std::string_view place, size_t key_begin) { return give_key(place.substr(key_begin)); });
   } else if (is_whole_table && !is_row_the_key_) {
     // Sorting the keys needs no decoding.
     KeyList keys;
@@ -309,7 +317,6 @@ void PublishedRows::scan(const ReadRequest& request, FunctionRef<bool(Batch rows
   BatchBuilder builder(schema_);
   size_t bytes = 0;  // in the builder
   for_each_row(request, [&](std::string_view row, int64_t copies) {
-    if (!charge_memory(row.size())) return false;
     const auto is_read = read_row(row, builder, copies);
     WEIR_ASSERT(is_read.has_value(), table_.name());
     bytes += row.size();

@@ -62,6 +62,9 @@ class PublishedRows {
   void update_cached_orders(std::string_view key, const Batch& batch, uint32_t row, bool is_present);
   std::optional<std::string> full_key(const RowOrder& order) const;
   RankedRows& ranked(const RowOrder& order, size_t limit);
+  // Visits the rows that pass the filter of `order`, in any order, until `visit` returns false. `place` is a row's sort key,
+  // followed from `key_begin` on by its key in the table.
+  void for_each_match(const RowOrder& order, FunctionRef<bool(std::string_view place, size_t key_begin)> visit) const;
   // Calls charge_memory() for the first `charged` rows that are added.
   void rank_all(const RowOrder& order, RankedRows& into, size_t charged = 0) const;
   // Visits at least the entries of the table that pass the filter of `order`.

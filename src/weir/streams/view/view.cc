@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/base/memory_charge.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/stored_count.h"
 #include "weir/streams/view/published_rows.h"
@@ -101,6 +102,7 @@ const std::vector<Batch>& View::changes() const { return state_->changes; }
 std::vector<Batch> View::snapshot(const ReadRequest& request) const {
   std::vector<Batch> batches;
   scan(request, [&](Batch rows) {
+    if (!charge_memory(memory_bytes(rows))) return false;
     batches.push_back(std::move(rows));
     return true;
   });

@@ -56,7 +56,7 @@ class View final : public Dataflow {
   // Like read(), but returns batches, with duplicates as one weighted row. The result is incomplete if charge_memory() denies a
   // charge.
   std::vector<Batch> snapshot(const ReadRequest& request) const;
-  // Passes the batches of snapshot() to `consume` one by one, until it returns false.
+  // Passes the batches of snapshot() to `consume` one by one, until it returns false. It must charge those that it keeps.
   void scan(const ReadRequest& request, FunctionRef<bool(Batch rows)> consume) const;
   size_t rows() const;
   // The epoch that last changed a row.
