@@ -220,9 +220,12 @@ Result<Relation> parse_joined_relation(TokenStream& in, ParseState& state) {
         in.take();
         in.take_words("outer");
         join.kind = kind;
-        if (!in.is_at("join")) return in.unexpected("JOIN");
+        if (!in.is_at("join") && !in.is_at("asof")) return in.unexpected("JOIN");
       }
-      if (join.kind == JoinKind::kInner) in.take_words("inner");
+      const bool has_type = join.kind != JoinKind::kInner || in.take_words("inner");
+      if (has_type && in.is_at("asof"))
+        return in.error_at(in.peek(), SqlState::kSyntaxError, "ASOF must precede the join type",
+                           "write ASOF JOIN or ASOF LEFT JOIN");
     }
     if (!in.is_at("join")) {
       if (join.is_natural || is_cross || join.is_as_of) return in.unexpected("JOIN");

@@ -284,6 +284,9 @@ Result<Statement> parse_create(TokenStream& in, ParseState& state) {
     if (view.is_materialized) {
       WEIR_TRY(view.emit_on_window_close, parse_emit_on_window_close(in));
     }
+    if (in.is_at("with") && in.peek(1).is_symbol("("))
+      return in.error_at(in.peek(), SqlState::kSyntaxError, "WITH (...) cannot follow the query of a view",
+                         "write the options before AS: CREATE MATERIALIZED VIEW name WITH (ttl = '30 days') AS SELECT ...");
     statement.what = std::move(view);
   }
   return statement;

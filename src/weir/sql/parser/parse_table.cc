@@ -33,6 +33,9 @@ Result<ColumnDeclaration> parse_table_column(TokenStream& in, ParseState& state,
   if (in.is_at("serial") || in.is_at("bigserial"))
     return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "sequences are not supported",
                        "use bigint and provide the value in each INSERT");
+  if ((in.is_at("row") || in.is_at("struct")) && (in.peek(1).is_symbol("(") || in.peek(1).is_symbol("<")))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "nested fields are not supported in CREATE TABLE",
+                       "use jsonb, or declare the fields in a source: CREATE SOURCE name (column ROW(field type, ...))");
   WEIR_TRY(column.type, parse_type_name(in));
   while (!in.is_at_symbol(",") && !in.is_at_symbol(")")) {
     if (in.take_words("not null")) {

@@ -78,10 +78,15 @@ std::unexpected<Error> TokenStream::error_at(const Token& at, SqlState state, st
 std::unexpected<Error> TokenStream::unexpected(std::string_view expected) const {
   const Token& here = peek();
   if (here.kind == TokenKind::kError) return error_at(here, here.state, here.text, here.hint);
-  if (bare_alias_ && *bare_alias_ + 1 == position_) {
+  const bool follows_alias = bare_alias_ && *bare_alias_ + 1 == position_;
+  for (size_t at = position_ - (follows_alias ? 1 : 0); at <= position_; ++at) {
+    if (const UnsupportedSyntax* known = unsupported_alias_clause(std::span(tokens_).subspan(at)))
+      return error_at(tokens_[at], known->state, known->summary, known->hint);
+  }
+  if (follows_alias) {
     // In SELECT a FORM events or SELECT a count(*), the word was parsed as an alias, so the error is detected one token late.
     constexpr std::string_view kAfterNames[] = {"from", "where", "group", "having", "delay", "cooldown", "notify"};
-    const Token& alias = tokens_[*bare_alias_];
+    const Token& alias = tokens_[position_ - 1];
     const std::string_view meant = here.is_symbol("(") || here.is_symbol(".") ? "" : nearest(alias.text, kAfterNames);
     const std::string hint =
         meant.empty() ? "expected \",\" before it" : fmt::format("expected {}; {}", expected, did_you_mean(meant));

@@ -59,6 +59,12 @@ constexpr UnsupportedSyntax kClauses[] = {
      "remove it; _key, _partition, _offset and _timestamp are always available", SqlState::kSyntaxError},
 };
 
+constexpr UnsupportedSyntax kAliasClauses[] = {
+    {"qualify", "QUALIFY is not supported",
+     "filter a subquery: SELECT * FROM (SELECT *, row_number() OVER (...) AS place FROM ...) AS ranked WHERE place = 1",
+     SqlState::kSyntaxError},
+};
+
 constexpr UnsupportedSyntax kExpressions[] = {
     {"row (", "row values are not supported", "list the columns individually"},
     {"current_timestamp", kClockSummary, kClockHint},
@@ -96,6 +102,7 @@ const UnsupportedSyntax* find(std::span<const UnsupportedSyntax> table, std::spa
 const UnsupportedSyntax* unsupported_statement(std::span<const Token> tokens) { return find(kStatements, tokens); }
 const UnsupportedSyntax* unsupported_object_kind(std::span<const Token> tokens) { return find(kCreations, tokens); }
 const UnsupportedSyntax* unsupported_clause(std::span<const Token> tokens) { return find(kClauses, tokens); }
+const UnsupportedSyntax* unsupported_alias_clause(std::span<const Token> tokens) { return find(kAliasClauses, tokens); }
 const UnsupportedSyntax* unsupported_expression(std::span<const Token> tokens) { return find(kExpressions, tokens); }
 
 }  // namespace weir::sql

@@ -19,6 +19,8 @@ struct UnsupportedSyntax {
 const UnsupportedSyntax* unsupported_statement(std::span<const Token> tokens);
 const UnsupportedSyntax* unsupported_object_kind(std::span<const Token> tokens);  // after CREATE
 const UnsupportedSyntax* unsupported_clause(std::span<const Token> tokens);
+// Clauses whose first word is also a valid alias. They are recognized only after a syntax error.
+const UnsupportedSyntax* unsupported_alias_clause(std::span<const Token> tokens);
 const UnsupportedSyntax* unsupported_expression(std::span<const Token> tokens);
 
 }  // namespace weir::sql

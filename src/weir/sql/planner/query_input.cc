@@ -97,6 +97,12 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
                                    fmt::format("relation \"{}\" does not exist", name.text), hint);
   }
   if (object->plan == nullptr) {
+    if (object->kind != ObjectKind::kAlert && object->kind != ObjectKind::kSink && object->kind != ObjectKind::kIndex) {
+      return text_.error_at(
+          name.at, SqlState::kObjectNotInPrerequisiteState,
+          fmt::format("cannot select from {} \"{}\" because it could not be loaded", name_of(object->kind), name.text),
+          "the server log and GET /views give the reason");
+    }
     return text_.error_at(name.at, SqlState::kWrongObjectType,
                           fmt::format("cannot select from \"{}\" because it is {}", name.text, kind_with_article(object->kind)),
                           "create a view with the same query");
