@@ -30,6 +30,9 @@ struct Mistake {
   std::string_view hint;
 };
 
+constexpr std::string_view kQualifyHint =
+    "filter a subquery: SELECT * FROM (SELECT *, row_number() OVER (...) AS place FROM ...) AS ranked WHERE place = 1";
+
 constexpr Mistake kMistakes[] = {
     {"CREATE VIEW v AS SELECT »usr_id FROM events", "column \"usr_id\" does not exist", "did you mean \"user_id\"?"},
     {"CREATE VIEW v AS SELECT »\"userId\" FROM events", "column \"userId\" does not exist", "did you mean \"user_id\"?"},
@@ -172,7 +175,16 @@ constexpr Mistake kMistakes[] = {
     {"CREATE SINK s FROM »full_cart", "cannot select from \"full_cart\" because it is an alert",
      "create a view with the same query"},
     {"CREATE SINK s AS »SELECT items FROM carts", "a sink requires a key because its query is not append-only",
-     "select all columns of GROUP BY or of the view's key; they become the record key"},
+     "add \"user_id\" to the select list to complete the record key"},
+    {"SELECT user_id FROM events »QUALIFY row_number() OVER () = 1", "QUALIFY is not supported", kQualifyHint},
+    {"SELECT user_id FROM events WHERE price > 1 »QUALIFY rank() OVER () = 1", "QUALIFY is not supported", kQualifyHint},
+    {"SELECT * FROM events a LEFT »ASOF JOIN events b ON a.at >= b.at", "ASOF must precede the join type",
+     "write ASOF JOIN or ASOF LEFT JOIN"},
+    {"CREATE TABLE t (a »ROW(b int))", "nested fields are not supported in CREATE TABLE",
+     "use jsonb, or declare the fields in a source: CREATE SOURCE name (column ROW(field type, ...))"},
+    {"CREATE MATERIALIZED VIEW v AS SELECT price FROM events »WITH (ttl = '1 day')",
+     "WITH (...) cannot follow the query of a view",
+     "write the options before AS: CREATE MATERIALIZED VIEW name WITH (ttl = '30 days') AS SELECT ..."},
     {"»CREATE SINK s FROM carts WITH (topic = 'shop.events')",
      "a sink cannot write to its own input: \"events\" reads topic \"shop.events\"",
      "choose another topic: WITH (topic = '...')"},

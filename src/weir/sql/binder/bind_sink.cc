@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/binder/dataflow_plan.h"
+#include "weir/sql/binder/sink_key.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/binder/topic_options.h"
 #include "weir/sql/planner/query_planner.h"
@@ -82,9 +83,13 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
     if (key) query.key = std::move(*key);
   }
   if (!query.is_keyed && !object->is_append_only) {
-    return text.error_at(statement.query.at, SqlState::kInvalidObjectDefinition,
-                         "a sink requires a key because its query is not append-only",
-                         "select all columns of GROUP BY or of the view's key; they become the record key");
+    SinkKey key = find_sink_key(*object->physical_plan, context.catalog);
+    if (!key.columns) {
+      return text.error_at(statement.query.at, SqlState::kInvalidObjectDefinition,
+                           "a sink requires a key because its query is not append-only", key.hint);
+    }
+    query.is_keyed = true;
+    query.key = std::move(*key.columns);
   }
   std::optional<size_t> value;
   if (where.is_text) {

@@ -1,5 +1,6 @@
 // Tests of the options, keys and state messages of materialized views, sinks and alerts, and of the statements that access a
 // view.
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -98,6 +99,62 @@ TEST_F(DataflowPlanTest, keys_are_derived) {
   EXPECT_THAT(output(fmt::format("EXPLAIN CREATE SINK x AS {}", kQuery)), HasSubstr("upsert by k, place\n"));
   EXPECT_THAT(output("EXPLAIN CREATE SINK x AS SELECT _partition, _offset FROM e"), HasSubstr("append-only\n"));
 }
+
+// Property: one bound of a window is enough for the key of a sink if it determines the other, also through joins and views.
+// Fails if such a sink is rejected, or gets a key that two rows can share.
+TEST_F(DataflowPlanTest, window_bounds_determine_each_other) {
+  const auto sink = [&](std::string_view columns, std::string_view from) {
+    return output(
+        fmt::format("EXPLAIN CREATE SINK x AS SELECT {}, count(*) FROM {} GROUP BY k, window_start, window_end", columns, from));
+  };
+  for (const std::string_view from :
+       {"TUMBLE(e, at, '1 hour')", "HOP(e, at, '1 minute', '1 hour')", "SESSION(e, at, '1 hour')"}) {
+    EXPECT_THAT(sink("k, window_start", from), HasSubstr("upsert by k, window_start\n")) << from;
+    EXPECT_THAT(sink("k, window_end", from), HasSubstr("upsert by k, window_end\n")) << from;
+    EXPECT_THAT(sink("window_start, window_end", from), HasSubstr("requires a key")) << from;
+  }
+  EXPECT_THAT(sink("k, window_end", "CUMULATE(e, at, '1 minute', '1 hour')"), HasSubstr("upsert by k, window_end\n"));
+  EXPECT_THAT(sink("k, window_start", "CUMULATE(e, at, '1 minute', '1 hour')"), HasSubstr("requires a key"));
+  ASSERT_TRUE(prepare(R"(
+      CREATE VIEW mixed AS SELECT k, window_start, window_end FROM TUMBLE(e, at, '1 hour')
+                           UNION ALL SELECT k, window_start, window_end FROM TUMBLE(e, at, '1 day');
+      CREATE VIEW sessions AS
+        SELECT v % 2 AS k, window_start, window_end FROM SESSION(e, at, '1 hour') GROUP BY v, window_start, window_end;
+      CREATE MATERIALIZED VIEW hottest AS
+        WITH totals AS (SELECT k, window_start, window_end, count(*) AS n FROM HOP(e, at, '2 seconds', '10 seconds') GROUP BY 1, 2, 3)
+        SELECT t.k, t.n, t.window_start
+        FROM totals AS t JOIN (SELECT window_start, window_end, max(n) AS most FROM totals GROUP BY 1, 2) AS m
+          ON t.window_start = m.window_start AND t.window_end = m.window_end AND t.n >= m.most)",
+                      catalog_));
+  EXPECT_THAT(sink("k, window_start", "mixed"), HasSubstr("requires a key"));
+  EXPECT_THAT(sink("k, window_start", "sessions"), HasSubstr("requires a key"));
+  EXPECT_THAT(output("EXPLAIN CREATE SINK x FROM hottest"), HasSubstr("upsert by k, window_start\n"));
+}
+
+// Property: the error for a sink without a key says what to write. Fails if following the hint does not give the sink a key.
+TEST_F(DataflowPlanTest, missing_keys_have_hints) {
+  const auto error = [&](std::string_view sql) -> std::string {
+    const Result<Prepared> result = prepared(sql);
+    return result ? "" : result.error().message();
+  };
+  ASSERT_TRUE(prepare("CREATE MATERIALIZED VIEW partial AS SELECT k, count(*) FROM e GROUP BY k, v", catalog_));
+  EXPECT_THAT(error("CREATE SINK x FROM partial"), HasSubstr("add \"v\" to the select list of view \"partial\""));
+  EXPECT_THAT(error("CREATE SINK x AS SELECT v, total FROM e JOIN sums USING (k)"), HasSubstr("use SELECT DISTINCT"));
+  EXPECT_EQ(error("CREATE SINK x AS SELECT DISTINCT v, total FROM e JOIN sums USING (k)"), "");
+}
+
+// Property: reading a view that could not be loaded, as after a crash, reports its state. Fails if it reports the wrong kind.
+TEST_F(DataflowPlanTest, unloaded_views_cannot_be_read) {
+  const auto crashed = std::make_shared<Object>();
+  crashed->kind = ObjectKind::kMaterializedView;
+  crashed->name = "crashed";
+  catalog_.add(crashed);
+  EXPECT_EQ(output("SELECT * FROM crashed"),
+            "55000 cannot select from materialized view \"crashed\" because it could not be loaded");
+}
+
+// Property: QUALIFY is not reserved. Fails if its error message makes it an invalid alias.
+TEST_F(DataflowPlanTest, qualify_is_an_alias) { EXPECT_TRUE(prepared("SELECT qualify.k qualify FROM e qualify")); }
 
 // Property: state that grows with each record causes a warning, state that grows with each key a notice, and bounded state
 // neither.
