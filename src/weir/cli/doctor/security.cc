@@ -105,10 +105,11 @@ void check_listeners(const std::string& subject, const Options& options, Finding
     warn(fmt::format("a reverse proxy publishes the HTTP API at {} without authentication by the node", url),
          "enable authentication on the node or in the proxy; see docs/security.md");
   }
-  for (const std::string_view listener : {"weir.http.listener", "weir.postgres.listener", "weir.registry.listener"}) {
+  for (const std::string_view listener :
+       {"weir.http.listener", "weir.postgres.listener", "weir.registry.listener", "weir.mqtt.listener"}) {
     std::string_view address = option_of(options, listener);
     if (address.starts_with("https://") || address.empty()) continue;
-    if (address.starts_with("http://")) address.remove_prefix(std::string_view("http://").size());
+    if (const size_t end = address.find("://"); end != std::string_view::npos) address.remove_prefix(end + 3);
     const std::string_view host = address.substr(0, address.rfind(':'));
     if (!has_rules && !authenticates && !node::is_loopback(host)) {
       warn(fmt::format("{}={} is reachable from other machines without authentication", listener, address),
