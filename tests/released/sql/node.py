@@ -52,12 +52,21 @@ class MailServer(socketserver.ThreadingTCPServer):
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
+PORT_CLAIMS = []
+
+
 def free_ports(count):
-    """The first of `count` consecutive free ports, below those that the kernel assigns."""
+    """The first of `count` consecutive free ports, below those that the kernel assigns.
+
+    A node binds its ports later, and releases them during a restart. An abstract Unix socket for each port therefore keeps this
+    and other test processes from choosing it again.
+    """
     while True:
         first = random.randrange(20000, 32000)
         try:
             for port in range(first, first + count):
+                PORT_CLAIMS.append(socket.socket(socket.AF_UNIX))
+                PORT_CLAIMS[-1].bind(f"\0weir-test-port-{port}")
                 socket.create_server(("127.0.0.1", port)).close()
         except OSError:
             continue
