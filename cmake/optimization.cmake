@@ -17,7 +17,7 @@ weir_optimize(pgwire -Oz -O2 "pgwire/(results|types)\\.cc$")
 weir_optimize(cli -O0 -O2 "cli/(consume|format|input_|line_|produce|record_|dump/)[a-z_]*\\.cc$")
 weir_optimize(command -O0)
 weir_optimize(oauth -O0)
-foreach(module backup console coordinator metadata raft shell sql)
+foreach(module backup console coordinator metadata raft registry schema shell sql)
   weir_optimize(${module} -Oz)
 endforeach()
 
