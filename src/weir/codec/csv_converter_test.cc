@@ -117,6 +117,16 @@ TEST(CsvConverter, does_not_guess_after_the_inspected_input) {
   EXPECT_TRUE(convert_csv_in_pieces(input + "1.234;y\n", {}, 4096, 80'000).contains(R"(x"}line 201: "1.234" in column "a")"));
 }
 
+// Property: the work is proportional to the input. Fails if each row of two bytes is filled to thousands of fields.
+TEST(CsvConverter, limits_the_missing_fields) {
+  CsvOptions options;
+  options.delimiter = ',';
+  std::string input = "a" + std::string(9999, ',') + "\n";
+  for (int row = 0; row < 200; ++row) input += "x\n";
+  EXPECT_TRUE(convert_csv_in_pieces(input, options, input.size(), CsvConverter::kInspectedBytes)
+                  .starts_with("line 107: the rows have far fewer fields than the 10000 columns"));
+}
+
 // Property: any input gives valid JSON or an error, whatever its pieces. Fails if a quote or CR at the end of a piece is misread.
 TEST(CsvConverter, accepts_or_rejects_any_input) {
   constexpr std::string_view kParts[] = {",", ";", "\"", "\r", "\n", " ", "a", "1", ".", "234", "\xE9", "# ", "-"};

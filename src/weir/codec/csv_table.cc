@@ -14,6 +14,10 @@ namespace {
 // The header is searched for in this many rows or bytes.
 constexpr size_t kCsvHeaderSearchRows = 64;
 constexpr size_t kCsvHeaderSearchBytes = 1 << 20;
+// Short rows may lack this many fields in total, and this many more for each field that is present. The limit keeps the time of a
+// conversion proportional to its input.
+constexpr uint64_t kCsvMissingFieldsMax = 1 << 20;
+constexpr uint64_t kCsvMissingPerFieldMax = 100;
 
 bool is_csv_field_filled(const CsvField& field) { return !trim(field.text).empty(); }
 size_t filled_csv_fields(const CsvRow& row) {
@@ -155,6 +159,13 @@ Result<bool> CsvTable::next(CsvRow& row) {
                             options().spelled("skip-lines", "N")));
   }
   if (row.fields.size() < width && columns_[row.fields.size()].has_heading) short_rows_.add(line_);
+  present_fields_ += row.fields.size();
+  missing_fields_ += width - row.fields.size();
+  if (missing_fields_ > kCsvMissingFieldsMax + kCsvMissingPerFieldMax * present_fields_) {
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("the rows have far fewer fields than the {} columns; write the missing fields, or specify {}", width,
+                            options().spelled("delimiter", "CHARACTER")));
+  }
   row.fields.resize(width);
   for (CsvField& field : row.fields) {
     if (is_padded_ && !field.is_quoted) field.text = std::string(trim(field.text));

@@ -57,6 +57,8 @@ class CsvTable {
   std::vector<Column> columns_;
   bool is_padded_ = false;  // the header has spaces around its fields, so those around values are not data
   uint64_t line_ = 1;
+  uint64_t present_fields_ = 0;  // of all rows so far
+  uint64_t missing_fields_ = 0;
   Lines titles_;
   Lines comments_;
   Lines repeated_headers_;
