@@ -8,11 +8,13 @@ import io
 import json
 import os
 import pty
+import socket
+import ssl
 import subprocess
 import unittest
 import uuid
 
-from registry_support import Client
+from registry_support import Client, RegistryTest
 from support import WAIT_SECONDS, NodeTest, require
 
 FASTAVRO_VERSION = "1.12.1"
@@ -208,6 +210,30 @@ class DecodingTest(NodeTest):
         self.assertEqual(["value_decode_error" in one for one in records], [True, True, True, False])
         self.assertEqual(records[3]["value"], text[:1000])
         self.assertEqual(self.node.request("/api/topics/orders/records/0/3")["value"], text)
+
+
+class PermissionTest(RegistryTest):
+    # Property: --decode fails without READ on _schemas, and commits nothing. Fails if stored bytes pass for decoded ones.
+    def test_reading_schemas_needs_permission(self):
+        server = self.start_server("--host", socket.gethostname(), scheme="https")
+        password, properties = server.work / "password", server.work / "alice.properties"
+        password.write_text("a long test password")
+        server.command("user", "add", "admin", "--password-file", password)
+        properties.write_text(server.command("user", "add", "alice", "--read", "orders"))
+        context = ssl.create_default_context(cafile=next(server.work.glob("data/**/ca.pem")))
+        schema_id = Client(server.url, f"admin:{password.read_text()}", context).register("orders-value", '"int"')
+        server.command("topic", "create", "orders")
+        server.command("produce", "orders", text=prefixed(schema_id, b"\x0e\n").decode())
+
+        def consume():
+            line = [os.environ["WEIR"], "consume", "orders", "--decode", "-n", "1", "-G", "alice", "--command-config", properties]
+            return subprocess.run(line, capture_output=True, text=True, env=server.environment, timeout=WAIT_SECONDS)
+
+        denied = consume()
+        self.assertEqual((denied.returncode, denied.stdout), (1, ""))
+        self.assertIn("weir acl allow alice read topic _schemas", denied.stderr)
+        server.command("acl", "allow", "alice", "read", "topic", "_schemas")
+        self.assertEqual(consume().stdout, "7\n")
 
 
 if __name__ == "__main__":
