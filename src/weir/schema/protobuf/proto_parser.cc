@@ -44,8 +44,7 @@ class FirstProtoError final : public pb::io::ErrorCollector, public pb::Descript
                 const std::string& message) override {
     if (text.empty()) text = element == kOwnProtoName ? message : fmt::format("{}: {}", element, message);
   }
-  // Messages can quote single bytes of the input.
-  std::unexpected<Error> failure() const { return invalid(is_utf8(text) && !text.empty() ? text : "invalid Protobuf schema"); }
+  std::unexpected<Error> failure() const { return invalid(text.empty() ? "invalid Protobuf schema" : text); }
 
   std::string text;
 };
@@ -329,7 +328,10 @@ Result<ProtoFile> build_proto_file(std::string_view text, std::span<const Refere
 Result<ProtoFile> parse_proto(std::string_view text, std::span<const Reference> references) {
   [[maybe_unused]] static const auto kReplacedLogHandler = pb::SetLogHandler(nullptr);
   try {
-    return build_proto_file(text, references);
+    Result<ProtoFile> file = build_proto_file(text, references);
+    // Messages quote names from a descriptor, and single bytes of a text.
+    if (!file && !is_utf8(file.error().message())) return invalid("invalid Protobuf schema: unexpected byte outside ASCII");
+    return file;
   } catch (const pb::FatalException& error) {  // a failed check inside libprotobuf
     return invalid(fmt::format("invalid Protobuf schema: {}", error.message()));
   }

@@ -1,4 +1,5 @@
 #include "weir/base/text.h"
+#include "weir/base/utf8.h"
 #include "weir/schema/schema_cases_test.h"
 
 namespace weir::schema {
@@ -33,14 +34,17 @@ TEST(Protobuf, rejects_invalid_schemas_quietly) {
   // Every change of one byte in a descriptor.
   const Bytes descriptor =
       base64_decode(
-          kProto3.valid(proto_message("map<int32, M> m = 1; oneof o { E e = 2; } enum E { Z = 0; }"))->serialized_text())
+          kProto3.valid("import 'b.proto';" + proto_message("map<int32, M> m = 1; oneof o { E e = 2; } enum E { Z = 0; }"))
+              ->serialized_text())
           .value();
   for (size_t i = 0; i < descriptor.size(); ++i) {
     Bytes changed = descriptor;
     for (const int bits : {1, 2, 8, 0x80}) {
       changed[i] = descriptor[i] ^ static_cast<std::byte>(bits);
-      if (const auto schema = kProto2.parse(base64_encode(changed))) {
-        EXPECT_TRUE(parse_schema(SchemaType::kProtobuf, (*schema)->text()));
+      if (const auto schema = parse_schema(SchemaType::kProtobuf, base64_encode(changed), kProto3.references)) {
+        EXPECT_TRUE(parse_schema(SchemaType::kProtobuf, (*schema)->text(), kProto3.references));
+      } else {
+        EXPECT_TRUE(is_utf8(schema.error().message()));
       }
     }
   }
