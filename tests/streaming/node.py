@@ -80,7 +80,6 @@ def running_node(weir, overrides=()):
             yield node
         finally:
             node.stop(signal.SIGKILL)
-            node.mail.shutdown()  # its thread would keep polling the descriptor, and so hold open the next socket that reuses it
             node.mail.server_close()
 
 

@@ -51,6 +51,10 @@ class MailServer(socketserver.ThreadingTCPServer):
         self.messages = []
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
+    def server_close(self):
+        self.shutdown()  # the thread would keep polling the descriptor, and so hold open the next socket that reuses it
+        super().server_close()
+
 
 PORT_CLAIMS = []
 
