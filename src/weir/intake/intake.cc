@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
-#include "weir/client/produce.h"
+#include "weir/client/find_topic.h"
 #include "weir/codec/csv_converter.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
@@ -169,35 +169,17 @@ void Intake::replace_producer(const ProducerPtr& failed) {
   closing_.spawn([](ProducerPtr failed) -> Task<void> { co_await failed->close(); }, failed);
 }
 
-// Creates the topic if it does not exist and the brokers allow automatic creation.
-Task<Result<void>> Intake::find_topic(std::string name) {
-  const client::Patience patience{Deadline::at(cluster_.environment().executor.now() + kSendTimeout), {}};
-  const auto known = co_await cluster_.topic(name, patience);
-  if (known) co_return Result<void>();
-  if (known.error().code() == ErrorCode::kInvalidTopicException) {
-    co_return fail(ErrorCode::kInvalidTopicException,
-                   fmt::format("invalid topic name \"{}\": expected 1 to 249 letters, digits, \".\", \"_\" and \"-\"", name));
-  }
-  if (known.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return fail(known.error());
-  const auto created = co_await client::auto_create_topic(cluster_, name, patience);
-  if (created) co_return Result<void>();
-  if (created.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return fail(created.error());
-  co_return fail(
-      ErrorCode::kUnknownTopicOrPartition,
-      fmt::format("topic \"{}\" does not exist and was not created automatically; create it, or set auto.create.topics.enable",
-                  name));
-}
-
 Task<http::Response> Intake::produce(http::Request request) {
   Result<std::optional<codec::CsvOptions>> csv = csv_options_of(request);
   if (!csv) co_return http::json_error(csv.error());
   const Result<RecordRules> rules = rules_of(request, *csv);
   if (!rules) co_return http::json_error(rules.error());
   const std::string topic = request.path_value("name");
-  const Result<void> found = co_await find_topic(topic);
+  runtime::Executor& executor = cluster_.environment().executor;
+  const client::Patience patience{Deadline::at(executor.now() + kSendTimeout), {}};
+  const Result<void> found = co_await client::find_or_create_topic(cluster_, topic, patience);
   if (!found) co_return http::json_error(found.error());
 
-  runtime::Executor& executor = cluster_.environment().executor;
   const ProducerPtr producer = producer_;
   IngestRequest ingest{.producer = *producer,
                        .executor = executor,

@@ -33,7 +33,6 @@ class Intake {
 
  private:
   using ProducerPtr = std::shared_ptr<client::Producer>;
-  runtime::Task<Result<void>> find_topic(std::string name);
   // Replaces a producer that has failed permanently.
   void replace_producer(const ProducerPtr& failed);
 
