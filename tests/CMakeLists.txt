@@ -5,7 +5,8 @@ function(weir_add_python_tests prefix)
   foreach(module ${modules})
     string(REGEX REPLACE "^test_(.*)\\.py$" "${prefix}_\\1" name ${module})
     add_test(NAME ${name} COMMAND ${PYTHON3} -B -m unittest ${module} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-    set_tests_properties(${name} PROPERTIES TIMEOUT 600 ENVIRONMENT WEIR=$<TARGET_FILE:weir>)
+    set_tests_properties(${name} PROPERTIES TIMEOUT 600 ENVIRONMENT WEIR=$<TARGET_FILE:weir>
+                         SKIP_REGULAR_EXPRESSION "\nOK \\(skipped=")
   endforeach()
 endfunction()
 

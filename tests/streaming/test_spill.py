@@ -1,8 +1,12 @@
 """State that is larger than the memory limit spills to disk."""
 
+import contextlib
 import os
 import re
+import shutil
 import signal
+import subprocess
+import tempfile
 import unittest
 import urllib.request
 from pathlib import Path
@@ -13,6 +17,8 @@ MEMORY_MAX = 4 << 20
 MEMORY = f"weir.sql.memory.max={MEMORY_MAX}"
 KEYS = 60_000
 PER_REQUEST = 1000
+DISK_BYTES = 96 << 20
+LEFT_BYTES = 1 << 20
 SOURCE = "CREATE SOURCE visits (k int, n int, note text) WITH (topic = 'visits')"
 VIEW = "CREATE MATERIALIZED VIEW totals AS SELECT k, count(*) AS visits, sum(n) AS n, max(note) AS note FROM visits GROUP BY k"
 SAMPLE = range(0, KEYS, 1999)
@@ -38,6 +44,26 @@ def temporary_files(node):
     children = [child for task in Path(f"/proc/{pid}/task").iterdir() for child in (task / "children").read_text().split()]
     targets = [os.path.realpath(link) for process in [pid, *children] for link in Path(f"/proc/{process}/fd").iterdir()]
     return [target for target in targets if re.fullmatch(rf"{re.escape(str(node.work))}/.*/sql/.*/#\d+ \(deleted\)", target)]
+
+
+@contextlib.contextmanager
+def small_disk():
+    with tempfile.TemporaryDirectory(prefix="weir-disk-") as path:
+        command = ["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES},mode=700", "tmpfs", path]
+        done = subprocess.run(command, capture_output=True, text=True)
+        if done.returncode != 0:
+            raise unittest.SkipTest(f"mounting a file system needs root: {done.stderr}")
+        try:
+            yield Path(path)
+        finally:
+            # The SQL process may outlive a killed node for a moment.
+            subprocess.run(["umount", "--lazy", path], check=True)
+
+
+def fill(path, left_bytes):
+    """Creates a file that takes all but `left_bytes` of the free space, as another program would."""
+    with open(path, "wb") as file:
+        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(path).free - left_bytes)
 
 
 class Spill(NodeTest):
@@ -90,6 +116,71 @@ class Spill(NodeTest):
         node.restart(signal.SIGTERM)
         self.eventually(lambda: metric(node, "rows"), KEYS)
         self.expect_sample(node, 1, 1)
+
+    def test_small_queries_read_a_spilled_view(self):
+        """Property: a query with a small result reads a view that is larger than the query's memory limit.
+
+        Fails with SQLSTATE 53200 if the query holds all rows or all keys of the view in memory.
+        """
+        node = self.start_view()
+        self.visit(node, range(KEYS), 1)
+        self.visit(node, [5, 50_000], 8)
+        self.eventually(lambda: node.query("SELECT n FROM totals WHERE k = 50000"), ["9"])
+        self.assertGreater(metric(node, "spilled_bytes"), MEMORY_MAX)
+        self.assertEqual(
+            node.query("SELECT count(*), sum(n), max(note) FROM totals"), [f"{KEYS}|{KEYS + 16}|{note_of(KEYS - 1)}"]
+        )
+        self.assertEqual(node.query("SELECT count(*) FROM totals WHERE n = 1"), [str(KEYS - 2)])
+        self.assertCountEqual(node.query("SELECT k FROM totals WHERE n > 1"), ["5", "50000"])
+        self.assertEqual(node.query("SELECT k FROM totals WHERE n = 9 ORDER BY k"), ["5", "50000"])
+        self.assertEqual(len(node.query("SELECT * FROM totals LIMIT 3")), 3)
+        self.assertEqual(len(node.query("SELECT * FROM totals WHERE k % 2 = 1 LIMIT 3")), 3)
+        self.assertEqual(node.query("SELECT k FROM totals ORDER BY k % 1000 DESC, k LIMIT 2"), ["999", "1999"])
+        self.assertIn("the query needs too much memory", node.psql("SELECT * FROM totals ORDER BY note").stderr)
+
+    def start_on_full_disk(self):
+        """Returns a node whose view has spilled and has stopped with records left to read, and the file that fills its disk."""
+        disk = self.enterContext(small_disk())
+        node = self.start_view(f"weir.state.dir={disk}/state", "weir.disk.reserve.bytes.max=0")
+        self.visit(node, range(KEYS // 2), 1)
+        self.eventually(lambda: metric(node, "rows"), KEYS // 2)
+        self.assertGreater(metric(node, "spilled_bytes"), 0)
+        fill(disk / "filler", LEFT_BYTES)
+        self.visit(node, range(KEYS // 2, KEYS), 1)
+        self.visit(node, SAMPLE, 10)
+        self.eventually(lambda: "waiting for disk space" in reason(node), True)
+        return node, disk / "filler"
+
+    def expect_exact_rows(self, node):
+        self.eventually(lambda: node.objects()["totals"]["state"], "up to date")
+        self.expect_sample(node, 2, 11)
+        totals = [f"{KEYS}|{KEYS + len(SAMPLE)}|{KEYS + 10 * len(SAMPLE)}"]
+        self.assertEqual(node.query("SELECT count(*), sum(visits), sum(n) FROM totals"), totals)
+
+    def test_a_full_disk_loses_nothing(self):
+        """Property: on a full disk a spilled view says why it is stale, and is exact after space has been freed.
+
+        Fails if the view loses or repeats a record, gives no reason, or does not resume automatically.
+        """
+        node, filler = self.start_on_full_disk()
+        stale = node.psql("SELECT visits FROM totals WHERE k = 1")
+        self.assertEqual(stale.stdout, "1\n", stale.stderr)
+        self.assertIn("waiting for disk space", stale.stderr)
+        filler.unlink()
+        self.expect_exact_rows(node)
+
+    def test_a_replaced_sink_deletes_spilled_keys(self):
+        """Property: a replacement deletes each key that only the old sink wrote. Fails if it misses spilled keys."""
+        node = self.start_node(MEMORY)
+        node.create_topic("visits")
+        keys = KEYS // 2
+        sink = "CREATE OR REPLACE SINK totals AS SELECT note, count(*) AS visits FROM visits WHERE k < {} GROUP BY note"
+        node.sql(f"{SOURCE}; {sink.format(keys)}")
+        self.visit(node, range(keys), 1)
+        self.eventually(lambda: len(node.sink_rows("totals")), keys)
+        self.assertGreater(metric(node, "spilled_bytes"), 0)
+        node.sql(sink.format(3))
+        self.eventually(lambda: len(node.sink_rows("totals")), 3)
 
     def test_spilling_can_be_disabled(self):
         """Property: with a spill limit of 0, a view stops at its memory limit. Fails if 0 means no limit."""
