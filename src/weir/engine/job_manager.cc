@@ -207,6 +207,7 @@ Task<Result<void>> JobManager::write_inherited_state(uint64_t id, JobSpec spec) 
       co_await stored->stop();
       jobs_.emplace(old, std::move(stored));
     }
+    WEIR_CO_CHECK(co_await job->inherit_keys(name, jobs_.at(old).get()));
     WEIR_CO_CHECK(streams::catch_spill_failure([&] { job->inherit(name, *jobs_.at(old)); }));
   }
   co_return co_await job->store_inherited_state();

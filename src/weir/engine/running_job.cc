@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "weir/streams/job/time_slice.h"
+#include "weir/streams/state/spill.h"
+
 namespace weir::engine {
 namespace {
 
@@ -126,6 +129,19 @@ Task<void> RunningJob::pause(PauseReasons reasons) {
   if (was_paused) co_return;
   co_await stop();
   job_->release_state();
+}
+
+Task<Result<void>> RunningJob::inherit_keys(std::string_view name, const RunningJob* predecessor) {
+  streams::TopicSink* const sink = dataflow_named(sinks_, name);
+  const streams::TopicSink* const replaced = predecessor->sink(name);
+  if (sink == nullptr || replaced == nullptr) co_return Result<void>();
+  streams::TimeSlice slice(context_.env);
+  slice.restart();
+  for (size_t range = 0; range < streams::kRanges; ++range) {
+    WEIR_CO_CHECK(streams::catch_spill_failure([&] { sink->inherit_range(*replaced, range); }));
+    if (slice.is_expired()) co_await slice.yield_turn();
+  }
+  co_return Result<void>();
 }
 
 void RunningJob::inherit(std::string_view name, const RunningJob& predecessor) {

@@ -25,6 +25,8 @@ bool sweeps_windows(const PlanNode& plan) {
   return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return sweeps_windows(*input); });
 }
 
+bool write_keys_to_one_topic(const SinkDefinition& a, const SinkDefinition& b) { return a.key && b.key && a.topic == b.topic; }
+
 }  // namespace
 
 TopicSink::TopicSink(SinkDefinition definition) : definition_(std::move(definition)), graph_(*definition_.plan) {
@@ -104,13 +106,16 @@ bool TopicSink::can_inherit(const TopicSink& replaced) const {
   return definition_.key && replaced.keys_.is_tracked();
 }
 
+void TopicSink::inherit_range(const TopicSink& replaced, size_t range) {
+  if (write_keys_to_one_topic(definition_, replaced.definition_))
+    replaced.keys_.for_each_key(range, [&](std::string_view key) { keys_.add_stale(key); });
+}
+
 bool TopicSink::inherit(const TopicSink& replaced) {
   initialize();
-  if (definition_.key && replaced.definition_.key && replaced.definition_.topic == definition_.topic) {
-    const auto add = [&](std::string_view key) { keys_.add_stale(key); };
-    for (size_t range = 0; range < kRanges; ++range) replaced.keys_.for_each_key(range, add);
+  if (write_keys_to_one_topic(definition_, replaced.definition_)) {
     // A key whose tombstone was not sent still has a value in the topic.
-    replaced.outbox_->for_each_unsent_key(add);
+    replaced.outbox_->for_each_unsent_key([&](std::string_view key) { keys_.add_stale(key); });
     // After an abandoned epoch, such tombstones may be in neither the key list nor the outbox.
     if (replaced.stage_ > Stage::kGraph) return false;
   }

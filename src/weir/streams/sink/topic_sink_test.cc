@@ -65,6 +65,11 @@ class NumberSink {
     }
   }
 
+  bool inherit(NumberSink& replaced) {
+    for (size_t range = 0; range < kRanges; ++range) sink_->inherit_range(replaced.sink(), range);
+    return sink_->inherit(replaced.sink());
+  }
+
   // `has_keys`: false for a log that was written before sinks tracked their keys.
   void restart(bool has_keys = true) {
     auto next = std::make_unique<TopicSink>(sink_->definition());
@@ -114,11 +119,11 @@ TEST(TopicSink, deletes_the_keys_of_a_replaced_sink) {
     first.run_epoch({{9, -1}});
 
     NumberSink second(1, is_transactional);
-    EXPECT_TRUE(second.sink().inherit(first.sink()));
+    EXPECT_TRUE(second.inherit(first));
     second.run_epoch({{1, 1}, {2, 1}});
     second.send_all(topic);
     NumberSink third(2, is_transactional);
-    EXPECT_TRUE(third.sink().inherit(second.sink()));
+    EXPECT_TRUE(third.inherit(second));
     third.run_epoch({{1, 1}, {2, 1}, {3, 1}});
     third.send_all(topic);
     EXPECT_EQ(keys_text(topic), "123789x");
@@ -139,14 +144,14 @@ TEST(TopicSink, reports_keys_that_it_cannot_delete) {
   NumberSink old(0, false);
   old.run_epoch({{1, 1}});
   NumberSink elsewhere(0, false, "other");
-  EXPECT_TRUE(elsewhere.sink().inherit(old.sink()));
+  EXPECT_TRUE(elsewhere.inherit(old));
   elsewhere.sink().on_caught_up();
   elsewhere.run_epoch();
   EXPECT_EQ(elsewhere.sink().outbox().unsent(), 0U);
 
   old.restart(false);
   old.run_epoch({{2, 1}});
-  EXPECT_FALSE(NumberSink(0, false).sink().inherit(old.sink()));
+  EXPECT_FALSE(NumberSink(0, false).inherit(old));
 }
 
 }  // namespace
