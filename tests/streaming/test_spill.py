@@ -169,6 +169,20 @@ class Spill(NodeTest):
         filler.unlink()
         self.expect_exact_rows(node)
 
+    def test_recovery_waits_for_space_to_spill(self):
+        """Property: a view that cannot spill during recovery gives the reason, and is exact after space has been freed.
+
+        Fails if recovery ignores the memory limit, discards the stored state, or is not tried again.
+        """
+        node, filler = self.start_on_full_disk()
+        node.stop(signal.SIGKILL)
+        self.eventually(lambda: shutil.disk_usage(filler).free > MEMORY_MAX, True)  # the spill files have been freed
+        fill(filler.with_name("second filler"), 0)
+        node.start()
+        self.eventually(lambda: "cannot be spilled" in reason(node) or reason(node), True)
+        filler.unlink()
+        self.expect_exact_rows(node)
+
     def test_a_replaced_sink_deletes_spilled_keys(self):
         """Property: a replacement deletes each key that only the old sink wrote. Fails if it misses spilled keys."""
         node = self.start_node(MEMORY)

@@ -25,6 +25,11 @@ bool uses_memory_of(const DataflowDefinition& dataflow, const JobSpec& job, std:
 
 }  // namespace
 
+void JobSupervisor::Backoff::extend(MonoTime now) {
+  delay = std::clamp<Duration>(2 * delay, kResumeDelayMin, kResumeDelayMax);
+  next = now + delay;
+}
+
 Task<void> JobSupervisor::check() {
   if (context_.env.executor.now() < retry_at_) co_return;
   if (std::optional<Objects> next = next_objects()) {
@@ -39,6 +44,26 @@ Task<void> JobSupervisor::check() {
   const auto rolled_back =
       std::ranges::find_if(jobs_.jobs(), [](const auto& one) { return one.second->needs_reopen() && one.second->has_failed(); });
   if (rolled_back != jobs_.jobs().end()) co_await jobs_.restart(rolled_back->first);
+  if (const std::optional<uint64_t> id = job_to_reopen()) co_await jobs_.restart(*id);
+}
+
+std::optional<uint64_t> JobSupervisor::job_to_reopen() {
+  const auto lacks_space = [&](uint64_t id) {
+    const auto job = jobs_.jobs().find(id);
+    if (job == jobs_.jobs().end() || job->second->is_open()) return false;
+    const std::optional<Error> failure = job->second->status().failure;
+    return failure && failure->code() == ErrorCode::kNoSpace;
+  };
+  std::erase_if(reopenings_, [&](const auto& one) { return !lacks_space(one.first); });
+  const MonoTime now = context_.env.executor.now();
+  for (const auto& [id, job] : jobs_.jobs()) {
+    if (!lacks_space(id)) continue;
+    const auto [backoff, is_new] = reopenings_.try_emplace(id);
+    if (!is_new && now < backoff->second.next) continue;
+    backoff->second.extend(now);
+    if (!is_new) return id;
+  }
+  return std::nullopt;
 }
 
 std::optional<Objects> JobSupervisor::next_objects() {
@@ -97,9 +122,7 @@ void JobSupervisor::pause_for_memory(uint64_t id, const RunningJob& job, const s
     const std::string_view subject = dataflow.name == over.dataflow ? "" : "the copy of a view that it reads is too large: ";
     entry->pause = Pause{Pause::Cause::kMemory, fmt::format("{}{}", subject, over.reason), over.bytes};
     context_.env.log.error("{} \"{}\" has stopped: {}", entry->kind, entry->name, entry->pause->reason);
-    Backoff& backoff = resumptions_[entry->name];
-    backoff.delay = std::clamp<Duration>(2 * backoff.delay, kResumeDelayMin, kResumeDelayMax);
-    backoff.next = context_.env.executor.now() + backoff.delay;
+    resumptions_[entry->name].extend(context_.env.executor.now());
   }
 }
 
