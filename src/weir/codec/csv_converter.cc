@@ -19,9 +19,17 @@ bool is_csv_null(std::string_view text) {
 
 bool is_csv_boolean(std::string_view text) { return equals_ignore_case(text, "true") || equals_ignore_case(text, "false"); }
 
+// Between commas, the point of an unquoted number is a decimal point, unless an option says otherwise.
+std::optional<std::string> csv_field_number(const CsvField& field, char mark, const CsvOptions& options) {
+  if (mark == ',' && options.delimiter == ',' && !options.decimal_mark && !field.is_quoted && field.text.contains('.'))
+    return std::nullopt;
+  return csv_number(trim(field.text), mark);
+}
+
 }  // namespace
 
-void CsvConverter::Column::observe(std::string_view text, uint64_t line) {
+void CsvConverter::Column::observe(const CsvField& field, uint64_t line, const CsvOptions& options) {
+  const std::string_view text = trim(field.text);
   is_filled = is_filled || !text.empty();
   if (is_csv_null(text)) return;
   const auto keep = [&](Example& example) {
@@ -29,8 +37,8 @@ void CsvConverter::Column::observe(std::string_view text, uint64_t line) {
   };
   ++values;
   booleans += is_csv_boolean(text) ? 1 : 0;
-  const std::optional<std::string> point = csv_number(text, '.');
-  const std::optional<std::string> comma = csv_number(text, ',');
+  const std::optional<std::string> point = csv_field_number(field, '.', options);
+  const std::optional<std::string> comma = csv_field_number(field, ',', options);
   point ? void(++with_point) : keep(not_with_point);
   comma ? void(++with_comma) : keep(not_with_comma);
   if (!point || !comma || *point == *comma) return;
@@ -56,7 +64,6 @@ Result<void> CsvConverter::choose_types() {
     line_ = 1;
     return fail(ErrorCode::kInvalidArgument, fmt::format("{}: the column does not exist", options.spelled("text-columns", name)));
   }
-  bool file_has_point = false, file_has_comma = false;
   for (size_t i = 0; i < columns_.size(); ++i) {
     Column& column = columns_[i];
     if (!names[i].has_heading && column.is_filled)
@@ -66,29 +73,89 @@ Result<void> CsvConverter::choose_types() {
     const bool fits_comma = column.with_comma == column.values && options.decimal_mark != '.';
     if (column.booleans == column.values) column.type = Column::Type::kBoolean;
     if (fits_point || fits_comma) column.type = Column::Type::kNumber;
-    if (fits_point != fits_comma) {
-      column.decimal_mark = fits_point ? '.' : ',';
-      (fits_point ? file_has_point : file_has_comma) = true;
-    }
+    if (fits_point != fits_comma) column.decimal_mark = fits_point ? '.' : ',';
     if (column.type != Column::Type::kText || 2 * std::max(column.with_point, column.with_comma) < column.values) continue;
     const bool is_point = options.decimal_mark ? options.decimal_mark == '.' : column.with_point >= column.with_comma;
     const Example& cause = is_point ? column.not_with_point : column.not_with_comma;
     type_notes_.push_back(
         fmt::format("line {}: column {} is read as text because of {}", cause.line, csv_excerpt(names[i].name), cause.excerpt));
   }
-  // A column that fits both marks follows the other columns. Between commas, 1.234 is the number as it is written.
-  for (size_t i = 0; i < columns_.size(); ++i) {
-    Column& column = columns_[i];
-    if (column.type != Column::Type::kNumber || column.decimal_mark) continue;
-    if (file_has_point != file_has_comma)
-      column.decimal_mark = file_has_point ? '.' : ',';
-    else if (column.ambiguous.line != 0 && options.delimiter == ',' && !file_has_comma && !column.has_ambiguous_comma)
-      column.decimal_mark = '.';
-    else if (column.ambiguous.line != 0)
-      return ambiguous_number(i, column.ambiguous);
-  }
+  WEIR_CHECK(choose_decimal_mark());
   has_types_ = true;
   return {};
+}
+
+// A file has one decimal mark. So far, only the columns that fit exactly one mark have it set.
+Result<void> CsvConverter::choose_decimal_mark() {
+  const CsvOptions& options = first_pass_.options();
+  const auto name = [&](size_t i) { return csv_excerpt(first_pass_.columns()[i].name); };
+  const auto first_with = [&](char mark) {
+    return static_cast<size_t>(std::ranges::find(columns_, std::optional(mark), &Column::decimal_mark) - columns_.begin());
+  };
+  const size_t point = first_with('.'), comma = first_with(',');
+  const bool has_point = point < columns_.size(), has_comma = comma < columns_.size();
+  if (has_point && has_comma && options.delimiter != ',') {
+    const Example &with_point = columns_[point].not_with_comma, &with_comma = columns_[comma].not_with_point;
+    line_ = std::max(with_point.line, with_comma.line);
+    return fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("the decimal mark is ambiguous: column {} has {}, but column {} has {}; specify {} or {}, and columns "
+                    "with the other mark are read as text",
+                    name(point), with_point.excerpt, name(comma), with_comma.excerpt, options.spelled("decimal", "point"),
+                    options.spelled("decimal", "comma")));
+  }
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    Column& column = columns_[i];
+    if (has_point && column.decimal_mark == ',') {
+      column.type = Column::Type::kText;
+      type_notes_.push_back(fmt::format("line {}: column {} is read as text because of {}: column {} has a decimal point",
+                                        column.not_with_point.line, name(i), column.not_with_point.excerpt, name(point)));
+    }
+    if (has_point || has_comma || column.type != Column::Type::kNumber || column.ambiguous.line == 0) continue;
+    if (options.delimiter != ',' || column.has_ambiguous_comma) return ambiguous_number(i, column.ambiguous);
+    column.decimal_mark = '.';  // between commas, "1.234" is the number as it is written
+  }
+  if (has_point || has_comma) share_decimal_mark(has_point ? '.' : ',');
+  return {};
+}
+
+// Columns that fit both marks follow the other columns.
+void CsvConverter::share_decimal_mark(char mark) {
+  for (Column& column : columns_) {
+    if (column.decimal_mark) continue;
+    column.decimal_mark = mark;
+    column.has_borrowed_mark = true;
+  }
+}
+
+// Converts a field of row_. Returns nullopt if it is not a number.
+Result<std::optional<std::string>> CsvConverter::convert_number(size_t index) {
+  const CsvOptions& options = second_pass_.options();
+  Column& column = columns_[index];
+  const CsvField& field = row_.fields[index];
+  const std::string_view text = trim(field.text);
+  const char mark = column.decimal_mark.value_or('.'), other_mark = mark == '.' ? ',' : '.';
+  std::optional<std::string> value = csv_field_number(field, mark, options);
+  if (!column.decimal_mark) {  // so far it had only integers
+    std::optional<std::string> with_comma = csv_field_number(field, ',', options);
+    if (value == with_comma) return value;
+    if (value && with_comma && (value != text || options.delimiter != ','))
+      return ambiguous_number(index, {csv_excerpt(text), line_});
+    column.decimal_mark = value ? '.' : ',';
+    share_decimal_mark(*column.decimal_mark);
+    return value ? value : with_comma;
+  }
+  if (value && column.has_borrowed_mark && text.contains(other_mark) && csv_number(text, other_mark)) {
+    column.has_borrowed_mark = false;
+    const std::string& name = second_pass_.columns()[index].name;
+    const std::string_view word = mark == '.' ? "point" : "comma";
+    type_notes_.push_back(fmt::format(
+        "line {}: {} in column {} is read as {}, because other columns have a decimal {}; specify {} to confirm this, or {} to "
+        "keep the values as written",
+        line_, csv_excerpt(text), csv_excerpt(name), *value, word, options.spelled("decimal", word),
+        options.spelled("text-columns", name)));
+  }
+  return value;
 }
 
 Result<void> CsvConverter::inspect(std::string_view piece) {
@@ -99,7 +166,7 @@ Result<void> CsvConverter::inspect(std::string_view piece) {
     if (!has_row) return fail(has_row.error());
     if (!*has_row) return piece.empty() ? choose_types() : Result<void>();
     columns_.resize(row_.fields.size());
-    for (size_t i = 0; i < columns_.size(); ++i) columns_[i].observe(trim(row_.fields[i].text), row_.line);
+    for (size_t i = 0; i < columns_.size(); ++i) columns_[i].observe(row_.fields[i], row_.line, first_pass_.options());
   }
 }
 
@@ -126,7 +193,7 @@ Result<std::optional<std::string_view>> CsvConverter::next() {
   JsonWriter json;
   json.begin_object();
   for (size_t i = 0; i < columns_.size(); ++i) {
-    Column& column = columns_[i];
+    const Column& column = columns_[i];
     const CsvField& field = row_.fields[i];
     const std::string_view text = trim(field.text);
     if (!second_pass_.columns()[i].has_heading && !column.is_filled && text.empty()) continue;
@@ -136,13 +203,8 @@ Result<std::optional<std::string_view>> CsvConverter::next() {
       continue;
     }
     std::optional<std::string> value;
-    if (column.type == Column::Type::kNumber) value = csv_number(text, column.decimal_mark.value_or('.'));
-    if (column.type == Column::Type::kNumber && !column.decimal_mark) {  // so far it had only integers
-      const std::optional<std::string> with_comma = csv_number(text, ',');
-      const bool is_as_written = value == text && second_pass_.options().delimiter == ',';
-      if (value && with_comma && value != with_comma && !is_as_written) return ambiguous_number(i, {csv_excerpt(text), line_});
-      if (value != with_comma) column.decimal_mark = value ? '.' : ',';
-      if (!value) value = with_comma;
+    if (column.type == Column::Type::kNumber) {
+      WEIR_TRY(value, convert_number(i));
     }
     if (column.type == Column::Type::kBoolean && is_csv_boolean(text)) value = ascii_lower(text);
     if (!value && is_csv_null(text)) value = "null";

@@ -58,10 +58,14 @@ class CsvConverter {
     Example ambiguous;  // a number whose value depends on the mark
     bool has_ambiguous_comma = false;
     bool is_filled = false;
+    bool has_borrowed_mark = false;  // only other columns show the decimal mark, and no warning has said so yet
 
-    void observe(std::string_view text, uint64_t line);
+    void observe(const CsvField& field, uint64_t line, const CsvOptions& options);
   };
   Result<void> choose_types();
+  Result<void> choose_decimal_mark();
+  void share_decimal_mark(char mark);
+  Result<std::optional<std::string>> convert_number(size_t index);
   std::unexpected<Error> ambiguous_number(size_t column, const Example& example);
 
   CsvTable first_pass_;

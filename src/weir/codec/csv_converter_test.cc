@@ -2,6 +2,7 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -81,9 +82,42 @@ TEST(CsvConverter, types_preserve_values) {
       {"a,b\n1.234,TRUE\n", R"({"a":1.234,"b":true})"},
       {"a;b\n1.5;NA\n1,5;x\n", R"({"a":"1.5","b":"NA"}{"a":"1,5","b":"x"})"},
       {",a,a,2026\n0,\"\",5\" disk,\"x\n\"\"y\"\"\"\n", R"({"column_1":0,"a":"","a_3":"5\" disk","2026":"x\n\"y\""})"},
+      {"Staff\nname,age\nAnn,41\n", R"({"name":"Ann","age":41})"},
+      {"Staff\n\nname,city\nAnn,Rome\n", R"({"name":"Ann","city":"Rome"})"},
+      {"Staff,\nname,city\nAnn,Rome\n", R"({"name":"Ann","city":"Rome"})"},
       {"city\nParis\nWashington, DC\n", R"({"city":"Paris"}{"city":"Washington, DC"})"},
   };
   for (const auto& [input, expected] : cases) EXPECT_EQ(convert_csv(input), expected) << input;
+}
+
+// Property: a file has one decimal mark, and a reading that rests on other columns has a warning. Fails if 7.125 becomes 7125, if
+// a list becomes a fraction, or if a separator is dropped in silence.
+TEST(CsvConverter, columns_agree_on_the_decimal_mark) {
+  const struct {
+    const char *input, *objects, *note;
+  } cases[] = {
+      {"ph,g\n7.125,\"1,2\"\n6.875,\"3,4\"\n", R"({"ph":7.125,"g":"1,2"}{"ph":6.875,"g":"3,4"})", R"("g" is read as text)"},
+      {"a,g\n1.5,\"1,2\"\n2.25,\"3,14\"\n", R"({"a":1.5,"g":"1,2"}{"a":2.25,"g":"3,14"})", R"("g" is read as text)"},
+      {"a,g\n1.5,\"101,102\"\n", R"({"a":1.5,"g":101102})", R"(line 2: "101,102" in column "g" is read as 101102)"},
+      {"a;lat\n1,5;48.137\n2,25;52.520\n", R"({"a":1.5,"lat":48137}{"a":2.25,"lat":52520})", "--text-columns lat"},
+      {"a;b\n1,5;1.234\n2;1.234,5\n", R"({"a":1.5,"b":1234}{"a":2,"b":1234.5})", nullptr},
+      {"a;b\n1,5;1,234\n", R"({"a":1.5,"b":1.234})", nullptr},
+      {"a,b\n\"1,5\",2\n", R"({"a":1.5,"b":2})", nullptr},
+  };
+  for (const auto& one : cases) {
+    EXPECT_EQ(convert_csv(one.input), one.objects);
+    CsvConverter csv({});
+    ASSERT_TRUE(csv.add(one.input) && csv.add({}));
+    while (csv.next().value_or(std::nullopt)) continue;
+    const std::vector<std::string> notes = csv.notes();
+    ASSERT_EQ(notes.size(), one.note == nullptr ? 0U : 1U) << one.input;
+    EXPECT_TRUE(notes.empty() || notes[0].contains(one.note)) << notes[0];
+  }
+  EXPECT_EQ(convert_csv("a;lat\n1,5;48.137\n", "text-columns", "lat"), R"({"a":1.5,"lat":"48.137"})");
+  EXPECT_EQ(convert_csv("a,b\n1.234,\"1,5\"\n", "decimal", "comma"), R"({"a":1234,"b":1.5})");
+  std::string input = "a,b,c\n";
+  while (input.size() < 100'000) input += "1,2," + std::string(500, 'x') + "\n";
+  EXPECT_TRUE(convert_csv_in_pieces(input + "7.125,\"1,2\",y\n", {}, 4096, 80'000).ends_with(R"({"a":7.125,"b":"1,2","c":"y"})"));
 }
 
 // Property: an ambiguous file yields no object, and the option that its error names settles it. Fails if the reader guesses.
@@ -94,6 +128,11 @@ TEST(CsvConverter, errors_name_the_line_and_the_option) {
       {"a;b\nx;1\ny;1.234\n", "line 3: ", "decimal", "comma", R"({"a":"x","b":1}{"a":"y","b":1234})"},
       {"a,b\nx,\"1,234\"\n", "line 2: ", "decimal", "point", R"({"a":"x","b":1234})"},
       {"a;b,c\nx;y,z\n", "line 1: ", "delimiter", "comma", R"({"a;b":"x;y","c":"z"})"},
+      {"msg\nhello, world\nfoo, bar\nbaz, q\n", "line 1: ", "delimiter", "none",
+       R"({"msg":"hello, world"}{"msg":"foo, bar"}{"msg":"baz, q"})"},
+      {"film\nAlien, 1979\nHeat, 1995\n", "line 1: ", "delimiter", "none", R"({"film":"Alien, 1979"}{"film":"Heat, 1995"})"},
+      {"Staff\nname;city\nAnn;Rome\n", "line 1: ", "skip-lines", "1", R"({"name":"Ann","city":"Rome"})"},
+      {"a;b\n1,5;3.14\n", "line 2: ", "decimal", "comma", R"({"a":1.5,"b":"3.14"})"},
       {"1,Hat\n", "line 1: ", "columns", "id,name", R"({"id":1,"name":"Hat"})"},
       {"\nsize,38\nS,4\n", "line 2: ", "skip-lines", "1", R"({"size":"S","38":4})"},
       {"a\n\x80\n\xC3\xA9\n", "line 3: ", "encoding", "windows-1252", R"({"a":"€"}{"a":"Ã©"})"},

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "weir/base/text.h"
+
 namespace weir::codec {
 namespace {
 
@@ -75,6 +77,13 @@ std::optional<std::string> csv_number(std::string_view text, char decimal_mark) 
   const size_t digits = take_csv_digits(text).size();
   if (digits == 0 || digits > 3 || !text.empty() || (!has_sign && !has_fraction)) return std::nullopt;
   return json;
+}
+
+bool looks_like_csv_value(std::string_view text) {
+  text = trim(text);
+  const bool is_year = text.size() == 4 && (text.starts_with("19") || text.starts_with("20")) && !text.contains('.');
+  const bool has_digit = text.find_first_of("0123456789") != std::string_view::npos;
+  return has_digit && !is_year && text.front() != 'T' && text.front() != 'Z' && trim(text, "0123456789+-.,:/ TZ").empty();
 }
 
 }  // namespace weir::codec

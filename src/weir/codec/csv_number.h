@@ -14,4 +14,7 @@ namespace weir::codec {
 // more than 15 digits, which many JSON parsers round, IPv4 addresses, and forms such as 12E3 and 612 345 678.
 std::optional<std::string> csv_number(std::string_view text, char decimal_mark);
 
+// Whether `text` looks like a number, a date or a time. Years do not, because they are common as column names.
+bool looks_like_csv_value(std::string_view text);
+
 }  // namespace weir::codec

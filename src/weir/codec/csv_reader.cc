@@ -8,6 +8,7 @@
 
 #include "weir/base/text.h"
 #include "weir/base/utf8.h"
+#include "weir/codec/csv_number.h"
 #include "weir/codec/json.h"
 
 namespace weir::codec {
@@ -73,26 +74,34 @@ Result<size_t> split_csv_row(std::string_view text, char delimiter, bool is_ende
 struct CsvDelimiterFit {
   int64_t score = 0;  // not positive if the character is not a delimiter
   size_t width = 0;   // the most frequent number of fields
+  // The lines above the first split row, if they could also be the start of a file with one column.
+  size_t doubtful_title_lines = 0;
 };
 
 // A delimiter splits most rows, into the same number of fields, and leaves no quotes within them.
 CsvDelimiterFit fit_csv_delimiter(std::string_view head, char delimiter, bool is_ended) {
   const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
   std::map<size_t, int64_t> rows_by_width;
-  int64_t titles = 0, split = 0, unsplit = 0, with_quotes = 0;
+  int64_t titles = 0, split = 0, unsplit = 0, with_quotes = 0, like_data = 0;
+  size_t title_lines = 0;
+  bool has_gap = false;  // an empty line separates the titles from the first split row
   std::vector<CsvField> fields;
   for (size_t rows = 0; rows < kCsvHeadRowsMax && !head.empty(); ++rows) {
     const Result<size_t> bytes = split_csv_row(head, delimiter, is_ended, fields);
     if (!bytes || *bytes == 0) break;
+    if (split == 0 && fields.size() == 1) title_lines += count_csv_line_ends(head.substr(0, *bytes));
     head.remove_prefix(*bytes);
     const std::string& first = fields[0].text;
     if (fields.size() == 1) {
+      if (split == 0) has_gap = trim(first).empty();
       if (!trim(first).empty() && !first.starts_with('#')) ++(split == 0 ? titles : unsplit);
       continue;
     }
     // The first comma is in a number below a header that has none.
     const bool is_in_number = !first.empty() && is_digit(first.back()) && is_digit(fields[1].text[0]);
     if (delimiter == ',' && split == 0 && titles > 0 && is_in_number) return {};
+    const auto is_data = [](const CsvField& one) { return one.is_quoted || looks_like_csv_value(one.text); };
+    like_data += split > 0 && std::ranges::any_of(fields, is_data) ? 1 : 0;
     ++split;
     ++rows_by_width[fields.size()];
     with_quotes +=
@@ -100,7 +109,8 @@ CsvDelimiterFit fit_csv_delimiter(std::string_view head, char delimiter, bool is
   }
   if (split == 0 || (titles > 0 && (split == 1 || split <= unsplit))) return {};
   const auto usual = std::ranges::max_element(rows_by_width, {}, [](const auto& entry) { return entry.second; });
-  return {std::max<int64_t>(1, 2 * (split + usual->second - unsplit) - with_quotes), usual->first};
+  const bool is_doubtful = titles > 0 && delimiter != '\t' && !has_gap && 2 * like_data <= split - 1;
+  return {std::max<int64_t>(1, 2 * (split + usual->second - unsplit) - with_quotes), usual->first, is_doubtful ? title_lines : 0};
 }
 
 Result<char> detect_csv_delimiter(std::string_view head, bool is_ended, const CsvOptions& options) {
@@ -116,6 +126,13 @@ Result<char> detect_csv_delimiter(std::string_view head, bool is_ended, const Cs
     best = fit;
     chosen = candidate;
     rival = {};
+  }
+  if (best.doubtful_title_lines > 0 && !options.skip_lines && options.columns.empty()) {
+    return invalid_csv(fmt::format(
+        "the header is ambiguous: this line is either a title or the header of a single column; specify {} if the header is on "
+        "line {}, or {} if the file has one column",
+        options.spelled("skip-lines", std::to_string(best.doubtful_title_lines)), best.doubtful_title_lines + 1,
+        options.spelled("delimiter", "none")));
   }
   if (rival.empty()) return chosen.first;
   return invalid_csv(fmt::format("the delimiter is ambiguous; specify {} or {}", options.spelled("delimiter", chosen.second),

@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
+#include "weir/codec/csv_number.h"
 
 namespace weir::codec {
 namespace {
@@ -24,14 +25,10 @@ size_t filled_csv_fields(const CsvRow& row) {
   return static_cast<size_t>(std::ranges::count_if(row.fields, is_csv_field_filled));
 }
 
-// The first field that is a number, a date or a time. Years are not, because they are common as column names.
+// The first field that is a number, a date or a time.
 const CsvField* find_csv_value(const CsvRow& row) {
   for (const CsvField& field : row.fields) {
-    const std::string_view text = trim(field.text);
-    const bool is_year = text.size() == 4 && (text.starts_with("19") || text.starts_with("20")) && !text.contains('.');
-    const bool has_digit = text.find_first_of("0123456789") != std::string_view::npos;
-    if (has_digit && !is_year && text.front() != 'T' && text.front() != 'Z' && trim(text, "0123456789+-.,:/ TZ").empty())
-      return &field;
+    if (looks_like_csv_value(field.text)) return &field;
   }
   return nullptr;
 }
