@@ -102,6 +102,20 @@ class Publishing(MqttTest):
         stored = self.values("load")
         self.assertEqual(stored, [f"m{i}" for i in range(max(acknowledged, len(stored)))])
 
+    def test_reserved_names(self):
+        """Property: Weir's topics and headers are reserved. Fails if a client can write to one or set one."""
+        self.start()
+        client = self.connect(level=5)
+        for topic in ["_schemas", "/_schemas/key", "__weir_audit", "__weir_sql_objects", "__weir_other"]:
+            self.assertEqual(client.publish(topic, "x", qos=1), 0x90, topic)
+        names = ["mqtt.retain", "mqtt.user.a", "mqtt"]
+        properties = [word for name in names for word in ["-D", "publish", "user-property", name, "true"]]
+        mosquitto_pub(self.port, "-V", "5", "-q", 1, "-t", "_plain", "-m", "x", *properties)
+        [record] = self.records("_plain")
+        self.assertEqual(
+            [header["key"] for header in record["headers"]], ["mqtt.user.mqtt.retain", "mqtt.user.mqtt.user.a", "mqtt"]
+        )
+
     def test_failures(self):
         """Property: a message that is not stored is reported to the client, the log and the metrics. Fails on a false success."""
         self.start("auto.create.topics.enable=false", "message.max.bytes=2000")

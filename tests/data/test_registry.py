@@ -128,6 +128,33 @@ class Api(RegistryTest):
         self.assertEqual(api("DELETE /subjects/old"), "error 42205")
 
 
+class Imports(RegistryTest):
+    def test_limits_and_invalid_defaults(self):
+        """Property: an import leaves room for new schemas, and only an import may define an invalid default.
+
+        Fails if an import blocks registration, a new invalid default is stored, or an imported one becomes unusable.
+        """
+        api = Client(self.start_node().url + "/registry")
+        bad = record("d?").replace('"default":0', '"default":"x"')
+        nested = '["null",{"type":"map","values":{"type":"array","items":' + bad + "}}]"
+        outer = '{"type":"record","name":"Outer","fields":[{"name":"o","type":TYPE}]}'
+        for schema in [bad, outer.replace("TYPE", nested)]:
+            self.assertEqual(api.register("new", schema), "error 42201")
+            self.assertIn("default of field Order.d", api.message)
+        self.assertEqual(api("POST /compatibility/subjects/new/versions", {"schema": bad}), "error 42201")
+
+        api("PUT /mode/old", {"mode": "IMPORT"})
+        for members in [{"id": 2**31 - 1}, {"id": 2_000_000_001}, {"id": 1, "version": 2**31 - 1}]:
+            self.assertEqual(api.register("old", bad, **members), "error 42205")
+            self.assertIn("limit of 2000000000", api.message)
+        self.assertEqual(api.register("old", bad, id=2_000_000_000), 2_000_000_000)
+        api("DELETE /mode/old")
+        self.assertEqual(api.register("old", bad), 2_000_000_000)
+        references = [{"name": "Order", "subject": "old", "version": 1}]
+        self.assertEqual(api.register("new", outer.replace("TYPE", '"Order"'), references=references), 2_000_000_001)
+        self.assertEqual(api.register("old", record("d?")), 2_000_000_002)
+
+
 class Storage(RegistryTest):
     def test_copy_of_a_compacted_topic(self):
         """Property: a copied topic keeps its state.

@@ -93,7 +93,9 @@ Properties read_properties(const Dialect& dialect, Reader& packet, uint64_t allo
       case kReasonString: read_binary(reader); break;
       case kUserProperty: {
         const std::string_view name = read_string(reader);
-        properties.headers.emplace_back(name, read_string(reader));
+        // Headers that begin with "mqtt." are Weir's.
+        properties.headers.emplace_back(fmt::format("{}{}", name.starts_with("mqtt.") ? "mqtt.user." : "", name),
+                                        read_string(reader));
         break;
       }
       default: number = reader.u32();

@@ -12,6 +12,11 @@
 namespace weir::mqtt {
 namespace {
 
+// Kafka's internal topics, Weir's own, and that of the schema registry, which only Kafka clients may write for a migration.
+bool is_closed_to_mqtt(std::string_view topic) {
+  return is_internal_topic(topic) || topic.starts_with("__weir_") || topic == "_schemas";
+}
+
 std::shared_ptr<client::Producer> make_producer(client::Cluster& cluster) {
   client::ProducerOptions options;
   options.linger = 1ms;  // a client may be waiting for the acknowledgement
@@ -50,7 +55,7 @@ Task<Result<client::Delivery>> Publisher::send(const Message* message, runtime::
   if (levels.starts_with('/')) levels.remove_prefix(1);
   const size_t slash = levels.find('/');
   const std::string topic(levels.substr(0, slash));
-  if (is_internal_topic(topic) || is_written_by_nodes(topic))
+  if (is_closed_to_mqtt(topic))
     co_return fail(ErrorCode::kInvalidTopicException, fmt::format("cannot write to the internal topic \"{}\"", topic));
 
   runtime::Executor& executor = cluster_.environment().executor;

@@ -1,14 +1,20 @@
 // The operations that take a schema: registration, lookup and the compatibility test.
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
+#include "weir/codec/nested_json.h"
 #include "weir/registry/operations.h"
+#include "weir/schema/avro/avro_schema.h"
+#include "weir/schema/limits.h"
 
 namespace weir::registry {
 namespace {
 
 constexpr size_t kReasonsMax = 100;  // in one response
+// New IDs and versions continue after the highest one, so an import must leave room below INT32_MAX.
+constexpr int32_t kImportedNumberMax = 2'000'000'000;
 
 // The schema of a request, with its text as it would be stored.
 struct Candidate {
@@ -83,6 +89,45 @@ std::vector<std::string> conflicts_with(const Subjects& subjects, const Candidat
   return reasons;
 }
 
+// Checks the fields that `json`, the text of the type `index`, defines. A type that it only names is not entered.
+ApiResult<void> check_field_defaults(const schema::AvroSchema& model, uint32_t index, const codec::JsonValue& json) {
+  const schema::AvroType& type = model.types[index];
+  for (size_t i = 0; i < type.children.size(); ++i) {
+    const codec::JsonValue* const child =
+        i < json.items.size() ? &json.items[i] : json.field(type.kind == schema::AvroKind::kMap ? "values" : "items");
+    if (child != nullptr) WEIR_CHECK(check_field_defaults(model, type.children[i], *child));
+  }
+  const codec::JsonValue* const fields = json.field("fields");
+  for (size_t i = 0; fields != nullptr && i < std::min(fields->items.size(), type.fields.size()); ++i) {
+    const schema::AvroField& field = type.fields[i];
+    if (const codec::JsonValue* const inner = fields->items[i].field("type"))
+      WEIR_CHECK(check_field_defaults(model, field.type, *inner));
+    if (field.default_json || fields->items[i].field("default") == nullptr) continue;
+    return reject(ApiCode::kInvalidSchema, fmt::format("Invalid schema: the default of field {}.{} is not a value of its type {}",
+                                                       type.name, field.name, model.types[field.type].name));
+  }
+  return {};
+}
+
+// Parsing accepts invalid Avro defaults, because copied and imported schemas have them. A new schema must not define one.
+ApiResult<void> check_new_schema(const Subjects& subjects, const SchemaSource& source) {
+  if (source.type != schema::SchemaType::kAvro) return {};
+  std::vector<SchemaReference> pending = source.references;
+  std::vector<schema::Reference> references;
+  std::set<std::string> names;
+  for (size_t i = 0; i < pending.size(); ++i) {
+    const SubjectVersion* const target = subjects.find(pending[i].subject, pending[i].version);
+    if (target == nullptr || !names.insert(pending[i].name).second) continue;
+    references.push_back({pending[i].name, target->source.text});
+    pending.insert(pending.end(), target->source.references.begin(), target->source.references.end());
+  }
+  const Result<schema::AvroSchema> model = schema::parse_avro(source.text, references);
+  const Result<codec::JsonValue> json = codec::parse_nested_json(source.text, schema::kJsonDepthMax);
+  if (!model || !json)
+    return reject(ApiCode::kInvalidSchema, "Invalid schema: " + (model ? json.error() : model.error()).message());
+  return check_field_defaults(*model, model->root, *json);
+}
+
 Reply id_reply(int32_t id) { return {fmt::format("{{\"id\":{}}}", id)}; }
 
 Reply new_version_reply(const SubjectVersion& version) {
@@ -106,6 +151,11 @@ ApiResult<Reply> import_schema(const Subjects& subjects, const Call& call, Candi
       return reject(ApiCode::kNotPermitted, fmt::format("ID {} already belongs to another schema", id));
     if (holder->subject == call.subject && !holder->is_deleted && (number < 1 || number == holder->number)) return id_reply(id);
     candidate.source = holder->source;
+  }
+  if (const bool is_id = id > std::max(kImportedNumberMax, subjects.highest_id()); is_id || number > kImportedNumberMax) {
+    return reject(ApiCode::kNotPermitted,
+                  fmt::format("{} {} exceeds the limit of {} for imports, which leaves room for new schemas",
+                              is_id ? "ID" : "version", is_id ? id : number, kImportedNumberMax));
   }
   if (number < 1) {
     WEIR_TRY(number, next_version(subjects, call.subject));
@@ -145,6 +195,7 @@ ApiResult<Reply> register_schema(const Subjects& subjects, const Call& call) {
     return reject(ApiCode::kNotPermitted,
                   fmt::format("subject \"{}\" has a rule set, which a new version cannot inherit", call.subject));
 
+  WEIR_CHECK(check_new_schema(subjects, candidate.source));
   const std::string level = subjects.config(call.subject).level;
   const std::vector<std::string> reasons = conflicts_with(subjects, candidate, live, level);
   if (!reasons.empty()) {
@@ -175,6 +226,8 @@ ApiResult<Reply> test_compatibility(const Subjects& subjects, const Call& call) 
     earlier = {version};
   }
   WEIR_TRY(const Candidate candidate, candidate_of(subjects, call, false));
+  if (find_same(subjects, candidate, without_deleted(subjects.versions(call.subject))) == nullptr)
+    WEIR_CHECK(check_new_schema(subjects, candidate.source));
   const std::vector<std::string> reasons = conflicts_with(subjects, candidate, earlier, subjects.config(call.subject).level);
   codec::JsonWriter json;
   json.begin_object().field("is_compatible", reasons.empty());

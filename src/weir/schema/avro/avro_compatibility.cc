@@ -29,6 +29,23 @@ AvroMatch match_avro(const AvroType& reader, const AvroType& writer) {
   return is_widened || (is_text(reader.kind) && is_text(writer.kind)) ? AvroMatch::kPromoted : AvroMatch::kNone;
 }
 
+// The "logicalType" of a type that has one.
+std::string avro_logical_name(const AvroType& type) {
+  // In the order of AvroLogical.
+  constexpr std::string_view kNames[] = {"", "decimal", "uuid", "date", "time", "timestamp", "local-timestamp", "duration"};
+  std::string name(kNames[static_cast<size_t>(type.logical)]);
+  if (type.logical == AvroLogical::kDecimal) return fmt::format("{}({}, {})", name, type.precision, type.scale);
+  if (type.scale == 0) return name;
+  if (type.scale == 3) return name + "-millis";
+  return name + (type.scale == 6 ? "-micros" : "-nanos");
+}
+
+// Schema resolution does not convert between logical types or units. A type without a logical type has neither to compare.
+bool misreads_avro_logical(const AvroType& reader, const AvroType& writer) {
+  if (reader.logical == AvroLogical::kNone || writer.logical == AvroLogical::kNone) return false;
+  return reader.logical != writer.logical || reader.scale != writer.scale || reader.precision < writer.precision;
+}
+
 class AvroComparison {
  public:
   AvroComparison(const AvroSchema& reader, const AvroSchema& writer) : reader_(reader), writer_(writer) {}
@@ -77,10 +94,9 @@ class AvroComparison {
       enqueue({reader.children[0], writer.children[0], pair.record, pair.field});
     } else if (reader.size != writer.size) {
       report(pair, fmt::format("the reader's fixed has {} bytes, but the writer's has {}", reader.size, writer.size));
-    } else if (reader.logical == AvroLogical::kDecimal && writer.logical == AvroLogical::kDecimal &&
-               (reader.scale != writer.scale || reader.precision < writer.precision)) {
-      report(pair, fmt::format("the reader's decimal({}, {}) cannot read the writer's decimal({}, {})", reader.precision,
-                               reader.scale, writer.precision, writer.scale));
+    } else if (misreads_avro_logical(reader, writer)) {
+      report(pair, fmt::format("the reader's {} cannot read the writer's {}: values are not converted", avro_logical_name(reader),
+                               avro_logical_name(writer)));
     }
   }
 

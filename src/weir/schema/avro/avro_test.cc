@@ -91,6 +91,14 @@ TEST(Avro, compares_by_schema_resolution) {
       {avro_enum("['A'],'default':'A'"), avro_enum("['A','B']")},
       {"{'type':'fixed','name':'F','size':1}", "{'type':'fixed','name':'F','size':2}", "has 1 bytes"},
       {avro_decimal("2"), avro_decimal("3"), "decimal(30, 2)"},
+      {avro_logical("'long'", "'timestamp-micros'"), avro_logical("'long'", "'timestamp-millis'"),
+       "timestamp-micros cannot read the writer's timestamp-millis"},
+      {avro_logical("'long'", "'local-timestamp-nanos'"), avro_logical("'long'", "'timestamp-nanos'"), "local-timestamp-nanos"},
+      {avro_logical("'long'", "'time-micros'"), avro_logical("'int'", "'time-millis'"), "time-millis"},
+      {"['null'," + avro_logical("'long'", "'timestamp-millis'") + "]", avro_logical("'int'", "'date'"), "writer's date"},
+      {avro_decimal("2"), avro_logical("'string'", "'uuid'"), "writer's uuid"},
+      {avro_logical("'long'", "'timestamp-millis'"), "'long'"},
+      {"'long'", avro_logical("'long'", "'timestamp-millis'")},
   });
   EXPECT_EQ(kAvro.valid("'int'")->incompatibilities(*parse_schema(SchemaType::kJson, "{}").value()).size(), 1U);
 }

@@ -42,6 +42,25 @@ constexpr JsonBound kJsonBounds[] = {
     {"object", "maxProperties", "", 1},
 };
 
+// These constrain no value, but they determine what the other keywords mean and refer to.
+constexpr JsonKeyword kJsonStructureKeywords[] = {
+    {"$schema", JsonKeyword::Holds::kValue, false},
+    {"$id", JsonKeyword::Holds::kValue, false},
+    {"$anchor", JsonKeyword::Holds::kValue, false},
+    {"$dynamicAnchor", JsonKeyword::Holds::kValue, false},
+    {"$recursiveAnchor", JsonKeyword::Holds::kValue, false},
+    {"$defs", JsonKeyword::Holds::kNamedSchemas, false},
+    {"definitions", JsonKeyword::Holds::kNamedSchemas, false},
+};
+
+// Null for an annotation or an unknown keyword.
+const JsonKeyword* find_significant_json_keyword(std::string_view name) {
+  for (const JsonKeyword& keyword : kJsonStructureKeywords) {
+    if (keyword.name == name) return &keyword;
+  }
+  return find_json_keyword(name);
+}
+
 const JsonValue* json_member(const JsonMembers& members, std::string_view name) {
   const auto found = members.find(name);
   return found == members.end() ? nullptr : found->second;
@@ -102,6 +121,7 @@ class JsonComparison {
   JsonComparison(const JsonSchema& reader, const JsonSchema& writer) : reader_(reader), writer_(writer) {}
 
   std::vector<std::string> run() {
+    if (differ_only_in_annotations()) return reasons_.take();
     enqueue({reader_.documents[0].get(), writer_.documents[0].get()}, "#");
     for (; !pending_.empty() && reasons_.spend(1); pending_.pop_front()) {
       path_ = pending_.front().second;
@@ -268,7 +288,7 @@ class JsonComparison {
     const auto [left, right] = values;
     if (left == nullptr || right == nullptr) return false;
     // The target of a dynamic reference is not resolved, so it could have changed.
-    if (keyword.name.ends_with("Ref")) return is_same_text();
+    if (keyword.name.ends_with("Ref")) return false;
     if (keyword.holds == JsonKeyword::Holds::kNamedSchemas) {
       const JsonMembers named = members(left, false);
       const JsonMembers others = members(right, false);
@@ -288,9 +308,51 @@ class JsonComparison {
     return true;
   }
 
-  bool is_same_text() {
-    const auto is_same = [&](const auto& left, const auto& right) { return text_of(*left) == text_of(*right); };
-    return std::ranges::equal(reader_.documents, writer_.documents, is_same);
+  // Whether all documents are the same apart from annotations. Then dynamic references have the same targets too.
+  bool differ_only_in_annotations() {
+    if (reader_.documents.size() != writer_.documents.size()) return false;
+    std::vector<JsonPair> schemas;
+    for (size_t i = 0; i < reader_.documents.size(); ++i)
+      schemas.emplace_back(reader_.documents[i].get(), writer_.documents[i].get());
+    std::set<JsonPair> visited;
+    std::set<std::string_view> changed;  // the names of annotations
+    std::string pointers;                // of dynamic references
+    while (!schemas.empty()) {
+      const JsonPair pair = schemas.back();
+      schemas.pop_back();
+      if (pair.first->kind != pair.second->kind || !reasons_.spend(1)) return false;
+      if (!visited.insert(pair).second) continue;
+      if (pair.first->kind != JsonValue::Kind::kObject && text_of(*pair.first) != text_of(*pair.second)) return false;
+      if (!split_schema(pair, schemas, changed, pointers)) return false;
+    }
+    // A JSON pointer can make a schema of an annotation's value. With escapes, it could name any annotation.
+    return std::ranges::none_of(changed, [&](std::string_view name) {
+      return !reasons_.spend(pointers.size() / 64) || pointers.find_first_of("%~") != std::string::npos ||
+             pointers.contains(fmt::format("/{}/", name));
+    });
+  }
+
+  // Like split_keyword(), for all keywords of two schemas. Also collects what differ_only_in_annotations() needs.
+  bool split_schema(JsonPair pair, std::vector<JsonPair>& schemas, std::set<std::string_view>& changed, std::string& pointers) {
+    const JsonMembers reader = members(pair.first, false);
+    const JsonMembers writer = members(pair.second, false);
+    JsonMembers both = reader;
+    both.insert(writer.begin(), writer.end());
+    for (const auto& [name, value] : both) {
+      const JsonPair values{json_member(reader, name), json_member(writer, name)};
+      const JsonKeyword* keyword = find_significant_json_keyword(name);
+      if (keyword != nullptr && !name.ends_with("Ref")) {
+        if (!split_keyword(*keyword, values, schemas)) return false;
+      } else if (values.first == nullptr || values.second == nullptr || text_of(*values.first) != text_of(*values.second)) {
+        if (keyword != nullptr) return false;
+        changed.insert(name);
+      } else if (const size_t start = value->text.find("#/"); keyword != nullptr && start != std::string::npos) {
+        pointers.append(value->text, start).append("/");
+      }
+    }
+    if (reader_.targets.contains(pair.first) && writer_.targets.contains(pair.second))
+      schemas.emplace_back(reader_.targets.at(pair.first), writer_.targets.at(pair.second));
+    return true;
   }
 
   // Whether the schemas of each pair are the same, apart from annotations, including the schemas that they refer to.

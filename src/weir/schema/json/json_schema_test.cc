@@ -65,5 +65,25 @@ TEST(JsonSchema, compares_conservatively) {
   });
 }
 
+// Property: annotations never affect compatibility. Fails if one does, or if a property or a target is taken for one.
+TEST(JsonSchema, ignores_annotations_beside_dynamic_references) {
+  const auto tree = [](const std::string& top, const std::string& property = "") {
+    return "{" + top + "'type':'object','properties':{" + property + "'c':{'$recursiveRef':'#'}}}";
+  };
+  const auto dynamic = [](const std::string& place, const std::string& target) {
+    return "{'items':{'$dynamicRef':'#/" + place + "/a'},'" + place + "':{'a':" + target + "}}";
+  };
+  kJsonSchema.compares({
+      {tree("'$recursiveAnchor':true,'description':'new',"), tree("'$recursiveAnchor':true,")},
+      {tree("", "'description':{'title':'a'},"), tree("'x-owner':'b',", "'description':{},")},
+      {tree("'$recursiveAnchor':true,"), tree(""), "cannot compare $recursiveRef"},
+      {tree("", "'description':{'type':'number'},"), tree("", "'description':{'type':'integer'},"), "cannot compare"},
+      {dynamic("$defs", "{'title':'t'}"), dynamic("$defs", "{}")},
+      {dynamic("$defs", "{'const':{'title':'a'}}"), dynamic("$defs", "{'const':{'title':'b'}}"), "cannot compare $dynamicRef"},
+      {dynamic("x", "{'type':'null'}"), dynamic("x", "{}"), "cannot compare $dynamicRef"},
+      {"{'$ref':'#/x','x':{'type':'null'}}", "{'$ref':'#/x','x':{}}", "does not accept"},
+  });
+}
+
 }  // namespace
 }  // namespace weir::schema

@@ -89,13 +89,26 @@ Result<void> check_proto_limits(const pb::Message& part, size_t& ranges) {
   return {};
 }
 
+std::unexpected<Error> proto_editions_unsupported() {
+  return invalid(R"(Protobuf editions are not supported; use syntax = "proto2" or "proto3")");
+}
+
+bool begins_with_proto_edition(std::string_view text) {
+  pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
+  FirstProtoError error;
+  pb::io::Tokenizer tokens(&stream, &error);
+  return tokens.Next() && tokens.current().text == "edition";
+}
+
 // Valid .proto text is never valid base64: it has a semicolon or a brace.
 Result<void> read_proto(std::string_view text, pb::FileDescriptorProto& file) {
   if (const std::optional<Bytes> bytes = base64_decode(trim(text))) {
     if (!file.ParseFromArray(bytes->data(), static_cast<int>(bytes->size()))) {
       return invalid("the schema is neither .proto text nor a FileDescriptorProto in base64");
     }
+    if (file.syntax() == "editions") return proto_editions_unsupported();
   } else {
+    if (begins_with_proto_edition(text)) return proto_editions_unsupported();
     WEIR_CHECK(check_proto_nesting(text));
     pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
     FirstProtoError error;

@@ -30,7 +30,11 @@ TEST(Protobuf, rejects_invalid_schemas_quietly) {
       {"option (a) = {" + repeated("a <", 50'000) + "};", "100 levels"},
       {proto_message(repeated("reserved 1;", 2001)), "2000 reserved"},
   });
-  kProto2.rejects({{"abcd", "neither .proto text nor"}, {"edition = '2023';", "line 1"}});
+  kProto2.rejects({{"abcd", "neither .proto text nor"}});
+  SchemaCases{SchemaType::kProtobuf}.rejects({
+      {"/* c */ edition='2023'; message M {}", "editions are not supported"},
+      {"YghlZGl0aW9ucw==", "editions are not supported"},  // a descriptor with the syntax "editions"
+  });
   // Every change of one byte in a descriptor.
   const Bytes descriptor =
       base64_decode(
