@@ -34,6 +34,7 @@ class SourceOptions(NodeTest):
         self.assertEqual(node.query(*(f"SELECT sum(n) FROM {relation}" for relation in ad_hoc)), ["14", "14", "15", "15"])
         rebuilt = node.psql("CREATE OR REPLACE MATERIALIZED VIEW late_sum AS SELECT count(*) AS n FROM late")
         self.assertIn("the results will lack all earlier records", rebuilt.stderr)
+        self.assertIn("ambiguous", node.psql(f"CREATE SOURCE dotted (n int) {WITH}, start = '04.03.2026')").stderr)
 
     def test_replaced_expression(self):
         """Property: a view is rebuilt when a computed column that it reads changes. Fails if the signature omits it."""

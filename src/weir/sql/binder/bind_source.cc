@@ -48,6 +48,8 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
     if (value == "latest" || value == "earliest") return {};
     const std::optional<columnar::WrittenTime> time = columnar::parse_written_time(value);
     if (!time) return invalid_value("expected earliest, latest or a timestamp such as '2026-03-29 08:00:00+02'");
+    if (const size_t digits = value.find_first_not_of("0123456789"); digits == 1 || digits == 2)
+      return invalid_value("a date that does not start with the year can be ambiguous; write YYYY-MM-DD");
     constexpr int64_t kUsPerMs = 1000;
     if (!time->has_zone()) columnar::TimeZoneScope::record_use();
     source.range.since_ms = (std::max<int64_t>(time->moment({}), 0) + kUsPerMs - 1) / kUsPerMs;
