@@ -52,23 +52,25 @@ std::unexpected<Error> no_key(std::string_view key, std::string_view wanted) {
   return fail(ErrorCode::kInvalidArgument, fmt::format("the key is {}, not {}", shown.empty() ? "empty" : shown, wanted));
 }
 
-// Whether `text`, as the key of a string column, is not the string itself: it is wrapped (json_envelope.h), or it is an object
-// with only that column, as Debezium writes keys and as NULL is written. A string of such a form is written as an object too, so
-// that different values have different keys.
+// Whether `text`, as the key of a string column, is not the string itself: it is a string in an envelope (json_envelope.h), or
+// an object with only that column, as Debezium writes keys and as NULL is written. A string of such a form is written as an
+// object too, so that different values have different keys. Every other key, such as one that a sink passes through, is
+// unchanged.
 bool is_reserved_key(const columnar::Schema& schema, const columnar::Field& field, std::string_view text) {
-  if (columnar::unwrap_json(text, schema.fields).size() != text.size()) return true;
-  if (!is_object(text)) return false;
-  const Result<codec::JsonValue> object = codec::parse_json(text);
+  const std::string_view payload = columnar::unwrap_json(text, schema.fields);
+  if (payload.size() != text.size() && payload.starts_with('"')) return true;
+  if (!is_object(payload)) return false;
+  const Result<codec::JsonValue> object = codec::parse_json(payload);
   return object && object->fields.size() == 1 && equals_ignore_case(object->fields[0].name, field.name);
 }
 
 // The key's columns as the members of a JSON object, without the braces.
 Result<std::string> key_fields(const columnar::Schema& schema, std::span<const size_t> key, std::string_view written) {
   const columnar::Field& first = schema.fields[key.front()];
-  const std::string_view text = columnar::unwrap_json(written, schema.fields);
+  const bool is_text = key.size() == 1 && first.type.kind == TypeKind::kText && !is_reserved_key(schema, first, written);
+  const std::string_view text = is_text ? written : columnar::unwrap_json(written, schema.fields);
   if (key.size() == 1 && text.size() != written.size() && !text.starts_with('{'))  // a payload that is a single JSON value
     return fmt::format("{}:{}", codec::json_string(first.name), text);
-  const bool is_text = first.type.kind == TypeKind::kText && !is_reserved_key(schema, first, text);
   if (key.size() == 1 && (is_text || !is_object(trimmed(text)))) {
     if (is_bare(first.type.kind) ? !is_token(text) : !is_utf8(text)) return no_key(text, name_of(first.type));
     return fmt::format("{}:{}", codec::json_string(first.name),

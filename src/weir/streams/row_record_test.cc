@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/base/prng.h"
+#include "weir/codec/json.h"
 #include "weir/columnar/expression/expression.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/source/source_rows.h"
@@ -118,6 +119,18 @@ TEST(RowRecord, a_string_differs_from_the_null_key) {
     EXPECT_NE(written, text);
     EXPECT_EQ(record_fields(schema, key, written, std::nullopt), record_value(schema, row));
     text = written;
+  }
+}
+
+// Property: a string that is the key of some other table is written and read unchanged. Fails if a sink that passes Debezium's
+// keys through changes their bytes, so that its tombstones miss its earlier records.
+TEST(RowRecord, keys_of_other_columns_are_unchanged) {
+  const columnar::Schema schema{.fields = {{"name", {TypeKind::kText}}}};
+  const size_t key[] = {0};
+  for (const std::string text : {R"({"id":7})", R"({"schema":null,"payload":{"id":7}})"}) {
+    const Value row[] = {{{TypeKind::kText}, text}};
+    EXPECT_EQ(record_key(schema, row, key), text);
+    EXPECT_EQ(record_fields(schema, key, text, std::nullopt), "{\"name\":" + codec::json_string(text) + "}");
   }
 }
 
