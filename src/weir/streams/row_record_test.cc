@@ -1,5 +1,7 @@
 #include "weir/streams/row_record.h"
 
+#include <algorithm>
+
 #include <gtest/gtest.h>
 
 #include "weir/base/prng.h"
