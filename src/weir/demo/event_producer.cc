@@ -44,8 +44,8 @@ Task<Result<void>> EventProducer::advance_time(int32_t partitions, int64_t later
 Task<Result<void>> EventProducer::flush(client::Patience patience) {
   WEIR_CO_CHECK(co_await producer_.flush(patience));
   if (producer_.records_stored() == sent_) co_return Result<void>();
-  co_return fail(ErrorCode::kUnavailable,
-                 fmt::format("{} of {} events were not stored", sent_ - producer_.records_stored(), sent_));
+  co_return fail(ErrorCode::kUnavailable, fmt::format("{} of {} events were not stored{}", sent_ - producer_.records_stored(),
+                                                      sent_, producer_.failure() ? ": " + producer_.failure()->describe() : ""));
 }
 
 Task<void> EventProducer::close() { co_await producer_.close(); }
