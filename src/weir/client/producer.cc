@@ -244,6 +244,8 @@ void Producer::finish(PartitionQueue& queue, BatchPtr batch, Result<Offset> outc
   } else if (options_.ends_at_failure && !fatal_) {
     failure_ = outcome.error();
     fatal_ = Error(ErrorCode::kCancelled, "an earlier record was rejected");
+  } else if (!options_.ends_at_failure && !failure_) {
+    failure_ = outcome.error();
   }
   batch->outcome = std::move(outcome);
   batch->bytes = SharedBytes();

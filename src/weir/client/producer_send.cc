@@ -115,6 +115,7 @@ Producer::BatchPtr Producer::choose(PartitionQueue& queue) {
     if (identity_ == queue.identity) identity_.reset();
     queue.identity.reset();
     queue.next_sequence = 0;
+    queue.has_stored = false;
     queue.gap = false;
   }
   const auto first = std::ranges::find_if(queue.batches, waits);
@@ -132,7 +133,7 @@ bool Producer::is_due(const OutBatch& batch, MonoTime& look_again) const {
 Producer::BatchPtr Producer::next_batch(const QueuePtr& queue, MonoTime& look_again) {
   if (queue->in_flight >= options_.in_flight_max) return nullptr;
   // A broker takes any sequence of a producer that it does not know: the first batch goes alone.
-  if (options_.ends_at_failure && queue->in_flight > 0 && !queue->has_stored) return nullptr;
+  if ((options_.idempotent || options_.ends_at_failure) && queue->in_flight > 0 && !queue->has_stored) return nullptr;
   if (queue->recovering) {
     if (queue->in_flight > 0) return nullptr;
     queue->recovering = false;

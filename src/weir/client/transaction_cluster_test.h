@@ -24,6 +24,8 @@ namespace weir::client {
 
 struct ScriptedCluster {
   int16_t transaction_version = 2;
+  bool requires_transaction = true;
+  runtime::Executor* executor = nullptr;  // if set, a response takes a millisecond
   // Called with the API name before each response; returns the error to inject. kConnectionClosed executes the request but loses
   // the response.
   std::function<ErrorCode(const std::string& request)> fault = [](const std::string&) { return ErrorCode::kNone; };
@@ -58,7 +60,12 @@ class ScriptedConnection final : public rpc::Connection {
     set_served(static_cast<int16_t>(protocol::ApiKey::kFindCoordinator), {4, 6});
     set_served(static_cast<int16_t>(protocol::ApiKey::kProduce), {3, 13});
   }
-  Task<Result<void>> call(rpc::Call call, rpc::Patience, int16_t version_max) override { co_return answer(call, version_max); }
+  Task<Result<void>> call(rpc::Call call, rpc::Patience, int16_t version_max) override {
+    const Result<void> outcome = answer(call, version_max);
+    if (runtime::Executor* const executor = cluster_.executor)
+      (void)co_await runtime::sleep_until(*executor, executor->now() + 1ms, {});
+    co_return outcome;
+  }
   Task<Result<void>> post(rpc::Call, rpc::Patience, int16_t) override { co_return fail(ErrorCode::kUnsupportedVersion); }
   void close() override {}
   bool is_open() const override { return true; }
@@ -108,9 +115,10 @@ inline void ScriptedConnection::produce(const protocol::ProduceRequest& request,
       row.index = partition.index;
       row.base_offset = Offset(100);
       const bool is_in = version_max >= 12 || cluster_.enrolled.contains(partition.index);
-      row.error_code = code != ErrorCode::kNone               ? code
-                       : !header.is_transactional() || !is_in ? ErrorCode::kInvalidTxnState
-                                                              : check(header.producer_epoch());
+      const bool is_allowed = !cluster_.requires_transaction || (header.is_transactional() && is_in);
+      row.error_code = code != ErrorCode::kNone ? code
+                       : !is_allowed            ? ErrorCode::kInvalidTxnState
+                                                : check(header.producer_epoch());
       if (row.error_code != ErrorCode::kNone) continue;
       cluster_.is_open = true;
       cluster_.written.push_back(header.record_count());

@@ -1,0 +1,48 @@
+#include "weir/client/producer.h"
+
+#include <string>
+#include <utility>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "weir/client/transaction_cluster_test.h"
+#include "weir/runtime/sim/world.h"
+
+namespace weir::client {
+namespace {
+
+Task<Result<void>> produce_three_batches(runtime::Environment env, ScriptedCluster* scripted) {
+  scripted->executor = &env.executor;
+  ScriptedTransport transport(*scripted);
+  Cluster cluster(env, {.bootstrap = {{"broker", 9092}}, .transport = &transport});
+  Producer producer(cluster, {.batch_bytes = 1024});
+  const Patience patience{Deadline::at(env.executor.now() + 60s), {}};
+  const std::string value(1024, 'v');
+  for (int i = 0; i < 3; ++i) {
+    const Result<Delivery> sent =
+        co_await producer.send({.topic = "t", .partition = PartitionIndex(0), .value = as_bytes(value)}, patience);
+    EXPECT_TRUE(sent);
+  }
+  const Result<void> flushed = co_await producer.flush(patience);
+  co_await producer.close();
+  co_await cluster.shut_down();
+  co_return flushed;
+}
+
+// Property: batches are stored in order when a starting broker rejects the first one. Fails if the second is already in flight,
+// because a broker accepts any sequence from a producer that it does not know.
+TEST(Producer, the_first_batch_is_sent_alone) {
+  ScriptedCluster cluster{.requires_transaction = false};
+  bool is_starting = true;
+  cluster.fault = [&](const std::string& request) {
+    return request == "Produce" && std::exchange(is_starting, false) ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kNone;
+  };
+  runtime::SimWorld world(1);
+  runtime::SimNode& node = world.add_node("client");
+  EXPECT_TRUE(world.run(node, produce_three_batches(node.environment(), &cluster)));
+  EXPECT_THAT(cluster.sequences, testing::ElementsAre(0, 1, 2));
+}
+
+}  // namespace
+}  // namespace weir::client
