@@ -1,6 +1,6 @@
 // A parsed schema of a schema registry (Avro, Protobuf or JSON Schema), and the prefix that names it in a record.
 //
-// Owner: whoever holds the pointer. Pure. A Schema is immutable and may be read from several threads.
+// Owner: the caller. Pure. A Schema is immutable and may be read from several threads.
 //
 // Input: schemas and payloads are untrusted. Their limits are in limits.h.
 #pragma once
