@@ -15,9 +15,12 @@ weir_optimize(node -O0 -Oz "node/(auth|http|sql)/|node/loopback_transport\\.cc$"
 weir_optimize(engine -Oz -O2 "engine/query_rows\\.cc$")
 weir_optimize(pgwire -Oz -O2 "pgwire/(results|types)\\.cc$")
 weir_optimize(cli -O0 -O2 "cli/(consume|format|input_|line_|produce|record_|dump/)[a-z_]*\\.cc$")
+weir_optimize(connect -Oz)
+weir_optimize(lake -Oz)
+weir_optimize(postgres -Oz)
 weir_optimize(command -O0)
 weir_optimize(oauth -O0)
-foreach(module backup console coordinator metadata raft registry schema shell sql)
+foreach(module backup console coordinator metadata raft registry s3 schema shell sql)
   weir_optimize(${module} -Oz)
 endforeach()
 
