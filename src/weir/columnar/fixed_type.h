@@ -19,9 +19,11 @@ decltype(auto) with_fixed_type(TypeKind kind, Visitor&& visitor) {
     case TypeKind::kInteger:
     case TypeKind::kDate: return std::forward<Visitor>(visitor)(int32_t{0});
     case TypeKind::kBigint:
+    case TypeKind::kTime:
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: return std::forward<Visitor>(visitor)(int64_t{0});
     case TypeKind::kNumeric: return std::forward<Visitor>(visitor)(Numeric{});
+    case TypeKind::kFloat4:
     case TypeKind::kFloat8: return std::forward<Visitor>(visitor)(0.0);
     case TypeKind::kInterval: return std::forward<Visitor>(visitor)(Interval{});
     default: WEIR_UNREACHABLE(static_cast<int>(kind));

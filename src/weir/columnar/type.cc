@@ -44,6 +44,12 @@ constexpr TypeName kTypeNames[] = {
     {"timestamptz", TypeKind::kTimestamptz},
     {"interval", TypeKind::kInterval},
     {"jsonb", TypeKind::kJsonb},
+    {"real", TypeKind::kFloat4},
+    {"float4", TypeKind::kFloat4},
+    {"time without time zone", TypeKind::kTime},
+    {"time", TypeKind::kTime},
+    {"uuid", TypeKind::kUuid},
+    {"bytea", TypeKind::kBytea},
 };
 
 }  // namespace
@@ -55,13 +61,17 @@ size_t fixed_width(TypeKind kind) {
     case TypeKind::kInteger:
     case TypeKind::kDate: return sizeof(int32_t);
     case TypeKind::kBigint:
+    case TypeKind::kTime:
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: return sizeof(int64_t);
     case TypeKind::kNumeric: return sizeof(Numeric);
+    case TypeKind::kFloat4:
     case TypeKind::kFloat8: return sizeof(double);
     case TypeKind::kInterval: return sizeof(Interval);
     case TypeKind::kUnknown:
     case TypeKind::kText:
+    case TypeKind::kUuid:
+    case TypeKind::kBytea:
     case TypeKind::kJsonb:
     case TypeKind::kArray: return 0;
   }

@@ -5,9 +5,13 @@
 // - smallint, integer, bigint: int16_t, int32_t, int64_t.
 // - numeric: Numeric (numeric.h).
 // - float8: double.
+// - real: double too, with a value that a float represents exactly. Add `double{static_cast<float>(x)}`, never a float.
 // - date: int32_t, days since 1970-01-01.
 // - timestamp, timestamptz: int64_t, microseconds since 1970-01-01 (UTC for timestamptz).
+// - time: int64_t, microseconds since midnight, from 0 to 86400000000 (24:00:00).
 // - interval: Interval.
+// - uuid: its 16 bytes in the heap, in the order in which they are printed.
+// - bytea: its bytes in the heap.
 // - text, jsonb, arrays: bytes in the heap (json/json_text.h, array.h).
 #pragma once
 
@@ -18,6 +22,7 @@
 
 namespace weir::columnar {
 
+// The numbers are stored, so new kinds are added at the end.
 enum class TypeKind : uint8_t {
   kUnknown,  // an untyped literal or NULL; never the type of a stored Column
   kBoolean,
@@ -32,7 +37,11 @@ enum class TypeKind : uint8_t {
   kTimestamptz,
   kInterval,
   kJsonb,
-  kArray,  // of Type::element
+  kArray,   // of Type::element
+  kFloat4,  // real
+  kTime,    // without time zone
+  kUuid,
+  kBytea,
 };
 
 // Marks a bigint as one of PostgreSQL's OID alias types (regclass, regtype ...), which print as the name of the object. Only the
@@ -63,14 +72,16 @@ struct Interval {
 // The bytes per value in Column::fixed; 0 for types stored in the heap.
 size_t fixed_width(TypeKind kind);
 inline bool is_variable_width(TypeKind kind) {
-  return kind == TypeKind::kText || kind == TypeKind::kJsonb || kind == TypeKind::kArray;
+  return kind == TypeKind::kText || kind == TypeKind::kJsonb || kind == TypeKind::kArray || kind == TypeKind::kUuid ||
+         kind == TypeKind::kBytea;
 }
 inline Type array_of(TypeKind element) { return {.kind = TypeKind::kArray, .element = element}; }
 inline Type element_of(const Type& array) { return {.kind = array.element}; }
 // The type without its precision, scale and OID alias.
 inline Type without_modifiers(const Type& type) { return {.kind = type.kind, .element = type.element}; }
 inline bool is_integer(TypeKind kind) { return kind >= TypeKind::kSmallint && kind <= TypeKind::kBigint; }
-inline bool is_number(TypeKind kind) { return kind >= TypeKind::kSmallint && kind <= TypeKind::kFloat8; }
+inline bool is_float(TypeKind kind) { return kind == TypeKind::kFloat4 || kind == TypeKind::kFloat8; }
+inline bool is_number(TypeKind kind) { return is_integer(kind) || kind == TypeKind::kNumeric || is_float(kind); }
 
 // The name as PostgreSQL prints it: "numeric(10,2)", "timestamp with time zone", "text[]".
 std::string name_of(const Type& type);

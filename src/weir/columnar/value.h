@@ -11,7 +11,8 @@ namespace weir::columnar {
 
 struct Value {
   Type type;
-  // In order: NULL; boolean; integers, date and timestamps; float8; numeric; interval; text, jsonb, arrays and untyped literals.
+  // In order: NULL; boolean; integers, date, time and timestamps; real and float8; numeric; interval; text, uuid, bytea, jsonb,
+  // arrays and untyped literals.
   std::variant<std::monostate, bool, int64_t, double, Numeric, Interval, std::string> datum;
 
   bool is_null() const { return std::holds_alternative<std::monostate>(datum); }

@@ -231,12 +231,16 @@ Result<std::string> type_name(const columnar::Type& type) {
     case TypeKind::kSmallint: return "SMALLINT";
     case TypeKind::kInteger: return "INT";
     case TypeKind::kBigint: return "BIGINT";
+    case TypeKind::kFloat4: return "FLOAT";
     case TypeKind::kFloat8: return "DOUBLE";
+    case TypeKind::kTime: return "TIME(3)";
+    case TypeKind::kBytea: return "BYTES";
     case TypeKind::kDate: return "DATE";
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: return "TIMESTAMP(6)";
     case TypeKind::kUnknown:
     case TypeKind::kText:
+    case TypeKind::kUuid:
     case TypeKind::kJsonb: return "STRING";
     case TypeKind::kNumeric:
       if (type.precision == 0) return "DECIMAL(38, 10)";
