@@ -1,0 +1,75 @@
+// The interface between the writer of a connector sink and the external system that it writes to (the target).
+//
+// The writer calls open(), and then begin(), write() for each batch and commit() for each commit. After any error it destroys the
+// connector, which must abandon an open commit, and continues with a new one. open() then shows whether the commit took effect.
+//
+// Owner: ConnectorSinkWriter, or the statement that calls check().
+//
+// Shard: the job's shard, which all jobs share. Long computations belong in Offload.
+//
+// Invariants: the rows of a commit and its SinkProgress become visible atomically, and only if the target still has the previous
+// progress.
+//
+// Errors: the writer retries those for which is_transient() is true, and stops at any other.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "weir/base/error.h"
+#include "weir/columnar/batch.h"
+#include "weir/runtime/stop.h"
+#include "weir/runtime/task.h"
+
+namespace weir::connect {
+
+// Identifies the last commit of a sink. The connector stores it in the target, by the sink's name, without interpreting it.
+struct SinkProgress {
+  std::string id;       // random, different for each commit; empty if the target has no commit of this sink
+  uint64_t number = 0;  // increases with each commit, also when the sink is rebuilt
+  std::string offsets;  // the source offsets that the commit covers, if the sink can resume from them; one line of ASCII
+};
+
+struct SinkTarget {
+  SinkProgress progress;
+  // Whether the first commit of a new sink would remove the rows that it lacks. That commit then waits until the sink has caught
+  // up, so that readers of the target never see a partial result.
+  bool replaces_rows = false;
+};
+
+struct SinkCommit {
+  std::string previous_id;  // SinkProgress::id that the target must have
+  SinkProgress progress;
+  // The sink is new, was rebuilt or has lost its state, and its result starts over with this commit. False if it resumes from the
+  // offsets in the target.
+  bool starts_over = false;
+};
+
+// A row that the target cannot store.
+struct RejectedRow {
+  uint32_t row = 0;  // in the batch
+  Error error;
+};
+
+class SinkConnector {
+ public:
+  virtual ~SinkConnector() = default;
+
+  // Validates the options and the target for CREATE SINK, and changes nothing. `can_resume` is true if the sink would continue
+  // from offsets in the target instead of starting over. Returns a warning for the user, or an empty string.
+  virtual runtime::Task<Result<std::string>> check(bool can_resume, runtime::StopToken stop) = 0;
+  // Connects and reads the progress. If `is_new`, the sink has no acknowledged commit, and the table may be created or extended.
+  virtual runtime::Task<Result<SinkTarget>> open(bool is_new, runtime::StopToken stop) = 0;
+
+  // A commit may have no rows. If the target no longer has `previous_id`, begin() or commit() returns a transient error.
+  virtual runtime::Task<Result<void>> begin(SinkCommit commit, runtime::StopToken stop) = 0;
+  // - Append-only sink: all weights are 1.
+  // - With a key: a key occurs once per commit. Weight 1 inserts or replaces its row, and -1 deletes it and has the old row.
+  // - Otherwise: a row occurs once per commit, and its weight is the number of copies to add or remove.
+  // Returns the rows that it skipped. The writer sends them to the dead-letter topic, or stops without calling commit().
+  virtual runtime::Task<Result<std::vector<RejectedRow>>> write(const columnar::Batch* rows, runtime::StopToken stop) = 0;
+  virtual runtime::Task<Result<void>> commit(runtime::StopToken stop) = 0;
+};
+
+}  // namespace weir::connect
