@@ -33,6 +33,7 @@ struct ScanRange {
 struct SourceFields;    // source/source_fields.h
 struct PlanProperties;  // plan_properties.h
 class StepMethod;       // step_method.h
+struct ErrorPolicy;     // source/error_policy.h
 
 // A topic that is read as rows. Its schema has the declared columns, then kHiddenColumns hidden ones.
 struct SourceDefinition {
@@ -49,8 +50,9 @@ struct SourceDefinition {
   // The columns that are read from the record's key (row_record.h) instead of its value. If there are any, a tombstone becomes a
   // row of weight -1 that has only these columns, and deletes the row with that key.
   std::vector<size_t> key = {};
-  bool skips_tombstones = false;                    // ignore tombstones even with a key, so that the source is append-only
-  std::shared_ptr<const SourceFields> fields = {};  // nested and computed columns; null if there are none
+  bool skips_tombstones = false;                     // ignore tombstones even with a key, so that the source is append-only
+  std::shared_ptr<const SourceFields> fields = {};   // nested and computed columns; null if there are none
+  std::shared_ptr<const ErrorPolicy> on_error = {};  // null: a record that cannot be read is skipped
 };
 // The hidden columns: _key text, _partition integer, _offset bigint, _timestamp timestamptz, _headers jsonb.
 inline constexpr size_t kHiddenColumns = 5;

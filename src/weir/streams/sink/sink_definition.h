@@ -1,6 +1,7 @@
 // The definition of a sink, as planned from CREATE SINK.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,6 +10,8 @@
 
 namespace weir::streams {
 
+class RowEncoder;  // row_encoder.h
+
 struct SinkDefinition {
   std::string name;
   PlanPtr plan;
@@ -16,6 +19,8 @@ struct SinkDefinition {
   std::string topic;
   std::optional<size_t> text = {};  // the column that is written as the raw value, NULL as empty; nullopt: all columns, as JSON
   bool is_transactional = false;    // whole epochs become visible atomically
+  std::shared_ptr<const RowEncoder> encoder = {};  // null for JSON and for `text`
+  bool writes_dead_letters = false;  // `plan` is a source, and the sink writes the records that the source cannot read
 };
 
 }  // namespace weir::streams
