@@ -12,6 +12,8 @@ namespace weir::streams {
 
 class RowEncoder;  // row_encoder.h
 
+struct ConnectorSinkDefinition;  // connector_sink_definition.h
+
 struct SinkDefinition {
   std::string name;
   PlanPtr plan;
@@ -21,6 +23,7 @@ struct SinkDefinition {
   bool is_transactional = false;    // whole epochs become visible atomically
   std::shared_ptr<const RowEncoder> encoder = {};  // null for JSON and for `text`
   bool writes_dead_letters = false;  // `plan` is a source, and the sink writes the records that the source cannot read
+  std::shared_ptr<const ConnectorSinkDefinition> connector = {};  // if set, `topic` is empty
 };
 
 }  // namespace weir::streams
