@@ -4,6 +4,7 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
+#include "weir/auth/md5.h"
 #include "weir/auth/secret.h"
 #include "weir/base/assert.h"
 
@@ -29,6 +30,16 @@ Bytes digest(Hash hash, ByteView bytes) {
   const int done = EVP_Digest(bytes.data(), bytes.size(), raw(result), &size, method_of(hash), nullptr);
   WEIR_ASSERT(done == 1 && size == result.size(), done, size);
   return result;
+}
+
+std::string md5_hex(std::string_view bytes) {
+  unsigned char hash[EVP_MAX_MD_SIZE];
+  unsigned int size = 0;
+  if (EVP_Digest(bytes.data(), bytes.size(), hash, &size, EVP_md5(), nullptr) != 1) return "";
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string text;
+  for (unsigned int i = 0; i < size; ++i) text += {kDigits[hash[i] >> 4], kDigits[hash[i] & 15]};
+  return text;
 }
 
 Bytes hmac(Hash hash, ByteView key, ByteView message) {

@@ -99,6 +99,7 @@ Result<void> Client::use_tls(const tls::Settings& settings) {
 
 Result<void> Client::connect(ServerAddress address, Duration timeout) {
   address.tls_network = tls_network_.get();
+  address.application_name = "weir sql";
   // While connecting, Ctrl-C terminates the program, because no query is running.
   const sigset_t interrupt = set_of({SIGINT});
   pthread_sigmask(SIG_UNBLOCK, &interrupt, nullptr);
@@ -116,6 +117,12 @@ Result<void> Client::connect(ServerAddress address, Duration timeout) {
       },
       address, identity_, timeout, &opened);
   pthread_sigmask(SIG_BLOCK, &interrupt, nullptr);
+  if (!opened && opened.error().code() == ErrorCode::kSaslAuthenticationFailed && address.password.empty() &&
+      identity_ == nullptr) {
+    return fail(ErrorCode::kSaslAuthenticationFailed,
+                opened.error().message() +
+                    "\nspecify a client.properties file with credentials (see weir user add) with --command-config FILE");
+  }
   if (!opened) return fail(opened.error());
   address_ = std::move(address);
   connection_ = std::move(*opened);

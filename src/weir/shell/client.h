@@ -8,12 +8,17 @@
 #include <string>
 
 #include "weir/auth/client_login.h"
+#include "weir/postgres/connection.h"
 #include "weir/runtime/real/process.h"
-#include "weir/shell/connection.h"
+#include "weir/shell/result_handler.h"
 #include "weir/tls/certificate_reloader.h"
 #include "weir/tls/network.h"
 
 namespace weir::shell {
+
+using postgres::Connection;
+using postgres::ServerAddress;
+using runtime::Task;
 
 class Client {
  public:

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/terminal_text.h"
 #include "weir/base/utf8.h"
 #include "weir/command/text_width.h"
 #include "weir/shell/statement_scan.h"
@@ -49,13 +48,7 @@ ColumnKind kind_of(const Column& column) {
 }
 
 std::string format_message(const ServerMessage& message, std::string_view sql) {
-  std::string text = escape_controls(message.text);
-  // The SQLSTATE of a warning or notice adds nothing.
-  if (message.is_error() && !message.code.empty()) text += fmt::format(" ({})", escape_controls(message.code));
-  if (message.position > 0) text += "\n" + place_of(sql, message.position);
-  if (!message.detail.empty()) text += "\n" + escape_controls(message.detail);
-  if (!message.hint.empty()) text += "\n" + escape_controls(message.hint);
-  return text;
+  return postgres::describe(message, message.position > 0 ? place_of(sql, message.position) : "");
 }
 
 }  // namespace weir::shell

@@ -100,7 +100,7 @@ Result<void> trust(SSL_CTX* context, Side side, const Settings& settings, const 
 }
 
 int verify_mode(Side side, const Settings& settings) {
-  if (side == Side::kClient) return SSL_VERIFY_PEER;
+  if (side == Side::kClient) return settings.verifies_server ? SSL_VERIFY_PEER : SSL_VERIFY_NONE;
   switch (settings.client_certificate) {
     case ClientCertificate::kNone: return SSL_VERIFY_NONE;
     case ClientCertificate::kIfTrusted:
@@ -140,7 +140,7 @@ Result<ContextRef> Context::make(Side side, const Settings& settings, const Mate
   if (side == Side::kServer) SSL_CTX_set_alpn_select_cb(handle, note_node, nullptr);
   const int mode = verify_mode(side, settings);
   if (mode != SSL_VERIFY_NONE) WEIR_CHECK(trust(handle, side, settings, material));
-  SSL_CTX_set_verify(handle, mode, verify_callback);
+  SSL_CTX_set_verify(handle, mode, mode == SSL_VERIFY_NONE ? nullptr : verify_callback);
   return context;
 }
 

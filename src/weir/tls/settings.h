@@ -39,7 +39,8 @@ struct Settings {
   bool is_node = false;  // the client identifies itself as a node, so that it is presented `certificate`
 
   ClientCertificate client_certificate = ClientCertificate::kNone;  // applies only to servers
-  bool verifies_name = true;  // checks that the server's certificate is valid for the host name
+  bool verifies_name = true;    // checks that the server's certificate is valid for the host name
+  bool verifies_server = true;  // false: a client encrypts, but accepts any certificate
   // A prefix of a CA's SHA-256 fingerprint, at least kPinBytes long. A client that does not have the CA yet trusts it by this
   // alone. A server with another CA causes kPermissionDenied.
   std::string pinned;

@@ -1,12 +1,12 @@
 // Tests Connection against a scripted server in the simulator.
-#include "weir/shell/connection.h"
+#include "weir/postgres/connection.h"
 
 #include <gtest/gtest.h>
 
 #include "weir/base/writer.h"
 #include "weir/runtime/sim/world.h"
 
-namespace weir::shell {
+namespace weir::postgres {
 namespace {
 
 using runtime::Environment;
@@ -181,4 +181,4 @@ TEST(SqlConnection, cancels_on_a_separate_connection) {
 }
 
 }  // namespace
-}  // namespace weir::shell
+}  // namespace weir::postgres

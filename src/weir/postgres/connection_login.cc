@@ -1,0 +1,187 @@
+// Connection startup: TLS negotiation and authentication.
+#include "weir/auth/digest.h"
+#include "weir/auth/md5.h"
+#include "weir/base/text.h"
+#include "weir/postgres/connection.h"
+#include "weir/postgres/wire.h"
+#include "weir/runtime/close_timer.h"
+#include "weir/tls/certificate_reloader.h"
+#include "weir/tls/network.h"
+
+namespace weir::postgres {
+namespace {
+
+constexpr int32_t kProtocolVersion = 3 << 16;
+constexpr int32_t kTlsRequest = 80877103;
+// The types of AuthenticationRequest.
+constexpr int32_t kAuthenticationOk = 0;
+constexpr int32_t kClearPassword = 3;
+constexpr int32_t kMd5Password = 5;
+constexpr int32_t kSasl = 10;
+constexpr int32_t kSaslContinue = 11;
+constexpr int32_t kSaslFinal = 12;
+constexpr auth::Hash kHash = auth::Hash::kSha256;
+
+Bytes sasl_response(std::string_view text, bool is_first) {
+  Writer out;
+  const size_t start = begin_message(out, 'p');
+  if (is_first) {
+    write_cstring(out, auth::scram_name(kHash));
+    out.i32(static_cast<int32_t>(text.size()));
+  }
+  out.bytes(as_bytes(text));
+  end_message(out, start);
+  return std::move(out).take();
+}
+
+Bytes password_message(std::string_view password) {
+  Writer out;
+  const size_t start = begin_message(out, 'p');
+  write_cstring(out, password);
+  end_message(out, start);
+  return std::move(out).take();
+}
+
+Bytes md5_password_message(const ServerAddress& address, std::string_view salt) {
+  const auth::Secret joined(std::string(address.password.reveal()) + address.user);
+  return password_message("md5" + auth::md5_hex(auth::md5_hex(joined.reveal()).append(salt)));
+}
+
+Bytes startup_message(const ServerAddress& address) {
+  Writer out;
+  out.i32(0);
+  out.i32(kProtocolVersion);
+  for (const std::string_view text :
+       std::initializer_list<std::string_view>{"user", address.user, "database", address.database, "application_name",
+                                               address.application_name, "client_encoding", "UTF8"}) {
+    write_cstring(out, text);
+  }
+  for (const auto& [name, value] : address.settings) {
+    write_cstring(out, name);
+    write_cstring(out, value);
+  }
+  out.i8(0);
+  end_message(out, 0);
+  return std::move(out).take();
+}
+
+tls::Settings tls_settings_of(const ServerAddress& address) {
+  tls::Settings settings;
+  settings.trusted.file = address.ca_file;
+  settings.certificate.file = address.certificate_file;
+  settings.key.file = address.key_file;
+  settings.verifies_server = address.ssl_mode >= SslMode::kVerifyCa || !address.ca_file.empty();
+  settings.verifies_name = address.ssl_mode == SslMode::kVerifyFull;
+  return settings;
+}
+
+bool is_loopback_host(const std::string& host) {
+  return host == "localhost" || host == "::1" ||
+         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
+}
+
+}  // namespace
+
+Task<Result<std::unique_ptr<Connection>>> Connection::open(runtime::Environment* environment, ServerAddress address,
+                                                           Deadline deadline, runtime::StopToken stop) {
+  WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await environment->network.connect(address.at, deadline));
+  std::unique_ptr<Connection> connection(new Connection(*environment, std::move(address), std::move(stream)));
+  if (!connection->attach(stop)) co_return fail(ErrorCode::kCancelled);
+  Result<void> started = co_await connection->begin_tls(deadline);
+  if (started) {
+    runtime::CloseTimer timer(*connection->stream_);
+    environment->executor.arm(timer, deadline.when);
+    started = co_await connection->start_up();
+    if (started) co_return connection;
+    if (timer.has_fired) co_return connection->failure(started.error(), true);
+  }
+  // The error of a failed TLS handshake has the same code, but names the cause.
+  if (started.error().code() == ErrorCode::kConnectionClosed && !connection->is_encrypted())
+    co_return fail(ErrorCode::kMalformedFrame, connection->server().text() + " closed the connection during startup");
+  co_return fail(started.error());
+}
+
+Task<Result<void>> Connection::begin_tls(Deadline deadline) {
+  tls::Network* network = address_.tls_network;
+  if (network == nullptr && address_.ssl_mode == SslMode::kDisable) co_return Result<void>();
+  runtime::CloseTimer timer(*stream_);
+  environment_.executor.arm(timer, deadline.when);
+  Writer out;
+  out.i32(8);
+  out.i32(kTlsRequest);
+  WEIR_CO_CHECK(co_await send(std::move(out).take()));
+  // Read exactly one byte: anything after it must be protected by TLS.
+  std::byte response{};
+  const Result<size_t> count = co_await stream_->read_some({&response, 1});
+  if (count.value_or(0) == 0) co_return failure(Error(ErrorCode::kConnectionClosed), timer.has_fired);
+  if (static_cast<char>(response) == 'E')
+    co_return fail(ErrorCode::kUnavailable, address_.at.text() + " cannot accept connections at the moment");
+  if (static_cast<char>(response) != 'S') {
+    if (network != nullptr || address_.ssl_mode != SslMode::kPrefer)
+      co_return fail(ErrorCode::kUnsupportedFeature, address_.at.text() + " does not support TLS; the password was not sent");
+    if (static_cast<char>(response) != 'N') co_return protocol_violation();
+    co_return Result<void>();
+  }
+  if (network == nullptr) {
+    WEIR_CO_TRY(tls_context_,
+                co_await tls::CertificateReloader::open(environment_, tls::Side::kClient, tls_settings_of(address_)));
+    tls_network_ = std::make_unique<tls::Network>(environment_, nullptr, tls_context_.get());
+    network = tls_network_.get();
+  }
+  stream_ = network->dial(std::move(stream_), address_.at.host);
+  co_return Result<void>();
+}
+
+Task<Result<void>> Connection::start_up() {
+  WEIR_CO_CHECK(co_await send(startup_message(address_)));
+  for (;;) {
+    WEIR_CO_TRY(const Message message, co_await read_message());
+    Reader reader(message.fields);
+    if (message.type == 'E') co_return fail(to_error(parse_server_message(message.fields)).within(address_.at.text()));
+    if (message.type == 'Z' && !scram_) {
+      is_started_ = true;
+      co_return Result<void>();
+    }
+    if (message.type == 'S') store_parameter(message.fields);
+    if (message.type == 'K') {
+      backend_pid_ = reader.i32();
+      secret_ = reader.i32();
+    }
+    if (message.type == 'R') WEIR_CO_CHECK(co_await authenticate(message.fields));
+    if (!std::string_view("SKRNv").contains(message.type)) co_return protocol_violation();
+  }
+}
+
+Task<Result<void>> Connection::authenticate(ByteView request) {
+  Reader reader(request);
+  const int32_t kind = reader.i32();
+  const std::string_view received = as_text(reader.rest());
+  if (kind == kAuthenticationOk) co_return Result<void>();
+  const std::string server = address_.at.text();
+  if (address_.password.empty()) co_return fail(ErrorCode::kSaslAuthenticationFailed, server + " requires authentication");
+  Bytes response;
+  if (kind == kClearPassword && (address_.is_token_login || address_.allows_legacy_passwords)) {
+    if (!is_encrypted() && !is_loopback_host(address_.at.host))
+      co_return fail(ErrorCode::kUnsupportedFeature, server + " requires a cleartext password, which is sent only over TLS");
+    response = password_message(address_.password.reveal());
+  } else if (kind == kMd5Password && address_.allows_legacy_passwords) {
+    response = md5_password_message(address_, received);
+  } else if (kind == kSasl && received.contains(auth::scram_name(kHash))) {
+    Bytes nonce(auth::kNonceBytes);
+    environment_.random.fill(nonce);
+    scram_.emplace(kHash, address_.user, address_.password, base64_encode(nonce));
+    response = sasl_response(scram_->begin(), true);
+  } else if (kind == kSaslContinue && scram_) {
+    WEIR_CO_TRY(const std::string last,
+                co_await environment_.offload.run(environment_.executor, [&] { return scram_->respond(received); }));
+    response = sasl_response(last, false);
+  } else if (kind == kSaslFinal && scram_) {
+    co_return std::exchange(scram_, std::nullopt)->check(received);
+  } else {
+    co_return fail(ErrorCode::kUnsupportedFeature,
+                   server + " requires an authentication method that " + address_.application_name + " does not support");
+  }
+  co_return co_await send(std::move(response));
+}
+
+}  // namespace weir::postgres
