@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/sql/resolution.h"
 #include "weir/streams/plan_properties.h"
 
 namespace weir::engine {
@@ -44,6 +45,7 @@ std::string current_signature(const DataflowDefinition& dataflow, const PlanReci
   sql::Catalog catalog;
   Definitions definitions;
   for (const StoredStatement& statement : recipe.statements) {
+    catalog.set_resolutions(sql::stored_resolutions(statement.sql, statement.resolution));
     Result<std::vector<sql::Prepared>> prepared = sql::prepare(statement.sql, catalog);
     if (!prepared) return result_signature(dataflow);
     for (sql::Prepared& one : *prepared) {
@@ -252,10 +254,10 @@ class ChangePlanner {
     const ObjectEntry* const old = old_entry(entry);
     const bool is_fresh = plan_.new_dataflows.contains(entry.name);
     if (!is_fresh && !defined_.contains(entry.name)) return;
-    const Action action = old == nullptr          ? Action::kCreated
-                          : is_fresh              ? Action::kRebuilt
-                          : old->sql == entry.sql ? Action::kKept
-                                                  : Action::kReplaced;
+    const Action action = old == nullptr                                                 ? Action::kCreated
+                          : is_fresh                                                     ? Action::kRebuilt
+                          : old->sql == entry.sql && old->resolution == entry.resolution ? Action::kKept
+                                                                                         : Action::kReplaced;
     plan_.changes.push_back({entry.name, entry.kind, action});
   }
 

@@ -9,6 +9,10 @@
 #include "weir/streams/job/job.h"
 #include "weir/streams/view/view.h"
 
+namespace weir::streams {
+class SchemaRegistries;
+}
+
 namespace weir::engine {
 
 struct EngineContext {
@@ -21,6 +25,7 @@ struct EngineContext {
   streams::MemoryBudget budget{options.budget_bytes};
   std::unique_ptr<runtime::WorkerPool> workers = runtime::make_worker_pool(env, options.workers);  // may be null
   ChangeNotifier notifier = {};
+  streams::SchemaRegistries* schemas = nullptr;  // set by Engine
   runtime::StopSource stop = {};
 };
 

@@ -106,7 +106,8 @@ Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::st
                                                                    const auth::Caller* caller, const Request* request) {
   sql::Catalog known = co_await privileges_.catalog_for(caller);
   for (const ObjectEntry& entry : rest->removed) known.remove(entry.name);
-  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await names_.prepare(*sql, &known, caller, request));
+  known.set_resolutions(rest->catalog.resolutions());
+  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await resolver_.prepare(*sql, &known, caller, request));
   std::vector<RequiredPrivilege> required = required_privileges(prepared, rest->catalog);
   for (const ObjectEntry& entry : rest->removed) {
     const sql::ObjectPtr again = known.find(entry.name);
@@ -120,12 +121,13 @@ Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::st
 Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string* sql, RemainingObjects* rest,
                                                                const auth::Caller* caller, const Request* request) {
   const bool is_restricted = privileges_.is_restricted(*caller);
+  rest->catalog.set_resolutions(std::make_shared<sql::Resolutions>());
   std::vector<sql::Prepared> seen;
   if (is_restricted) {
     WEIR_CO_TRY(seen, co_await check_change(sql, rest, caller, request));
   }
   const sql::Catalog whole = is_restricted ? rest->catalog : sql::Catalog();
-  Result<std::vector<sql::Prepared>> prepared = co_await names_.prepare(*sql, &rest->catalog, caller, request);
+  Result<std::vector<sql::Prepared>> prepared = co_await resolver_.prepare(*sql, &rest->catalog, caller, request);
   if (!prepared) co_return fail(is_restricted ? without_names(prepared.error()) : prepared.error());
   // CASCADE may drop more than the caller sees.
   if (is_restricted) {

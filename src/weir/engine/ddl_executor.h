@@ -12,6 +12,7 @@
 #include "weir/engine/cluster_names.h"
 #include "weir/engine/file_edit.h"
 #include "weir/engine/job_supervisor.h"
+#include "weir/engine/statement_resolver.h"
 #include "weir/engine/table_retention.h"
 #include "weir/runtime/semaphore.h"
 
@@ -59,6 +60,7 @@ class DdlExecutor {
   ClusterNames& names_;
   JobManager& jobs_;
   JobSupervisor supervisor_{context_, store_, jobs_};
+  StatementResolver resolver_{context_, store_, privileges_, names_};
   TableRetention table_retention_{context_, store_};
   runtime::Semaphore lock_{1};
   MonoTime next_owner_check_;

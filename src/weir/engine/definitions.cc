@@ -7,6 +7,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/plan_properties.h"
+#include "weir/streams/record_format.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/source/source_fields.h"
 
@@ -62,6 +63,7 @@ std::string source_options_text(const streams::SourceDefinition& source) {
                                  source.time_column ? field_text(source.schema->fields[*source.time_column]) : "_timestamp",
                                  source.is_plain ? " as text" : "");
   for (const size_t column : source.key) text += " key " + field_text(source.schema->fields[column]);
+  text += streams::format_text(source.format.get());
   if (source.range.starts_at_log_end) text += " start latest";
   if (source.range.since_ms) text += fmt::format(" start {}", *source.range.since_ms);
   return text;

@@ -23,6 +23,7 @@ struct EngineOptions {
   std::map<std::string, std::string> crashed = {};  // object -> reason; open() pauses them
   uint64_t spill_max = 0;                           // weir.sql.spill.max, per dataflow; 0 disables spilling
   runtime::WorkerPoolOptions workers = {};          // weir.sql.threads
+  bool may_register_schemas = false;                // in the topic _schemas, which only the nodes of a Weir cluster may write
 };
 
 }  // namespace weir::engine

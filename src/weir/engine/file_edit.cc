@@ -124,6 +124,7 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
       const ObjectEntry& old = removed == rest.removed.end() ? *entry : *removed;
       entry->planner = old.sql == object->text ? old.planner : sql::kPlannerVersion;
       entry->sql = object->text;
+      entry->resolution = object->resolution;
       entry->pause.reset();
       set_owner(*entry, owners.author);
       defined.insert(object->name);

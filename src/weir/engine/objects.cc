@@ -7,13 +7,16 @@
 
 #include "weir/base/activity.h"
 #include "weir/base/sql_state.h"
+#include "weir/sql/resolution.h"
 
 namespace weir::engine {
 namespace {
 
-Result<void> plan_statement(const std::string& text, int planner, sql::Catalog& catalog, Definitions& definitions) {
-  catalog.set_planner_version(planner);
-  const Result<std::vector<sql::Prepared>> prepared = sql::prepare(text, catalog);
+Result<void> plan_statement(const StoredStatement& statement, sql::Catalog& catalog, Definitions& definitions) {
+  catalog.set_planner_version(statement.planner);
+  catalog.set_resolutions(sql::stored_resolutions(statement.sql, statement.resolution));
+  const Result<std::vector<sql::Prepared>> prepared = sql::prepare(statement.sql, catalog);
+  catalog.set_resolutions(nullptr);
   catalog.set_planner_version(sql::kPlannerVersion);
   if (!prepared) return fail(prepared.error());
   for (const sql::Prepared& one : *prepared) definitions.add(one);
@@ -29,6 +32,7 @@ sql::ObjectPtr object_without_plan(const ObjectEntry& entry) {
   }
   object->name = entry.name;
   object->text = entry.sql;
+  object->resolution = entry.resolution;
   return object;
 }
 
@@ -60,8 +64,7 @@ void trim_not_inlined(PlanRecipe& recipe, const DataflowDefinition& dataflow) {
 Result<DataflowDefinition> plan_recipe(std::string_view name, const PlanRecipe& recipe) {
   sql::Catalog catalog;
   Definitions definitions;
-  for (const StoredStatement& statement : recipe.statements)
-    WEIR_CHECK(plan_statement(statement.sql, statement.planner, catalog, definitions));
+  for (const StoredStatement& statement : recipe.statements) WEIR_CHECK(plan_statement(statement, catalog, definitions));
   if (!definitions.has_dataflow(name)) return fail(ErrorCode::kMalformedFile, "the stored definition of the object is missing");
   return definitions.for_job(name, recipe.not_inlined);
 }
@@ -77,8 +80,9 @@ Objects Objects::without_dataflows(ObjectsFile file) {
   for (const ObjectEntry& entry : file.objects) {
     const ActivityScope activity(Activity::Kind::kObject, entry.name);
     const bool is_unsafe = entry.pause && entry.pause->cause == Pause::Cause::kCrashOnLoad;
-    const Result<void> planned = is_unsafe ? fail(SqlState::kObjectNotInPrerequisiteState, entry.pause->reason)
-                                           : plan_statement(entry.sql, entry.planner, objects.catalog, objects.definitions);
+    const Result<void> planned =
+        is_unsafe ? fail(SqlState::kObjectNotInPrerequisiteState, entry.pause->reason)
+                  : plan_statement({entry.sql, entry.planner, entry.resolution}, objects.catalog, objects.definitions);
     if (planned) continue;
     objects.invalid.emplace(entry.name, planned.error().within(fmt::format("{} \"{}\"", entry.kind, entry.name)));
     objects.catalog.add(object_without_plan(entry));
@@ -131,7 +135,7 @@ std::vector<StoredStatement> Objects::current_statements_of(std::string_view nam
   std::vector<StoredStatement> statements;
   for (auto one = file.objects.rbegin(); one != file.objects.rend(); ++one) {
     if (!needed.contains(one->name)) continue;
-    statements.push_back({one->sql, one->planner});
+    statements.push_back({one->sql, one->planner, one->resolution});
     for (const std::string& read : catalog.all().find(one->name)->second->reads) needed.insert(read);
   }
   std::ranges::reverse(statements);

@@ -8,6 +8,7 @@
 
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
+#include "weir/engine/resolution_json.h"
 #include "weir/sql/catalog.h"
 
 namespace weir::engine {
@@ -44,8 +45,11 @@ Result<int> planner_field(const codec::JsonValue& object) {
 void write_recipe(const PlanRecipe& recipe, codec::JsonWriter& json) {
   if (!recipe.statements.empty()) {
     json.key("statements").begin_array();
-    for (const StoredStatement& one : recipe.statements)
-      json.begin_object().field("sql", one.sql).field("planner", one.planner).end_object();
+    for (const StoredStatement& one : recipe.statements) {
+      json.begin_object().field("sql", one.sql).field("planner", one.planner);
+      write_resolution(one.resolution, json);
+      json.end_object();
+    }
     json.end_array();
   }
   if (recipe.not_inlined) json.key("not_inlined").array(*recipe.not_inlined);
@@ -58,6 +62,7 @@ Result<PlanRecipe> parse_recipe(const codec::JsonValue& object) {
       StoredStatement& statement = recipe.statements.emplace_back();
       WEIR_TRY(statement.sql, text_field(item, "sql"));
       WEIR_TRY(statement.planner, planner_field(item));
+      WEIR_TRY(statement.resolution, parse_resolution(item));
     }
   }
   if (const codec::JsonValue* const names = object.field("not_inlined")) {
@@ -84,6 +89,7 @@ std::string entry_text(const ObjectEntry& entry) {
   if (!entry.owner.empty()) json.field("owner", entry.owner).field("host", entry.host);
   if (!entry.user.is_zero()) json.field("user", fmt::format("{}", entry.user));
   if (!entry.origin.empty()) json.field("origin", entry.origin);
+  write_resolution(entry.resolution, json);
   write_recipe(entry.recipe, json);
   if (entry.previous) {
     json.key("previous").begin_object().field("job", entry.previous->job);
@@ -101,6 +107,7 @@ std::string entry_text(const ObjectEntry& entry) {
 Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entry) {
   WEIR_TRY(entry.planner, planner_field(object));
   WEIR_TRY(entry.recipe, parse_recipe(object));
+  WEIR_TRY(entry.resolution, parse_resolution(object));
   if (object.field("origin") != nullptr) {
     WEIR_TRY(entry.origin, text_field(object, "origin"));
   }

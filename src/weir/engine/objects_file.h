@@ -5,6 +5,7 @@
 // Errors: kMalformedFile; kUnsupportedVersion for a file of a later release.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,11 +14,16 @@
 #include "weir/base/error.h"
 #include "weir/base/uuid.h"
 
+namespace weir::sql {
+struct Resolution;
+}
+
 namespace weir::engine {
 
 struct StoredStatement {
   std::string sql;
-  int planner = 1;  // the value of sql::kPlannerVersion when the statement was executed
+  int planner = 1;                                         // the value of sql::kPlannerVersion when the statement was executed
+  std::shared_ptr<const sql::Resolution> resolution = {};  // see sql/resolution.h
   friend bool operator==(const StoredStatement&, const StoredStatement&) = default;
 };
 
@@ -62,6 +68,7 @@ struct ObjectEntry {
   PlanRecipe recipe = {};
   std::optional<PreviousVersion> previous = {};
   std::optional<Pause> pause = {};
+  std::shared_ptr<const sql::Resolution> resolution = {};  // see sql/resolution.h
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }

@@ -14,6 +14,7 @@
 #include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/replayed_source.h"
+#include "weir/sql/resolution.h"
 #include "weir/streams/source/source_fields.h"
 
 namespace weir::engine {
@@ -105,8 +106,10 @@ Task<Result<StatementDescription>> QueryService::describe(std::string sql, std::
   catalog.set_session(session_of(request));
   WEIR_CO_CHECK(co_await add_topics(sql::outline_of(sql).topics, &catalog, &caller));
   StatementDescription described{.columns = std::nullopt, .parameters = std::move(parameters)};
-  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared,
-              co_await names_.prepare(sql, &catalog, &caller, request.get(), &described.parameters));
+  catalog.set_resolutions(std::make_shared<sql::Resolutions>());
+  auto bound = co_await names_.prepare(sql, &catalog, &caller, request.get(), &described.parameters);
+  if (catalog.resolutions()->pending != nullptr) co_return described;  // DDL is resolved only when it is executed
+  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, std::move(bound));
   for (columnar::Type& type : described.parameters) {
     if (type.kind == columnar::TypeKind::kUnknown) type.kind = columnar::TypeKind::kText;
   }
@@ -193,7 +196,11 @@ Task<Result<void>> QueryService::check_read_only(std::string_view sql, const Pre
   if (queries->statements.empty()) {
     const auth::Caller* const caller = &queries->request->caller;
     sql::Catalog catalog = co_await privileges_.catalog_for(caller);
-    WEIR_CO_TRY(definitions, co_await names_.prepare(sql, &catalog, caller, queries->request.get()));
+    catalog.set_resolutions(std::make_shared<sql::Resolutions>());
+    auto bound = co_await names_.prepare(sql, &catalog, caller, queries->request.get());
+    if (catalog.resolutions()->pending != nullptr)
+      co_return fail(SqlState::kReadOnlySqlTransaction, "cannot execute DDL in a read-only transaction");
+    WEIR_CO_TRY(definitions, std::move(bound));
   }
   for (const sql::Prepared& statement : queries->statements.empty() ? definitions : queries->statements) {
     if (is_reading_statement(statement)) continue;

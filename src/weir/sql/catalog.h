@@ -24,6 +24,9 @@ struct TableConstraints {
   std::vector<std::string> defaults;  // the DEFAULT expression as written; empty for NULL
 };
 
+struct Resolution;   // resolution.h
+struct Resolutions;  // resolution.h
+
 struct Object {
   ObjectKind kind = ObjectKind::kSource;
   std::string name;
@@ -45,6 +48,9 @@ struct Object {
   streams::PlanPtr logical_plan = {};   // the query, before physical_plan()
   streams::PlanPtr physical_plan = {};  // the plan that runs
   StateOptions state_options = {};
+  std::shared_ptr<const Resolution> resolution = {};  // what its statement needed from outside the catalog; usually null
+  // The topics that its query names as topics.NAME. They are not in `reads`.
+  std::vector<std::shared_ptr<const streams::SourceDefinition>> topics = {};
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 
@@ -65,6 +71,9 @@ class Catalog {
   // The session of the ad hoc statement that is being prepared. Null for stored objects.
   const std::shared_ptr<SessionContext>& session() const { return session_; }
   void set_session(std::shared_ptr<SessionContext> session) { session_ = std::move(session); }
+  // The resolutions of the statements that are being prepared. If it is null, statements that need one fail.
+  const std::shared_ptr<Resolutions>& resolutions() const { return resolutions_; }
+  void set_resolutions(std::shared_ptr<Resolutions> resolutions) { resolutions_ = std::move(resolutions); }
 
   // Finds an object by name. Unlike the other member functions, it includes system tables (system_tables.h), and accepts the
   // name of a replayed source (replayed_source.h).
@@ -85,6 +94,7 @@ class Catalog {
   int planner_version_ = kPlannerVersion;
   std::string user_ = "weir";
   std::shared_ptr<SessionContext> session_;
+  std::shared_ptr<Resolutions> resolutions_;
   std::map<std::string, ObjectPtr, std::less<>> objects_;
 };
 

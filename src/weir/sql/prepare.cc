@@ -10,6 +10,7 @@
 #include "weir/sql/planner/explain_format.h"
 #include "weir/sql/planner/planning_budget.h"
 #include "weir/sql/planning_cancel.h"
+#include "weir/sql/resolution.h"
 #include "weir/sql/session_time_zone.h"
 
 namespace weir::sql {
@@ -56,6 +57,7 @@ Result<void> apply(const StatementContext& context, const Prepared& prepared, Ca
   if (prepared.is_skipped) return {};
   if (const auto* drop = std::get_if<DropObjects>(&prepared.what)) {
     for (const std::string& name : drop->names) catalog.remove(name);
+    if (catalog.resolutions() != nullptr) catalog.resolutions()->dropped.insert(drop->names.begin(), drop->names.end());
   } else if (const ObjectPtr object = object_of(prepared)) {
     if (catalog.find(object->name) != nullptr) return replace(context, object, catalog);
     catalog.add(object);

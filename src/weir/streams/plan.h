@@ -30,6 +30,7 @@ struct ScanRange {
   bool starts_at_log_end = false;   // start at the end offsets that the partitions have when reading first begins
 };
 
+struct RecordFormat;    // record_format.h
 struct SourceFields;    // source/source_fields.h
 struct PlanProperties;  // plan_properties.h
 class StepMethod;       // step_method.h
@@ -52,6 +53,7 @@ struct SourceDefinition {
   std::vector<size_t> key = {};
   bool skips_tombstones = false;                     // ignore tombstones even with a key, so that the source is append-only
   std::shared_ptr<const SourceFields> fields = {};   // nested and computed columns; null if there are none
+  std::shared_ptr<const RecordFormat> format = {};   // null for JSON
   std::shared_ptr<const ErrorPolicy> on_error = {};  // null: a record that cannot be read is skipped
 };
 // The hidden columns: _key text, _partition integer, _offset bigint, _timestamp timestamptz, _headers jsonb.

@@ -1,12 +1,14 @@
-// CREATE OR REPLACE: the objects that depend on the old definition must be valid with the new one.
+// CREATE OR REPLACE and ALTER SOURCE ... REFRESH: the objects that depend on the old definition must be valid with the new one.
 #include <algorithm>
 
 #include <fmt/format.h>
 
+#include "weir/base/assert.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/planner/planning_budget.h"
+#include "weir/sql/resolution.h"
 
 namespace weir::sql {
 
@@ -32,11 +34,15 @@ Result<void> replace(const StatementContext& context, const ObjectPtr& object, C
   std::vector<std::string> order = catalog.dependency_order();
   std::erase_if(order, [&](const std::string& name) { return std::ranges::find(readers, name) == readers.end(); });
   std::vector<std::string> texts;
+  const auto stored = std::make_shared<Resolutions>();
   for (const std::string& reader : order) {
     texts.push_back(catalog.find(reader)->text);
+    if (ResolutionPtr resolution = catalog.find(reader)->resolution) stored->known[{texts.back(), false}] = std::move(resolution);
     catalog.remove(reader);
   }
   catalog.add(object);
+  const std::shared_ptr<Resolutions> current = catalog.resolutions();
+  catalog.set_resolutions(stored);
   for (size_t i = 0; i < order.size(); ++i) {
     SourceText text(texts[i]);
     text.set_budget(context.text.budget());
@@ -51,7 +57,33 @@ Result<void> replace(const StatementContext& context, const ObjectPtr& object, C
     }
     catalog.add(object_of(*bound));
   }
+  catalog.set_resolutions(current);
   return {};
+}
+
+// The statement of the source is bound again with a new resolution, and replaces the source.
+Result<Prepared> bind_statement(const StatementContext& context, const RefreshStatement& statement) {
+  WEIR_TRY(const ObjectPtr object, object_named(context, statement.name, "source", statement.if_exists, "ALTER"));
+  if (object == nullptr) return Prepared{"ALTER SOURCE", SetPaused{statement.name.text, false}, true};
+  if (object->resolution == nullptr)
+    return context.text.error_at(statement.name.at, SqlState::kWrongObjectType,
+                                 fmt::format("source \"{}\" has no columns to refresh", object->name),
+                                 "change declared columns with CREATE OR REPLACE SOURCE");
+  const SourceText text(object->text);
+  WEIR_TRY(const std::optional<Statement> stored, parse_first_statement(text));
+  WEIR_ASSERT(stored.has_value(), object->name);
+  Catalog others = context.catalog;
+  for (const std::string& reader : others.dependents(object->name)) others.remove(reader);
+  others.remove(object->name);
+  const StatementContext again{text, others, stored->at, true};
+  Result<Prepared> bound = std::visit([&](const auto& what) { return bind_statement(again, what); }, stored->what);
+  if (ResolveRequest* const pending = others.resolutions() == nullptr ? nullptr : others.resolutions()->pending.get()) {
+    pending->at = statement.name.at;
+    pending->previous = object->resolution;
+  }
+  if (!bound) return fail(without_position(bound.error()));
+  bound->tag = "ALTER SOURCE";
+  return bound;
 }
 
 }  // namespace weir::sql

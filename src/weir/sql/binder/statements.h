@@ -12,7 +12,8 @@ namespace weir::sql {
 struct StatementContext {
   const SourceText& text;
   const Catalog& catalog;
-  Span at;  // the span of the whole statement
+  Span at;                  // the span of the whole statement
+  bool is_refresh = false;  // the statement of a source is bound again for ALTER SOURCE ... REFRESH
 };
 
 Result<Prepared> bind_statement(const StatementContext& context, const SelectStatement& statement);
@@ -26,6 +27,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
 Result<Prepared> bind_statement(const StatementContext& context, const DropStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const OwnerStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const PauseStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const RefreshStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateIndexStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const SubscribeStatement& statement);

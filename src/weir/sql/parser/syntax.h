@@ -210,6 +210,7 @@ struct CreateSourceStatement {
   std::vector<ColumnDeclaration> columns;
   std::optional<Identifier> watermark;  // the event time column
   ExprPtr watermark_value;
+  std::vector<Identifier> key;  // PRIMARY KEY
   std::vector<Option> options;
   Span options_at;
   CreateMode creation = CreateMode::kPlain;
@@ -301,6 +302,11 @@ struct PauseStatement {
   bool if_exists = false;
   bool is_resume = false;
 };
+// ALTER SOURCE ... REFRESH
+struct RefreshStatement {
+  Identifier name;
+  bool if_exists = false;
+};
 struct ShowStatement {
   std::string kind;  // as in DropStatement; empty to show the object `name`
   Identifier name;
@@ -318,9 +324,10 @@ struct Statement {
   bool is_explain = false;  // preceded by EXPLAIN; a bare query is then an unnamed view
   std::variant<SelectStatement, CreateSourceStatement, CreateViewStatement, CreateAlertStatement, DropStatement, ShowStatement,
                CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement, OwnerStatement, PauseStatement,
-               CreateIndexStatement, SubscribeStatement>
+               CreateIndexStatement, RefreshStatement, SubscribeStatement>
       what;
   ExplainOptions explain;
+  std::vector<std::string> topics;  // the relations that it names as topics.NAME
 };
 
 }  // namespace weir::sql

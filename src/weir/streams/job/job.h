@@ -44,6 +44,7 @@ inline constexpr Duration kSourceIdleAfter = 10s;
 
 class DurableEpochTracker;
 class JobInputs;
+class SchemaRegistries;
 class TopicReaders;
 
 struct JobOptions {
@@ -57,6 +58,7 @@ struct JobOptions {
   JobInputs* inputs = nullptr;     // the upstream views in other jobs; outlives the job; may be null
   // Lets jobs share the fetching and decoding of a topic. Outlives the job. If null, the job reads alone.
   TopicReaders* readers = nullptr;
+  SchemaRegistries* schemas = nullptr;     // outlives the job; may be null if no source uses a registry
   runtime::WorkerPool* workers = nullptr;  // outlives the job; if null, everything runs on the job's shard
   Callback<> on_published = {};            // called after each epoch has become visible
   uint64_t spill_max = 0;                  // weir.sql.spill.max, per dataflow; 0 disables spilling

@@ -10,6 +10,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/record_format.h"
 #include "weir/streams/source/source_fields.h"
 
 namespace weir::streams {
@@ -19,6 +20,8 @@ std::string decoding_text(const SourceDefinition& source) {
       fmt::format("plain {} unit {} time {} tombstones {} key", source.is_plain, static_cast<int>(source.time_unit),
                   source.time_column.value_or(source.schema->fields.size()), source.skips_tombstones);
   for (const size_t column : source.key) text += fmt::format(" {}", column);
+  text += format_text(source.format.get());
+  if (source.format != nullptr) text += " login " + source.format->registry.user + " " + source.format->registry.password;
   if (source.range.since_ms) text += fmt::format(" since {}", *source.range.since_ms);
   for (const columnar::Field& field : source.schema->fields)
     text += fmt::format("\n{} {} {}", field.name.size(), field.name, columnar::name_of(field.type));

@@ -1,0 +1,145 @@
+#include "weir/sql/binder/format_options.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/schema/schema.h"
+
+namespace weir::sql {
+namespace {
+
+using streams::DataFormat;
+using streams::FormatKind;
+
+class FormatOptionBinder {
+ public:
+  FormatOptionBinder(const SourceText& text, const std::vector<Option>& options) : text_(text), options_(options) {}
+
+  Result<streams::RecordFormatPtr> bind() {
+    auto format = std::make_shared<streams::RecordFormat>();
+    WEIR_TRY(format->value, data_format(""));
+    WEIR_TRY(DataFormat key, data_format("key_"));
+    if (find_option(options_, "key_format") != nullptr) format->key = std::move(key);
+    WEIR_CHECK(bind_csv(*format));
+    WEIR_CHECK(bind_registry(*format));
+    if (format->value.kind == FormatKind::kJson && format->key_or_default().kind == FormatKind::kJson) return nullptr;
+    return format;
+  }
+
+ private:
+  std::unexpected<Error> invalid(const Option& option, std::string_view hint) const {
+    return text_.error_at(option.value.at, SqlState::kInvalidParameterValue,
+                          fmt::format("invalid value for parameter \"{}\": \"{}\"", option.name.text, option.value.text), hint);
+  }
+
+  // The option `name`, or null. It is an error unless it `applies`.
+  Result<const Option*> applicable(const std::string& name, bool applies, std::string_view requirement) const {
+    const Option* const option = find_option(options_, name);
+    if (option == nullptr || applies) return option;
+    return text_.error_at(option->name.at, SqlState::kInvalidParameterValue,
+                          fmt::format("parameter \"{}\" requires {}", name, requirement), "remove it, or change the format");
+  }
+
+  // `prefix` is "key_" or empty.
+  Result<DataFormat> data_format(const std::string& prefix) const {
+    DataFormat format;
+    if (const Option* const option = find_option(options_, prefix + "format")) {
+      const std::optional<FormatKind> kind = streams::format_named(option->value.text);
+      if (!kind || (kind == FormatKind::kDebezium && !prefix.empty()))
+        return invalid(*option, fmt::format("supported formats: json, avro, protobuf, registry, {}csv, text",
+                                            prefix.empty() ? "debezium, " : ""));
+      format.kind = *kind;
+    }
+    const bool is_avro = format.kind == FormatKind::kAvro;
+    const bool is_protobuf = format.kind == FormatKind::kProtobuf;
+    WEIR_TRY(const Option* const inline_schema,
+             applicable(prefix + "schema", is_avro || is_protobuf, prefix + "format = 'avro' or 'protobuf'"));
+    if (inline_schema != nullptr) {
+      auto parsed =
+          schema::parse_schema(is_avro ? schema::SchemaType::kAvro : schema::SchemaType::kProtobuf, inline_schema->value.text);
+      if (!parsed)
+        return text_.error_at(inline_schema->value.at, SqlState::kInvalidParameterValue,
+                              fmt::format("invalid {} schema: {}", is_avro ? "Avro" : "Protobuf", parsed.error().message()));
+      format.schema = std::move(*parsed);
+    }
+    WEIR_TRY(const Option* const message, applicable(prefix + "message", is_protobuf || format.kind == FormatKind::kRegistry,
+                                                     prefix + "format = 'protobuf' or 'registry'"));
+    if (message != nullptr) format.message = message->value.text;
+    WEIR_TRY(const Option* const subject, applicable(prefix + "subject", format.uses_registry(),
+                                                     fmt::format("a {}format that uses a schema registry", prefix)));
+    if (subject != nullptr && subject->value.text.empty()) return invalid(*subject, "expected the name of a subject");
+    if (subject != nullptr) format.subject = subject->value.text;
+    return format;
+  }
+
+  Result<void> bind_csv(streams::RecordFormat& format) const {
+    const bool is_csv = format.value.kind == FormatKind::kCsv || format.key_or_default().kind == FormatKind::kCsv;
+    WEIR_TRY(const Option* const delimiter, applicable("delimiter", is_csv, "format = 'csv'"));
+    if (delimiter != nullptr) {
+      const std::string& value = delimiter->value.text;
+      const bool is_tab = value == "tab" || value == "\\t";
+      if (!is_tab && (value.size() != 1 || value.find_first_of("\"\r\n") == 0))
+        return invalid(*delimiter, "expected 'tab' or a single one-byte character other than a quote or a line break");
+      format.csv.delimiter = is_tab ? '\t' : value.front();
+    }
+    WEIR_TRY(const Option* const null, applicable("null", is_csv, "format = 'csv'"));
+    if (null != nullptr) format.csv.null_text = null->value.text;
+    if (null != nullptr && null->value.text.find_first_of(std::string("\"\r\n") + format.csv.delimiter) != std::string::npos)
+      return invalid(*null, "it must not contain the delimiter, a quote or a line break");
+    WEIR_TRY(const Option* const header, applicable("header", format.value.kind == FormatKind::kCsv, "format = 'csv'"));
+    if (header == nullptr) return {};
+    format.csv.has_header = header->value.text == "true";
+    if (!format.csv.has_header && header->value.text != "false") return invalid(*header, "expected true or false");
+    return {};
+  }
+
+  // The errors about credentials have no position, because they would quote the line.
+  Result<void> bind_registry(streams::RecordFormat& format) const {
+    const Option* const password = find_option(options_, "registry_password");
+    const Option* const given_url = find_option(options_, "registry_url");
+    const bool is_literal =
+        password != nullptr && !(password->value.text.starts_with("${") && password->value.text.ends_with('}'));
+    if (is_literal || (given_url != nullptr && given_url->value.text.contains('@')))
+      return fail(SqlState::kInvalidParameterValue,
+                  "a password cannot be stored in a statement; set registry_user, and registry_password = '${file:PATH:KEY}' or "
+                  "'${env:NAME}'");
+    WEIR_TRY(const Option* const url, applicable("registry_url", format.uses_registry(), "a format that uses a schema registry"));
+    WEIR_TRY(const Option* const user, applicable("registry_user", url != nullptr, "registry_url"));
+    WEIR_CHECK(applicable("registry_password", user != nullptr, "registry_user"));
+    if (url == nullptr) return {};
+    std::string address = url->value.text;
+    while (address.ends_with('/')) address.pop_back();
+    if ((!address.starts_with("http://") && !address.starts_with("https://")) ||
+        address.find_first_of("?# \r\n") != std::string::npos)
+      return invalid(*url, "expected http://HOST[:PORT][/PATH] or https://HOST[:PORT][/PATH]");
+    format.registry = {.url = std::move(address),
+                       .user = user == nullptr ? "" : user->value.text,
+                       .password = password == nullptr ? "" : password->value.text};
+    return {};
+  }
+
+  const SourceText& text_;
+  const std::vector<Option>& options_;
+};
+
+}  // namespace
+
+bool is_format_option(const Option& option) {
+  return std::ranges::find(kFormatOptions, option.name.text) != std::end(kFormatOptions);
+}
+
+const Option* find_option(const std::vector<Option>& options, std::string_view name) {
+  const auto found = std::ranges::find_if(options, [&](const Option& option) { return option.name.text == name; });
+  return found == options.end() ? nullptr : &*found;
+}
+
+Result<streams::RecordFormatPtr> bind_format_options(const SourceText& text, const std::vector<Option>& options) {
+  return FormatOptionBinder(text, options).bind();
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,76 @@
+// How the keys and values of a topic are encoded. Sources, tables and sinks share this definition (docs/data-formats.md).
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace weir::schema {
+class Schema;
+}
+
+namespace weir::streams {
+
+enum class FormatKind : uint8_t {
+  kJson,
+  kAvro,
+  kProtobuf,
+  kRegistry,  // whichever of Avro, Protobuf and JSON Schema the registry has
+  kDebezium,  // change events in JSON
+  kCsv,
+  kText,
+};
+
+// The value of the option `format`, and the reverse.
+std::string_view name_of(FormatKind kind);
+std::optional<FormatKind> format_named(std::string_view name);
+
+// The encoding of either the keys or the values.
+struct DataFormat {
+  FormatKind kind = FormatKind::kJson;
+  // kAvro, kProtobuf: the option `schema`. If it is set, the data has no prefix and no registry is involved.
+  std::shared_ptr<const schema::Schema> schema = {};
+  std::string message = {};  // kProtobuf, kRegistry: the name of the message type; empty for the first one of the schema
+  std::string subject = {};  // empty for TOPIC-key or TOPIC-value
+
+  // Whether the data starts with the ID of a schema in a registry.
+  bool uses_registry() const {
+    return schema == nullptr && (kind == FormatKind::kAvro || kind == FormatKind::kProtobuf || kind == FormatKind::kRegistry);
+  }
+};
+
+struct RegistryLocation {
+  std::string url;       // without a final slash; empty for the registry of the cluster itself
+  std::string user;      // empty if no login is needed
+  std::string password;  // a secret reference, never the secret
+};
+
+struct CsvDialect {
+  char delimiter = ',';
+  std::string null_text;    // an unquoted field with this text is NULL
+  bool has_header = false;  // reading: a record that lists the names of the columns produces no row
+};
+
+// Where a pointer to this is null, keys and values are JSON as in row_record.h.
+struct RecordFormat {
+  DataFormat value;
+  // The option `key_format`; kJson is the form of row_record.h. If it is not set, see key_or_default().
+  std::optional<DataFormat> key = {};
+  RegistryLocation registry = {};
+  CsvDialect csv = {};
+
+  // Without `key_format`, keys are written as in row_record.h. A reader also accepts keys with a registry's prefix if the values
+  // use a registry.
+  DataFormat key_or_default() const { return key.value_or(DataFormat()); }
+  bool uses_registry() const { return value.uses_registry() || (key && key->uses_registry()); }
+  std::string value_subject(std::string_view topic) const;
+  std::string key_subject(std::string_view topic) const;
+};
+using RecordFormatPtr = std::shared_ptr<const RecordFormat>;
+
+// Everything in `format` that affects rows or records; empty for null. It is stored in signatures, so it must not change.
+std::string format_text(const RecordFormat* format);
+
+}  // namespace weir::streams
