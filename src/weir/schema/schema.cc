@@ -25,6 +25,8 @@ class ParsedAvro final : public Schema {
   explicit ParsedAvro(AvroSchema model)
       : Schema(SchemaType::kAvro, std::move(model.text), std::move(model.normalized_text)), model_(std::move(model)) {}
 
+  const AvroSchema* avro() const override { return &model_; }
+
   Result<std::string> to_json(std::string_view payload) const override {
     // The registry's serializers write a value of the schema "bytes" without its length.
     const AvroType& root = model_.types[model_.root];
@@ -47,6 +49,7 @@ class ParsedProtobuf final : public Schema {
       : Schema(SchemaType::kProtobuf, std::move(model.text), std::move(model.normalized_text)), model_(std::move(model)) {}
 
   std::string serialized_text() const override { return base64_encode(as_bytes(model_.descriptor)); }
+  const ProtoFile* proto() const override { return &model_; }
 
   Result<std::string> to_json(std::string_view payload) const override {
     WEIR_TRY(const std::vector<int32_t> indexes, take_message_indexes(payload));
@@ -74,6 +77,8 @@ class ParsedJsonSchema final : public Schema {
   explicit ParsedJsonSchema(JsonSchema model)
       : Schema(SchemaType::kJson, codec::json_text_of(*model.documents[0]), sorted_json(*model.documents[0])),
         model_(std::move(model)) {}
+
+  const JsonSchema* json() const override { return &model_; }
 
   // The payload is not validated against the schema.
   Result<std::string> to_json(std::string_view payload) const override {

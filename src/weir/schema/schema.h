@@ -30,6 +30,10 @@ struct Reference {
   std::string text;  // its `Schema::text()`
 };
 
+struct AvroSchema;  // avro/avro_schema.h
+struct JsonSchema;  // json/json_schema.h
+struct ProtoFile;   // protobuf/proto_file.h
+
 class Schema {
  public:
   Schema(const Schema&) = delete;
@@ -44,6 +48,10 @@ class Schema {
   const std::string& normalized_text() const { return normalized_text_; }
   // The text for `format=serialized`. Protobuf: the FileDescriptorProto in base64. Otherwise `text()`.
   virtual std::string serialized_text() const { return text_; }
+  // The model of the schema. Each is null for the other types.
+  virtual const AvroSchema* avro() const { return nullptr; }
+  virtual const ProtoFile* proto() const { return nullptr; }
+  virtual const JsonSchema* json() const { return nullptr; }
 
   // The reasons why a consumer with this schema cannot read what was written with `writer`; empty if it can.
   // BACKWARD is `next.incompatibilities(previous)`, FORWARD is `previous.incompatibilities(next)`.

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace weir::schema {
 class Schema;
@@ -53,6 +54,13 @@ struct CsvDialect {
   bool has_header = false;  // reading: a record that lists the names of the columns produces no row
 };
 
+// What the schema from which a column was derived says about reading other versions of that schema.
+struct ReaderField {
+  std::string column;
+  std::vector<std::string> aliases;  // earlier names of the field
+  std::string default_json;          // the value if the writer's schema lacks the field; empty for NULL
+};
+
 // Where a pointer to this is null, keys and values are JSON as in row_record.h.
 struct RecordFormat {
   DataFormat value;
@@ -60,6 +68,7 @@ struct RecordFormat {
   std::optional<DataFormat> key = {};
   RegistryLocation registry = {};
   CsvDialect csv = {};
+  std::vector<ReaderField> reader_fields = {};  // of the values; not part of format_text()
 
   // Without `key_format`, keys are written as in row_record.h. A reader also accepts keys with a registry's prefix if the values
   // use a registry.

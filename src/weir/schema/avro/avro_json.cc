@@ -19,8 +19,8 @@ class AvroDecoder {
   AvroDecoder(const AvroSchema& schema, std::string_view payload)
       : schema_(schema), in_(as_bytes(payload)), bytes_max_(json_bytes_max(payload.size())) {}
 
-  Result<std::string> run() {
-    WEIR_CHECK(value(schema_.root, 0));
+  Result<std::string> run(uint32_t type) {
+    WEIR_CHECK(value(type, 0));
     if (in_.remaining() > 0) return invalid(fmt::format("the payload has {} bytes after the end of the value", in_.remaining()));
     return json_.take();
   }
@@ -154,7 +154,11 @@ class AvroDecoder {
 }  // namespace
 
 Result<std::string> avro_to_json(const AvroSchema& schema, std::string_view payload) {
-  return AvroDecoder(schema, payload).run();
+  return avro_to_json(schema, schema.root, payload);
+}
+
+Result<std::string> avro_to_json(const AvroSchema& schema, uint32_t type, std::string_view payload) {
+  return AvroDecoder(schema, payload).run(type);
 }
 
 }  // namespace weir::schema

@@ -50,6 +50,7 @@ int32_t avro_count(const JsonValue& owner, std::string_view name, int32_t missin
 }
 
 void set_avro_logical(const JsonValue& json, AvroType& type) {
+  if (const JsonValue* connect = json.field("connect.name")) type.connect_name = connect->text;
   const JsonValue* name = json.field("logicalType");
   if (name == nullptr) return;
   for (const AvroLogicalRow& row : kAvroLogicalRows) {

@@ -53,6 +53,7 @@ struct AvroType {
   int32_t scale = 0;                 // the digits after the point: of a decimal, or of the seconds of a time or timestamp
   std::string name;                  // the full name of a record, enum or fixed; otherwise the kind, such as "long"
   std::vector<std::string> aliases;  // full names
+  std::string connect_name;          // Kafka Connect's logical type, such as "io.debezium.time.Date"
   std::vector<AvroField> fields;
   std::vector<std::string> symbols;
   std::optional<std::string> default_symbol;
@@ -76,5 +77,7 @@ std::vector<std::string> avro_incompatibilities(const AvroSchema& reader, const 
 
 // One value in Avro's binary encoding, which must fill `payload`, as JSON for people (docs/decoding.md).
 Result<std::string> avro_to_json(const AvroSchema& schema, std::string_view payload);
+// The same for a value of `schema.types[type]`.
+Result<std::string> avro_to_json(const AvroSchema& schema, uint32_t type, std::string_view payload);
 
 }  // namespace weir::schema
