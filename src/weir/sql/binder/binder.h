@@ -48,6 +48,8 @@ class BindContext {
   virtual Result<ExpressionPtr> outer_column(const Expr& name) = 0;
   // The planner version whose behavior to reproduce, including its bugs. The state of a stored object depends on that plan.
   virtual int planner_version() const = 0;
+  // Whether the query is that of a view, a sink or an alert.
+  virtual bool is_stored_query() const = 0;
   // Functions and casts that read the catalog, such as pg_get_viewdef() and ::regclass. They return null for any other name.
   virtual Result<ExpressionPtr> catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) = 0;
   virtual Result<ExpressionPtr> catalog_cast(const ExpressionPtr& value, std::string_view type) = 0;
