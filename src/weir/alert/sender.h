@@ -17,7 +17,7 @@
 #include <string>
 
 #include "weir/alert/firing.h"
-#include "weir/alert/outbound.h"
+#include "weir/http/outbound.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
 
@@ -28,7 +28,7 @@ struct SenderOptions {
   std::string smtp_from;           // weir.smtp.from
   std::string smtp_password_file;  // weir.smtp.password.file
   std::string ca_file;             // a PEM file of CA certificates, used instead of the system's
-  OutboundRules outbound;          // weir.outbound.allow
+  http::OutboundRules outbound;    // weir.outbound.allow
   Duration timeout = 30s;          // the timeout of one attempt
 };
 

@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "weir/alert/domain_name.h"
-#include "weir/alert/outbound_socket.h"
 #include "weir/alert/template.h"
 #include "weir/base/assert.h"
 #include "weir/base/text.h"
+#include "weir/http/outbound_socket.h"
 #include "weir/http/text.h"
 
 namespace weir::alert {
@@ -58,7 +58,7 @@ long milliseconds(Duration duration) { return std::chrono::duration_cast<std::ch
 }  // namespace
 
 struct Transfer::State {
-  State(TransferRequest given, const OutboundRules& rules) : request(std::move(given)), rules(rules) {}
+  State(TransferRequest given, const http::OutboundRules& rules) : request(std::move(given)), rules(rules) {}
 
   void set_up();
   void set_up_mail();
@@ -85,7 +85,7 @@ struct Transfer::State {
   static int on_progress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t);
 
   TransferRequest request;
-  const OutboundRules& rules;
+  const http::OutboundRules& rules;
   TransferResult result;
   std::string denial_reason;  // for the last address that was tried
   size_t sent = 0;            // the bytes of the e-mail sent so far
@@ -167,7 +167,7 @@ curl_socket_t Transfer::State::open_socket(void* self, curlsocktype, curl_sockad
   State& state = *static_cast<State*>(self);
   const std::string host = parts_of(state.request.url).host;
   const int fd =
-      open_outbound_socket(state.rules, address->addr, address->socktype, address->protocol, host, state.denial_reason);
+      http::open_outbound_socket(state.rules, address->addr, address->socktype, address->protocol, host, state.denial_reason);
   return fd >= 0 ? fd : CURL_SOCKET_BAD;
 }
 
@@ -255,7 +255,7 @@ bool Transfer::State::is_rejected(CURLcode code) const {
   return !result.is_accepted && is_about_message && result.status >= 500 && !is_about_login;
 }
 
-Transfer::Transfer(TransferRequest request, const OutboundRules& rules)
+Transfer::Transfer(TransferRequest request, const http::OutboundRules& rules)
     : state_(std::make_unique<State>(std::move(request), rules)) {}
 
 Transfer::~Transfer() {

@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "weir/alert/outbound.h"
 #include "weir/base/time.h"
+#include "weir/http/outbound.h"
 
 namespace weir::alert {
 
@@ -51,7 +51,7 @@ struct TransferResult {
 class Transfer {
  public:
   // `rules` must outlive this object.
-  Transfer(TransferRequest request, const OutboundRules& rules);
+  Transfer(TransferRequest request, const http::OutboundRules& rules);
   ~Transfer();
 
   enum class Progress : uint8_t { kDone, kProgressed, kIdle };

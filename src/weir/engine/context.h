@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "weir/connect/context.h"
 #include "weir/engine/change_notifier.h"
 #include "weir/engine/engine.h"
 #include "weir/runtime/worker_pool.h"
@@ -15,6 +16,8 @@ class SchemaRegistries;
 
 namespace weir::engine {
 
+class ConnectorSources;
+
 struct EngineContext {
   // Returns a deadline `time_max` from now, with a stop token that is triggered when the engine stops.
   client::Patience patience(Duration time_max) const { return {Deadline::at(env.executor.now() + time_max), stop.token()}; }
@@ -24,8 +27,10 @@ struct EngineContext {
   EngineOptions options;
   streams::MemoryBudget budget{options.budget_bytes};
   std::unique_ptr<runtime::WorkerPool> workers = runtime::make_worker_pool(env, options.workers);  // may be null
+  connect::Context connectors{env, options.sender.outbound, options.connector_access};
   ChangeNotifier notifier = {};
   streams::SchemaRegistries* schemas = nullptr;  // set by Engine
+  ConnectorSources* sources = nullptr;           // set by Engine
   runtime::StopSource stop = {};
 };
 

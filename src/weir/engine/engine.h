@@ -25,6 +25,7 @@
 
 #include "weir/alert/firing.h"
 #include "weir/client/cluster.h"
+#include "weir/connect/status.h"
 #include "weir/engine/engine_options.h"
 #include "weir/engine/object_change.h"
 #include "weir/engine/result_chunk.h"
@@ -85,7 +86,9 @@ struct ObjectStatus {
   uint64_t rows = 0;       // the row count of a view
   uint64_t unsent = 0;     // an alert's firings with an unsent message, or a sink's unsent records
   streams::JobStatus job;
-  std::vector<std::string> warnings = {};  // why the result is incomplete, worded for the caller (view_warnings.h)
+  std::vector<std::string> warnings = {};         // why the result is incomplete, worded for the caller (view_warnings.h)
+  std::optional<connect::Status> connector = {};  // of a source or a sink that has one
+  std::optional<uint64_t> dead_letters = {};      // since startup; nullopt if the object has no dead-letter topic or connector
 
   // Redacts the status for a user who may not see the object's inputs.
   void redact_sources() {
@@ -93,6 +96,8 @@ struct ObjectStatus {
     job.failed_topic.clear();
     job.frontier.positions.clear();
     job.issues.clear();
+    if (connector) connector->last_error.clear();
+    if (connector) connector->warnings.clear();
     if (job.failure) job.failure = Error(job.failure->code(), "stopped; the reason is visible to its owner");
   }
   // Sources, tables and plain views have no state to maintain.

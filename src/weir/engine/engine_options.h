@@ -6,6 +6,7 @@
 #include <string>
 
 #include "weir/alert/sender.h"
+#include "weir/connect/access.h"
 #include "weir/engine/authorizer.h"
 #include "weir/engine/cluster_membership.h"
 #include "weir/runtime/worker_pool.h"
@@ -24,6 +25,7 @@ struct EngineOptions {
   uint64_t spill_max = 0;                           // weir.sql.spill.max, per dataflow; 0 disables spilling
   runtime::WorkerPoolOptions workers = {};          // weir.sql.threads
   bool may_register_schemas = false;                // in the topic _schemas, which only the nodes of a Weir cluster may write
+  connect::AccessOptions connector_access = {};
 };
 
 }  // namespace weir::engine

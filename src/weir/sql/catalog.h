@@ -12,6 +12,10 @@
 #include "weir/sql/state_options.h"
 #include "weir/streams/plan.h"
 
+namespace weir::streams {
+struct ConnectorOptions;
+}
+
 namespace weir::sql {
 
 enum class ObjectKind : uint8_t { kSource, kTable, kView, kMaterializedView, kAlert, kSink, kSystemTable, kIndex };
@@ -51,6 +55,9 @@ struct Object {
   std::shared_ptr<const Resolution> resolution = {};  // what its statement needed from outside the catalog; usually null
   // The topics that its query names as topics.NAME. They are not in `reads`.
   std::vector<std::shared_ptr<const streams::SourceDefinition>> topics = {};
+  // A source with a connector. If it has tables, it has no plan and no topic, and each table is a source that reads it.
+  std::shared_ptr<const streams::ConnectorOptions> source_connector = {};
+  std::string parent = {};  // of such a table: the name of the source
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 

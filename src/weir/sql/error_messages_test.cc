@@ -278,7 +278,7 @@ constexpr Mistake kMistakes[] = {
      "use FROM TUMBLE(relation, time_column, INTERVAL '1 hour') GROUP BY window_start"},
     {"CREATE VIEW v AS WITH »RECURSIVE a AS (SELECT 1 AS x FROM events) SELECT * FROM a", "WITH RECURSIVE is not supported",
      "a query cannot refer to itself"},
-    {"CREATE VIEW v AS SELECT * FROM shop».events", "schema \"shop\" does not exist",
+    {"CREATE VIEW v AS SELECT * FROM »shop.events", "schema \"shop\" does not exist",
      "use an unqualified name, or topics.NAME for a topic"},
     {"CREATE VIEW v AS SELECT * FROM »topics.shop.events", "topics.NAME can only be used in ad hoc queries",
      "create a source for the view; SHOW CREATE topics.shop.events suggests one"},

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/value_limit.h"
+#include "weir/sql/binder/source_tables.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/planner/explain_format.h"
@@ -78,12 +79,12 @@ Outline outline_of(std::string_view text) {
     if (const Identifier* const name = created_name(**statement); name != nullptr && !name->text.empty())
       outline.creates.push_back(name->text);
     const auto* const shown = std::get_if<ShowStatement>(&(*statement)->what);
-    outline.has_query = outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
-                        std::holds_alternative<InsertStatement>((*statement)->what) ||
-                        std::holds_alternative<UpdateStatement>((*statement)->what) ||
-                        ((*statement)->is_explain && !outline.topics.empty()) ||
-                        std::holds_alternative<SubscribeStatement>((*statement)->what) ||
-                        (shown != nullptr && (shown->is_statistics || shown->name.text.starts_with(kTopicsSchema)));
+    outline.has_query =
+        outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
+        std::holds_alternative<InsertStatement>((*statement)->what) ||
+        std::holds_alternative<UpdateStatement>((*statement)->what) || ((*statement)->is_explain && !outline.topics.empty()) ||
+        std::holds_alternative<SubscribeStatement>((*statement)->what) ||
+        (shown != nullptr && (shown->is_statistics || shown->kind == "connector" || shown->name.text.starts_with(kTopicsSchema)));
   }
   return outline;
 }
@@ -132,6 +133,7 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
     WEIR_CHECK(PlanningCancelScope::check());
     WEIR_CHECK(applied);
     all.push_back(std::move(prepared));
+    WEIR_CHECK(apply_source_tables(context, after, all));
   }
   catalog = std::move(after);
   return all;

@@ -66,6 +66,12 @@ struct SetPaused {
   std::string name;
   bool is_paused = true;
 };
+// ALTER SOURCE ... SNAPSHOT
+struct SnapshotTable {
+  std::string source;
+  std::string table;  // "shop.orders"
+};
+struct ShowConnectors {};
 // An ad hoc query. The result has the first `names.size()` columns of the plan; the others are only for sorting.
 struct SelectRows {
   struct Order {
@@ -121,11 +127,12 @@ struct TextResult {  // EXPLAIN, SHOW
 struct Prepared {
   std::string tag;  // PostgreSQL's command tag: "CREATE SOURCE", "DROP VIEW", "EXPLAIN"
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
-               CreateSink, ChangeOwner, SetPaused, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe>
+               CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowConnectors, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN
   bool depends_on_time_zone = false;    // it creates an object whose rows depend on a time zone that it does not name
+  bool is_implicit = false;  // creates or drops a table of the preceding connector source; the client gets no result for it
 };
 
 // A summary of a SQL text, derived from its syntax alone and only up to the first syntax error.

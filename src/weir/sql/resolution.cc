@@ -10,6 +10,7 @@ namespace weir::sql {
 std::shared_ptr<Resolutions> stored_resolutions(const std::string& statement, ResolutionPtr resolution) {
   if (resolution == nullptr) return nullptr;
   auto resolutions = std::make_shared<Resolutions>();
+  resolutions->is_stored = true;
   resolutions->known[{statement, false}] = std::move(resolution);
   return resolutions;
 }

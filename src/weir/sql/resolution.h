@@ -16,8 +16,9 @@
 #include "weir/sql/parser/source_text.h"
 
 namespace weir::streams {
+struct ConnectorOptions;
 struct RecordFormat;
-}
+}  // namespace weir::streams
 
 namespace weir::sql {
 
@@ -46,14 +47,14 @@ struct ResolveRequest {
   enum class Kind : uint8_t {
     kSchemas,    // the columns of `topics[0]` in `format`
     kTopics,     // the columns of `topics`, which a view names as topics.NAME
-    kConnector,  // the relations of a connector with `options`
+    kConnector,  // the relations of `connector`
   };
   Kind kind = Kind::kSchemas;
   std::string object;                    // the name of the object; the caller needs CREATE on it
   Span at = {};                          // the position for errors
   std::vector<std::string> topics = {};  // the caller needs READ on them
   std::shared_ptr<const streams::RecordFormat> format = {};
-  std::vector<std::pair<std::string, std::string>> options = {};
+  std::shared_ptr<const streams::ConnectorOptions> connector = {};
   // Set by resolved().
   std::string statement = {};
   bool is_refresh = false;  // ALTER SOURCE ... REFRESH
@@ -66,6 +67,7 @@ struct Resolutions {
   std::map<std::pair<std::string, bool>, ResolutionPtr> known;  // by ResolveRequest::statement and is_refresh
   std::unique_ptr<ResolveRequest> pending;                      // why the last prepare() failed, if it lacked a resolution
   std::set<std::string> dropped;                                // the objects that the last prepare() has dropped so far
+  bool is_stored = false;                                       // a stored statement is planned again
 };
 
 // The exchange for planning one stored statement. Null if `resolution` is.

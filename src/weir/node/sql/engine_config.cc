@@ -28,7 +28,7 @@ alert::SenderOptions choose_sender(const Settings& settings, const ConfigInput& 
   }
   std::string allowed = text_of(settings, "weir.outbound.allow");
   if (allowed.empty()) allowed = is_loopback_only ? "public,private,loopback" : "public,private";
-  Result<alert::OutboundRules> rules = alert::OutboundRules::parse(allowed);
+  Result<http::OutboundRules> rules = http::OutboundRules::parse(allowed);
   if (rules) {
     sender.outbound = std::move(*rules);
   } else {

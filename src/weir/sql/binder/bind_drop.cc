@@ -7,6 +7,7 @@
 
 #include "weir/base/text.h"
 #include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/source_tables.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/streams/source/source_fields.h"
 
@@ -24,10 +25,14 @@ std::unexpected<Error> undefined_object(const StatementContext& context, const I
                                         suggest_names(name.text, std::move(names)));
 }
 
-std::string description_of(const Object& object) {
+std::string description_of(const Object& object, const Catalog& catalog) {
+  std::string text;
+  for (const auto& [name, table] : catalog.all()) {
+    if (table->parent == object.name) text += name + " table\n";
+  }
+  if (!text.empty()) return text;
   if (object.plan == nullptr)
     return fmt::format("{0} is {1}; use SHOW CREATE {0}\n", object.name, kind_with_article(object.kind));
-  std::string text;
   for (const columnar::Field& field : object.plan->schema->fields) {
     if (!field.name.ends_with(streams::kRowPresenceField)) text += fmt::format("{} {}\n", field.name, name_of(field.type));
   }
@@ -84,6 +89,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const DropState
   std::vector<std::string> absent;
   for (const Identifier& name : statement.names) {
     WEIR_TRY(const ObjectPtr object, object_named(context, name, statement.kind, statement.if_exists, "DROP"));
+    if (object != nullptr) WEIR_CHECK(reject_source_table(context, name, *object));
     if (object != nullptr)
       named.emplace(name.text, name);
     else
@@ -93,7 +99,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const DropState
   for (const auto& [name, word] : named) {
     names.insert(name);
     for (const std::string& reader : catalog.dependents(name)) {
-      if (!statement.is_cascade && !named.contains(reader) && catalog.find(reader)->kind != ObjectKind::kIndex) {
+      const bool is_part = catalog.find(reader)->kind == ObjectKind::kIndex || catalog.find(reader)->parent == name;
+      if (!statement.is_cascade && !named.contains(reader) && !is_part) {
         return context.text.error_at(word.at, SqlState::kDependentObjectsStillExist,
                                      fmt::format("cannot drop {} {} because {} {} depends on it", statement.kind, name,
                                                  name_of(catalog.find(reader)->kind), reader),
@@ -113,6 +120,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const OwnerStat
   for (const Identifier& name : statement.names) {
     WEIR_TRY(const ObjectPtr object, object_named(context, name, statement.kind, statement.if_exists, "ALTER"));
     (object != nullptr ? change.names : change.absent).push_back(name.text);
+    for (const auto& [table, other] : context.catalog.all()) {
+      if (other->parent == name.text) change.names.push_back(table);
+    }
   }
   Prepared prepared{statement.from.empty() ? fmt::format("ALTER {}", ascii_upper(statement.kind)) : "REASSIGN OWNED", {}};
   prepared.is_skipped = change.names.empty() && change.from.empty();
@@ -126,10 +136,11 @@ Result<Prepared> bind_statement(const StatementContext& context, const PauseStat
   const bool is_materialized = statement.kind == "view" && named != nullptr && named->kind == ObjectKind::kMaterializedView;
   const std::string kind = is_materialized ? std::string(name_of(named->kind)) : statement.kind;
   WEIR_TRY(const ObjectPtr object, object_named(context, statement.name, kind, statement.if_exists, "ALTER"));
-  if (object != nullptr && !has_dataflow(*object)) {
+  if (object != nullptr) WEIR_CHECK(reject_source_table(context, statement.name, *object));
+  if (object != nullptr && !has_dataflow(*object) && object->source_connector == nullptr) {
     return context.text.error_at(statement.name.at, SqlState::kWrongObjectType,
                                  fmt::format("cannot pause or resume {} \"{}\"", name_of(object->kind), object->name),
-                                 "only materialized views, sinks and alerts can be paused and resumed");
+                                 "only materialized views, sinks, alerts and connector sources can be paused and resumed");
   }
   return Prepared{fmt::format("ALTER {}", ascii_upper(kind)), SetPaused{statement.name.text, !statement.is_resume},
                   object == nullptr};
@@ -137,10 +148,11 @@ Result<Prepared> bind_statement(const StatementContext& context, const PauseStat
 
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement) {
   if (statement.is_statistics) return bind_show_steps(context, statement);
+  if (statement.kind == "connector") return Prepared{"SHOW", ShowConnectors{}};
   if (statement.kind.empty()) {
     const ObjectPtr object = context.catalog.find(statement.name.text);
     if (object == nullptr) return undefined_object(context, statement.name, "");
-    if (statement.is_describe) return Prepared{"DESCRIBE", TextResult{description_of(*object)}};
+    if (statement.is_describe) return Prepared{"DESCRIBE", TextResult{description_of(*object, context.catalog)}};
     return Prepared{"SHOW", TextResult{object->text, object->name}};
   }
   TextResult listing;

@@ -18,6 +18,8 @@ struct StatementContext {
 
 Result<Prepared> bind_statement(const StatementContext& context, const SelectStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateSourceStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const CreateConnectorStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const SnapshotStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateTableStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const InsertStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const UpdateStatement& statement);

@@ -45,6 +45,12 @@ Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& sta
 // (name = value, ...) after WITH. A syntax error lists `examples` as option names.
 Result<std::vector<Option>> parse_options(TokenStream& in, std::string_view examples);
 
+// parse_connector.cc
+// Like parse_create_source(), and separates the options of a connector.
+Result<Statement> parse_any_source(TokenStream& in, ParseState& state, CreateMode creation);
+bool is_at_snapshot(const TokenStream& in);
+Result<Statement> parse_snapshot(TokenStream& in);
+
 // parse_table.cc
 Result<Statement> parse_insert(TokenStream& in, ParseState& state);
 Result<Statement> parse_update(TokenStream& in, ParseState& state);

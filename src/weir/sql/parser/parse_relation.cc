@@ -288,16 +288,14 @@ Result<std::optional<Identifier>> parse_alias(TokenStream& in) {
 Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::string_view expected) {
   const Span begin = in.peek().at;
   WEIR_TRY(Identifier word, in.expect_name(expected));
-  if (!in.is_at_symbol(".") || word.is_quoted) return word;
+  if (!in.is_at_symbol(".")) return word;
   const bool is_topic = word.text + "." == kTopicsSchema;
-  if (word.text == "pg_catalog" || word.text == "information_schema") {
+  // pg_catalog, information_schema, or a source with tables.
+  if (!is_topic && word.text != "public") {
     in.take();
     WEIR_TRY(const Identifier table, in.expect_name("a name"));
     return Identifier{word.text + "." + table.text, in.since(begin), word.is_quoted};
   }
-  if (!is_topic && word.text != "public")
-    return in.error_at(in.peek(), SqlState::kUndefinedTable, fmt::format("schema \"{}\" does not exist", word.text),
-                       "use an unqualified name, or topics.NAME for a topic");
   std::string text = is_topic ? std::string(kTopicsSchema) : "";
   // Topic names may contain dots.
   for (bool is_first = true; (is_first || is_topic) && in.take_symbol("."); is_first = false) {

@@ -142,6 +142,8 @@ Result<Statement> parse_show(TokenStream& in, ParseState& state) {
       if ((is_name_only && kind.one == "index") || in.take_words(kind.one)) break;
     }
     WEIR_TRY(show.name, parse_relation_name(in, state, "a name"));
+  } else if (in.take_words("connectors")) {
+    show.kind = "connector";
   } else if (in.take_words("statistics")) {
     in.take_words("for");
     show.is_statistics = true;
@@ -223,6 +225,7 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.take_words("explain")) return parse_explain(in, state);
   if (is_at_query(in) || in.is_at_symbol("(")) return parse_ad_hoc_query(in, state);
   if (is_at_refresh(in)) return parse_refresh(in);
+  if (is_at_snapshot(in)) return parse_snapshot(in);
   if (is_at_pause(in)) return parse_pause(in);
   if (is_at_owner_change(in)) return parse_owner_change(in);
   if (const UnsupportedSyntax* known = unsupported_statement(in.rest()))
@@ -272,7 +275,7 @@ Result<Statement> parse_create(TokenStream& in, ParseState& state) {
     return in.error_at(in.peek(), known->state, known->summary, known->hint);
   WEIR_TRY(const std::string kind, parse_object_kind(in, false));
   if (kind == "source") {
-    WEIR_TRY(statement.what, parse_create_source(in, state, creation));
+    WEIR_TRY(statement, parse_any_source(in, state, creation));
   } else if (kind == "table") {
     WEIR_TRY(statement.what, parse_create_table(in, state, creation));
   } else if (kind == "sink") {

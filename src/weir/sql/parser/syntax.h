@@ -215,6 +215,14 @@ struct CreateSourceStatement {
   Span options_at;
   CreateMode creation = CreateMode::kPlain;
 };
+// A source with a connector, or one of its tables.
+struct CreateConnectorStatement {
+  Identifier name;
+  CreateSourceStatement source;  // without the options of the connector
+  std::vector<Option> options;   // of the connector; empty for a table
+  std::string parent;            // of a table: the source with the connector
+  CreateMode creation = CreateMode::kPlain;
+};
 struct CreateTableStatement {
   Identifier name;
   std::vector<ColumnDeclaration> columns;
@@ -307,6 +315,11 @@ struct RefreshStatement {
   Identifier name;
   bool if_exists = false;
 };
+// ALTER SOURCE ... SNAPSHOT table
+struct SnapshotStatement {
+  Identifier source;
+  Identifier table;
+};
 struct ShowStatement {
   std::string kind;  // as in DropStatement; empty to show the object `name`
   Identifier name;
@@ -324,7 +337,7 @@ struct Statement {
   bool is_explain = false;  // preceded by EXPLAIN; a bare query is then an unnamed view
   std::variant<SelectStatement, CreateSourceStatement, CreateViewStatement, CreateAlertStatement, DropStatement, ShowStatement,
                CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement, OwnerStatement, PauseStatement,
-               CreateIndexStatement, RefreshStatement, SubscribeStatement>
+               CreateConnectorStatement, SnapshotStatement, CreateIndexStatement, RefreshStatement, SubscribeStatement>
       what;
   ExplainOptions explain;
   std::vector<std::string> topics;  // the relations that it names as topics.NAME

@@ -185,7 +185,8 @@ void add_view_notes(const CreateMaterializedView& create, const Catalog& catalog
 std::vector<std::string> notes_of(const Prepared& prepared, const Catalog& catalog) {
   if (const auto* query = std::get_if<SelectRows>(&prepared.what)) return query_notes(*query, catalog);
   std::vector<std::string> notes;
-  if (const auto* source = std::get_if<CreateSource>(&prepared.what)) notes.push_back(source_note(*source));
+  if (const auto* source = std::get_if<CreateSource>(&prepared.what); source != nullptr && source->source.schema != nullptr)
+    notes.push_back(source_note(*source));
   if (const auto* sink = std::get_if<CreateSink>(&prepared.what)) notes.push_back(sink_note(sink->sink));
   if (const auto* alert = std::get_if<CreateAlert>(&prepared.what)) notes.push_back(alert_note(*alert));
   if (const auto* view = std::get_if<CreateMaterializedView>(&prepared.what)) add_view_notes(*view, catalog, notes);

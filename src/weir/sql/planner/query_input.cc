@@ -86,6 +86,17 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
     return text_.error_at(name.at, SqlState::kFeatureNotSupported, "topics.NAME can only be used in ad hoc queries",
                           fmt::format("create a source for the view; SHOW CREATE {} suggests one", text_.at(name.at)));
   }
+  if (const std::string schema = name.text.substr(0, name.text.find('.'));
+      object == nullptr && has_schema && schema != name.text && schema != "pg_catalog" && schema != "information_schema" &&
+      catalog_.find(schema) == nullptr) {
+    return text_.error_at(name.at, SqlState::kUndefinedTable, fmt::format("schema \"{}\" does not exist", schema),
+                          "use an unqualified name, or topics.NAME for a topic");
+  }
+  if (object != nullptr && object->plan == nullptr && object->source_connector != nullptr) {
+    return text_.error_at(name.at, SqlState::kWrongObjectType,
+                          fmt::format("cannot select from source \"{}\", which has tables", name.text),
+                          fmt::format("select from {0}.TABLE; DESCRIBE {0} lists the tables", name.text));
+  }
   if (object == nullptr) {
     std::vector<std::string_view> readable;
     for (const auto& [known, one] : catalog_.all()) {
@@ -119,7 +130,8 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
   input.query.has_ambiguous_null_key = object->has_ambiguous_null_key;
   input.query.visible = schema->fields.size() - object->hidden - (is_topic_read ? streams::kHiddenColumns : 0);
   const size_t schema_end = name.text.rfind('.');
-  const std::string relation = is_topic ? name.text.substr(kTopicsSchema.size())
+  const std::string relation = is_topic                  ? name.text.substr(kTopicsSchema.size())
+                               : !object->parent.empty() ? name.text.substr(object->parent.size() + 1)
                                : object->kind == ObjectKind::kSystemTable && schema_end != std::string::npos
                                    ? name.text.substr(schema_end + 1)
                                    : name.text;

@@ -1,4 +1,4 @@
-#include "weir/alert/outbound.h"
+#include "weir/http/outbound.h"
 
 #include "weir/base/text.h"
 #include "weir/http/ip_address.h"
@@ -11,19 +11,17 @@
 #include <fmt/core.h>
 #include <netinet/in.h>
 
-namespace weir::alert {
+namespace weir::http {
 namespace {
 
 constexpr size_t kRulesMax = 256;
-
-using http::IpBytes;
 
 struct Range {
   const char* network;
   int bits;
   bool contains(std::string_view address) const {
-    const IpBytes parsed = http::parse_ip(network).value_or(IpBytes());
-    return http::IpNetwork{parsed, http::is_ipv4(parsed) ? 96 + bits : bits}.contains(address);
+    const IpBytes parsed = parse_ip(network).value_or(IpBytes());
+    return IpNetwork{parsed, is_ipv4(parsed) ? 96 + bits : bits}.contains(address);
   }
 };
 
@@ -40,7 +38,7 @@ constexpr struct {
 
 IpBytes unpacked(const IpBytes& address) {
   for (const auto& carrier : kCarriers) {
-    if (carrier.range.contains(address)) return http::ip_from_ipv4(address.data() + carrier.at);
+    if (carrier.range.contains(address)) return ip_from_ipv4(address.data() + carrier.at);
   }
   return address;
 }
@@ -78,8 +76,8 @@ std::optional<std::string> parse_endpoint(std::string_view word) {
   const bool is_bracketed = host.starts_with('[') && host.ends_with(']');
   if (!port || *port == 0) return std::nullopt;
   const std::string plain = plain_host(host);
-  if (const auto address = http::parse_ip(plain); address && (is_bracketed || http::is_ipv4(*address))) {
-    return fmt::format("{}:{}", http::ip_text(*address), *port);
+  if (const auto address = parse_ip(plain); address && (is_bracketed || is_ipv4(*address))) {
+    return fmt::format("{}:{}", ip_text(*address), *port);
   }
   if (plain.empty() || is_bracketed || plain.find_first_of(" :[]@/") != std::string::npos) return std::nullopt;
   return fmt::format("{}:{}", plain, *port);
@@ -107,8 +105,8 @@ Result<OutboundRules> OutboundRules::parse(std::string_view text) {
       rules.loopback_ = true;
     } else if (name == "link-local") {
       rules.link_local_ = true;
-    } else if (const auto address = http::parse_ip(word.substr(0, slash))) {
-      const int before = http::is_ipv4(*address) ? 96 : 0;
+    } else if (const auto address = parse_ip(word.substr(0, slash))) {
+      const int before = is_ipv4(*address) ? 96 : 0;
       const auto bits = slash == word.size() ? 128 - before : parse_number(word.substr(slash + 1), 128 - before);
       if (!bits)
         return fail(ErrorCode::kInvalidArgument,
@@ -132,22 +130,22 @@ bool OutboundRules::lists_endpoint(std::string_view host, uint16_t port) const {
 std::string OutboundRules::denial_reason(const sockaddr& to, std::string_view host, uint16_t port, bool is_local_address) const {
   IpBytes address;
   if (to.sa_family == AF_INET) {
-    address = http::ip_from_ipv4(&reinterpret_cast<const sockaddr_in&>(to).sin_addr);
+    address = ip_from_ipv4(&reinterpret_cast<const sockaddr_in&>(to).sin_addr);
   } else if (to.sa_family == AF_INET6) {
     address = IpBytes(reinterpret_cast<const char*>(&reinterpret_cast<const sockaddr_in6&>(to).sin6_addr), 16);
   } else {
     return "unsupported address family: expected IPv4 or IPv6";
   }
   address = unpacked(address);
-  const std::string shown = http::ip_text(address);
+  const std::string shown = ip_text(address);
   if (lists_endpoint(shown, port)) return {};
   if (is_in(address, kMetadata)) {
-    const std::string name = http::is_ipv4(address) ? shown : "[" + shown + "]";
+    const std::string name = is_ipv4(address) ? shown : "[" + shown + "]";
     return fmt::format("{} is a cloud metadata service; to allow it, list it in weir.outbound.allow as {}:{}", shown, name, port);
   }
   if (lists_endpoint(host, port)) return {};
   for (const Network& network : networks_) {
-    if (http::IpNetwork{network.address, network.bits}.contains(address)) return {};
+    if (IpNetwork{network.address, network.bits}.contains(address)) return {};
   }
 
   const auto unless = [&](bool allowed, std::string_view kind) {
@@ -161,4 +159,4 @@ std::string OutboundRules::denial_reason(const sockaddr& to, std::string_view ho
   return unless(public_, "public");
 }
 
-}  // namespace weir::alert
+}  // namespace weir::http

@@ -1,5 +1,5 @@
 // Tests the rules on addresses as values. No connection is opened.
-#include "weir/alert/outbound.h"
+#include "weir/http/outbound.h"
 
 #include <cstring>
 
@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 
-namespace weir::alert {
+namespace weir::http {
 namespace {
 
 using testing::HasSubstr;
@@ -115,4 +115,4 @@ TEST(OutboundRules, invalid_rules_are_reported) {
 }
 
 }  // namespace
-}  // namespace weir::alert
+}  // namespace weir::http

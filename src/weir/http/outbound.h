@@ -1,4 +1,4 @@
-// The addresses that alerts may connect to: weir.outbound.allow.
+// The addresses that alerts and connectors may connect to: weir.outbound.allow.
 //
 // Input: a comma-separated list of public, private, loopback, link-local, CIDR ranges and host:port. The default is
 // public,private, plus loopback while the node listens only on loopback.
@@ -18,7 +18,7 @@
 
 struct sockaddr;
 
-namespace weir::alert {
+namespace weir::http {
 
 class OutboundRules {
  public:
@@ -42,4 +42,4 @@ class OutboundRules {
   std::vector<std::string> endpoints_;  // host:port, in lowercase
 };
 
-}  // namespace weir::alert
+}  // namespace weir::http

@@ -1,14 +1,17 @@
-#include "weir/alert/outbound_socket.h"
+#include "weir/http/outbound_socket.h"
 
 #include <cstring>
 #include <memory>
+#include <optional>
 
 #include <errno.h>
 #include <ifaddrs.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-namespace weir::alert {
+#include "weir/http/ip_address.h"
+
+namespace weir::http {
 namespace {
 
 bool is_same_host(const sockaddr& a, const sockaddr& b) {
@@ -48,4 +51,17 @@ int open_outbound_socket(const OutboundRules& rules, const sockaddr& to, int typ
   return fd;
 }
 
-}  // namespace weir::alert
+std::string outbound_denial_reason(const OutboundRules& rules, std::string_view address, std::string_view host, uint16_t port) {
+  const std::optional<IpBytes> bytes = parse_ip(address);
+  if (!bytes) return "unsupported address: expected IPv4 or IPv6";
+  sockaddr_in v4{};
+  v4.sin_family = AF_INET;
+  std::memcpy(&v4.sin_addr, bytes->data() + bytes->size() - sizeof v4.sin_addr, sizeof v4.sin_addr);
+  sockaddr_in6 v6{};
+  v6.sin6_family = AF_INET6;
+  std::memcpy(&v6.sin6_addr, bytes->data(), sizeof v6.sin6_addr);
+  const sockaddr& to = is_ipv4(*bytes) ? reinterpret_cast<const sockaddr&>(v4) : reinterpret_cast<const sockaddr&>(v6);
+  return rules.denial_reason(to, host, port, is_own_address(to));
+}
+
+}  // namespace weir::http

@@ -1,0 +1,60 @@
+// The services that connectors use to reach other systems, within the limits of the node's configuration.
+//
+// Owner: the engine (EngineContext::connectors). It outlives all connectors.
+//
+// Shard: runs on the engine's shard, which all jobs share. Long computations go to env().offload.
+//
+// Errors: kPermissionDenied if the configuration does not allow an address, a path or a variable. The message names the option
+// that would allow it, and never contains a secret.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "weir/base/error.h"
+#include "weir/connect/access.h"
+#include "weir/runtime/environment.h"
+#include "weir/runtime/task.h"
+#include "weir/tls/settings.h"
+
+namespace weir::http {
+class OutboundRules;
+}
+
+namespace weir::connect {
+
+using runtime::Task;
+
+class Context {
+ public:
+  Context(const runtime::Environment& env, const http::OutboundRules& rules, AccessOptions access);
+  ~Context();
+  Context(const Context&) = delete;
+  Context& operator=(const Context&) = delete;
+
+  // The engine's environment, except that its network applies weir.outbound.allow to each resolved address before it connects,
+  // and cannot listen. A host that cannot be resolved is kUnreachable. A Unix socket must be an allowed path. For TLS, put a
+  // tls::Dialer or a tls::Network on top of this environment.
+  runtime::Environment& env() { return env_; }
+
+  // Returns the value of ${file:PATH:KEY}, ${file:PATH} or ${env:NAME}, and any other text unchanged. Call it for each connection
+  // attempt, so that a rotated secret takes effect. Errors: kUnavailable if the file, the key or the variable is missing.
+  Task<Result<std::string>> resolve_secret(std::string text);
+
+  // Returns `path` with symbolic links and ".." resolved, if a connector may read and write there. Use the result instead of
+  // `path`. The path need not exist. Errors: kInvalidArgument for a relative path.
+  Task<Result<std::string>> allowed_path(std::string path);
+
+  // Returns the settings of a TLS client that trusts `ca_file`, or the system's CAs, and presents a certificate if one is given.
+  // Each file is optional, and must be among the paths that are allowed for secrets.
+  Task<Result<tls::Settings>> tls_settings(std::string ca_file, std::string certificate_file = {}, std::string key_file = {});
+
+ private:
+  Task<Result<std::string>> resolve_path(std::string path, bool is_secret);
+
+  AccessOptions access_;
+  std::unique_ptr<runtime::Network> network_;
+  runtime::Environment env_;
+};
+
+}  // namespace weir::connect

@@ -1,0 +1,57 @@
+#include "weir/connect/retry.h"
+
+#include <algorithm>
+
+#include "weir/base/sql_state.h"
+#include "weir/postgres/server_error.h"
+#include "weir/rpc/backoff.h"
+
+namespace weir::connect {
+
+bool is_transient(const Error& error) {
+  if (!postgres::sqlstate_of(error).empty()) return postgres::is_transient(error);
+  if (error.sql_state() != SqlState::kNone) {
+    const std::string_view code = code_of(error.sql_state());
+    if (code.starts_with("08") || code.starts_with("40") || code.starts_with("53") || code.starts_with("57") || code == "55006")
+      return true;
+  }
+  switch (error.code()) {
+    case ErrorCode::kUnavailable:
+    case ErrorCode::kUnreachable:
+    case ErrorCode::kConnectionClosed:
+    case ErrorCode::kConnectionRefused:
+    case ErrorCode::kDeadlineExceeded:
+    case ErrorCode::kLocked:
+    case ErrorCode::kNoSpace:
+    case ErrorCode::kDiskError: return true;
+    default: return is_retriable(error.code());
+  }
+}
+
+runtime::Task<bool> Retry::after_failure(Error error, runtime::StopToken stop) {
+  constexpr int kFailuresMax = 16;  // the delay has long reached its maximum
+  if (stop.stop_requested()) co_return false;
+  const std::string message = error.message().empty() ? error.describe() : error.message();
+  const bool is_repeated = failures_ > 0 && message == status_.last_error;
+  status_.last_error = message;
+  status_.last_error_ms = env_.clock.wall_ms();
+  ++status_.errors;
+  if (!is_transient(error)) {
+    status_.state = State::kFailed;
+    env_.log.error("{} has stopped: {}", subject_, message);
+    co_return false;
+  }
+  status_.state = State::kRetrying;
+  if (!is_repeated) env_.log.warning("{} is retrying: {}", subject_, message);
+  failures_ = std::min(failures_ + 1, kFailuresMax);
+  const Duration delay = std::min(rpc::jittered(rpc::Backoff{kDelayMin, kDelayMax}.after(failures_), env_.random), kDelayMax);
+  const Result<void> slept = co_await runtime::sleep_until(env_.executor, env_.executor.now() + delay, stop);
+  co_return slept.has_value();
+}
+
+void Retry::reset() {
+  if (failures_ > 0) env_.log.info("{} has recovered", subject_);
+  failures_ = 0;
+}
+
+}  // namespace weir::connect

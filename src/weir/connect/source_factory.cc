@@ -1,0 +1,24 @@
+// The list of source connectors.
+#include "weir/connect/source_connector.h"
+
+namespace weir::connect {
+namespace {
+
+SourceFactory source_factory_of([[maybe_unused]] std::string_view connector) {
+  // if (connector == "postgres") return &make_postgres_source;
+  return nullptr;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<SourceConnector>> make_source_connector(Context& context, const SourceIdentity& identity,
+                                                               const streams::ConnectorOptions& options) {
+  Options reader(options);
+  const SourceFactory factory = source_factory_of(reader.connector());
+  if (factory == nullptr) return reader.invalid("connector", "expected postgres or file");
+  WEIR_TRY(std::unique_ptr<SourceConnector> connector, factory(context, identity, reader));
+  WEIR_CHECK(reader.check_all_read());
+  return connector;
+}
+
+}  // namespace weir::connect

@@ -1,0 +1,54 @@
+// Access to the machine's own files and environment variables, which users name in statements. Unlike Disk it knows symbolic
+// links and the identity of a file, and it is not simulated.
+//
+// Shard: any thread. The calls on files block, so make them through Offload.
+//
+// Errors: kNotFound, kPermissionDenied, kInvalidArgument (not a regular file) and kUnavailable, with the path and the reason.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/base/error.h"
+
+namespace weir::runtime {
+
+std::optional<std::string> environment_variable(const std::string& name);
+
+// Resolves the symbolic links, "." and ".." of an absolute path. Its last components need not exist; kInvalidArgument if one of
+// those is ".." or a link to a missing file.
+Result<std::string> canonical_path(const std::string& path);
+
+// The names in a directory, in no particular order.
+Result<std::vector<std::string>> names_in_directory(const std::string& path);
+
+struct LocalFileInfo {
+  uint64_t inode = 0;
+  uint64_t size = 0;
+  int64_t modified_ns = 0;  // since 1970
+};
+
+// A regular file that is open for reading. It stays readable after it has been renamed or deleted.
+class LocalFile {
+ public:
+  // `path` is canonical. Fails if one of its components is a symbolic link, which then was created after it was checked.
+  static Result<std::unique_ptr<LocalFile>> open(const std::string& path);
+  ~LocalFile();
+  LocalFile(const LocalFile&) = delete;
+  LocalFile& operator=(const LocalFile&) = delete;
+
+  Result<LocalFileInfo> info() const;
+  // Returns fewer than `bytes` only at the end of the file.
+  Result<std::string> read(uint64_t offset, size_t bytes) const;
+
+ private:
+  LocalFile(int fd, std::string path) : fd_(fd), path_(std::move(path)) {}
+
+  int fd_;
+  std::string path_;
+};
+
+}  // namespace weir::runtime

@@ -1,0 +1,105 @@
+#include "weir/runtime/local_files.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+
+#include <fmt/core.h>
+
+namespace weir::runtime {
+namespace {
+
+std::unexpected<Error> local_file_failure(const std::string& path, int error) {
+  const ErrorCode code = error == ENOENT || error == ENOTDIR                   ? ErrorCode::kNotFound
+                         : error == EACCES || error == EPERM || error == ELOOP ? ErrorCode::kPermissionDenied
+                                                                               : ErrorCode::kUnavailable;
+  return fail(code, fmt::format("cannot read \"{}\": {}", path, std::strerror(error)));
+}
+
+}  // namespace
+
+std::optional<std::string> environment_variable(const std::string& name) {
+  const char* const value = std::getenv(name.c_str());
+  return value == nullptr ? std::nullopt : std::optional<std::string>(value);
+}
+
+Result<std::string> canonical_path(const std::string& path) {
+  std::string missing;  // the components after `existing`
+  for (std::string existing = path;;) {
+    const std::unique_ptr<char, void (*)(void*)> resolved(::realpath(existing.empty() ? "/" : existing.c_str(), nullptr),
+                                                          &::free);
+    if (resolved != nullptr) {
+      const std::string found = resolved.get();
+      return found == "/" && !missing.empty() ? missing : found + missing;
+    }
+    const size_t slash = existing.rfind('/');
+    if (errno != ENOENT || slash == std::string::npos) return local_file_failure(path, errno);
+    const std::string last = existing.substr(slash);
+    struct stat link{};
+    if (last == "/.." || ::lstat(existing.c_str(), &link) == 0)
+      return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" leads through a file or directory that does not exist", path));
+    if (last != "/" && last != "/.") missing.insert(0, last);
+    existing.resize(slash);
+  }
+}
+
+Result<std::vector<std::string>> names_in_directory(const std::string& path) {
+  const std::unique_ptr<DIR, int (*)(DIR*)> directory(::opendir(path.c_str()), &::closedir);
+  if (directory == nullptr) return local_file_failure(path, errno);
+  std::vector<std::string> names;
+  while (const dirent* const entry = ::readdir(directory.get())) names.emplace_back(entry->d_name);
+  return names;
+}
+
+Result<std::unique_ptr<LocalFile>> LocalFile::open(const std::string& path) {
+  int fd = ::open("/", O_PATH | O_CLOEXEC);
+  for (size_t begin = 1; fd >= 0 && begin < path.size();) {
+    const size_t end = std::min(path.find('/', begin), path.size());
+    // Without O_NONBLOCK, opening a FIFO would wait for a writer.
+    const int flags = end == path.size() ? O_RDONLY | O_NONBLOCK | O_NOCTTY : O_PATH | O_DIRECTORY;
+    const int next = ::openat(fd, path.substr(begin, end - begin).c_str(), flags | O_NOFOLLOW | O_CLOEXEC);
+    const int error = errno;
+    ::close(fd);
+    errno = error;
+    fd = next;
+    begin = end + 1;
+  }
+  if (fd < 0) return local_file_failure(path, errno);
+  std::unique_ptr<LocalFile> file(new LocalFile(fd, path));
+  struct stat status{};
+  if (::fstat(fd, &status) != 0) return local_file_failure(path, errno);
+  if (!S_ISREG(status.st_mode)) return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is not a regular file", path));
+  return file;
+}
+
+LocalFile::~LocalFile() { ::close(fd_); }
+
+Result<LocalFileInfo> LocalFile::info() const {
+  constexpr int64_t kNsPerSecond = 1'000'000'000;
+  struct stat status{};
+  if (::fstat(fd_, &status) != 0) return local_file_failure(path_, errno);
+  return LocalFileInfo{.inode = status.st_ino,
+                       .size = static_cast<uint64_t>(status.st_size),
+                       .modified_ns = status.st_mtim.tv_sec * kNsPerSecond + status.st_mtim.tv_nsec};
+}
+
+Result<std::string> LocalFile::read(uint64_t offset, size_t bytes) const {
+  std::string data(bytes, '\0');
+  size_t size = 0;
+  while (size < bytes) {
+    const ssize_t count = ::pread(fd_, data.data() + size, bytes - size, static_cast<off_t>(offset + size));
+    if (count == 0) break;
+    if (count < 0 && errno != EINTR) return local_file_failure(path_, errno);
+    if (count > 0) size += static_cast<size_t>(count);
+  }
+  data.resize(size);
+  return data;
+}
+
+}  // namespace weir::runtime

@@ -1,0 +1,80 @@
+// Parses the statements of sources that have a connector.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "weir/sql/parser/grammar.h"
+
+namespace weir::sql {
+namespace {
+
+const Option* source_option_named(const std::vector<Option>& options, std::string_view name) {
+  const auto found = std::ranges::find_if(options, [&](const Option& option) { return option.name.text == name; });
+  return found == options.end() ? nullptr : &*found;
+}
+
+// A file source is an ordinary source over the topic that its connector writes. By default it has one column of text.
+void split_file_options(CreateConnectorStatement& statement) {
+  CreateSourceStatement& source = statement.source;
+  const Span at = source.options_at;
+  for (Option& option : std::exchange(source.options, {})) {
+    const std::string& name = option.name.text;
+    const bool is_of_connector = name == "connector" || name == "path" || name == "start";
+    if (is_of_connector || name == "format") statement.options.push_back(option);
+    if (!is_of_connector) source.options.push_back(std::move(option));
+  }
+  if (source_option_named(source.options, "topic") == nullptr) source.options.push_back({{"topic", at}, source.name});
+  const Option* const format = source_option_named(source.options, "format");
+  if (!source.columns.empty() || (format != nullptr && format->value.text != "text")) return;
+  source.columns.push_back({.name = {"line", at}, .type = {.name = "text", .parameters = {}, .at = at}});
+  if (format != nullptr) return;
+  source.options.push_back({{"format", at}, {"text", at}});
+  statement.options.push_back(source.options.back());
+}
+
+}  // namespace
+
+Result<Statement> parse_any_source(TokenStream& in, ParseState& state, CreateMode creation) {
+  WEIR_TRY(CreateSourceStatement source, parse_create_source(in, state, creation));
+  const Option* const parent = source_option_named(source.options, "table_of");
+  const Option* const connector = source_option_named(source.options, "connector");
+  Statement statement;
+  // Flink and RisingWave name Kafka as a connector; the binder explains that it is not needed.
+  if (parent == nullptr && (connector == nullptr || connector->value.text.contains("kafka"))) {
+    statement.what = std::move(source);
+    return statement;
+  }
+  CreateConnectorStatement wrapped{.name = source.name, .source = {}, .options = {}, .parent = {}, .creation = source.creation};
+  const bool is_file = parent == nullptr && connector->value.text == "file";
+  if (parent != nullptr) {
+    wrapped.parent = parent->value.text;
+    source.options.erase(source.options.begin() + (parent - source.options.data()));
+  } else if (!is_file) {
+    wrapped.options = std::exchange(source.options, {});
+  }
+  wrapped.source = std::move(source);
+  if (is_file) split_file_options(wrapped);
+  statement.what = std::move(wrapped);
+  return statement;
+}
+
+bool is_at_snapshot(const TokenStream& in) {
+  return in.is_at("alter") && in.peek(1).is_word("source") && in.peek(3).is_word("snapshot");
+}
+
+Result<Statement> parse_snapshot(TokenStream& in) {
+  WEIR_CHECK(in.expect_words("alter source"));
+  SnapshotStatement snapshot;
+  WEIR_TRY(snapshot.source, in.expect_name("a source name"));
+  WEIR_CHECK(in.expect_words("snapshot"));
+  // The table may be qualified by the source, or by its schema in the other system.
+  do {
+    WEIR_TRY(snapshot.table, in.expect_name("a table of the source"));
+  } while (in.take_symbol("."));
+  Statement statement;
+  statement.what = std::move(snapshot);
+  return statement;
+}
+
+}  // namespace weir::sql

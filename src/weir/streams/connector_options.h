@@ -1,0 +1,25 @@
+// The WITH options of a source or a sink that has a connector. The binder produces them (sql/binder/connector_options.h), and the
+// connector validates them (connect/options.h).
+//
+// Invariants: names are unique, and no value contains a literal password.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace weir::streams {
+
+struct ConnectorOption {
+  std::string name;
+  std::string value;      // as written: secret references are not resolved
+  uint32_t name_at = 0;   // the byte offset in the text that was prepared
+  uint32_t value_at = 0;  // likewise
+};
+
+struct ConnectorOptions {
+  ConnectorOption connector;            // connector = 'postgres'
+  std::vector<ConnectorOption> others;  // in the order written
+};
+
+}  // namespace weir::streams
