@@ -149,6 +149,7 @@ class ChangePlanner {
     }
     for (ObjectEntry& entry : plan_.next.file.objects) {
       if (plan_.next.definitions.has_dataflow(entry.name)) place(entry);
+      forget_dataflow(entry);
       mark_stale(entry);
     }
     for (const ObjectEntry& entry : before_.file.objects) {
@@ -164,6 +165,14 @@ class ChangePlanner {
   const ObjectEntry* old_entry(const ObjectEntry& entry) const {
     const ObjectEntry* const old = before_.entry(entry.name);
     return old != nullptr && old->kind == entry.kind ? old : nullptr;
+  }
+
+  // A source has a dataflow only while it writes dead letters.
+  void forget_dataflow(ObjectEntry& entry) const {
+    const Definitions& now = plan_.next.definitions;
+    if (before_.dataflow(entry.name) == nullptr || now.source(entry.name) == nullptr || now.has_dataflow(entry.name)) return;
+    entry.job = 0;
+    entry.recipe = {};
   }
 
   void place(ObjectEntry& entry) {

@@ -16,6 +16,7 @@
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planning_cancel.h"
 #include "weir/sql/session_time_zone.h"
+#include "weir/streams/dead_letter.h"
 
 namespace weir::engine {
 namespace {
@@ -37,6 +38,17 @@ std::optional<RowTopic> topic_of(const sql::Prepared& prepared) {
                   .has_key = !table->source.key.empty(),
                   .keeps_all_rows = true,
                   .partitions = table->partitions};
+}
+
+// The topics that a statement creates unless they exist.
+std::vector<RowTopic> topics_of(const sql::Prepared& prepared) {
+  std::vector<RowTopic> topics;
+  const sql::ObjectPtr object = sql::object_of(prepared);
+  if (prepared.is_skipped || object == nullptr) return topics;
+  if (std::optional<RowTopic> topic = topic_of(prepared)) topics.push_back(std::move(*topic));
+  if (!object->dead_letter_topic.empty())
+    topics.push_back({.name = object->dead_letter_topic, .message_bytes_max = streams::kDeadLetterTopicMessageBytes});
+  return topics;
 }
 
 // An alert that is stored already stays valid, even if a later release would reject its notifications.
@@ -90,13 +102,13 @@ Error without_names(const Error& error) {
 Task<Result<void>> DdlExecutor::create_topics(CheckedText* text) {
   for (size_t i = 0; i < text->prepared.size(); ++i) {
     const sql::Prepared& one = text->prepared[i];
-    std::optional<RowTopic> topic = one.is_skipped ? std::nullopt : topic_of(one);
-    if (!topic) continue;
-    const client::Patience patience = context_.patience(kTopicTimeMax);
-    const Result<void> existing = co_await ensure_topic(&context_.cluster, *topic, patience);
-    if (!existing) co_return fail(existing.error().within(fmt::format("\"{}\"", sql::object_of(one)->name)));
-    const std::string warning = co_await retention_warning(&context_.cluster, std::move(*topic), patience);
-    append_warning(text->results[i].warning, warning);
+    for (RowTopic& topic : topics_of(one)) {
+      const client::Patience patience = context_.patience(kTopicTimeMax);
+      const Result<void> existing = co_await ensure_topic(&context_.cluster, topic, patience);
+      if (!existing) co_return fail(existing.error().within(fmt::format("\"{}\"", sql::object_of(one)->name)));
+      const std::string warning = co_await retention_warning(&context_.cluster, std::move(topic), patience);
+      append_warning(text->results[i].warning, warning);
+    }
   }
   co_return Result<void>();
 }
@@ -207,7 +219,8 @@ Task<void> DdlExecutor::mark_lost_records(ChangePlan* plan) {
       if (!has_lost.contains(source.topic))
         has_lost[source.topic] = co_await has_lost_records(&context_.cluster, source.topic, context_.patience(kOffsetsTimeMax));
       const RunningJob* const old = jobs_.serving(change.name);
-      const bool was_recreated = old != nullptr && old->status().failed_topic == source.topic;
+      const bool was_recreated = old != nullptr && old->status().failed_topic == source.topic &&
+                                 old->status().failure->code() != ErrorCode::kInvalidRecord;
       change.loses_records = change.loses_records || has_lost[source.topic] || was_recreated || source.range.starts_at_log_end;
     }
   }

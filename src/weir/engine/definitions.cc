@@ -8,6 +8,7 @@
 #include "weir/base/assert.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/record_format.h"
+#include "weir/streams/source/error_policy.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/source/source_fields.h"
 
@@ -80,6 +81,13 @@ std::string derived_columns_text(const streams::SourceDefinition& source, std::v
   return fmt::format("{}\nfrom {}", text, fmt::join(types, " "));
 }
 
+// The columns of `source` on which the rows of `dataflow` depend. With an ErrorPolicy, every column can make a record bad.
+std::vector<size_t> significant_columns(const DataflowDefinition& dataflow, const streams::SourceDefinition& source) {
+  std::vector<size_t> columns = streams::columns_read(*dataflow.plan(), source.name);
+  for (size_t column = 0; source.on_error != nullptr && column < source.declared; ++column) columns.push_back(column);
+  return columns;
+}
+
 // Everything that determines a dataflow's rows, except its sources.
 std::string dataflow_text(const DataflowDefinition& dataflow) {
   std::string text = streams::text_of(*dataflow.plan()) + schema_text(*dataflow.plan()->schema);
@@ -118,7 +126,7 @@ std::string result_signature(const DataflowDefinition& dataflow) {
   std::string text = dataflow_text(dataflow);
   for (const streams::SourceDefinition& source : dataflow.sources) {
     std::set<std::string> read;
-    const std::vector<size_t> columns = streams::columns_read(*dataflow.plan(), source.name);
+    const std::vector<size_t> columns = significant_columns(dataflow, source);
     for (const size_t column : columns) read.insert(field_text(source.schema->fields[column]));
     text += fmt::format("{} reads {}", source_options_text(source), fmt::join(read, " ")) + derived_columns_text(source, columns);
   }
@@ -128,6 +136,8 @@ std::string result_signature(const DataflowDefinition& dataflow) {
 void Definitions::add(const sql::Prepared& prepared) {
   if (const auto* const source = std::get_if<sql::CreateSource>(&prepared.what)) {
     sources_[source->object->name] = source->source;
+    if (streams::has_error_action(source->source, streams::ErrorPolicy::Action::kDeadLetter))
+      dataflows_[source->object->name] = {source->object->name, streams::dead_letter_sink(source->source)};
   } else if (const auto* const view = std::get_if<sql::CreateMaterializedView>(&prepared.what)) {
     dataflows_[view->object->name] = {view->object->name, view->view};
   } else if (const auto* const made = std::get_if<sql::CreateAlert>(&prepared.what)) {

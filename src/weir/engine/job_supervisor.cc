@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/streams/source/error_policy.h"
+
 namespace weir::engine {
 namespace {
 
@@ -11,8 +13,12 @@ constexpr Duration kStoreRetry = 5s;
 constexpr Duration kResumeDelayMin = 5s;
 constexpr Duration kResumeDelayMax = 600s;
 
-bool reads_topic(const DataflowDefinition& dataflow, std::string_view topic) {
-  return std::ranges::find(dataflow.sources, topic, &streams::SourceDefinition::topic) != dataflow.sources.end();
+// A bad record affects only the sources that stop at it.
+bool reads_failed_topic(const DataflowDefinition& dataflow, const streams::JobStatus& status) {
+  return std::ranges::any_of(dataflow.sources, [&](const streams::SourceDefinition& source) {
+    return source.topic == status.failed_topic && (status.failure->code() != ErrorCode::kInvalidRecord ||
+                                                   streams::has_error_action(source, streams::ErrorPolicy::Action::kStop));
+  });
 }
 
 // Whether `name` is the dataflow itself, or the job's copy of a view that the dataflow subscribes to.
@@ -102,9 +108,8 @@ void JobSupervisor::isolate_failure(uint64_t id, const RunningJob& job, Objects&
   if (status.over_limit) return pause_for_memory(id, job, *status.over_limit, next);
   const uint64_t jobs_before = next.file.next_job;
   if (!status.failed_topic.empty())
-    isolate_dataflows(next, [&](uint64_t of, const DataflowDefinition& dataflow) {
-      return of == id && reads_topic(dataflow, status.failed_topic);
-    });
+    isolate_dataflows(
+        next, [&](uint64_t of, const DataflowDefinition& dataflow) { return of == id && reads_failed_topic(dataflow, status); });
   if (next.file.next_job != jobs_before) return;
   for (const DataflowDefinition& dataflow : job.spec().dataflows)
     context_.env.log.error("\"{}\" has stopped: {}", dataflow.name, status.failure->describe());

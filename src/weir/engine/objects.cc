@@ -45,6 +45,10 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
       alert->notifications = std::get<alert::Definition>(dataflow.definition).notifications;
       alert->text = std::get<alert::Definition>(dataflow.definition).text;
     }
+    // The same holds for the treatment of bad records.
+    for (streams::SourceDefinition& source : pinned.sources) {
+      if (const streams::SourceDefinition* const current = definitions.source(source.name)) source.on_error = current->on_error;
+    }
     dataflow = std::move(pinned);
   }
   if (auto* const alert = std::get_if<alert::Definition>(&dataflow.definition); alert != nullptr && entry.since_us > 0)

@@ -146,14 +146,17 @@ Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, 
 Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller) {
   for (const sql::Prepared& one : *prepared) {
     const sql::ObjectPtr object = sql::object_of(one);
-    const bool has_topic =
-        object != nullptr && (object->kind == sql::ObjectKind::kTable || object->kind == sql::ObjectKind::kSink);
-    if (!has_topic || one.is_skipped) continue;
-    const client::Patience patience = context_.patience(kTopicLookupTimeout);
-    WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await context_.cluster.refresh({object->topic}, patience));
-    const Names may =
-        co_await allowed(caller, existing.empty() ? auth::Permission::kCreate : auth::Permission::kDescribe, {object->topic});
-    if (may.empty()) co_return fail(permission_denied(*caller, {auth::Permission::kCreate, object->topic}));
+    if (object == nullptr || one.is_skipped) continue;
+    const bool has_topic = object->kind == sql::ObjectKind::kTable || object->kind == sql::ObjectKind::kSink;
+    const std::vector<std::string> topics{has_topic ? object->topic : "", object->dead_letter_topic};
+    for (const std::string& topic : topics) {
+      if (topic.empty()) continue;
+      const client::Patience patience = context_.patience(kTopicLookupTimeout);
+      WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await context_.cluster.refresh({topic}, patience));
+      const Names may =
+          co_await allowed(caller, existing.empty() ? auth::Permission::kCreate : auth::Permission::kDescribe, {topic});
+      if (may.empty()) co_return fail(permission_denied(*caller, {auth::Permission::kCreate, topic}));
+    }
   }
   co_return Result<void>();
 }

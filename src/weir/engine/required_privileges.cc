@@ -74,6 +74,14 @@ class PrivilegeList {
     read(object.reads);
     if (object.kind == ObjectKind::kSource) add(Permission::kRead, object.topic);
     if (object.kind == ObjectKind::kSink) add(Permission::kWrite, object.topic);
+    add_dead_letters(object);
+  }
+
+  // Dead letters are copies of the records, so the owner of a table must also be allowed to read them.
+  void add_dead_letters(const sql::Object& object) {
+    if (object.dead_letter_topic.empty()) return;
+    if (object.kind == ObjectKind::kTable) add(Permission::kRead, object.topic);
+    add(Permission::kWrite, object.dead_letter_topic);
   }
 
   void write(const sql::Object& table) {
@@ -103,6 +111,7 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       if (!one.is_skipped && before.all().contains(made->name)) required.add(Permission::kDelete, made->name);
       if (!one.is_skipped && made->kind == ObjectKind::kSource) required.add(Permission::kRead, made->topic);
       if (!one.is_skipped && made->kind == ObjectKind::kSink) required.add(Permission::kWrite, made->topic);
+      if (!one.is_skipped) required.add_dead_letters(*made);
       if (!one.is_skipped && made->kind == ObjectKind::kIndex) required.add(Permission::kAlter, made->reads.front());
     } else if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
       for (const std::string& name : drop->names) {

@@ -54,6 +54,7 @@ Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic spec, client:
   if (spec.has_key) topic.configs.emplace_back("cleanup.policy", "compact");
   if (!spec.has_key && spec.keeps_all_rows)
     topic.configs = {{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
+  if (spec.message_bytes_max > 0) topic.configs.emplace_back("max.message.bytes", std::to_string(spec.message_bytes_max));
   const auto made = co_await admin.create_topic(std::move(topic), false, patience);
   if (made) co_return Result<void>();
   if (made.error().code() != ErrorCode::kTopicAlreadyExists) co_return fail(made.error());

@@ -11,9 +11,10 @@ namespace weir::engine {
 
 struct RowTopic {
   std::string name;
-  bool has_key = false;         // the newest record of each key must be retained: the topic is compacted
-  bool keeps_all_rows = false;  // the rows are read from the topic, so retention must not delete them
-  int32_t partitions = -1;      // -1: the broker's default, or any number for an existing topic
+  bool has_key = false;          // the newest record of each key must be retained: the topic is compacted
+  bool keeps_all_rows = false;   // the rows are read from the topic, so retention must not delete them
+  int32_t partitions = -1;       // -1: the broker's default, or any number for an existing topic
+  size_t message_bytes_max = 0;  // for a new topic; 0: the broker's default
 };
 
 runtime::Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic spec, client::Patience patience);

@@ -25,10 +25,11 @@ std::string issue_summary(const RowIssue& issue, bool has_ttl) {
   return {};
 }
 
-std::string issue_text(const RowIssue& issue, bool has_ttl, bool shows_details) {
+std::string issue_text(const RowIssue& issue, const WarningSubject& subject, bool shows_details) {
   std::string text;
   if (!issue.view.empty()) text = shows_details ? fmt::format("reads view \"{}\", which ", issue.view) : "reads a view that ";
-  text += issue_summary(issue, has_ttl);
+  const bool is_source = subject.kind == "source" || subject.kind == "table";  // only its dead letters have a status
+  text += is_source ? fmt::format("has {}", counted_noun(issue.count, "dead letter")) : issue_summary(issue, subject.has_ttl);
   if (!shows_details) return text;
   if (!issue.reason.empty()) text += "; last reason: " + issue.reason;
   if (!issue.location.empty()) text += fmt::format(" ({})", issue.location);
@@ -70,7 +71,7 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
     add(fmt::format("is catching up: {} behind", counted_noun(status.records_lag, "record")));
   else if (status.is_catching_up)
     add("is catching up");
-  for (const RowIssue& issue : status.issues) add(issue_text(issue, subject.has_ttl, shows_details));
+  for (const RowIssue& issue : status.issues) add(issue_text(issue, subject, shows_details));
   return warnings;
 }
 

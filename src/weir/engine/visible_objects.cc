@@ -36,6 +36,7 @@ bool are_dependencies_visible(const VisibleObjects& visible, const sql::Object& 
 
 bool VisibleObjects::can_see_definition(const sql::Object& object) const {
   if (own.contains(object.name)) return true;
+  if (!object.dead_letter_topic.empty() && !describable.contains(object.dead_letter_topic)) return false;
   return names_only(object, describable) && (object.kind != sql::ObjectKind::kAlert || alterable_alerts.contains(object.name));
 }
 
@@ -62,6 +63,7 @@ sql::Catalog VisibleObjects::filter(const sql::Catalog& catalog) const {
       redacted->text = fmt::format("-- permission denied for the definition of {} \"{}\"", sql::name_of(object->kind), name);
       redacted->reads.clear();
       redacted->topic.clear();
+      redacted->dead_letter_topic.clear();
     }
     filtered.add(std::move(redacted));
   }
@@ -73,6 +75,7 @@ std::vector<std::string> names_in(const sql::Catalog& catalog) {
   for (const auto& [name, object] : catalog.all()) {
     names.insert(name);
     if (!object->topic.empty()) names.insert(object->topic);
+    if (!object->dead_letter_topic.empty()) names.insert(object->dead_letter_topic);
   }
   return {names.begin(), names.end()};
 }

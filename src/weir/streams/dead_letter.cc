@@ -14,17 +14,6 @@ std::optional<std::string> copy_of_record_part(const std::optional<ByteView>& by
   return bytes ? std::optional(std::string(as_text(*bytes))) : std::nullopt;
 }
 
-// A reason may quote the record, so it may be long or invalid UTF-8.
-std::string dead_letter_reason(std::string_view reason) {
-  std::string text;
-  while (!reason.empty() && text.size() < kDeadLetterReasonBytesMax) {
-    const Character character = first_character(reason);
-    text += character.is_valid ? reason.substr(0, character.bytes) : std::string_view("?");
-    reason.remove_prefix(character.bytes);
-  }
-  return text;
-}
-
 void add_cause_headers(DeadLetter& letter, const DeadLetterCause& cause) {
   const auto add = [&](std::string_view name, std::string_view value) {
     letter.headers.emplace_back("__connect.errors." + std::string(name), std::string(value));
@@ -36,7 +25,7 @@ void add_cause_headers(DeadLetter& letter, const DeadLetterCause& cause) {
   }
   add("connector.name", cause.object);
   add("stage", cause.stage == DeadLetterCause::Stage::kDecode ? "VALUE_CONVERTER" : "TASK_PUT");
-  add("exception.message", dead_letter_reason(cause.reason));
+  add("exception.message", printable_reason(cause.reason, kDeadLetterReasonBytesMax));
 }
 
 void append_packed_part(std::string& packed, const std::optional<std::string>& part) {
@@ -60,6 +49,16 @@ std::vector<record::Header> DeadLetter::header_views() const {
   std::vector<record::Header> views;
   for (const auto& [name, text] : headers) views.push_back({name, text ? std::optional(as_bytes(*text)) : std::nullopt});
   return views;
+}
+
+std::string printable_reason(std::string_view reason, size_t bytes_max) {
+  std::string text;
+  while (!reason.empty() && text.size() < bytes_max) {
+    const Character character = first_character(reason);
+    text += character.is_valid && character.code != 0 ? reason.substr(0, character.bytes) : std::string_view("?");
+    reason.remove_prefix(character.bytes);
+  }
+  return text;
 }
 
 std::string default_dead_letter_topic(std::string_view object) { return std::string(object) + ".dead"; }

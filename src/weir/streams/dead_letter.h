@@ -40,6 +40,9 @@ struct DeadLetter {
   std::vector<record::Header> header_views() const;
 };
 
+// A reason may quote the record. Returns it as valid UTF-8 of about `bytes_max` bytes at most.
+std::string printable_reason(std::string_view reason, size_t bytes_max);
+
 // "NAME.dead".
 std::string default_dead_letter_topic(std::string_view object);
 

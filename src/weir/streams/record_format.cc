@@ -37,6 +37,13 @@ std::string RecordFormat::key_subject(std::string_view topic) const {
   return !key || key->subject.empty() ? fmt::format("{}-key", topic) : key->subject;
 }
 
+std::string schema_name_of(std::string_view column) {
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  std::string name = column.empty() || is_digit(column.front()) ? "_" : "";
+  for (const char c : column) name += is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ? c : '_';
+  return name;
+}
+
 std::string format_text(const RecordFormat* format) {
   if (format == nullptr) return {};
   std::string text = " format " + data_format_text(format->value);

@@ -79,6 +79,10 @@ struct RecordFormat {
 };
 using RecordFormatPtr = std::shared_ptr<const RecordFormat>;
 
+// The name under which a column is written in Avro and Protobuf, which allow only ASCII letters, digits and '_', and no leading
+// digit. Every other byte becomes '_'.
+std::string schema_name_of(std::string_view column);
+
 // Everything in `format` that affects rows or records; empty for null. It is stored in signatures, so it must not change.
 std::string format_text(const RecordFormat* format);
 

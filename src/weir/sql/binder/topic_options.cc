@@ -51,6 +51,8 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
   return {};
 }
 
+}  // namespace
+
 bool can_name_topic(const std::string& topic) {
   constexpr size_t kTopicBytesMax = 249;
   const auto is_good = [](char c) {
@@ -58,8 +60,6 @@ bool can_name_topic(const std::string& topic) {
   };
   return topic.size() <= kTopicBytesMax && topic != "." && topic != ".." && std::ranges::all_of(topic, is_good);
 }
-
-}  // namespace
 
 Result<TopicOptions> bind_topic_options(const SourceText& text, const Identifier& name, const std::vector<Option>& options,
                                         bool is_sink) {

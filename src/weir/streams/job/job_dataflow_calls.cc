@@ -56,6 +56,7 @@ Task<void> JobDataflows::change(size_t source, SourceRows* from, const SourceBat
     RowIssue skipped;
     Batch rows = from->rows_for(*batch, reader.columns, skipped);
     progress_->issues(reader.dataflow).add_skipped(skipped);
+    if (reader.takes_dead_letters) rows = batch->dead_letters;
     if (rows.rows == 0) continue;
     const bool is_copy = rows.rows != batch->rows.rows;
     calls_.push_back({reader.dataflow, reader.input, &source_rows_.emplace_back(std::move(rows))});

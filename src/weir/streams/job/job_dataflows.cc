@@ -7,6 +7,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/prefetch.h"
+#include "weir/streams/sink/topic_sink.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/view/view.h"
 
@@ -23,6 +24,11 @@ std::vector<size_t> columns_read_by(const Dataflow& dataflow, size_t input, size
     if (dataflow.reads_column(input, column)) read.push_back(column);
   }
   return read;
+}
+
+bool is_dead_letter_sink(const Dataflow& dataflow) {
+  const auto* const sink = dynamic_cast<const TopicSink*>(&dataflow);
+  return sink != nullptr && sink->definition().writes_dead_letters;
 }
 
 }  // namespace
@@ -50,7 +56,7 @@ JobDataflows::JobDataflows(runtime::Environment& env, std::vector<std::unique_pt
         continue;
       }
       source_readers_[static_cast<size_t>(source - sources.begin())].push_back(
-          {number, input, columns_read_by(*dataflow, input, source->schema->fields.size())});
+          {number, input, columns_read_by(*dataflow, input, source->schema->fields.size()), is_dead_letter_sink(*dataflow)});
     }
     all.push_back(dataflow.get());
     auto memory = std::make_unique<DataflowMemory>(*dataflow, limits, [this, number] { on_overrun(number); });

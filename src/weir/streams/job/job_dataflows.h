@@ -111,6 +111,7 @@ class JobDataflows {
     size_t dataflow;
     size_t input;
     std::vector<size_t> columns = {};  // the source columns that it reads, in ascending order
+    bool takes_dead_letters = false;   // it receives SourceBatch::dead_letters instead of the rows
   };
   struct Member {
     std::unique_ptr<Dataflow> dataflow;

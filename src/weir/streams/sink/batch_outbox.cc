@@ -7,6 +7,7 @@
 #include "weir/client/partitioner.h"
 #include "weir/record/record.h"
 #include "weir/record/sequence.h"
+#include "weir/streams/dead_letter.h"
 #include "weir/streams/sink/outbox_rows.h"
 
 namespace weir::streams {
@@ -25,7 +26,7 @@ size_t records_of(std::string_view row) {
 
 }  // namespace
 
-BatchOutbox::BatchOutbox(bool has_keys) : has_keys_(has_keys) {}
+BatchOutbox::BatchOutbox(bool has_keys, bool has_dead_letters) : has_keys_(has_keys), has_dead_letters_(has_dead_letters) {}
 
 void BatchOutbox::limit_in_flight(size_t bytes) { in_flight_bytes_max_ = std::clamp<size_t>(bytes, 1, kInFlightBytesMax); }
 
@@ -106,20 +107,27 @@ void BatchOutbox::add_to_waiting(const PendingRecord& record, TimestampMs now) {
 }
 
 void BatchOutbox::append_to_batch(const PendingRecord& record, TimestampMs when) {
+  const auto bytes = [](const std::optional<std::string>& text) { return text ? std::optional(as_bytes(*text)) : std::nullopt; };
+  if (!has_dead_letters_)
+    return append_to_batch(has_keys_ ? std::optional(as_bytes(record.key)) : std::nullopt, bytes(record.value), {}, when);
+  const DeadLetter letter = unpack_dead_letter(*record.value);
+  append_to_batch(bytes(letter.key), bytes(letter.value), letter.header_views(), when);
+}
+
+void BatchOutbox::append_to_batch(std::optional<ByteView> key, std::optional<ByteView> value,
+                                  std::span<const record::Header> headers, TimestampMs when) {
   const size_t partitions = writer_->ends.size();
-  const std::optional<ByteView> key = has_keys_ ? std::optional(as_bytes(record.key)) : std::nullopt;
-  const std::optional<ByteView> value = record.value ? std::optional(as_bytes(*record.value)) : std::nullopt;
   const PartitionIndex partition =
       key ? client::partition_of_key(*key, partitions) : PartitionIndex(static_cast<int32_t>(round_robin_ % partitions));
-  const size_t bytes = record::BatchBuilder::record_bytes_max(key, value);
+  const size_t bytes = record::BatchBuilder::record_bytes_max(key, value, headers);
   if (const auto open = builders_.find(partition);
       open != builders_.end() && open->second.size_bytes() + bytes > writer_->batch_bytes) {
     finish(partition);
-    if (!key) return append_to_batch(record, when);  // round_robin_ has moved to the next partition
+    if (!key) return append_to_batch(key, value, headers, when);  // round_robin_ has moved to the next partition
   }
   auto& builder = builders_.try_emplace(partition, record::BatchOptions{}).first->second;
   const size_t before = builder.empty() ? 0 : builder.size_bytes();
-  builder.add(when, key, value);
+  builder.add(when, key, value, headers);
   bytes_in_builders_ += builder.size_bytes() - before;
 }
 

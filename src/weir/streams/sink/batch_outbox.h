@@ -20,6 +20,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -36,7 +37,8 @@ class BatchOutbox final : public Outbox {
   static constexpr size_t kInFlightBytesMax = 8 << 20;
 
   // If `has_keys` is true, records have keys, and a record replaces an earlier one with the same key.
-  explicit BatchOutbox(bool has_keys);
+  // If `has_dead_letters` is true, each value is a whole record in the form of pack_dead_letter().
+  explicit BatchOutbox(bool has_keys, bool has_dead_letters = false);
 
   void begin(uint64_t epoch) override;
   void add(std::string key, std::optional<std::string> value) override;
@@ -100,6 +102,8 @@ class BatchOutbox final : public Outbox {
   bool has_room() const { return bytes_in_flight_ + bytes_in_builders_ < in_flight_bytes_max_; }
   void add_to_waiting(const PendingRecord& record, TimestampMs now);
   void append_to_batch(const PendingRecord& record, TimestampMs when);
+  void append_to_batch(std::optional<ByteView> key, std::optional<ByteView> value, std::span<const record::Header> headers,
+                       TimestampMs when);
   void drain_waiting();
   void finish(PartitionIndex partition);
   void store(PartitionIndex partition, Bytes batch);
@@ -108,6 +112,7 @@ class BatchOutbox final : public Outbox {
   void update_safe_offset(PartitionIndex partition, Offset offset);
 
   const bool has_keys_;
+  const bool has_dead_letters_;
   Table waiting_{"waiting", Table::Order::kSorted};
   Table batches_{"batches", Table::Order::kSorted};
   Table metadata_{"notes", Table::Order::kHashed};

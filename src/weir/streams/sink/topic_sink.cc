@@ -36,7 +36,7 @@ TopicSink::TopicSink(SinkDefinition definition) : definition_(std::move(definiti
     txn_outbox_ = txn_outbox.get();
     outbox_ = std::move(txn_outbox);
   } else {
-    auto batch_outbox = std::make_unique<BatchOutbox>(has_keys);
+    auto batch_outbox = std::make_unique<BatchOutbox>(has_keys, definition_.writes_dead_letters);
     batch_outbox_ = batch_outbox.get();
     outbox_ = std::move(batch_outbox);
   }
@@ -47,6 +47,7 @@ std::string TopicSink::plan_text() const {
   if (definition_.key) text += " by";
   for (const size_t column : definition_.key.value_or(std::vector<size_t>())) text += fmt::format(" {}", column);
   if (definition_.text) text += fmt::format(" text {}", *definition_.text);
+  if (definition_.writes_dead_letters) text += " dead letters";
   if (definition_.is_transactional) text += " in transactions";
   return text + "\n" + state_text_of(*definition_.plan);
 }
@@ -144,12 +145,20 @@ std::optional<uint64_t> TopicSink::backlog_progress() const {
   return outbox_->acknowledgements();
 }
 
+Step TopicSink::change(size_t input, const Batch& delta) {
+  if (!definition_.writes_dead_letters) return graph_.change(input, delta);
+  result_bytes_ += memory_bytes(delta);
+  results_.push_back(delta);
+  return Step::kDone;
+}
+
 void TopicSink::add_changes(const Batch& delta) {
   std::vector<columnar::Value> row(delta.columns.size());
   result_rows_ += delta.rows;
   for (uint32_t i = 0; i < delta.rows; ++i) {
     for (size_t column = 0; column < row.size(); ++column) row[column] = delta.columns[column]->value(i);
-    std::string value = definition_.text ? text_of(row[*definition_.text]) : record_value(*definition_.plan->schema, row);
+    const std::optional<size_t> raw = definition_.writes_dead_letters ? 0 : definition_.text;
+    std::string value = raw ? text_of(row[*raw]) : record_value(*definition_.plan->schema, row);
     const int64_t weight = delta.weight(i);
     if (!definition_.key) {
       if (weight <= 0) continue;  // a replaced upstream view retracts rows, but records cannot be retracted

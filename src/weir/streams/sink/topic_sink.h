@@ -4,6 +4,7 @@
 // - Without a key, the result must be append-only, and each row is one record.
 // - A change that is undone within the same epoch produces no record.
 // - A sink that replaces another writes tombstones for the keys that only the old sink has written (sink_keys.h).
+// - The sink of a source's dead letters receives finished records instead of rows (source/error_policy.h).
 //
 // Owner: the job. A SinkWriter sends its records.
 //
@@ -53,7 +54,7 @@ class TopicSink final : public Dataflow {
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }
   bool reads_column(size_t input, size_t column) const override;
   WorkerCalls worker_calls() const override { return WorkerCalls::kChange; }
-  Step change(size_t input, const Batch& delta) override { return graph_.change(input, delta); }
+  Step change(size_t input, const Batch& delta) override;
   Step finish_epoch(const Frontier& at) override;
   const std::vector<Batch>& changes() const override { return no_changes_; }
   void publish(const Frontier& at) override {}

@@ -11,6 +11,7 @@
 #include "weir/columnar/value_limit.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/record_format.h"
+#include "weir/streams/source/error_policy.h"
 #include "weir/streams/source/source_fields.h"
 
 namespace weir::streams {
@@ -27,7 +28,7 @@ std::string decoding_text(const SourceDefinition& source) {
     text += fmt::format("\n{} {} {}", field.name.size(), field.name, columnar::name_of(field.type));
   std::vector<size_t> declared(source.declared);
   std::iota(declared.begin(), declared.end(), size_t{0});  // NOLINT(modernize-use-ranges): not in every standard library
-  return text + "\n" + fields_text(source, declared);
+  return text + "\n" + fields_text(source, declared) + error_policy_text(source);
 }
 
 Decoding::Decoding(std::string decoding_text, const SourceDefinition& source, std::vector<size_t> used_columns)
@@ -42,6 +43,21 @@ const DecodedChunk::Rows& DecodedChunk::rows_of(const std::string& decoding_text
 ChunkDecoder::ChunkDecoder(Decodings decodings, uint64_t memory_max) : decodings_(std::move(decodings)), memory_max_(memory_max) {
   for (const std::shared_ptr<Decoding>& decoding : decodings_)
     decoders_.push_back(std::make_unique<SourceRows>(decoding->rows.definition(), decoding->columns));
+}
+
+void ChunkDecoder::apply_error_policy(const std::vector<RecordSlice>& slices, DecodedChunk::Rows& rows) {
+  const SourceDefinition& source = rows.decoding->rows.definition();
+  if (source.on_error == nullptr) return;
+  if (source.on_error->action == ErrorPolicy::Action::kDeadLetter) {
+    for (SourceBatch& batch : rows.batches) {
+      if (!batch.bad_records.empty()) batch.dead_letters = dead_letters_of(source, batch, slices);
+    }
+    return;
+  }
+  const std::vector<SourceBatch::BadRecord> stops = stopping_records(source, rows.batches);
+  if (stops.empty()) return;
+  rows.stop = stops.front();
+  rows.before_stop = decode(records_before(stops, slices));
 }
 
 DecodedChunkPtr ChunkDecoder::decode(const std::vector<RecordSlice>& slices) {
@@ -71,7 +87,9 @@ DecodedChunkPtr ChunkDecoder::decode(const std::vector<RecordSlice>& slices) {
     }
     if (!decoder.is_empty()) rows.batches.push_back(decoder.take(rows.times));
     rows.tombstones = decoder.counts().tombstones - tombstones_before;
-    for (const SourceBatch& batch : rows.batches) chunk->memory_bytes += memory_bytes(batch.rows);
+    apply_error_policy(slices, rows);
+    for (const SourceBatch& batch : rows.batches)
+      chunk->memory_bytes += memory_bytes(batch.rows) + memory_bytes(batch.dead_letters);
     chunk->rows.push_back(std::move(rows));
   }
   return chunk;

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,9 @@ struct DecodedChunk {
     std::vector<SourceBatch> batches = {};
     std::vector<EventTime> times = {};  // `watermark_index` is an index into `ranges`
     uint64_t tombstones = 0;
+    // If the source stops at a record of this chunk: that record, and the chunk that its readers take instead.
+    std::optional<SourceBatch::BadRecord> stop = {};
+    std::shared_ptr<const DecodedChunk> before_stop = {};
   };
 
   // The rows of the decoding with this text, which must be present.
@@ -63,6 +67,8 @@ class ChunkDecoder {
   DecodedChunkPtr decode(const std::vector<RecordSlice>& slices);
 
  private:
+  void apply_error_policy(const std::vector<RecordSlice>& slices, DecodedChunk::Rows& rows);
+
   Decodings decodings_;
   uint64_t memory_max_;
   std::vector<std::unique_ptr<SourceRows>> decoders_;  // by decoding

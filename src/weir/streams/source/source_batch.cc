@@ -46,6 +46,7 @@ bool has_values(const columnar::Column& column) {
 SourceBatchBuilder::SourceBatchBuilder(const SourceDefinition& source, std::span<const size_t> used_columns)
     : declared_(source.declared),
       tombstones_are_rows_(!source.key.empty() && !source.skips_tombstones),
+      lists_bad_records_(source.on_error != nullptr),
       reads_key_(std::ranges::binary_search(used_columns, hidden(HiddenColumn::kKey))),
       reads_headers_(std::ranges::binary_search(used_columns, hidden(HiddenColumn::kHeaders))),
       rows_(source.schema) {
@@ -59,6 +60,7 @@ SourceBatchBuilder::SourceBatchBuilder(const SourceDefinition& source, std::span
 void SourceBatchBuilder::skip(const record::Record& record, const Error& error) {
   next_.unreadable = {next_.unreadable.count + 1, error.message(), RecordPosition{partition_, record.offset}};
   next_.unreadable_at = rows_.rows();
+  if (lists_bad_records_) next_.bad_records.push_back({{partition_, record.offset}, error.message()});
 }
 
 void SourceBatchBuilder::end_row(const record::Record& record) {

@@ -28,10 +28,17 @@ struct SourceBatch {
     size_t column = 0;
     std::string reason;
   };
+  struct BadRecord {
+    RecordPosition position;
+    std::string reason;
+  };
   columnar::Batch rows;
   std::vector<BadField> bad_fields;  // ordered by row
   DroppedRows unreadable;            // records that produced no row
   uint32_t unreadable_at = 0;        // the number of rows before the last such record
+  // Only for a source with an ErrorPolicy.
+  std::vector<BadRecord> bad_records;  // unreadable or with a bad field; ordered by partition and offset
+  columnar::Batch dead_letters;        // see dead_letters_of()
 };
 
 class SourceBatchBuilder {
@@ -76,6 +83,7 @@ class SourceBatchBuilder {
 
   size_t declared_;
   bool tombstones_are_rows_;
+  bool lists_bad_records_;
   bool reads_key_;
   bool reads_headers_;
   PartitionIndex partition_;

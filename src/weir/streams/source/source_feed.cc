@@ -6,6 +6,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/prefetch.h"
 #include "weir/client/admin.h"
+#include "weir/streams/source/error_policy.h"
 #include "weir/streams/source/topic_reader.h"
 
 namespace weir::streams {
@@ -141,18 +142,31 @@ Result<SourceFeed::Input> SourceFeed::take() {
   for (size_t i = 0; i < topics_.size(); ++i) {
     Topic& topic = *topics_[(next_topic_ + i) % topics_.size()];
     TopicSubscription& subscription = topic.subscription;
-    if (!subscription.queue.empty()) {
+    if (!subscription.queue.empty() && !topic.stop) {
       next_topic_ = (next_topic_ + i + 1) % topics_.size();
-      Input input{subscription.reader->take(subscription), topic.sources, subscription.sources};
+      Input input{take_chunk(topic), topic.sources, subscription.sources};
       on_taken(topic, *input.chunk);
-      return input;
+      if (input.chunk->records > 0) return input;
     }
-    if (subscription.failure) {
+    if (topic.stop || subscription.failure) {
       failed_topic_ = topic.scan.topic;
-      return fail(*subscription.failure);
+      return fail(topic.stop ? *topic.stop : *subscription.failure);
     }
   }
   return Input();
+}
+
+// A chunk that is taken in part stays in the queue, so that the position does not advance past it.
+DecodedChunkPtr SourceFeed::take_chunk(Topic& topic) {
+  const DecodedChunkPtr* chunk = &topic.subscription.queue.front();
+  for (const TopicSubscription::Source& source : topic.subscription.sources) {
+    if (source.definition->on_error == nullptr) continue;
+    const DecodedChunk::Rows& rows = (*chunk)->rows_of(source.decoding_text);
+    if (!rows.stop) continue;
+    topic.stop = stop_error(*source.definition, *rows.stop);
+    chunk = &rows.before_stop;
+  }
+  return topic.stop ? *chunk : topic.subscription.reader->take(topic.subscription);
 }
 
 void SourceFeed::on_taken(Topic& topic, const DecodedChunk& chunk) {

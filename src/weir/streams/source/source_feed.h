@@ -6,7 +6,8 @@
 //
 // Owner: the job. Call close() before destruction.
 //
-// Errors: take() returns the errors of TopicConsumer::next(), after the records that precede them.
+// Errors: take() returns the errors of TopicConsumer::next(), and kInvalidRecord if a source stops at a bad record
+// (error_policy.h), after the records that precede them.
 #pragma once
 
 #include <cstddef>
@@ -105,6 +106,7 @@ class SourceFeed {
     bool has_start = false;            // it has a start that is stored as positions
     std::optional<ScanRange> start;    // that start, until the positions are known
     std::optional<Error> start_error;  // why they are not known
+    std::optional<Error> stop;         // a source has reached a record at which it stops
     TopicProgress last_progress;       // used while there is no reader
     // The job may never reach the end of a busy topic. Catch-up is therefore measured against a snapshot of the end offsets (the
     // target), which is renewed each time it is reached.
@@ -122,6 +124,8 @@ class SourceFeed {
   };
   runtime::Task<Result<void>> find_start_offsets(Topic* topic, client::Patience patience);
   PartitionState& state(Topic& topic, PartitionIndex partition);
+  // Takes the first chunk of the queue, or its part before a record at which a source stops.
+  static DecodedChunkPtr take_chunk(Topic& topic);
   void on_taken(Topic& topic, const DecodedChunk& chunk);
   // The index in topics_; nullopt for a source that is not read.
   std::optional<size_t> topic_of(size_t source) const;

@@ -19,6 +19,8 @@ constexpr size_t kReasonBytesMax = 300;
 // The columns that must be decoded or computed. The event time is always among them, because the watermark needs it.
 std::vector<size_t> filled_columns_of(const SourceDefinition& definition, std::vector<size_t> used_columns) {
   if (definition.time_column) used_columns.push_back(*definition.time_column);
+  for (size_t column = 0; definition.on_error != nullptr && column < definition.declared; ++column)
+    used_columns.push_back(column);
   return with_dependencies(definition, std::move(used_columns));
 }
 
@@ -75,8 +77,24 @@ SourceBatch SourceRows::take(std::vector<EventTime>& times) {
   // The next batch may continue with the same partition.
   if (!runs_.empty()) runs_ = {{runs_.back().watermark_index, 0}};
   std::ranges::sort(batch.bad_fields, {}, [](const SourceBatch::BadField& field) { return std::pair(field.row, field.column); });
+  if (definition_.on_error != nullptr) list_bad_records(batch);
   count_skipped(batch, used_columns_, counts_);
   return batch;
+}
+
+RecordPosition SourceRows::position_of(const SourceBatch& batch, uint32_t row) const {
+  return {PartitionIndex(batch.rows.columns[hidden(HiddenColumn::kPartition)]->get<int32_t>(row)),
+          Offset(batch.rows.columns[hidden(HiddenColumn::kOffset)]->get<int64_t>(row))};
+}
+
+void SourceRows::list_bad_records(SourceBatch& batch) const {
+  for (size_t i = 0; i < batch.bad_fields.size(); ++i) {
+    const SourceBatch::BadField& field = batch.bad_fields[i];
+    if (i == 0 || batch.bad_fields[i - 1].row != field.row)
+      batch.bad_records.push_back({position_of(batch, field.row), field.reason});
+  }
+  std::ranges::sort(batch.bad_records, {},
+                    [](const SourceBatch::BadRecord& bad) { return std::pair(bad.position.partition, bad.position.offset); });
 }
 
 void SourceRows::count_skipped(const SourceBatch& batch, std::span<const size_t> columns, SourceCounts& counts) const {
@@ -126,15 +144,15 @@ DroppedRows SourceRows::skipped_for(const SourceBatch& batch, std::span<const si
   const SourceBatch::BadField* last = nullptr;
   for (const SourceBatch::BadField& field : batch.bad_fields) {
     if (last != nullptr && last->row == field.row) continue;
-    if (field.column != definition_.time_column && !std::ranges::binary_search(columns, field.column)) continue;
+    const bool affects_all = definition_.on_error != nullptr || field.column == definition_.time_column;
+    if (!affects_all && !std::ranges::binary_search(columns, field.column)) continue;
     rows.push_back(field.row);
     last = &field;
   }
   DroppedRows skipped = batch.unreadable;
   if (last != nullptr && last->row >= batch.unreadable_at) {
     skipped.reason = last->reason;
-    skipped.record = {PartitionIndex(batch.rows.columns[hidden(HiddenColumn::kPartition)]->get<int32_t>(last->row)),
-                      Offset(batch.rows.columns[hidden(HiddenColumn::kOffset)]->get<int64_t>(last->row))};
+    skipped.record = position_of(batch, last->row);
   }
   skipped.count += static_cast<int64_t>(rows.size());
   return skipped;

@@ -6,7 +6,7 @@
 //   watermark. Otherwise one event dated 2050 would close all windows.
 // - A record with an invalid field is skipped only for the dataflows that read that column, and a dataflow sees NULL in the
 //   columns that it does not read. Every valid event time advances the watermark. The result of a dataflow is therefore
-//   independent of the other dataflows.
+//   independent of the other dataflows. If the source has an ErrorPolicy, the record is skipped for all dataflows.
 // - A record with a timestamp before the start time of the source produces no row.
 // - Late rows are not dropped here. Windows accept them until their state expires.
 //
@@ -86,6 +86,9 @@ class SourceRows {
   void collect_times(SourceBatch& batch, Run run, uint32_t end, std::vector<EventTime>& into) const;
   // The records that are skipped for a dataflow that reads `columns`. Appends their row indexes to `rows`, in ascending order.
   DroppedRows skipped_for(const SourceBatch& batch, std::span<const size_t> columns, std::vector<uint32_t>& rows) const;
+  RecordPosition position_of(const SourceBatch& batch, uint32_t row) const;
+  // Adds the rows with bad fields to the batch's bad records.
+  void list_bad_records(SourceBatch& batch) const;
   columnar::ColumnPtr nulls(size_t column, uint32_t rows);
 
   SourceDefinition definition_;

@@ -1,0 +1,78 @@
+#include "weir/sql/binder/error_options.h"
+
+#include <algorithm>
+#include <charconv>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/base/text.h"
+#include "weir/sql/binder/format_options.h"
+#include "weir/sql/binder/topic_options.h"
+#include "weir/streams/dead_letter.h"
+#include "weir/streams/source/error_policy.h"
+
+namespace weir::sql {
+namespace {
+
+// "0:17".
+std::optional<streams::RecordPosition> parse_record_position(std::string_view text) {
+  const char* const end = text.data() + text.size();
+  int32_t partition = -1;
+  int64_t offset = -1;
+  const char* const colon = std::from_chars(text.data(), end, partition).ptr;
+  if (colon == end || *colon != ':' || std::from_chars(colon + 1, end, offset).ptr != end || partition < 0 || offset < 0)
+    return std::nullopt;
+  return streams::RecordPosition{PartitionIndex(partition), Offset(offset)};
+}
+
+}  // namespace
+
+bool is_error_option(const Option& option) { return std::ranges::count(kErrorOptions, option.name.text) > 0; }
+
+Result<void> bind_error_options(const SourceText& text, const std::vector<Option>& options, streams::SourceDefinition& source,
+                                Object& object) {
+  const auto invalid = [&](const Option& option, std::string_view hint) {
+    return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
+                         fmt::format("invalid value for parameter \"{}\": \"{}\"", option.name.text, option.value.text), hint);
+  };
+  const auto inapplicable = [&](const Option& option, std::string_view required) {
+    return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
+                         fmt::format("parameter \"{}\" requires on_error = '{}'", option.name.text, required));
+  };
+  const Option* const on_error = find_option(options, "on_error");
+  const Option* const topic = find_option(options, "dead_letter_topic");
+  const Option* const skipped = find_option(options, "skip_offsets");
+  const std::string action = on_error == nullptr ? "skip" : on_error->value.text;
+  if (action != "skip" && action != "dead_letter" && action != "stop")
+    return invalid(*on_error, "expected skip, dead_letter or stop");
+  if (topic != nullptr && action != "dead_letter") return inapplicable(*topic, "dead_letter");
+  if (skipped != nullptr && action != "stop") return inapplicable(*skipped, "stop");
+  if (on_error == nullptr || action == "skip") return {};
+  auto policy = std::make_shared<streams::ErrorPolicy>();
+  for (std::string_view rest = skipped == nullptr ? std::string_view() : skipped->value.text; !rest.empty();) {
+    const size_t comma = std::min(rest.find(','), rest.size());
+    const std::optional<streams::RecordPosition> position = parse_record_position(trim(rest.substr(0, comma), " \t\r\n"));
+    if (!position) return invalid(*skipped, "expected a list of PARTITION:OFFSET, such as '0:17,2:5'");
+    policy->skipped.push_back(*position);
+    rest.remove_prefix(std::min(comma + 1, rest.size()));
+  }
+  if (action == "dead_letter") {
+    policy->action = streams::ErrorPolicy::Action::kDeadLetter;
+    policy->dead_letter_topic = topic != nullptr ? topic->value.text : streams::default_dead_letter_topic(source.name);
+    const std::string& name = policy->dead_letter_topic;
+    if (name.empty() || !can_name_topic(name) || name == source.topic) {
+      return text.error_at((topic != nullptr ? topic : on_error)->value.at, SqlState::kInvalidName,
+                           fmt::format("invalid dead-letter topic \"{}\"", name),
+                           "set dead_letter_topic to another topic than the one that is read; a name has at most 249 ASCII "
+                           "letters, digits, '.', '_' and '-'");
+    }
+    object.dead_letter_topic = name;
+  }
+  source.on_error = std::move(policy);
+  return {};
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,23 @@
+// The WITH options of sources and tables that say what happens to a record that cannot be read.
+//
+// Errors: kInvalidArgument, positioned at the invalid option.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "weir/sql/catalog.h"
+#include "weir/sql/parser/source_text.h"
+#include "weir/sql/parser/syntax.h"
+
+namespace weir::sql {
+
+inline constexpr std::string_view kErrorOptions[] = {"on_error", "dead_letter_topic", "skip_offsets"};
+
+bool is_error_option(const Option& option);
+
+// Sets `source.on_error` and `object.dead_letter_topic`, and ignores other options. The name and topic of `source` must be set.
+Result<void> bind_error_options(const SourceText& text, const std::vector<Option>& options, streams::SourceDefinition& source,
+                                Object& object);
+
+}  // namespace weir::sql
