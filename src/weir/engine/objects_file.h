@@ -5,6 +5,7 @@
 // Errors: kMalformedFile; kUnsupportedVersion for a file of a later release.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -68,15 +69,23 @@ struct ObjectEntry {
   PlanRecipe recipe = {};
   std::optional<PreviousVersion> previous = {};
   std::optional<Pause> pause = {};
+  std::map<std::string, std::string> comments = {};        // as in sql::Object
   std::shared_ptr<const sql::Resolution> resolution = {};  // see sql/resolution.h
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }
 };
 
+// A topic that was created for a table whose statement named none. No other table adopts it unless its statement names it.
+struct TableTopic {
+  std::string name;
+  bool is_generated = false;  // Weir chose a unique name, and deletes the topic once no object uses it
+};
+
 struct ObjectsFile {
   uint64_t next_job = 1;
   std::vector<ObjectEntry> objects;
+  std::vector<TableTopic> table_topics = {};
 };
 
 std::string text_of(const ObjectsFile& file);

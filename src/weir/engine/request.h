@@ -14,6 +14,8 @@
 
 namespace weir::engine {
 
+struct CopyInput;  // copy_input.h
+
 struct Request {
   // The fields that the binder sets can be read once the call has returned; `effects` once a row has been returned or the query
   // has ended.
@@ -27,6 +29,7 @@ struct Request {
   // The permissions that a query must keep while its rows are fetched. Constant once the call has returned.
   auth::Caller caller = internal_caller();
   std::vector<RequiredPrivilege> required;
+  std::shared_ptr<CopyInput> copy;  // set by the session for COPY FROM
 };
 using RequestPtr = std::shared_ptr<Request>;
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/binder/statements.h"
+#include "weir/sql/statement_rewrite.h"
 
 namespace weir::engine {
 namespace {
@@ -127,6 +128,15 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       }
     } else if (const auto* const pause = std::get_if<sql::SetPaused>(&one.what)) {
       required.add(Permission::kAlter, pause->name);
+    } else if (const auto* const comment = std::get_if<sql::SetComment>(&one.what)) {
+      required.add(Permission::kAlter, comment->name);
+    } else if (const auto* const rename = std::get_if<sql::RenameObject>(&one.what)) {
+      // ACLs apply to names, so the new name must not give access to rows that the caller could not read before.
+      required.add(Permission::kDelete, rename->from);
+      required.add(Permission::kCreate, rename->to);
+      if (one.is_skipped || all.find(rename->from) == nullptr) continue;
+      required.read({rename->from});
+      sql::rename_object(all, rename->from, rename->to);
     } else if (const auto* const rows = std::get_if<sql::InsertRows>(&one.what)) {
       // Uses the full catalog, because the statement's copy may have its topic redacted. A table that was dropped meanwhile is
       // detected by the write.

@@ -26,7 +26,10 @@ std::string kind_with_article(ObjectKind kind);  // "an alert"
 struct TableConstraints {
   std::vector<bool> required;         // NOT NULL
   std::vector<std::string> defaults;  // the DEFAULT expression as written; empty for NULL
+  bool has_row_id = false;            // the table's key is kRowIdColumn, which follows these columns
 };
+// The hidden key of a table with append_only = false and no PRIMARY KEY.
+inline constexpr std::string_view kRowIdColumn = "_row_id";
 
 struct Resolution;   // resolution.h
 struct Resolutions;  // resolution.h
@@ -52,6 +55,7 @@ struct Object {
   streams::PlanPtr logical_plan = {};   // the query, before physical_plan()
   streams::PlanPtr physical_plan = {};  // the plan that runs
   StateOptions state_options = {};
+  std::map<std::string, std::string> comments = {};   // COMMENT ON, by column; "" for the object itself
   std::shared_ptr<const Resolution> resolution = {};  // what its statement needed from outside the catalog; usually null
   // The topics that its query names as topics.NAME. They are not in `reads`.
   std::vector<std::shared_ptr<const streams::SourceDefinition>> topics = {};

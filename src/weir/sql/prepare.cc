@@ -13,6 +13,7 @@
 #include "weir/sql/planning_cancel.h"
 #include "weir/sql/resolution.h"
 #include "weir/sql/session_time_zone.h"
+#include "weir/sql/statement_rewrite.h"
 
 namespace weir::sql {
 
@@ -59,6 +60,8 @@ Result<void> apply(const StatementContext& context, const Prepared& prepared, Ca
   if (const auto* drop = std::get_if<DropObjects>(&prepared.what)) {
     for (const std::string& name : drop->names) catalog.remove(name);
     if (catalog.resolutions() != nullptr) catalog.resolutions()->dropped.insert(drop->names.begin(), drop->names.end());
+  } else if (const auto* rename = std::get_if<RenameObject>(&prepared.what)) {
+    rename_object(catalog, rename->from, rename->to);
   } else if (const ObjectPtr object = object_of(prepared)) {
     if (catalog.find(object->name) != nullptr) return replace(context, object, catalog);
     catalog.add(object);
@@ -83,6 +86,8 @@ Outline outline_of(std::string_view text) {
         outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
         std::holds_alternative<InsertStatement>((*statement)->what) ||
         std::holds_alternative<UpdateStatement>((*statement)->what) || ((*statement)->is_explain && !outline.topics.empty()) ||
+        std::holds_alternative<CreateTableAsStatement>((*statement)->what) ||
+        std::holds_alternative<RefreshViewStatement>((*statement)->what) ||
         std::holds_alternative<SubscribeStatement>((*statement)->what) ||
         (shown != nullptr && (shown->is_statistics || shown->kind == "connector" || shown->name.text.starts_with(kTopicsSchema)));
   }

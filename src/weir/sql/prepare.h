@@ -72,6 +72,19 @@ struct SnapshotTable {
   std::string table;  // "shop.orders"
 };
 struct ShowConnectors {};
+struct RenameObject {
+  std::string from;
+  std::string to;
+};
+struct SetComment {
+  std::string name;
+  std::string column;  // empty for the object itself
+  std::string text;    // empty to remove the comment
+};
+// REFRESH MATERIALIZED VIEW: waits until the view has read what its topics contain now.
+struct RefreshView {
+  std::string name;
+};
 // An ad hoc query. The result has the first `names.size()` columns of the plan; the others are only for sorting.
 struct SelectRows {
   struct Order {
@@ -111,12 +124,20 @@ struct Subscribe {
 };
 // Rows to write to a table: either `rows`, or `columns` evaluated over the result of `query`. Both cover all declared columns.
 struct InsertRows {
-  enum class Kind : uint8_t { kInsert, kUpdate, kDelete };  // kDelete: the rows to delete
+  enum class Kind : uint8_t {
+    kInsert,
+    kUpdate,
+    kDelete,    // the rows to delete
+    kCopy,      // `columns` are evaluated over the client's rows, which have one text column for each of `copied`
+    kCreate,    // CREATE TABLE AS: `table` does not exist yet
+    kTruncate,  // of an append-only table; there are no rows
+  };
   Kind kind = Kind::kInsert;
   ObjectPtr table;
   std::vector<std::vector<columnar::Value>> rows;
   std::optional<SelectRows> query = {};
-  std::vector<columnar::ExpressionPtr> columns = {};
+  std::vector<columnar::ExpressionPtr> columns = {};  // followed by the row ID, if existing rows have one
+  std::vector<size_t> copied = {};                    // columns of the table
 };
 struct TextResult {  // EXPLAIN, SHOW
   std::string text;
@@ -127,7 +148,8 @@ struct TextResult {  // EXPLAIN, SHOW
 struct Prepared {
   std::string tag;  // PostgreSQL's command tag: "CREATE SOURCE", "DROP VIEW", "EXPLAIN"
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
-               CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowConnectors, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe>
+               CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowConnectors, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe,
+               RenameObject, SetComment, RefreshView>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN

@@ -1,4 +1,4 @@
-// Binds INSERT, UPDATE and DELETE. Rows of VALUES are checked before anything is written.
+// Binds INSERT, COPY FROM, UPDATE, DELETE and TRUNCATE. Rows of VALUES are checked before anything is written.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -155,6 +155,19 @@ Result<Prepared> bind_statement(const StatementContext& context, const InsertSta
     others.push_back(std::move(*value));
   }
 
+  if (statement.is_copy) {
+    insert.kind = InsertRows::Kind::kCopy;
+    insert.copied = targets;
+    for (columnar::Value& value : others) insert.columns.push_back(columnar::make_literal(std::move(value)));
+    columnar::Schema input;
+    for (const size_t target : targets) {
+      input.fields.push_back({schema.fields[target].name, {TypeKind::kText}});
+      WEIR_TRY(insert.columns[target],
+               columnar::make_cast(column_of(input, input.fields.size() - 1), schema.fields[target].type));
+    }
+    return Prepared{"COPY", std::move(insert)};
+  }
+
   if (statement.query) {
     WEIR_TRY(Prepared inner, bind_statement(context, *statement.query));
     SelectRows& query = std::get<SelectRows>(inner.what);
@@ -206,10 +219,12 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
   WEIR_TRY(const ObjectPtr table, table_of(context, statement.table));
   const columnar::Schema& schema = *table->plan->schema;
   const size_t declared = table->table->required.size();
+  if (!table->has_key && statement.is_truncate)
+    return Prepared{"TRUNCATE TABLE", InsertRows{.kind = InsertRows::Kind::kTruncate, .table = table, .rows = {}}};
   if (!table->has_key) {
     return text.error_at(statement.table.at, SqlState::kObjectNotInPrerequisiteState,
                          fmt::format("cannot update or delete from table \"{}\" because it has no primary key", table->name),
-                         "a table without a PRIMARY KEY is append-only; declare one");
+                         "a table without a PRIMARY KEY is append-only; declare one, or create it WITH (append_only = false)");
   }
   std::vector<size_t> set;
   if (!statement.is_delete) {
@@ -226,13 +241,17 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
       .kind = statement.is_delete ? InsertRows::Kind::kDelete : InsertRows::Kind::kUpdate, .table = table, .rows = {}};
   rows.query = std::move(std::get<SelectRows>(inner.what));
   const columnar::Schema& found = *rows.query->plan->schema;
-  WEIR_ASSERT(rows.query->names.size() == set.size() + declared, rows.query->names.size(), declared);
-  for (size_t i = 0; i < declared; ++i) rows.columns.push_back(column_of(found, set.size() + i));
+  const size_t stored = declared + (table->table->has_row_id ? 1 : 0);
+  WEIR_ASSERT(rows.query->names.size() == set.size() + stored, rows.query->names.size(), stored);
+  for (size_t i = 0; i < stored; ++i) rows.columns.push_back(column_of(found, set.size() + i));
   for (size_t i = 0; i < set.size(); ++i) {
     const Span at = statement.query.query.items[i].value->at;
     WEIR_TRY(rows.columns[set[i]], cast_for_assignment(text, at, output_value(*rows.query->plan, i), schema.fields[set[i]]));
   }
-  return Prepared{statement.is_delete ? "DELETE" : "UPDATE", std::move(rows), false, std::move(inner.reads)};
+  return Prepared{statement.is_truncate ? "TRUNCATE TABLE"
+                  : statement.is_delete ? "DELETE"
+                                        : "UPDATE",
+                  std::move(rows), false, std::move(inner.reads)};
 }
 
 }  // namespace weir::sql

@@ -33,6 +33,11 @@ Result<Prepared> bind_statement(const StatementContext& context, const RefreshSt
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateIndexStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const SubscribeStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const CreateTableAsStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const RenameStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const CommentStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const CreateSchemaStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const RefreshViewStatement& statement);
 
 // The object that a CREATE statement defines, or null for other statements.
 ObjectPtr object_of(const Prepared& prepared);

@@ -33,13 +33,31 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state);
 Result<Statement> parse_ad_hoc_query(TokenStream& in, ParseState& state);
 Result<Statement> parse_create(TokenStream& in, ParseState& state);
 Result<void> parse_if_not_exists(TokenStream& in, CreateMode& creation);
+// Returns the singular in lowercase, such as "materialized view" for MATERIALIZED VIEWS.
+Result<std::string> parse_object_kind(TokenStream& in, bool is_plural);
+
+// parse_name.cc. Each name may begin with the database.
+// The name of an object to create, alter or drop, optionally qualified by public.
+Result<Identifier> parse_object_name(TokenStream& in, std::string_view expected);
+// The name of a relation to read or write, optionally qualified by public, topics, pg_catalog, information_schema or a
+// source with tables. Every qualifier but public remains part of the name.
+Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::string_view expected);
+// relation.column
+Result<std::pair<Identifier, Identifier>> parse_qualified_column(TokenStream& in);
+
+// parse_utility.cc
+bool is_at_rename(const TokenStream& in);
+Result<Statement> parse_rename(TokenStream& in);
+Result<Statement> parse_comment(TokenStream& in);
+Result<Statement> parse_create_schema(TokenStream& in);
+Result<Statement> parse_refresh_view(TokenStream& in);
 
 // parse_explain.cc, after EXPLAIN
 Result<Statement> parse_explain(TokenStream& in, ParseState& state);
 
 // parse_source.cc, parse_table.cc, parse_sink.cc and parse_alert.cc, after CREATE and the kind of object
 Result<CreateSourceStatement> parse_create_source(TokenStream& in, ParseState& state, CreateMode creation);
-Result<CreateTableStatement> parse_create_table(TokenStream& in, ParseState& state, CreateMode creation);
+Result<Statement> parse_create_table(TokenStream& in, ParseState& state, CreateMode creation);
 Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state, CreateMode creation);
 Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& state, CreateMode creation);
 // (name = value, ...) after WITH. A syntax error lists `examples` as option names.
@@ -54,6 +72,8 @@ Result<Statement> parse_snapshot(TokenStream& in);
 // parse_table.cc
 Result<Statement> parse_insert(TokenStream& in, ParseState& state);
 Result<Statement> parse_update(TokenStream& in, ParseState& state);
+Result<Statement> parse_truncate(TokenStream& in, ParseState& state);
+Result<Statement> parse_copy_from(TokenStream& in, ParseState& state);
 
 // parse_select.cc
 bool is_at_query(const TokenStream& in);
@@ -66,8 +86,6 @@ Result<std::vector<ExprPtr>> parse_group_by(TokenStream& in, ParseState& state);
 
 // parse_relation.cc
 Result<Relation> parse_from_list(TokenStream& in, ParseState& state);
-// A relation name, optionally qualified by public, topics, pg_catalog or information_schema.
-Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::string_view expected);
 Result<std::optional<Identifier>> parse_alias(TokenStream& in);
 Result<std::vector<Identifier>> parse_column_names(TokenStream& in);
 

@@ -30,7 +30,7 @@ Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& sta
   CreateAlertStatement alert;
   WEIR_CHECK(parse_if_not_exists(in, creation));
   alert.creation = creation;
-  WEIR_TRY(alert.name, in.expect_name("an alert name"));
+  WEIR_TRY(alert.name, parse_object_name(in, "an alert name"));
   if (in.take_words("with")) {
     WEIR_TRY(alert.options, parse_options(in, "ttl, allowed_lateness"));
   }

@@ -105,6 +105,9 @@ Result<Statement> parse_explained_subject(TokenStream& in, ParseState& state, bo
                        "create the object, then run EXPLAIN ANALYZE MATERIALIZED VIEW name");
   }
   WEIR_TRY(explained, parse_create(in, state));
+  if (std::holds_alternative<CreateTableAsStatement>(explained.what))
+    return in.error_at(create, SqlState::kFeatureNotSupported, "EXPLAIN of CREATE TABLE AS is not supported",
+                       "explain its query");
   if (std::holds_alternative<CreateIndexStatement>(explained.what))
     return in.error_at(create, SqlState::kFeatureNotSupported, "an index has no plan", "explain a query that reads its view");
   // Treat it as OR REPLACE, so that an existing object can be explained too.

@@ -285,28 +285,4 @@ Result<std::optional<Identifier>> parse_alias(TokenStream& in) {
   return identifier_of(in.take());
 }
 
-Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::string_view expected) {
-  const Span begin = in.peek().at;
-  WEIR_TRY(Identifier word, in.expect_name(expected));
-  if (!in.is_at_symbol(".")) return word;
-  const bool is_topic = word.text + "." == kTopicsSchema;
-  // pg_catalog, information_schema, or a source with tables.
-  if (!is_topic && word.text != "public") {
-    in.take();
-    WEIR_TRY(const Identifier table, in.expect_name("a name"));
-    return Identifier{word.text + "." + table.text, in.since(begin), word.is_quoted};
-  }
-  std::string text = is_topic ? std::string(kTopicsSchema) : "";
-  // Topic names may contain dots.
-  for (bool is_first = true; (is_first || is_topic) && in.take_symbol("."); is_first = false) {
-    WEIR_TRY(const Identifier part, in.expect_name("a name"));
-    text += (is_first ? "" : ".") + part.text;
-  }
-  if (is_topic && in.is_at_symbol("-"))
-    return in.error_at(in.peek(), SqlState::kSyntaxError, "a topic name that contains \"-\" must be quoted",
-                       "for example: topics.\"my-topic\"");
-  if (is_topic && state.topics != nullptr) state.topics->push_back(text);
-  return Identifier{std::move(text), in.since(begin), word.is_quoted};
-}
-
 }  // namespace weir::sql

@@ -8,13 +8,14 @@ Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state
   CreateSinkStatement sink;
   WEIR_CHECK(parse_if_not_exists(in, creation));
   sink.creation = creation;
-  WEIR_TRY(sink.name, in.expect_name("a sink name"));
+  WEIR_TRY(sink.name, parse_object_name(in, "a sink name"));
   if (in.take_words("from")) {
     const Span begin = in.peek().at;
     WEIR_TRY(sink.query.from.name, parse_relation_name(in, state, "a view, a table or a source"));
     sink.query.from.at = sink.query.at = in.since(begin);
     SelectItem all;
     all.value = make_expr(Expr::Kind::kStar, sink.query.at);
+    all.value->has_last = true;
     sink.query.items.push_back(std::move(all));
   } else if (in.take_words("as")) {
     WEIR_TRY(sink.query, parse_query(in, state));

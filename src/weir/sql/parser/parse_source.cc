@@ -123,7 +123,7 @@ Result<CreateSourceStatement> parse_create_source(TokenStream& in, ParseState& s
   CreateSourceStatement source;
   WEIR_CHECK(parse_if_not_exists(in, creation));
   source.creation = creation;
-  WEIR_TRY(source.name, in.expect_name("a source name"));
+  WEIR_TRY(source.name, parse_object_name(in, "a source name"));
   if (in.is_at("with"))
     return in.error_at(in.peek(), SqlState::kSyntaxError, "missing column list", "add (column type, ...) before WITH");
   WEIR_CHECK(in.expect_symbol("("));

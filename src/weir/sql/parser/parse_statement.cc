@@ -20,22 +20,8 @@ constexpr KindWords kKinds[] = {
     {"source", "sources"}, {"table", "tables"}, {"view", "views"},   {"materialized view", "materialized views"},
     {"alert", "alerts"},   {"sink", "sinks"},   {"index", "indexes"}};
 
-// Returns the singular in lowercase, such as "materialized view" for MATERIALIZED VIEWS.
-Result<std::string> parse_object_kind(TokenStream& in, bool is_plural) {
-  for (const KindWords& kind : kKinds) {
-    if (in.take_words(is_plural ? kind.many : kind.one)) return std::string(kind.one);
-  }
-  constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK or ALERT";
-  constexpr std::string_view kMany =
-      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, STATISTICS or CREATE and a name";
-  constexpr std::string_view kWords[] = {"source",  "table",  "view",  "index", "sink",   "materialized", "alert",
-                                         "sources", "tables", "views", "sinks", "alerts", "indexes",      "statistics"};
-  const auto words = is_plural ? std::span(kWords).subspan(5) : std::span(kWords).first(7);
-  const std::string_view meant = in.peek().kind == TokenKind::kName ? nearest(in.peek().text, words) : "";
-  return in.unexpected(fmt::format("{}{}", is_plural ? kMany : kOne, meant.empty() ? "" : "; " + did_you_mean(meant)));
-}
-
 Result<Statement> parse_drop(TokenStream& in) {
+  ParseState no_topics;
   in.take();
   DropStatement drop;
   WEIR_TRY(drop.kind, parse_object_kind(in, false));
@@ -44,7 +30,7 @@ Result<Statement> parse_drop(TokenStream& in) {
     drop.if_exists = true;
   }
   do {
-    WEIR_TRY(Identifier word, in.expect_name("a name"));
+    WEIR_TRY(Identifier word, parse_relation_name(in, no_topics, "a name"));
     drop.names.push_back(std::move(word));
   } while (in.take_symbol(","));
   drop.is_cascade = in.take_words("cascade");
@@ -68,7 +54,7 @@ Result<Statement> parse_pause(TokenStream& in) {
   PauseStatement change;
   WEIR_TRY(change.kind, parse_object_kind(in, false));
   change.if_exists = in.take_words("if exists");
-  WEIR_TRY(change.name, in.expect_name("a name"));
+  WEIR_TRY(change.name, parse_object_name(in, "a name"));
   change.is_resume = in.take_words("resume");
   if (!change.is_resume) WEIR_CHECK(in.expect_words("pause"));
   Statement statement;
@@ -85,7 +71,7 @@ Result<Statement> parse_refresh(TokenStream& in) {
   in.skip(2);
   RefreshStatement refresh;
   refresh.if_exists = in.take_words("if exists");
-  WEIR_TRY(refresh.name, in.expect_name("a source name"));
+  WEIR_TRY(refresh.name, parse_object_name(in, "a source name"));
   in.take();
   Statement statement;
   statement.what = std::move(refresh);
@@ -116,7 +102,7 @@ Result<Statement> parse_owner_change(TokenStream& in) {
       WEIR_CHECK(in.expect_words("exists"));
       change.if_exists = true;
     }
-    WEIR_TRY(Identifier word, in.expect_name("a name"));
+    WEIR_TRY(Identifier word, parse_object_name(in, "a name"));
     change.names.push_back(std::move(word));
     WEIR_CHECK(in.expect_words("owner to"));
   } else {
@@ -214,6 +200,20 @@ Result<CreateIndexStatement> parse_create_index(TokenStream& in, ParseState& sta
 
 }  // namespace
 
+Result<std::string> parse_object_kind(TokenStream& in, bool is_plural) {
+  for (const KindWords& kind : kKinds) {
+    if (in.take_words(is_plural ? kind.many : kind.one)) return std::string(kind.one);
+  }
+  constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK or ALERT";
+  constexpr std::string_view kMany =
+      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, STATISTICS or CREATE and a name";
+  constexpr std::string_view kWords[] = {"source",  "table",  "view",  "index", "sink",   "materialized", "alert",
+                                         "sources", "tables", "views", "sinks", "alerts", "indexes",      "statistics"};
+  const auto words = is_plural ? std::span(kWords).subspan(5) : std::span(kWords).first(7);
+  const std::string_view meant = in.peek().kind == TokenKind::kName ? nearest(in.peek().text, words) : "";
+  return in.unexpected(fmt::format("{}{}", is_plural ? kMany : kOne, meant.empty() ? "" : "; " + did_you_mean(meant)));
+}
+
 Result<std::optional<Span>> parse_emit_on_window_close(TokenStream& in) {
   const Span begin = in.peek().at;
   if (!in.take_words("emit on")) return std::nullopt;
@@ -226,11 +226,17 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (is_at_query(in) || in.is_at_symbol("(")) return parse_ad_hoc_query(in, state);
   if (is_at_refresh(in)) return parse_refresh(in);
   if (is_at_snapshot(in)) return parse_snapshot(in);
+  if (is_at_rename(in)) return parse_rename(in);
   if (is_at_pause(in)) return parse_pause(in);
   if (is_at_owner_change(in)) return parse_owner_change(in);
   if (const UnsupportedSyntax* known = unsupported_statement(in.rest()))
     return in.error_at(in.peek(), known->state, known->summary, known->hint);
+  if (in.is_at("create") && in.peek(1).is_word("schema")) return parse_create_schema(in);
   if (in.is_at("create")) return parse_create(in, state);
+  if (in.is_at("comment")) return parse_comment(in);
+  if (in.is_at("refresh")) return parse_refresh_view(in);
+  if (in.is_at("truncate")) return parse_truncate(in, state);
+  if (in.is_at("copy")) return parse_copy_from(in, state);
   if (in.is_at("insert")) return parse_insert(in, state);
   if (in.is_at("update") || in.is_at("delete")) return parse_update(in, state);
   if (in.is_at("drop")) return parse_drop(in);
@@ -277,7 +283,7 @@ Result<Statement> parse_create(TokenStream& in, ParseState& state) {
   if (kind == "source") {
     WEIR_TRY(statement, parse_any_source(in, state, creation));
   } else if (kind == "table") {
-    WEIR_TRY(statement.what, parse_create_table(in, state, creation));
+    return parse_create_table(in, state, creation);
   } else if (kind == "sink") {
     WEIR_TRY(statement.what, parse_create_sink(in, state, creation));
   } else if (kind == "alert") {
@@ -289,7 +295,7 @@ Result<Statement> parse_create(TokenStream& in, ParseState& state) {
     view.is_materialized = kind != "view";
     WEIR_CHECK(parse_if_not_exists(in, creation));
     view.creation = creation;
-    WEIR_TRY(view.name, in.expect_name("a view name"));
+    WEIR_TRY(view.name, parse_object_name(in, "a view name"));
     if (in.is_at_symbol("("))
       return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "column lists are not supported in CREATE VIEW",
                          "name the columns in the query: SELECT ... AS name");

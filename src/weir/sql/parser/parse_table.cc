@@ -1,4 +1,4 @@
-// Parses CREATE TABLE, INSERT, UPDATE and DELETE.
+// Parses CREATE TABLE, INSERT, COPY FROM, UPDATE, DELETE and TRUNCATE.
 #include <fmt/format.h>
 
 #include "weir/sql/parser/grammar.h"
@@ -82,16 +82,62 @@ Result<std::vector<ExprPtr>> parse_insert_row(TokenStream& in, ParseState& state
   return values;
 }
 
+// Whether [(column, ...)] is followed by WITH or AS. The columns of a plain CREATE TABLE have types.
+bool is_at_table_query(const TokenStream& in) {
+  size_t next = 0;
+  if (in.is_at_symbol("(")) {
+    for (next = 2; in.peek(next).is_symbol(",");) next += 2;
+    if (!in.peek(next++).is_symbol(")")) return false;
+  }
+  if (in.peek(next).is_word("with")) {
+    while (next < in.rest().size() && !in.peek(next++).is_symbol(")")) {
+    }
+  }
+  return in.peek(next).is_word("as");
+}
+
+Result<Statement> parse_table_query(TokenStream& in, ParseState& state, Identifier name, CreateMode creation) {
+  if (creation == CreateMode::kOrReplace)
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "CREATE OR REPLACE TABLE AS is not supported",
+                       "create the table with another name, then use ALTER TABLE ... RENAME TO");
+  CreateTableAsStatement table;
+  table.name = std::move(name);
+  table.if_not_exists = creation == CreateMode::kIfNotExists;
+  WEIR_TRY(table.column_names, parse_column_names(in));
+  if (in.take_words("with")) {
+    WEIR_TRY(table.options, parse_options(in, "topic, partitions, append_only"));
+  }
+  WEIR_CHECK(in.expect_words("as"));
+  WEIR_TRY(Statement statement, parse_ad_hoc_query(in, state));
+  table.query = std::move(std::get<SelectStatement>(statement.what));
+  table.has_data = in.take_words("with data") || !in.take_words("with no data");
+  statement.what = std::move(table);
+  return statement;
+}
+
+// Completes the query for the rows that `update` changes.
+Statement finish_update(const TokenStream& in, UpdateStatement update, Span begin) {
+  Select& query = update.query.query;
+  query.from.name = update.table;
+  query.from.at = update.table.at;
+  SelectItem all;
+  all.value = make_expr(Expr::Kind::kStar, update.table.at);
+  all.value->has_last = true;
+  query.items.push_back(std::move(all));
+  query.at = in.since(begin);
+  Statement statement;
+  statement.what = std::move(update);
+  return statement;
+}
+
 }  // namespace
 
-Result<CreateTableStatement> parse_create_table(TokenStream& in, ParseState& state, CreateMode creation) {
+Result<Statement> parse_create_table(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateTableStatement table;
   WEIR_CHECK(parse_if_not_exists(in, creation));
   table.creation = creation;
-  WEIR_TRY(table.name, in.expect_name("a table name"));
-  if (in.is_at("as"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "CREATE TABLE AS is not supported",
-                       "use CREATE MATERIALIZED VIEW name AS SELECT ..., which stays up to date");
+  WEIR_TRY(table.name, parse_object_name(in, "a table name"));
+  if (is_at_table_query(in)) return parse_table_query(in, state, std::move(table.name), creation);
   WEIR_CHECK(in.expect_symbol("("));
   do {
     if (in.is_at("watermark")) {
@@ -115,10 +161,45 @@ Result<CreateTableStatement> parse_create_table(TokenStream& in, ParseState& sta
   WEIR_CHECK(in.expect_list_end());
   table.options_at = in.peek().at;
   state.expected_next = "WITH (topic = '...') or end of statement";
-  if (!in.take_words("with")) return table;
-  WEIR_TRY(table.options, parse_options(in, "topic, format, partitions"));
-  state.expected_next = "\";\" or end of input";
-  return table;
+  if (in.take_words("with")) {
+    WEIR_TRY(table.options, parse_options(in, "topic, format, partitions"));
+    state.expected_next = "\";\" or end of input";
+  }
+  Statement statement;
+  statement.what = std::move(table);
+  return statement;
+}
+
+Result<Statement> parse_copy_from(TokenStream& in, ParseState& state) {
+  const Token& first = in.take();
+  InsertStatement copy;
+  copy.is_copy = true;
+  if (!in.is_at_symbol("(")) {
+    WEIR_TRY(copy.table, parse_relation_name(in, state, "a table"));
+    WEIR_TRY(copy.columns, parse_column_names(in));
+  }
+  if (!in.take_words("from stdin") || copy.table.text.empty())
+    return in.error_at(first, SqlState::kFeatureNotSupported, "COPY is only supported in PostgreSQL sessions",
+                       "use psql, INSERT INTO name VALUES (...), (...), or weir produce TOPIC < FILE");
+  while (!in.is_at_symbol(";") && in.rest().size() > 1) in.take();
+  Statement statement;
+  statement.what = std::move(copy);
+  return statement;
+}
+
+// TRUNCATE [TABLE] [ONLY] table [RESTRICT | CASCADE]. There are no foreign keys to follow.
+Result<Statement> parse_truncate(TokenStream& in, ParseState& state) {
+  const Span begin = in.take().at;
+  in.take_words("table");
+  in.take_words("only");
+  UpdateStatement truncate;
+  truncate.is_delete = truncate.is_truncate = true;
+  WEIR_TRY(truncate.table, parse_relation_name(in, state, "a table"));
+  if (in.is_at_symbol(","))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "TRUNCATE of several tables is not supported",
+                       "use one statement for each table");
+  if (!in.take_words("restrict")) in.take_words("cascade");
+  return finish_update(in, std::move(truncate), begin);
 }
 
 Result<Statement> parse_insert(TokenStream& in, ParseState& state) {
@@ -172,8 +253,6 @@ Result<Statement> parse_update(TokenStream& in, ParseState& state) {
     in.take();
   }
   WEIR_TRY(update.table, parse_relation_name(in, state, "a table"));
-  query.from.name = update.table;
-  query.from.at = update.table.at;
   if (!in.is_at("set")) {  // SET would also be a valid alias
     WEIR_TRY(query.from.alias, parse_alias(in));
   }
@@ -201,13 +280,7 @@ Result<Statement> parse_update(TokenStream& in, ParseState& state) {
     state.expected_next = "AND, OR or end of statement";
   }
   state.is_stored_query = true;
-  SelectItem all;
-  all.value = make_expr(Expr::Kind::kStar, update.table.at);
-  query.items.push_back(std::move(all));
-  query.at = in.since(begin);
-  Statement statement;
-  statement.what = std::move(update);
-  return statement;
+  return finish_update(in, std::move(update), begin);
 }
 
 }  // namespace weir::sql

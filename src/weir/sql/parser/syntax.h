@@ -44,7 +44,7 @@ struct Select;
 struct Expr {
   enum class Kind : uint8_t {
     kName,  // words: a column, optionally qualified
-    kStar,  // *, or words.*
+    kStar,  // *, or words.*; with has_last it includes the row ID of a table
     kNull,
     kBoolean,    // words[0]: true, false
     kNumber,     // words[0]
@@ -235,18 +235,29 @@ struct CreateTableStatement {
 struct SelectStatement {
   Select query;
 };
+struct CreateTableAsStatement {
+  Identifier name;
+  std::vector<Identifier> column_names;
+  std::vector<Option> options;
+  SelectStatement query;
+  bool has_data = true;  // false for WITH NO DATA
+  bool if_not_exists = false;
+};
+// INSERT, or COPY ... FROM STDIN without its options, which the session reads.
 struct InsertStatement {
   Identifier table;
   std::vector<Identifier> columns;         // empty for all columns, in their declared order
   std::vector<std::vector<ExprPtr>> rows;  // VALUES; a null expression is DEFAULT
   std::optional<SelectStatement> query;    // instead of `rows`
+  bool is_copy = false;
 };
-// UPDATE or DELETE.
+// UPDATE, DELETE or TRUNCATE.
 struct UpdateStatement {
   Identifier table;
   std::vector<Identifier> columns;  // the assigned columns; empty for DELETE
   SelectStatement query;            // selects the assigned values, then all columns, of the rows that match WHERE
   bool is_delete = false;
+  bool is_truncate = false;  // is_delete is set too
 };
 struct CreateViewStatement {
   Identifier name;
@@ -320,6 +331,26 @@ struct SnapshotStatement {
   Identifier source;
   Identifier table;
 };
+// ALTER ... RENAME TO
+struct RenameStatement {
+  std::string kind;  // as in DropStatement
+  Identifier name;
+  Identifier new_name;
+  bool if_exists = false;
+};
+struct CommentStatement {
+  std::string kind;  // as in DropStatement; empty for a column
+  Identifier name;
+  Identifier column;
+  std::string text;  // empty for NULL
+};
+struct CreateSchemaStatement {
+  Identifier name;
+  bool if_not_exists = false;
+};
+struct RefreshViewStatement {
+  Identifier view;
+};
 struct ShowStatement {
   std::string kind;  // as in DropStatement; empty to show the object `name`
   Identifier name;
@@ -337,7 +368,8 @@ struct Statement {
   bool is_explain = false;  // preceded by EXPLAIN; a bare query is then an unnamed view
   std::variant<SelectStatement, CreateSourceStatement, CreateViewStatement, CreateAlertStatement, DropStatement, ShowStatement,
                CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement, OwnerStatement, PauseStatement,
-               CreateConnectorStatement, SnapshotStatement, CreateIndexStatement, RefreshStatement, SubscribeStatement>
+               CreateConnectorStatement, SnapshotStatement, CreateIndexStatement, RefreshStatement, SubscribeStatement,
+               CreateTableAsStatement, RenameStatement, CommentStatement, CreateSchemaStatement, RefreshViewStatement>
       what;
   ExplainOptions explain;
   std::vector<std::string> topics;  // the relations that it names as topics.NAME

@@ -11,10 +11,9 @@ constexpr std::string_view kClockHint =
 
 constexpr UnsupportedSyntax kStatements[] = {
     {"table", "TABLE is not supported", "use SELECT * FROM name"},
-    {"truncate", "TRUNCATE is not supported", "use DELETE FROM name"},
-    {"copy", "COPY is not supported", "use INSERT INTO name VALUES (...), (...), or weir produce TOPIC < FILE"},
+    {"drop schema", "DROP SCHEMA is not supported", "drop the objects"},
     {"drop stream", "DROP STREAM is ksqlDB syntax and is not supported", "use DROP SOURCE name", SqlState::kSyntaxError},
-    {"alter", "ALTER supports only OWNER TO, PAUSE and RESUME", "use CREATE OR REPLACE ..."},
+    {"alter", "ALTER supports only RENAME TO, OWNER TO, PAUSE and RESUME", "use CREATE OR REPLACE ..."},
     {"begin", "transactions are not supported", "statements sent in one request are applied together"},
     {"start", "transactions are not supported", "statements sent in one request are applied together"},
     {"commit", "transactions are not supported", "statements sent in one request are applied together"},
@@ -31,7 +30,9 @@ constexpr UnsupportedSyntax kCreations[] = {
     {"topic", "CREATE TOPIC is not supported", "use weir topic create NAME", SqlState::kSyntaxError},
     {"connection", "CREATE CONNECTION is not supported", kSourceHint, SqlState::kSyntaxError},
     {"function", "CREATE FUNCTION is not supported", "put the expression in a view"},
-    {"schema", "CREATE SCHEMA is not supported", "use unqualified names"},
+    {"temporary", "temporary objects are not supported", "create an ordinary object, and drop it afterward"},
+    {"temp", "temporary objects are not supported", "create an ordinary object, and drop it afterward"},
+    {"unlogged", "unlogged tables are not supported", "remove UNLOGGED"},
     {"database", "multiple databases are not supported", "use unqualified names"},
 };
 

@@ -54,7 +54,7 @@ Result<void> QueryPlanner::add_star(const Expr& star, const Scope& scope, std::v
   size_t found = 0;
   for (const ScopeColumn& column : scope.columns) {
     const bool is_meant = relation == nullptr ? !column.requires_qualifier : column.relation == *relation;
-    if (!column.is_visible || !is_meant) continue;
+    if (!is_meant || !(column.is_visible || (star.has_last && column.name == kRowIdColumn))) continue;
     items.push_back({column.name, nullptr, column.column, star.at});
     ++found;
   }

@@ -1,0 +1,76 @@
+// Parses ALTER ... RENAME TO, COMMENT ON, CREATE SCHEMA and REFRESH MATERIALIZED VIEW.
+#include <algorithm>
+#include <span>
+#include <tuple>
+#include <utility>
+
+#include "weir/sql/parser/grammar.h"
+
+namespace weir::sql {
+
+bool is_at_rename(const TokenStream& in) {
+  if (!in.is_at("alter")) return false;
+  const std::span<const Token> ahead = in.rest();
+  const auto end = std::ranges::find_if(ahead, [](const Token& token) { return token.is_symbol(";"); });
+  return std::adjacent_find(ahead.begin(), end,
+                            [](const Token& a, const Token& b) { return a.is_word("rename") && b.is_word("to"); }) != end;
+}
+
+Result<Statement> parse_rename(TokenStream& in) {
+  in.take();
+  RenameStatement rename;
+  WEIR_TRY(rename.kind, parse_object_kind(in, false));
+  rename.if_exists = in.take_words("if exists");
+  in.take_words("only");
+  WEIR_TRY(rename.name, parse_object_name(in, "a name"));
+  WEIR_CHECK(in.expect_words("rename to"));
+  WEIR_TRY(rename.new_name, in.expect_name("the new name"));
+  Statement statement;
+  statement.what = std::move(rename);
+  return statement;
+}
+
+Result<Statement> parse_comment(TokenStream& in) {
+  in.take();
+  WEIR_CHECK(in.expect_words("on"));
+  CommentStatement comment;
+  if (in.take_words("column")) {
+    WEIR_TRY(auto names, parse_qualified_column(in));
+    std::tie(comment.name, comment.column) = std::move(names);
+  } else {
+    WEIR_TRY(comment.kind, parse_object_kind(in, false));
+    WEIR_TRY(comment.name, parse_object_name(in, "a name"));
+  }
+  WEIR_CHECK(in.expect_words("is"));
+  if (!in.take_words("null")) {
+    WEIR_TRY(Identifier text, in.expect_string("a string or NULL"));
+    comment.text = std::move(text.text);
+  }
+  Statement statement;
+  statement.what = std::move(comment);
+  return statement;
+}
+
+Result<Statement> parse_create_schema(TokenStream& in) {
+  in.skip(2);
+  CreateSchemaStatement schema;
+  schema.if_not_exists = in.take_words("if not exists");
+  WEIR_TRY(schema.name, in.expect_name("a schema name"));
+  Statement statement;
+  statement.what = std::move(schema);
+  return statement;
+}
+
+Result<Statement> parse_refresh_view(TokenStream& in) {
+  in.take();
+  WEIR_CHECK(in.expect_words("materialized view"));
+  in.take_words("concurrently");  // readers are never blocked
+  RefreshViewStatement refresh;
+  WEIR_TRY(refresh.view, parse_object_name(in, "a materialized view"));
+  in.take_words("with data");
+  Statement statement;
+  statement.what = std::move(refresh);
+  return statement;
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,220 @@
+#include "weir/sql/statement_rewrite.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "weir/base/assert.h"
+#include "weir/sql/binder/format_options.h"
+#include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/print.h"
+
+namespace weir::sql {
+namespace {
+
+// Replacements of parts of a text. They do not overlap.
+class TextEdits {
+ public:
+  void replace(Span at, std::string text) { edits_[at.begin] = {at.end, std::move(text)}; }
+  void insert(uint32_t at, std::string text) { replace({at, at}, std::move(text)); }
+  bool replaces(uint32_t position) const {
+    const auto next = edits_.upper_bound(position);
+    return next != edits_.begin() && position < std::prev(next)->second.first;
+  }
+  std::string apply(std::string_view text) const {
+    std::string edited;
+    size_t copied = 0;
+    for (const auto& [begin, edit] : edits_) {
+      edited.append(text.substr(copied, begin - copied)).append(edit.second);
+      copied = edit.first;
+    }
+    return edited.append(text.substr(copied));
+  }
+
+ private:
+  std::map<uint32_t, std::pair<uint32_t, std::string>> edits_;  // the end and the new text, by beginning
+};
+
+void set_topic_in(TextEdits& edits, const std::vector<Option>& options, Span statement, std::string_view topic) {
+  if (const Option* const option = find_option(options, "topic"))
+    edits.replace(option->value.at, print_string(topic));
+  else if (options.empty())
+    edits.insert(statement.end, fmt::format(" WITH (topic = {})", print_string(topic)));
+  else
+    edits.insert(options.back().value.at.end, fmt::format(", topic = {}", print_string(topic)));
+}
+
+// Replaces the references of a query to one relation. A WITH query of the same name hides the relation.
+class RelationRenamer {
+ public:
+  RelationRenamer(std::string_view text, std::string_view from, std::string_view to, TextEdits& edits)
+      : text_(text), from_(from), to_(to), edits_(edits) {}
+
+  void rename_in(const Select& query) {
+    visit(query);
+    if (unaliased_.empty()) return;
+    // The old name stays as an alias if it may qualify a column, or if the new one may mean something else.
+    const bool needs_alias = std::ranges::any_of(tokens_of(text_), [&](const Token& token) {
+      const bool is_name = token.kind == TokenKind::kName || token.kind == TokenKind::kQuotedName;
+      return is_name && (token.text == from_ || token.text == to_) && !edits_.replaces(token.at.begin);
+    });
+    if (!needs_alias) return;
+    for (const uint32_t end : unaliased_) edits_.insert(end, " AS " + print_name(from_));
+  }
+
+ private:
+  bool is_hidden(std::string_view name) const { return std::ranges::find(with_names_, name) != with_names_.end(); }
+
+  void visit(const Select& query) {
+    const size_t outer = with_names_.size();
+    for (const NamedQuery& named : query.with) {
+      visit(*named.query);
+      with_names_.emplace_back(named.name.text);
+    }
+    for (const SetPart& part : query.parts) visit(*part.query);
+    for (const std::vector<ExprPtr>& row : query.rows) visit(row);
+    for (const SelectItem& item : query.items) visit(item.value);
+    for (const ExprPtr* const expr : {&query.where, &query.having, &query.limit, &query.offset}) visit(*expr);
+    visit(query.distinct_on);
+    visit(query.group_by);
+    visit(query.order);
+    visit(query.from);
+    if (query.from.at.begin == query.at.begin && !query.from.name.text.empty()) unaliased_.clear();  // CREATE SINK ... FROM
+    with_names_.resize(outer);
+  }
+
+  void visit(const Relation& relation) {
+    if (relation.query != nullptr) visit(*relation.query);
+    for (const ExprPtr* const expr : {&relation.function, &relation.window, &relation.slide, &relation.as_of}) visit(*expr);
+    if (relation.join != nullptr) {
+      visit(relation.join->left);
+      visit(relation.join->right);
+      visit(relation.join->condition);
+    }
+    const Identifier& name = relation.name;
+    if (name.text != from_) return;
+    const bool has_schema = !name.is_quoted && text_.substr(name.at.begin, name.at.end - name.at.begin).contains('.');
+    if (!has_schema && is_hidden(from_)) return;
+    edits_.replace(name.at, (is_hidden(to_) ? "public." : "") + spelled(name));
+    if (!relation.alias) unaliased_.push_back(relation.at.end);
+  }
+
+  // FROM"a" has no space before the name.
+  std::string spelled(const Identifier& name) const {
+    const bool has_quote = text_[name.at.begin] == '"' || text_[name.at.end - 1] == '"';
+    return has_quote ? print_quoted_name(to_) : print_name(to_);
+  }
+
+  void visit(const ExprPtr& expr) {
+    if (expr == nullptr) return;
+    visit(expr->operands);
+    visit(expr->filter);
+    visit(expr->order);
+    if (expr->query != nullptr) visit(*expr->query);
+    if (expr->over == nullptr) return;
+    visit(expr->over->partition);
+    visit(expr->over->order);
+  }
+  void visit(const std::vector<ExprPtr>& all) {
+    for (const ExprPtr& expr : all) visit(expr);
+  }
+  void visit(const std::vector<OrderItem>& order) {
+    for (const OrderItem& item : order) visit(item.value);
+  }
+
+  std::string_view text_;
+  std::string_view from_;
+  std::string_view to_;
+  TextEdits& edits_;
+  std::vector<std::string_view> with_names_;
+  std::vector<uint32_t> unaliased_;  // where the references without an alias end
+};
+
+using RenamedSteps = std::map<const streams::PlanNode*, streams::PlanPtr>;
+
+// Steps that were shared stay shared.
+streams::PlanPtr renamed_step(const streams::PlanPtr& step, std::string_view from, std::string_view to, RenamedSteps& done) {
+  if (const auto found = done.find(step.get()); found != done.end()) return found->second;
+  auto copy = std::make_shared<streams::PlanNode>(*step);
+  if (copy->name == from) copy->name = to;
+  for (streams::PlanPtr& input : copy->inputs) input = renamed_step(input, from, to, done);
+  return done[step.get()] = std::move(copy);
+}
+
+Statement parse_valid_table(const SourceText& text) {
+  Result<std::optional<Statement>> parsed = parse_first_statement(text);
+  WEIR_ASSERT(parsed && *parsed && std::holds_alternative<CreateTableStatement>((*parsed)->what));
+  return std::move(**parsed);
+}
+
+}  // namespace
+
+std::string with_renamed_object(std::string_view statement, std::string_view from, std::string_view to) {
+  const SourceText text(statement);
+  const Result<std::optional<Statement>> parsed = parse_first_statement(text);
+  if (!parsed || !*parsed) return std::string(statement);
+  TextEdits edits;
+  const auto rename = [&](const Identifier& name, const std::vector<Option>* options = nullptr) {
+    if (name.text != from) return;
+    edits.replace(name.at, text.at(name.at).contains('"') ? print_quoted_name(to) : print_name(to));
+    if (options != nullptr && find_option(*options, "topic") == nullptr) set_topic_in(edits, *options, (*parsed)->at, from);
+  };
+  const auto& what = (*parsed)->what;
+  const Select* query = nullptr;
+  if (const auto* const source = std::get_if<CreateSourceStatement>(&what)) {
+    rename(source->name);
+  } else if (const auto* const table = std::get_if<CreateTableStatement>(&what)) {
+    rename(table->name, &table->options);
+  } else if (const auto* const index = std::get_if<CreateIndexStatement>(&what)) {
+    rename(index->name);
+    rename(index->view);
+  } else if (const auto* const view = std::get_if<CreateViewStatement>(&what)) {
+    rename(view->name);
+    query = &view->query;
+  } else if (const auto* const sink = std::get_if<CreateSinkStatement>(&what)) {
+    rename(sink->name, &sink->options);
+    query = &sink->query;
+  } else if (const auto* const alert = std::get_if<CreateAlertStatement>(&what)) {
+    query = &alert->query;
+  }
+  if (query != nullptr) RelationRenamer(statement, from, to, edits).rename_in(*query);
+  return edits.apply(statement);
+}
+
+streams::PlanPtr with_renamed_leaves(const streams::PlanPtr& plan, std::string_view from, std::string_view to) {
+  RenamedSteps done;
+  return plan == nullptr ? nullptr : renamed_step(plan, from, to, done);
+}
+
+void rename_object(Catalog& catalog, const std::string& from, const std::string& to) {
+  std::vector<std::string> names = catalog.dependents(from);
+  names.push_back(from);
+  for (const std::string& name : names) {
+    auto object = std::make_shared<Object>(*catalog.find(name));
+    if (name == from) object->name = to;
+    object->text = with_renamed_object(object->text, from, to);
+    std::ranges::replace(object->reads, from, to);
+    for (streams::PlanPtr* const plan : {&object->plan, &object->logical_plan, &object->physical_plan})
+      *plan = with_renamed_leaves(*plan, from, to);
+    catalog.add(std::move(object));
+  }
+  catalog.remove(from);
+}
+
+std::string with_table_topic(std::string_view statement, std::string_view topic) {
+  const Statement parsed = parse_valid_table(SourceText(statement));
+  TextEdits edits;
+  set_topic_in(edits, std::get<CreateTableStatement>(parsed.what).options, parsed.at, topic);
+  return edits.apply(statement);
+}
+
+std::string as_table_replacement(std::string_view statement) {
+  const Statement parsed = parse_valid_table(SourceText(statement));
+  return fmt::format("CREATE OR REPLACE TABLE {}", statement.substr(std::get<CreateTableStatement>(parsed.what).name.at.begin));
+}
+
+}  // namespace weir::sql

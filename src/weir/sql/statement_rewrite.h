@@ -1,0 +1,24 @@
+// Edits the text of stored CREATE statements, for ALTER ... RENAME TO and for tables whose topic Weir chooses. Everything else in
+// the text stays as the user wrote it. No I/O.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "weir/sql/catalog.h"
+
+namespace weir::sql {
+
+// Returns the statement as it reads after the object `from` is renamed to `to`, whether it defines or reads that object. A table
+// or sink keeps its topic. A text that does not parse is unchanged.
+std::string with_renamed_object(std::string_view statement, std::string_view from, std::string_view to);
+streams::PlanPtr with_renamed_leaves(const streams::PlanPtr& plan, std::string_view from, std::string_view to);
+// Renames an object of the catalog, also in the objects that read it.
+void rename_object(Catalog& catalog, const std::string& from, const std::string& to);
+
+// Returns a valid CREATE TABLE statement with its option `topic` set.
+std::string with_table_topic(std::string_view statement, std::string_view topic);
+// Returns a valid CREATE TABLE statement as CREATE OR REPLACE TABLE.
+std::string as_table_replacement(std::string_view statement);
+
+}  // namespace weir::sql
