@@ -66,3 +66,8 @@ SELECT lag(city) OVER (ORDER BY id), lead(city, 1, 'none') OVER (ORDER BY id), f
 --> Paris|NULL|NULL
 --> Berlin|NULL|NULL
 --> NULL|none|NULL
+SELECT extract(week FROM span), jsonb_set('[1]', '{a}', '1', creates) FROM (VALUES (NULL::interval, NULL::boolean), (NULL, NULL)) AS v (span, creates);
+--> NULL|NULL
+--> NULL|NULL
+SELECT extract(week FROM span) FROM (VALUES (NULL), (INTERVAL '1 day')) AS v (span);
+--> error: unit "week" not supported for type interval

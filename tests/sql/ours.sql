@@ -18,5 +18,11 @@ SELECT jsonb_agg(city) FROM shoppers;
 --> ["Berlin", "Berlin", "Paris", null, null]
 SELECT 'aa' ~ '(a)\1';
 --> error: invalid regular expression: invalid escape \ sequence
-SELECT encode('abc', 'hex');
---> error: function encode(unknown, unknown) does not exist
+SELECT sha256('abc');
+--> error: function sha256(unknown) does not exist
+SELECT gen_random_uuid();
+--> error: nondeterministic function gen_random_uuid is not supported
+SELECT convert_from('abc', 'LATIN1');
+--> error: encoding "LATIN1" is not supported; use UTF8
+SELECT pg_typeof(1::float(10)), TIME '12:00:00.75'::time(0);
+--> double precision|12:00:00.75

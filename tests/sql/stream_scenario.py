@@ -7,6 +7,7 @@ from queries import Relation, Select
 from scenario import PHASES, Kind, Scenario, Step
 from sorts import SORTS, any_value, literal, quoted
 from stream_queries import DELAY, WATERMARK, StreamQueries, minutes, selected
+from type_steps import type_steps
 
 STARTS = ("2020-03-28 21:00Z", "2020-10-24 20:00Z")  # a few hours before the clocks change in Berlin
 TICK = timedelta(minutes=10)
@@ -181,4 +182,7 @@ class SpillScenario(StreamScenario):
 
 def scenario_of(seed: int) -> Scenario:
     """The scenario of a seed."""
-    return (SpillScenario if seed % 9 == 0 else StreamScenario if seed % 3 == 0 else Scenario)(seed)
+    scenario = (SpillScenario if seed % 9 == 0 else StreamScenario if seed % 3 == 0 else Scenario)(seed)
+    if seed % 10 == 0:
+        scenario.steps += type_steps(scenario.rng)
+    return scenario

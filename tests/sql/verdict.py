@@ -120,11 +120,6 @@ DIFFERENCES = [
     Difference("a string or an array of any type as a JSON path", r"jsonb_set|_path|#>|#-|\?[|&]", accepted("42883")),
     Difference("the flag `g` in `regexp_match`", r"regexp_(match|like|split_to_\w+)\(.*'gi?'\)", accepted("22023")),
     Difference("NULL in a JSON path", r"(jsonb_set|#-|#>|_path).*(NULL|a_texts)", lambda theirs, _: theirs.state == "22004"),
-    Difference(
-        "an invalid constant argument next to a NULL argument",
-        r"jsonb_set",
-        lambda theirs, ours: not theirs.state and all(row == (None,) for row in theirs.rows) and ours.state == "22023",
-    ),
     Difference("`right(text, -2147483648)`", r"right\(.*-2147483648", lambda _, ours: ours.rows == [("",)]),
     Difference("PostgreSQL 15 lets the fields wrap around", r"make_interval", rejected("22008")),
 ]

@@ -2,11 +2,11 @@
 // prefix of another, so keys can be concatenated.
 //
 // Format:
-// - Integers, dates and timestamps: 0x80 + n, then n big-endian bytes. If negative: 0x7F - n, then the n lowest bytes.
+// - Integers, dates, times and timestamps: 0x80 + n, then n big-endian bytes. If negative: 0x7F - n, then the n lowest bytes.
 // - interval: its microseconds as an integer, with 30 days per month and 24 hours per day.
 // - numeric: its floor as an integer, then the fraction in pairs of digits, each plus 1, then 0.
-// - float8: 1, then the bits with the sign bit flipped, or all bits flipped if negative.
-// - text and jsonb: 1, then the bytes, then 0. The byte 0 is escaped as 1 1, and 1 as 1 2.
+// - real and float8: 1, then the bits of the double with the sign bit flipped, or all bits flipped if negative.
+// - text, uuid, bytea and jsonb: 1, then the bytes, then 0. The byte 0 is escaped as 1 1, and 1 as 1 2.
 // - Arrays: 1, then 1 and the key of each element, then 0.
 // - NULL: 0xFE.
 //
@@ -57,13 +57,14 @@ void put_key(std::string& key, int64_t value) {
   key.append(bytes.data(), write_integer_key(bytes.data(), value));
 }
 
-// The value of a cell of type integer, bigint, date or timestamp that is not NULL.
+// The value of a cell of type integer, bigint, date, time or timestamp that is not NULL.
 std::optional<int64_t> integer_cell(const Column& column, uint32_t row) {
   if (column.is_null(row)) return std::nullopt;
   switch (column.type.kind) {
     case TypeKind::kInteger:
     case TypeKind::kDate: return column.get<int32_t>(row);
     case TypeKind::kBigint:
+    case TypeKind::kTime:
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: return column.get<int64_t>(row);
     default: return std::nullopt;

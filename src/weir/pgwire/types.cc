@@ -8,6 +8,8 @@
 #include "weir/base/reader.h"
 #include "weir/base/sql_state.h"
 #include "weir/columnar/array.h"
+#include "weir/columnar/binary_text.h"
+#include "weir/columnar/time/calendar.h"
 
 namespace weir::pgwire {
 namespace {
@@ -31,8 +33,10 @@ constexpr TypeRow kTypes[] = {
     {TypeKind::kText, kTextOid, -1, "text", 1009},      {TypeKind::kDate, 1082, 4, "date", 1182},
     {TypeKind::kTimestamp, 1114, 8, "timestamp", 1115}, {TypeKind::kTimestamptz, 1184, 8, "timestamptz", 1185},
     {TypeKind::kInterval, 1186, 16, "interval", 1187},  {TypeKind::kJsonb, 3802, -1, "jsonb", 3807},
+    {TypeKind::kFloat4, 700, 4, "real", 1021},          {TypeKind::kTime, 1083, 8, "time", 1183},
+    {TypeKind::kUuid, 2950, 16, "uuid", 2951},          {TypeKind::kBytea, 17, -1, "bytea", 1001},
 };
-constexpr Oid kFloat4 = 700, kJson = 114, kBpchar = 1042, kVarchar = 1043, kName = 19, kUnknown = 705;
+constexpr Oid kJson = 114, kBpchar = 1042, kVarchar = 1043, kName = 19, kUnknown = 705;
 
 const TypeRow& row_of(TypeKind kind) {
   const auto found = std::ranges::find(kTypes, kind, &TypeRow::kind);
@@ -144,7 +148,9 @@ void add_binary(Writer& out, const columnar::Value& value) {
     case TypeKind::kBoolean: return add_fixed(out, static_cast<int8_t>(std::get<bool>(value.datum)));
     case TypeKind::kSmallint: return add_fixed(out, static_cast<int16_t>(whole()));
     case TypeKind::kInteger: return add_fixed(out, static_cast<int32_t>(whole()));
+    case TypeKind::kTime:
     case TypeKind::kBigint: return add_fixed(out, whole());
+    case TypeKind::kFloat4: return add_fixed(out, std::bit_cast<uint32_t>(static_cast<float>(std::get<double>(value.datum))));
     case TypeKind::kFloat8: return add_fixed(out, std::bit_cast<uint64_t>(std::get<double>(value.datum)));
     case TypeKind::kNumeric: return add_numeric(out, std::get<columnar::Numeric>(value.datum));
     case TypeKind::kDate: return add_fixed(out, static_cast<int32_t>(whole() - kEpochDays));
@@ -156,6 +162,13 @@ void add_binary(Writer& out, const columnar::Value& value) {
       out.i64(interval.microseconds);
       out.i32(interval.days);
       out.i32(interval.months);
+      return;
+    }
+    case TypeKind::kUuid:
+    case TypeKind::kBytea: {
+      const auto& bytes = std::get<std::string>(value.datum);
+      out.i32(static_cast<int32_t>(bytes.size()));
+      out.bytes(as_bytes(bytes));
       return;
     }
     case TypeKind::kArray: return add_array(out, value);
@@ -212,7 +225,7 @@ Result<std::string> binary_text(Oid type, ByteView bytes) {
     case 21: text = fmt::format("{}", reader.i16()); break;
     case 23: text = fmt::format("{}", reader.i32()); break;
     case 20: text = fmt::format("{}", reader.i64()); break;
-    case kFloat4: text = fmt::format("{}", std::bit_cast<float>(reader.u32())); break;
+    case 700: text = fmt::format("{}", std::bit_cast<float>(reader.u32())); break;
     case 701: text = fmt::format("{}", reader.f64()); break;
     case 1082: {
       const int64_t days = reader.i32();
@@ -220,6 +233,26 @@ Result<std::string> binary_text(Oid type, ByteView bytes) {
       text = value_of(TypeKind::kDate, days + kEpochDays);
       break;
     }
+    case 1083: {
+      const int64_t us = reader.i64();
+      if (us < 0 || us > columnar::detail::kDayUs) return fail(SqlState::kDatetimeFieldOverflow, "time out of range");
+      text = value_of(TypeKind::kTime, us);
+      break;
+    }
+    case 1186: {
+      columnar::Interval interval;
+      interval.microseconds = reader.i64();
+      interval.days = reader.i32();
+      interval.months = reader.i32();
+      text = columnar::text_of(columnar::Value{.type = {.kind = TypeKind::kInterval}, .datum = interval});
+      break;
+    }
+    case 2950: {
+      const ByteView uuid = reader.bytes(columnar::kUuidBytes);
+      if (!reader.failed()) text = columnar::uuid_text(as_text(uuid));
+      break;
+    }
+    case 17: return columnar::bytea_text(as_text(bytes));
     case 1114:
     case 1184: {
       const int64_t us = reader.i64();

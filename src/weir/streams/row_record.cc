@@ -9,6 +9,7 @@
 #include "weir/base/utf8.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
+#include "weir/columnar/array.h"
 #include "weir/columnar/json/json_envelope.h"
 #include "weir/columnar/json/json_reader.h"
 
@@ -23,9 +24,21 @@ constexpr size_t kShownBytesMax = 60;
 
 bool is_bare(TypeKind kind) { return columnar::is_number(kind) || kind == TypeKind::kBoolean || kind == TypeKind::kJsonb; }
 
+// Like json_of(), but a bytea is base64, which JSON libraries and Kafka Connect expect.
+std::string record_json_of(const Value& value) {
+  const auto* const bytes = std::get_if<std::string>(&value.datum);
+  if (bytes != nullptr && value.type.kind == TypeKind::kBytea) return '"' + base64_encode(as_bytes(*bytes)) + '"';
+  if (bytes == nullptr || value.type.element != TypeKind::kBytea) return columnar::json_of(value);
+  const columnar::ColumnPtr elements = columnar::elements_of(*bytes, TypeKind::kBytea);
+  codec::JsonWriter json;
+  json.begin_array();
+  for (uint32_t i = 0; i < elements->rows; ++i) json.raw(record_json_of(elements->value(i)));
+  return json.end_array().take();
+}
+
 void add_field(codec::JsonWriter& json, const columnar::Field& field, const Value& value) {
   json.key(field.name);
-  value.is_null() ? json.null() : json.raw(columnar::json_of(value));
+  value.is_null() ? json.null() : json.raw(record_json_of(value));
 }
 
 // Leaves the object open.
@@ -90,7 +103,10 @@ bool can_be_key(const columnar::Type& type) {
     case TypeKind::kInteger:
     case TypeKind::kBigint:
     case TypeKind::kText:
+    case TypeKind::kUuid:
+    case TypeKind::kBytea:
     case TypeKind::kDate:
+    case TypeKind::kTime:
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: return true;
     case TypeKind::kNumeric: return type.precision != 0;  // has a fixed scale
@@ -120,9 +136,8 @@ std::string record_key(const columnar::Schema& schema, std::span<const Value> ro
   };
   if (key.size() == 1 && !row[key.front()].is_null() && !is_reserved(row[key.front()])) {
     const Value& value = row[key.front()];
-    const auto* const text = std::get_if<std::string>(&value.datum);
-    if (text != nullptr && value.type.kind != TypeKind::kArray) return *text;
-    std::string json = columnar::json_of(value);
+    if (value.type.kind == TypeKind::kText || value.type.kind == TypeKind::kJsonb) return std::get<std::string>(value.datum);
+    std::string json = record_json_of(value);
     return json.starts_with('"') ? json.substr(1, json.size() - 2) : json;
   }
   codec::JsonWriter object;

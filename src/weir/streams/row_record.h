@@ -3,7 +3,7 @@
 // Format: the value is a JSON object with every column. A single-column key is the bare value (17, Ann, 2026-03-29), as other
 // producers write keys. A composite key, or a single-column key that is NULL, is a JSON object in key order:
 // {"user_id":17,"product":"shoes"}. A key without columns is {}. When reading, a single-column key may also be an
-// object, and keys and values may be wrapped (columnar/json/json_envelope.h).
+// object, and keys and values may be wrapped (columnar/json/json_envelope.h). A bytea is base64, in keys and in values.
 //
 // Invariants: rows with equal keys have identical key bytes, or compaction would keep both. Types whose equal values can print
 // differently are therefore not allowed in the key of a table (can_be_key).

@@ -7,7 +7,7 @@ namespace weir::streams {
 
 inline bool has_multiple_forms(columnar::TypeKind kind) {
   using enum columnar::TypeKind;
-  return kind == kNumeric || kind == kFloat8 || kind == kInterval || kind == kJsonb;
+  return kind == kNumeric || is_float(kind) || kind == kInterval || kind == kJsonb;
 }
 
 }  // namespace weir::streams

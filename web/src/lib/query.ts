@@ -90,7 +90,7 @@ export const describe = async (sql: string): Promise<Column[] | null> => {
   }
 };
 
-const kNumbers = /^(smallint|integer|bigint|numeric|double precision)/;
+const kNumbers = /^(smallint|integer|bigint|numeric|real|double precision)/;
 export const is_number = ({ type }: Column): boolean => kNumbers.test(type);
 const is_json = ({ type }: Column): boolean => type === 'jsonb' || type === 'boolean' || type.endsWith('[]');
 

@@ -23,6 +23,7 @@ constexpr AggregateRow kAggregates[] = {
     {"sum", AggregateKind::kSum, kInteger, kBigint},
     {"sum", AggregateKind::kSum, kBigint, kNumeric},
     {"sum", AggregateKind::kSum, kNumeric, kNumeric},
+    {"sum", AggregateKind::kSum, kFloat4, kFloat4},
     {"sum", AggregateKind::kSum, kFloat8, kFloat8},
     {"sum", AggregateKind::kSum, kInterval, kInterval},
     {"avg", AggregateKind::kAverage, kInterval, kInterval},
@@ -30,6 +31,7 @@ constexpr AggregateRow kAggregates[] = {
     {"avg", AggregateKind::kAverage, kInteger, kNumeric},
     {"avg", AggregateKind::kAverage, kBigint, kNumeric},
     {"avg", AggregateKind::kAverage, kNumeric, kNumeric},
+    {"avg", AggregateKind::kAverage, kFloat4, kFloat8},
     {"avg", AggregateKind::kAverage, kFloat8, kFloat8},
     {"bool_and", AggregateKind::kBoolAnd, kBoolean, kBoolean},
     {"every", AggregateKind::kBoolAnd, kBoolean, kBoolean},
@@ -57,7 +59,7 @@ bool is_aggregate(std::string_view name) {
          std::any_of(std::begin(kAggregates), std::end(kAggregates), [&](const AggregateRow& row) { return row.name == name; });
 }
 
-bool has_order(TypeKind kind) { return kind != kBoolean && kind != kJsonb; }
+bool has_order(TypeKind kind) { return kind != kBoolean && kind != kJsonb && kind != kUuid && kind != kBytea; }
 
 std::unexpected<Error> undefined_aggregate(std::string_view name, const Type& type) {
   return fail(SqlState::kUndefinedFunction, fmt::format("function {}({}) does not exist", name, name_of({type.kind})));
@@ -90,6 +92,9 @@ Result<Aggregate> make_aggregate(std::string_view name, ExpressionPtr argument, 
   }
   if (argument->type().kind == kUnknown) {
     WEIR_TRY(argument, make_cast(std::move(argument), {kText}));
+  }
+  if (argument->type().kind == kTime && (name == "sum" || name == "avg")) {
+    WEIR_TRY(argument, make_cast(std::move(argument), {kInterval}));
   }
   const Type type = argument->type();
   if (name == "count") return Aggregate{AggregateKind::kCount, std::move(argument), is_distinct, std::move(filter), {kBigint}};

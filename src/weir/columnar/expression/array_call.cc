@@ -341,6 +341,9 @@ Result<ExpressionPtr> make_quantified(std::string_view comparison, ExpressionPtr
   if (value->type().kind == TypeKind::kUnknown) {
     WEIR_TRY(value, make_cast(std::move(value), element));
   }
+  if (value->type().kind == TypeKind::kFloat4 && is_number(element.kind) && element.kind != TypeKind::kFloat4) {
+    WEIR_TRY(value, make_cast(std::move(value), {TypeKind::kFloat8}));  // as = would, but not IN
+  }
   // A constant array becomes an IN list, which uses binary search.
   const Value* const known = array->literal();
   const bool is_list = (comparison == "=" && !is_all) || (comparison == "<>" && is_all);

@@ -151,6 +151,14 @@ Result<ExpressionPtr> make_in(std::string_view, std::vector<ExpressionPtr> argum
       std::all_of(arguments.begin() + 1, arguments.end(), [](const auto& a) { return a->literal() != nullptr; });
   const auto type = common_type("IN", arguments);
   const bool is_searchable = type && type->kind != TypeKind::kJsonb && type->kind != TypeKind::kArray;
+  if (type && type->kind == TypeKind::kFloat4) {
+    // As in PostgreSQL, only a list of several constants is converted to real. The operator = decides the rest.
+    const bool is_converted = has_list && arguments.size() > 2;
+    for (size_t i = 1; is_converted && i < arguments.size(); ++i) {
+      WEIR_TRY(arguments[i], make_cast(std::move(arguments[i]), *type, true));
+    }
+    if (!is_converted || arguments.front()->type().kind != TypeKind::kFloat4) return make_any_equal(arguments);
+  }
   if (!has_list || !is_searchable || arguments.front()->literal() != nullptr) return make_any_equal(arguments);
   std::vector<Value> list;
   bool has_null = false;
@@ -173,9 +181,10 @@ Result<ExpressionPtr> make_in(std::string_view, std::vector<ExpressionPtr> argum
 Result<ExpressionPtr> make_nullif(std::string_view, std::vector<ExpressionPtr> arguments) {
   const Result<Type> common = common_type("NULLIF", arguments);
   if (!common) return fail(common.error().with(SqlState::kUndefinedFunction));  // the two types have no = operator
-  const Type type = *common;
   const Type first = arguments[0]->type();
-  if (!(is_integer(first.kind) && is_integer(type.kind)) && first.kind != type.kind) {
+  // The result has the type of the left operand of =.
+  const Type type = common->kind == TypeKind::kFloat4 && is_number(first.kind) ? Type{TypeKind::kFloat8} : *common;
+  if (!(is_integer(first.kind) && is_integer(type.kind)) && first.kind != TypeKind::kFloat4 && first.kind != type.kind) {
     WEIR_TRY(arguments[0], make_cast(std::move(arguments[0]), without_modifiers(type), true));
   }
   WEIR_TRY(ExpressionPtr equal, make_call("=", arguments));

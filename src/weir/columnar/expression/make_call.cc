@@ -2,8 +2,10 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/is_among.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/expression/special_form.h"
+#include "weir/columnar/expression/unchecked_call.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/hinted_error.h"
@@ -38,7 +40,7 @@ constexpr SpecialForm kSpecialForms[] = {
 constexpr std::string_view kVolatile[] = {
     "now",       "current_timestamp",     "current_date",        "current_time",
     "localtime", "localtimestamp",        "clock_timestamp",     "timeofday",
-    "random",    "transaction_timestamp", "statement_timestamp", "gen_random_uuid",
+    "random",    "transaction_timestamp", "statement_timestamp",
 };
 
 bool is_text(const ExpressionPtr& value) {
@@ -50,9 +52,18 @@ Result<void> make_texts(std::vector<ExpressionPtr>& sides) {
   if (sides.size() != 2 || is_text(sides[0]) == is_text(sides[1])) return {};
   ExpressionPtr& other = is_text(sides[0]) ? sides[1] : sides[0];
   const ExpressionPtr& text = is_text(sides[0]) ? sides[0] : sides[1];
-  if (other->type().kind == TypeKind::kJsonb && text->type().kind == TypeKind::kUnknown) return {};
+  const bool has_own_operator = other->type().kind == TypeKind::kJsonb || other->type().kind == TypeKind::kBytea;
+  if (has_own_operator && text->type().kind == TypeKind::kUnknown) return {};
   WEIR_TRY(other, make_cast(other, {TypeKind::kText}));
   return {};
+}
+
+// PostgreSQL compares and combines a real with any other type of number as double precision.
+void widen_mixed_real(std::string_view name, std::vector<TypeKind>& kinds) {
+  constexpr std::string_view kOperators[] = {
+      "+", "-", "*", "/", "=", "<>", "<", "<=", ">", ">=", "is distinct from", "is not distinct from"};
+  if (kinds.size() != 2 || kinds[0] == kinds[1] || !is_number(kinds[0]) || !is_number(kinds[1])) return;
+  if (is_among(kOperators, name)) std::ranges::replace(kinds, TypeKind::kFloat4, TypeKind::kFloat8);
 }
 
 // jsonb paths are passed as text ('{a,0}'), so a text array is cast to text. `jsonb - text[]` is renamed to distinguish it from
@@ -107,7 +118,9 @@ const SpecialForm* find_special_form(std::string_view name) {
   return found == std::end(kSpecialForms) ? nullptr : found;
 }
 
-Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr> arguments) {
+namespace {
+
+Result<ExpressionPtr> resolve_call(std::string_view name, std::vector<ExpressionPtr> arguments, bool checks_literals) {
   if (const SpecialForm* special = find_special_form(name)) {
     if (arguments.size() < special->arguments_min || arguments.size() > special->arguments_max) {
       return fail(arguments.size() > special->arguments_max && special->arguments_max >= kArgumentsMax
@@ -117,6 +130,10 @@ Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr
     }
     WEIR_TRY(ExpressionPtr made, special->make(name, std::move(arguments)));
     return check_depth(std::move(made));
+  }
+  if (name == "gen_random_uuid") {
+    return fail_with_hint(SqlState::kFeatureNotSupported, "nondeterministic function gen_random_uuid is not supported",
+                          "generate the value in the client, or derive it from a unique text: md5(text)::uuid");
   }
   const bool is_age_now = name == "age" && arguments.size() == 1;
   if (is_age_now || std::find(std::begin(kVolatile), std::end(kVolatile), name) != std::end(kVolatile)) {
@@ -138,12 +155,23 @@ Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr
   if (name.ends_with("distinct from")) WEIR_CHECK(make_array_literal(arguments));
   std::vector<TypeKind> kinds;
   for (const ExpressionPtr& argument : arguments) kinds.push_back(argument->type().kind);
+  widen_mixed_real(name, kinds);
   WEIR_TRY(const Function* const function, find_function(name, kinds));
   for (size_t i = 0; i < arguments.size(); ++i) {
     WEIR_TRY(arguments[i], make_cast(std::move(arguments[i]), {function->parameters[i]}, true));
   }
-  if (function->checks_literals) WEIR_CHECK(check_literals(*function, arguments));
+  if (checks_literals && function->checks_literals) WEIR_CHECK(check_literals(*function, arguments));
   return check_depth(apply(*function, std::move(arguments)));
+}
+
+}  // namespace
+
+Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr> arguments) {
+  return resolve_call(name, std::move(arguments), true);
+}
+
+Result<ExpressionPtr> make_unchecked_call(std::string_view name, std::vector<ExpressionPtr> arguments) {
+  return resolve_call(name, std::move(arguments), false);
 }
 
 Result<ExpressionPtr> make_initcap_v1(std::vector<ExpressionPtr> arguments) {

@@ -20,7 +20,8 @@ struct Pair {
 constexpr Pair kImplicitCasts[] = {
     {kSmallint, kInteger}, {kSmallint, kBigint},  {kSmallint, kNumeric},      {kSmallint, kFloat8}, {kInteger, kBigint},
     {kInteger, kNumeric},  {kInteger, kFloat8},   {kBigint, kNumeric},        {kBigint, kFloat8},   {kNumeric, kFloat8},
-    {kDate, kTimestamp},   {kDate, kTimestamptz}, {kTimestamp, kTimestamptz},
+    {kDate, kTimestamp},   {kDate, kTimestamptz}, {kTimestamp, kTimestamptz}, {kSmallint, kFloat4}, {kInteger, kFloat4},
+    {kBigint, kFloat4},    {kNumeric, kFloat4},   {kFloat4, kFloat8},         {kTime, kInterval},
 };
 
 // PostgreSQL's type categories. Each has a preferred type.
@@ -32,9 +33,12 @@ Category category_of(TypeKind kind) {
     case kBoolean: return Category::kBooleans;
     case kText: return Category::kTexts;
     case kDate:
+    case kTime:
     case kTimestamp:
     case kTimestamptz: return Category::kTimes;
     case kInterval: return Category::kSpans;
+    case kUuid:
+    case kBytea:
     case kJsonb:
     case kArray: return Category::kOthers;
     default: return Category::kNumbers;
@@ -44,6 +48,9 @@ Category category_of(TypeKind kind) {
 bool is_preferred(TypeKind kind) {
   return kind == kFloat8 || kind == kText || kind == kTimestamptz || kind == kInterval || kind == kBoolean;
 }
+
+// Whether no other type of its category is implicitly converted to or from this one.
+bool is_alone_in_category(TypeKind kind) { return kind == kTime || kind == kUuid || kind == kBytea; }
 
 using Candidates = std::vector<const Function*>;
 using Kinds = std::span<const TypeKind>;
@@ -143,10 +150,8 @@ constexpr std::pair<std::string_view, std::string_view> kFunctionAliases[] = {
 
 // PostgreSQL functions that Weir lacks, with a hint.
 constexpr std::pair<std::string_view, std::string_view> kUnsupportedFunctions[] = {
-    {"encode", "type bytea is not supported"},
-    {"decode", "type bytea is not supported"},
-    {"sha256", "type bytea is not supported; use md5(text) for a checksum"},
-    {"digest", "type bytea is not supported; use md5(text) for a checksum"},
+    {"sha256", "use md5 for a checksum"},
+    {"digest", "use md5 for a checksum"},
     {"to_number", "use replace(text, ',', '')::numeric"},
     {"row_to_json", "use jsonb_build_object('name', column, ...)"},
     {"jsonb_path_query", "use json #> '{path}', and jsonb_array_elements for its elements"},
@@ -263,6 +268,9 @@ Result<Type> common_type(std::string_view construct, std::span<const ExpressionP
     } else if (category_of(common.kind) != category_of(type.kind)) {
       return fail(SqlState::kDatatypeMismatch,
                   fmt::format("{} types {} and {} cannot be matched", construct, name_of({common.kind}), name_of({type.kind})));
+    } else if (is_alone_in_category(common.kind) || is_alone_in_category(type.kind)) {
+      return fail(SqlState::kCannotCoerce,
+                  fmt::format("{} could not convert type {} to {}", construct, name_of(type), name_of(common)));
     } else if (!is_preferred(common.kind) && is_implicitly_castable(common.kind, type.kind)) {
       common = {type.kind};
     } else {

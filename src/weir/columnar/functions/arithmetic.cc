@@ -174,6 +174,13 @@ void negate(Frame& frame) {
   }
 }
 
+// A double has more than twice the digits of a float, so rounding twice gives the same result as computing with floats.
+template <typename Operation>
+void compute_real(Frame& frame) {
+  compute<double, Operation>(frame);
+  round_to_real(frame);
+}
+
 void same_number(Frame& frame) { frame.result.fixed = frame.arguments[0].column().fixed; }
 
 constexpr Function kArithmetic[] = {
@@ -181,31 +188,37 @@ constexpr Function kArithmetic[] = {
     {"+", {kInteger}, kInteger, same_number, false},
     {"+", {kBigint}, kBigint, same_number, false},
     {"+", {kNumeric}, kNumeric, same_number, false},
+    {"+", {kFloat4}, kFloat4, same_number, false},
     {"+", {kFloat8}, kFloat8, same_number, false},
     {"-", {kSmallint}, kSmallint, negate<int16_t>},
     {"-", {kInteger}, kInteger, negate<int32_t>},
     {"-", {kBigint}, kBigint, negate<int64_t>},
     {"-", {kNumeric}, kNumeric, negate<Numeric>, false},
+    {"-", {kFloat4}, kFloat4, negate<double>, false},
     {"-", {kFloat8}, kFloat8, negate<double>, false},
     {"+", {kSmallint, kSmallint}, kSmallint, compute<int16_t, Plus>},
     {"+", {kInteger, kInteger}, kInteger, compute<int32_t, Plus>},
     {"+", {kBigint, kBigint}, kBigint, compute<int64_t, Plus>},
     {"+", {kNumeric, kNumeric}, kNumeric, compute<Numeric, Plus>},
+    {"+", {kFloat4, kFloat4}, kFloat4, compute_real<Plus>},
     {"+", {kFloat8, kFloat8}, kFloat8, compute<double, Plus>},
     {"-", {kSmallint, kSmallint}, kSmallint, compute<int16_t, Minus>},
     {"-", {kInteger, kInteger}, kInteger, compute<int32_t, Minus>},
     {"-", {kBigint, kBigint}, kBigint, compute<int64_t, Minus>},
     {"-", {kNumeric, kNumeric}, kNumeric, compute<Numeric, Minus>},
+    {"-", {kFloat4, kFloat4}, kFloat4, compute_real<Minus>},
     {"-", {kFloat8, kFloat8}, kFloat8, compute<double, Minus>},
     {"*", {kSmallint, kSmallint}, kSmallint, compute<int16_t, Times>},
     {"*", {kInteger, kInteger}, kInteger, compute<int32_t, Times>},
     {"*", {kBigint, kBigint}, kBigint, compute<int64_t, Times>},
     {"*", {kNumeric, kNumeric}, kNumeric, compute<Numeric, Times>},
+    {"*", {kFloat4, kFloat4}, kFloat4, compute_real<Times>},
     {"*", {kFloat8, kFloat8}, kFloat8, compute<double, Times>},
     {"/", {kSmallint, kSmallint}, kSmallint, compute<int16_t, Divide>},
     {"/", {kInteger, kInteger}, kInteger, compute<int32_t, Divide>},
     {"/", {kBigint, kBigint}, kBigint, compute<int64_t, Divide>},
     {"/", {kNumeric, kNumeric}, kNumeric, compute<Numeric, Divide>},
+    {"/", {kFloat4, kFloat4}, kFloat4, compute_real<Divide>},
     {"/", {kFloat8, kFloat8}, kFloat8, compute<double, Divide>},
     {"%", {kSmallint, kSmallint}, kSmallint, compute<int16_t, Modulo>},
     {"%", {kInteger, kInteger}, kInteger, compute<int32_t, Modulo>},

@@ -18,8 +18,11 @@ Value zero_of(TypeKind kind) {
 
 Result<void> check_literals(const Function& function, std::span<const ExpressionPtr> arguments) {
   std::vector<ExpressionPtr> tried(arguments.begin(), arguments.end());
+  const bool has_column = std::ranges::any_of(arguments, [](const ExpressionPtr& one) { return one->literal() == nullptr; });
   for (ExpressionPtr& argument : tried) {
-    if (argument->literal() != nullptr) continue;
+    // Whether a path fits a constant document matters only for the rows in which no other argument is NULL.
+    const Value* const known = argument->literal();
+    if (known != nullptr && (!has_column || known->type.kind != TypeKind::kJsonb || known->is_null())) continue;
     if (argument->type().kind == TypeKind::kText) return {};  // no dummy string is valid as every unit or path
     argument = make_literal(zero_of(argument->type().kind));
   }

@@ -125,10 +125,14 @@ void less(Frame& frame) {
   }
 
 constexpr Function kComparisons[] = {
-    WEIR_COMPARISONS(kBoolean, bool),          WEIR_COMPARISONS(kSmallint, int16_t),  WEIR_COMPARISONS(kInteger, int32_t),
-    WEIR_COMPARISONS(kBigint, int64_t),        WEIR_COMPARISONS(kNumeric, Numeric),   WEIR_COMPARISONS(kFloat8, double),
-    WEIR_COMPARISONS(kText, std::string_view), WEIR_COMPARISONS(kDate, int32_t),      WEIR_COMPARISONS(kTimestamp, int64_t),
-    WEIR_COMPARISONS(kTimestamptz, int64_t),   WEIR_COMPARISONS(kInterval, Interval),
+    WEIR_COMPARISONS(kBoolean, bool),           WEIR_COMPARISONS(kSmallint, int16_t),
+    WEIR_COMPARISONS(kInteger, int32_t),        WEIR_COMPARISONS(kBigint, int64_t),
+    WEIR_COMPARISONS(kNumeric, Numeric),        WEIR_COMPARISONS(kFloat8, double),
+    WEIR_COMPARISONS(kText, std::string_view),  WEIR_COMPARISONS(kDate, int32_t),
+    WEIR_COMPARISONS(kTimestamp, int64_t),      WEIR_COMPARISONS(kTimestamptz, int64_t),
+    WEIR_COMPARISONS(kInterval, Interval),      WEIR_COMPARISONS(kFloat4, double),
+    WEIR_COMPARISONS(kTime, int64_t),           WEIR_COMPARISONS(kUuid, std::string_view),
+    WEIR_COMPARISONS(kBytea, std::string_view),
 };
 #undef WEIR_COMPARISONS
 
@@ -155,9 +159,11 @@ int compare_at(TypeKind kind, const Operand& a, uint32_t row_a, const Operand& b
     case kInteger:
     case kDate: return order<int32_t>(a, row_a, b, row_b);
     case kBigint:
+    case kTime:
     case kTimestamp:
     case kTimestamptz: return order<int64_t>(a, row_a, b, row_b);
     case kNumeric: return order<Numeric>(a, row_a, b, row_b);
+    case kFloat4:
     case kFloat8: return order<double>(a, row_a, b, row_b);
     case kInterval: return order<Interval>(a, row_a, b, row_b);
     case kJsonb:

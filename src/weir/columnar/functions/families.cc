@@ -12,6 +12,7 @@ std::span<const std::span<const Function>> function_families() {
       quoting_functions(),        bit_functions(),        trigonometric_functions(),
       divisor_functions(),        text_edit_functions(),  number_format_functions(),
       time_from_text_functions(), justify_functions(),    json_edit_functions(),
+      byte_functions(),
   };
   return kFamilies;
 }

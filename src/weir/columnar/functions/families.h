@@ -31,6 +31,7 @@ std::span<const Function> divisor_functions();
 std::span<const Function> text_edit_functions();
 std::span<const Function> number_format_functions();
 std::span<const Function> json_edit_functions();
+std::span<const Function> byte_functions();
 
 // This function is not listed in any table; only `make_initcap_v1` uses it.
 const Function& initcap_v1_function();
@@ -38,5 +39,9 @@ const Function& initcap_v1_function();
 // The last step of every cast to numeric(precision, scale): rounds the results, and fails the rows that have too many digits
 // before the decimal point.
 void apply_numeric_typmod(Frame& frame);
+// The last step of a function that returns real: rounds the doubles to floats, and fails the rows that overflow or underflow.
+void round_to_real(Frame& frame);
+// The cast from numeric to real.
+double nearest_real(Numeric value);
 
 }  // namespace weir::columnar

@@ -164,6 +164,7 @@ T json_to_integer(std::string_view json, Row& row) {
 }
 
 double json_to_float(std::string_view json, Row& row) { return to_double(json_to_number<kFloat8>(json, row)); }
+double json_to_real(std::string_view json, Row& row) { return nearest_real(json_to_number<kFloat4>(json, row)); }
 
 constexpr Function kJson[] = {
     {"->", {kJsonb, kText}, kJsonb, each_with<FieldOfJson<kJsonb>>, false},
@@ -192,6 +193,7 @@ constexpr Function kJson[] = {
     {kCast, {kJsonb}, kSmallint, each<json_to_integer<int16_t, kSmallint>>},
     {kCast, {kJsonb}, kInteger, each<json_to_integer<int32_t, kInteger>>},
     {kCast, {kJsonb}, kBigint, each<json_to_integer<int64_t, kBigint>>},
+    {kCast, {kJsonb}, kFloat4, each<json_to_real>},
     {kCast, {kJsonb}, kFloat8, each<json_to_float>},
 };
 

@@ -67,6 +67,7 @@ constexpr Function kMath[] = {
     {"abs", {kInteger}, kInteger, each<integer_abs<int32_t>>},
     {"abs", {kBigint}, kBigint, each<integer_abs<int64_t>>},
     {"abs", {kNumeric}, kNumeric, each<numeric_abs>, false},
+    {"abs", {kFloat4}, kFloat4, each<float_abs>, false},
     {"abs", {kFloat8}, kFloat8, each<float_abs>, false},
     {"sign", {kNumeric}, kNumeric, each<numeric_sign>, false},
     {"sign", {kFloat8}, kFloat8, each<float_sign>, false},

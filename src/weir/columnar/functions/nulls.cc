@@ -71,8 +71,8 @@ constexpr Function kTruth[] = {
     {"is not unknown", {kBoolean}, kBoolean, null_test<false>, false, false},
 };
 
-constexpr TypeKind kStored[] = {kBoolean, kSmallint,  kInteger,     kBigint,   kNumeric, kFloat8, kText,
-                                kDate,    kTimestamp, kTimestamptz, kInterval, kJsonb,   kArray};
+constexpr TypeKind kStored[] = {kBoolean,     kSmallint, kInteger, kBigint, kNumeric, kFloat8, kText, kDate, kTimestamp,
+                                kTimestamptz, kInterval, kJsonb,   kArray,  kFloat4,  kTime,   kUuid, kBytea};
 constexpr size_t kEachType = std::size(kStored);
 
 constexpr auto kForEachType = [] {

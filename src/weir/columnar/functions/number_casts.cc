@@ -1,5 +1,6 @@
-// Casts between numeric types. numeric rounds halves away from zero, and float8 to even.
+// Casts between numeric types. numeric rounds halves away from zero, and real and float8 to even.
 #include <algorithm>
+#include <charconv>
 #include <cmath>
 #include <limits>
 
@@ -90,6 +91,29 @@ void float_to_numeric(Frame& frame) {
   apply_numeric_typmod(frame);
 }
 
+template <typename From>
+double integer_to_real(From value) {
+  return double{static_cast<float>(value)};
+}
+
+// Keeps the six digits that a float always preserves, as PostgreSQL does.
+Numeric from_real(double value, Row& row) {
+  char digits[32];
+  const auto written = std::to_chars(digits, digits + sizeof digits, value, std::chars_format::general, 6);
+  std::from_chars(digits, written.ptr, value);
+  return from_float(value, row);
+}
+
+void real_to_numeric(Frame& frame) {
+  each<from_real>(frame);
+  apply_numeric_typmod(frame);
+}
+
+void double_to_real(Frame& frame) {
+  widen<double, double>(frame);
+  round_to_real(frame);
+}
+
 bool integer_to_boolean(int32_t value) { return value != 0; }
 int32_t boolean_to_integer(bool value) { return value ? 1 : 0; }
 
@@ -116,6 +140,16 @@ constexpr Function kNumberCasts[] = {
     {kCast, {kFloat8}, kInteger, each<float_to<int32_t>>},
     {kCast, {kFloat8}, kBigint, each<float_to<int64_t>>},
     {kCast, {kFloat8}, kNumeric, float_to_numeric},
+    {kCast, {kSmallint}, kFloat4, widen<int16_t, double>, false},
+    {kCast, {kInteger}, kFloat4, each<integer_to_real<int32_t>>, false},
+    {kCast, {kBigint}, kFloat4, each<integer_to_real<int64_t>>, false},
+    {kCast, {kNumeric}, kFloat4, each<nearest_real>, false},
+    {kCast, {kFloat8}, kFloat4, double_to_real},
+    {kCast, {kFloat4}, kSmallint, each<float_to<int16_t>>},
+    {kCast, {kFloat4}, kInteger, each<float_to<int32_t>>},
+    {kCast, {kFloat4}, kBigint, each<float_to<int64_t>>},
+    {kCast, {kFloat4}, kNumeric, real_to_numeric},
+    {kCast, {kFloat4}, kFloat8, widen<double, double>, false},
     {kCast, {kBoolean}, kInteger, each<boolean_to_integer>, false},
 };
 
@@ -136,6 +170,25 @@ void apply_numeric_typmod(Frame& frame) {
     } else {
       out[row] = *rounded;
     }
+  });
+}
+
+// Converts the digits, because rounding to a double first could give the other neighbor. Every numeric is in the range of float.
+double nearest_real(Numeric value) {
+  const std::string digits = text_of(value);
+  float nearest_float = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), nearest_float);
+  return double{nearest_float};
+}
+
+void round_to_real(Frame& frame) {
+  double* const out = frame.fixed<double>();
+  frame.each_row([&](uint32_t row) {
+    const double exact = out[row];
+    out[row] = double{static_cast<float>(exact)};
+    if (std::isinf(out[row]) && !std::isinf(exact))
+      frame.fail(row, SqlState::kNumericValueOutOfRange, "value out of range: overflow");
+    if (out[row] == 0 && exact != 0) frame.fail(row, SqlState::kNumericValueOutOfRange, "value out of range: underflow");
   });
 }
 

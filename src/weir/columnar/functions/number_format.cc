@@ -82,7 +82,8 @@ struct NumericToChar {
   CachedNumberPattern known;
 };
 
-// A float8 is printed with at most 15 significant digits.
+// A float8 is printed with at most 15 significant digits, and a real with 6.
+template <int significant_digits>
 struct FloatToChar {
   void operator()(double value, std::string_view text, std::string& out, Row& row) {
     const NumberPattern* const known_pattern = known.of(text, row);
@@ -94,9 +95,8 @@ struct FloatToChar {
       return;
     }
     if (pattern.decimal_shift > 0) value *= std::pow(10, pattern.decimal_shift);
-    constexpr int kDigits = 15;
     const int whole = static_cast<int>(fmt::format("{:.0f}", std::fabs(value)).size());
-    pattern.after_point = std::clamp(kDigits - whole, 0, pattern.after_point);
+    pattern.after_point = std::clamp(significant_digits - whole, 0, pattern.after_point);
     const std::string digits = fmt::format("{:.{}f}", std::fabs(value), pattern.after_point);
     write_number(pattern, std::signbit(value), digits, out);
   }
@@ -105,7 +105,8 @@ struct FloatToChar {
 
 constexpr Function kNumberFormats[] = {
     {"to_char", {kNumeric, kText}, kText, each_with<NumericToChar>},
-    {"to_char", {kFloat8, kText}, kText, each_with<FloatToChar>},
+    {"to_char", {kFloat4, kText}, kText, each_with<FloatToChar<6>>},
+    {"to_char", {kFloat8, kText}, kText, each_with<FloatToChar<15>>},
 };
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "weir/columnar/functions/zone_argument.h"
 #include "weir/columnar/time/calendar.h"
 #include "weir/columnar/time/session_zone.h"
+#include "weir/columnar/time/time_of_day.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/columnar/time/zoned_text.h"
 
@@ -37,6 +38,7 @@ T read_integer(std::string_view text, Row& row) {
   return value;
 }
 
+template <typename Float, TypeKind kind>
 double read_float(std::string_view text, Row& row) {
   std::string_view digits = trim(text);
   if (digits.starts_with('+') && !digits.starts_with("+-")) digits.remove_prefix(1);
@@ -44,15 +46,15 @@ double read_float(std::string_view text, Row& row) {
   if (is_negative) digits.remove_prefix(1);
   const bool is_hexadecimal = digits.starts_with("0x") || digits.starts_with("0X");
   if (is_hexadecimal) digits.remove_prefix(2);
-  double value = 0;
+  Float value = 0;
   const auto form = is_hexadecimal ? std::chars_format::hex : std::chars_format::general;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value, form);
   if (digits.empty() || digits.front() == '-' || error == std::errc::invalid_argument || end != digits.data() + digits.size()) {
-    row.fail(SqlState::kInvalidTextRepresentation, invalid(text, kFloat8));
+    row.fail(SqlState::kInvalidTextRepresentation, invalid(text, kind));
   } else if (error != std::errc()) {
-    row.fail(SqlState::kNumericValueOutOfRange, fmt::format("\"{}\" is out of range for type double precision", text));
+    row.fail(SqlState::kNumericValueOutOfRange, fmt::format("\"{}\" is out of range for type {}", text, name_of({kind})));
   }
-  return is_negative ? -value : value;
+  return double{is_negative ? -value : value};
 }
 
 Numeric read_numeric(std::string_view text, Row& row) {
@@ -117,6 +119,16 @@ T read_time(std::string_view text, Row& row) {
   return 0;
 }
 
+int64_t read_time_of_day(std::string_view text, Row& row) {
+  bool is_out_of_range = false;
+  if (const std::optional<int64_t> time = parse_time_of_day(text, &is_out_of_range)) return *time;
+  if (is_out_of_range)
+    row.fail(SqlState::kDatetimeFieldOverflow, fmt::format("date/time field value out of range: \"{}\"", text));
+  else
+    row.fail(SqlState::kInvalidDatetimeFormat, fmt::format("invalid input syntax for type time: \"{}\"", text));
+  return 0;
+}
+
 Interval read_interval(std::string_view text, Row& row) {
   const auto value = parse_interval(text);
   if (!value) row.fail(SqlState::kInvalidDatetimeFormat, invalid(text, kInterval));
@@ -138,6 +150,8 @@ void write_integer(T value, std::string& out) {
 
 void write_numeric(Numeric value, std::string& out) { out += text_of(value); }
 void write_float(double value, std::string& out) { out += text_of(Value{{kFloat8}, value}); }
+void write_real(double value, std::string& out) { out += text_of(Value{{kFloat4}, value}); }
+void write_time_of_day(int64_t value, std::string& out) { out += time_of_day_text(value); }
 void write_date(int32_t value, std::string& out) { out += date_text(value); }
 void write_timestamp(int64_t value, std::string& out) { out += timestamp_text(value); }
 void write_timestamptz(int64_t value, std::string& out) { out += timestamptz_text(value); }
@@ -149,7 +163,9 @@ constexpr Function kTextCasts[] = {
     {kCast, {kText}, kInteger, each<read_integer<int32_t, kInteger>>},
     {kCast, {kText}, kBigint, each<read_integer<int64_t, kBigint>>},
     {kCast, {kText}, kNumeric, numeric_from_text},
-    {kCast, {kText}, kFloat8, each<read_float>},
+    {kCast, {kText}, kFloat4, each<read_float<float, kFloat4>>},
+    {kCast, {kText}, kFloat8, each<read_float<double, kFloat8>>},
+    {kCast, {kText}, kTime, each<read_time_of_day>},
     {kCast, {kText}, kDate, each<read_time<kDate, int32_t>>},
     {kCast, {kText}, kTimestamp, each<read_time<kTimestamp, int64_t>>},
     {kCast, {kText}, kTimestamptz, each<read_time<kTimestamptz, int64_t>>},
@@ -160,6 +176,8 @@ constexpr Function kTextCasts[] = {
     {kCast, {kBigint}, kText, each<write_integer<int64_t>>, false},
     {kCast, {kNumeric}, kText, each<write_numeric>, false},
     {kCast, {kFloat8}, kText, each<write_float>, false},
+    {kCast, {kFloat4}, kText, each<write_real>, false},
+    {kCast, {kTime}, kText, each<write_time_of_day>, false},
     {kCast, {kDate}, kText, each<write_date>, false},
     {kCast, {kTimestamp}, kText, each<write_timestamp>, false},
     {kCast, {kTimestamptz}, kText, each<write_timestamptz>, false},

@@ -91,6 +91,7 @@ std::optional<Numeric> field_of(TimeUnit unit, int32_t days) {
 
 template <TypeKind kind>
 std::optional<Numeric> field_of(TimeUnit unit, int64_t moment) {
+  if (kind == kTime && unit != TimeUnit::kEpoch) return clock_field(unit, moment);
   const int64_t days = detail::floor_days(moment);
   const int64_t time = moment - days * kDayUs;
   switch (unit) {
@@ -290,10 +291,12 @@ constexpr bool kChecksLiterals = true;
 
 constexpr Function kTimeParts[] = {
     {"extract", {kText, kDate}, kNumeric, each_with<Extract<kDate, int32_t>>, true, true, kChecksLiterals},
+    {"extract", {kText, kTime}, kNumeric, each_with<Extract<kTime, int64_t>>, true, true, kChecksLiterals},
     {"extract", {kText, kTimestamp}, kNumeric, each_with<Extract<kTimestamp, int64_t>>, true, true, kChecksLiterals},
     {"extract", {kText, kTimestamptz}, kNumeric, each_with<ExtractInSessionZone>, true, true, kChecksLiterals},
     {"extract", {kText, kInterval}, kNumeric, each_with<Extract<kInterval, Interval>>, true, true, kChecksLiterals},
     {"date_part", {kText, kDate}, kFloat8, each_with<DatePartOfDate>, true, true, kChecksLiterals},
+    {"date_part", {kText, kTime}, kFloat8, each_with<DatePart<kTime, int64_t>>, true, true, kChecksLiterals},
     {"date_part", {kText, kTimestamp}, kFloat8, each_with<DatePart<kTimestamp, int64_t>>, true, true, kChecksLiterals},
     {"date_part", {kText, kTimestamptz}, kFloat8, each_with<DatePartInSessionZone>, true, true, kChecksLiterals},
     {"date_part", {kText, kInterval}, kFloat8, each_with<DatePart<kInterval, Interval>>, true, true, kChecksLiterals},

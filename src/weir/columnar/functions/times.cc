@@ -1,4 +1,5 @@
-// Arithmetic on dates, timestamps and intervals, and casts between them. The days of a timestamptz are those of the session zone.
+// Arithmetic on dates, times, timestamps and intervals, and casts between them. The days of a timestamptz are those of the
+// session zone.
 #include <algorithm>
 #include <cmath>
 #include <limits>
@@ -156,6 +157,31 @@ int32_t date_of_parts(int32_t year, int32_t month, int32_t day, Row& row) {
 
 int32_t timestamp_to_date(int64_t moment) { return static_cast<int32_t>(detail::floor_days(moment)); }
 
+int64_t time_since_midnight(int64_t moment) { return (moment % kDayUs + kDayUs) % kDayUs; }
+int64_t interval_to_time(Interval value) { return time_since_midnight(value.microseconds); }
+Interval time_to_interval(int64_t time) { return {.microseconds = time}; }
+Interval between_times_of_day(int64_t later, int64_t earlier) { return {.microseconds = later - earlier}; }
+
+// Wraps around at midnight, so months and days have no effect.
+template <int sign>
+int64_t move_time_of_day(int64_t time, Interval by) {
+  return time_since_midnight(time + sign * (by.microseconds % kDayUs));
+}
+int64_t interval_plus_time(Interval by, int64_t time) { return move_time_of_day<1>(time, by); }
+int64_t date_plus_time(int32_t days, int64_t time, Row& row) { return move_date<1>(days, time_to_interval(time), row); }
+int64_t time_plus_date(int64_t time, int32_t days, Row& row) { return date_plus_time(days, time, row); }
+
+int64_t time_of_parts(int32_t hour, int32_t minute, double seconds, Row& row) {
+  const double microseconds = std::rint(seconds * kSecondUsFloat);
+  if (hour >= 0 && hour <= 24 && minute >= 0 && minute < 60 && microseconds >= 0 && microseconds <= 60 * kSecondUsFloat) {
+    const int64_t time = hour * detail::kHourUs + minute * detail::kMinuteUs + static_cast<int64_t>(microseconds);
+    if (time <= kDayUs) return time;
+  }
+  row.fail(SqlState::kDatetimeFieldOverflow,
+           fmt::format("time field value out of range: {}:{:02}:{:02g}", hour, minute, seconds));
+  return 0;
+}
+
 // The base of the functions that use the session's time zone.
 struct InSessionZone {
   ZoneConverter zone{session_zone()};
@@ -183,6 +209,9 @@ struct MidnightInZone : InSessionZone {
 };
 struct DateInZone : InSessionZone {
   int32_t operator()(int64_t moment) { return timestamp_to_date(zone.to_local(moment)); }
+};
+struct TimeOfDayInZone : InSessionZone {
+  int64_t operator()(int64_t moment) { return time_since_midnight(zone.to_local(moment)); }
 };
 struct FromLocalTime : InSessionZone {
   int64_t operator()(int64_t local) { return zone.to_utc(local); }
@@ -219,10 +248,21 @@ constexpr Function kTimes[] = {
     {"*", {kInterval, kFloat8}, kInterval, each<scale_interval<false>>},
     {"*", {kFloat8, kInterval}, kInterval, each<factor_times_interval>},
     {"/", {kInterval, kFloat8}, kInterval, each<scale_interval<true>>},
+    {"+", {kTime, kInterval}, kTime, each<move_time_of_day<1>>, false},
+    {"+", {kInterval, kTime}, kTime, each<interval_plus_time>, false},
+    {"-", {kTime, kInterval}, kTime, each<move_time_of_day<-1>>, false},
+    {"-", {kTime, kTime}, kInterval, each<between_times_of_day>, false},
+    {"+", {kDate, kTime}, kTimestamp, each<date_plus_time>},
+    {"+", {kTime, kDate}, kTimestamp, each<time_plus_date>},
     {"age", {kTimestamp, kTimestamp}, kInterval, each<age_between>, false},
     {"age", {kTimestamptz, kTimestamptz}, kInterval, each_with<AgeInZone>, false},
     {"to_timestamp", {kFloat8}, kTimestamptz, each<seconds_to_timestamp>},
     {"make_date", {kInteger, kInteger, kInteger}, kDate, each<date_of_parts>},
+    {"make_time", {kInteger, kInteger, kFloat8}, kTime, each<time_of_parts>},
+    {kCast, {kTime}, kInterval, each<time_to_interval>, false},
+    {kCast, {kInterval}, kTime, each<interval_to_time>, false},
+    {kCast, {kTimestamp}, kTime, each<time_since_midnight>, false},
+    {kCast, {kTimestamptz}, kTime, each_with<TimeOfDayInZone>, false},
     {kCast, {kDate}, kTimestamp, each<date_to_timestamp>},
     {kCast, {kDate}, kTimestamptz, each_with<MidnightInZone>},
     {kCast, {kTimestamp}, kDate, each<timestamp_to_date>, false},

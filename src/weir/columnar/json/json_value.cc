@@ -6,10 +6,12 @@
 
 #include "weir/base/text.h"
 #include "weir/columnar/array.h"
+#include "weir/columnar/binary_text.h"
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/json/json_text.h"
 #include "weir/columnar/power_of_ten.h"
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/time_of_day.h"
 #include "weir/columnar/time/time_text.h"
 
 namespace weir::columnar::detail {
@@ -100,18 +102,38 @@ bool add_decimal(ColumnBuilder& into, std::string_view token, bool is_quoted = f
   return true;
 }
 
-bool add_double(ColumnBuilder& into, std::string_view token, bool is_quoted = false) {
-  double value = 0;
+template <typename Float>
+bool add_float(ColumnBuilder& into, std::string_view token, bool is_quoted = false) {
+  Float value = 0;
   if (!is_quoted && !is_json_number(token)) return false;
   if (token.starts_with('+') && !token.starts_with("+-")) token.remove_prefix(1);
   // from_chars also reads NaN and Infinity, which json_of writes as strings.
   const auto [end, error] = std::from_chars(token.data(), token.data() + token.size(), value);
   if (error != std::errc() || end != token.data() + token.size()) return false;
-  into.add(value);
+  into.add(double{value});
   return true;
 }
 
-// A possibly fractional number of units since 1970.
+// Base64, which JSON libraries and Kafka Connect write, or PostgreSQL's hex format. A backslash is not a symbol of base64, so no
+// string has both meanings.
+bool add_json_bytes(ColumnBuilder& into, std::string_view text) {
+  if (text.starts_with("\\x")) {
+    const Result<std::string> bytes = parse_bytea(text);
+    if (bytes) into.add_text(*bytes);
+    return bytes.has_value();
+  }
+  const std::optional<Bytes> bytes = base64_decode(text);
+  if (bytes) into.add_text(as_text(*bytes));
+  return bytes.has_value();
+}
+
+bool add_json_uuid(ColumnBuilder& into, std::string_view text) {
+  const std::optional<std::string> bytes = parse_uuid(text);
+  if (bytes) into.add_text(*bytes);
+  return bytes.has_value();
+}
+
+// A possibly fractional number of units since 1970, or for a time since midnight.
 bool add_epoch(ColumnBuilder& into, std::string_view token, EpochUnit unit) {
   int64_t unit_us = 0;
   switch (unit) {
@@ -126,6 +148,7 @@ bool add_epoch(ColumnBuilder& into, std::string_view token, EpochUnit unit) {
   const auto exact = multiply(*count, Numeric::of(unit_us));
   const auto whole = exact ? round_to(*exact, 0) : exact;
   if (!whole || whole->units() < kTimestampMin || whole->units() >= kTimestampMax) return false;
+  if (into.type().kind == TypeKind::kTime && (whole->units() < 0 || whole->units() > kDayUs)) return false;
   into.add(static_cast<int64_t>(whole->units()));
   return true;
 }
@@ -170,7 +193,12 @@ bool add_json_string(ColumnBuilder& into, std::string_view characters, EpochUnit
     case TypeKind::kInteger: return add_integer<int32_t>(into, trim(characters), true);
     case TypeKind::kBigint: return add_integer<int64_t>(into, trim(characters), true);
     case TypeKind::kNumeric: return add_decimal(into, trim(characters), true);
-    case TypeKind::kFloat8: return add_double(into, trim(characters), true);
+    case TypeKind::kFloat4: return add_float<float>(into, trim(characters), true);
+    case TypeKind::kFloat8: return add_float<double>(into, trim(characters), true);
+    case TypeKind::kTime:  // "1230" could be a number of units, so it is never 12:30
+      return characters.contains(':') ? add_parsed(into, parse_time_of_day(characters)) : add_epoch(into, characters, unit);
+    case TypeKind::kUuid: return add_json_uuid(into, characters);
+    case TypeKind::kBytea: return add_json_bytes(into, characters);
     default: return false;
   }
 }
@@ -179,6 +207,10 @@ std::string_view json_value_hint(TypeKind kind, std::string_view json, EpochUnit
   const bool is_timestamp = kind == TypeKind::kTimestamp || kind == TypeKind::kTimestamptz;
   if (is_timestamp && unit == EpochUnit::kNone && is_json_number(trim(json, "\"")))
     return "; to read numbers as timestamps, set time_unit on the source";
+  if (kind == TypeKind::kTime && unit == EpochUnit::kNone && is_json_number(trim(json, "\"")))
+    return "; to read numbers as the time since midnight, set time_unit on the source";
+  if (kind == TypeKind::kBytea)
+    return "; write base64 with padding or \\x and hexadecimal digits, or declare the column as text and use decode()";
   if ((is_timestamp || kind == TypeKind::kDate) && is_ambiguous_date(json))
     return "; the order of day and month is ambiguous: write YYYY-MM-DD, or declare the column as text and use to_date()";
   return "";
@@ -194,7 +226,9 @@ bool add_json_token(ColumnBuilder& into, std::string_view token, EpochUnit unit)
     case TypeKind::kInteger: return add_integer<int32_t>(into, token);
     case TypeKind::kBigint: return add_integer<int64_t>(into, token);
     case TypeKind::kNumeric: return add_decimal(into, token);
-    case TypeKind::kFloat8: return add_double(into, token);
+    case TypeKind::kFloat4: return add_float<float>(into, token);
+    case TypeKind::kFloat8: return add_float<double>(into, token);
+    case TypeKind::kTime:
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: return add_epoch(into, token, unit);
     case TypeKind::kText:

@@ -1,4 +1,4 @@
-// Parses dates and timestamps. Intervals are in interval_parse.cc.
+// Parses dates, times and timestamps. Intervals are in interval_parse.cc.
 #include <algorithm>
 #include <cstring>
 #include <iterator>
@@ -6,6 +6,7 @@
 
 #include "weir/base/text.h"
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/time_of_day.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/columnar/time/zoned_text.h"
 
@@ -178,14 +179,16 @@ CivilDate read_date(TimeScanner& from) {
   return date;
 }
 
-// "01:30", "01:30:00.5", "013000"
-int64_t read_clock(TimeScanner& from) {
+// "01:30", "01:30:00.5", "013000". `is_lenient` also accepts "1:2:3" and "0:30 AM", which a timestamp does not: stored views
+// depend on which rows fail.
+int64_t read_clock(TimeScanner& from, bool is_lenient = false) {
   const bool is_compact = from.count_digits() >= 4;
   const int64_t hour = from.number(is_compact ? 2 : 1, 2);
   from.require(is_compact || from.take(':'));
-  const int64_t minute = from.number(2, 2);
+  const size_t least_digits = is_lenient && !is_compact ? 1 : 2;
+  const int64_t minute = from.number(least_digits, 2);
   const bool has_seconds = is_compact ? from.count_digits() != 0 : from.take(':');
-  const int64_t second = has_seconds ? from.number(2, 2) : 0;
+  const int64_t second = has_seconds ? from.number(least_digits, 2) : 0;
   const int64_t fraction = has_seconds && from.take('.') ? from.fraction_us() : 0;
   const int64_t time = hour * kHourUs + minute * kMinuteUs + second * kSecondUs + fraction;
   from.require_in_range(minute < 60 && second <= 60 && time <= kDayUs);  // 24:00 and leap seconds roll over
@@ -196,7 +199,7 @@ int64_t read_clock(TimeScanner& from) {
     from.go_back_to(before);
     return time;
   }
-  from.require_in_range(hour >= 1 && hour <= 12);
+  from.require_in_range((is_lenient || hour >= 1) && hour <= 12);
   return time + ((is_afternoon ? 12 : 0) - (hour == 12 ? 12 : 0)) * kHourUs;
 }
 
@@ -322,6 +325,20 @@ std::optional<int32_t> parse_date(std::string_view text) {
   const auto moment = parse_moment(text);
   if (!moment || moment->days < kDaysMin || moment->days > kDateDaysMax) return std::nullopt;
   return static_cast<int32_t>(moment->days);
+}
+
+std::optional<int64_t> parse_time_of_day(std::string_view text, bool* is_out_of_range) {
+  TimeScanner from(text);
+  if (!from.take('T')) from.take('t');
+  const int64_t time = read_clock(from, true);
+  from.skip_spaces();
+  read_offset(from);
+  if (!from.failed() && from.is_done()) {
+    if (is_out_of_range != nullptr) *is_out_of_range = from.is_out_of_range();
+    return from.is_out_of_range() ? std::nullopt : std::optional(time);
+  }
+  const std::optional<Moment> moment = text.contains(':') ? parse_moment(text, is_out_of_range) : std::nullopt;
+  return moment ? std::optional(moment->time_us) : std::nullopt;
 }
 
 std::optional<int64_t> parse_timestamp(std::string_view text) {

@@ -8,6 +8,7 @@
 
 #include "weir/columnar/time/calendar.h"
 #include "weir/columnar/time/session_zone.h"
+#include "weir/columnar/time/time_of_day.h"
 #include "weir/columnar/time/zoned_text.h"
 
 namespace weir::columnar {
@@ -53,6 +54,7 @@ std::string date_text(int32_t days) {
   return is_bc ? date + " BC" : date;
 }
 
+std::string time_of_day_text(int64_t microseconds) { return clock_text(microseconds); }
 std::string timestamp_text(int64_t microseconds) { return moment_text(microseconds, ' ', ""); }
 std::string timestamptz_text(TimestampUs microseconds) {
   const int64_t local = session_zone().to_local(microseconds);

@@ -1,14 +1,17 @@
-// Parses arbitrary text as a date, a timestamp and an interval. Property: no crash, and an accepted value survives a round trip.
+// Parses arbitrary text as a date, a time, a timestamp and an interval. Property: no crash, and an accepted value survives a
+// round trip.
 #include <cstdint>
 #include <string_view>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/time/time_of_day.h"
 #include "weir/columnar/time/time_text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace weir::columnar;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   if (const auto date = parse_date(text)) WEIR_ASSERT(parse_date(date_text(*date)) == date, text);
+  if (const auto time = parse_time_of_day(text)) WEIR_ASSERT(parse_time_of_day(time_of_day_text(*time)) == time, text);
   if (const auto time = parse_timestamp(text)) WEIR_ASSERT(parse_timestamp(timestamp_text(*time)) == time, text);
   if (const auto time = parse_timestamptz(text)) {
     WEIR_ASSERT(parse_timestamptz(timestamptz_text(*time)) == time, text);

@@ -186,16 +186,23 @@ Result<ExpressionPtr> Binder::string_aggregate(const Expr& expr, ExpressionPtr v
   const auto apply = [&](std::string_view function, std::vector<ExpressionPtr> arguments) {
     return call(expr, expr.words[0].at, function, std::move(arguments));
   };
-  if (value->type().kind != TypeKind::kText) {
+  WEIR_TRY(ExpressionPtr separator, bind(*expr.operands[1]));
+  // Bytes are joined as their hexadecimal digits.
+  const bool is_bytea = value->type().kind == TypeKind::kBytea;
+  const ExpressionPtr hex = columnar::make_literal({{TypeKind::kText}, std::string("hex")});
+  const auto finish = [&](Result<ExpressionPtr> joined) { return joined && is_bytea ? apply("decode", {*joined, hex}) : joined; };
+  if (is_bytea) {
+    WEIR_TRY(value, apply("encode", {std::move(value), hex}));
+    WEIR_TRY(separator, apply("encode", {std::move(separator), hex}));
+  } else if (value->type().kind != TypeKind::kText) {
     WEIR_TRY(value, columnar::make_cast(std::move(value), {TypeKind::kText}));
   }
-  WEIR_TRY(ExpressionPtr separator, bind(*expr.operands[1]));
   const ExpressionPtr empty = columnar::make_literal({{TypeKind::kText}, std::string()});
   if (columns_read(*separator).empty()) {
     const bool is_null = separator->literal() != nullptr && separator->literal()->is_null() && separator->parameter() == nullptr;
     if (is_null && !is_planner_v1()) separator = empty;
     WEIR_TRY(ExpressionPtr all, collect_values(expr, std::move(value), std::move(order), false));
-    return apply("array_to_string", {std::move(all), std::move(separator)});
+    return finish(apply("array_to_string", {std::move(all), std::move(separator)}));
   }
   // Each row has its own separator, which precedes its value. The first row's separator is cut off the result.
   WEIR_CHECK(apply("length", {separator}));  // it must be a string
@@ -211,7 +218,7 @@ Result<ExpressionPtr> Binder::string_aggregate(const Expr& expr, ExpressionPtr v
   WEIR_TRY(ExpressionPtr whole, apply("array_to_string", {std::move(pieces), empty}));
   WEIR_TRY(ExpressionPtr cut, apply("[]", {std::move(lengths), number(1)}));
   WEIR_TRY(ExpressionPtr start, apply("+", {std::move(cut), number(1)}));
-  return apply("substr", {std::move(whole), std::move(start)});
+  return finish(apply("substr", {std::move(whole), std::move(start)}));
 }
 
 // json_object_agg: collects the keys and the values in the same order, whatever their types.
@@ -283,7 +290,7 @@ Result<ExpressionPtr> Binder::variance(const Expr& expr) {
   if (expr.filter != nullptr) {
     WEIR_TRY(filter, bind(*expr.filter));
   }
-  const TypeKind kind = value->type().kind == TypeKind::kFloat8 ? TypeKind::kFloat8 : TypeKind::kNumeric;
+  const TypeKind kind = is_float(value->type().kind) ? TypeKind::kFloat8 : TypeKind::kNumeric;
   if (!columnar::is_number(value->type().kind))
     return text_.error_at(name.at, SqlState::kUndefinedFunction,
                           fmt::format("function {} requires a numeric argument", name.text));

@@ -49,16 +49,15 @@ constexpr std::string_view kSetReturningFunctions[] = {
 
 // Type names of other systems, with the Weir type to suggest instead.
 constexpr std::pair<std::string_view, std::string_view> kForeignTypeNames[] = {
-    {"real", "double precision"},
-    {"float4", "double precision"},
     {"json", "jsonb"},
     {"string", "text"},
     {"str", "text"},
-    {"uuid", "text"},
+    {"guid", "uuid"},
     {"nvarchar", "text"},
     {"clob", "text"},
     {"datetime", "timestamptz"},
-    {"time", "text"},
+    {"timetz", "time or timestamptz"},
+    {"time with time zone", "time or timestamptz"},
     {"number", "numeric"},
     {"money", "numeric"},
     {"double", "double precision"},
@@ -67,13 +66,16 @@ constexpr std::pair<std::string_view, std::string_view> kForeignTypeNames[] = {
     {"int32", "integer"},
     {"tinyint", "smallint"},
     {"serial", "integer"},
-    {"bytes", "text"},
-    {"bytea", "text"},
+    {"bytes", "bytea"},
+    {"blob", "bytea"},
+    {"binary", "bytea"},
+    {"varbinary", "bytea"},
     {"struct", "jsonb"},
     {"map", "jsonb"},
 };
 constexpr std::string_view kTypeHint =
-    "supported types: boolean, smallint, integer, bigint, numeric, float8, text, date, timestamp, timestamptz, interval, jsonb";
+    "supported types: boolean, smallint, integer, bigint, numeric, real, float8, text, bytea, uuid, date, time, timestamp, "
+    "timestamptz, interval, jsonb";
 
 // The length that varchar(n) and char(n) truncate to. A plain char is char(1).
 std::optional<int32_t> length_of(const TypeName& type) {
@@ -96,7 +98,8 @@ Result<Type> bind_type(const SourceText& text, const TypeName& name) {
   if (name.is_array && kind) return columnar::array_of(*kind);
   if (!kind) {
     constexpr std::string_view kNames[] = {"boolean", "smallint", "integer",   "bigint",      "numeric",  "float8",
-                                           "text",    "date",     "timestamp", "timestamptz", "interval", "jsonb"};
+                                           "text",    "date",     "timestamp", "timestamptz", "interval", "jsonb",
+                                           "real",    "time",     "uuid",      "bytea"};
     for (const auto& [other, ours] : kForeignTypeNames) {
       if (name.name == other)
         return text.error_at(name.at, SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name.name),

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/columnar/expression/unchecked_call.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/binder/row_fields.h"
@@ -62,6 +63,12 @@ Result<ExpressionPtr> Binder::locate_error(const Expr& expr, Span at, Result<Exp
 Result<ExpressionPtr> Binder::call(const Expr& expr, Span at, std::string_view function,
                                    std::vector<ExpressionPtr> arguments) const {
   Result<ExpressionPtr> result = columnar::make_call(function, arguments);
+  // A unit that the type does not have, as in extract(week FROM an_interval), fails an ad hoc query only for a value that is not
+  // NULL.
+  if (!result && result.error().sql_state() == SqlState::kFeatureNotSupported && context_ != nullptr &&
+      !context_->is_stored_query() &&
+      std::ranges::any_of(arguments, [](const ExpressionPtr& argument) { return argument->literal() == nullptr; }))
+    result = columnar::make_unchecked_call(function, arguments);
   if (!result && result.error().sql_state() == SqlState::kUndefinedFunction &&
       (columnar::is_operator(function) || function == "in" || function == "nullif")) {
     std::string_view hint = "add an explicit type cast: CAST(value AS type)";

@@ -22,6 +22,9 @@ bool is_datetime(TypeKind kind) {
 constexpr size_t kInsertedBytesMax = size_t{256} << 20;
 
 bool can_assign(TypeKind from, TypeKind to) {
+  if (to == TypeKind::kTime && (from == TypeKind::kTimestamp || from == TypeKind::kTimestamptz || from == TypeKind::kInterval))
+    return true;
+  if (from == TypeKind::kTime && to == TypeKind::kInterval) return true;
   return from == to || from == TypeKind::kUnknown || to == TypeKind::kText ||
          (columnar::is_number(from) && columnar::is_number(to)) || (is_datetime(from) && is_datetime(to));
 }

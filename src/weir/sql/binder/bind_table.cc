@@ -34,7 +34,7 @@ Result<std::vector<size_t>> bind_key(const SourceText& text, const CreateTableSt
           fmt::format("type {} cannot be used in a primary key because equal values can have different representations",
                       name_of(type)),
           type.kind == columnar::TypeKind::kNumeric ? "specify a precision and scale, such as numeric(10,2)"
-                                                    : "use a text, integer, date or timestamp column");
+                                                    : "use a text, integer, uuid, date or timestamp column");
     }
     key.push_back(column);
   }

@@ -114,6 +114,7 @@ Result<std::string> literal_of(const columnar::Value& value) {
     case TypeKind::kBigint: return fmt::format("CAST({} AS BIGINT)", text);
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: return "TIMESTAMP " + string_literal(columnar::timestamp_text(std::get<int64_t>(value.datum)));
+    case TypeKind::kBytea: return fmt::format("CAST(x'{}' AS BYTES)", text.substr(2));
     case TypeKind::kArray: return unsupported("an array constant");
     // Flink pads the shorter of two character literals in some expressions, but not a STRING.
     default: return fmt::format("CAST({} AS {})", string_literal(text), type);
@@ -126,13 +127,15 @@ Result<std::string> cast_of(const std::string& value, const columnar::Type& from
     if (from.kind == TypeKind::kNumeric) return value;
     if (is_integer(from.kind)) return fmt::format("CAST({} AS DECIMAL(19, 0))", value);
   }
-  const bool prints_alike = is_integer(from.kind) || from.kind == TypeKind::kDate || from.kind == TypeKind::kNumeric;
+  const bool prints_alike =
+      is_integer(from.kind) || from.kind == TypeKind::kDate || from.kind == TypeKind::kNumeric || from.kind == TypeKind::kUuid;
+  const bool parses_otherwise = to.kind == TypeKind::kUuid || to.kind == TypeKind::kBytea || to.kind == TypeKind::kTime;
   if ((to.kind == TypeKind::kText && !prints_alike) || to.kind == TypeKind::kJsonb || from.kind == TypeKind::kJsonb ||
-      to.kind == TypeKind::kInterval || (from.kind == TypeKind::kText && is_timestamp(to.kind)))
+      to.kind == TypeKind::kInterval || parses_otherwise || (from.kind == TypeKind::kText && is_timestamp(to.kind)))
     return unsupported(fmt::format("a cast from {} to {}", name_of(from), name_of(to)));
   WEIR_TRY(const std::string type, type_name(to));
   // Flink truncates where PostgreSQL rounds.
-  const bool rounds = is_integer(to.kind) && (from.kind == TypeKind::kNumeric || from.kind == TypeKind::kFloat8);
+  const bool rounds = is_integer(to.kind) && (from.kind == TypeKind::kNumeric || is_float(from.kind));
   return fmt::format("CAST({} AS {})", rounds ? fmt::format("ROUND({}, 0)", value) : value, type);
 }
 
@@ -271,6 +274,7 @@ Result<std::string> expression_of(const Expression& expression, const Columns& c
   for (const columnar::ExpressionPtr& operand : operands) {
     const TypeKind kind = operand->type().kind;
     if ((kind == TypeKind::kJsonb || kind == TypeKind::kArray) && !name.ends_with(" null")) return no_equivalent();
+    if (kind == TypeKind::kBytea && !name.ends_with(" null") && name != "=" && name != "<>") return no_equivalent();
     WEIR_TRY(texts.emplace_back(), expression_of(*operand, columns));
   }
   if (name == "::") return cast_of(texts[0], operands[0]->type(), expression.type());

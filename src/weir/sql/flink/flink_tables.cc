@@ -98,7 +98,7 @@ std::string record_key_of(const columnar::Schema& schema, const std::vector<size
   Columns members;
   for (const size_t column : key) {
     const columnar::Field& field = schema.fields[column];
-    if (!is_integer(field.type.kind) && field.type.kind != TypeKind::kText)
+    if (!is_integer(field.type.kind) && field.type.kind != TypeKind::kText && field.type.kind != TypeKind::kUuid)
       part.differences.insert(fmt::format("Flink writes another text for column \"{}\" in record keys.", field.name));
     const std::string label = string_literal(columnar::json_of({{TypeKind::kText}, field.name}) + ":");
     members.push_back(fmt::format("{} || COALESCE(JSON_STRING({}), 'null')", label, identifier(field.name)));
@@ -172,6 +172,7 @@ Result<std::string> add_output(const streams::SinkDefinition& sink, bool is_appe
     const columnar::Field& field = schema.fields[i];
     WEIR_TRY(std::string type, type_name(field.type));
     if (field.type.kind == TypeKind::kTimestamptz) type = "TIMESTAMP_LTZ(6)";
+    if (field.type.kind == TypeKind::kTime) part.differences.emplace("Flink keeps at most milliseconds of a time.");
     if (field.type.kind == TypeKind::kJsonb) part.differences.emplace("Flink writes jsonb as a JSON string.");
     if (field.type.kind == TypeKind::kNumeric && field.type.precision == 0)
       part.differences.emplace("Flink rounds numeric results to at most 10 decimal places.");

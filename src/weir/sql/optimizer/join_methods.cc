@@ -211,8 +211,8 @@ VersionedTable versioned_table_of(const PlanNode& input) {
 
 // The column that `key` is, possibly after a cast that keeps different values different.
 std::optional<size_t> column_of_version_key(const ExpressionPtr& key) {
-  const bool is_exact_cast = key->function() == "::" && key->type().kind != columnar::TypeKind::kFloat8 &&
-                             key->type().precision == 0 && make_cast(key->operands()[0], key->type(), true).has_value();
+  const bool is_exact_cast = key->function() == "::" && !is_float(key->type().kind) && key->type().precision == 0 &&
+                             make_cast(key->operands()[0], key->type(), true).has_value();
   return as_column(is_exact_cast ? *key->operands()[0] : *key);
 }
 

@@ -59,7 +59,7 @@ Result<ExprPtr> parse_array(TokenStream& in, ParseState& state) {
 
 // now() and similar functions, which a stored query can use only in some clauses.
 bool is_at_current_time(const TokenStream& in, const ParseState& state) {
-  constexpr std::string_view kWords[] = {"current_timestamp", "current_date", "localtimestamp"};
+  constexpr std::string_view kWords[] = {"current_timestamp", "current_date", "localtimestamp", "localtime"};
   constexpr std::string_view kCalls[] = {"now", "transaction_timestamp", "statement_timestamp", "clock_timestamp"};
   const auto is_here = [&](std::string_view word) { return in.is_at(word); };
   return (!state.is_stored_query || state.allows_now) &&
@@ -285,6 +285,7 @@ bool is_at_typed_literal(const TokenStream& in) {
     return false;
   const Token& next = in.peek(1);
   return next.kind == TokenKind::kString || (first.text == "timestamp" && (next.is_word("with") || next.is_word("without"))) ||
+         (first.text == "time" && (next.is_word("with") || next.is_word("without")) && in.peek(2).is_word("time")) ||
          (first.text == "double" && next.is_word("precision"));
 }
 

@@ -19,6 +19,8 @@ constexpr OperatorClass kOperatorClasses[] = {
     {1978, "int4_ops", 1976, 23},        {3126, "text_ops", 1994, 25},       {3123, "float8_ops", 1970, 701},
     {3122, "date_ops", 434, 1082},       {3128, "timestamp_ops", 434, 1114}, {3127, "timestamptz_ops", 434, 1184},
     {10022, "interval_ops", 1982, 1186}, {3125, "numeric_ops", 1988, 1700},  {10088, "jsonb_ops", 4033, 3802},
+    {10006, "bytea_ops", 428, 17},       {10012, "float4_ops", 1970, 700},   {10038, "time_ops", 1996, 1083},
+    {10065, "uuid_ops", 2968, 2950},
 };
 
 void fill_opclass(const OidMap&, SystemRows& rows) {

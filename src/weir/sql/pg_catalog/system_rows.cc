@@ -25,8 +25,10 @@ SystemRows::SystemRows(const SystemRelation& relation, columnar::TimestampUs now
     if (relation.columns[i].is_nullable) continue;
     switch (builder_.schema()->fields[i].type.kind) {
       case TypeKind::kBoolean: cell = false; break;
+      case TypeKind::kFloat4:
       case TypeKind::kFloat8: cell = 0.0; break;
       case TypeKind::kText:
+      case TypeKind::kBytea:
       case TypeKind::kArray: cell = std::string(); break;
       default: cell = int64_t{0}; break;
     }

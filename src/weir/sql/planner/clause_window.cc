@@ -66,9 +66,10 @@ Result<int64_t> constant_row_count(const SourceText& text, const Expr& expr) {
 
 // The type of a RANGE offset for an ORDER BY key of type `key`; kUnknown if it cannot have one.
 TypeKind range_offset_type(TypeKind key) {
+  if (columnar::is_float(key)) return TypeKind::kFloat8;
   if (columnar::is_number(key)) return columnar::is_integer(key) ? TypeKind::kBigint : key;
-  const bool is_time =
-      key == TypeKind::kDate || key == TypeKind::kTimestamp || key == TypeKind::kTimestamptz || key == TypeKind::kInterval;
+  const bool is_time = key == TypeKind::kDate || key == TypeKind::kTime || key == TypeKind::kTimestamp ||
+                       key == TypeKind::kTimestamptz || key == TypeKind::kInterval;
   return is_time ? TypeKind::kInterval : TypeKind::kUnknown;
 }
 
@@ -124,8 +125,11 @@ Result<void> bind_range_frame(Binder& binder, const WindowSpec& over, std::vecto
     WEIR_TRY(frame.end_offset, bind_range_offset(binder, *over.end_offset, order[0], *over.end));
     frame.end = 0;
   }
-  if (order[0].value->type().kind == TypeKind::kDate) {  // the bounds are timestamps
-    WEIR_TRY(order[0].value, columnar::make_cast(order[0].value, {TypeKind::kTimestamp}));
+  // The bounds of these types have a wider type, which neither rounds nor wraps around at midnight.
+  const TypeKind key = order[0].value->type().kind;
+  if (key == TypeKind::kDate || key == TypeKind::kTime || key == TypeKind::kFloat4) {
+    const TypeKind wider = key == TypeKind::kDate ? TypeKind::kTimestamp : range_offset_type(key);
+    WEIR_TRY(order[0].value, columnar::make_cast(order[0].value, {wider}));
   }
   return {};
 }

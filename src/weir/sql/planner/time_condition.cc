@@ -119,7 +119,7 @@ bool is_now(const Expr& expr) {
 }
 
 const Expr* find_current_time(const Expr& expr) {
-  constexpr std::string_view kLocalNames[] = {"current_date", "localtimestamp"};
+  constexpr std::string_view kLocalNames[] = {"current_date", "localtimestamp", "localtime"};
   if (is_now(expr) || (expr.kind == Expr::Kind::kCall && is_among(kLocalNames, expr.words[0].text))) return &expr;
   for (const ExprPtr& operand : expr.operands) {
     if (const Expr* const found = find_current_time(*operand)) return found;

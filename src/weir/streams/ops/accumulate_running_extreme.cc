@@ -165,9 +165,11 @@ AccumulatorPtr make_append_only_min_max(const Aggregate& aggregate, const Accumu
     case TypeKind::kInteger:
     case TypeKind::kDate: return make_extreme_in_place<int32_t>(aggregate, layout);
     case TypeKind::kBigint:
+    case TypeKind::kTime:
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: return make_extreme_in_place<int64_t>(aggregate, layout);
     case TypeKind::kNumeric: return make_extreme_in_place<Numeric>(aggregate, layout);
+    case TypeKind::kFloat4:
     case TypeKind::kFloat8: return make_extreme_in_place<double>(aggregate, layout);
     default: return std::make_unique<RunningExtremeInTable>(aggregate, layout);
   }

@@ -1,4 +1,5 @@
 // sum and avg. Integers are summed in 128 bits, and decimals and doubles exactly, so the order of rows does not matter.
+#include <cmath>
 #include <optional>
 
 #include "weir/base/assert.h"
@@ -73,8 +74,11 @@ class NoResult {
   RowErrors& errors_;
 };
 
-void add_result(double sum, int64_t count, bool is_average, uint32_t, ColumnBuilder& into, const NoResult&) {
-  into.add(is_average ? sum / static_cast<double>(count) : sum);
+void add_result(double sum, int64_t count, bool is_average, uint32_t group, ColumnBuilder& into, const NoResult& none) {
+  if (into.type().kind != TypeKind::kFloat4) return into.add(is_average ? sum / static_cast<double>(count) : sum);
+  const auto rounded = static_cast<float>(sum);
+  if (std::isinf(rounded) && !std::isinf(sum)) return none(group, "value out of range: overflow");
+  into.add(double{rounded});
 }
 
 void add_result(const Numeric& sum, int64_t count, bool is_average, uint32_t group, ColumnBuilder& into, const NoResult& none) {
@@ -121,7 +125,7 @@ class SumOf final : public Accumulator {
       if (state.count == 0) {
         into.add_null();
       } else if (!sum) {
-        none(group, type_.kind == TypeKind::kFloat8     ? "value out of range: overflow"
+        none(group, is_float(type_.kind)                ? "value out of range: overflow"
                     : type_.kind == TypeKind::kInterval ? "interval out of range"
                                                         : "value overflows numeric format");
       } else {
@@ -159,6 +163,7 @@ AccumulatorPtr make_sum(const Aggregate& aggregate, const AccumulatorLayout& lay
       }
       return std::make_unique<SumOf<Numeric, RetractableDecimalSum>>(layout.offset, aggregate);
     case TypeKind::kInterval: return std::make_unique<SumOf<Interval, IntervalSum>>(layout.offset, aggregate);
+    case TypeKind::kFloat4:
     case TypeKind::kFloat8: return std::make_unique<SumOf<double, FloatSum>>(layout.offset, aggregate);
     default: WEIR_UNREACHABLE(name_of(aggregate.argument->type()));
   }

@@ -29,7 +29,8 @@ constexpr size_t kWordColumnsMax = 64;
 bool has_key_word(const ColumnPtr& column) {
   const TypeKind kind = column->type.kind;
   return is_integer(kind) || kind == TypeKind::kBoolean || kind == TypeKind::kText || kind == TypeKind::kDate ||
-         kind == TypeKind::kTimestamp || kind == TypeKind::kTimestamptz;
+         kind == TypeKind::kTimestamp || kind == TypeKind::kTimestamptz || kind == TypeKind::kTime || kind == TypeKind::kUuid ||
+         kind == TypeKind::kBytea;
 }
 
 uint64_t word_of_text(std::string_view text) {
@@ -131,7 +132,7 @@ void GroupNumbers::assign_words(std::span<const ColumnPtr> columns, std::span<co
   row_words_.assign(rows.size() * width, 0);
   for (size_t index = 0; index < columns.size(); ++index) {
     const Column& column = *columns[index];
-    if (column.type.kind == TypeKind::kText) texts.push_back(&column);
+    if (is_variable_width(column.type.kind)) texts.push_back(&column);
     write_key_words(column, rows, &row_words_[index], width);
     for (size_t i = 0; !column.valid.empty() && i < rows.size(); ++i) {
       if (!column.is_null(rows[i])) continue;
@@ -203,6 +204,7 @@ void GroupNumbers::assign_keyed(std::span<const ColumnPtr> columns, std::span<co
     case TypeKind::kInteger:
     case TypeKind::kDate: assign_integers<int32_t>(*columns[0], rows); break;
     case TypeKind::kBigint:
+    case TypeKind::kTime:
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: assign_integers<int64_t>(*columns[0], rows); break;
     default:

@@ -24,7 +24,7 @@ constexpr uint64_t kOrderSign = uint64_t{1} << 63;
 
 bool has_order_number(TypeKind kind) {
   using enum TypeKind;
-  return is_integer(kind) || kind == kFloat8 || kind == kDate || kind == kTimestamp || kind == kTimestamptz;
+  return is_integer(kind) || is_float(kind) || kind == kDate || kind == kTime || kind == kTimestamp || kind == kTimestamptz;
 }
 
 uint64_t order_number_of_float(double value) {
@@ -39,6 +39,7 @@ uint64_t order_number(const Column& values, uint32_t row, int64_t shift_us) {
     case TypeKind::kSmallint: return static_cast<uint64_t>(int64_t{values.get<int16_t>(row)}) ^ kOrderSign;
     case TypeKind::kInteger:
     case TypeKind::kDate: return static_cast<uint64_t>(int64_t{values.get<int32_t>(row)}) ^ kOrderSign;
+    case TypeKind::kFloat4:
     case TypeKind::kFloat8: return order_number_of_float(values.get<double>(row));
     case TypeKind::kNumeric: return order_number_of_float(to_double(values.get<columnar::Numeric>(row)));
     default: break;

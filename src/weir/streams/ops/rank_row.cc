@@ -19,7 +19,7 @@ constexpr char kRankNullKey = '\xFE';
 constexpr int kRankZeroHead = 0x80;
 
 bool needs_cell(TypeKind kind) {
-  return kind == TypeKind::kNumeric || kind == TypeKind::kFloat8 || kind == TypeKind::kInterval || kind == TypeKind::kJsonb ||
+  return kind == TypeKind::kNumeric || is_float(kind) || kind == TypeKind::kInterval || kind == TypeKind::kJsonb ||
          kind == TypeKind::kArray;
 }
 
@@ -33,9 +33,12 @@ size_t first_key_bytes(std::string_view key, const columnar::Type& type) {
   if (key.front() == kRankNullKey) return 1;
   switch (type.kind) {
     case TypeKind::kBoolean: return 1;
+    case TypeKind::kFloat4:
     case TypeKind::kFloat8: return 1 + sizeof(double);
     case TypeKind::kNumeric: return key.find('\0', integer_key_bytes(key)) + 1;
     case TypeKind::kText:
+    case TypeKind::kUuid:
+    case TypeKind::kBytea:
     case TypeKind::kJsonb: return key.find('\0') + 1;
     case TypeKind::kArray: {
       size_t size = 1;
@@ -84,11 +87,14 @@ size_t read_first_key(std::string_view key, const columnar::Type& type, ColumnBu
   }
   switch (type.kind) {
     case TypeKind::kBoolean: into.add(key.front() != 0); return 1;
+    case TypeKind::kUuid:
+    case TypeKind::kBytea:
     case TypeKind::kText: return read_text_key(key, into);
     case TypeKind::kSmallint: return read_integer_key<int16_t>(key, into);
     case TypeKind::kInteger:
     case TypeKind::kDate: return read_integer_key<int32_t>(key, into);
     case TypeKind::kBigint:
+    case TypeKind::kTime:
     case TypeKind::kTimestamp:
     case TypeKind::kTimestamptz: return read_integer_key<int64_t>(key, into);
     default: return first_key_bytes(key, type);

@@ -7,7 +7,7 @@ export const kWords = (
 ).split(' ');
 
 export const kTypes =
-  'boolean smallint integer bigint numeric double precision text date timestamp timestamptz interval jsonb varchar';
+  'boolean smallint integer bigint numeric real double precision text bytea uuid date time timestamp timestamptz interval jsonb varchar';
 
 export const kFunctions = (
   'count sum avg min max bool_and bool_or coalesce nullif greatest least lower upper initcap length substring left right trim lpad rpad ' +
