@@ -39,8 +39,13 @@ Response response_of(beast::http::response<beast::http::string_body> message) {
 runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoint to, Request request, Deadline deadline,
                                       size_t response_bytes_max) {
   WEIR_CO_TRY(const std::unique_ptr<runtime::Stream> stream, co_await env.network.connect(to, deadline));
-  runtime::CloseTimer timeout(*stream);
-  if (deadline.when != kFarFuture) env.executor.arm(timeout, deadline.when);
+  co_return co_await fetch_over(env.executor, *stream, std::move(to), std::move(request), deadline, response_bytes_max);
+}
+
+runtime::Task<Result<Response>> fetch_over(runtime::Executor& executor, runtime::Stream& stream, runtime::Endpoint to,
+                                           Request request, Deadline deadline, size_t response_bytes_max) {
+  runtime::CloseTimer timeout(stream);
+  if (deadline.when != kFarFuture) executor.arm(timeout, deadline.when);
   const auto because = [&](Error error) {
     return timeout.has_fired ? fail(ErrorCode::kDeadlineExceeded, fmt::format("request to {} timed out", to.text()))
                              : fail(std::move(error));
@@ -48,7 +53,7 @@ runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoi
   const std::string head = head_of(request, to);
   const std::array<ByteView, 2> parts{as_bytes(head), as_bytes(request.body)};
   // A server may respond and close before it has read the whole request, so a write error is ignored.
-  (void)co_await stream->write_all(parts);
+  (void)co_await stream.write_all(parts);
 
   beast::http::response_parser<beast::http::string_body> parser;
   parser.eager(true);
@@ -56,7 +61,7 @@ runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoi
   std::string pending;
   Bytes buffer(kReadBytes);
   while (!parser.is_done()) {
-    const Result<size_t> count = co_await stream->read_some(buffer);
+    const Result<size_t> count = co_await stream.read_some(buffer);
     if (!count) co_return because(count.error());
     beast::error_code error;
     if (*count == 0) {

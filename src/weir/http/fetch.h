@@ -20,4 +20,8 @@ inline constexpr size_t kResponseBytesMax = 256 << 20;
 runtime::Task<Result<Response>> fetch(runtime::Environment& env, runtime::Endpoint to, Request request, Deadline deadline,
                                       size_t response_bytes_max = kResponseBytesMax);
 
+// Like fetch(), over a connection to `to` that the caller has opened. Closing `stream` cancels the request.
+runtime::Task<Result<Response>> fetch_over(runtime::Executor& executor, runtime::Stream& stream, runtime::Endpoint to,
+                                           Request request, Deadline deadline, size_t response_bytes_max);
+
 }  // namespace weir::http
