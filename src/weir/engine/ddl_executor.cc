@@ -9,6 +9,7 @@
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
 #include "weir/engine/change_report.h"
+#include "weir/engine/connector_sinks.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/table_topic.h"
 #include "weir/engine/unit_name.h"
@@ -30,7 +31,7 @@ constexpr std::string_view kRedactedPause =
 
 // The topic of the table or sink that a statement creates.
 std::optional<RowTopic> topic_of(const sql::Prepared& prepared) {
-  if (const auto* const sink = std::get_if<sql::CreateSink>(&prepared.what))
+  if (const auto* const sink = std::get_if<sql::CreateSink>(&prepared.what); sink != nullptr && sink->sink.connector == nullptr)
     return RowTopic{.name = sink->sink.topic, .has_key = sink->sink.key.has_value(), .partitions = sink->partitions};
   const auto* const table = std::get_if<sql::CreateSource>(&prepared.what);
   if (table == nullptr || table->object->kind != sql::ObjectKind::kTable) return std::nullopt;
@@ -197,11 +198,14 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   append_warning(text.results.back().warning, unit.warning);
   for (size_t i = 0; i < text.prepared.size(); ++i)
     append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, jobs_));
+  WEIR_CO_CHECK(co_await check_connector_sinks(&context_, sql, &text.prepared, &*plan, &text.results));
   if (options.dry_run) co_return std::move(text.results);
   WEIR_CO_CHECK(co_await names_.reserve_names(&plan->next.file));
   names_.mark_stale();
   WEIR_CO_CHECK(co_await store_.lock_directory());
   WEIR_CO_CHECK(co_await create_topics(&text));
+  const std::string unsent = co_await flush_connector_sinks(&context_, &jobs_, &*plan);
+  if (!unsent.empty()) append_warning(text.results.back().warning, unsent);
   WEIR_CO_CHECK(co_await jobs_.commit(std::move(plan->next), std::move(plan->new_dataflows)));
   co_await restart_resumed(&text.prepared);
   update_indexes();
@@ -239,7 +243,7 @@ Task<void> DdlExecutor::restart_resumed(const std::vector<sql::Prepared>* prepar
     const auto* const change = std::get_if<sql::SetPaused>(&one.what);
     const ObjectEntry* const entry = change == nullptr || change->is_paused ? nullptr : store_.objects().entry(change->name);
     const auto job = entry == nullptr ? jobs_.jobs().end() : jobs_.jobs().find(entry->job);
-    if (job != jobs_.jobs().end() && job->second->has_failed()) co_await jobs_.restart(job->first);
+    if (job != jobs_.jobs().end() && job->second->needs_restart(change->name)) co_await jobs_.restart(job->first);
   }
 }
 

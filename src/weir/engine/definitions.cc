@@ -8,6 +8,7 @@
 #include "weir/base/assert.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/record_format.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/source/error_policy.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/source/source_fields.h"
@@ -96,6 +97,7 @@ std::string dataflow_text(const DataflowDefinition& dataflow) {
   } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
     text += fmt::format("\nsink to {}{}{}", sink->topic, sink->text ? " as text" : "",
                         sink->is_transactional ? " in transactions" : "");
+    if (sink->connector != nullptr) text += "connector " + sink->connector->target_text();
     if (sink->key) text += fmt::format(" key {}", fmt::join(*sink->key, " "));
   } else {
     text += fmt::format("\nview key {}", fmt::join(std::get<streams::ViewDefinition>(dataflow.definition).key, " "));
@@ -111,6 +113,11 @@ const streams::PlanPtr& DataflowDefinition::plan() const {
   if (const auto* const view = std::get_if<streams::ViewDefinition>(&definition)) return view->plan;
   if (const auto* const sink = std::get_if<streams::SinkDefinition>(&definition)) return sink->plan;
   return std::get<alert::Definition>(definition).plan;
+}
+
+const streams::ConnectorSinkDefinition* DataflowDefinition::connector() const {
+  const auto* const sink = std::get_if<streams::SinkDefinition>(&definition);
+  return sink == nullptr ? nullptr : sink->connector.get();
 }
 
 std::string state_signature(const DataflowDefinition& dataflow) {

@@ -25,6 +25,8 @@ struct DataflowDefinition {
 
   const streams::PlanPtr& plan() const;
   bool is_alert() const { return std::holds_alternative<alert::Definition>(definition); }
+  // Null unless the dataflow is a sink with a connector.
+  const streams::ConnectorSinkDefinition* connector() const;
   bool is_view() const { return std::holds_alternative<streams::ViewDefinition>(definition); }
 };
 

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/source/error_policy.h"
 #include "weir/streams/source/topic_readers.h"
 #include "weir/streams/state/copy_log.h"
@@ -13,11 +14,12 @@
 namespace weir::engine {
 namespace {
 
-// Two definitions of one name in one job have the same state, but an alert's notifications and the error policies of
-// the sources may differ.
+// Two definitions of one name in one job have the same state, but an alert's notifications, a connector's options and the error
+// policies of the sources may differ.
 bool is_same_text(const DataflowDefinition& a, const DataflowDefinition& b) {
   if (a.name != b.name || a.is_alert() != b.is_alert()) return false;
   if (!std::ranges::equal(a.sources, b.sources, {}, streams::error_policy_text, streams::error_policy_text)) return false;
+  if (a.connector() != nullptr && b.connector() != nullptr) return a.connector()->has_same_options(*b.connector());
   return !a.is_alert() || std::get<alert::Definition>(a.definition).text == std::get<alert::Definition>(b.definition).text;
 }
 

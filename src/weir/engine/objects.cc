@@ -8,6 +8,7 @@
 #include "weir/base/activity.h"
 #include "weir/base/sql_state.h"
 #include "weir/sql/resolution.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::engine {
 namespace {
@@ -45,7 +46,13 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
       alert->notifications = std::get<alert::Definition>(dataflow.definition).notifications;
       alert->text = std::get<alert::Definition>(dataflow.definition).text;
     }
-    // The same holds for the treatment of bad records.
+    // The same holds for the options of a connector, and for the treatment of bad records.
+    if (pinned.connector() != nullptr && dataflow.connector() != nullptr) {
+      auto connector = std::make_shared<streams::ConnectorSinkDefinition>(*pinned.connector());
+      connector->options = dataflow.connector()->options;
+      connector->dead_letter_topic = dataflow.connector()->dead_letter_topic;
+      std::get<streams::SinkDefinition>(pinned.definition).connector = std::move(connector);
+    }
     for (streams::SourceDefinition& source : pinned.sources) {
       if (const streams::SourceDefinition* const current = definitions.source(source.name)) source.on_error = current->on_error;
     }

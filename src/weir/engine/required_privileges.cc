@@ -74,7 +74,7 @@ class PrivilegeList {
   void add_dependencies(const sql::Object& object) {
     read(object.reads);
     if (object.kind == ObjectKind::kSource) add(Permission::kRead, object.topic);
-    if (object.kind == ObjectKind::kSink) add(Permission::kWrite, object.topic);
+    if (object.kind == ObjectKind::kSink && !object.topic.empty()) add(Permission::kWrite, object.topic);
     add_dead_letters(object);
   }
 
@@ -111,7 +111,8 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       required.add(Permission::kCreate, made->name);
       if (!one.is_skipped && before.all().contains(made->name)) required.add(Permission::kDelete, made->name);
       if (!one.is_skipped && made->kind == ObjectKind::kSource) required.add(Permission::kRead, made->topic);
-      if (!one.is_skipped && made->kind == ObjectKind::kSink) required.add(Permission::kWrite, made->topic);
+      if (!one.is_skipped && made->kind == ObjectKind::kSink && !made->topic.empty())
+        required.add(Permission::kWrite, made->topic);
       if (!one.is_skipped) required.add_dead_letters(*made);
       if (!one.is_skipped && made->kind == ObjectKind::kIndex) required.add(Permission::kAlter, made->reads.front());
     } else if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {

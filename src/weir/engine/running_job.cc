@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "weir/connect/sink/connector_sink_writer.h"
 #include "weir/streams/job/time_slice.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/state/spill.h"
 
 namespace weir::engine {
@@ -14,6 +16,8 @@ Dataflow* dataflow_named(const std::vector<Dataflow*>& dataflows, std::string_vi
       std::ranges::find(dataflows, name, [](const Dataflow* dataflow) -> std::string_view { return dataflow->name(); });
   return found == dataflows.end() ? nullptr : *found;
 }
+
+Task<void> run_sink_writer(streams::SinkWriter* writer, runtime::StopToken stop) { co_await writer->run(stop); }
 
 }  // namespace
 
@@ -35,6 +39,11 @@ RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, st
       auto view = std::make_unique<streams::View>(*definition);
       views_.push_back(view.get());
       made.push_back(std::move(view));
+    } else if (dataflow.connector() != nullptr) {
+      auto sink = std::make_unique<connect::ConnectorSink>(std::get<streams::SinkDefinition>(dataflow.definition), spec_.sources,
+                                                           context.options.spill_max);
+      connector_sinks_.push_back(sink.get());
+      made.push_back(std::move(sink));
     } else if (const auto* const writes = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
       auto sink = std::make_unique<streams::TopicSink>(*writes);
       sinks_.push_back(sink.get());
@@ -77,8 +86,12 @@ void RunningJob::start() {
       writers_.push_back(std::make_unique<streams::TxnSinkWriter>(context_.env, context_.cluster, *sink, *job_));
     else
       writers_.push_back(std::make_unique<streams::IdempotentSinkWriter>(context_.env, context_.cluster, *sink, *job_));
-    tasks_.spawn([](streams::SinkWriter* writer, runtime::StopToken stop) -> Task<void> { co_await writer->run(stop); },
-                 writers_.back().get(), stop_.token());
+    tasks_.spawn(&run_sink_writer, writers_.back().get(), stop_.token());
+  }
+  for (connect::ConnectorSink* const sink : connector_sinks_) {
+    connector_writers_.push_back(
+        std::make_unique<connect::ConnectorSinkWriter>(context_.connectors, context_.cluster, *sink, *job_));
+    tasks_.spawn(&run_sink_writer, connector_writers_.back().get(), stop_.token());
   }
 }
 
@@ -109,6 +122,7 @@ void RunningJob::update_caught_up() {
     if (caught_up_.contains(dataflow.name) || job_->dataflow_status(dataflow.name).is_catching_up) continue;
     caught_up_.insert(dataflow.name);
     if (streams::TopicSink* const sink = dataflow_named(sinks_, dataflow.name)) sink->on_caught_up();
+    if (connect::ConnectorSink* const sink = dataflow_named(connector_sinks_, dataflow.name)) sink->on_caught_up();
   }
   if (caught_up_.size() > before) on_view_ready_();
 }
@@ -176,6 +190,33 @@ const streams::TopicSink* RunningJob::sink(std::string_view name) const {
   return is_open_ ? dataflow_named(sinks_, name) : nullptr;
 }
 
+connect::ConnectorSinkWriter* RunningJob::connector_writer(std::string_view name) const {
+  for (const std::unique_ptr<connect::ConnectorSinkWriter>& writer : connector_writers_) {
+    if (writer->sink().name() == name) return writer.get();
+  }
+  return nullptr;
+}
+
+std::optional<connect::Status> RunningJob::connector_sink_status(std::string_view name) const {
+  const connect::ConnectorSink* const sink = dataflow_named(connector_sinks_, name);
+  if (sink == nullptr) return std::nullopt;
+  connect::Status status{.connector = sink->definition().connector->options.connector.value};
+  if (const connect::ConnectorSinkWriter* const writer = connector_writer(name))
+    status = writer->status();
+  else if (is_open_)
+    status.lag_records = static_cast<int64_t>(sink->unsent_rows());
+  if (const std::optional<Error> reason = stop_reason(name)) {
+    status.state = is_paused() ? connect::State::kPaused : connect::State::kFailed;
+    if (!reason_mentions_pause(name)) status.last_error = reason->message();
+  }
+  return status;
+}
+
+bool RunningJob::needs_restart(std::string_view dataflow) const {
+  const connect::ConnectorSinkWriter* const writer = connector_writer(dataflow);
+  return has_failed() || (writer != nullptr && writer->transient_error());
+}
+
 streams::JobStatus RunningJob::status() const {
   streams::JobStatus status = job_->status();
   if (failure_) status.failure = failure_;
@@ -198,6 +239,8 @@ streams::JobStatus RunningJob::status(std::string_view dataflow) const {
   for (size_t i = 0; i < writers_.size() && !status.failure; ++i) {
     if (sinks_[i]->name() == dataflow) status.failure = writers_[i]->transient_error();
   }
+  if (const connect::ConnectorSinkWriter* const writer = connector_writer(dataflow); writer != nullptr && !status.failure)
+    status.failure = writer->transient_error();
   return status;
 }
 

@@ -23,6 +23,11 @@
 #include "weir/streams/sink/txn_sink_writer.h"
 #include "weir/streams/view/view.h"
 
+namespace weir::connect {
+class ConnectorSink;
+class ConnectorSinkWriter;
+}  // namespace weir::connect
+
 namespace weir::engine {
 
 class RunningJob {
@@ -53,6 +58,8 @@ class RunningJob {
   bool has_abandoned_epoch() const { return job_->has_abandoned_epoch(); }
   bool is_stopped() const { return stop_.stop_requested(); }
   bool has_failed() const { return failure_.has_value(); }
+  // Whether the job has failed, or the writer of the connector sink `dataflow` has ended or is waiting to retry.
+  bool needs_restart(std::string_view dataflow) const;
   // The reason that the job is paused or has failed.
   std::optional<Error> stop_reason(std::string_view dataflow) const;
   // Returns PauseReason::mentions_pause for a paused dataflow, and false otherwise.
@@ -61,6 +68,9 @@ class RunningJob {
   streams::View* view(std::string_view name) const;
   const alert::AlertDataflow* alert(std::string_view name) const;
   const streams::TopicSink* sink(std::string_view name) const;
+  // Null unless `name` is a connector sink that has been started.
+  connect::ConnectorSinkWriter* connector_writer(std::string_view name) const;
+  std::optional<connect::Status> connector_sink_status(std::string_view name) const;
   streams::JobStatus status() const;
   streams::JobStatus status(std::string_view dataflow) const;
   std::vector<streams::StepStatistics> statistics(std::string_view dataflow) const { return job_->statistics(dataflow); }
@@ -90,10 +100,12 @@ class RunningJob {
   Callback<> on_view_ready_;
   streams::JobInputs inputs_;
   runtime::WaitQueue input_changes_;
-  std::vector<streams::View*> views_;          // owned by job_
-  std::vector<alert::AlertDataflow*> alerts_;  // owned by job_
-  std::vector<streams::TopicSink*> sinks_;     // owned by job_
+  std::vector<streams::View*> views_;                     // owned by job_
+  std::vector<alert::AlertDataflow*> alerts_;             // owned by job_
+  std::vector<streams::TopicSink*> sinks_;                // owned by job_
+  std::vector<connect::ConnectorSink*> connector_sinks_;  // owned by job_
   std::unique_ptr<streams::Job> job_;
+  std::vector<std::unique_ptr<connect::ConnectorSinkWriter>> connector_writers_;
   std::vector<std::unique_ptr<streams::SinkWriter>> writers_;  // indexed by sink
   std::optional<Error> failure_;                               // the error that ended the job
   Names caught_up_;

@@ -8,6 +8,7 @@
 
 #include "weir/sql/planner/explain_format.h"
 #include "weir/sql/planner/explain_step.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::engine {
 namespace {
@@ -25,7 +26,9 @@ struct OutputStep {
 // Leaves one element of `statistics` for each step of the plan.
 std::optional<OutputStep> take_output_step(const DataflowDefinition& dataflow, std::vector<StepStatistics>& statistics) {
   std::optional<OutputStep> output;
-  if (const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
+  if (const streams::ConnectorSinkDefinition* const connector = dataflow.connector()) {
+    output = {"sink to " + connector->options.connector.value, "unsent rows", {}};
+  } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
     output = {"sink to topic " + sink->topic, sink->key ? "unsent records, and the keys in the topic" : "unsent records", {}};
   } else if (dataflow.is_view()) {
     output = {"materialized view " + dataflow.name, "the result rows and their indexes", {}};

@@ -1,9 +1,11 @@
-// Binds CREATE SINK, which keeps a topic up to date with the result of a query.
+// Binds CREATE SINK, which keeps a topic or the target of a connector up to date with the result of a query.
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include <fmt/format.h>
 
+#include "weir/sql/binder/connector_sink.h"
 #include "weir/sql/binder/dataflow_plan.h"
 #include "weir/sql/binder/sink_key.h"
 #include "weir/sql/binder/statements.h"
@@ -19,7 +21,7 @@ std::string reader_of(const std::string& topic, const std::vector<std::string>& 
   for (const std::string& name : reads) {
     const ObjectPtr object = catalog.find(name);
     if (object == nullptr) continue;
-    if (object->topic == topic) return name;
+    if (!topic.empty() && object->topic == topic) return name;
     if (std::string below = reader_of(topic, object->reads, catalog); !below.empty()) return below;
   }
   return "";
@@ -60,15 +62,22 @@ bool is_append_only(const PlanNode& plan, const Catalog& catalog) {
 
 Result<Prepared> bind_statement(const StatementContext& context, const CreateSinkStatement& statement) {
   const SourceText& text = context.text;
+  WEIR_TRY(const auto connector, bind_connector_sink(text, statement));
   WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, ObjectKind::kSink, statement.creation));
   if (exists) return Prepared{"CREATE SINK", CreateSink{context.catalog.find(statement.name.text), {}}, true};
   QueryPlanner planner(text, context.catalog);
   WEIR_TRY(Query query, planner.plan(statement.query));
-  WEIR_TRY(const TopicOptions where, bind_topic_options(text, statement.name, statement.options, true));
+  TopicOptions where;
+  if (connector != nullptr) {
+    where.topic = connector->dead_letter_topic;
+  } else {
+    WEIR_TRY(where, bind_topic_options(text, statement.name, statement.options, true));
+  }
   if (const std::string source = reader_of(where.topic, planner.reads(), context.catalog); !source.empty()) {
-    return text.error_at(context.at, SqlState::kInvalidObjectDefinition,
-                         fmt::format("a sink cannot write to its own input: \"{}\" reads topic \"{}\"", source, where.topic),
-                         "choose another topic: WITH (topic = '...')");
+    return text.error_at(
+        context.at, SqlState::kInvalidObjectDefinition,
+        fmt::format("a sink cannot write to its own input: \"{}\" reads topic \"{}\"", source, where.topic),
+        fmt::format("choose another topic: WITH ({} = '...')", connector != nullptr ? "dead_letter_topic" : "topic"));
   }
   std::vector<Option> state_options;
   std::ranges::copy_if(statement.options, std::back_inserter(state_options), is_state_option);
@@ -84,12 +93,12 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   }
   if (!query.is_keyed && !object->is_append_only) {
     SinkKey key = find_sink_key(*object->physical_plan, context.catalog);
-    if (!key.columns) {
+    if (!key.columns && connector == nullptr) {
       return text.error_at(statement.query.at, SqlState::kInvalidObjectDefinition,
                            "a sink requires a key because its query is not append-only", key.hint);
     }
-    query.is_keyed = true;
-    query.key = std::move(*key.columns);
+    query.is_keyed = key.columns.has_value();
+    if (key.columns) query.key = std::move(*key.columns);
   }
   std::optional<size_t> value;
   if (where.is_text) {
@@ -98,10 +107,16 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   object->name = statement.name.text;
   object->text = text.at(context.at);
   object->reads = planner.reads();
+  if (connector != nullptr) {
+    object->dead_letter_topic = std::exchange(where.topic, {});
+    connector->is_append_only = !query.is_keyed && object->is_append_only;
+    connector->can_resume = connector->is_append_only && can_resume_from_offsets(*object, context.catalog);
+  }
   object->topic = where.topic;
   CreateSink result{.object = std::move(object), .sink = {}, .partitions = where.partitions};
   result.sink = {.name = statement.name.text, .plan = result.object->physical_plan, .key = std::nullopt, .topic = where.topic};
   if (query.is_keyed) result.sink.key = std::move(query.key);
+  result.sink.connector = connector;
   result.sink.text = value;
   result.sink.is_transactional = where.is_transactional;
   return Prepared{"CREATE SINK", std::move(result)};

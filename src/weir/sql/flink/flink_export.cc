@@ -40,7 +40,10 @@ class FlinkScript {
       add_object(*view->object,
                  [&](flink::ScriptPart& part) { return add_query(*view->object, output, view->object->is_append_only, part); });
     } else if (const auto* const sink = std::get_if<CreateSink>(&statement.what)) {
-      add_object(*sink->object, [&](flink::ScriptPart& part) { return add_query(*sink->object, sink->sink, true, part); });
+      add_object(*sink->object, [&](flink::ScriptPart& part) -> Result<void> {
+        if (sink->sink.connector != nullptr) return flink::unsupported("a sink with a connector");
+        return add_query(*sink->object, sink->sink, true, part);
+      });
     } else if (const auto* const alert = std::get_if<CreateAlert>(&statement.what)) {
       text_ += "\n" + flink_comment(
                           fmt::format("Skipped: alert \"{}\". Alerts stay in Weir, where they can read topics that Flink writes.",

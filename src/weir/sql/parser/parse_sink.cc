@@ -29,7 +29,7 @@ Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state
   sink.options_at = in.peek().at;
   state.expected_next = "WITH (topic = '...') or end of statement";
   if (!in.take_words("with")) return sink;
-  WEIR_TRY(sink.options, parse_options(in, "topic, format, partitions, transactional, ttl, allowed_lateness"));
+  WEIR_TRY(sink.options, parse_options(in, "connector, topic, format, partitions, transactional, ttl, allowed_lateness"));
   if (!sink.emit_on_window_close) {
     WEIR_TRY(sink.emit_on_window_close, parse_emit_on_window_close(in));
   }

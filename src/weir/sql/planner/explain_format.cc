@@ -15,6 +15,7 @@
 #include "weir/sql/planner/explain_step.h"
 #include "weir/sql/planner/view_lookup.h"
 #include "weir/streams/memory_budget.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::sql {
 
@@ -160,9 +161,13 @@ std::string order_note(const SelectRows& query) {
 }
 
 std::string sink_note(const streams::SinkDefinition& sink) {
-  if (!sink.key) return fmt::format("sink to topic {}, append-only", sink.topic);
+  const bool has_connector = sink.connector != nullptr;
+  const std::string target = has_connector ? sink.connector->options.connector.value : "topic " + sink.topic;
+  const bool is_append_only = !has_connector || sink.connector->is_append_only;
+  if (!sink.key)
+    return fmt::format("sink to {}, {}", target, is_append_only ? "append-only" : "inserts and deletes without a key");
   const std::string key = column_names(*sink.plan->schema, *sink.key);
-  return fmt::format("sink to topic {}, {}", sink.topic, key.empty() ? "upsert of a single row" : "upsert by " + key);
+  return fmt::format("sink to {}, {}", target, key.empty() ? "upsert of a single row" : "upsert by " + key);
 }
 
 std::string alert_note(const CreateAlert& alert) {

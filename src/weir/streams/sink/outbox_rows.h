@@ -1,4 +1,4 @@
-// The encoding of outbox table rows. For batch_outbox.cc and txn_outbox.cc only.
+// The encoding of outbox table rows. For the outboxes of sinks only.
 #pragma once
 
 #include <optional>

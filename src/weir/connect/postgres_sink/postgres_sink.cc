@@ -1,0 +1,274 @@
+#include "weir/connect/postgres_sink/postgres_sink.h"
+
+#include <charconv>
+#include <cstdlib>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/connect/postgres_server.h"
+#include "weir/connect/postgres_sink/write_statements.h"
+#include "weir/postgres/server_error.h"
+
+namespace weir::connect {
+namespace {
+
+using postgres::QueryResult;
+
+constexpr size_t kTargetIdentifierBytesMax = 63;
+// How long the server may take for one response.
+constexpr Duration kSinkCheckTimeout = 10s;
+constexpr Duration kSinkResponseTimeout = 600s;
+
+// idle_in_transaction_session_timeout ends the transaction of a suspended or disconnected writer, which would block its
+// successor. A commit that is not durable could be lost after the sink has discarded its rows.
+constexpr std::string_view kBeginSinkTransactionSql =
+    "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '20s'; SET LOCAL lock_timeout = '30s';"
+    "SET LOCAL TimeZone = 'UTC'; SET LOCAL IntervalStyle = 'postgres'; SET LOCAL extra_float_digits = 3; SET LOCAL jit = off;"
+    "SET CONSTRAINTS ALL IMMEDIATE;"
+    "SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') = 'off'";
+// Serializes the DDL of all sinks in a database. The key is "weirsink" in ASCII.
+constexpr std::string_view kLockSinkDdlSql = "SELECT pg_advisory_xact_lock(8603398603444678251)";
+
+enum class ExistingRows : uint8_t { kDefault, kKeep, kDelete };
+
+// 54000 is a key that is too large for its index.
+bool is_rejected_row(const Error& error) {
+  const std::string_view state = postgres::sqlstate_of(error);
+  return state.starts_with("22") || state.starts_with("23") || state == "54000";
+}
+
+class PostgresSink final : public SinkConnector {
+ public:
+  PostgresSink(Context& context, SinkRows rows, PostgresServer server, postgres::TableName name, ExistingRows existing)
+      : context_(context), rows_(std::move(rows)), server_(std::move(server)), existing_(existing), table_{std::move(name)} {}
+
+  Task<Result<std::string>> check(bool can_resume, runtime::StopToken stop) override;
+  Task<Result<SinkTarget>> open(bool is_new, runtime::StopToken stop) override;
+  Task<Result<void>> begin(SinkCommit commit, runtime::StopToken stop) override;
+  Task<Result<std::vector<RejectedRow>>> write(const columnar::Batch* rows, runtime::StopToken stop) override;
+  Task<Result<void>> commit(runtime::StopToken stop) override;
+
+ private:
+  enum class Purpose : uint8_t { kCheck, kStart, kContinue };
+
+  // Connects, begins a transaction, and prepares the table and reads the progress in it.
+  Task<Result<SinkTarget>> prepare(Purpose purpose, runtime::StopToken stop);
+  Task<Result<void>> describe_table();
+  Task<Result<void>> adapt_table();
+  Task<Result<SinkTarget>> read_progress(Purpose purpose);
+  // Runs statements without parameters, and explains their error.
+  Task<Result<QueryResult>> run(std::string sql);
+  std::unexpected<Error> failure(const Error& error) const;
+
+  Context& context_;
+  const SinkRows rows_;
+  const PostgresServer server_;
+  const ExistingRows existing_;
+  TargetTable table_;
+  std::unique_ptr<postgres::Connection> connection_;
+  // As of open().
+  bool has_rows_ = false;
+  bool replaces_rows_ = false;
+  // Of the open commit.
+  bool is_replacing_ = false;
+  uint64_t deleted_rows_ = 0;
+};
+
+std::unexpected<Error> PostgresSink::failure(const Error& error) const {
+  const std::string_view state = postgres::sqlstate_of(error);
+  if (state == code_of(SqlState::kInvalidColumnReference) && rows_.key) {
+    return fail(
+        SqlState::kInvalidColumnReference,
+        fmt::format("table {0} has no primary key or unique index on the sink's key; run CREATE UNIQUE INDEX ON {1} ({2}), "
+                    "or drop the table so that the sink creates it",
+                    table_.name.text(), table_.name.quoted(), quoted_key_columns(rows_)));
+  }
+  const Error explained = error.within(fmt::format("cannot write to table {}", table_.name.text()));
+  const bool is_transient = postgres::is_transient(error) || state == code_of(SqlState::kIdleInTransactionSessionTimeout);
+  return is_transient ? fail(ErrorCode::kUnavailable, explained.message()) : fail(explained);
+}
+
+Task<Result<QueryResult>> PostgresSink::run(std::string sql) {
+  Result<QueryResult> result = co_await connection_->query(std::move(sql));
+  if (!result) co_return failure(result.error());
+  co_return std::move(result);
+}
+
+Task<Result<void>> PostgresSink::describe_table() {
+  const Result<std::vector<QueryResult>> results = co_await connection_->pipeline(describe_table_statements(table_.name));
+  if (!results) co_return failure(results.error());
+  WEIR_CO_TRY(table_, parse_target_table(table_.name, *results));
+  co_return Result<void>();
+}
+
+Task<Result<void>> PostgresSink::adapt_table() {
+  WEIR_CO_CHECK(co_await run(std::string(kLockSinkDdlSql)));
+  WEIR_CO_CHECK(co_await describe_table());
+  WEIR_CO_CHECK(co_await run(adapt_table_sql(table_, rows_)));
+  if (!table_.exists && rows_.key) {
+    WEIR_CO_TRY(const QueryResult mark, co_await run(mark_primary_key_query(table_)));
+    WEIR_CO_CHECK(co_await run(std::string(mark.text(0, 0))));
+  }
+  co_return co_await describe_table();
+}
+
+Task<Result<SinkTarget>> PostgresSink::read_progress(Purpose purpose) {
+  const std::string table = postgres::quote_literal(table_.name.name);
+  const std::string sink = postgres::quote_literal(rows_.name);
+  const std::string progress = table_.quoted_progress_table();
+  const std::string own_row = fmt::format("table_name = {} AND sink = {}", table, sink);
+  const std::string insert =
+      fmt::format("INSERT INTO {} VALUES ({}, {}, '', 0, '', false) ON CONFLICT DO NOTHING;", progress, table, sink);
+  // The lock waits for a commit that an earlier connection may still be making.
+  const std::string lock = fmt::format("SELECT FROM {} WHERE {} FOR UPDATE;", progress, own_row);
+  std::string sql = purpose == Purpose::kContinue ? lock : insert + lock;
+  if (purpose == Purpose::kCheck) sql = fmt::format("EXPLAIN {} EXPLAIN {}", insert, lock);
+  sql += fmt::format(
+      "SELECT commit_id, commit_number, offsets, owns_rows AND NOT EXISTS (SELECT FROM {0} WHERE table_name = {1} AND sink <> "
+      "{2}), "
+      "EXISTS (SELECT FROM {3}) FROM (SELECT) one LEFT JOIN {0} ON {4}",
+      progress, table, sink, table_.name.quoted(), own_row);
+  WEIR_CO_TRY(const QueryResult found, co_await run(std::move(sql)));
+  has_rows_ = found.text(0, 4) == "t";
+  // An emptied table is filled again from the beginning.
+  SinkTarget target{{.id = std::string(found.text(0, 0)), .offsets = std::string(has_rows_ ? found.text(0, 2) : "")}};
+  const std::string_view number = found.text(0, 1);
+  std::from_chars(number.data(), number.data() + number.size(), target.progress.number);
+  const bool resumes = rows_.can_resume && !target.progress.offsets.empty();
+  const bool replaces_own_rows = existing_ == ExistingRows::kDefault && found.text(0, 3) == "t" && !resumes;
+  target.replaces_rows = replaces_rows_ = has_rows_ && (existing_ == ExistingRows::kDelete || replaces_own_rows);
+  co_return target;
+}
+
+Task<Result<SinkTarget>> PostgresSink::prepare(Purpose purpose, runtime::StopToken stop) {
+  WEIR_CO_TRY(connection_, co_await connect_to_postgres(&context_, server_, std::move(stop)));
+  connection_->set_timeout(purpose == Purpose::kCheck ? kSinkCheckTimeout : kSinkResponseTimeout);
+  WEIR_CO_CHECK(co_await run(std::string(kBeginSinkTransactionSql)));
+  WEIR_CO_CHECK(co_await describe_table());
+  if (purpose != Purpose::kContinue && !adapt_table_sql(table_, rows_).empty()) WEIR_CO_CHECK(co_await adapt_table());
+  if (!table_.exists) {
+    co_return fail(SqlState::kUndefinedTable,
+                   fmt::format("table {} no longer exists. To write all rows to a new table, drop the sink and create it again",
+                               table_.name.text()));
+  }
+  WEIR_CO_CHECK(check_target_columns(table_, rows_));
+  const Result<std::vector<QueryResult>> explained = co_await connection_->pipeline(explain_statements(table_, rows_));
+  if (!explained) co_return failure(explained.error());
+  co_return co_await read_progress(purpose);
+}
+
+Task<Result<std::string>> PostgresSink::check(bool can_resume, runtime::StopToken stop) {
+  WEIR_CO_TRY(const SinkTarget target, co_await prepare(Purpose::kCheck, std::move(stop)));
+  WEIR_CO_CHECK(co_await run("ROLLBACK"));
+  const std::string table = table_.name.text();
+  if (!has_rows_ || existing_ == ExistingRows::kDelete) co_return std::string();
+  if (replaces_rows_) {
+    co_return fmt::format(
+        "table {} has the rows of an earlier sink of this name. All rows that the new result lacks will be deleted, unless "
+        "existing_rows = 'keep' is set",
+        table);
+  }
+  if (existing_ == ExistingRows::kKeep) co_return std::string();
+  if (can_resume && !target.progress.offsets.empty()) {
+    co_return fmt::format(
+        "it continues after the records that table {} already has. Set existing_rows = 'delete' to write all rows again", table);
+  }
+  co_return fmt::format(
+      "table {} is not empty, and its rows are kept{}. Set existing_rows = 'delete' to make the table equal to the result, or "
+      "'keep' to confirm",
+      table, rows_.key ? " unless the sink writes their keys" : "");
+}
+
+Task<Result<SinkTarget>> PostgresSink::open(bool is_new, runtime::StopToken stop) {
+  WEIR_CO_TRY(SinkTarget target, co_await prepare(is_new ? Purpose::kStart : Purpose::kContinue, std::move(stop)));
+  WEIR_CO_CHECK(co_await run("COMMIT"));
+  co_return target;
+}
+
+// The connection observes the stop token that open() received.
+Task<Result<void>> PostgresSink::begin(SinkCommit commit, runtime::StopToken stop) {
+  using postgres::quote_literal;
+  is_replacing_ = commit.starts_over && replaces_rows_;
+  const std::string owns_rows = commit.starts_over ? fmt::format(", owns_rows = {}", !has_rows_ || replaces_rows_) : "";
+  WEIR_CO_TRY(
+      const QueryResult updated,
+      co_await run(fmt::format("{}; UPDATE {} SET commit_id = {}, commit_number = {}, offsets = {}, committed_at = now(){} "
+                               "WHERE table_name = {} AND sink = {} AND commit_id = {} RETURNING 1",
+                               kBeginSinkTransactionSql, table_.quoted_progress_table(), quote_literal(commit.progress.id),
+                               commit.progress.number, quote_literal(commit.progress.offsets), owns_rows,
+                               quote_literal(table_.name.name), quote_literal(rows_.name), quote_literal(commit.previous_id))));
+  if (updated.rows.empty()) co_return fail(ErrorCode::kUnavailable, "the sink's row in weir_progress has changed");
+  if (!is_replacing_) co_return Result<void>();
+  WEIR_CO_TRY(const QueryResult begun, co_await run(begin_replacement_sql(table_, rows_)));
+  deleted_rows_ = begun.affected_rows();
+  co_return Result<void>();
+}
+
+// A range that the server rejects is halved until the rejected rows are isolated.
+Task<Result<std::vector<RejectedRow>>> PostgresSink::write(const columnar::Batch* rows, runtime::StopToken stop) {
+  if (!table_.own_primary_key.empty() && inserts_null_key(rows_, *rows)) {
+    const auto version = static_cast<int>(std::strtol(connection_->parameter("server_version").c_str(), nullptr, 10));
+    const Result<QueryResult> altered = co_await run(allow_null_keys_sql(table_, rows_, version));
+    if (!altered) co_return fail(altered.error().within("a key is NULL, so the primary key must become a unique constraint"));
+    table_.own_primary_key.clear();
+  }
+  std::vector<RejectedRow> rejected;
+  for (std::vector<BatchRange> ranges{{0, rows->rows}}; !ranges.empty();) {
+    const BatchRange range = ranges.back();
+    ranges.pop_back();
+    std::vector<postgres::Statement> statements = write_statements(table_, rows_, *rows, range, is_replacing_);
+    statements.insert(statements.begin(), postgres::Statement{"SAVEPOINT batch"});
+    statements.push_back({"RELEASE batch"});
+    const Result<std::vector<QueryResult>> written = co_await connection_->pipeline(std::move(statements));
+    if (written) continue;
+    if (!is_rejected_row(written.error())) co_return failure(written.error());
+    WEIR_CO_CHECK(co_await run("ROLLBACK TO batch; RELEASE batch"));
+    const uint32_t middle = range.begin + (range.end - range.begin) / 2;
+    if (middle == range.begin) {
+      rejected.push_back({range.begin, written.error()});
+      continue;
+    }
+    ranges.push_back({middle, range.end});
+    ranges.push_back({range.begin, middle});
+  }
+  co_return rejected;
+}
+
+Task<Result<void>> PostgresSink::commit(runtime::StopToken stop) {
+  if (is_replacing_ && rows_.key) {
+    WEIR_CO_TRY(const QueryResult deleted, co_await run(end_replacement_sql(table_, rows_)));
+    deleted_rows_ = deleted.affected_rows();
+  }
+  WEIR_CO_CHECK(co_await run("COMMIT"));
+  if (is_replacing_) {
+    context_.env().log.info("sink \"{}\" has replaced the content of table {}; rows deleted: {}", rows_.name, table_.name.text(),
+                            deleted_rows_);
+  }
+  co_return Result<void>();
+}
+
+}  // namespace
+
+Result<std::unique_ptr<SinkConnector>> make_postgres_sink(Context& context, const SinkRows& rows, Options& options) {
+  WEIR_TRY(PostgresServer server, read_postgres_server(options));
+  WEIR_TRY(const std::string table, options.text("table", postgres::quote_identifier(rows.name)));
+  Result<std::vector<postgres::TableName>> names = postgres::parse_table_names(table);
+  if (!names) return options.invalid("table", names.error().message());
+  if (names->size() != 1) return options.invalid("table", "expected one table name, with or without its schema");
+  if (names->front().name == "weir_progress") return options.invalid("table", "sinks store their progress in that table");
+  std::vector<std::string_view> identifiers{names->front().schema, names->front().name};
+  for (const columnar::Field& field : rows.schema->fields) identifiers.emplace_back(field.name);
+  for (const std::string_view name : identifiers) {
+    if (name.size() <= kTargetIdentifierBytesMax) continue;
+    return fail(SqlState::kNameTooLong, fmt::format("the name \"{}\" is longer than the {} bytes that PostgreSQL allows", name,
+                                                    kTargetIdentifierBytesMax));
+  }
+  WEIR_TRY(const std::string choice, options.choice("existing_rows", {"keep", "delete"}));
+  const ExistingRows chosen = choice == "keep" ? ExistingRows::kKeep : ExistingRows::kDelete;
+  return std::make_unique<PostgresSink>(context, rows, std::move(server), std::move(names->front()),
+                                        options.has("existing_rows") ? chosen : ExistingRows::kDefault);
+}
+
+}  // namespace weir::connect

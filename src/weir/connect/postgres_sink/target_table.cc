@@ -1,0 +1,162 @@
+#include "weir/connect/postgres_sink/target_table.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/base/sql_state.h"
+
+namespace weir::connect {
+namespace {
+
+using columnar::TypeKind;
+using postgres::quote_identifier;
+
+// The comment on a primary key that a sink may replace.
+constexpr std::string_view kOwnPrimaryKeyComment = "created by a Weir sink";
+
+// $1 is the quoted name, and $2 its schema or ''. An existing table is found through search_path.
+constexpr std::string_view kDescribeTableSql = R"(
+SELECT n.nspname, c.relkind, EXISTS (SELECT FROM pg_class p WHERE p.relnamespace = n.oid AND p.relname = 'weir_progress'),
+  (SELECT k.conname FROM pg_constraint k WHERE k.conrelid = c.oid AND k.contype = 'p'
+     AND obj_description(k.oid, 'pg_constraint') = $3::text)
+FROM pg_namespace n LEFT JOIN pg_class c ON c.oid = to_regclass($1::text)
+WHERE CASE WHEN c.oid IS NULL THEN n.nspname = coalesce(nullif($2::text, ''), current_schema()) ELSE n.oid = c.relnamespace END)";
+
+constexpr std::string_view kDescribeColumnsSql = R"(
+SELECT a.attname, format_type(b.oid, -1), format_type(b.oid, greatest(a.atttypmod, t.typtypmod)), b.typcategory,
+  a.attnotnull AND NOT a.atthasdef AND a.attidentity = '' AND t.typdefault IS NULL
+FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid JOIN pg_type b ON b.oid = coalesce(nullif(t.typbasetype, 0), t.oid)
+WHERE a.attrelid = to_regclass($1::text) AND a.attnum > 0 AND NOT a.attisdropped)";
+
+// Weir's values with an OID alias type are numbers that mean nothing to another server.
+std::string target_type_name(columnar::Type type) {
+  type.oid_alias = columnar::OidAlias::kNone;
+  return type.kind == TypeKind::kUnknown ? "text" : columnar::name_of(type);
+}
+
+// Whether the column reads the text of the values without dropping a part of it. A value that does not fit is rejected later.
+bool can_store_type(const TargetColumn& column, const columnar::Type& type) {
+  if (column.category == 'S' || column.type == target_type_name(columnar::without_modifiers(type))) return true;
+  switch (type.kind) {
+    case TypeKind::kUnknown:
+    case TypeKind::kText: return true;
+    case TypeKind::kJsonb: return column.type == "json";
+    case TypeKind::kArray: return column.category == 'A';
+    case TypeKind::kDate:
+    case TypeKind::kTimestamp:
+    case TypeKind::kTimestamptz: return column.type.starts_with("timestamp");
+    default: return columnar::is_number(type.kind) && column.category == 'N';
+  }
+}
+
+}  // namespace
+
+const TargetColumn* TargetTable::find(std::string_view column) const {
+  const auto found = std::ranges::find(columns, column, &TargetColumn::name);
+  return found == columns.end() ? nullptr : &*found;
+}
+
+std::string TargetTable::quoted_progress_table() const { return postgres::TableName{name.schema, "weir_progress"}.quoted(); }
+
+std::string quoted_key_columns(const SinkRows& rows) {
+  std::string names;
+  for (const size_t column : *rows.key) names += (names.empty() ? "" : ", ") + quote_identifier(rows.schema->fields[column].name);
+  return names;
+}
+
+std::vector<postgres::Statement> describe_table_statements(const postgres::TableName& name) {
+  return {{std::string(kDescribeTableSql), {name.quoted(), name.schema, std::string(kOwnPrimaryKeyComment)}},
+          {std::string(kDescribeColumnsSql), {name.quoted()}}};
+}
+
+Result<TargetTable> parse_target_table(const postgres::TableName& name, std::span<const postgres::QueryResult> results) {
+  const postgres::QueryResult& relation = results[0];
+  if (relation.rows.empty()) {
+    return fail(SqlState::kUndefinedObject,
+                name.schema.empty() ? "the user's search_path has no schema; use table = 'SCHEMA.TABLE'"
+                                    : fmt::format("schema \"{}\" does not exist in the target database", name.schema));
+  }
+  const std::string_view kind = relation.text(0, 1);
+  TargetTable table{.name = {std::string(relation.text(0, 0)), name.name},
+                    .exists = !kind.empty(),
+                    .has_progress_table = relation.text(0, 2) == "t",
+                    .own_primary_key = std::string(relation.text(0, 3))};
+  if (table.exists && kind != "r" && kind != "p")
+    return fail(SqlState::kWrongObjectType, fmt::format("{} is not a table", table.name.text()));
+  const postgres::QueryResult& columns = results[1];
+  for (size_t i = 0; i < columns.rows.size(); ++i) {
+    table.columns.push_back({.name = std::string(columns.text(i, 0)),
+                             .type = std::string(columns.text(i, 1)),
+                             .modified_type = std::string(columns.text(i, 2)),
+                             .category = columns.text(i, 3).empty() ? '\0' : columns.text(i, 3).front(),
+                             .needs_value = columns.text(i, 4) == "t"});
+  }
+  return table;
+}
+
+std::string adapt_table_sql(const TargetTable& table, const SinkRows& rows) {
+  const std::string name = table.name.quoted();
+  std::string sql;
+  if (!table.has_progress_table) {
+    sql = fmt::format(
+        "CREATE TABLE {} (table_name text, sink text, commit_id text NOT NULL, commit_number bigint NOT NULL, offsets text NOT "
+        "NULL, owns_rows boolean NOT NULL, committed_at timestamptz, PRIMARY KEY (table_name, sink));",
+        table.quoted_progress_table());
+  }
+  std::string columns;
+  for (const columnar::Field& field : rows.schema->fields) {
+    if (table.find(field.name) != nullptr) continue;
+    columns += fmt::format("{}{}{} {}", columns.empty() ? "" : ", ", table.exists ? "ADD COLUMN " : "",
+                           quote_identifier(field.name), target_type_name(field.type));
+  }
+  if (table.exists) return columns.empty() ? sql : fmt::format("{}ALTER TABLE {} {};", sql, name, columns);
+  if (rows.key) columns += fmt::format(", PRIMARY KEY ({})", quoted_key_columns(rows));
+  // Any progress belongs to an earlier table of that name.
+  return fmt::format("{}CREATE TABLE {} ({}); DELETE FROM {} WHERE table_name = {};", sql, name, columns,
+                     table.quoted_progress_table(), postgres::quote_literal(table.name.name));
+}
+
+std::string mark_primary_key_query(const TargetTable& table) {
+  return fmt::format(
+      "SELECT format('COMMENT ON CONSTRAINT %I ON %s IS %L', conname, {0}, {1}) FROM pg_constraint WHERE conrelid = "
+      "to_regclass({0}) AND contype = 'p'",
+      postgres::quote_literal(table.name.quoted()), postgres::quote_literal(kOwnPrimaryKeyComment));
+}
+
+Result<void> check_target_columns(const TargetTable& table, const SinkRows& rows) {
+  for (const columnar::Field& field : rows.schema->fields) {
+    const TargetColumn* const column = table.find(field.name);
+    if (column == nullptr) {
+      return fail(SqlState::kUndefinedColumn,
+                  fmt::format("column \"{}\" of table {} does not exist; add it with type {}, and run ALTER SINK ... RESUME",
+                              field.name, table.name.text(), target_type_name(field.type)));
+    }
+    if (can_store_type(*column, field.type)) continue;
+    return fail(SqlState::kDatatypeMismatch,
+                fmt::format("column \"{}\" of table {} is of type {}, but the sink writes {}; cast it in the sink's query, or "
+                            "change the column",
+                            field.name, table.name.text(), column->modified_type, target_type_name(field.type)));
+  }
+  for (const TargetColumn& column : table.columns) {
+    if (!column.needs_value || rows.schema->find(column.name)) continue;
+    return fail(SqlState::kNotNullViolation,
+                fmt::format("column \"{}\" of table {} is NOT NULL and has no default, but the sink does not write it; add it to "
+                            "the sink's query, or give it a default",
+                            column.name, table.name.text()));
+  }
+  return {};
+}
+
+std::string allow_null_keys_sql(const TargetTable& table, const SinkRows& rows, int server_version) {
+  constexpr int kNullsNotDistinctVersion = 15;
+  const std::string name = table.name.quoted();
+  std::string sql =
+      fmt::format("ALTER TABLE {0} DROP CONSTRAINT {1}; ALTER TABLE {0} ", name, quote_identifier(table.own_primary_key));
+  for (const size_t column : *rows.key)
+    sql += fmt::format("ALTER COLUMN {} DROP NOT NULL, ", quote_identifier(rows.schema->fields[column].name));
+  return fmt::format("{}ADD UNIQUE {}({})", sql, server_version >= kNullsNotDistinctVersion ? "NULLS NOT DISTINCT " : "",
+                     quoted_key_columns(rows));
+}
+
+}  // namespace weir::connect

@@ -1,0 +1,51 @@
+// The table that a PostgreSQL sink writes: its description from the server's catalogs, and the DDL that adapts it. Pure.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "weir/connect/sink/sink_factory.h"
+#include "weir/postgres/connection.h"
+#include "weir/postgres/quote.h"
+
+namespace weir::connect {
+
+struct TargetColumn {
+  std::string name;
+  // For a domain, these describe its base type.
+  std::string type;           // without modifiers, so that a value that is too long is rejected instead of truncated
+  std::string modified_type;  // "numeric(10,2)"
+  char category = 0;          // pg_type.typcategory
+  bool needs_value = false;   // NOT NULL without a default
+};
+
+struct TargetTable {
+  postgres::TableName name;  // with its schema
+  bool exists = false;
+  bool has_progress_table = false;
+  std::string own_primary_key = {};  // the name of the constraint, if a sink created it
+  std::vector<TargetColumn> columns = {};
+
+  const TargetColumn* find(std::string_view column) const;
+  std::string quoted_progress_table() const;
+};
+
+// The queries whose results parse_target_table() takes.
+std::vector<postgres::Statement> describe_table_statements(const postgres::TableName& name);
+// Errors: the name is not that of a table, or its schema does not exist.
+Result<TargetTable> parse_target_table(const postgres::TableName& name, std::span<const postgres::QueryResult> results);
+
+// Creates the table and weir_progress if necessary, and adds the columns that the table lacks. Empty if there is nothing to do.
+std::string adapt_table_sql(const TargetTable& table, const SinkRows& rows);
+// Returns the statement that marks the primary key of a new table as TargetTable::own_primary_key, in its only value.
+std::string mark_primary_key_query(const TargetTable& table);
+// Fails if a column is missing or has an unsuitable type, or if the table requires a column that the sink lacks.
+Result<void> check_target_columns(const TargetTable& table, const SinkRows& rows);
+// Replaces TargetTable::own_primary_key with a unique constraint, which allows NULL.
+std::string allow_null_keys_sql(const TargetTable& table, const SinkRows& rows, int server_version);
+
+// The quoted names of the key columns, separated by commas.
+std::string quoted_key_columns(const SinkRows& rows);
+
+}  // namespace weir::connect

@@ -1,0 +1,142 @@
+// The rows of a connector sink that its target does not have yet, and their division into commits. Performs no I/O.
+//
+// Append-only rows become chunks at once. Other changes are netted until their commit is due, and then become chunks over as many
+// epochs as the memory limit requires, while a second table takes the new changes. Sealing a commit fixes its chunks and its ID.
+//
+// Owner: ConnectorSink. A ConnectorSinkWriter sends the commits.
+//
+// Shard: runs on the job's shard. The writer may call between any two steps of an epoch.
+//
+// Invariants:
+// - A commit ends at an epoch boundary, is released only when the epoch that sealed it is durable, and never changes.
+// - At most one commit is sealed and unacknowledged, so the target has either that commit or the previous one.
+// - A process seals nothing before it has compared the target's progress with its own.
+//
+// Format: docs/internals/connect.md.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/connect/sink/net_changes.h"
+#include "weir/runtime/wait_queue.h"
+
+namespace weir::connect {
+
+class CommitOutbox {
+ public:
+  CommitOutbox(SinkRows rows, CommitPolicy policy);
+
+  const SinkRows& rows() const { return rows_; }
+  std::vector<streams::Table*> spillable_tables() { return {&chunks_, &even_.table(), &odd_.table()}; }
+  std::vector<streams::Table*> tables() { return {&chunks_, &even_.table(), &odd_.table(), &metadata_}; }
+  void on_restored();
+  // `step_bytes` bounds the memory that one epoch uses to move rows, and `commit_bytes` lowers CommitPolicy::bytes.
+  void set_limits(size_t step_bytes, uint64_t commit_bytes);
+
+  // In each epoch: add() any number of times, then finish_step() until it returns false.
+  void add(const columnar::Batch& delta, columnar::TimestampUs now);
+  bool finish_step(uint64_t epoch, columnar::TimestampUs now);
+  void on_caught_up() { has_caught_up_ = true; }
+  bool needs_epoch(columnar::TimestampUs now) const;
+  bool needs_sync() const { return unsynced_epoch_.has_value(); }
+  void on_durable(uint64_t epoch);
+
+  // Whether the sink has ever read the target's progress. Only then is offsets() known.
+  bool has_base() const { return state_.has_base != 0; }
+  // The source offsets that the added rows cover, as SinkProgress::offsets.
+  const std::string& offsets() const { return offsets_; }
+  void set_offsets(std::string offsets);
+
+  // Whether a full commit is waiting for the target.
+  bool is_backlogged() const;
+  // Increases whenever rows move toward the target.
+  uint64_t progress() const { return progress_; }
+  uint64_t unsent_rows() const;
+  // In the commits that were acknowledged since the start, including rejected rows.
+  uint64_t written_rows() const { return written_rows_; }
+  size_t bytes() const { return chunks_.bytes() + even_.table().bytes() + odd_.table().bytes(); }
+  uint64_t spilled_bytes() const {
+    return chunks_.spilled_bytes() + even_.table().spilled_bytes() + odd_.table().spilled_bytes();
+  }
+  // When the oldest unsent row was added.
+  std::optional<columnar::TimestampUs> unsent_since() const;
+  // Makes the waiting rows due at once. is_flushed() becomes true when the target has them.
+  void request_flush();
+  bool is_flushed() const { return (!is_flush_due_ || state_.waiting_rows == 0) && state_.acknowledged_number >= flush_number_; }
+
+  // The rest of the public interface is for the writer.
+  //
+  // True until the first commit is acknowledged.
+  bool is_new() const { return state_.acknowledged_number == 0; }
+  // Compares the target's progress with the sink's, and acknowledges the sealed commit if the target has it. `nonce` is random.
+  // Errors: kObjectNotInPrerequisiteState if the target has a commit that the sink does not expect.
+  Result<void> open(const SinkTarget& target, std::string nonce);
+  std::optional<SinkCommit> ready() const;
+  // Returns the next rows of the ready commit, or a batch without rows at its end. `position` is 0 at first.
+  columnar::Batch read(uint64_t& position);
+  void acknowledge();
+  // Notified when a commit is ready.
+  runtime::WaitQueue& wakeups() { return wakeups_; }
+
+ private:
+  // Stored as in memory. New members go at the end.
+  struct State {
+    uint64_t has_base = 0;
+    uint64_t starts_over = 0;
+    uint64_t replaces_rows = 0;
+    uint64_t number = 0;  // of the last sealed commit
+    uint64_t acknowledged_number = 0;
+    // Chunks, in ascending order: the first that is stored, unacknowledged, not sealed, and unused.
+    uint64_t first_chunk = 0;
+    uint64_t unsent_chunk = 0;
+    uint64_t open_chunk = 0;
+    uint64_t next_chunk = 0;
+    uint64_t closed_commits = 0;  // its parity selects the table that takes new changes
+    uint64_t is_closed = 0;       // the rows of the next commit are fixed, but are not all in chunks yet
+    uint64_t commit_rows = 0;     // in the closed or sealed commit
+    int64_t commit_since = 0;
+    uint64_t waiting_rows = 0;  // for later commits
+    int64_t waiting_bytes = 0;
+    int64_t waiting_since = 0;
+  };
+
+  NetChanges& waiting_changes() { return state_.closed_commits % 2 == 0 ? even_ : odd_; }
+  NetChanges& closed_changes() { return state_.closed_commits % 2 == 0 ? odd_ : even_; }
+  // The first commit of a sink that replaces the target's rows must be complete.
+  bool waits_for_catch_up() const { return is_new() && state_.replaces_rows != 0 && !has_caught_up_; }
+  bool is_due(columnar::TimestampUs now) const;
+  size_t add_chunk(const columnar::Batch& batch);
+  void close_commit();
+  void seal_commit(uint64_t epoch);
+  void store_metadata();
+
+  const SinkRows rows_;
+  CommitPolicy policy_;
+  size_t step_bytes_ = SIZE_MAX;
+  streams::Table chunks_{"chunks", streams::Table::Order::kHashed};
+  NetChanges even_{"even changes", rows_};
+  NetChanges odd_{"odd changes", rows_};
+  streams::Table metadata_{"commit", streams::Table::Order::kHashed};
+
+  State state_;
+  std::string previous_id_;
+  std::string sealed_id_;  // empty if no commit is sealed
+  std::string sealed_offsets_;
+  std::string offsets_;
+  bool has_new_metadata_ = false;
+
+  std::string nonce_;  // empty until open()
+  std::optional<uint64_t> unsynced_epoch_;
+  size_t moved_bytes_ = 0;  // in this epoch
+  uint64_t progress_ = 0;
+  uint64_t written_rows_ = 0;
+  bool has_caught_up_ = false;
+  bool is_flush_due_ = false;
+  uint64_t flush_number_ = 0;
+  runtime::WaitQueue wakeups_;
+};
+
+}  // namespace weir::connect

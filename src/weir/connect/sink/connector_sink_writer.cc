@@ -1,0 +1,162 @@
+#include "weir/connect/sink/connector_sink_writer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/client/producer.h"
+#include "weir/connect/context.h"
+#include "weir/streams/dead_letter.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/job/time_slice.h"
+#include "weir/streams/row_record.h"
+#include "weir/streams/sink/connector_sink_definition.h"
+#include "weir/streams/state/spill.h"
+
+namespace weir::connect {
+namespace {
+
+constexpr Duration kSinkDeadLetterTimeout = 30s;
+
+// A rejected deletion is a tombstone, unless the sink has no key to identify its row.
+streams::DeadLetter rejected_row_letter(const SinkRows& sink, const columnar::Batch& rows, const RejectedRow& rejected) {
+  std::vector<columnar::Value> values;
+  for (const columnar::ColumnPtr& column : rows.columns) values.push_back(column->value(rejected.row));
+  std::optional<std::string> key;
+  std::optional<std::string> value;
+  if (sink.key) key = streams::record_key(*sink.schema, values, *sink.key);
+  if (!sink.key || rows.weight(rejected.row) > 0) value = streams::record_value(*sink.schema, values);
+  streams::DeadLetter letter = streams::make_dead_letter(
+      std::move(key), std::move(value),
+      {.object = sink.name, .stage = streams::DeadLetterCause::Stage::kWrite, .reason = rejected.error.message()});
+  if (!sink.key && !sink.is_append_only) letter.headers.emplace_back("weir.weight", std::to_string(rows.weight(rejected.row)));
+  return letter;
+}
+
+}  // namespace
+
+ConnectorSinkWriter::ConnectorSinkWriter(Context& context, client::Cluster& cluster, ConnectorSink& sink, streams::Job& job)
+    : context_(context),
+      cluster_(cluster),
+      sink_(sink),
+      job_(job),
+      status_{.connector = sink.definition().connector->options.connector.value},
+      retry_(context.env(), status_, fmt::format("sink \"{}\"", sink.name())) {}
+
+Status ConnectorSinkWriter::status() const {
+  constexpr int64_t kUsPerMs = 1000;
+  Status status = status_;
+  const CommitOutbox& outbox = sink_.outbox();
+  if (status.state == State::kRunning && outbox.is_new()) status.state = State::kSnapshotting;
+  status.records = outbox.written_rows() - std::min(outbox.written_rows(), status.dead_letters);
+  status.lag_records = static_cast<int64_t>(sink_.unsent_rows());
+  if (const std::optional<columnar::TimestampUs> since = outbox.unsent_since())
+    status.lag_ms = std::max<int64_t>(0, context_.env().clock.wall_ms() - *since / kUsPerMs);
+  else if (status.lag_records == 0)
+    status.lag_ms = 0;
+  return status;
+}
+
+Task<void> ConnectorSinkWriter::run(runtime::StopToken stop) {
+  for (bool again = true; again;) {
+    const Result<void> ended = co_await write_all(stop);
+    if (!stop.stop_requested()) error_ = ended.error();
+    changes_.notify_all();
+    again = co_await retry_.after_failure(ended.error(), stop);
+  }
+}
+
+Task<bool> ConnectorSinkWriter::flush(Deadline deadline, runtime::StopToken stop) {
+  sink_.outbox().request_flush();
+  job_.wake();
+  while (!sink_.outbox().is_flushed() && !error_) {
+    const Result<void> woken = co_await changes_.wait(context_.env().executor, deadline, stop);
+    if (!woken) break;
+  }
+  co_return sink_.outbox().is_flushed();
+}
+
+Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
+  CommitOutbox& outbox = sink_.outbox();
+  WEIR_CO_TRY(const std::unique_ptr<SinkConnector> connector, make_sink_connector(context_, sink_.definition()));
+  WEIR_CO_TRY(const SinkTarget target, co_await connector->open(outbox.is_new(), stop));
+  if (target.replaces_rows && !outbox.has_base())
+    context_.env().log.warning("sink \"{}\" starts over, and will replace the rows of its target", sink_.name());
+  WEIR_CO_CHECK(outbox.open(target, context_.env().random.uuid().text()));
+  if (!error_) status_.state = State::kRunning;
+  for (;;) {
+    job_.wake();
+    if (std::optional<SinkCommit> commit = outbox.ready()) {
+      WEIR_CO_CHECK(co_await write_commit(connector.get(), std::move(*commit), stop));
+      outbox.acknowledge();
+      job_.wake();
+    }
+    status_.state = State::kRunning;
+    error_.reset();
+    retry_.reset();
+    changes_.notify_all();
+    while (!outbox.ready()) WEIR_CO_CHECK(co_await outbox.wakeups().wait(context_.env().executor, Deadline::never(), stop));
+  }
+}
+
+Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, SinkCommit commit, runtime::StopToken stop) {
+  WEIR_CO_CHECK(co_await connector->begin(std::move(commit), stop));
+  streams::TimeSlice slice(context_.env());
+  slice.restart();
+  uint64_t dead_letters = 0;
+  for (uint64_t position = 0;;) {
+    columnar::Batch rows;
+    WEIR_CO_CHECK(streams::catch_spill_failure([&] { rows = sink_.outbox().read(position); }));
+    if (rows.rows == 0) break;
+    WEIR_CO_TRY(std::vector<RejectedRow> rejected, co_await connector->write(&rows, stop));
+    dead_letters += rejected.size();
+    if (!rejected.empty()) WEIR_CO_CHECK(co_await send_dead_letters(&rows, std::move(rejected), stop));
+    if (slice.is_expired()) co_await slice.yield_turn();
+    if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
+  }
+  WEIR_CO_CHECK(co_await connector->commit(stop));
+  status_.dead_letters += dead_letters;
+  co_return Result<void>();
+}
+
+Task<Result<void>> ConnectorSinkWriter::send_dead_letters(const columnar::Batch* rows, std::vector<RejectedRow> rejected,
+                                                          runtime::StopToken stop) {
+  const std::string& topic = sink_.definition().connector->dead_letter_topic;
+  if (topic.empty()) {
+    co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                   fmt::format("the target rejected a row: {}. Change the target and run ALTER SINK ... RESUME, or replace the "
+                               "sink with on_error = 'dead_letter'",
+                               rejected.front().error.message()));
+  }
+  const client::Patience patience{Deadline::at(context_.env().executor.now() + kSinkDeadLetterTimeout), stop};
+  client::ProducerOptions options;
+  options.request_bytes_max = streams::kDeadLetterTopicMessageBytes;
+  client::Producer producer(cluster_, std::move(options));
+  std::vector<client::Delivery> deliveries;
+  Result<void> sent;
+  for (size_t i = 0; i < rejected.size() && sent; ++i) {
+    const streams::DeadLetter letter = rejected_row_letter(sink_.outbox().rows(), *rows, rejected[i]);
+    const std::vector<record::Header> headers = letter.header_views();
+    client::OutRecord record{.topic = topic, .headers = headers};
+    if (letter.key) record.key = as_bytes(*letter.key);
+    if (letter.value) record.value = as_bytes(*letter.value);
+    Result<client::Delivery> delivery = co_await producer.send(record, patience);
+    if (delivery)
+      deliveries.push_back(std::move(*delivery));
+    else
+      sent = fail(delivery.error());
+  }
+  for (size_t i = 0; i < deliveries.size() && sent; ++i) {
+    const Result<client::Stored> stored = co_await deliveries[i].wait(context_.env().executor, patience);
+    if (!stored) sent = fail(stored.error());
+  }
+  co_await producer.close();
+  if (!sent) co_return fail(sent.error().within(fmt::format("cannot write a rejected row to topic \"{}\"", topic)));
+  status_.warnings = {fmt::format("the target lacks rows that it rejected; they are in topic \"{}\". The last reason: {}", topic,
+                                  rejected.back().error.message())};
+  co_return Result<void>();
+}
+
+}  // namespace weir::connect

@@ -1,0 +1,59 @@
+// The background task that sends the commits of a ConnectorSink to its target. It retries transient errors, and ends at a
+// permanent one. The sink then keeps its rows until it is resumed.
+//
+// Owner: the object that owns the job.
+//
+// Shard: runs on the job's shard.
+//
+// Invariants: a rejected row is in the dead-letter topic before its commit is in the target. If the commit is retried, the row is
+// sent again.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "weir/connect/retry.h"
+#include "weir/connect/sink/connector_sink.h"
+#include "weir/connect/status.h"
+#include "weir/streams/sink/sink_writer.h"
+
+namespace weir::client {
+class Cluster;
+}
+namespace weir::streams {
+class Job;
+}
+
+namespace weir::connect {
+
+class ConnectorSinkWriter final : public streams::SinkWriter {
+ public:
+  // All arguments outlive the writer.
+  ConnectorSinkWriter(Context& context, client::Cluster& cluster, ConnectorSink& sink, streams::Job& job);
+
+  runtime::Task<void> run(runtime::StopToken stop) override;
+  // Also the permanent error.
+  std::optional<Error> transient_error() const override { return error_; }
+  const ConnectorSink& sink() const { return sink_; }
+  Status status() const;
+  // Commits the waiting rows now. Returns false if the target does not have them by `deadline`, or at once after an error.
+  runtime::Task<bool> flush(Deadline deadline, runtime::StopToken stop);
+
+ private:
+  // Returns only with an error.
+  runtime::Task<Result<void>> write_all(runtime::StopToken stop);
+  runtime::Task<Result<void>> write_commit(SinkConnector* connector, SinkCommit commit, runtime::StopToken stop);
+  runtime::Task<Result<void>> send_dead_letters(const columnar::Batch* rows, std::vector<RejectedRow> rejected,
+                                                runtime::StopToken stop);
+
+  Context& context_;
+  client::Cluster& cluster_;
+  ConnectorSink& sink_;
+  streams::Job& job_;
+  Status status_;
+  Retry retry_;
+  std::optional<Error> error_;
+  runtime::WaitQueue changes_;  // notified after each commit and each error
+};
+
+}  // namespace weir::connect

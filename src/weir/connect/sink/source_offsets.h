@@ -1,0 +1,33 @@
+// The source records that an append-only sink has turned into rows. A new sink takes them from its target, and so skips the
+// records that an earlier sink has written there. Performs no I/O.
+//
+// Format: "TOPIC_ID:PARTITION:NEXT_OFFSET" for each partition, separated by commas.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "weir/base/uuid.h"
+#include "weir/columnar/batch.h"
+
+namespace weir::connect {
+
+class SourceOffsets {
+ public:
+  // Ignores malformed entries.
+  static SourceOffsets parse(std::string_view text);
+  std::string text() const;
+
+  // Returns the rows of a source's batch that are not covered yet, and covers them.
+  columnar::Batch take_new_rows(Uuid topic, const columnar::Batch& rows);
+  // Whether take_new_rows() reads this column of a source.
+  static bool reads_column(const columnar::Schema& source, size_t column);
+
+ private:
+  std::map<std::pair<Uuid, int32_t>, int64_t> next_;
+};
+
+}  // namespace weir::connect

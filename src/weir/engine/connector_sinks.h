@@ -1,0 +1,25 @@
+// The steps of DDL that concern the targets of connector sinks.
+//
+// Owner: called by DdlExecutor, with its lock held.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/engine/change_plan.h"
+#include "weir/engine/context.h"
+
+namespace weir::engine {
+
+class JobManager;
+
+// Validates the options and the target of each connector sink that the text creates or changes. `results` has an element for each
+// of `prepared`, and receives the warnings. A target that is unavailable causes a warning, not an error.
+Task<Result<void>> check_connector_sinks(EngineContext* context, std::string_view sql, const std::vector<sql::Prepared>* prepared,
+                                         const ChangePlan* plan, std::vector<StatementResult>* results);
+
+// Commits the waiting rows of the connector sinks that `plan` drops, rebuilds or pauses. Returns a warning if rows are discarded.
+Task<std::string> flush_connector_sinks(EngineContext* context, const JobManager* jobs, const ChangePlan* plan);
+
+}  // namespace weir::engine

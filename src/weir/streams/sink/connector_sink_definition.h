@@ -1,0 +1,22 @@
+// The part of a sink's definition that applies if it writes through a connector instead of to a topic.
+#pragma once
+
+#include <string>
+
+#include "weir/streams/connector_options.h"
+
+namespace weir::streams {
+
+struct ConnectorSinkDefinition {
+  ConnectorOptions options;       // without those that the binder reads: on_error, dead_letter_topic and the state options
+  std::string dead_letter_topic;  // empty if a rejected row stops the sink
+  bool is_append_only = false;    // the sink never updates or deletes a row; it then has no key
+  // Each row derives from one source record, so a rebuilt sink can skip the records whose rows the target already has.
+  bool can_resume = false;
+
+  // The connector, the URL and the table. A sink is rebuilt if they change, and keeps its state if other options do.
+  std::string target_text() const;
+  bool has_same_options(const ConnectorSinkDefinition& other) const;
+};
+
+}  // namespace weir::streams
