@@ -11,6 +11,7 @@
 #include "weir/engine/change_report.h"
 #include "weir/engine/connector_sinks.h"
 #include "weir/engine/object_warnings.h"
+#include "weir/engine/sink_schemas.h"
 #include "weir/engine/table_topic.h"
 #include "weir/engine/unit_name.h"
 #include "weir/engine/view_warnings.h"
@@ -200,6 +201,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
     append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, jobs_));
   WEIR_CO_CHECK(co_await check_connector_sinks(&context_, sql, &text.prepared, &*plan, &text.results));
   if (options.dry_run) co_return std::move(text.results);
+  WEIR_CO_CHECK(co_await register_sink_schemas(&context_, &*plan, &text.results.back().warning));
   WEIR_CO_CHECK(co_await names_.reserve_names(&plan->next.file));
   names_.mark_stale();
   WEIR_CO_CHECK(co_await store_.lock_directory());

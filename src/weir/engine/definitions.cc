@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/streams/encode/row_encoder.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/record_format.h"
 #include "weir/streams/sink/connector_sink_definition.h"
@@ -99,6 +100,7 @@ std::string dataflow_text(const DataflowDefinition& dataflow) {
                         sink->is_transactional ? " in transactions" : "");
     if (sink->connector != nullptr) text += "connector " + sink->connector->target_text();
     if (sink->key) text += fmt::format(" key {}", fmt::join(*sink->key, " "));
+    text += streams::encoder_text(sink->encoder.get());
   } else {
     text += fmt::format("\nview key {}", fmt::join(std::get<streams::ViewDefinition>(dataflow.definition).key, " "));
   }

@@ -5,8 +5,10 @@
 
 #include <fmt/format.h>
 
+#include "weir/registry/call.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/statement_rewrite.h"
+#include "weir/streams/encode/row_encoder.h"
 
 namespace weir::engine {
 namespace {
@@ -85,6 +87,14 @@ class PrivilegeList {
     add(Permission::kWrite, object.dead_letter_topic);
   }
 
+  // An external registry checks its own permissions.
+  void add_subjects(const streams::SinkDefinition& sink) {
+    if (sink.encoder == nullptr || !sink.encoder->format().registry.url.empty()) return;
+    for (const streams::SubjectSchema* const part : {&sink.encoder->key_schema(), &sink.encoder->value_schema()}) {
+      if (part->schema != nullptr) add(Permission::kWrite, std::string(registry::topic_of_subject(part->subject)));
+    }
+  }
+
   void write(const sql::Object& table) {
     add(Permission::kWrite, table.name);
     add(Permission::kWrite, table.topic, table.name);
@@ -114,6 +124,7 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       if (!one.is_skipped && made->kind == ObjectKind::kSink && !made->topic.empty())
         required.add(Permission::kWrite, made->topic);
       if (!one.is_skipped) required.add_dead_letters(*made);
+      if (const auto* const sink = std::get_if<sql::CreateSink>(&one.what)) required.add_subjects(sink->sink);
       if (!one.is_skipped && made->kind == ObjectKind::kIndex) required.add(Permission::kAlter, made->reads.front());
     } else if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
       for (const std::string& name : drop->names) {

@@ -6,7 +6,7 @@
 
 #include "weir/client/produce.h"
 #include "weir/record/builder.h"
-#include "weir/streams/row_record.h"
+#include "weir/streams/encode/registration.h"
 
 namespace weir::engine {
 namespace {
@@ -19,16 +19,56 @@ constexpr size_t kRowRecordOverheadBytes = 2 * sizeof(RowRecord) + sizeof(client
 
 using Row = std::vector<columnar::Value>;
 
-RowRecord record_of_row(const sql::InsertRows& insert, const std::vector<size_t>& key, const Row& row) {
-  const columnar::Schema& schema = *insert.table->plan->schema;
+// How one statement encodes its rows.
+struct TableEncoding {
+  streams::RegisteredEncoder registered;
+  bool has_key = false;
+  TimestampMs now = 0;
+};
+
+bool changes_existing_rows(const sql::InsertRows& insert) {
+  return insert.kind == sql::InsertRows::Kind::kUpdate || insert.kind == sql::InsertRows::Kind::kDelete;
+}
+
+Task<Result<TableEncoding>> table_encoding(EngineContext* context, streams::SourceDefinition table) {
+  streams::RowLayout layout{
+      .name = table.name, .topic = table.topic, .schema = table.schema, .columns = table.declared, .is_table = true};
+  if (!table.key.empty()) layout.key = table.key;
+  streams::RecordFormat format = table.format != nullptr ? *table.format : streams::RecordFormat();
+  Result<streams::RegisteredEncoder> made =
+      co_await streams::table_encoder(context->schemas, std::move(format), std::move(layout), context->patience(kStoreTimeMax));
+  if (!made) co_return fail(made.error().within(fmt::format("cannot write to table \"{}\"", table.name)));
+  co_return TableEncoding{std::move(*made), !table.key.empty(), context->env.clock.wall_ms()};
+}
+
+// UPDATE and DELETE repeat the key of the row's record, which another producer may have written in another form. Any other key
+// could go to another partition, and compaction would keep the old record.
+Result<RowRecord> record_of_row(const sql::InsertRows& insert, const TableEncoding& encoding,
+                                std::span<const columnar::Value> row) {
+  const streams::RowEncoder& encoder = *encoding.registered.encoder;
+  const bool is_delete = insert.kind == sql::InsertRows::Kind::kDelete;
   RowRecord record;
-  if (!key.empty()) record.key = streams::record_key(schema, row, key);
-  if (insert.kind != sql::InsertRows::Kind::kDelete) record.value = streams::table_record_value(schema, row);
+  if (changes_existing_rows(insert)) {
+    if (!row.back().is_null()) record.key = columnar::text_of(row.back());
+    row = row.first(row.size() - 1);
+  }
+  if (encoding.has_key && !record.key) {
+    WEIR_TRY(record.key, encoder.key(row));
+    streams::set_schema_id(*record.key, encoding.registered.ids.key);
+  }
+  if (!is_delete || encoder.writes_change_events()) {
+    WEIR_TRY(record.value, encoder.value(row));
+    streams::set_schema_id(*record.value, encoding.registered.ids.value);
+  }
+  if (!encoder.writes_change_events()) return record;
+  record.is_followed_by_tombstone = is_delete;
+  record.value = is_delete ? encoder.change_event("d", *record.value, {}, encoding.now)
+                           : encoder.change_event(changes_existing_rows(insert) ? "u" : "c", {}, *record.value, encoding.now);
   return record;
 }
 
 // Appends a record for each row of the query, and returns their memory size.
-Result<size_t> append_row_records(const sql::InsertRows& insert, const std::vector<size_t>& key, const columnar::Batch& found,
+Result<size_t> append_row_records(const sql::InsertRows& insert, const TableEncoding& encoding, const columnar::Batch& found,
                                   std::vector<RowRecord>& records) {
   columnar::RowErrors errors;
   columnar::HeldValues held;
@@ -42,12 +82,14 @@ Result<size_t> append_row_records(const sql::InsertRows& insert, const std::vect
   for (uint32_t i = 0; i < found.rows; ++i) {
     for (size_t column = 0; column < row.size(); ++column) {
       row[column] = columns[column]->value(i);
-      if (!insert.table->table->required[column] || !row[column].is_null()) continue;
+      const std::vector<bool>& required = insert.table->table->required;
+      if (column >= required.size() || !required[column] || !row[column].is_null()) continue;
       return fail(SqlState::kNotNullViolation,
                   fmt::format("null value in column \"{}\" of relation \"{}\" violates not-null constraint",
                               insert.table->plan->schema->fields[column].name, insert.table->name));
     }
-    const RowRecord& record = records.emplace_back(record_of_row(insert, key, row));
+    WEIR_TRY(RowRecord encoded, record_of_row(insert, encoding, row));
+    const RowRecord& record = records.emplace_back(std::move(encoded));
     const size_t record_bytes =
         kRowRecordOverheadBytes + (record.key ? record.key->capacity() : 0) + (record.value ? record.value->capacity() : 0);
     bytes += record_bytes;
@@ -88,12 +130,16 @@ Task<Result<void>> TableWriter::write_records(std::string topic, std::vector<Row
   std::vector<client::Delivery> deliveries;
   Result<void> outcome;
   for (const RowRecord& record : records) {
-    const client::OutRecord out{.topic = topic,
-                                .partition = std::nullopt,
-                                .key = record.key ? std::optional(as_bytes(*record.key)) : std::nullopt,
-                                .value = record.value ? std::optional(as_bytes(*record.value)) : std::nullopt,
-                                .headers = {}};
+    client::OutRecord out{.topic = topic,
+                          .partition = std::nullopt,
+                          .key = record.key ? std::optional(as_bytes(*record.key)) : std::nullopt,
+                          .value = record.value ? std::optional(as_bytes(*record.value)) : std::nullopt,
+                          .headers = {}};
     Result<client::Delivery> sent = co_await producer_->send(out, patience);
+    if (sent && record.is_followed_by_tombstone) {
+      out.value.reset();
+      sent = co_await producer_->send(out, patience);
+    }
     if (!sent) {
       outcome = fail(sent.error());
       break;
@@ -127,28 +173,32 @@ Task<Result<StatementResult>> TableWriter::write_rows(const sql::InsertRows* ins
   co_return StatementResult{.tag = fmt::format("{} {}", tag, *written), .text = "", .warning = std::move(warning)};
 }
 
-Result<std::vector<size_t>> TableWriter::key_of(const sql::InsertRows& insert) const {
+Result<streams::SourceDefinition> TableWriter::definition_of(const sql::InsertRows& insert) const {
   const streams::SourceDefinition* const table = store_.objects().definitions.source(insert.table->name);
-  if (table != nullptr && *table->schema == *insert.table->plan->schema && table->topic == insert.table->topic) return table->key;
+  if (table != nullptr && *table->schema == *insert.table->plan->schema && table->topic == insert.table->topic) return *table;
   return fail(Error(ErrorCode::kNotFound, fmt::format("table \"{}\" no longer exists", insert.table->name))
                   .with(SqlState::kUndefinedTable));
 }
 
 Task<Result<uint64_t>> TableWriter::write_rows_locked(const sql::InsertRows* insert, const PreparedQueries* queries,
                                                       QueryControl* control, std::string* warning) {
-  WEIR_CO_TRY(const std::vector<size_t> key, key_of(*insert));
+  WEIR_CO_TRY(const streams::SourceDefinition table, definition_of(*insert));
+  WEIR_CO_TRY(const TableEncoding encoding, co_await table_encoding(&context_, table));
   const uint64_t earlier_bytes = control->result_bytes();
   std::vector<RowRecord> records;
   if (insert->query) {
-    const auto append = [&](const columnar::Batch& found) { return append_row_records(*insert, key, found, records); };
+    const auto append = [&](const columnar::Batch& found) { return append_row_records(*insert, encoding, found, records); };
     WEIR_CO_TRY(*warning, co_await select_runner_.stream_rows(&*insert->query, queries, control, append));
     // Another session may have dropped or replaced the table meanwhile.
-    WEIR_CO_TRY(const std::vector<size_t> key_now, key_of(*insert));
-    if (key_now != key)
+    WEIR_CO_TRY(const streams::SourceDefinition now, definition_of(*insert));
+    if (now.key != table.key || streams::format_text(now.format.get()) != streams::format_text(table.format.get()))
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
                      fmt::format("table \"{}\" was replaced; no rows were written", insert->table->name));
   } else {
-    for (const Row& row : insert->rows) records.push_back(record_of_row(*insert, key, row));
+    for (const Row& row : insert->rows) {
+      WEIR_CO_TRY(RowRecord record, record_of_row(*insert, encoding, row));
+      records.push_back(std::move(record));
+    }
   }
   WEIR_CO_CHECK(control->check());
   control->exempt_from_budget();

@@ -21,6 +21,7 @@ namespace weir::engine {
 struct RowRecord {
   std::optional<std::string> key;
   std::optional<std::string> value;  // nullopt for a tombstone
+  bool is_followed_by_tombstone = false;
 };
 
 // Runs the query of a statement that writes rows.
@@ -48,9 +49,9 @@ class TableWriter {
  private:
   static constexpr int64_t kInsertsMax = 1000;  // concurrent INSERT statements
 
-  // The columns of the table's primary key. Errors: kNotFound if the table was dropped or replaced after the statement was
+  // Errors: kNotFound if the table was dropped or replaced after the statement was
   // planned.
-  Result<std::vector<size_t>> key_of(const sql::InsertRows& insert) const;
+  Result<streams::SourceDefinition> definition_of(const sql::InsertRows& insert) const;
   // `warning` receives the warning of the statement's query.
   Task<Result<uint64_t>> write_rows_locked(const sql::InsertRows* insert, const PreparedQueries* queries, QueryControl* control,
                                            std::string* warning);

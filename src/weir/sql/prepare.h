@@ -123,6 +123,7 @@ struct Subscribe {
   bool has_snapshot = true;
 };
 // Rows to write to a table: either `rows`, or `columns` evaluated over the result of `query`. Both cover all declared columns.
+// For UPDATE and DELETE, the last of `columns` is the key of the row's record.
 struct InsertRows {
   enum class Kind : uint8_t {
     kInsert,

@@ -24,18 +24,6 @@ constexpr size_t kShownBytesMax = 60;
 
 bool is_bare(TypeKind kind) { return columnar::is_number(kind) || kind == TypeKind::kBoolean || kind == TypeKind::kJsonb; }
 
-// Like json_of(), but a bytea is base64, which JSON libraries and Kafka Connect expect.
-std::string record_json_of(const Value& value) {
-  const auto* const bytes = std::get_if<std::string>(&value.datum);
-  if (bytes != nullptr && value.type.kind == TypeKind::kBytea) return '"' + base64_encode(as_bytes(*bytes)) + '"';
-  if (bytes == nullptr || value.type.element != TypeKind::kBytea) return columnar::json_of(value);
-  const columnar::ColumnPtr elements = columnar::elements_of(*bytes, TypeKind::kBytea);
-  codec::JsonWriter json;
-  json.begin_array();
-  for (uint32_t i = 0; i < elements->rows; ++i) json.raw(record_json_of(elements->value(i)));
-  return json.end_array().take();
-}
-
 void add_field(codec::JsonWriter& json, const columnar::Field& field, const Value& value) {
   json.key(field.name);
   value.is_null() ? json.null() : json.raw(record_json_of(value));
@@ -95,6 +83,17 @@ Result<std::string> key_fields(const columnar::Schema& schema, std::span<const s
 }
 
 }  // namespace
+
+std::string record_json_of(const Value& value) {
+  const auto* const bytes = std::get_if<std::string>(&value.datum);
+  if (bytes != nullptr && value.type.kind == TypeKind::kBytea) return '"' + base64_encode(as_bytes(*bytes)) + '"';
+  if (bytes == nullptr || value.type.element != TypeKind::kBytea) return columnar::json_of(value);
+  const columnar::ColumnPtr elements = columnar::elements_of(*bytes, TypeKind::kBytea);
+  codec::JsonWriter json;
+  json.begin_array();
+  for (uint32_t i = 0; i < elements->rows; ++i) json.raw(record_json_of(elements->value(i)));
+  return json.end_array().take();
+}
 
 bool can_be_key(const columnar::Type& type) {
   switch (type.kind) {

@@ -20,6 +20,8 @@ namespace weir::streams {
 
 bool can_be_key(const columnar::Type& type);
 
+// Like json_of(), but a bytea is base64, which JSON libraries and Kafka Connect expect.
+std::string record_json_of(const columnar::Value& value);
 // Encodes the first row.size() columns of `schema`.
 std::string record_value(const columnar::Schema& schema, std::span<const columnar::Value> row);
 // Like record_value(), but marks JSON nulls (columnar::kJsonNullsField), because a table must read back exactly the values that

@@ -7,6 +7,7 @@
 
 #include "weir/sql/binder/connector_sink.h"
 #include "weir/sql/binder/dataflow_plan.h"
+#include "weir/sql/binder/sink_format.h"
 #include "weir/sql/binder/sink_key.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/binder/topic_options.h"
@@ -119,6 +120,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   result.sink.connector = connector;
   result.sink.text = value;
   result.sink.is_transactional = where.is_transactional;
+  WEIR_CHECK(bind_sink_format(text, statement.options, result.sink));
   return Prepared{"CREATE SINK", std::move(result)};
 }
 

@@ -7,6 +7,7 @@
 
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/binder/dataflow_plan.h"
+#include "weir/sql/binder/format_options.h"
 
 namespace weir::sql {
 
@@ -28,8 +29,9 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
   } else if (option.name.text == "format") {
     into.is_text = value == "text" && is_sink;
     into.format_at = option.value.at;
-    if (value != "json" && !into.is_text)
-      return invalid_value(is_sink ? "supported formats: json, text" : "supported formats: json");
+    if (value != "json" && !is_sink) return invalid_value("supported formats: json");
+  } else if (is_sink && is_format_option(option)) {
+    return {};
   } else if (option.name.text == "partitions") {
     const auto [end, problem] = std::from_chars(value.data(), value.data() + value.size(), into.partitions);
     const bool is_number = problem == std::errc() && end == value.data() + value.size();

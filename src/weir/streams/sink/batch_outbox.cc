@@ -26,7 +26,7 @@ size_t records_of(std::string_view row) {
 
 }  // namespace
 
-BatchOutbox::BatchOutbox(bool has_keys, bool has_dead_letters) : has_keys_(has_keys), has_dead_letters_(has_dead_letters) {}
+BatchOutbox::BatchOutbox(OutboxRecords records) : Outbox(records) {}
 
 void BatchOutbox::limit_in_flight(size_t bytes) { in_flight_bytes_max_ = std::clamp<size_t>(bytes, 1, kInFlightBytesMax); }
 
@@ -103,13 +103,14 @@ void BatchOutbox::store(PartitionIndex partition, Bytes batch) {
 }
 
 void BatchOutbox::add_to_waiting(const PendingRecord& record, TimestampMs now) {
-  waiting_.put(has_keys_ ? record.key : big_endian(next_record_++), pending_row(now, record.value));
+  waiting_.put(waiting_key(record.key), pending_row(now, record.value));
 }
 
-void BatchOutbox::append_to_batch(const PendingRecord& record, TimestampMs when) {
+void BatchOutbox::append_to_batch(PendingRecord record, TimestampMs when) {
+  schema_ids_.apply(record.key, record.value);
   const auto bytes = [](const std::optional<std::string>& text) { return text ? std::optional(as_bytes(*text)) : std::nullopt; };
-  if (!has_dead_letters_)
-    return append_to_batch(has_keys_ ? std::optional(as_bytes(record.key)) : std::nullopt, bytes(record.value), {}, when);
+  if (records_ != OutboxRecords::kDeadLetters)
+    return append_to_batch(has_keys() ? std::optional(as_bytes(record.key)) : std::nullopt, bytes(record.value), {}, when);
   const DeadLetter letter = unpack_dead_letter(*record.value);
   append_to_batch(bytes(letter.key), bytes(letter.value), letter.header_views(), when);
 }
@@ -142,7 +143,7 @@ void BatchOutbox::finish(PartitionIndex partition) {
   record::set_producer(*batch, writer_->identity.id, writer_->identity.epoch, sequence);
   sequence = record::sequence_after(sequence, records);
   store(partition, std::move(*batch));
-  if (!has_keys_) ++round_robin_;
+  if (!has_keys()) ++round_robin_;
 }
 
 // Moves some waiting records into batches, continuing at cursor_.
@@ -162,19 +163,19 @@ void BatchOutbox::drain_waiting() {
     }
     PendingRow decoded = read_pending_row(row);
     waiting_.erase(key);
-    append_to_batch({has_keys_ ? key : "", std::move(decoded.value)}, decoded.time);
+    append_to_batch({std::string(record_key_of(key)), std::move(decoded.value)}, decoded.time);
   }
   if (!taken.empty()) cursor_ = taken.back().first;
 }
 
 bool BatchOutbox::prepare_step(TimestampMs now) {
   for (size_t i = 0; i < kRecordsPerStep && !new_records_.empty(); ++i) {
+    new_record_bytes_ -= new_record_bytes(new_records_.front().key, new_records_.front().value);
     // Waiting records are older, so a new record must not overtake them.
     if (writer_ && waiting_.size() == 0 && has_room())
-      append_to_batch(new_records_.front(), now);
+      append_to_batch(std::move(new_records_.front()), now);
     else
       add_to_waiting(new_records_.front(), now);
-    new_record_bytes_ -= new_record_bytes(new_records_.front().key, new_records_.front().value);
     new_records_.pop_front();
   }
   if (!new_records_.empty()) return true;
@@ -205,11 +206,7 @@ void BatchOutbox::on_restored() {
     next_number_ = number + 1;
     return true;
   });
-  if (has_keys_) return;
-  waiting_.scan_back(big_endian(UINT64_MAX), [&](std::string_view key, std::string_view) {
-    next_record_ = from_big_endian<uint64_t>(key) + 1;
-    return false;
-  });
+  restore_sequence(waiting_);
 }
 
 size_t BatchOutbox::unsent() const {
@@ -220,7 +217,7 @@ size_t BatchOutbox::unsent() const {
 
 void BatchOutbox::for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const {
   waiting_.scan_all([&](std::string_view key, std::string_view) {
-    visit(key);
+    visit(record_key_of(key));
     return true;
   });
   batches_.scan_all([&](std::string_view, std::string_view row) {

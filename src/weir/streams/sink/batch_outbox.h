@@ -7,11 +7,11 @@
 //
 // Invariants:
 // - A batch is released only when the epoch that created it is durable, and never changes while the topic may contain it.
-// - Records of one key are sent in epoch order. Among waiting records, only the newest of each key is kept.
+// - Records of one key are sent in epoch order. OutboxRecords says whether a waiting record can be replaced.
 // - At most about kInFlightBytesMax bytes are in batches. The remaining records stay in the `waiting` table.
 //
 // Format: three tables.
-// - waiting: the record's key, or a sequence number if records have no key -> timestamp, '+' or '-', value.
+// - waiting: Outbox::waiting_key() -> timestamp, '+' or '-', value.
 // - batches: batch number -> partition, batch.
 // - notes (metadata): "topic" -> the topic ID; 'p' and the partition -> the offset from which recovery searches the partition for
 //   unacknowledged batches.
@@ -36,9 +36,7 @@ class BatchOutbox final : public Outbox {
  public:
   static constexpr size_t kInFlightBytesMax = 8 << 20;
 
-  // If `has_keys` is true, records have keys, and a record replaces an earlier one with the same key.
-  // If `has_dead_letters` is true, each value is a whole record in the form of pack_dead_letter().
-  explicit BatchOutbox(bool has_keys, bool has_dead_letters = false);
+  explicit BatchOutbox(OutboxRecords records);
 
   void begin(uint64_t epoch) override;
   void add(std::string key, std::optional<std::string> value) override;
@@ -101,7 +99,7 @@ class BatchOutbox final : public Outbox {
   };
   bool has_room() const { return bytes_in_flight_ + bytes_in_builders_ < in_flight_bytes_max_; }
   void add_to_waiting(const PendingRecord& record, TimestampMs now);
-  void append_to_batch(const PendingRecord& record, TimestampMs when);
+  void append_to_batch(PendingRecord record, TimestampMs when);
   void append_to_batch(std::optional<ByteView> key, std::optional<ByteView> value, std::span<const record::Header> headers,
                        TimestampMs when);
   void drain_waiting();
@@ -111,8 +109,6 @@ class BatchOutbox final : public Outbox {
   void reassign_sequences();
   void update_safe_offset(PartitionIndex partition, Offset offset);
 
-  const bool has_keys_;
-  const bool has_dead_letters_;
   Table waiting_{"waiting", Table::Order::kSorted};
   Table batches_{"batches", Table::Order::kSorted};
   Table metadata_{"notes", Table::Order::kHashed};
@@ -120,7 +116,6 @@ class BatchOutbox final : public Outbox {
   std::deque<PendingRecord> new_records_;  // the records added in this epoch
   size_t new_record_bytes_ = 0;
   std::string cursor_;  // the next key to take from `waiting`, so that no key starves
-  uint64_t next_record_ = 0;
   uint64_t next_number_ = 1;
   uint64_t epoch_ = 0;
 

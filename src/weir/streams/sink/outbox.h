@@ -12,13 +12,26 @@
 #include <vector>
 
 #include "weir/base/time.h"
+#include "weir/streams/encode/schema_ids.h"
+#include "weir/streams/sink/outbox_rows.h"
 #include "weir/streams/state/table.h"
 
 namespace weir::streams {
 
+enum class OutboxRecords : uint8_t {
+  kUnkeyed,
+  kNewestOfKey,  // a record replaces a waiting record with the same key
+  kAllOfKey,     // records have keys, and all are sent
+  kDeadLetters,  // each value is a whole record in the form of pack_dead_letter(); only for a BatchOutbox
+};
+
 class Outbox {
  public:
+  explicit Outbox(OutboxRecords records) : records_(records) {}
   virtual ~Outbox() = default;
+
+  // Sets the IDs that are written into the records when they leave the outbox. Call it before the writer starts.
+  void set_schema_ids(SchemaIds ids) { schema_ids_ = ids; }
 
   // begin() applies the writer's results at the start of an epoch; add() then appends the records of that epoch.
   virtual void begin(uint64_t epoch) = 0;
@@ -46,6 +59,29 @@ class Outbox {
   virtual size_t backlog_bytes() const = 0;
   // A counter that increases with each acknowledgement from a broker.
   virtual uint64_t acknowledgements() const = 0;
+
+ protected:
+  bool has_keys() const { return records_ == OutboxRecords::kNewestOfKey || records_ == OutboxRecords::kAllOfKey; }
+  // The key of a record in the table of waiting records: `key`, or a sequence number followed by `key`. And the reverse.
+  std::string waiting_key(const std::string& key) {
+    return records_ == OutboxRecords::kNewestOfKey ? key : big_endian(next_record_++) + key;
+  }
+  std::string_view record_key_of(std::string_view waiting_key) const {
+    return records_ == OutboxRecords::kNewestOfKey ? waiting_key : waiting_key.substr(sizeof next_record_);
+  }
+  void restore_sequence(const Table& waiting) {
+    if (records_ == OutboxRecords::kNewestOfKey) return;
+    waiting.scan_back(big_endian(UINT64_MAX), [&](std::string_view key, std::string_view) {
+      next_record_ = from_big_endian<uint64_t>(key) + 1;
+      return false;
+    });
+  }
+
+  const OutboxRecords records_;
+  SchemaIds schema_ids_;
+
+ private:
+  uint64_t next_record_ = 0;
 };
 
 }  // namespace weir::streams

@@ -1,4 +1,4 @@
-// The encoding of outbox table rows. For the outboxes of sinks only.
+// The encoding of outbox table rows.
 #pragma once
 
 #include <optional>

@@ -10,7 +10,7 @@
 
 namespace weir::streams {
 
-class RowEncoder;  // row_encoder.h
+class RowEncoder;  // encode/row_encoder.h
 
 struct ConnectorSinkDefinition;  // connector_sink_definition.h
 

@@ -6,7 +6,9 @@
 #include <fmt/core.h>
 
 #include "weir/base/memory_charge.h"
+#include "weir/schema/schema.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/encode/row_encoder.h"
 #include "weir/streams/row_record.h"
 #include "weir/streams/source/source_columns.h"
 
@@ -25,18 +27,34 @@ bool sweeps_windows(const PlanNode& plan) {
   return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return sweeps_windows(*input); });
 }
 
-bool write_keys_to_one_topic(const SinkDefinition& a, const SinkDefinition& b) { return a.key && b.key && a.topic == b.topic; }
+// Tracked keys lack their schema ID, so only a sink with the same ID can delete them. Empty if the keys have no ID.
+std::string registered_key_text(const SinkDefinition& sink) {
+  if (sink.encoder == nullptr || sink.encoder->key_schema().schema == nullptr) return {};
+  return sink.encoder->format().registry.url + " " + sink.encoder->key_schema().schema->text();
+}
+
+bool write_keys_to_one_topic(const SinkDefinition& a, const SinkDefinition& b) {
+  return a.key && b.key && a.topic == b.topic && registered_key_text(a) == registered_key_text(b);
+}
+
+bool writes_change_events(const SinkDefinition& sink) { return sink.encoder != nullptr && sink.encoder->writes_change_events(); }
+
+OutboxRecords outbox_records_of(const SinkDefinition& sink) {
+  if (sink.writes_dead_letters) return OutboxRecords::kDeadLetters;
+  if (!sink.key) return OutboxRecords::kUnkeyed;
+  return writes_change_events(sink) ? OutboxRecords::kAllOfKey : OutboxRecords::kNewestOfKey;
+}
 
 }  // namespace
 
 TopicSink::TopicSink(SinkDefinition definition) : definition_(std::move(definition)), graph_(*definition_.plan) {
-  const bool has_keys = definition_.key.has_value();
+  const OutboxRecords records = outbox_records_of(definition_);
   if (definition_.is_transactional) {
-    auto txn_outbox = std::make_unique<TxnOutbox>(has_keys);
+    auto txn_outbox = std::make_unique<TxnOutbox>(records);
     txn_outbox_ = txn_outbox.get();
     outbox_ = std::move(txn_outbox);
   } else {
-    auto batch_outbox = std::make_unique<BatchOutbox>(has_keys, definition_.writes_dead_letters);
+    auto batch_outbox = std::make_unique<BatchOutbox>(records);
     batch_outbox_ = batch_outbox.get();
     outbox_ = std::move(batch_outbox);
   }
@@ -49,7 +67,7 @@ std::string TopicSink::plan_text() const {
   if (definition_.text) text += fmt::format(" text {}", *definition_.text);
   if (definition_.writes_dead_letters) text += " dead letters";
   if (definition_.is_transactional) text += " in transactions";
-  return text + "\n" + state_text_of(*definition_.plan);
+  return text + encoder_text(definition_.encoder.get()) + "\n" + state_text_of(*definition_.plan);
 }
 
 bool TopicSink::reads_column(size_t input, size_t column) const {
@@ -86,6 +104,12 @@ std::vector<StepStatistics> TopicSink::statistics() const {
   return steps;
 }
 
+DroppedRowCounts TopicSink::dropped_rows() const {
+  DroppedRowCounts dropped = graph_.dropped_rows();
+  if (unencodable_.count != 0) dropped.failed = {dropped.failed.count + unencodable_.count, unencodable_.reason};
+  return dropped;
+}
+
 void TopicSink::on_restored() {
   graph_.on_restored();
   outbox_->on_restored();
@@ -104,7 +128,7 @@ void TopicSink::initialize() {
 bool TopicSink::can_inherit(const TopicSink& replaced) const {
   if (!replaced.definition_.key || replaced.definition_.topic != definition_.topic || !replaced.has_started_writing())
     return true;
-  return definition_.key && replaced.keys_.is_tracked();
+  return write_keys_to_one_topic(definition_, replaced.definition_) && replaced.keys_.is_tracked();
 }
 
 void TopicSink::inherit_range(const TopicSink& replaced, size_t range) {
@@ -116,7 +140,12 @@ bool TopicSink::inherit(const TopicSink& replaced) {
   initialize();
   if (write_keys_to_one_topic(definition_, replaced.definition_)) {
     // A key whose tombstone was not sent still has a value in the topic.
-    replaced.outbox_->for_each_unsent_key([&](std::string_view key) { keys_.add_stale(key); });
+    const std::optional<int32_t> no_id = registered_key_text(definition_).empty() ? std::nullopt : std::optional(0);
+    replaced.outbox_->for_each_unsent_key([&](std::string_view sent) {
+      std::string key(sent);
+      set_schema_id(key, no_id);
+      keys_.add_stale(key);
+    });
     // After an abandoned epoch, such tombstones may be in neither the key list nor the outbox.
     if (replaced.stage_ > Stage::kGraph) return false;
   }
@@ -152,14 +181,31 @@ Step TopicSink::change(size_t input, const Batch& delta) {
   return Step::kDone;
 }
 
+Result<std::string> TopicSink::encode_value(std::span<const columnar::Value> row) const {
+  if (definition_.writes_dead_letters) return text_of(row.front());
+  if (definition_.text) return text_of(row[*definition_.text]);
+  if (definition_.encoder == nullptr) return record_value(*definition_.plan->schema, row);
+  Result<std::string> value = definition_.encoder->value(row);
+  if (!value || definition_.key || !writes_change_events(definition_)) return value;
+  return definition_.encoder->change_event("c", {}, *value, now_ms_);
+}
+
 void TopicSink::add_changes(const Batch& delta) {
   std::vector<columnar::Value> row(delta.columns.size());
   result_rows_ += delta.rows;
   for (uint32_t i = 0; i < delta.rows; ++i) {
     for (size_t column = 0; column < row.size(); ++column) row[column] = delta.columns[column]->value(i);
-    const std::optional<size_t> raw = definition_.writes_dead_letters ? 0 : definition_.text;
-    std::string value = raw ? text_of(row[*raw]) : record_value(*definition_.plan->schema, row);
     const int64_t weight = delta.weight(i);
+    Result<std::string> encoded = encode_value(row);
+    Result<std::string> key;
+    if (definition_.key)
+      key = definition_.encoder != nullptr ? definition_.encoder->key(row)
+                                           : record_key(*definition_.plan->schema, row, *definition_.key);
+    if (!encoded || !key) {
+      unencodable_ = {unencodable_.count + weight, (encoded ? key : encoded).error().message()};
+      continue;
+    }
+    std::string& value = *encoded;
     if (!definition_.key) {
       if (weight <= 0) continue;  // a replaced upstream view retracts rows, but records cannot be retracted
       if (!charge_memory(sink_change_bytes(value), static_cast<uint64_t>(weight))) return;
@@ -168,7 +214,7 @@ void TopicSink::add_changes(const Batch& delta) {
       continue;
     }
     if (!charge_memory(sink_change_bytes(value))) return;
-    const auto [change, is_new] = changed_.try_emplace(record_key(*definition_.plan->schema, row, *definition_.key));
+    const auto [change, is_new] = changed_.try_emplace(std::move(*key));
     if (is_new) changed_bytes_ += sink_change_bytes(change->first);
     auto& values = change->second;
     const auto known = std::ranges::find(values, value, &std::pair<std::string, int64_t>::first);
@@ -198,6 +244,15 @@ Step TopicSink::finish_graph_epoch(const Frontier& at) {
   return results_.empty() && std::exchange(is_graph_finished_, false) ? Step::kDone : Step::kMoreOutput;
 }
 
+void TopicSink::emit_change(std::string key, const std::string* before, std::string* after) {
+  if (!writes_change_events(definition_))
+    return outbox_->add(std::move(key), after == nullptr ? std::nullopt : std::optional(std::move(*after)));
+  const auto row = [](const std::string* json) { return json == nullptr ? std::string_view() : *json; };
+  const std::string_view operation = after == nullptr ? "d" : before == nullptr ? "c" : "u";
+  outbox_->add(key, definition_.encoder->change_event(operation, row(before), row(after), now_ms_));
+  if (after == nullptr) outbox_->add(std::move(key), std::nullopt);
+}
+
 Step TopicSink::emit_keyed_changes() {
   for (size_t keys = 0; !changed_.empty(); ++keys) {
     if (keys == kSinkKeysPerStep) return Step::kMoreOutput;
@@ -208,9 +263,11 @@ Step TopicSink::emit_keyed_changes() {
     std::erase_if(values, [](const auto& one) { return one.second == 0; });
     if (values.empty()) continue;
     const auto now = std::ranges::find_if(values, [](const auto& one) { return one.second > 0; });
+    const auto was = std::ranges::find_if(values, [](const auto& one) { return one.second < 0; });
     ++records_;
     keys_.track(change.key(), now == values.end());
-    outbox_->add(std::move(change.key()), now == values.end() ? std::nullopt : std::optional(std::move(now->first)));
+    emit_change(std::move(change.key()), was == values.end() ? nullptr : &was->first,
+                now == values.end() ? nullptr : &now->first);
   }
   return Step::kDone;
 }
@@ -218,7 +275,7 @@ Step TopicSink::emit_keyed_changes() {
 // Each epoch deletes as many keys as fit into the backlog.
 Step TopicSink::delete_stale_keys() {
   if (!should_delete_stale_keys() || outbox_->pending_bytes() > backlog_max_bytes_) return Step::kDone;
-  keys_.take_stale([&](std::string_view key) { outbox_->add(std::string(key), std::nullopt); });
+  keys_.take_stale([&](std::string_view key) { emit_change(std::string(key), nullptr, nullptr); });
   return Step::kMoreOutput;
 }
 
@@ -228,6 +285,7 @@ Step TopicSink::finish_epoch(const Frontier& at) {
     case Stage::kBegin:
       initialize();
       outbox_->begin(at.epoch);
+      now_ms_ = at.now / kUsPerMs;
       stage_ = Stage::kGraph;
       [[fallthrough]];
     case Stage::kGraph:
@@ -243,7 +301,7 @@ Step TopicSink::finish_epoch(const Frontier& at) {
       stage_ = Stage::kRecords;
       [[fallthrough]];
     case Stage::kRecords:
-      if (outbox_->prepare_step(at.now / kUsPerMs)) return Step::kMoreOutput;
+      if (outbox_->prepare_step(now_ms_)) return Step::kMoreOutput;
       stage_ = Stage::kBegin;
   }
   return Step::kDone;

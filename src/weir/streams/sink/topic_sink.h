@@ -2,6 +2,7 @@
 //
 // - If the sink has a key, an inserted or updated row is written as an upsert for that key, and a deleted row as a tombstone.
 // - Without a key, the result must be append-only, and each row is one record.
+// - A row that the format cannot represent is omitted, and counted like a row whose expression fails.
 // - A change that is undone within the same epoch produces no record.
 // - A sink that replaces another writes tombstones for the keys that only the old sink has written (sink_keys.h).
 // - The sink of a source's dead letters receives finished records instead of rows (source/error_policy.h).
@@ -10,13 +11,15 @@
 //
 // Shard: runs on the job's shard.
 //
-// Format: see streams/row_record.h. The timestamp of a record is the wall-clock time at the end of its epoch.
+// Format: see streams/row_record.h and encode/row_encoder.h. The timestamp of a record is the wall-clock time at the end of its
+// epoch.
 #pragma once
 
 #include <deque>
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -39,6 +42,8 @@ class TopicSink final : public Dataflow {
   BatchOutbox* batch_outbox() { return batch_outbox_; }
   TxnOutbox* txn_outbox() { return txn_outbox_; }
 
+  void set_schema_ids(SchemaIds ids) { outbox_->set_schema_ids(ids); }
+
   // Takes over one of the kRanges ranges of the keys that `replaced` has written to the same topic. Call it for each range, and
   // then inherit(), before the first epoch and while the job of `replaced` is not running.
   void inherit_range(const TopicSink& replaced, size_t range);
@@ -60,7 +65,7 @@ class TopicSink final : public Dataflow {
   void publish(const Frontier& at) override {}
   std::vector<Table*> tables() override;
   std::vector<Table*> spillable_tables() override;
-  DroppedRowCounts dropped_rows() const override { return graph_.dropped_rows(); }
+  DroppedRowCounts dropped_rows() const override;
   void on_restored() override;
   size_t pending_bytes() const override;
   void limit_buffers(size_t bytes) override;
@@ -78,6 +83,9 @@ class TopicSink final : public Dataflow {
   // Performs one step of stage kGraph.
   Step finish_graph_epoch(const Frontier& at);
   void add_changes(const Batch& delta);
+  Result<std::string> encode_value(std::span<const columnar::Value> row) const;
+  // Adds the records for a change of one key. An absent row is null.
+  void emit_change(std::string key, const std::string* before, std::string* after);
   // Performs one step of stage kKeys.
   Step emit_keyed_changes();
   bool should_delete_stale_keys() const { return has_caught_up_ && keys_.stale() > 0 && !backlog_progress(); }
@@ -104,7 +112,9 @@ class TopicSink final : public Dataflow {
   // The changes of this epoch: for each key, the net weight of each value.
   std::map<std::string, std::vector<std::pair<std::string, int64_t>>> changed_;
   size_t changed_bytes_ = 0;
+  TimestampMs now_ms_ = 0;  // of this epoch
   // Since the start.
+  DroppedRows unencodable_;
   uint64_t result_rows_ = 0;
   uint64_t records_ = 0;
 };

@@ -47,7 +47,7 @@ void TxnOutbox::begin(uint64_t epoch) {
 bool TxnOutbox::prepare_step(TimestampMs now) {
   for (size_t i = 0; i < kTxnRecordsPerStep && !new_records_.empty(); ++i) {
     auto& [key, value] = new_records_.front();
-    waiting_.put(has_keys_ ? key : big_endian(next_record_++), pending_row(now, value));
+    waiting_.put(waiting_key(key), pending_row(now, value));
     new_record_bytes_ -= new_record_bytes(key, value);
     new_records_.pop_front();
   }
@@ -70,7 +70,7 @@ void TxnOutbox::drain_waiting() {
   });
   for (const auto& [key, row] : taken) {
     waiting_.erase(key);
-    const std::string_view name = has_keys_ ? std::string_view(key) : std::string_view();
+    const std::string_view name = record_key_of(key);
     transaction_.put(big_endian(uint64_t{transaction_.size()}),
                      big_endian(static_cast<uint32_t>(name.size())) + std::string(name) + row);
   }
@@ -86,11 +86,7 @@ void TxnOutbox::on_durable(uint64_t epoch) {
 void TxnOutbox::on_restored() {
   if (const auto note = metadata_.find(kTransactionKey)) number_ = from_big_endian<uint64_t>(*note);
   is_ready_ = transaction_.size() > 0;
-  if (has_keys_) return;
-  waiting_.scan_back(big_endian(UINT64_MAX), [&](std::string_view key, std::string_view) {
-    next_record_ = from_big_endian<uint64_t>(key) + 1;
-    return false;
-  });
+  restore_sequence(waiting_);
 }
 
 std::vector<TxnOutbox::Record> TxnOutbox::records(uint64_t from) const {
@@ -101,6 +97,7 @@ std::vector<TxnOutbox::Record> TxnOutbox::records(uint64_t from) const {
     row.remove_prefix(sizeof key_bytes);
     PendingRow decoded = read_pending_row(row.substr(key_bytes));
     found.push_back({std::string(row.substr(0, key_bytes)), std::move(decoded.value), decoded.time});
+    schema_ids_.apply(found.back().key, found.back().value);
     return found.size() < kTxnRecordsPerStep;
   });
   return found;
@@ -108,7 +105,7 @@ std::vector<TxnOutbox::Record> TxnOutbox::records(uint64_t from) const {
 
 void TxnOutbox::for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const {
   waiting_.scan_all([&](std::string_view key, std::string_view) {
-    visit(key);
+    visit(record_key_of(key));
     return true;
   });
   transaction_.scan_all([&](std::string_view, std::string_view row) {

@@ -25,8 +25,7 @@ namespace weir::streams {
 
 class TxnOutbox final : public Outbox {
  public:
-  // If `has_keys` is true, records have keys, and a record replaces an earlier one with the same key.
-  explicit TxnOutbox(bool has_keys) : has_keys_(has_keys) {}
+  explicit TxnOutbox(OutboxRecords records) : Outbox(records) {}
 
   void begin(uint64_t epoch) override;
   void add(std::string key, std::optional<std::string> value) override;
@@ -71,7 +70,6 @@ class TxnOutbox final : public Outbox {
  private:
   void drain_waiting();
 
-  const bool has_keys_;
   Table waiting_{"waiting", Table::Order::kSorted};
   Table transaction_{"load", Table::Order::kSorted};
   Table metadata_{"notes", Table::Order::kHashed};
@@ -79,7 +77,6 @@ class TxnOutbox final : public Outbox {
   std::deque<std::pair<std::string, std::optional<std::string>>> new_records_;  // the records added in this epoch
   size_t new_record_bytes_ = 0;
   uint64_t acknowledgements_ = 0;
-  uint64_t next_record_ = 0;
   uint64_t number_ = 0;  // the number of the last transaction
   uint64_t epoch_ = 0;
   bool is_building_transaction_ = false;    // this epoch creates a transaction

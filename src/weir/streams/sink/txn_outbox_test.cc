@@ -29,7 +29,7 @@ std::vector<std::string> texts_of(const TxnOutbox& outbox) {
 // Property: a transaction has the newest record of each key that changed since the previous one, and is released only when it is
 // durable. Fails if a transaction in flight grows, or if an epoch is split across two transactions.
 TEST(TxnOutbox, each_transaction_ends_at_an_epoch_boundary) {
-  TxnOutbox outbox(true);
+  TxnOutbox outbox(OutboxRecords::kNewestOfKey);
   run_epoch(outbox, 1, {"a=1", "b=1"});
   EXPECT_FALSE(outbox.ready()) << "no writer has opened the outbox";
   outbox.open({{1, 2}, {3, 4}});
@@ -61,13 +61,13 @@ TEST(TxnOutbox, each_transaction_ends_at_an_epoch_boundary) {
 // Property: after a restart the same transaction has the same number, so that its outcome can be looked up, and records without
 // keys keep their order. Fails if a number is used twice, or if new records overtake old ones.
 TEST(TxnOutbox, continues_after_a_restart) {
-  TxnOutbox before(false);
+  TxnOutbox before(OutboxRecords::kUnkeyed);
   before.open({{1, 2}, {3, 4}});
   run_epoch(before, 1, {"=x"});
   before.acknowledge();
   run_epoch(before, 2, {"=1", "=2"});
   run_epoch(before, 3, {"=3"});
-  TxnOutbox after(false);
+  TxnOutbox after(OutboxRecords::kUnkeyed);
   for (size_t i = 0; i < before.tables().size(); ++i) {
     before.tables()[i]->scan_all([&](std::string_view key, std::string_view row) {
       after.tables()[i]->put(key, row);
