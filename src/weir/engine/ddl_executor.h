@@ -34,7 +34,8 @@ class DdlExecutor {
  private:
   struct CheckedText {
     std::vector<sql::Prepared> prepared;
-    std::vector<StatementResult> results;  // one for each statement
+    std::vector<StatementResult> results;           // one for each statement
+    std::vector<sql::Prepared> with_implicit = {};  // `prepared`, and the statements for the tables of sources
   };
 
   Task<Result<std::vector<StatementResult>>> execute_locked(std::string sql, ExecuteOptions options, const auth::Caller* caller);

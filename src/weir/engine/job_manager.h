@@ -31,6 +31,7 @@ class JobManager {
   // The status of an object. The `failure` field is also set if the object is invalid or its new definition has stopped.
   streams::JobStatus status(std::string_view name) const;
   const std::map<uint64_t, std::unique_ptr<RunningJob>>& jobs() const { return jobs_; }
+  const ConnectorSources& sources() const { return *context_.sources; }
   bool has_failed_job() const { return has_failed_job_; }
   // The number of times that a job was opened.
   uint64_t opened_jobs() const { return opened_jobs_; }

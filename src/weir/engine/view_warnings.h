@@ -3,8 +3,10 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "weir/connect/status.h"
 #include "weir/streams/job/job.h"
 
 namespace weir::engine {
@@ -16,6 +18,8 @@ struct WarningSubject {
   bool is_paused = false;
   bool failure_mentions_pause = false;  // the message of status.failure already says "paused"
   bool has_ttl = false;                 // the object has a ttl, or reports the issues of a view that has one
+  // By name: its own connector, and those of the sources that it reads.
+  std::vector<std::pair<std::string, connect::Status>> connectors = {};
 };
 
 // Returns one line per warning, in valid UTF-8 without control characters, or none if the result is complete. Without
