@@ -120,7 +120,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   result.sink.connector = connector;
   result.sink.text = value;
   result.sink.is_transactional = where.is_transactional;
-  WEIR_CHECK(bind_sink_format(text, statement.options, result.sink));
+  if (connector == nullptr) WEIR_CHECK(bind_sink_format(text, statement.options, result.sink));
   return Prepared{"CREATE SINK", std::move(result)};
 }
 
