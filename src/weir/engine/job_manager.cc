@@ -5,11 +5,8 @@
 
 #include <fmt/format.h>
 
-<<<<<<< HEAD
-#include "weir/streams/sink/connector_sink_definition.h"
-=======
 #include "weir/streams/encode/row_encoder.h"
->>>>>>> 19e24202 (streams: write Avro, Protobuf, Debezium, CSV and text)
+#include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/source/error_policy.h"
 #include "weir/streams/source/topic_readers.h"
 #include "weir/streams/state/copy_log.h"
@@ -18,17 +15,13 @@
 namespace weir::engine {
 namespace {
 
-<<<<<<< HEAD
-// Two definitions of one name in one job have the same state, but an alert's notifications, a connector's options and the error
-=======
 std::string registration_text_of(const DataflowDefinition& dataflow) {
   const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition);
   return sink == nullptr || sink->encoder == nullptr ? "" : sink->encoder->registration_text();
 }
 
-// Two definitions of one name in one job have the same state, but an alert's notifications, a sink's subjects and the error
->>>>>>> 19e24202 (streams: write Avro, Protobuf, Debezium, CSV and text)
-// policies of the sources may differ.
+// Two definitions of one name in one job have the same state, but an alert's notifications, a sink's subjects and options, and
+// the error policies of the sources may differ.
 bool is_same_text(const DataflowDefinition& a, const DataflowDefinition& b) {
   if (a.name != b.name || a.is_alert() != b.is_alert() || registration_text_of(a) != registration_text_of(b)) return false;
   if (!std::ranges::equal(a.sources, b.sources, {}, streams::error_policy_text, streams::error_policy_text)) return false;

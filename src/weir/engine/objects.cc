@@ -46,7 +46,6 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
       alert->notifications = std::get<alert::Definition>(dataflow.definition).notifications;
       alert->text = std::get<alert::Definition>(dataflow.definition).text;
     }
-<<<<<<< HEAD
     // The same holds for the options of a connector, and for the treatment of bad records.
     if (pinned.connector() != nullptr && dataflow.connector() != nullptr) {
       auto connector = std::make_shared<streams::ConnectorSinkDefinition>(*pinned.connector());
@@ -54,12 +53,10 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
       connector->dead_letter_topic = dataflow.connector()->dead_letter_topic;
       std::get<streams::SinkDefinition>(pinned.definition).connector = std::move(connector);
     }
-=======
-    // The same holds for a sink's subjects and credentials, and for the treatment of bad records.
+    // The same holds for a sink's subjects and credentials.
     auto* const sink = std::get_if<streams::SinkDefinition>(&pinned.definition);
     const auto* const current_sink = std::get_if<streams::SinkDefinition>(&dataflow.definition);
     if (sink != nullptr && current_sink != nullptr) sink->encoder = current_sink->encoder;
->>>>>>> 19e24202 (streams: write Avro, Protobuf, Debezium, CSV and text)
     for (streams::SourceDefinition& source : pinned.sources) {
       if (const streams::SourceDefinition* const current = definitions.source(source.name)) source.on_error = current->on_error;
     }

@@ -4,11 +4,8 @@
 
 #include "weir/connect/sink/connector_sink_writer.h"
 #include "weir/streams/job/time_slice.h"
-<<<<<<< HEAD
 #include "weir/streams/sink/connector_sink_definition.h"
-=======
 #include "weir/streams/sink/registering_sink_writer.h"
->>>>>>> 19e24202 (streams: write Avro, Protobuf, Debezium, CSV and text)
 #include "weir/streams/state/spill.h"
 
 namespace weir::engine {
@@ -90,20 +87,15 @@ void RunningJob::start() {
       writers_.push_back(std::make_unique<streams::TxnSinkWriter>(context_.env, context_.cluster, *sink, *job_));
     else
       writers_.push_back(std::make_unique<streams::IdempotentSinkWriter>(context_.env, context_.cluster, *sink, *job_));
-<<<<<<< HEAD
+    if (sink->definition().encoder != nullptr)
+      writers_.back() =
+          std::make_unique<streams::RegisteringSinkWriter>(context_.env, context_.schemas, *sink, std::move(writers_.back()));
     tasks_.spawn(&run_sink_writer, writers_.back().get(), stop_.token());
   }
   for (connect::ConnectorSink* const sink : connector_sinks_) {
     connector_writers_.push_back(
         std::make_unique<connect::ConnectorSinkWriter>(context_.connectors, context_.cluster, *sink, *job_));
     tasks_.spawn(&run_sink_writer, connector_writers_.back().get(), stop_.token());
-=======
-    if (sink->definition().encoder != nullptr)
-      writers_.back() =
-          std::make_unique<streams::RegisteringSinkWriter>(context_.env, context_.schemas, *sink, std::move(writers_.back()));
-    tasks_.spawn([](streams::SinkWriter* writer, runtime::StopToken stop) -> Task<void> { co_await writer->run(stop); },
-                 writers_.back().get(), stop_.token());
->>>>>>> 19e24202 (streams: write Avro, Protobuf, Debezium, CSV and text)
   }
 }
 
