@@ -33,7 +33,8 @@ size_t after_csv_line_end(std::string_view text, size_t at, bool is_ended) {
   return at + (text.substr(at).starts_with("\r\n") ? 2 : 1);
 }
 
-// Splits the first row of `text`. Returns its size including the line end, or 0 if it is incomplete.
+}  // namespace
+
 Result<size_t> split_csv_row(std::string_view text, char delimiter, bool is_ended, std::vector<CsvField>& fields) {
   const auto ends_field = [&](char c) { return c == delimiter || c == '\n' || c == '\r'; };
   const auto skip_spaces = [&](size_t at) {
@@ -70,6 +71,8 @@ Result<size_t> split_csv_row(std::string_view text, char delimiter, bool is_ende
     if (at == text.size() || text[at] == '\n' || text[at] == '\r') return after_csv_line_end(text, at, is_ended);
   }
 }
+
+namespace {
 
 struct CsvDelimiterFit {
   int64_t score = 0;  // not positive if the character is not a delimiter

@@ -69,6 +69,10 @@ class CsvReader {
   bool is_ended_ = false;
 };
 
+// Splits the first row of `text`. Returns its size including the line end, or 0 if it is incomplete. `is_ended`: no input
+// follows. Errors: kInvalidArgument.
+Result<size_t> split_csv_row(std::string_view text, char delimiter, bool is_ended, std::vector<CsvField>& fields);
+
 // A value for a message: in quotes, and truncated if it is long.
 std::string csv_excerpt(std::string_view text);
 

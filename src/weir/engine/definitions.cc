@@ -7,6 +7,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/encode/row_encoder.h"
+#include "weir/sql/binder/statements.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/record_format.h"
 #include "weir/streams/sink/connector_sink_definition.h"
@@ -143,6 +144,9 @@ std::string result_signature(const DataflowDefinition& dataflow) {
 }
 
 void Definitions::add(const sql::Prepared& prepared) {
+  if (const sql::ObjectPtr object = sql::object_of(prepared)) {
+    for (const auto& topic : object->topics) sources_[topic->name] = *topic;
+  }
   if (const auto* const source = std::get_if<sql::CreateSource>(&prepared.what)) {
     sources_[source->object->name] = source->source;
     if (streams::has_error_action(source->source, streams::ErrorPolicy::Action::kDeadLetter))
@@ -163,7 +167,7 @@ const streams::SourceDefinition* Definitions::source(std::string_view name) cons
 
 const streams::SourceDefinition* Definitions::source_of_topic(std::string_view topic) const {
   for (const auto& [name, source] : sources_) {
-    if (source.topic == topic) return &source;
+    if (source.topic == topic && !name.starts_with(sql::kTopicsSchema)) return &source;
   }
   return nullptr;
 }

@@ -9,6 +9,7 @@
 #include "weir/engine/ddl_executor.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/query_service.h"
+#include "weir/engine/registry_client.h"
 #include "weir/engine/view_reading.h"
 
 namespace weir::engine {
@@ -38,6 +39,7 @@ struct Engine::State {
   State(runtime::Environment& env, client::Cluster& cluster, EngineOptions options) : context{env, cluster, std::move(options)} {}
 
   EngineContext context;
+  RegistryClient schemas{context};
   ObjectStore store{context};
   Privileges privileges{context, store};
   ClusterNames names{context, store, privileges};
@@ -65,6 +67,7 @@ Task<Result<void>> Engine::run(runtime::StopToken stop) {
   while (co_await runtime::sleep_until(executor, executor.now() + kReplacementCheck, stop)) co_await state.ddl.maintain(stop);
   co_await state.ddl.close();
   state.context.stop.request_stop();
+  state.schemas.request_stop();
   co_await state.queries.close();
   co_await state.jobs.stop_all();
   co_return Result<void>();

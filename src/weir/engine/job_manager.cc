@@ -59,7 +59,8 @@ JobManager::JobManager(EngineContext& context, ObjectStore& store)
       store_(store),
       dispatcher_(context.env, context.options.sender),
       readers_(std::make_unique<streams::TopicReaders>(context.env, context.cluster, context.workers.get(),
-                                                       streams::MemoryLimits{context.options.memory_max, &context.budget})) {}
+                                                       streams::MemoryLimits{context.options.memory_max, &context.budget},
+                                                       context.schemas)) {}
 
 // Jobs remain only after a simulated crash. They are destroyed in any order.
 JobManager::~JobManager() {

@@ -225,7 +225,8 @@ Task<Result<void>> QueryRun::finish() {
 }
 
 // A job without stored state reads the topics up to the end offsets that they had when it began.
-Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams::SourceDefinition> sources) {
+Task<Result<void>> QueryRun::read(client::Cluster* cluster, streams::SchemaRegistries* schemas,
+                                  std::vector<streams::SourceDefinition> sources) {
   const bool is_read_once = reads_of_topics(*statement_.plan) == 1;
   for (streams::SourceDefinition& source : sources) {
     source.fails_on_missing_topic = true;
@@ -233,7 +234,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, std::vector<streams:
   }
   std::vector<std::unique_ptr<streams::Dataflow>> dataflows;
   dataflows.push_back(std::make_unique<TopicInput>(*this, sources));
-  streams::Job job(env_, *cluster, std::move(sources), std::move(dataflows), {.dir = ""});
+  streams::Job job(env_, *cluster, std::move(sources), std::move(dataflows), {.dir = "", .schemas = schemas});
   WEIR_CO_CHECK(co_await job.open());
   runtime::StopSource enough;
   runtime::TaskGroup reading(env_.executor);

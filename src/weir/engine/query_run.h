@@ -20,6 +20,10 @@
 #include "weir/streams/graph.h"
 #include "weir/streams/view/view.h"
 
+namespace weir::streams {
+class SchemaRegistries;
+}
+
 namespace weir::engine {
 
 using runtime::Task;
@@ -45,7 +49,8 @@ class QueryRun {
   Result<void> add_snapshot(size_t input, const streams::View& view, const streams::ReadRequest& request);
   Task<Result<void>> feed_snapshots();
   // Reads topics to their end offsets, or until there are enough rows. `sources` defines all inputs that are topics.
-  Task<Result<void>> read(client::Cluster* cluster, std::vector<streams::SourceDefinition> sources);
+  Task<Result<void>> read(client::Cluster* cluster, streams::SchemaRegistries* schemas,
+                          std::vector<streams::SourceDefinition> sources);
   // Completes the query after all input has been fed.
   Task<Result<void>> finish();
 

@@ -9,13 +9,13 @@
 #include "weir/engine/step_report.h"
 #include "weir/engine/topic_history.h"
 #include "weir/engine/view_reading.h"
-#include "weir/sql/optimizer/steps.h"
+#include "weir/sql/binder/direct_topics.h"
 #include "weir/sql/parser/syntax.h"
 #include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/replayed_source.h"
 #include "weir/sql/resolution.h"
-#include "weir/streams/source/source_fields.h"
+#include "weir/streams/decode/format_decoder.h"
 
 namespace weir::engine {
 namespace {
@@ -46,15 +46,8 @@ size_t append_value_rows(const columnar::Batch& batch, std::vector<std::vector<c
 
 // The catalog object for a topic that is named in FROM.
 sql::ObjectPtr object_of(const streams::SourceDefinition& topic) {
-  auto object = std::make_shared<sql::Object>();
-  object->kind = sql::ObjectKind::kSource;
-  object->name = topic.name;
+  std::shared_ptr<sql::Object> object = sql::topic_object(topic);
   object->text = declaration_of(topic);
-  object->plan = sql::leaf(streams::PlanNode::Kind::kSource, topic.name, topic.schema);
-  const size_t stamp = topic.declared + static_cast<size_t>(streams::HiddenColumn::kTimestamp);
-  object->event_times = {topic.time_column.value_or(stamp)};
-  object->topic = topic.topic;
-  object->hidden = streams::nested_column_count(topic);
   return object;
 }
 
@@ -124,7 +117,9 @@ Task<Result<std::vector<streams::SourceDefinition>>> QueryService::add_topics(st
     if (catalog->find(relation) != nullptr) continue;
     const std::string topic = relation.substr(sql::kTopicsSchema.size());
     WEIR_CO_CHECK(co_await check_topic(topic, caller));
-    if (const streams::SourceDefinition* const declared = store_.objects().definitions.source_of_topic(topic)) {
+    const streams::SourceDefinition* const declared = store_.objects().definitions.source_of_topic(topic);
+    // Change events are shown as they are.
+    if (declared != nullptr && !streams::may_read_change_events(*declared)) {
       topics.push_back(*declared);
       topics.back().name = relation;
       topics.back().skips_tombstones = true;
@@ -328,7 +323,7 @@ Task<Result<void>> QueryService::read_sources(QueryRun* query, std::vector<strea
     WEIR_CO_CHECK(co_await check_log_starts(&context_.cluster, &source, patience()));
     replayed.push_back(source);
   }
-  WEIR_CO_CHECK(co_await query->read(&context_.cluster, std::move(sources)));
+  WEIR_CO_CHECK(co_await query->read(&context_.cluster, context_.schemas, std::move(sources)));
   for (const streams::SourceDefinition& source : replayed) {
     const columnar::TimestampUs as_of_us = sql::parse_leaf_name(source.name).as_of_us.value_or(0);
     WEIR_CO_CHECK(co_await check_not_compacted(&context_.cluster, &source, as_of_us, patience()));

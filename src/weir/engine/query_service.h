@@ -83,7 +83,7 @@ class QueryService final : private SelectRunner {
   ClusterNames& names_;
   const JobManager& jobs_;
   ObjectWarnings warnings_{store_, privileges_, jobs_};
-  TopicColumns topic_columns_{context_.env, context_.cluster};
+  TopicColumns topic_columns_{context_};
   TableWriter writer_{context_, store_, *this};
   std::map<uint64_t, std::shared_ptr<RowStream>> cursors_;  // shared with a fetch that is waiting
   runtime::TaskGroup tasks_{context_.env.executor};

@@ -9,6 +9,7 @@
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/streams/encode/row_encoder.h"
+#include "weir/streams/record_format.h"
 
 namespace weir::engine {
 namespace {
@@ -58,12 +59,12 @@ class PrivilegeList {
 
   void read(const std::vector<std::string>& names, const std::string& via_object = {}) {
     for (const std::string& name : names) {
-      const sql::ObjectPtr object = catalog_.find(name);
-      if (object == nullptr || object->kind == ObjectKind::kSystemTable) continue;
-      if (object->name.starts_with(sql::kTopicsSchema)) {
-        add(Permission::kRead, object->topic);
+      if (name.starts_with(sql::kTopicsSchema)) {
+        add(Permission::kRead, name.substr(sql::kTopicsSchema.size()), via_object);
         continue;
       }
+      const sql::ObjectPtr object = catalog_.find(name);
+      if (object == nullptr || object->kind == ObjectKind::kSystemTable) continue;
       const std::string& from = via_object.empty() ? name : via_object;
       add(Permission::kRead, name, from);
       if (is_topic_name(*object)) add(Permission::kRead, object->topic, from);
@@ -170,6 +171,14 @@ std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql:
   PrivilegeList required(catalog);
   required.read({std::string(name)});
   return required.take();
+}
+
+void add_subject_privileges(const streams::RecordFormat& format, Permission permission,
+                            std::vector<RequiredPrivilege>& required) {
+  for (const std::string& subject : {format.value.subject, format.key_or_default().subject}) {
+    if (!subject.empty() && format.registry.url.empty())
+      required.push_back({permission, std::string(registry::topic_of_subject(subject))});
+  }
 }
 
 Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& privilege) {

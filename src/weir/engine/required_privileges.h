@@ -27,6 +27,10 @@ std::vector<RequiredPrivilege> job_privileges(const sql::Object& object, const s
 // The privileges needed to read the rows of the object `name`.
 std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql::Catalog& catalog);
 
+// Appends `permission` on the topics of the subjects that `format` names in the cluster's own registry.
+void add_subject_privileges(const streams::RecordFormat& format, auth::Permission permission,
+                            std::vector<RequiredPrivilege>& required);
+
 // A kTopicAuthorizationFailed error that names the missing privilege and, if possible, the command that grants it.
 Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& privilege);
 

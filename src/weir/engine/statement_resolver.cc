@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "weir/base/sql_state.h"
+#include "weir/engine/topic_resolution.h"
 
 namespace weir::engine {
 namespace {
@@ -26,6 +27,7 @@ Task<Result<std::vector<sql::Prepared>>> StatementResolver::prepare(std::string_
     if (wanted->is_refresh) required.push_back({auth::Permission::kDelete, wanted->object});
     for (const std::string& topic : wanted->topics)
       required.push_back({auth::Permission::kRead, topic, wanted->is_refresh ? wanted->object : ""});
+    if (wanted->format != nullptr) add_subject_privileges(*wanted->format, auth::Permission::kDescribe, required);
     WEIR_CO_CHECK(co_await privileges_.require(caller, std::move(required)));
     sql::ResolutionPtr& known = resolutions->known[{wanted->statement, wanted->is_refresh}];
     const ObjectEntry* const stored =
@@ -42,10 +44,9 @@ Task<Result<std::vector<sql::Prepared>>> StatementResolver::prepare(std::string_
 }
 
 Task<Result<sql::Resolution>> StatementResolver::fetch(const sql::ResolveRequest* wanted, client::Patience patience) {
-  (void)patience;
   switch (wanted->kind) {
-    case sql::ResolveRequest::Kind::kSchemas:
-    case sql::ResolveRequest::Kind::kTopics:
+    case sql::ResolveRequest::Kind::kSchemas: co_return co_await resolve_schemas(&context_, wanted, patience);
+    case sql::ResolveRequest::Kind::kTopics: co_return co_await resolve_topics(&context_, wanted);
     case sql::ResolveRequest::Kind::kConnector: break;
   }
   co_return fail(SqlState::kFeatureNotSupported, "the statement cannot be resolved");

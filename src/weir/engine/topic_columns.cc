@@ -1,6 +1,9 @@
 #include "weir/engine/topic_columns.h"
 
 #include <algorithm>
+#include <functional>
+#include <memory>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -10,11 +13,15 @@
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/parser/syntax.h"
+#include "weir/streams/decode/format_decoder.h"
+#include "weir/streams/decode/schema_columns.h"
+#include "weir/streams/schema_registries.h"
 
 namespace weir::engine {
 namespace {
 
 constexpr Duration kSampleTimeout = 30s;
+constexpr size_t kSampledSchemaIdsMax = 100;
 constexpr Duration kQuiet = 500ms;  // after this long without a record, only transaction markers remain
 
 struct Sample {
@@ -22,6 +29,8 @@ struct Sample {
   size_t objects = 0;
   size_t others = 0;
   size_t bytes = 0;
+  size_t prefixed = 0;                           // of the others
+  std::set<int32_t, std::greater<>> schema_ids;  // of those
 
   bool is_enough() const { return objects + others >= TopicColumns::kSampleRecords || bytes >= TopicColumns::kSampleBytes; }
 };
@@ -39,19 +48,31 @@ Task<Result<void>> read_newest(client::Consumer* consumer, std::string topic, st
     for (const record::Record& record : batch->records) {
       if (!record.value || sample->is_enough()) continue;
       sample->bytes += record.value->size();
-      ++(sample->shape.add(as_text(*record.value)) ? sample->objects : sample->others);
+      const bool is_object = sample->shape.add(as_text(*record.value));
+      ++(is_object ? sample->objects : sample->others);
+      const int32_t id = is_object ? 0 : streams::schema_id_of(as_text(*record.value));
+      sample->prefixed += id > 0 ? 1 : 0;
+      if (id > 0 && sample->schema_ids.size() < kSampledSchemaIdsMax) sample->schema_ids.insert(id);
     }
   }
   co_return Result<void>();
 }
 
-streams::SourceDefinition definition_of(std::string topic, const Sample& sample) {
+streams::SourceDefinition definition_of(std::string topic, const Sample& sample, const schema::Schema* newest) {
   std::vector<columnar::Field> fields = sample.shape.fields();
+  streams::SourceDefinition definition;
+  if (newest != nullptr) {
+    fields.clear();
+    for (const streams::SchemaColumn& column :
+         streams::columns_of_schema(*newest, "", "_value", false).value_or(streams::SchemaColumns()).columns)
+      fields.push_back({column.field.column, column.type});
+    definition.format =
+        std::make_shared<const streams::RecordFormat>(streams::RecordFormat{{.kind = streams::FormatKind::kRegistry}});
+  }
   // Fields must not shadow the hidden columns.
   const columnar::SchemaPtr hidden = streams::source_schema({});
   std::erase_if(fields, [&](const columnar::Field& field) { return hidden->find(field.name).has_value(); });
-  streams::SourceDefinition definition;
-  definition.is_plain = sample.objects == 0 && sample.others > 0;
+  definition.is_plain = newest == nullptr && sample.objects == 0 && sample.others > 0;
   if (definition.is_plain) fields = {{"_value", {.kind = columnar::TypeKind::kText}}};
   definition.name = std::string(sql::kTopicsSchema) + topic;
   definition.topic = std::move(topic);
@@ -63,12 +84,12 @@ streams::SourceDefinition definition_of(std::string topic, const Sample& sample)
 }  // namespace
 
 Task<Result<streams::SourceDefinition>> TopicColumns::find(std::string topic) {
-  const MonoTime now = environment_.executor.now();
+  const MonoTime now = context_.env.executor.now();
   std::erase_if(cache_, [&](const auto& one) { return one.second.until <= now; });
   if (const auto cached = cache_.find(topic); cached != cache_.end()) co_return cached->second.definition;
   WEIR_CO_TRY(streams::SourceDefinition found, co_await infer(topic));
   // The schema of an empty topic is not cached: its first records may arrive at any moment.
-  if (found.declared > 0) cache_.insert_or_assign(std::move(topic), Cached{found, environment_.executor.now() + kCacheTime});
+  if (found.declared > 0) cache_.insert_or_assign(std::move(topic), Cached{found, context_.env.executor.now() + kCacheTime});
   co_return found;
 }
 
@@ -80,37 +101,47 @@ Error TopicColumns::unknown_topic_error(std::string_view topic, const std::vecto
 }
 
 Task<Result<streams::SourceDefinition>> TopicColumns::infer(std::string topic) {
-  const client::Patience patience{Deadline::at(environment_.executor.now() + kSampleTimeout), {}};
-  WEIR_CO_TRY(const std::vector<client::TopicPtr> topics, co_await cluster_.all_topics(patience));
+  const client::Patience patience{Deadline::at(context_.env.executor.now() + kSampleTimeout), {}};
+  WEIR_CO_TRY(const std::vector<client::TopicPtr> topics, co_await context_.cluster.all_topics(patience));
   if (std::ranges::find(topics, topic, &client::Topic::name) == topics.end()) {
     std::vector<std::string_view> names;
     for (const client::TopicPtr& one : topics) names.push_back(one->name);
     co_return fail(unknown_topic_error(topic, names));
   }
-  client::Admin admin(cluster_);
+  client::Admin admin(context_.cluster);
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> ends, co_await admin.list_offsets(topic, {}, client::kLatest, patience));
-  client::Consumer consumer(cluster_, {.reset = client::Start::Kind::kBeginning});
+  client::Consumer consumer(context_.cluster, {.reset = client::Start::Kind::kBeginning});
   const auto each = static_cast<int64_t>(kSampleRecords / std::max<size_t>(1, ends.size()) + 1);
   for (const client::PartitionOffset& end : ends) {
     const int64_t first = std::max<int64_t>(0, end.offset.value() - each);
     consumer.assign(topic, end.partition, {.kind = client::Start::Kind::kOffset, .value = first});
   }
   Sample sample;
-  const Result<void> read = co_await read_newest(&consumer, topic, ends, &environment_.executor, &sample);
+  const Result<void> read = co_await read_newest(&consumer, topic, ends, &context_.env.executor, &sample);
   co_await consumer.close();
   if (!read) co_return fail(read.error());
-  co_return definition_of(std::move(topic), sample);
+  if (2 * sample.prefixed <= sample.objects + sample.others) sample.schema_ids.clear();
+  for (const int32_t id : sample.schema_ids) {
+    const Result<streams::RegisteredSchema> found = co_await context_.schemas->by_id({}, id, patience);
+    if (found) co_return definition_of(std::move(topic), sample, found->schema.get());
+    if (found.error().code() == ErrorCode::kUnavailable) co_return fail(found.error());
+  }
+  co_return definition_of(std::move(topic), sample, nullptr);
 }
 
 std::string declaration_of(const streams::SourceDefinition& topic) {
-  if (topic.is_plain || topic.declared == 0) return "";
+  if (topic.declared == 0)
+    return fmt::format("-- topic \"{}\" has no records with fields, so its columns are not known", topic.topic);
   std::string columns;
   for (size_t i = 0; i < topic.declared; ++i) {
     const columnar::Field& field = topic.schema->fields[i];
     columns += fmt::format("{}\n  {} {}", i == 0 ? "" : ",", sql::print_name(field.name), name_of(field.type));
   }
-  return fmt::format("CREATE SOURCE {} ({}\n) WITH (topic = {}, format = 'json')", sql::print_name(topic.topic), columns,
-                     sql::print_string(topic.topic));
+  return fmt::format("CREATE SOURCE {} ({}\n) WITH (topic = {}, format = '{}')", sql::print_name(topic.topic), columns,
+                     sql::print_string(topic.topic),
+                     topic.is_plain            ? "text"
+                     : topic.format != nullptr ? name_of(topic.format->value.kind)
+                                               : "json");
 }
 
 }  // namespace weir::engine

@@ -1,6 +1,6 @@
-// Infers the columns of an undeclared topic from its newest records, for ad hoc queries.
+// Infers the columns of an undeclared topic from its newest records, for topics.NAME.
 //
-// Owner: QueryService.
+// Owner: QueryService, or one call of StatementResolver.
 //
 // Invariants: an inferred schema is cached for kCacheTime, so that a driver receives the columns that were described to it.
 //
@@ -10,7 +10,7 @@
 #include <map>
 #include <string>
 
-#include "weir/client/cluster.h"
+#include "weir/engine/context.h"
 #include "weir/streams/plan.h"
 
 namespace weir::engine {
@@ -23,9 +23,10 @@ class TopicColumns {
   static constexpr size_t kSampleBytes = 16 << 20;  // fewer records are sampled if they are large
   static constexpr Duration kCacheTime = 10s;
 
-  TopicColumns(runtime::Environment& environment, client::Cluster& cluster) : environment_(environment), cluster_(cluster) {}
+  explicit TopicColumns(EngineContext& context) : context_(context) {}
 
-  // A topic whose records are not JSON objects has the single column _value.
+  // Records in Avro or Protobuf have the columns of their newest schema. Other records that are not JSON objects have the single
+  // column _value.
   Task<Result<streams::SourceDefinition>> find(std::string topic);
   // The error that find() returns for a topic that is not among `topics`.
   static Error unknown_topic_error(std::string_view topic, const std::vector<std::string_view>& topics);
@@ -37,12 +38,11 @@ class TopicColumns {
   };
   Task<Result<streams::SourceDefinition>> infer(std::string topic);
 
-  runtime::Environment& environment_;
-  client::Cluster& cluster_;
+  EngineContext& context_;
   std::map<std::string, Cached, std::less<>> cache_;
 };
 
-// The CREATE SOURCE statement that declares these columns. Empty if the topic has no JSON fields.
+// The CREATE SOURCE statement that declares these columns. A comment if there are none.
 std::string declaration_of(const streams::SourceDefinition& topic);
 
 }  // namespace weir::engine

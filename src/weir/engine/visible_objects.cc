@@ -7,13 +7,17 @@
 
 #include <fmt/format.h>
 
+#include "weir/sql/parser/syntax.h"
+
 namespace weir::engine {
 namespace {
 
 // Whether the object's definition names only members of `known`.
 bool names_only(const sql::Object& object, const Names& describable) {
   const bool is_topic_known = object.topic.empty() || describable.contains(object.topic);
-  return is_topic_known && std::ranges::all_of(object.reads, [&](const std::string& name) { return describable.contains(name); });
+  return is_topic_known && std::ranges::all_of(object.reads, [&](const std::string& name) {
+           return describable.contains(name.starts_with(sql::kTopicsSchema) ? name.substr(sql::kTopicsSchema.size()) : name);
+         });
 }
 
 using DependencyVisibility = std::map<const sql::Object*, bool>;
@@ -74,6 +78,7 @@ std::vector<std::string> names_in(const sql::Catalog& catalog) {
   Names names;
   for (const auto& [name, object] : catalog.all()) {
     names.insert(name);
+    for (const auto& topic : object->topics) names.insert(topic->topic);
     if (!object->topic.empty()) names.insert(object->topic);
     if (!object->dead_letter_topic.empty()) names.insert(object->dead_letter_topic);
   }

@@ -17,15 +17,16 @@ constexpr std::string_view kTransactionalId = "__weir_schema_registry";
 
 class CallerPermissions final : public Permissions {
  public:
-  CallerPermissions(const auth::AccessControl& access_control, const auth::Caller& caller)
+  CallerPermissions(const auth::AccessControl* access_control, const auth::Caller& caller)
       : access_control_(access_control), caller_(caller) {}
   bool allows(auth::Permission permission, std::string_view topic) const override {
-    return topic.empty() ? access_control_.is_allowed_on_cluster(caller_, permission)
-                         : access_control_.is_allowed(caller_, permission, topic);
+    if (access_control_ == nullptr) return true;
+    return topic.empty() ? access_control_->is_allowed_on_cluster(caller_, permission)
+                         : access_control_->is_allowed(caller_, permission, topic);
   }
 
  private:
-  const auth::AccessControl& access_control_;
+  const auth::AccessControl* access_control_;
   const auth::Caller& caller_;
 };
 
@@ -159,7 +160,8 @@ http::Response error_response(int32_t code, std::string_view message) {
 }
 
 Registry::Registry(client::Cluster& cluster, const auth::AccessControl& access_control)
-    : access_control_(access_control), store_(std::make_unique<Store>(cluster)) {}
+    : access_control_(&access_control), store_(std::make_unique<Store>(cluster)) {}
+Registry::Registry(client::Cluster& cluster) : store_(std::make_unique<Store>(cluster)) {}
 Registry::~Registry() = default;
 
 void Registry::request_stop() { store_->request_stop(); }
@@ -173,17 +175,19 @@ Task<http::Response> Registry::handle(auth::Caller caller, http::Request request
   const std::string action(call->route->action);
   const std::string resource = http::sanitize_utf8(request.method + " " + target);
   if (const ApiResult<void> allowed = authorize(*call); !allowed) {
-    if (!action.empty()) access_control_.audit_change(caller, action, resource, allowed.error().message);
+    if (!action.empty()) access_control_->audit_change(caller, action, resource, allowed.error().message);
     co_return respond(allowed.error());
   }
   const client::Patience patience = store_->new_patience();
   // Most registrations repeat an existing schema, and need no transaction.
   ApiResult<Reply> reply = flatten_store_error(co_await store_->evaluate(&*call, client::Isolation::kReadCommitted, patience));
-  if (reply && !reply->records.empty()) {
-    if (const Result<void> audited = co_await access_control_.begin_change(caller, action, resource); !audited)
+  if (reply && !reply->records.empty() && access_control_ == nullptr) {
+    reply = flatten_store_error(co_await store_->change(&*call, patience));
+  } else if (reply && !reply->records.empty()) {
+    if (const Result<void> audited = co_await access_control_->begin_change(caller, action, resource); !audited)
       co_return respond({ApiCode::kStoreError, audited.error().message()});
     reply = flatten_store_error(co_await store_->change(&*call, patience));
-    co_await access_control_.end_change(caller, action, resource, reply ? std::string() : reply.error().message);
+    co_await access_control_->end_change(caller, action, resource, reply ? std::string() : reply.error().message);
   }
   if (!reply) co_return respond(reply.error());
   co_return http::Response{.content_type = std::string(kContentType), .fields = {}, .body = std::move(reply->body)};

@@ -29,6 +29,8 @@ http::Response error_response(int32_t code, std::string_view message);
 class Registry {
  public:
   Registry(client::Cluster& cluster, const auth::AccessControl& access_control);
+  // For the node's own use: every request is allowed, and none is audited.
+  explicit Registry(client::Cluster& cluster);
   ~Registry();
 
   // The request's path must satisfy is_registry_path().
@@ -38,7 +40,7 @@ class Registry {
 
  private:
   class Store;
-  const auth::AccessControl& access_control_;
+  const auth::AccessControl* access_control_ = nullptr;
   std::unique_ptr<Store> store_;
 };
 

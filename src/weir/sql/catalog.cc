@@ -4,6 +4,7 @@
 #include <set>
 
 #include "weir/base/assert.h"
+#include "weir/sql/binder/direct_topics.h"
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/replayed_source.h"
@@ -29,8 +30,9 @@ std::string kind_with_article(ObjectKind kind) {
 }
 
 ObjectPtr Catalog::find(std::string_view name) const {
-  const auto found = objects_.find(parse_leaf_name(name).relation);
-  return found == objects_.end() ? system_table(name) : found->second;
+  const std::string_view relation = parse_leaf_name(name).relation;
+  if (const auto found = objects_.find(relation); found != objects_.end()) return found->second;
+  return relation.starts_with(kTopicsSchema) ? find_direct_topic(*this, relation) : system_table(name);
 }
 
 void Catalog::add(ObjectPtr object) {

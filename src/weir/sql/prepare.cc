@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/value_limit.h"
+#include "weir/sql/binder/direct_topics.h"
 #include "weir/sql/binder/source_tables.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/parser/parser.h"
@@ -115,9 +116,7 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
     const columnar::ZoneContext zone = zone_of_statement(*statement, after);
     const columnar::TimeZoneScope zone_scope(zone);
     const StatementContext context{source, after, statement->at};
-    const auto bind = [&] {
-      return std::visit([&](const auto& what) { return bind_statement(context, what); }, statement->what);
-    };
+    const auto bind = [&] { return bind_with_topics(context, *statement); };
     Result<Prepared> bound = bind();
     if (!bound && statement->is_explain && convert_to_ad_hoc(*statement)) bound = bind();
     // The binder may have reworded or ignored the error of a cancellation.

@@ -46,6 +46,7 @@ struct RegistryLocation {
   std::string url;       // without a final slash; empty for the registry of the cluster itself
   std::string user;      // empty if no login is needed
   std::string password;  // a secret reference, never the secret
+  std::string ca_file;   // for https; empty for the CAs of the system
 };
 
 struct CsvDialect {

@@ -50,6 +50,7 @@ engine::EngineOptions read_engine_options(const Settings& settings, const Config
       .budget_bytes = budget < 0 ? input.memory_bytes / 2 : static_cast<uint64_t>(budget),
       .spill_max = static_cast<uint64_t>(number_of(settings, "weir.sql.spill.max")),
       .workers = {.threads = static_cast<int>(number_of(settings, "weir.sql.threads"))},
+      .may_register_schemas = true,
   };
 }
 

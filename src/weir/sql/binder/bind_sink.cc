@@ -20,6 +20,7 @@ namespace {
 // The source or table that reads `topic` and is reachable from `reads`, directly or through views. Empty if none is.
 std::string reader_of(const std::string& topic, const std::vector<std::string>& reads, const Catalog& catalog) {
   for (const std::string& name : reads) {
+    if (name == std::string(kTopicsSchema) + topic) return name;
     const ObjectPtr object = catalog.find(name);
     if (object == nullptr) continue;
     if (!topic.empty() && object->topic == topic) return name;

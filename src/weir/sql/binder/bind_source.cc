@@ -1,14 +1,18 @@
-// Binds CREATE SOURCE: its columns, event time and topic.
+// Binds CREATE SOURCE: its columns, key, event time and topic.
 #include <algorithm>
 
 #include <fmt/format.h>
 
 #include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/time/zoned_text.h"
+#include "weir/sql/binder/error_options.h"
+#include "weir/sql/binder/format_options.h"
 #include "weir/sql/binder/row_fields.h"
 #include "weir/sql/binder/source_columns.h"
+#include "weir/sql/binder/source_format.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/streams/source/source_fields.h"
 
 namespace weir::sql {
 
@@ -18,7 +22,7 @@ using columnar::EpochUnit;
 using columnar::TypeKind;
 using streams::SourceDefinition;
 
-constexpr std::string_view kOptions[] = {"topic", "format", "time_unit", "missing_topic", "start"};
+constexpr std::string_view kOptions[] = {"topic", "time_unit", "missing_topic", "start"};
 
 Result<void> set_option(const SourceText& text, const Option& option, SourceDefinition& source) {
   const std::string& value = option.value.text;
@@ -26,11 +30,10 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
     return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
                          fmt::format("invalid value for parameter \"{}\": \"{}\"", option.name.text, value), hint);
   };
+  if (is_format_option(option) || is_error_option(option)) return {};
   if (option.name.text == "topic") {
     if (value.empty()) return invalid_value("expected a topic name");
     source.topic = value;
-  } else if (option.name.text == "format") {
-    if (value != "json") return invalid_value("supported formats: json");
   } else if (option.name.text == "time_unit") {
     if (value == "seconds")
       source.time_unit = EpochUnit::kSeconds;
@@ -58,14 +61,18 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
                          fmt::format("unrecognized parameter \"{}\"", option.name.text),
                          "remove it; a source always reads from the cluster that Weir is connected to");
   } else {
+    std::vector<std::string_view> names(std::begin(kOptions), std::end(kOptions));
+    names.insert(names.end(), std::begin(kFormatOptions), std::end(kFormatOptions));
+    names.insert(names.end(), std::begin(kErrorOptions), std::end(kErrorOptions));
     return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
                          fmt::format("unrecognized parameter \"{}\"", option.name.text),
-                         suggest_names(option.name.text, {std::begin(kOptions), std::end(kOptions)}));
+                         suggest_names(option.name.text, std::move(names)));
   }
   return {};
 }
 
 Result<void> set_options(const SourceText& text, const CreateSourceStatement& statement, SourceDefinition& source) {
+  WEIR_TRY(source.format, bind_format_options(text, statement.options));
   for (size_t i = 0; i < statement.options.size(); ++i) {
     const Option& option = statement.options[i];
     const auto is_same = [&](const Option& other) { return other.name.text == option.name.text; };
@@ -88,7 +95,7 @@ Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& 
   column.kind = Expr::Kind::kName;
   column.at = name.at;
   column.words.push_back(name);
-  const Scope scope = Scope::of("", source.schema, statement.columns.size());
+  const Scope scope = Scope::of("", source.schema, source.declared - streams::nested_column_count(source));
   WEIR_TRY(const size_t time, Binder(text, scope, "WATERMARK").column(column));
   const columnar::Type type = source.schema->fields[time].type;
   if (type.kind != TypeKind::kTimestamptz && type.kind != TypeKind::kTimestamp) {
@@ -116,6 +123,20 @@ Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& 
   const Result<columnar::Value> constant = columnar::constant(**interval);
   if (!constant) return text.error_at(delay.at, constant.error());
   WEIR_TRY(source.delay_us, bind_duration(text, delay.at, *constant, true));
+  return {};
+}
+
+// A keyed source has no event time, and its rows must be complete before anything is computed from them.
+Result<void> check_keyed_source(const SourceText& text, const CreateSourceStatement& statement) {
+  const auto computed =
+      std::ranges::find_if(statement.columns, [](const ColumnDeclaration& one) { return one.computed != nullptr; });
+  if (statement.watermark)
+    return text.error_at(statement.watermark->at, SqlState::kFeatureNotSupported,
+                         "WATERMARK is not allowed on a source with a primary key",
+                         "to read the topic as events, declare its columns without a primary key");
+  if (computed != statement.columns.end())
+    return text.error_at(computed->name.at, SqlState::kFeatureNotSupported,
+                         "computed columns are not supported in a source with a primary key", "compute the column in a view");
   return {};
 }
 
@@ -157,18 +178,31 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSou
   if (exists) return Prepared{"CREATE SOURCE", CreateSource{context.catalog.find(statement.name.text), {}}, true};
   SourceDefinition source;
   source.name = statement.name.text;
-  WEIR_CHECK(bind_source_columns(text, statement, source));
-  if (statement.watermark) WEIR_CHECK(set_watermark(text, statement, source));
   WEIR_CHECK(set_options(text, statement, source));
+  CreateSourceStatement complete;
+  complete.name = statement.name;
+  complete.columns = statement.columns;
+  complete.key = statement.key;
+  complete.options = statement.options;
+  complete.options_at = statement.options_at;
+  WEIR_TRY(ResolutionPtr resolution, infer_columns(context, complete, source));
+  WEIR_CHECK(bind_source_columns(text, complete, source));
+  WEIR_TRY(source.key, bind_primary_key(text, complete.columns, complete.key, *source.schema));
+  if (!source.key.empty()) WEIR_CHECK(check_keyed_source(text, statement));
+  if (statement.watermark) WEIR_CHECK(set_watermark(text, statement, source));
+  // Without a primary key, plain JSON would not read the key.
+  if (source.format == nullptr && source.key.empty() && find_option(statement.options, "key_format") != nullptr)
+    source.format = std::make_shared<const streams::RecordFormat>(streams::RecordFormat{{}, streams::DataFormat()});
+  WEIR_CHECK(check_source_format(text, statement.options, source));
   auto object = std::make_shared<Object>();
   object->kind = ObjectKind::kSource;
   object->name = source.name;
   object->text = text.at(context.at);
   object->topic = source.topic;
-  object->hidden = source.declared - statement.columns.size();
-  object->is_append_only = true;
-  object->plan = leaf(PlanNode::Kind::kSource, source.name, source.schema);
-  object->event_times = {source.time_column.value_or(source.declared + static_cast<size_t>(streams::HiddenColumn::kTimestamp))};
+  object->hidden = source.declared - complete.columns.size();
+  object->resolution = std::move(resolution);
+  set_source_plan(source, *object);
+  WEIR_CHECK(bind_error_options(text, statement.options, source, *object));
   return Prepared{"CREATE SOURCE", CreateSource{std::move(object), std::move(source)}};
 }
 

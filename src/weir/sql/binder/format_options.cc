@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include "weir/schema/schema.h"
+#include "weir/sql/binder/connector_options.h"
 
 namespace weir::sql {
 namespace {
@@ -21,6 +22,14 @@ class FormatOptionBinder {
   FormatOptionBinder(const SourceText& text, const std::vector<Option>& options) : text_(text), options_(options) {}
 
   Result<streams::RecordFormatPtr> bind() {
+    for (const Option& option : options_) {
+      if (option.name.text.starts_with("registry_")) WEIR_CHECK(reject_literal_secret(option));
+    }
+    for (const Option& option : options_) {
+      if (is_format_option(option) && find_option(options_, option.name.text) != &option)
+        return text_.error_at(option.name.at, SqlState::kSyntaxError,
+                              fmt::format("parameter \"{}\" specified more than once", option.name.text));
+    }
     auto format = std::make_shared<streams::RecordFormat>();
     WEIR_TRY(format->value, data_format(""));
     WEIR_TRY(DataFormat key, data_format("key_"));
@@ -98,28 +107,22 @@ class FormatOptionBinder {
     return {};
   }
 
-  // The errors about credentials have no position, because they would quote the line.
   Result<void> bind_registry(streams::RecordFormat& format) const {
-    const Option* const password = find_option(options_, "registry_password");
-    const Option* const given_url = find_option(options_, "registry_url");
-    const bool is_literal =
-        password != nullptr && !(password->value.text.starts_with("${") && password->value.text.ends_with('}'));
-    if (is_literal || (given_url != nullptr && given_url->value.text.contains('@')))
-      return fail(SqlState::kInvalidParameterValue,
-                  "a password cannot be stored in a statement; set registry_user, and registry_password = '${file:PATH:KEY}' or "
-                  "'${env:NAME}'");
     WEIR_TRY(const Option* const url, applicable("registry_url", format.uses_registry(), "a format that uses a schema registry"));
     WEIR_TRY(const Option* const user, applicable("registry_user", url != nullptr, "registry_url"));
-    WEIR_CHECK(applicable("registry_password", user != nullptr, "registry_user"));
+    WEIR_TRY(const Option* const password, applicable("registry_password", user != nullptr, "registry_user"));
+    WEIR_TRY(const Option* const ca, applicable("registry_ca_file", url != nullptr && url->value.text.starts_with("https:"),
+                                                "a registry_url with https"));
     if (url == nullptr) return {};
     std::string address = url->value.text;
     while (address.ends_with('/')) address.pop_back();
     if ((!address.starts_with("http://") && !address.starts_with("https://")) ||
-        address.find_first_of("?# \r\n") != std::string::npos)
+        address.find_first_of("?#@ \r\n") != std::string::npos)
       return invalid(*url, "expected http://HOST[:PORT][/PATH] or https://HOST[:PORT][/PATH]");
     format.registry = {.url = std::move(address),
                        .user = user == nullptr ? "" : user->value.text,
-                       .password = password == nullptr ? "" : password->value.text};
+                       .password = password == nullptr ? "" : password->value.text,
+                       .ca_file = ca == nullptr ? "" : ca->value.text};
     return {};
   }
 

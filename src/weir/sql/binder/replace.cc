@@ -5,6 +5,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/value_limit.h"
+#include "weir/sql/binder/direct_topics.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/planner/planning_budget.h"
@@ -50,7 +51,7 @@ Result<void> replace(const StatementContext& context, const ObjectPtr& object, C
     const columnar::FoldingScope folding(text.budget() != nullptr ? std::optional(kFoldedBytesMax) : std::nullopt);
     WEIR_TRY(const std::optional<Statement> statement, parse_first_statement(text));
     const StatementContext again{text, catalog, statement->at};
-    const Result<Prepared> bound = std::visit([&](const auto& what) { return bind_statement(again, what); }, statement->what);
+    const Result<Prepared> bound = bind_with_topics(again, *statement);
     if (!bound) {
       const std::string reader = fmt::format("\"{}\" depends on \"{}\" and would become invalid", order[i], object->name);
       return fail(without_position(bound.error()).within(reader).with(SqlState::kDependentObjectsStillExist));
@@ -76,7 +77,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const RefreshSt
   for (const std::string& reader : others.dependents(object->name)) others.remove(reader);
   others.remove(object->name);
   const StatementContext again{text, others, stored->at, true};
-  Result<Prepared> bound = std::visit([&](const auto& what) { return bind_statement(again, what); }, stored->what);
+  Result<Prepared> bound = bind_with_topics(again, *stored);
   if (ResolveRequest* const pending = others.resolutions() == nullptr ? nullptr : others.resolutions()->pending.get()) {
     pending->at = statement.name.at;
     pending->previous = object->resolution;

@@ -113,6 +113,9 @@ std::string record_key_of(const columnar::Schema& schema, const std::vector<size
 
 Result<Columns> add_source(const streams::SourceDefinition& source, std::string_view statement,
                            std::string_view bootstrap_servers, ScriptPart& part) {
+  if (source.format != nullptr)
+    return fail(SqlState::kFeatureNotSupported,
+                fmt::format("\"{}\" cannot be exported because its format is not JSON", source.name));
   const SourceText text(statement);
   WEIR_TRY(const std::optional<Statement> parsed, parse_first_statement(text));
   const auto* const table = std::get_if<CreateTableStatement>(&parsed->what);

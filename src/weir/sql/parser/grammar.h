@@ -70,6 +70,8 @@ bool is_at_snapshot(const TokenStream& in);
 Result<Statement> parse_snapshot(TokenStream& in);
 
 // parse_table.cc
+// At PRIMARY. `column` is null for a table constraint, which lists its columns.
+Result<void> parse_primary_key(TokenStream& in, const Identifier& table, const Identifier* column, std::vector<Identifier>& key);
 Result<Statement> parse_insert(TokenStream& in, ParseState& state);
 Result<Statement> parse_update(TokenStream& in, ParseState& state);
 Result<Statement> parse_truncate(TokenStream& in, ParseState& state);

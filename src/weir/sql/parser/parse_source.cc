@@ -59,7 +59,7 @@ class SourceColumnParser {
     } else {
       WEIR_TRY(column.type, parse_type_name(in_));
     }
-    if (in_.is_at("primary") || in_.is_at("key") || in_.is_at("not") || in_.is_at("null") || in_.is_at("unique") ||
+    if ((in_.is_at("primary") && depth > 0) || in_.is_at("key") || in_.is_at("not") || in_.is_at("null") || in_.is_at("unique") ||
         in_.is_at("default") || in_.is_at("check")) {
       return in_.error_at(in_.peek(), SqlState::kFeatureNotSupported, "constraints are not supported on sources",
                           "remove the constraint; a missing field is read as NULL");
@@ -117,15 +117,7 @@ Result<Identifier> parse_watermark_column(TokenStream& in) {
   return name;
 }
 
-}  // namespace
-
-Result<CreateSourceStatement> parse_create_source(TokenStream& in, ParseState& state, CreateMode creation) {
-  CreateSourceStatement source;
-  WEIR_CHECK(parse_if_not_exists(in, creation));
-  source.creation = creation;
-  WEIR_TRY(source.name, parse_object_name(in, "a source name"));
-  if (in.is_at("with"))
-    return in.error_at(in.peek(), SqlState::kSyntaxError, "missing column list", "add (column type, ...) before WITH");
+Result<void> parse_source_elements(TokenStream& in, ParseState& state, CreateSourceStatement& source) {
   WEIR_CHECK(in.expect_symbol("("));
   do {
     if (in.take_words("watermark")) {
@@ -138,10 +130,25 @@ Result<CreateSourceStatement> parse_create_source(TokenStream& in, ParseState& s
       WEIR_TRY(source.watermark_value, parse_expression(in, state));
       continue;
     }
+    if (in.is_at("primary")) {
+      WEIR_CHECK(parse_primary_key(in, source.name, nullptr, source.key));
+      continue;
+    }
     WEIR_TRY(ColumnDeclaration column, SourceColumnParser(in, state).column());
+    if (in.is_at("primary")) WEIR_CHECK(parse_primary_key(in, source.name, &column.name, source.key));
     source.columns.push_back(std::move(column));
   } while (in.take_symbol(","));
-  WEIR_CHECK(in.expect_list_end());
+  return in.expect_list_end();
+}
+
+}  // namespace
+
+Result<CreateSourceStatement> parse_create_source(TokenStream& in, ParseState& state, CreateMode creation) {
+  CreateSourceStatement source;
+  WEIR_CHECK(parse_if_not_exists(in, creation));
+  source.creation = creation;
+  WEIR_TRY(source.name, parse_object_name(in, "a source name"));
+  if (!in.is_at("with")) WEIR_CHECK(parse_source_elements(in, state, source));
   source.options_at = in.peek().at;
   if (!in.take_words("with")) return in.unexpected("WITH (topic = '...', format = 'json')");
   WEIR_TRY(source.options, parse_options(in, "topic, format, time_unit"));

@@ -9,21 +9,6 @@ namespace {
 
 constexpr std::string_view kRowHint = "use INSERT INTO table (column, ...) VALUES (value, ...)";
 
-Result<void> parse_primary_key(TokenStream& in, CreateTableStatement& table) {
-  if (!table.key.empty())
-    return in.error_at(in.peek(), SqlState::kInvalidTableDefinition,
-                       fmt::format("multiple primary keys for table \"{}\" are not allowed", table.name.text),
-                       "list all key columns in one table constraint: PRIMARY KEY (a, b)");
-  in.take();
-  WEIR_CHECK(in.expect_words("key"));
-  WEIR_CHECK(in.expect_symbol("("));
-  do {
-    WEIR_TRY(Identifier column, in.expect_name("a column"));
-    table.key.push_back(std::move(column));
-  } while (in.take_symbol(","));
-  return in.expect_list_end();
-}
-
 Result<ColumnDeclaration> parse_table_column(TokenStream& in, ParseState& state, CreateTableStatement& table) {
   ColumnDeclaration column;
   WEIR_TRY(column.name, in.expect_name("a column"));
@@ -49,13 +34,7 @@ Result<ColumnDeclaration> parse_table_column(TokenStream& in, ParseState& state,
       if (!value) return fail(value.error());
       column.default_text = in.text().at(in.since(begin));
     } else if (in.is_at("primary")) {
-      if (!table.key.empty())
-        return in.error_at(in.peek(), SqlState::kInvalidTableDefinition,
-                           fmt::format("multiple primary keys for table \"{}\" are not allowed", table.name.text),
-                           "list all key columns in one table constraint: PRIMARY KEY (a, b)");
-      in.take();
-      WEIR_CHECK(in.expect_words("key"));
-      table.key.push_back(column.name);
+      WEIR_CHECK(parse_primary_key(in, table.name, &column.name, table.key));
     } else if (!in.take_words("null")) {
       if (in.is_at("unique") || in.is_at("references") || in.is_at("check") || in.is_at("generated") || in.is_at("collate"))
         return in.error_at(in.peek(), SqlState::kFeatureNotSupported,
@@ -136,6 +115,25 @@ Statement finish_update(const TokenStream& in, UpdateStatement update, Span begi
 
 }  // namespace
 
+Result<void> parse_primary_key(TokenStream& in, const Identifier& table, const Identifier* column, std::vector<Identifier>& key) {
+  if (!key.empty())
+    return in.error_at(in.peek(), SqlState::kInvalidTableDefinition,
+                       fmt::format("multiple primary keys for table \"{}\" are not allowed", table.text),
+                       "list all key columns in one table constraint: PRIMARY KEY (a, b)");
+  in.take();
+  WEIR_CHECK(in.expect_words("key"));
+  if (column != nullptr) {
+    key.push_back(*column);
+    return {};
+  }
+  WEIR_CHECK(in.expect_symbol("("));
+  do {
+    WEIR_TRY(Identifier name, in.expect_name("a column"));
+    key.push_back(std::move(name));
+  } while (in.take_symbol(","));
+  return in.expect_list_end();
+}
+
 Result<Statement> parse_create_table(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateTableStatement table;
   WEIR_CHECK(parse_if_not_exists(in, creation));
@@ -152,7 +150,7 @@ Result<Statement> parse_create_table(TokenStream& in, ParseState& state, CreateM
     const bool is_key = in.is_at("primary") || (in.is_at("constraint") && in.peek(2).is_word("primary"));
     if (is_key) {
       if (!in.is_at("primary")) in.skip(2);
-      WEIR_CHECK(parse_primary_key(in, table));
+      WEIR_CHECK(parse_primary_key(in, table.name, nullptr, table.key));
       continue;
     }
     if (in.is_at("unique") || in.is_at("foreign") || in.is_at("check") || in.is_at("constraint"))

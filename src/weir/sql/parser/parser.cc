@@ -10,10 +10,13 @@ Result<std::optional<Statement>> parse_statement(TokenStream& in, std::vector<st
   if (in.peek().kind == TokenKind::kEnd) return std::nullopt;
   const Span begin = in.peek().at;
   ParseState state;
-  state.topics = topics;
+  std::vector<std::string> own_topics;
+  state.topics = topics != nullptr ? topics : &own_topics;
+  const auto earlier_topics = std::ssize(*state.topics);
   state.expected_next = "\";\" or end of input";
   WEIR_TRY(Statement statement, parse_statement_body(in, state));
   statement.at = in.since(begin);
+  statement.topics.assign(state.topics->begin() + earlier_topics, state.topics->end());
   if (in.peek().kind != TokenKind::kEnd && !in.take_symbol(";")) return in.unexpected(state.expected_next);
   if (!state.window_references.empty()) {
     return in.text().error_at(state.window_references[0].second.at, SqlState::kUndefinedObject,

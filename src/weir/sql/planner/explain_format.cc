@@ -139,9 +139,10 @@ std::string duration_text(int64_t us) { return columnar::interval_text({.microse
 
 std::string source_note(const CreateSource& create) {
   const streams::SourceDefinition& source = create.source;
-  if (create.object->kind == ObjectKind::kTable) {
+  if (create.object->kind == ObjectKind::kTable || !source.key.empty()) {
     const std::string key = column_names(*source.schema, source.key);
-    return fmt::format("table {} on topic {}, {}", source.name, source.topic, key.empty() ? "append-only" : "upsert by " + key);
+    return fmt::format("{} {} on topic {}, {}", name_of(create.object->kind), source.name, source.topic,
+                       key.empty() ? "append-only" : "upsert by " + key);
   }
   const std::string time = source.time_column ? source.schema->fields[*source.time_column].name : "_timestamp";
   return fmt::format("source {} on topic {}, event time {}, watermark delay {}", source.name, source.topic, time,

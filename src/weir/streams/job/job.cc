@@ -34,7 +34,8 @@ std::vector<SourceFeed::Read> source_reads_of(const JobDataflows& dataflows) {
 
 std::unique_ptr<TopicReaders> own_readers_for(runtime::Environment& env, client::Cluster& cluster, const JobOptions& options) {
   if (options.readers != nullptr) return nullptr;
-  return std::make_unique<TopicReaders>(env, cluster, options.workers, MemoryLimits{options.memory_max, options.budget});
+  return std::make_unique<TopicReaders>(env, cluster, options.workers, MemoryLimits{options.memory_max, options.budget},
+                                        options.schemas);
 }
 
 }  // namespace

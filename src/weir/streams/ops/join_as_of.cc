@@ -16,6 +16,7 @@
 #include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/decode/change_event.h"
 #include "weir/streams/ops/event_time.h"
 #include "weir/streams/ops/join_band.h"
 #include "weir/streams/ops/join_keys.h"
@@ -227,6 +228,8 @@ class AsOfJoin final : public Operator {
     }
     orders_.clear();
     for (uint32_t row = 0; row < delta.rows; ++row) {
+      if (has_versions_ && (delta.weight(row) == kPartialRowWeight || delta.weight(row) == kTruncateWeight))
+        out.failed_rows.push_back({"FOR SYSTEM_TIME AS OF a column cannot apply TRUNCATE, or a change event that omits a value"});
       if (has_versions_)
         append_version_order(delta, row, orders_.next());
       else if (right_rows_.has_key(row))

@@ -7,6 +7,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/decode/change_event.h"
 
 namespace weir::streams {
 namespace {
@@ -68,19 +69,65 @@ void Upsert::sweep_tombstones(TimestampUs watermark) {
   sweep_at_ = std::max(kTombstonesBeforeSweep, 2 * tombstones_.size());
 }
 
-Step Upsert::change(size_t, const Batch& delta, Output&) {
+void Upsert::remember(const std::string& key, std::optional<std::string_view> row) {
+  const auto [before, is_new] = before_.try_emplace(key, row);
+  if (is_new) before_bytes_ += former_row_bytes(key, before->second);
+}
+
+void Upsert::truncate(const Version& version) {
+  std::vector<std::string> keys;
+  rows_.scan_all([&](std::string_view key, std::string_view row) {
+    if (!version.is_superseded_by(version_of(row))) remember(keys.emplace_back(key), row);
+    return true;
+  });
+  for (const std::string& key : keys) rows_.erase(key);
+  tombstones_.put("", {reinterpret_cast<const char*>(&version), sizeof version});
+}
+
+std::string Upsert::completed(std::string_view row, std::optional<std::string_view> previous, uint32_t index, Output& out) const {
+  std::string result;
+  for (const columnar::Field& field : schema_->fields) {
+    const auto take_cell = [&](std::string_view& cells) {
+      const std::string_view all = std::exchange(cells, columnar::skip_cells(cells, {&field, 1}));
+      return all.substr(0, all.size() - cells.size());
+    };
+    const std::string_view cell = take_cell(row);
+    const std::string_view earlier = previous ? take_cell(*previous) : std::string_view("", 1);  // or NULL
+    const std::string marker = unavailable_marker(field.type.kind);
+    const bool is_unavailable = !marker.empty() && cell.size() == 2 + marker.size() && cell.ends_with(marker);
+    result += is_unavailable ? earlier : cell;
+    if (!is_unavailable || previous) continue;
+    out.failed_rows.push_back({.reason = "column \"" + field.name +
+                                         "\" is NULL because a change event omits its unchanged value and the "
+                                         "earlier row is not in the topic; set REPLICA IDENTITY FULL on the table",
+                               .row = index});
+  }
+  return result;
+}
+
+Step Upsert::change(size_t, const Batch& delta, Output& out) {
   std::string key;
   std::string bytes;
+  const auto last_truncation = [this] {
+    const std::optional<std::string_view> stored = tombstones_.size() == 0 ? std::nullopt : tombstones_.find("");
+    return stored ? std::optional(fixed_of<Version>(*stored)) : std::nullopt;
+  };
+  std::optional<Version> truncation = last_truncation();
   for (uint32_t row = 0; row < delta.rows; ++row) {
+    const Version version = version_of(delta, row);
+    if (truncation && version.is_superseded_by(*truncation)) continue;
+    if (delta.weight(row) == kTruncateWeight) {
+      truncate(version);
+      truncation = version;
+      continue;
+    }
     key.clear();
     append_key(key, delta, row, key_);
     const auto known = rows_.find(key);
     const auto tombstone = known || tombstones_.size() == 0 ? std::nullopt : tombstones_.find(key);
-    const Version version = version_of(delta, row);
     if (known && version.is_superseded_by(version_of(*known))) continue;
     if (tombstone && version.is_superseded_by(fixed_of<Version>(*tombstone))) continue;
-    const auto [before, is_new] = before_.try_emplace(key, known ? std::optional<std::string>(*known) : std::nullopt);
-    if (is_new) before_bytes_ += former_row_bytes(key, before->second);
+    remember(key, known);
     if (delta.weight(row) < 0) {
       rows_.erase(key);
       tombstones_.put(key, {reinterpret_cast<const char*>(&version), sizeof version});
@@ -89,6 +136,7 @@ Step Upsert::change(size_t, const Batch& delta, Output&) {
     if (tombstone) tombstones_.erase(key);
     bytes.clear();
     append_row(bytes, delta, row);
+    if (delta.weight(row) == kPartialRowWeight) bytes = completed(bytes, known, row, out);
     rows_.put(key, bytes);
   }
   return Step::kDone;

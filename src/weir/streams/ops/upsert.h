@@ -1,6 +1,7 @@
 // Turns the records of a keyed table's topic into the table's rows: the newest record of each key wins.
 //
-// Input: rows of a source that has a key (plan.h), with weight 1 for a row and -1 for a tombstone.
+// Input: rows of a source that has a key (plan.h), with weight 1 for a row and -1 for a tombstone. Change events can have
+// two more weights (decode/change_event.h).
 //
 // Invariants:
 // - result rows change only in finish_epoch(), which retracts the old row and adds the new one
@@ -40,13 +41,17 @@ class Upsert final : public Operator {
 
   Version version_of(const Batch& delta, uint32_t row) const;
   Version version_of(std::string_view row) const;
+  void remember(const std::string& key, std::optional<std::string_view> row);
+  void truncate(const Version& version);
+  // Returns `row` with its unavailable values replaced by those of `previous`.
+  std::string completed(std::string_view row, std::optional<std::string_view> previous, uint32_t index, Output& out) const;
   void sweep_tombstones(TimestampUs watermark);
 
   SchemaPtr schema_;
   std::vector<size_t> key_;
   size_t partition_column_;  // _partition, followed by _offset and _timestamp
   Table rows_;
-  Table tombstones_;  // the versions of deleted keys
+  Table tombstones_;  // the versions of deleted keys, and under the empty key that of the last TRUNCATE
   size_t sweep_at_ = kTombstonesBeforeSweep;
   std::map<std::string, std::optional<std::string>> before_;  // rows as they were before this epoch, by key
   size_t before_bytes_ = 0;

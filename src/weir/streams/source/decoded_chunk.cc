@@ -22,7 +22,13 @@ std::string decoding_text(const SourceDefinition& source) {
                   source.time_column.value_or(source.schema->fields.size()), source.skips_tombstones);
   for (const size_t column : source.key) text += fmt::format(" {}", column);
   text += format_text(source.format.get());
-  if (source.format != nullptr) text += " login " + source.format->registry.user + " " + source.format->registry.password;
+  if (const RecordFormat* const format = source.format.get()) {
+    text += fmt::format(" login {} {}", format->registry.user, format->registry.password);
+    for (const ReaderField& field : format->reader_fields) {
+      text += fmt::format("\n{} default {}", field.column, field.default_json);
+      for (const std::string& alias : field.aliases) text += " alias " + alias;
+    }
+  }
   if (source.range.since_ms) text += fmt::format(" since {}", *source.range.since_ms);
   for (const columnar::Field& field : source.schema->fields)
     text += fmt::format("\n{} {} {}", field.name.size(), field.name, columnar::name_of(field.type));
@@ -42,7 +48,7 @@ const DecodedChunk::Rows& DecodedChunk::rows_of(const std::string& decoding_text
 
 ChunkDecoder::ChunkDecoder(Decodings decodings, uint64_t memory_max) : decodings_(std::move(decodings)), memory_max_(memory_max) {
   for (const std::shared_ptr<Decoding>& decoding : decodings_)
-    decoders_.push_back(std::make_unique<SourceRows>(decoding->rows.definition(), decoding->columns));
+    decoders_.push_back(std::make_unique<SourceRows>(decoding->rows.definition(), decoding->columns, &decoding->schemas));
 }
 
 void ChunkDecoder::apply_error_policy(const std::vector<RecordSlice>& slices, DecodedChunk::Rows& rows) {

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/streams/decode/writer_schemas.h"
 #include "weir/streams/source/source_rows.h"
 #include "weir/streams/source/topic_consumer.h"
 #include "weir/streams/source/topic_progress.h"
@@ -28,6 +29,7 @@ struct Decoding {
   const std::string text;
   const std::vector<size_t> columns;
   SourceRows rows;  // derives the rows of each dataflow; it decodes nothing
+  WriterSchemas schemas;
 };
 using Decodings = std::vector<std::shared_ptr<Decoding>>;
 

@@ -7,6 +7,7 @@
 
 #include "weir/base/utf8.h"
 #include "weir/columnar/json/json_reader.h"
+#include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/row_record.h"
 #include "weir/streams/source/source_fields.h"
 
@@ -59,7 +60,9 @@ class PlainRowDecoder final : public RowDecoder {
 
 }  // namespace
 
-std::unique_ptr<RowDecoder> make_row_decoder(const SourceDefinition& source, std::vector<size_t> columns) {
+std::unique_ptr<RowDecoder> make_row_decoder(const SourceDefinition& source, std::vector<size_t> columns,
+                                             const WriterSchemas* schemas) {
+  if (source.format != nullptr) return make_format_decoder(source, std::move(columns), schemas);
   if (source.is_plain && source.key.empty()) return std::make_unique<PlainRowDecoder>();
   return std::make_unique<JsonRowDecoder>(source, std::move(columns));
 }

@@ -16,6 +16,8 @@
 
 namespace weir::streams {
 
+class WriterSchemas;
+
 class RowDecoder {
  public:
   virtual ~RowDecoder() = default;
@@ -25,6 +27,8 @@ class RowDecoder {
 };
 
 // The decoder for the format of `source`. It fills the declared `columns`, which are in ascending order; others may be NULL.
-std::unique_ptr<RowDecoder> make_row_decoder(const SourceDefinition& source, std::vector<size_t> columns);
+// `schemas` outlives the decoder, and may be null unless the format uses a registry.
+std::unique_ptr<RowDecoder> make_row_decoder(const SourceDefinition& source, std::vector<size_t> columns,
+                                             const WriterSchemas* schemas);
 
 }  // namespace weir::streams

@@ -83,7 +83,7 @@ void SourceBatchBuilder::end_row(const record::Record& record) {
     const std::optional<std::string> json = columnar::jsonb_text(headers_json(record.headers));
     json ? headers.add_text(*json) : headers.add_null();
   }
-  rows_.end_row(record.value ? 1 : -1);
+  rows_.end_row(weight_);
 }
 
 SourceBatch SourceBatchBuilder::finish() {

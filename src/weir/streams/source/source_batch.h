@@ -59,14 +59,18 @@ class SourceBatchBuilder {
       if (!record.value) ++tombstones_;
       if (!record.value && !tombstones_are_rows_) continue;
       field_errors_.clear();
+      weight_ = record.value ? 1 : -1;
       const Result<void> decoded = decode(record, rows_, field_errors_);
-      if (decoded)
-        end_row(record);
-      else
+      if (!decoded)
         skip(record, decoded.error());
+      else if (weight_ != 0)
+        end_row(record);
     }
     return count;
   }
+
+  // Called by `decode` for a record that is not what its value or tombstone suggests. With 0, it appends nothing.
+  void set_weight(int64_t weight) { weight_ = weight; }
 
   uint32_t rows() const { return rows_.rows(); }
   bool is_full() const { return rows_.is_full(); }
@@ -90,6 +94,7 @@ class SourceBatchBuilder {
   columnar::BatchBuilder rows_;
   SourceBatch next_;                                // the batch being built; its rows are still in rows_
   std::vector<columnar::FieldError> field_errors_;  // the errors in the current record
+  int64_t weight_ = 1;                              // of the current record
   uint64_t tombstones_ = 0;
 };
 

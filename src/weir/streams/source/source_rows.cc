@@ -30,11 +30,11 @@ std::vector<size_t> declared_among(const SourceDefinition& definition, const std
 
 }  // namespace
 
-SourceRows::SourceRows(SourceDefinition definition, std::vector<size_t> used_columns)
+SourceRows::SourceRows(SourceDefinition definition, std::vector<size_t> used_columns, const WriterSchemas* schemas)
     : definition_(std::move(definition)),
       used_columns_(std::move(used_columns)),
       filled_columns_(filled_columns_of(definition_, used_columns_)),
-      decoder_(make_row_decoder(definition_, declared_among(definition_, filled_columns_))),
+      decoder_(make_row_decoder(definition_, declared_among(definition_, filled_columns_), schemas)),
       builder_(definition_, filled_columns_),
       nulls_(definition_.schema->fields.size()) {}
 

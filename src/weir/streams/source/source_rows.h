@@ -53,8 +53,8 @@ struct EventTime {
 
 class SourceRows {
  public:
-  // `used_columns` lists the columns that any dataflow reads, in ascending order.
-  SourceRows(SourceDefinition definition, std::vector<size_t> used_columns);
+  // `used_columns` lists the columns that any dataflow reads, in ascending order. For `schemas`, see make_row_decoder().
+  SourceRows(SourceDefinition definition, std::vector<size_t> used_columns, const WriterSchemas* schemas = nullptr);
 
   const SourceDefinition& definition() const { return definition_; }
   // Sets the partition of the records that are added next, and its index in the SourceWatermark.

@@ -10,6 +10,7 @@
 #include "weir/base/prefetch.h"
 #include "weir/runtime/worker_pool.h"
 #include "weir/streams/job/time_slice.h"
+#include "weir/streams/record_format.h"
 #include "weir/streams/source/topic_readers.h"
 
 namespace weir::streams {
@@ -31,6 +32,8 @@ constexpr uint64_t kChunkMemoryShare = 8;
 // Buffers are never limited to less, so that reading always continues.
 constexpr uint64_t kReaderBufferBytesMin = 1 << 20;
 constexpr Duration kMergeCheckInterval = 1s;
+constexpr Duration kSchemaFetchTimeMax = 5s;
+constexpr Duration kSchemaRetryInterval = 1s;
 constexpr Duration kSeparationMin = 2s;
 constexpr Duration kSeparationMax = 60s;
 
@@ -38,6 +41,13 @@ LogPositions start_positions(const TopicProgress& start) {
   LogPositions positions;
   for (const auto& [partition, progress] : start.partitions) positions.emplace(partition, progress.position);
   return positions;
+}
+
+bool reads_registry(const SourceDefinition& source) { return source.format != nullptr && source.format->uses_registry(); }
+
+// An outage of that registry must not delay the other readers of the topic.
+bool reads_external_registry(const TopicSubscription::Source& source) {
+  return source.definition->format != nullptr && !source.definition->format->registry.url.empty();
 }
 
 bool needs_record(const TopicSubscription& subscription, PartitionIndex partition, Offset offset) {
@@ -84,6 +94,7 @@ void TopicReader::remove(TopicSubscription& subscription) {
 void TopicReader::wake() {
   wakeups_.notify_all();
   if (subscriptions_.empty()) consumer_.interrupt();
+  if (subscriptions_.empty() && is_decoding_) unused_.request_stop();
 }
 
 DecodedChunkPtr TopicReader::take(TopicSubscription& subscription) {
@@ -128,7 +139,9 @@ bool TopicReader::has_full_queue() const {
 
 bool TopicReader::can_merge() const {
   const MonoTime now = env_.executor.now();
-  const auto delays = [&](const TopicSubscription* one) { return is_full(*one) || now < one->separate_until; };
+  const auto delays = [&](const TopicSubscription* one) {
+    return is_full(*one) || now < one->separate_until || std::ranges::any_of(one->sources, reads_external_registry);
+  };
   return !subscriptions_.empty() && !has_failed_ && std::ranges::none_of(subscriptions_, delays);
 }
 
@@ -211,9 +224,28 @@ void TopicReader::update_decodings() {
   }
 }
 
+// The subscriptions that wait for a registry may be removed meanwhile.
+Task<void> TopicReader::fetch_schemas() {
+  for (size_t next = 0; next < decodings_.size();) {
+    const std::shared_ptr<Decoding> decoding = decodings_[next++];
+    if (!reads_registry(decoding->rows.definition())) continue;
+    const client::Patience patience{Deadline::at(env_.executor.now() + kSchemaFetchTimeMax), unused_.token()};
+    const Result<void> fetched =
+        co_await decoding->schemas.fetch(owner_.schemas(), &decoding->rows.definition(), collected_, patience);
+    if (fetched) continue;
+    schema_error_ = fetched.error();
+    (void)co_await runtime::sleep_until(env_.executor, env_.executor.now() + kSchemaRetryInterval, unused_.token());
+    update_decodings();
+    next = 0;
+  }
+  schema_error_.reset();
+}
+
 Task<void> TopicReader::decode_and_deliver() {
   is_decoding_ = true;
   update_decodings();
+  if (std::ranges::any_of(decodings_, [](const auto& one) { return reads_registry(one->rows.definition()); }))
+    co_await fetch_schemas();
   count_buffers();
   const uint64_t memory_max = owner_.limits().effective();
   std::vector<ChunkRecords> records =

@@ -2,7 +2,8 @@
 //
 // The reader works in rounds. It collects records until it has enough, until none arrive for kIdleTimeout, or for
 // kCollectTimeMax. It then decodes them, on several worker threads if they are many, and appends the chunks to the queues. It
-// pauses while a queue is full. If other subscriptions wait meanwhile, it has the slow ones moved to another reader.
+// waits for the schemas that the records name. It pauses while a queue is full. If other subscriptions wait meanwhile, it has the
+// slow ones moved to another reader.
 //
 // Owner: TopicReaders, which destroys the reader when run() has returned.
 //
@@ -59,7 +60,7 @@ class TopicReader {
   const TopicProgress& progress();
   // Whether more records were available when the last round ended.
   bool expects_more() const { return expects_more_; }
-  std::optional<Error> transient_error() const { return consumer_.transient_error(); }
+  std::optional<Error> transient_error() const { return schema_error_ ? schema_error_ : consumer_.transient_error(); }
   // The memory of fetched records and of the longest queue.
   size_t buffered_bytes() const;
 
@@ -81,6 +82,7 @@ class TopicReader {
   runtime::Task<void> wait_for_room();
   void separate_slow_subscriptions();
   runtime::Task<Result<void>> collect();
+  runtime::Task<void> fetch_schemas();
   runtime::Task<void> decode_and_deliver();
   static runtime::Task<void> decode(TopicReader* self, DecodeTask task);
   void deliver(const DecodedChunkPtr& chunk);
@@ -106,6 +108,8 @@ class TopicReader {
   bool has_failed_ = false;
   bool has_new_subscriptions_ = false;  // the set has changed since update_decodings()
   Decodings decodings_;
+  std::optional<Error> schema_error_;                    // why the current round waits for a registry
+  runtime::StopSource unused_;                           // stopped when the last subscription has left during a round
   std::vector<std::unique_ptr<ChunkDecoder>> decoders_;  // one for each task of a round
 
   size_t queue_bytes_max_ = kQueueBytesMax;

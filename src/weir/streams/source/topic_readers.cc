@@ -55,8 +55,9 @@ void move_subscriptions(TopicReader& from, TopicReader& to) {
 
 }  // namespace
 
-TopicReaders::TopicReaders(runtime::Environment& env, client::Cluster& cluster, runtime::WorkerPool* workers, MemoryLimits limits)
-    : env_(env), cluster_(cluster), workers_(workers), limits_(limits), tasks_(env.executor) {}
+TopicReaders::TopicReaders(runtime::Environment& env, client::Cluster& cluster, runtime::WorkerPool* workers, MemoryLimits limits,
+                           SchemaRegistries* schemas)
+    : env_(env), cluster_(cluster), workers_(workers), limits_(limits), schemas_(schemas), tasks_(env.executor) {}
 
 TopicReaders::~TopicReaders() = default;
 

@@ -29,6 +29,7 @@ class WorkerPool;
 
 namespace weir::streams {
 
+class SchemaRegistries;
 class TopicReader;
 struct TopicScan;
 struct TopicSubscription;
@@ -38,8 +39,9 @@ class TopicReaders {
   // Two readers are merged if the subscriptions in front wait for at most this many records, or for half of their lag.
   static constexpr int64_t kMergeRecordsMax = 16'384;
 
-  // `workers` may be null. `limits` are those of one dataflow. All arguments outlive this object.
-  TopicReaders(runtime::Environment& env, client::Cluster& cluster, runtime::WorkerPool* workers, MemoryLimits limits);
+  // `workers` and `schemas` may be null. `limits` are those of one dataflow. All arguments outlive this object.
+  TopicReaders(runtime::Environment& env, client::Cluster& cluster, runtime::WorkerPool* workers, MemoryLimits limits,
+               SchemaRegistries* schemas = nullptr);
   ~TopicReaders();
 
   // Starts to deliver the records from `subscription.delivered` on. TopicReader::remove() ends the subscription. Only scans
@@ -61,6 +63,7 @@ class TopicReaders {
   runtime::Environment& environment() const { return env_; }
   client::Cluster& cluster() const { return cluster_; }
   runtime::WorkerPool* workers() const { return workers_; }
+  SchemaRegistries* schemas() const { return schemas_; }
   const MemoryLimits& limits() const { return limits_; }
 
  private:
@@ -73,6 +76,7 @@ class TopicReaders {
   client::Cluster& cluster_;
   runtime::WorkerPool* workers_;
   MemoryLimits limits_;
+  SchemaRegistries* schemas_;
   size_t subscriptions_ = 0;
   Readers readers_;
   runtime::TaskGroup tasks_;

@@ -1,0 +1,145 @@
+#include "weir/engine/registry_client.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include <fmt/core.h>
+
+#include "weir/base/text.h"
+#include "weir/http/fetch.h"
+#include "weir/registry/records.h"
+#include "weir/schema/limits.h"
+#include "weir/tls/dialer.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kRegistryRequestTimeMax = 10s;
+constexpr size_t kRegistryResponseBytesMax = 16 << 20;
+
+std::string subject_versions_path(std::string_view subject) {
+  std::string path = "/subjects/";
+  for (const char c : subject) {
+    const bool is_plain =
+        (ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.';
+    path += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<uint8_t>(c));
+  }
+  return path + "/versions";
+}
+
+std::string registry_name(const streams::RegistryLocation& registry) {
+  return registry.url.empty() ? "schema registry" : "schema registry " + registry.url;
+}
+
+// Only the registry's own codes mean that something does not exist. Any server returns 404 for a wrong URL.
+Error registry_error(int status, const Result<codec::JsonValue>& body) {
+  constexpr int32_t kSubjectNotFound = 40401, kSchemaNotFound = 40403;
+  const int32_t code = body ? registry::int_member(*body, "error_code").value_or(0) : 0;
+  const std::string message(code != 0 ? registry::text_member(*body, "message") : "");
+  if (code >= kSubjectNotFound && code <= kSchemaNotFound) return {ErrorCode::kNotFound, message};
+  if (code != 0 && (status == 409 || status == 422)) return {ErrorCode::kInvalidArgument, message};
+  return {ErrorCode::kUnavailable,
+          fmt::format("unexpected response with HTTP status {}{}{}", status, message.empty() ? "" : ": ", message)};
+}
+
+}  // namespace
+
+Task<Result<http::Response>> RegistryClient::send(const streams::RegistryLocation* registry, http::Request request,
+                                                  Deadline deadline) {
+  const bool is_secure = registry->url.starts_with("https://");
+  const std::string rest = registry->url.substr(registry->url.find("//") + 2);
+  const std::string authority = rest.substr(0, rest.find('/'));
+  const bool has_port = authority.contains(':') && !authority.ends_with(']');
+  const std::optional<runtime::Endpoint> to =
+      runtime::Endpoint::parse(has_port ? authority : authority + (is_secure ? ":443" : ":80"));
+  if (!to || to->host.empty()) co_return fail(ErrorCode::kInvalidConfig, "the URL has no valid host");
+  request.target.insert(0, rest.substr(authority.size()));
+  request.fields.push_back({"Host", authority});
+  if (!registry->user.empty()) {
+    WEIR_CO_TRY(const std::string password, co_await context_.connectors.resolve_secret(registry->password));
+    request.fields.push_back({"Authorization", "Basic " + base64_encode(as_bytes(registry->user + ":" + password))});
+  }
+  tls::Dialer dialer(context_.connectors.env());
+  if (is_secure) {
+    WEIR_CO_TRY(tls::Settings settings, co_await context_.connectors.tls_settings(registry->ca_file));
+    WEIR_CO_CHECK(co_await dialer.secure(std::move(settings)));
+  }
+  runtime::Environment outside = dialer.environment();
+  co_return co_await http::fetch(outside, *to, std::move(request), deadline, kRegistryResponseBytesMax);
+}
+
+Task<Result<codec::JsonValue>> RegistryClient::call(const streams::RegistryLocation* registry, std::string path, std::string body,
+                                                    client::Patience patience) {
+  if (patience.stop.stop_requested()) co_return fail(ErrorCode::kCancelled, "the request to the schema registry was canceled");
+  http::Request request{
+      .method = body.empty() ? "GET" : "POST", .target = std::move(path), .fields = {}, .body = std::move(body)};
+  request.fields.push_back({request.body.empty() ? "Accept" : "Content-Type", std::string(registry::kContentType)});
+  Result<http::Response> response;
+  if (registry->url.empty()) {
+    request.target.insert(0, registry::kRootPath);
+    response = co_await own_.handle(internal_caller(), std::move(request));
+  } else {
+    const Deadline deadline = Deadline::at(std::min(patience.deadline.when, context_.env.executor.now() + kRegistryRequestTimeMax));
+    response = co_await send(registry, std::move(request), deadline);
+  }
+  if (!response) {
+    const Error& error = response.error();
+    co_return fail(ErrorCode::kUnavailable, fmt::format("cannot reach {}: {}", registry_name(*registry),
+                                                        error.message().empty() ? error.describe() : error.message()));
+  }
+  Result<codec::JsonValue> json = codec::parse_json(response->body);
+  if (response->status == 200 && json) co_return json;
+  co_return fail(registry_error(response->status, json).within(registry_name(*registry)));
+}
+
+Task<Result<streams::RegisteredSchema>> RegistryClient::fetch(const streams::RegistryLocation* registry, std::string path,
+                                                              client::Patience patience) {
+  WEIR_CO_TRY(const codec::JsonValue reply, co_await call(registry, std::move(path), "", patience));
+  if (reply.field("schema") == nullptr)
+    co_return fail(ErrorCode::kUnavailable, fmt::format("the response of {} has no schema", registry_name(*registry)));
+  WEIR_CO_TRY(const registry::SchemaSource source, registry::read_source(reply));
+  std::vector<schema::Reference> references;
+  for (std::vector<registry::SchemaReference> open = source.references;
+       !open.empty() && references.size() <= schema::kReferencesMax;) {
+    const registry::SchemaReference next = std::move(open.back());
+    open.pop_back();
+    if (std::ranges::find(references, next.name, &schema::Reference::name) != references.end()) continue;
+    std::string version = fmt::format("{}/{}?deleted=true", subject_versions_path(next.subject), next.version);
+    WEIR_CO_TRY(const codec::JsonValue referenced, co_await call(registry, std::move(version), "", patience));
+    WEIR_CO_TRY(registry::SchemaSource part, registry::read_source(referenced));
+    references.push_back({next.name, std::move(part.text)});
+    open.insert(open.end(), part.references.begin(), part.references.end());
+  }
+  WEIR_CO_TRY(auto parsed, schema::parse_schema(source.type, source.text, references));
+  co_return streams::RegisteredSchema{registry::int_member(reply, "id").value_or(0), std::move(parsed)};
+}
+
+Task<Result<streams::RegisteredSchema>> RegistryClient::by_id(streams::RegistryLocation registry, int32_t id,
+                                                              client::Patience patience) {
+  const std::pair key(fmt::format("{} {} {}", registry.url, registry.user, registry.password), id);
+  if (const auto cached = cache_.find(key); cached != cache_.end()) co_return streams::RegisteredSchema{id, cached->second};
+  WEIR_CO_TRY(streams::RegisteredSchema found, co_await fetch(&registry, fmt::format("/schemas/ids/{}", id), patience));
+  if (cache_.size() >= kCachedSchemasMax) cache_.clear();
+  cache_[key] = found.schema;
+  found.id = id;
+  co_return found;
+}
+
+Task<Result<streams::RegisteredSchema>> RegistryClient::latest(streams::RegistryLocation registry, std::string subject,
+                                                               client::Patience patience) {
+  co_return co_await fetch(&registry, subject_versions_path(subject) + "/latest", patience);
+}
+
+Task<Result<int32_t>> RegistryClient::add(streams::RegistryLocation registry, std::string subject,
+                                          std::shared_ptr<const schema::Schema> schema, client::Patience patience) {
+  if (registry.url.empty() && !context_.options.may_register_schemas)
+    co_return fail(ErrorCode::kInvalidArgument, "only a node can register schemas in the cluster's registry; set registry_url");
+  codec::JsonWriter json;
+  json.begin_object().field("schemaType", name_of_type(schema->type())).field("schema", schema->text()).end_object();
+  WEIR_CO_TRY(const codec::JsonValue reply, co_await call(&registry, subject_versions_path(subject), json.take(), patience));
+  if (const std::optional<int32_t> id = registry::int_member(reply, "id")) co_return *id;
+  co_return fail(ErrorCode::kUnavailable, fmt::format("the response of {} has no schema ID", registry_name(registry)));
+}
+
+}  // namespace weir::engine

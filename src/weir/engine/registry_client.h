@@ -1,0 +1,51 @@
+// Finds and registers schemas through Confluent's REST API: in the process for the cluster's own registry, and over HTTP for an
+// external one. The cluster's registry is used with the node's permissions, so callers authorize subjects themselves.
+//
+// Owner: Engine, on its shard. The constructor sets EngineContext::schemas.
+//
+// Errors: as in streams/schema_registries.h.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "weir/codec/json.h"
+#include "weir/engine/context.h"
+#include "weir/http/message.h"
+#include "weir/registry/registry.h"
+#include "weir/streams/schema_registries.h"
+
+namespace weir::engine {
+
+class RegistryClient final : public streams::SchemaRegistries {
+ public:
+  explicit RegistryClient(EngineContext& context) : context_(context), own_(context.cluster) { context.schemas = this; }
+
+  Task<Result<streams::RegisteredSchema>> by_id(streams::RegistryLocation registry, int32_t id,
+                                                client::Patience patience) override;
+  Task<Result<streams::RegisteredSchema>> latest(streams::RegistryLocation registry, std::string subject,
+                                                 client::Patience patience) override;
+  Task<Result<int32_t>> add(streams::RegistryLocation registry, std::string subject, std::shared_ptr<const schema::Schema> schema,
+                            client::Patience patience) override;
+
+  void request_stop() { own_.request_stop(); }
+
+ private:
+  static constexpr size_t kCachedSchemasMax = 10'000;
+
+  // Sends GET, or POST if `body` is not empty.
+  Task<Result<codec::JsonValue>> call(const streams::RegistryLocation* registry, std::string path, std::string body,
+                                      client::Patience patience);
+  Task<Result<http::Response>> send(const streams::RegistryLocation* registry, http::Request request, Deadline deadline);
+  // Gets a schema and its references. The ID is 0 if the response has none.
+  Task<Result<streams::RegisteredSchema>> fetch(const streams::RegistryLocation* registry, std::string path,
+                                                client::Patience patience);
+
+  EngineContext& context_;
+  registry::Registry own_;
+  std::map<std::pair<std::string, int32_t>, std::shared_ptr<const schema::Schema>> cache_;  // by URL and login, and ID
+};
+
+}  // namespace weir::engine

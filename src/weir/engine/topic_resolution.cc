@@ -1,0 +1,88 @@
+#include "weir/engine/topic_resolution.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/core.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/client/admin.h"
+#include "weir/engine/topic_columns.h"
+#include "weir/sql/binder/direct_topics.h"
+#include "weir/sql/binder/source_format.h"
+#include "weir/streams/schema_registries.h"
+
+namespace weir::engine {
+namespace {
+
+// Null if `part` has no schema, or if its subject is optional and does not exist.
+Task<Result<std::shared_ptr<const schema::Schema>>> schema_of_part(EngineContext* context, streams::RegistryLocation registry,
+                                                                   streams::DataFormat part, std::string subject,
+                                                                   bool is_optional, client::Patience patience) {
+  if (!part.uses_registry()) co_return part.schema;
+  const Result<streams::RegisteredSchema> found = co_await context->schemas->latest(std::move(registry), subject, patience);
+  if (!found && found.error().code() != ErrorCode::kNotFound) co_return fail(found.error());
+  if (!found && is_optional) co_return nullptr;
+  if (!found)
+    co_return fail(SqlState::kUndefinedObject,
+                   fmt::format("subject \"{}\" does not exist; register a schema, or declare the columns", subject));
+  const schema::SchemaType wanted =
+      part.kind == streams::FormatKind::kAvro ? schema::SchemaType::kAvro : schema::SchemaType::kProtobuf;
+  if (part.kind == streams::FormatKind::kRegistry || found->schema->type() == wanted) co_return found->schema;
+  co_return fail(SqlState::kInvalidParameterValue, fmt::format("subject \"{}\" has a schema of type {}; use the format registry",
+                                                               subject, name_of_type(found->schema->type())));
+}
+
+Task<Result<bool>> is_compacted_topic(client::Cluster* cluster, std::string topic, client::Patience patience) {
+  WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await cluster->refresh({topic}, patience));
+  if (existing.empty()) co_return false;
+  client::Admin admin(*cluster);
+  WEIR_CO_TRY(const auto configs, co_await admin.describe_configs({client::ResourceType::kTopic, topic}, patience));
+  for (const client::ConfigEntry& config : configs) {
+    if (config.name == "cleanup.policy") co_return config.value.value_or("").contains("compact");
+  }
+  co_return false;
+}
+
+}  // namespace
+
+Task<Result<sql::Resolution>> resolve_schemas(EngineContext* context, const sql::ResolveRequest* request,
+                                              client::Patience patience) {
+  const streams::RecordFormat& format = *request->format;
+  const std::string& topic = request->topics.front();
+  const streams::DataFormat key = format.key.value_or(streams::DataFormat{.kind = streams::FormatKind::kRegistry});
+  sql::TopicSchemas schemas;
+  WEIR_CO_TRY(schemas.value,
+              co_await schema_of_part(context, format.registry, format.value, format.value_subject(topic), false, patience));
+  WEIR_CO_TRY(schemas.key,
+              co_await schema_of_part(context, format.registry, key, format.key_subject(topic), !format.key, patience));
+  if (schemas.key != nullptr || key.kind == streams::FormatKind::kText) {
+    WEIR_CO_TRY(schemas.is_compacted, co_await is_compacted_topic(&context->cluster, topic, patience));
+  }
+  const bool keeps_columns = request->is_refresh && request->previous != nullptr && !request->previous->relations.empty();
+  WEIR_CO_TRY(sql::ResolvedRelation relation,
+              sql::relation_of_schemas(schemas, format, keeps_columns ? &request->previous->relations.front() : nullptr));
+  relation.name = topic;
+  co_return sql::Resolution{{std::move(relation)}};
+}
+
+Task<Result<sql::Resolution>> resolve_topics(EngineContext* context, const sql::ResolveRequest* request) {
+  TopicColumns columns(*context);
+  sql::Resolution resolution;
+  for (const std::string& topic : request->topics) {
+    const Result<streams::SourceDefinition> found = co_await columns.find(topic);
+    // The error of find() suggests another topic, which the caller may not be allowed to see.
+    if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition)
+      co_return fail(SqlState::kUndefinedTable, fmt::format("topic \"{}\" does not exist", topic));
+    if (!found) co_return fail(found.error());
+    if (found->declared == 0)
+      co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                     fmt::format("topic \"{}\" has no records from which to infer columns; declare a source", topic));
+    resolution.relations.push_back({.name = topic, .properties = {{sql::kTopicDeclarationProperty, declaration_of(*found)}}});
+  }
+  co_return resolution;
+}
+
+}  // namespace weir::engine

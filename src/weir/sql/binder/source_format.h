@@ -1,0 +1,45 @@
+// The part of CREATE SOURCE and CREATE TABLE that depends on the record format: columns from schemas, the key, and what each
+// format requires of the columns.
+//
+// Errors: kInvalidArgument.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "weir/schema/schema.h"
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/resolution.h"
+#include "weir/streams/record_format.h"
+
+namespace weir::sql {
+
+// What is known about a topic whose columns are not declared.
+struct TopicSchemas {
+  std::shared_ptr<const schema::Schema> value;  // null for text
+  std::shared_ptr<const schema::Schema> key = {};
+  bool is_compacted = false;
+};
+
+// The relation has a key if the topic is compacted or holds change events. The columns of `refreshed`, which may be null, are
+// kept, and new ones follow them.
+Result<ResolvedRelation> relation_of_schemas(const TopicSchemas& schemas, const streams::RecordFormat& format,
+                                             const ResolvedRelation* refreshed);
+
+// If the statement declares no column that is read from records and `source.format` can describe them, adds them to the
+// statement, with their key, and completes the format. Returns the resolution, which is null unless a registry was needed.
+Result<ResolutionPtr> infer_columns(const StatementContext& context, CreateSourceStatement& statement,
+                                    streams::SourceDefinition& source);
+
+// The indexes of the columns of a PRIMARY KEY.
+Result<std::vector<size_t>> bind_primary_key(const SourceText& text, const std::vector<ColumnDeclaration>& columns,
+                                             const std::vector<Identifier>& key_names, const columnar::Schema& schema);
+
+// Checks that the format of `source` can fill its columns and key.
+Result<void> check_source_format(const SourceText& text, const std::vector<Option>& options,
+                                 const streams::SourceDefinition& source);
+
+// Sets the plan of a source or table, and the members of `object` that follow from its key.
+void set_source_plan(const streams::SourceDefinition& source, Object& object);
+
+}  // namespace weir::sql

@@ -1,0 +1,308 @@
+#include "weir/streams/decode/avro_reader.h"
+
+#include <algorithm>
+#include <bit>
+
+#include <fmt/core.h>
+
+#include "weir/columnar/array.h"
+#include "weir/schema/limits.h"
+#include "weir/schema/value_text.h"
+
+namespace weir::streams {
+
+using columnar::TypeKind;
+using schema::AvroKind;
+
+uint32_t without_null_branch(const schema::AvroSchema& schema, uint32_t type) {
+  const schema::AvroType& whole = schema.types[type];
+  if (whole.kind != AvroKind::kUnion) return type;
+  std::vector<uint32_t> others = whole.children;
+  std::erase_if(others, [&](uint32_t branch) { return schema.types[branch].kind == AvroKind::kNull; });
+  return others.size() == 1 ? others.front() : type;
+}
+
+const schema::AvroField* change_event_row(const schema::AvroSchema& schema) {
+  const std::vector<schema::AvroField>& fields = schema.types[without_null_branch(schema, schema.root)].fields;
+  const auto before = std::ranges::find(fields, "before", &schema::AvroField::name);
+  const auto after = std::ranges::find(fields, "after", &schema::AvroField::name);
+  const auto op = std::ranges::find(fields, "op", &schema::AvroField::name);
+  if (before == fields.end() || after == fields.end() || op == fields.end()) return nullptr;
+  const uint32_t row = without_null_branch(schema, after->type);
+  const bool is_event = schema.types[row].kind == AvroKind::kRecord && without_null_branch(schema, before->type) == row &&
+                        schema.types[without_null_branch(schema, op->type)].kind == AvroKind::kString;
+  return is_event ? &*after : nullptr;
+}
+
+AvroReader::AvroReader(const schema::AvroSchema& schema, RowWriter& row, std::span<const ReaderField> reader_fields,
+                       size_t scalar_column, bool reads_events)
+    : schema_(schema),
+      row_(row),
+      reads_events_(reads_events),
+      root_{reads_events ? without_null_branch(schema, change_event_row(schema)->type) : schema.root} {
+  for (uint32_t i = 0; i < schema.types.size(); ++i) {
+    const schema::AvroType& type = schema.types[i];
+    nodes_.push_back({type.kind, avro_encoding(type), without_null_branch(schema, i) != i, type.children});
+  }
+  if (nodes_[without_null_branch(schema, root_.type)].kind != AvroKind::kRecord) {
+    root_.column = scalar_column;
+    has_columns_ = scalar_column != RowWriter::kNoColumn;
+    return;
+  }
+  root_.fields = plan_fields(root_.type, RowWriter::kNoColumn, reader_fields);
+  for (const ReaderField& field : reader_fields) {
+    const size_t column = row.find(RowWriter::kNoColumn, field.column);
+    const bool is_missing = std::ranges::find(root_.fields, column, &Step::column) == root_.fields.end();
+    if (column != RowWriter::kNoColumn && is_missing && !field.default_json.empty())
+      defaults_.emplace_back(column, field.default_json);
+  }
+}
+
+// Names are matched first, then the reader's aliases, then the writer's, which name the fields that a later version renamed.
+std::vector<AvroReader::Step> AvroReader::plan_fields(uint32_t type, size_t parent,
+                                                      std::span<const ReaderField> reader_fields) const {
+  const std::vector<schema::AvroField>& fields = schema_.types[without_null_branch(schema_, type)].fields;
+  std::vector<Step> steps;
+  for (const schema::AvroField& field : fields) steps.push_back({field.type});
+  const auto assign = [&](size_t field, std::string_view name, bool must_be_exact) {
+    const size_t column = steps[field].column == RowWriter::kNoColumn ? row_.find(parent, name) : RowWriter::kNoColumn;
+    if (column == RowWriter::kNoColumn || (must_be_exact && !row_.field(column).name.ends_with(name))) return;
+    if (std::ranges::find(steps, column, &Step::column) != steps.end()) return;
+    steps[field].column = column;
+    if (row_.is_row(column)) steps[field].fields = plan_fields(fields[field].type, column, {});
+  };
+  for (const bool must_be_exact : {true, false}) {
+    for (size_t i = 0; i < fields.size(); ++i) assign(i, fields[i].name, must_be_exact);
+  }
+  for (size_t i = 0; i < fields.size(); ++i) {
+    for (const ReaderField& known : reader_fields) {
+      if (std::ranges::find(known.aliases, fields[i].name) != known.aliases.end()) assign(i, known.column, false);
+    }
+    for (const std::string& alias : fields[i].aliases) assign(i, alias, false);
+  }
+  return steps;
+}
+
+void AvroReader::start(std::string_view payload) {
+  in_ = Reader(as_bytes(payload));
+  values_left_ = schema::json_bytes_max(payload.size());
+}
+
+Result<void> AvroReader::end() const {
+  if (in_.failed()) return schema::invalid("the Avro data is truncated, or was written with another schema");
+  if (in_.remaining() > 0)
+    return schema::invalid(fmt::format("the Avro data has {} bytes after the end of the value", in_.remaining()));
+  return {};
+}
+
+// After a failure, returns any type.
+inline uint32_t AvroReader::read_branch(const Node& node) {
+  const auto branch = static_cast<size_t>(in_.varlong());
+  if (branch < node.children.size()) return node.children[branch];
+  return static_cast<uint32_t>(in_.fail());
+}
+
+uint64_t AvroReader::read_block_count() {
+  const int64_t header = in_.varlong();
+  if (header < 0) in_.varlong();  // the size of the block in bytes
+  const uint64_t count = header < 0 ? -static_cast<uint64_t>(header) : static_cast<uint64_t>(header);
+  if (count > values_left_ || in_.failed()) return static_cast<uint64_t>(in_.fail());
+  values_left_ -= count;
+  return count;
+}
+
+void AvroReader::skip(uint32_t type, size_t depth) {
+  const Node& node = nodes_[type];
+  switch (node.kind) {
+    case AvroKind::kNull: return;
+    case AvroKind::kBoolean: return in_.skip(1);
+    case AvroKind::kInt:
+    case AvroKind::kLong:
+    case AvroKind::kEnum: in_.varlong(); return;
+    case AvroKind::kFloat: return in_.skip(sizeof(float));
+    case AvroKind::kDouble: return in_.skip(sizeof(double));
+    case AvroKind::kBytes:
+    case AvroKind::kString: read_bytes(); return;
+    case AvroKind::kFixed: return in_.skip(schema_.types[type].size);
+    default: break;
+  }
+  const size_t cost = node.kind == AvroKind::kRecord ? schema_.types[type].fields.size() : 0;
+  if (depth > schema::kDepthMax || cost > values_left_) in_.fail();
+  if (in_.failed()) return;
+  values_left_ -= cost;
+  if (node.kind == AvroKind::kUnion) return skip(read_branch(node), depth + 1);
+  if (node.kind == AvroKind::kRecord) {
+    for (const schema::AvroField& field : schema_.types[type].fields) skip(field.type, depth + 1);
+    return;
+  }
+  for (uint64_t count = read_block_count(); count > 0; count = count == 1 ? read_block_count() : count - 1) {
+    if (node.kind == AvroKind::kMap) read_bytes();
+    skip(node.children[0], depth + 1);
+    if (in_.failed()) return;
+  }
+}
+
+bool AvroReader::add_bytes(uint32_t type, std::string_view bytes, columnar::ColumnBuilder& into) const {
+  constexpr size_t kUuidBytes = 16;
+  const TypeKind kind = into.type().kind;
+  const schema::AvroLogical logical = schema_.types[type].logical;
+  if (logical == schema::AvroLogical::kDecimal) return add_decimal_field(into, bytes, nodes_[type].encoding.scale);
+  if (logical == schema::AvroLogical::kDuration && kind == TypeKind::kInterval) {
+    const auto part = [&](size_t index) {
+      return static_cast<int64_t>(schema::little_endian(as_bytes(bytes.substr(4 * index, 4))));
+    };
+    if (part(0) > INT32_MAX || part(1) > INT32_MAX) return false;
+    into.add(columnar::Interval{static_cast<int32_t>(part(0)), static_cast<int32_t>(part(1)), part(2) * 1000});
+    return true;
+  }
+  if (kind != TypeKind::kBytea && (kind != TypeKind::kUuid || bytes.size() != kUuidBytes))
+    return logical == schema::AvroLogical::kNone && add_text_field(into, bytes, row_.time_unit());
+  into.add_text(bytes);
+  return true;
+}
+
+// Consumes a value. Combinations of types that have no direct conversion are converted through JSON.
+bool AvroReader::add_value(uint32_t type, columnar::ColumnBuilder& into) {
+  const Node& node = nodes_[type];
+  const TypeKind kind = into.type().kind;
+  const ByteView rest = in_.rest();
+  switch (node.kind) {
+    case AvroKind::kNull: into.add_null(); return true;
+    case AvroKind::kInt:
+    case AvroKind::kLong: return add_integer_field(into, in_.varlong(), node.encoding, row_.time_unit());
+    case AvroKind::kString:
+      if (kind == TypeKind::kBytea) break;
+      return add_text_field(into, read_bytes(), row_.time_unit());
+    case AvroKind::kEnum: {
+      const std::vector<std::string>& symbols = schema_.types[type].symbols;
+      const auto symbol = static_cast<size_t>(in_.varlong());
+      return symbol < symbols.size() && add_text_field(into, symbols[symbol], row_.time_unit());
+    }
+    case AvroKind::kBoolean:
+      if (kind != TypeKind::kBoolean) break;
+      if (const auto byte = in_.integer<uint8_t>(); byte <= 1) {
+        into.add(byte == 1);
+        return true;
+      }
+      return false;
+    case AvroKind::kFloat:
+      if (!columnar::is_float(kind)) break;
+      into.add(double{std::bit_cast<float>(std::byteswap(in_.u32()))});
+      return true;
+    case AvroKind::kDouble:
+      if (kind != TypeKind::kFloat8) break;
+      into.add(std::bit_cast<double>(std::byteswap(in_.integer<uint64_t>())));
+      return true;
+    case AvroKind::kUnion:
+      if (kind == TypeKind::kJsonb && !node.is_optional) break;
+      type = read_branch(node);
+      return !in_.failed() && add_value(type, into);
+    case AvroKind::kArray: {
+      if (kind != TypeKind::kArray) break;
+      columnar::ColumnBuilder elements(columnar::element_of(into.type()));
+      bool fits = true;
+      for (uint64_t count = read_block_count(); count > 0 && !in_.failed(); count = count == 1 ? read_block_count() : count - 1)
+        fits = add_value(node.children[0], elements) && fits;
+      if (fits) into.add_text(columnar::array_from(*elements.finish()));
+      return fits;
+    }
+    default: break;
+  }
+  const bool is_binary = node.kind == AvroKind::kFixed || node.kind == AvroKind::kBytes || node.kind == AvroKind::kString;
+  if (is_binary && kind != TypeKind::kJsonb) {
+    const std::string_view bytes = node.kind == AvroKind::kFixed ? as_text(in_.bytes(schema_.types[type].size)) : read_bytes();
+    if (in_.failed()) return false;
+    if (add_bytes(type, bytes, into)) return true;
+    if (schema_.types[type].logical == schema::AvroLogical::kNone) return false;
+  } else {
+    skip(type, 0);
+  }
+  const Result<std::string> json = schema::avro_to_json(schema_, type, since(rest));
+  if (json && *json == "null") into.add_null();
+  const bool is_decimal = node.encoding.kind == FieldEncoding::Kind::kScaledDecimal;
+  return json && (*json == "null" || add_json_field(into, *json, is_decimal ? node.encoding : FieldEncoding(), row_.time_unit()));
+}
+
+// The general case: any column, and a value that may be a placeholder or may not fit.
+void AvroReader::read_value(uint32_t type, size_t column) {
+  const ByteView rest = in_.rest();
+  const AvroKind kind = nodes_[type].kind;
+  const bool may_be_placeholder =
+      row_.has_placeholders() && (kind == AvroKind::kString || kind == AvroKind::kBytes || kind == AvroKind::kArray);
+  if (row_.is_row(column) || may_be_placeholder) {
+    constexpr size_t kPlaceholderBytesMin = 28, kPlaceholderBytesMax = 64;
+    skip(type, 0);
+    const std::string_view value = since(rest);
+    if (row_.is_row(column) || (value.size() >= kPlaceholderBytesMin && value.size() <= kPlaceholderBytesMax)) {
+      const Result<std::string> json = schema::avro_to_json(schema_, type, value);
+      if (row_.is_row(column)) return row_.set_json(column, json.value_or("invalid data"), {FieldEncoding::Kind::kText});
+      if (json && row_.take_placeholder(column, *json)) return;
+    }
+    if (in_.failed() || !row_.is_wanted(column)) return;
+    in_ = Reader(rest);
+  }
+  if (!row_.is_wanted(column)) return skip(type, 0);
+  if (!add_value(type, row_.open(column)))
+    row_.reject(column, schema::avro_to_json(schema_, type, since(rest)).value_or("invalid data"));
+}
+
+void AvroReader::read_step(const Step& step) {
+  uint32_t type = step.type;
+  if (nodes_[type].is_optional) {
+    type = read_branch(nodes_[type]);
+    if (nodes_[type].kind == AvroKind::kNull || in_.failed()) return;
+  }
+  if (step.fields.empty()) return step.column == RowWriter::kNoColumn ? skip(type, 0) : read_value(type, step.column);
+  const ByteView rest = in_.rest();
+  for (const Step& field : step.fields) {
+    const Node& node = nodes_[field.type];
+    const bool is_integer = node.kind == AvroKind::kLong || node.kind == AvroKind::kInt;
+    if (!is_integer && (node.kind != AvroKind::kString || row_.has_placeholders())) {
+      read_step(field);
+    } else if (field.column != RowWriter::kNoColumn && (row_.is_wanted(field.column) || row_.is_row(field.column))) {
+      read_value(field.type, field.column);
+    } else if (const int64_t number = in_.varlong(); !is_integer) {
+      in_.skip(static_cast<size_t>(number));
+    }
+  }
+  if (step.column == RowWriter::kNoColumn) return;
+  row_.set_present(step.column);
+  if (!row_.is_wanted(step.column)) return;
+  const Result<std::string> json = schema::avro_to_json(schema_, type, since(rest));
+  if (!json || !add_json_field(row_.open(step.column), *json, {}, row_.time_unit())) row_.reject(step.column, "invalid data");
+}
+
+Result<void> AvroReader::read(std::string_view payload) {
+  if (!has_columns_)
+    return schema::invalid(fmt::format("expected an Avro record, not a value of type {}", schema_.types[root_.type].name));
+  // The registry's serializers write a value of the schema "bytes" without its length.
+  if (nodes_[root_.type].kind == AvroKind::kBytes && schema_.types[root_.type].logical == schema::AvroLogical::kNone) {
+    if (row_.is_wanted(root_.column) && !add_bytes(root_.type, payload, row_.open(root_.column)))
+      row_.reject(root_.column, payload);
+    return {};
+  }
+  start(payload);
+  read_step(root_);
+  for (const auto& [column, json] : defaults_) row_.set_json(column, json, {FieldEncoding::Kind::kText});
+  return end();
+}
+
+Result<ChangeEventParts> AvroReader::split_event(std::string_view payload) {
+  start(payload);
+  const auto unwrapped = [&](uint32_t type) { return nodes_[type].is_optional ? read_branch(nodes_[type]) : type; };
+  ChangeEventParts parts;
+  for (const schema::AvroField& field : schema_.types[unwrapped(schema_.root)].fields) {
+    const uint32_t type = unwrapped(field.type);
+    const ByteView rest = in_.rest();
+    if (field.name == "op" && nodes_[type].kind == AvroKind::kString)
+      parts.op = read_bytes();
+    else
+      skip(type, 0);
+    if (field.name == "before") parts.before = since(rest);
+    if (field.name == "after") parts.after = since(rest);
+  }
+  WEIR_CHECK(end());
+  return parts;
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,83 @@
+#include "weir/streams/decode/debezium_json.h"
+
+#include <charconv>
+
+#include "weir/base/text.h"
+#include "weir/codec/json.h"
+#include "weir/columnar/json/json_envelope.h"
+#include "weir/schema/value_text.h"
+#include "weir/streams/decode/json_members.h"
+
+namespace weir::streams {
+namespace {
+
+std::string_view connect_attribute(const codec::JsonValue* object, std::string_view name) {
+  const codec::JsonValue* const value = object == nullptr ? nullptr : object->field(name);
+  return value == nullptr ? std::string_view() : value->text;
+}
+
+// `type` is a schema of Kafka Connect: {"type":"bytes","name":"...Decimal","parameters":{"scale":"2"}}.
+FieldEncoding encoding_of_connect_type(const codec::JsonValue& type) {
+  if (const codec::JsonValue* const items = type.field("items")) return encoding_of_connect_type(*items);
+  FieldEncoding encoding = connect_encoding(connect_attribute(&type, "name"));
+  if (encoding.kind != FieldEncoding::Kind::kDecimal) return encoding;
+  const std::string_view scale = connect_attribute(type.field("parameters"), "scale");
+  const bool has_scale = std::from_chars(scale.data(), scale.data() + scale.size(), encoding.scale).ec == std::errc();
+  const bool is_valid =
+      has_scale && encoding.scale >= -columnar::kNumericScaleMax && encoding.scale <= columnar::kNumericScaleMax;
+  return is_valid ? encoding : FieldEncoding();
+}
+
+}  // namespace
+
+Result<void> DebeziumJson::read_schema(std::string_view text, std::string_view part) {
+  WEIR_TRY(const codec::JsonValue schema, codec::parse_json(text));
+  declared_.by_column.clear();
+  schema_text_ = text;
+  const codec::JsonValue* fields = schema.field("fields");
+  if (fields != nullptr && !part.empty()) {
+    for (const codec::JsonValue& field : fields->items) {
+      if (connect_attribute(&field, "field") == part) fields = field.field("fields");
+    }
+  }
+  if (fields == nullptr) return {};
+  for (const codec::JsonValue& field : fields->items)
+    declared_.by_column[row_.find(RowWriter::kNoColumn, connect_attribute(&field, "field"))] = encoding_of_connect_type(field);
+  return {};
+}
+
+Result<std::string_view> DebeziumJson::unwrap(std::string_view data, std::string_view part) {
+  constexpr size_t kPrefixBytes = 5;
+  if (columnar::has_registry_prefix(data)) {
+    if (data[kPrefixBytes] != '{') return schema::invalid("the record has a schema registry's prefix; use format = 'registry'");
+    data.remove_prefix(kPrefixBytes);
+  }
+  encodings_ = &undeclared_;
+  std::string_view schema, payload;
+  JsonMembers members(data);
+  while (members.next() && (members.name() == "schema" || members.name() == "payload"))
+    (members.name() == "schema" ? schema : payload) = members.value();
+  const bool is_wrapped = members.is_complete() && !payload.empty() && (schema == "null" || schema.starts_with('{'));
+  if (!is_utf8_field(is_wrapped ? payload : data)) return schema::invalid("the record is not valid UTF-8");
+  if (!is_wrapped) return trim(data);
+  if (schema == "null") return payload;
+  if (schema != schema_text_) WEIR_CHECK(read_schema(schema, part));
+  encodings_ = &declared_;
+  return payload;
+}
+
+Result<ChangeEventParts> DebeziumJson::split_event(std::string_view event) {
+  ChangeEventParts parts;
+  JsonMembers members(event);
+  while (members.next()) {
+    const std::string_view value = members.value() == "null" ? std::string_view() : members.value();
+    if (members.name() == "op") parts.op = trim(value, "\"");
+    if (members.name() == "before") parts.before = value;
+    if (members.name() == "after") parts.after = value;
+    if (members.name() == "source" && value.contains(R"("connector":"weir")")) encodings_ = &plain_;
+  }
+  if (!members.is_complete()) return schema::invalid("the record is not a JSON object");
+  return parts;
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,40 @@
+// Splits Debezium's keys and change events in JSON, and finds the encodings of their fields. Pure.
+//
+// Owner: a FormatDecoder, which has one for keys and one for values.
+//
+// Errors: kInvalidArgument.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "weir/streams/decode/avro_reader.h"
+#include "weir/streams/decode/row_writer.h"
+
+namespace weir::streams {
+
+class DebeziumJson {
+ public:
+  explicit DebeziumJson(const RowWriter& row) : row_(row) {}
+
+  // Removes a registry's prefix and Kafka Connect's envelope, whose schema determines encodings(). `part` is the field of the
+  // payload that holds the columns, or empty for the payload itself.
+  Result<std::string_view> unwrap(std::string_view data, std::string_view part);
+  // `event` is a result of unwrap().
+  Result<ChangeEventParts> split_event(std::string_view event);
+  const FieldEncodings& encodings() const { return *encodings_; }
+  // Whether the last event was written by Weir, whose fields have no special encodings.
+  bool is_plain() const { return encodings_ == &plain_; }
+
+ private:
+  Result<void> read_schema(std::string_view text, std::string_view part);
+
+  const RowWriter& row_;
+  std::string schema_text_;
+  FieldEncodings declared_{.otherwise = {FieldEncoding::Kind::kText}};  // by schema_text_
+  FieldEncodings undeclared_{.otherwise = {FieldEncoding::Kind::kUndeclared}};
+  FieldEncodings plain_;
+  const FieldEncodings* encodings_ = &undeclared_;
+};
+
+}  // namespace weir::streams

@@ -1,0 +1,194 @@
+#include "weir/streams/decode/schema_columns.h"
+
+#include <optional>
+#include <set>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/base/text.h"
+#include "weir/base/utf8.h"
+#include "weir/codec/json.h"
+#include "weir/columnar/numeric.h"
+#include "weir/schema/json/json_schema.h"
+#include "weir/schema/limits.h"
+#include "weir/schema/protobuf/proto_file.h"
+#include "weir/schema/value_text.h"
+#include "weir/streams/decode/avro_reader.h"
+#include "weir/streams/decode/format_decoder.h"
+
+namespace weir::streams {
+namespace {
+
+using columnar::Type;
+using columnar::TypeKind;
+
+Type sql_array_or_jsonb(Type element) {
+  const bool is_nested = element.kind == TypeKind::kJsonb || element.kind == TypeKind::kArray;
+  return is_nested ? Type{TypeKind::kJsonb} : columnar::array_of(element.kind);
+}
+
+Type sql_type_of_avro(const schema::AvroSchema& model, uint32_t index) {
+  using enum schema::AvroKind;
+  using Encoding = FieldEncoding::Kind;
+  const schema::AvroType& type = model.types[without_null_branch(model, index)];
+  switch (avro_encoding(type).kind) {
+    case Encoding::kDate: return {TypeKind::kDate};
+    case Encoding::kTime: return {TypeKind::kTime};
+    case Encoding::kTimestamp: return {TypeKind::kTimestamptz};
+    case Encoding::kLocalTimestamp: return {TypeKind::kTimestamp};
+    case Encoding::kDuration: return {TypeKind::kInterval};
+    case Encoding::kScaledDecimal: return {TypeKind::kNumeric};
+    case Encoding::kDecimal:
+      if (type.precision > columnar::kNumericDigitsMax) return {TypeKind::kNumeric};
+      return {TypeKind::kNumeric, static_cast<int16_t>(type.precision), static_cast<int16_t>(type.scale)};
+    default: break;
+  }
+  if (type.logical == schema::AvroLogical::kUuid || type.connect_name == "io.debezium.data.Uuid") return {TypeKind::kUuid};
+  if (type.logical == schema::AvroLogical::kDuration) return {TypeKind::kInterval};
+  if (type.connect_name == "io.debezium.time.ZonedTimestamp") return {TypeKind::kTimestamptz};
+  if (type.connect_name == "io.debezium.data.Json") return {TypeKind::kJsonb};
+  switch (type.kind) {
+    case kBoolean: return {TypeKind::kBoolean};
+    case kInt: return {TypeKind::kInteger};
+    case kLong: return {TypeKind::kBigint};
+    case kFloat: return {TypeKind::kFloat4};
+    case kDouble: return {TypeKind::kFloat8};
+    case kBytes:
+    case kFixed: return {TypeKind::kBytea};
+    case kNull:
+    case kString:
+    case kEnum: return {TypeKind::kText};
+    case kArray: return sql_array_or_jsonb(sql_type_of_avro(model, type.children[0]));
+    default: return {TypeKind::kJsonb};
+  }
+}
+
+// The default of a field as RowWriter::set_json() reads it. Avro writes times as numbers, and bytes as one character each.
+std::string column_default_of(const schema::AvroSchema& model, const schema::AvroField& field) {
+  if (!field.default_json || *field.default_json == "null") return {};
+  const schema::AvroType& type = model.types[without_null_branch(model, field.type)];
+  const Result<codec::JsonValue> value = codec::parse_json(*field.default_json);
+  const FieldEncoding encoding = avro_encoding(type);
+  if (value && value->whole && encoding.counts_time()) {
+    columnar::ColumnBuilder column(sql_type_of_avro(model, field.type));
+    return add_integer_field(column, *value->whole, encoding, {}) ? columnar::json_of(column.finish()->value(0)) : "";
+  }
+  if (!value || (type.kind != schema::AvroKind::kBytes && type.kind != schema::AvroKind::kFixed)) return *field.default_json;
+  std::string bytes;
+  for (std::string_view rest = value->text; !rest.empty(); rest.remove_prefix(first_character(rest).bytes))
+    bytes += static_cast<char>(first_character(rest).code);
+  if (type.logical == schema::AvroLogical::kDecimal) return schema::json_of_decimal(as_bytes(bytes), type.scale).value_or("");
+  if (type.kind == schema::AvroKind::kBytes) return codec::json_string(base64_encode(as_bytes(bytes)));
+  return schema::avro_to_json(model, without_null_branch(model, field.type), bytes).value_or("");
+}
+
+SchemaColumns columns_of_avro(const schema::AvroSchema& model, std::string_view scalar_name, bool unwraps_events) {
+  const schema::AvroField* const row = unwraps_events ? change_event_row(model) : nullptr;
+  const schema::AvroType& root = model.types[without_null_branch(model, row != nullptr ? row->type : model.root)];
+  SchemaColumns result{.columns = {}, .is_change_event = row != nullptr};
+  if (root.kind != schema::AvroKind::kRecord)
+    result.columns.push_back({{std::string(scalar_name), {}, {}}, sql_type_of_avro(model, model.root)});
+  for (const schema::AvroField& field : root.fields)
+    result.columns.push_back({{field.name, field.aliases, column_default_of(model, field)}, sql_type_of_avro(model, field.type)});
+  return result;
+}
+
+Type sql_type_of_proto(const schema::ProtoFile& file, const schema::ProtoField& field) {
+  using enum schema::ProtoType;
+  switch (field.type) {
+    case kDouble: return {TypeKind::kFloat8};
+    case kFloat: return {TypeKind::kFloat4};
+    case kInt32:
+    case kSint32:
+    case kSfixed32: return {TypeKind::kInteger};
+    case kUint64:
+    case kFixed64: return {TypeKind::kNumeric, 20, 0};
+    case kBool: return {TypeKind::kBoolean};
+    case kString:
+    case kEnum: return {TypeKind::kText};
+    case kBytes: return {TypeKind::kBytea};
+    case kGroup:
+    case kMessage: break;
+    default: return {TypeKind::kBigint};
+  }
+  const schema::ProtoMessage& message = file.messages[field.target];
+  if (!message.is_built_in) return {TypeKind::kJsonb};
+  if (message.name == "google.protobuf.Timestamp") return {TypeKind::kTimestamptz};
+  if (message.name == "google.protobuf.Duration") return {TypeKind::kInterval};
+  if (message.name == "confluent.type.Decimal") return {TypeKind::kNumeric};
+  const bool is_wrapper = message.name.ends_with("Value") && message.fields.size() == 1 && !message.fields[0].is_message();
+  return is_wrapper ? sql_type_of_proto(file, message.fields[0]) : Type{TypeKind::kJsonb};
+}
+
+// Follows "$ref", and a choice between null and one other schema.
+const codec::JsonValue& effective_json_schema(const schema::JsonSchema& model, const codec::JsonValue* type) {
+  for (size_t depth = 0; depth < schema::kDepthMax; ++depth) {
+    std::vector<const codec::JsonValue*> next;
+    if (const auto target = model.targets.find(type); target != model.targets.end()) next.push_back(target->second);
+    for (const std::string_view keyword : {"oneOf", "anyOf"}) {
+      const codec::JsonValue* const choices = type->field(keyword);
+      for (size_t i = 0; choices != nullptr && i < choices->items.size(); ++i) {
+        const codec::JsonValue* const name = choices->items[i].field("type");
+        if (name == nullptr || name->text != "null") next.push_back(&choices->items[i]);
+      }
+    }
+    if (next.size() != 1 || type->field("type") != nullptr) break;
+    type = next.front();
+  }
+  return *type;
+}
+
+Type sql_type_of_json(const schema::JsonSchema& model, const codec::JsonValue& declared, bool is_element) {
+  const codec::JsonValue& type = effective_json_schema(model, &declared);
+  const codec::JsonValue* const names = type.field("type");
+  if (names == nullptr) return {TypeKind::kJsonb};
+  std::string name = names->text;
+  for (const codec::JsonValue& item : names->items) name += item.text == "null" ? "" : item.text;
+  const codec::JsonValue* const items = type.field("items");
+  if (name == "array" && items != nullptr && !is_element) return sql_array_or_jsonb(sql_type_of_json(model, *items, true));
+  if (name == "boolean") return {TypeKind::kBoolean};
+  if (name == "integer") return {TypeKind::kBigint};
+  if (name == "number") return {TypeKind::kFloat8};
+  if (name != "string") return {TypeKind::kJsonb};
+  const std::string format = type.field("format") == nullptr ? "" : type.field("format")->text;
+  return {format == "date-time" ? TypeKind::kTimestamptz
+          : format == "date"    ? TypeKind::kDate
+          : format == "uuid"    ? TypeKind::kUuid
+                                : TypeKind::kText};
+}
+
+}  // namespace
+
+Result<SchemaColumns> columns_of_schema(const schema::Schema& schema, std::string_view message, std::string_view scalar_name,
+                                        bool unwraps_events) {
+  SchemaColumns result;
+  if (const schema::AvroSchema* const avro = schema.avro()) result = columns_of_avro(*avro, scalar_name, unwraps_events);
+  if (const schema::ProtoFile* const file = schema.proto()) {
+    const std::optional<uint32_t> index = find_message(*file, message);
+    if (!index) return schema::invalid(fmt::format("the schema has no message \"{}\"", message));
+    for (const schema::ProtoField& field : file->messages[*index].fields) {
+      const Type type = sql_type_of_proto(*file, field);
+      result.columns.push_back({{field.name, {}, {}}, field.is_repeated ? sql_array_or_jsonb(type) : type});
+    }
+  }
+  if (const schema::JsonSchema* const json = schema.json()) {
+    const codec::JsonValue& root = effective_json_schema(*json, json->documents.front().get());
+    if (const codec::JsonValue* const properties = root.field("properties")) {
+      for (const codec::JsonField& field : properties->fields)
+        result.columns.push_back({{field.name, {}, {}}, sql_type_of_json(*json, field.value, false)});
+    } else if (const Type type = sql_type_of_json(*json, root, false); type.kind != TypeKind::kJsonb) {
+      result.columns.push_back({{std::string(scalar_name), {}, {}}, type});
+    }
+  }
+  if (result.columns.empty()) return schema::invalid("the schema has no fields; declare the columns");
+  std::set<std::string> taken;
+  for (const SchemaColumn& column : result.columns) taken.insert(column.field.column);
+  for (SchemaColumn& column : result.columns) {
+    if (const std::string lowercase = ascii_lower(column.field.column); taken.insert(lowercase).second)
+      column.field.column = lowercase;
+  }
+  return result;
+}
+
+}  // namespace weir::streams

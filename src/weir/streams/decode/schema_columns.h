@@ -1,0 +1,34 @@
+// Derives SQL columns from an Avro, Protobuf or JSON schema (docs/data-formats.md). Pure.
+//
+// Invariants: statements with the option `schema` are planned with this at every start, so the columns of a schema must not
+// change.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/base/error.h"
+#include "weir/columnar/type.h"
+#include "weir/schema/schema.h"
+#include "weir/streams/record_format.h"
+
+namespace weir::streams {
+
+struct SchemaColumn {
+  ReaderField field;
+  columnar::Type type;
+};
+
+struct SchemaColumns {
+  std::vector<SchemaColumn> columns;  // names are lowercase unless two would be equal
+  bool is_change_event = false;       // the columns are those of the row in Debezium's envelope
+};
+
+// `message` is as in DataFormat. A schema that is not a record has one column, `scalar_name`. Unless `unwraps_events` is
+// set, the envelope of a change event is a record like any other.
+// Errors: kInvalidArgument if there is no such message, or the schema has no fields.
+Result<SchemaColumns> columns_of_schema(const schema::Schema& schema, std::string_view message, std::string_view scalar_name,
+                                        bool unwraps_events);
+
+}  // namespace weir::streams
