@@ -161,7 +161,8 @@ Result<std::vector<Option>> parse_options(TokenStream& in, std::string_view exam
   do {
     Option option;
     // RisingWave and Flink write properties.bootstrap.server = '...' and 'connector' = '...'.
-    if (in.peek().kind == TokenKind::kString) {
+    // The options table and null are reserved words.
+    if (in.peek().kind == TokenKind::kString || in.is_at("table") || in.is_at("null")) {
       option.name = identifier_of(in.take());
     } else {
       WEIR_TRY(option.name, in.expect_name(fmt::format("an option: {}", examples)));
