@@ -15,7 +15,7 @@ weir_optimize(node -O0 -Oz "node/(auth|http|sql)/|node/loopback_transport\\.cc$"
 weir_optimize(engine -Oz -O2 "engine/query_rows\\.cc$")
 weir_optimize(pgwire -Oz -O2 "pgwire/(results|types)\\.cc$")
 weir_optimize(cli -O0 -O2 "cli/(consume|format|input_|line_|produce|record_|dump/)[a-z_]*\\.cc$")
-weir_optimize(connect -Oz -O2 "connect/(sink/(net_changes|source_offsets)|postgres_sink/write_statements)\\.cc$")
+weir_optimize(connect -Oz -O2 "connect/(source_task|source_connector|file/file_source|sink/(net_changes|source_offsets)|postgres_sink/write_statements)\\.cc$")
 weir_optimize(lake -Oz)
 weir_optimize(postgres -Oz)
 weir_optimize(command -O0)

@@ -5,6 +5,7 @@
 #include "weir/base/sql_state.h"
 #include "weir/postgres/server_error.h"
 #include "weir/rpc/backoff.h"
+#include "weir/runtime/wait_queue.h"
 
 namespace weir::connect {
 

@@ -1,8 +1,8 @@
 // The interface of a connector that reads another system. SourceTask (source_task.h) writes each batch and its position to Kafka
 // in one transaction, so a connector that can continue from a position is exactly once.
 //
-// An object serves one purpose: describe(), or drop(), or open() followed by next() until the first error. Then close() is
-// called. Every retry makes a new object. Calls that return a Task never overlap.
+// An object serves one purpose: describe(), monitor(), drop(), or open() followed by next() until the first error. Then close()
+// is called. Every retry makes a new object. Calls that return a Task never overlap.
 //
 // Errors: is_transient() (retry.h) decides whether the source retries or stops. The message is shown to the user.
 #pragma once
@@ -102,6 +102,10 @@ class SourceConnector {
   // Sets the lag and the warnings, sets the state to kSnapshotting or kRunning, and adds new dead letters. Called after open()
   // and after each batch.
   virtual void update_status(Status& status) = 0;
+
+  // Called every 10 s in every state of the source, also while it is paused or has failed. Watches what the source costs the
+  // other system, and returns warnings.
+  virtual Task<Result<std::vector<std::string>>> monitor(rpc::Patience) { co_return std::vector<std::string>(); }
 
   // Called for DROP SOURCE: removes the remote resources. `position` may be empty. The message of an error says what is left
   // behind and how to remove it; it becomes a warning, and the source is dropped nevertheless.

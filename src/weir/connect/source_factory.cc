@@ -1,11 +1,13 @@
 // The list of source connectors.
+#include "weir/connect/file/file_source.h"
 #include "weir/connect/source_connector.h"
 
 namespace weir::connect {
 namespace {
 
-SourceFactory source_factory_of([[maybe_unused]] std::string_view connector) {
+SourceFactory source_factory_of(std::string_view connector) {
   // if (connector == "postgres") return &make_postgres_source;
+  if (connector == "file") return &make_file_source;
   return nullptr;
 }
 

@@ -5,6 +5,8 @@
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/lists/list_rows.h"
+#include "weir/engine/connector_report.h"
+#include "weir/engine/view_warnings.h"
 
 namespace weir::console {
 namespace {
@@ -61,14 +63,29 @@ std::string json_of_row(const std::vector<std::pair<std::string, columnar::Value
 }
 
 std::string_view state_of(const engine::ObjectStatus& object) {
-  if (object.job.failure) return "stopped";
+  if (!reason_of(object).empty()) return "stopped";
+  if (object.connector && object.connector->state != connect::State::kRunning) return "catching up";
   const bool is_behind = object.job.is_catching_up || object.job.records_lag < 0 || object.job.records_lag >= kLagMin;
   return object.has_job() && is_behind ? "catching up" : "up to date";
 }
 
 std::string reason_of(const engine::ObjectStatus& object) {
+  if (!object.job.failure && object.connector && object.connector->state >= connect::State::kRetrying)
+    return "its connector " + engine::connector_state_text(*object.connector, true);
   if (!object.job.failure) return "";
   return object.job.failure->message().empty() ? object.job.failure->describe() : object.job.failure->message();
+}
+
+std::string json_of_connector(const connect::Status& status) {
+  const auto known = [](int64_t number) { return number < 0 ? std::nullopt : std::optional(number); };
+  codec::JsonWriter json;
+  json.begin_object().field("name", status.connector).field("state", name_of(status.state));
+  json.field("lag_ms", known(status.lag_ms)).field("lag_bytes", known(status.lag_bytes));
+  json.field("lag_records", known(status.lag_records)).field("records", status.records).field("errors", status.errors);
+  json.field("last_error", null_if_empty(engine::warning_line(status.last_error)));
+  json.field("last_error_ms", known(status.last_error_ms > 0 ? status.last_error_ms : -1)).key("warnings").begin_array();
+  for (const std::string& warning : status.warnings) json.value(engine::warning_line(warning));
+  return json.end_array().end_object().take();
 }
 
 engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings) {

@@ -35,6 +35,7 @@ std::string json_of_row(const std::vector<std::pair<std::string, columnar::Value
 // An object's state, and the reason why it has stopped (empty if it has not).
 std::string_view state_of(const engine::ObjectStatus& object);
 std::string reason_of(const engine::ObjectStatus& object);
+std::string json_of_connector(const connect::Status& status);
 
 // The rows of the ~firings list.
 engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings);

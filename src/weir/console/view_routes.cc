@@ -96,6 +96,8 @@ Task<http::Response> ViewRoutes::list(http::Request request) {
     line.begin_object().field("name", object.name).field("kind", object.kind).field("unit", object.unit).field("sql", object.sql);
     line.key("warnings").array(object.warnings).field("rows", object.rows).field("state", state_of(object));
     line.field("reason", null_if_empty(reason_of(object)));
+    if (object.connector) line.key("connector").raw(json_of_connector(*object.connector));
+    if (object.dead_letters) line.field("dead_letters", *object.dead_letters);
     if (!object.job.frontier.positions.empty()) {
       line.key("offsets").begin_array();
       for (const streams::Position& position : object.job.frontier.positions) {

@@ -113,7 +113,7 @@ void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& pre
                    fmt::format("rebuilding {} from a source with start = 'latest': the results will lack all earlier records",
                                fmt::join(restarted, ", ")));
   }
-  if (!dropped.empty())
+  if (!dropped.empty() && !options.unit.empty())
     append_warning(last.warning, fmt::format("dropping {}: no longer defined in \"{}\"", fmt::join(dropped, ", "), options.unit));
 }
 

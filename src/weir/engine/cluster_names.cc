@@ -2,6 +2,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/sql/planning_cancel.h"
+#include "weir/sql/resolution.h"
 
 namespace weir::engine {
 namespace {
@@ -10,7 +11,12 @@ constexpr Duration kClaimTimeMax = 30s;
 constexpr Duration kNameLookupTimeout = 3s;  // the longest wait after a mistyped name
 constexpr Duration kRetryPause = 2s;
 
-ClaimedObject claimed(const ObjectEntry& entry, const std::string& address) { return {entry.name, entry.kind, address}; }
+// A source with a connector is not a mere declaration: it runs on one node.
+std::string claimed_kind(const ObjectEntry& entry) {
+  return entry.resolution != nullptr && entry.resolution->properties.contains("connector") ? "connector source" : entry.kind;
+}
+
+ClaimedObject claimed(const ObjectEntry& entry, const std::string& address) { return {entry.name, claimed_kind(entry), address}; }
 
 }  // namespace
 
@@ -43,7 +49,8 @@ Task<Result<void>> ClusterNames::reserve_names(const ObjectsFile* next) {
   std::vector<ClaimedObject> added;
   for (const ObjectEntry& entry : next->objects) {
     const ObjectEntry* const before = store_.objects().entry(entry.name);
-    if (before == nullptr || before->kind != entry.kind) added.push_back(claimed(entry, cluster_catalog_.address()));
+    if (before == nullptr || claimed_kind(*before) != claimed_kind(entry))
+      added.push_back(claimed(entry, cluster_catalog_.address()));
   }
   co_return co_await cluster_catalog_.claim(std::move(added), context_.patience(kClaimTimeMax));
 }

@@ -10,6 +10,7 @@
 #include "weir/client/admin.h"
 #include "weir/engine/change_report.h"
 #include "weir/engine/connector_sinks.h"
+#include "weir/engine/connector_sources.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/sink_schemas.h"
 #include "weir/engine/table_topic.h"
@@ -126,6 +127,8 @@ Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::st
   for (const ObjectEntry& entry : rest->removed) {
     const sql::ObjectPtr again = known.find(entry.name);
     if (again == nullptr || again->text != entry.sql) required.push_back({auth::Permission::kDelete, entry.name});
+    const sql::ObjectPtr old = store_.objects().catalog.find(entry.name);
+    if (again == nullptr && !old->parent.empty()) required.push_back({auth::Permission::kDelete, old->topic, entry.name});
   }
   WEIR_CO_CHECK(co_await privileges_.require(caller, std::move(required)));
   WEIR_CO_CHECK(co_await privileges_.check_topics(&prepared, caller));
@@ -148,7 +151,9 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
     const Result<void> allowed = co_await privileges_.require(caller, required_privileges(*prepared, whole));
     if (!allowed) co_return fail(without_names(allowed.error()));
   }
-  CheckedText checked{.prepared = std::move(*prepared), .results = {}};
+  CheckedText checked{.prepared = *prepared, .results = {}, .with_implicit = std::move(*prepared)};
+  for (auto* const all : {&seen, &checked.prepared})
+    std::erase_if(*all, [](const sql::Prepared& one) { return one.is_implicit; });
   for (const sql::Prepared& one : is_restricted ? seen : checked.prepared) {
     StatementResult& added = checked.results.emplace_back(StatementResult{.tag = one.tag, .text = ""});
     if (const auto* const result = std::get_if<sql::TextResult>(&one.what)) {
@@ -177,7 +182,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);
 
   WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, caller));
-  const Names defined = apply_statements(text.prepared, options, owners, rest);
+  const Names defined = apply_statements(text.with_implicit, options, owners, rest);
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
   Result<ChangePlan> plan = [&]() -> Result<ChangePlan> {
     const sql::PlanningCancelScope cancel(options.request->is_cancelled);
@@ -200,6 +205,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   for (size_t i = 0; i < text.prepared.size(); ++i)
     append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, jobs_));
   WEIR_CO_CHECK(co_await check_connector_sinks(&context_, sql, &text.prepared, &*plan, &text.results));
+  ConnectorSources& sources = *context_.sources;
+  WEIR_CO_CHECK(co_await sources.check(&plan->next, &text.prepared, &text.results.back()));
   if (options.dry_run) co_return std::move(text.results);
   WEIR_CO_CHECK(co_await register_sink_schemas(&context_, &*plan, &text.results.back().warning));
   WEIR_CO_CHECK(co_await names_.reserve_names(&plan->next.file));
@@ -208,9 +215,11 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   WEIR_CO_CHECK(co_await create_topics(&text));
   const std::string unsent = co_await flush_connector_sinks(&context_, &jobs_, &*plan);
   if (!unsent.empty()) append_warning(text.results.back().warning, unsent);
+  WEIR_CO_TRY(std::vector<std::string> obsolete, co_await sources.begin_change(&plan->next, &text.results.back()));
   WEIR_CO_CHECK(co_await jobs_.commit(std::move(plan->next), std::move(plan->new_dataflows)));
   co_await restart_resumed(&text.prepared);
   update_indexes();
+  WEIR_CO_CHECK(co_await sources.end_change(std::move(obsolete), &text.prepared, &text.results.back()));
   co_return std::move(text.results);
 }
 
@@ -302,10 +311,12 @@ Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   }
   if (context_.options.authorizer != nullptr && context_.env.executor.now() >= next_owner_check_) {
     Unauthorized unauthorized = co_await privileges_.unauthorized_objects();
+    context_.sources->set_unauthorized(unauthorized);
     const Result<void> split = co_await jobs_.set_unauthorized(std::move(unauthorized));
     if (!split) context_.env.log.error("cannot separate paused objects from their jobs: {}", split.error().describe());
     next_owner_check_ = context_.env.executor.now() + kOwnerCheck;
   }
+  co_await context_.sources->reconcile();
   lock_.release();
 }
 

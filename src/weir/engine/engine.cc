@@ -6,6 +6,8 @@
 
 #include "weir/alert/redaction.h"
 #include "weir/base/sql_state.h"
+#include "weir/engine/connector_report.h"
+#include "weir/engine/connector_sources.h"
 #include "weir/engine/ddl_executor.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/query_service.h"
@@ -43,6 +45,7 @@ struct Engine::State {
   ObjectStore store{context};
   Privileges privileges{context, store};
   ClusterNames names{context, store, privileges};
+  ConnectorSources sources{context, store};
   JobManager jobs{context, store};
   ObjectWarnings warnings{store, privileges, jobs};
   QueryService queries{context, store, privileges, names, jobs};
@@ -58,7 +61,10 @@ Task<Result<void>> Engine::open() {
   WEIR_CO_TRY(const bool exists, co_await state_->store.open());
   if (!exists) co_return Result<void>();
   Unauthorized unauthorized = co_await state_->privileges.unauthorized_objects();
-  co_return co_await state_->jobs.start_stored(std::move(unauthorized));
+  state_->sources.set_unauthorized(unauthorized);
+  WEIR_CO_CHECK(co_await state_->jobs.start_stored(std::move(unauthorized)));
+  co_await state_->sources.reconcile();
+  co_return Result<void>();
 }
 
 Task<Result<void>> Engine::run(runtime::StopToken stop) {
@@ -69,6 +75,7 @@ Task<Result<void>> Engine::run(runtime::StopToken stop) {
   state.context.stop.request_stop();
   state.schemas.request_stop();
   co_await state.queries.close();
+  co_await state.sources.stop_all();
   co_await state.jobs.stop_all();
   co_return Result<void>();
 }
@@ -108,6 +115,8 @@ std::vector<ObjectStatus> Engine::objects() const {
     WarningSubject subject = state_->warnings.subject(entry.name);
     status.warnings = view_warnings(subject, true);
     status.job = std::move(subject.status);
+    status.connector = connector_status(state_->jobs, entry.name);
+    if (status.connector) status.dead_letters = status.connector->dead_letters;
     if (job == nullptr) continue;
     if (const streams::View* const view = job->view(entry.name)) status.rows = view->rows();
     if (const alert::AlertDataflow* const alert = job->alert(entry.name)) status.unsent = alert->unsent();

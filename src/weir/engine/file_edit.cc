@@ -70,7 +70,8 @@ void sort_entries(const sql::Catalog& catalog, ObjectsFile& file) {
   std::map<std::string, size_t, std::less<>> places;
   for (const std::string& name : catalog.dependency_order()) {
     const sql::ObjectPtr object = catalog.find(name);
-    const bool is_invalid = object->plan == nullptr && object->reads.empty();  // or an alert or a sink that reads nothing
+    // Also true for an alert or a sink that reads nothing.
+    const bool is_invalid = object->plan == nullptr && object->reads.empty() && object->source_connector == nullptr;
     if (!is_invalid) places.emplace(name, places.size());
   }
   for (const ObjectEntry& entry : file.objects) places.emplace(entry.name, places.size());
@@ -125,7 +126,13 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
       entry->planner = old.sql == object->text ? old.planner : sql::kPlannerVersion;
       entry->sql = object->text;
       entry->resolution = object->resolution;
-      entry->pause.reset();
+      const bool stays_paused = object->source_connector != nullptr && old.pause && old.pause->cause == Pause::Cause::kUser;
+      entry->pause = stays_paused ? old.pause : std::nullopt;
+      // A table is removed with the unit of its source.
+      if (const auto source = std::ranges::find(entries, object->parent, &ObjectEntry::name); source != entries.end()) {
+        entry->unit = source->unit;
+        entry->origin = source->origin;
+      }
       set_owner(*entry, owners.author);
       defined.insert(object->name);
     }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "weir/engine/connector_sources.h"
+
 namespace weir::engine {
 
 WarningSubject ObjectWarnings::subject(std::string_view name) const {
@@ -17,6 +19,8 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
     const sql::ObjectPtr object = store_.objects().catalog.find(issue.view.empty() ? entry->name : issue.view);
     return object != nullptr && object->state_options.ttl_us.has_value();
   });
+  subject.connectors = jobs_.sources().inputs_of(name);
+  if (auto sink = job == nullptr ? std::nullopt : job->connector_sink_status(name)) subject.connectors.emplace_back(name, *sink);
   return subject;
 }
 

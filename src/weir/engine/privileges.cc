@@ -30,8 +30,8 @@ void add_requirements(const Objects& objects, const ObjectEntry& entry, const st
                       RequirementsByOwner& requirements) {
   if (!done.insert(entry.name).second) return;
   const sql::ObjectPtr object = objects.catalog.find(entry.name);
-  // An object without a job does not run with its owner's permissions.
-  if (!entry.owner.empty() && entry.job != 0) {
+  // Only jobs and connectors run with their owners' permissions. The readers of a paused connector continue.
+  if (!entry.owner.empty() && (entry.job != 0 || (object->source_connector != nullptr && id == entry.name))) {
     OwnerRequirements& owned = requirements[{entry.owner, entry.host, entry.user}];
     if (owned.first == nullptr) owned.first = &entry;
     std::vector<RequiredPrivilege> required = job_privileges(*object, objects.catalog);
@@ -147,7 +147,8 @@ Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* pr
   for (const sql::Prepared& one : *prepared) {
     const sql::ObjectPtr object = sql::object_of(one);
     if (object == nullptr || one.is_skipped) continue;
-    const bool has_topic = object->kind == sql::ObjectKind::kTable || object->kind == sql::ObjectKind::kSink;
+    const bool has_topic = object->kind == sql::ObjectKind::kTable || object->kind == sql::ObjectKind::kSink ||
+                           object->source_connector != nullptr || !object->parent.empty();
     const std::vector<std::string> topics{has_topic ? object->topic : "", object->dead_letter_topic};
     for (const std::string& topic : topics) {
       if (topic.empty()) continue;
@@ -167,7 +168,8 @@ Task<std::map<std::string, Error, std::less<>>> Privileges::unauthorized_objects
   RequirementsByOwner requirements;
   for (const ObjectEntry& entry : store_.objects().file.objects) {
     Names done;
-    if (entry.job != 0) add_requirements(store_.objects(), entry, entry.name, done, requirements);
+    if (entry.job != 0 || store_.objects().catalog.find(entry.name)->source_connector != nullptr)
+      add_requirements(store_.objects(), entry, entry.name, done, requirements);
   }
   const auto pause = [&](const std::string& id, std::string_view why) {
     found.emplace(id, Error(ErrorCode::kTopicAuthorizationFailed, fmt::format("paused: {}", why)));

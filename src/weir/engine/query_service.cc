@@ -1,4 +1,5 @@
 #include "weir/engine/query_service.h"
+#include "weir/engine/connector_report.h"
 
 #include <algorithm>
 
@@ -72,7 +73,7 @@ bool is_as_planned(const streams::PlanNode& plan, std::string_view name, const s
 bool is_reading_statement(const sql::Prepared& one) {
   return std::holds_alternative<sql::SelectRows>(one.what) || std::holds_alternative<sql::TextResult>(one.what) ||
          std::holds_alternative<sql::AnalyzeQuery>(one.what) || std::holds_alternative<sql::ShowSteps>(one.what) ||
-         std::holds_alternative<sql::Subscribe>(one.what);
+         std::holds_alternative<sql::Subscribe>(one.what) || std::holds_alternative<sql::ShowConnectors>(one.what);
 }
 
 // Nullopt if the statement returns no rows.
@@ -81,6 +82,7 @@ std::optional<columnar::Schema> result_columns_of(const sql::Prepared& one) {
   if (const auto* const subscribe = std::get_if<sql::Subscribe>(&one.what)) return *subscription_columns(*subscribe->schema);
   if (const auto* const steps = std::get_if<sql::ShowSteps>(&one.what); steps != nullptr && !steps->style)
     return statistics_columns();
+  if (std::holds_alternative<sql::ShowConnectors>(one.what)) return connector_columns();
   return is_reading_statement(one) ? std::optional(text_columns(one.tag)) : std::nullopt;
 }
 
@@ -235,6 +237,7 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
     co_return co_await analyze(query, queries, control);
   if (const auto* const steps = std::get_if<sql::ShowSteps>(&prepared->what))
     co_return co_await show_steps(steps, &queries->caller);
+  if (std::holds_alternative<sql::ShowConnectors>(prepared->what)) co_return co_await show_connectors(&queries->caller);
   if (std::holds_alternative<sql::Subscribe>(prepared->what)) {
     co_return fail(SqlState::kFeatureNotSupported,
                    "SUBSCRIBE requires a streaming result; send it alone, through a PostgreSQL client or POST /api/query");
@@ -286,6 +289,7 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
           Error(ErrorCode::kNotFound, fmt::format("relation \"{}\" no longer exists", relation)).with(SqlState::kUndefinedTable));
     } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(relation)) {
       sources.emplace_back(*source).name = name;
+      if (WarningSubject read = warnings_.subject(relation); !read.connectors.empty()) views.push_back(std::move(read));
     } else {
       WEIR_CO_TRY(const streams::View* const view,
                   co_await wait_for_view(name, leaf_of(*statement->plan, name)->schema, control));

@@ -1,10 +1,11 @@
-// The statements of QueryService that show the steps of a plan that runs: EXPLAIN ANALYZE and SHOW STATISTICS.
+// The statements of QueryService that inspect running objects: EXPLAIN ANALYZE, SHOW STATISTICS and SHOW CONNECTORS.
 #include <algorithm>
 #include <chrono>
 
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
+#include "weir/engine/connector_report.h"
 #include "weir/engine/query_service.h"
 #include "weir/engine/step_report.h"
 #include "weir/sql/planner/explain_format.h"
@@ -58,6 +59,23 @@ Task<Result<StatementResult>> QueryService::show_steps(const sql::ShowSteps* sta
   std::string warning = co_await warnings_.text(std::move(subjects), caller);
   (result.rows ? result.rows->warning : result.warning) = std::move(warning);
   co_return result;
+}
+
+Task<Result<StatementResult>> QueryService::show_connectors(const auth::Caller* caller) {
+  std::optional<VisibleObjects> visible;
+  if (privileges_.is_restricted(*caller)) visible = co_await privileges_.visible_objects(caller);
+  const sql::Catalog& catalog = store_.objects().catalog;
+  ViewRows rows{.schema = connector_columns(), .key = {}, .rows = {}, .frontier = {}};
+  std::vector<WarningSubject> subjects;
+  for (const auto& [name, object] : catalog.all()) {
+    std::optional<connect::Status> status = connector_status(jobs_, name);
+    if (!status || (visible && !visible->describable.contains(name))) continue;
+    if (visible && !visible->can_see_dependencies(*object, catalog)) status->last_error.clear();
+    rows.rows.push_back(connector_row(name, std::string(sql::name_of(object->kind)), *status));
+    if (!status->warnings.empty()) subjects.push_back(warnings_.subject(name));
+  }
+  rows.warning = co_await warnings_.text(std::move(subjects), caller);
+  co_return StatementResult{.tag = "SHOW", .text = "", .rows = std::move(rows)};
 }
 
 }  // namespace weir::engine

@@ -40,7 +40,10 @@ std::string remedy(const auth::Principal& principal, const RequiredPrivilege& pr
                      verb_of(privilege.permission), privilege.name);
 }
 
-bool is_topic_name(const sql::Object& object) { return object.kind == ObjectKind::kSource || object.kind == ObjectKind::kTable; }
+bool is_topic_name(const sql::Object& object) {
+  const bool has_tables = object.source_connector != nullptr && object.plan == nullptr;
+  return (object.kind == ObjectKind::kSource && !has_tables) || object.kind == ObjectKind::kTable;
+}
 
 bool is_index_of_one_of(const sql::ObjectPtr& object, const std::vector<std::string>& views) {
   return object != nullptr && object->kind == ObjectKind::kIndex && !object->reads.empty() &&
@@ -76,9 +79,19 @@ class PrivilegeList {
   // Adds the relations and topics that the object's definition names. Errors may name them: an owner can read the definition.
   void add_dependencies(const sql::Object& object) {
     read(object.reads);
-    if (object.kind == ObjectKind::kSource) add(Permission::kRead, object.topic);
+    add_source_topics(object);
     if (object.kind == ObjectKind::kSink && !object.topic.empty()) add(Permission::kWrite, object.topic);
     add_dead_letters(object);
+  }
+
+  void add_source_topics(const sql::Object& object) {
+    if (object.kind != ObjectKind::kSource) return;
+    if (is_topic_name(object)) add(Permission::kRead, object.topic);
+    if (object.source_connector == nullptr) return;
+    if (is_topic_name(object)) add(Permission::kWrite, object.topic);
+    for (const auto& [name, table] : catalog_.all()) {
+      if (table->parent == object.name) add(Permission::kWrite, table->topic);
+    }
   }
 
   // Dead letters are copies of the records, so the owner of a table must also be allowed to read them.
@@ -121,7 +134,7 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
     if (const sql::ObjectPtr made = sql::object_of(one)) {
       required.add(Permission::kCreate, made->name);
       if (!one.is_skipped && before.all().contains(made->name)) required.add(Permission::kDelete, made->name);
-      if (!one.is_skipped && made->kind == ObjectKind::kSource) required.add(Permission::kRead, made->topic);
+      if (!one.is_skipped) required.add_source_topics(*made);
       if (!one.is_skipped && made->kind == ObjectKind::kSink && !made->topic.empty())
         required.add(Permission::kWrite, made->topic);
       if (!one.is_skipped) required.add_dead_letters(*made);
@@ -130,6 +143,8 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
     } else if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
       for (const std::string& name : drop->names) {
         if (!is_index_of_one_of(all.find(name), drop->names)) required.add(Permission::kDelete, name);
+        if (const sql::ObjectPtr table = all.find(name); table != nullptr && !table->parent.empty())
+          required.add(Permission::kDelete, table->topic, name);
       }
       for (const std::string& name : drop->absent)
         required.add(Permission::kDelete, name);  // otherwise IF EXISTS would reveal hidden objects
@@ -139,6 +154,8 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
         required.add(Permission::kAlter, name);
         if (const sql::ObjectPtr given = all.find(name)) required.add_dependencies(*given);
       }
+    } else if (const auto* const snapshot = std::get_if<sql::SnapshotTable>(&one.what)) {
+      required.add(Permission::kAlter, snapshot->source);
     } else if (const auto* const pause = std::get_if<sql::SetPaused>(&one.what)) {
       required.add(Permission::kAlter, pause->name);
     } else if (const auto* const comment = std::get_if<sql::SetComment>(&one.what)) {

@@ -6,6 +6,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/topic_resolution.h"
+#include "weir/engine/connector_sources.h"
 
 namespace weir::engine {
 namespace {
@@ -36,7 +37,9 @@ Task<Result<std::vector<sql::Prepared>>> StatementResolver::prepare(std::string_
     known = wanted->previous;
     if (known != nullptr && !wanted->is_refresh && stored->sql == wanted->statement) continue;
     const client::Patience patience{Deadline::at(context_.env.executor.now() + kResolveTimeMax), request->stop.token()};
-    Result<sql::Resolution> found = co_await fetch(wanted.get(), patience);
+    Task<Result<sql::Resolution>> lookup =
+        wanted->connector != nullptr ? context_.sources->resolve(wanted.get(), patience) : fetch(wanted.get(), patience);
+    Result<sql::Resolution> found = co_await std::move(lookup);
     if (!found && found.error().code() == ErrorCode::kCancelled) co_return fail(found.error());
     if (!found) co_return sql::SourceText(sql).error_at(wanted->at, found.error());
     if (known == nullptr || *known != *found) known = std::make_shared<const sql::Resolution>(std::move(*found));

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/utf8.h"
+#include "weir/engine/connector_report.h"
 
 namespace weir::engine {
 namespace {
@@ -72,6 +73,19 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
   else if (status.is_catching_up)
     add("is catching up");
   for (const RowIssue& issue : status.issues) add(issue_text(issue, subject, shows_details));
+  for (const auto& [name, connector] : subject.connectors) {
+    const bool is_own = name == subject.name;
+    const std::string state = connector_state_text(connector, shows_details);
+    const std::string input = shows_details ? fmt::format("reads source \"{}\", which ", name) : "reads a source that ";
+    // Nobody reads the rows of a sink, so only its errors matter.
+    const bool has_error = connector.state == connect::State::kRetrying || connector.state == connect::State::kFailed;
+    const bool is_covered = is_own && (status.failure || (subject.kind == "sink" && !has_error));
+    // The warnings of a paused source start with the reason.
+    const bool has_reason = is_own && shows_details && connector.state == connect::State::kPaused && !connector.warnings.empty();
+    if (!state.empty() && !is_covered && !has_reason) add(is_own ? state : input + state);
+    for (size_t i = is_covered && has_reason ? 1 : 0; is_own && shows_details && i < connector.warnings.size(); ++i)
+      add((i == 0 && has_reason ? "is " : "reports: ") + connector.warnings[i]);
+  }
   return warnings;
 }
 

@@ -195,6 +195,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
       std::ranges::all_of(options.server.listeners,
                           [](const server::ListenerOptions& one) { return is_loopback(one.bind.host); }) &&
       (!options.registry || is_loopback(options.registry->bind.host)) &&
+      (!options.postgres || is_loopback(options.postgres->bind.host)) &&
       (!options.mqtt || is_loopback(options.mqtt->bind.host)) &&
       (!options.http || (is_loopback(options.http->bind.host) && !options.http->proxy.url));
   options.engine = read_engine_options(settings, input, state_dir, is_loopback_only, problems);

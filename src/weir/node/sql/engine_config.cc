@@ -37,6 +37,19 @@ alert::SenderOptions choose_sender(const Settings& settings, const ConfigInput& 
   return sender;
 }
 
+// An empty list allows anything while other machines cannot reach this node, and otherwise nothing.
+connect::AccessOptions choose_connector_access(const Settings& settings, const ConfigInput& input, bool is_loopback_only) {
+  connect::AccessOptions access{.data_paths = list_of(settings, "weir.connectors.paths"),
+                                .secret_paths = list_of(settings, "weir.connectors.secret.paths"),
+                                .secret_variables = list_of(settings, "weir.connectors.secret.variables")};
+  for (std::vector<std::string>* const paths : {&access.data_paths, &access.secret_paths}) {
+    for (std::string& path : *paths) path = absolute_path(path, input);
+    if (paths->empty() && is_loopback_only) paths->emplace_back("/");
+  }
+  if (access.secret_variables.empty() && is_loopback_only) access.secret_variables.emplace_back("*");
+  return access;
+}
+
 }  // namespace
 
 engine::EngineOptions read_engine_options(const Settings& settings, const ConfigInput& input, const std::string& state_dir,
@@ -51,6 +64,7 @@ engine::EngineOptions read_engine_options(const Settings& settings, const Config
       .spill_max = static_cast<uint64_t>(number_of(settings, "weir.sql.spill.max")),
       .workers = {.threads = static_cast<int>(number_of(settings, "weir.sql.threads"))},
       .may_register_schemas = true,
+      .connector_access = choose_connector_access(settings, input, is_loopback_only),
   };
 }
 

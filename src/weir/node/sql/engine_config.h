@@ -7,7 +7,7 @@
 namespace weir::node {
 
 // `state_dir` is used unless weir.state.dir is set. `is_loopback_only` means that other machines cannot reach this node; alerts
-// may then connect to loopback addresses.
+// and connectors may then connect to loopback addresses, and connectors may use any file and variable.
 engine::EngineOptions read_engine_options(const Settings& settings, const ConfigInput& input, const std::string& state_dir,
                                           bool is_loopback_only, Problems& problems);
 

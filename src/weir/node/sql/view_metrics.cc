@@ -36,6 +36,49 @@ void add_sql_memory_metrics(std::string& text, const streams::MemoryUsage& usage
   exceeded.add(R"(kind="queries")", usage.query_overruns);
 }
 
+void add_connector_metrics(std::string& text, const Objects& objects) {
+  struct Family {
+    std::string_view name;
+    std::string_view help;
+    int64_t (*value_of)(const engine::ObjectStatus&);  // negative if unknown
+  };
+  using Status = const engine::ObjectStatus&;
+  constexpr Family kFamilies[] = {
+      {"weir_connector_up", "1 while the connector is running or taking a snapshot, otherwise 0.",
+       [](Status object) -> int64_t {
+         const connect::State state = object.connector->state;
+         return !object.job.failure && (state == connect::State::kRunning || state == connect::State::kSnapshotting) ? 1 : 0;
+       }},
+      {"weir_connector_lag_milliseconds", "Age of the oldest change that has not been stored.",
+       [](Status object) { return object.connector->lag_ms; }},
+      {"weir_connector_lag_bytes", "Bytes of WAL or of a file that the source has not stored.",
+       [](Status object) { return object.connector->lag_bytes; }},
+      {"weir_connector_lag_records", "Rows that the sink has not stored.",
+       [](Status object) { return object.connector->lag_records; }},
+      {"weir_connector_records_total", "Records stored since startup.",
+       [](Status object) { return static_cast<int64_t>(object.connector->records); }},
+      {"weir_connector_errors_total", "Failed attempts since startup.",
+       [](Status object) { return static_cast<int64_t>(object.connector->errors); }}};
+  const auto labels = [](Status object) {
+    return fmt::format(R"(name="{}",kind="{}",connector="{}")", escaped_label(object.name), object.kind,
+                       object.connector->connector);
+  };
+  for (const Family& family : kFamilies) {
+    MetricRows rows(text, family.name, family.name.ends_with("_total") ? "counter" : "gauge", family.help);
+    for (Status object : objects) {
+      if (object.connector && family.value_of(object) >= 0) rows.add(labels(object), family.value_of(object));
+    }
+  }
+  MetricRows states(text, "weir_connector_state", "gauge", "1 for the connector's current state, 0 for the others.");
+  for (Status object : objects) {
+    if (!object.connector) continue;
+    for (const std::string_view state : connect::kStateNames)
+      states.add(fmt::format(R"({},state="{}")", labels(object), state), state == name_of(object.connector->state) ? 1 : 0);
+  }
+  add_family(text, objects, "weir_dead_letters_total", "counter", "Records that a source or a sink has rejected since startup.",
+             [](Status object) { return object.dead_letters; });
+}
+
 void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objects) {
   std::erase_if(objects, [](const engine::ObjectStatus& object) { return !object.has_job(); });
 
@@ -86,6 +129,7 @@ Task<EngineMetrics> read_engine_metrics(EngineHost* host) {
 
 void add_engine_metrics(std::string& text, EngineMetrics metrics) {
   add_sql_memory_metrics(text, metrics.memory);
+  add_connector_metrics(text, metrics.objects);
   add_view_metrics(text, std::move(metrics.objects));
 }
 

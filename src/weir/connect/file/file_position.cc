@@ -1,0 +1,66 @@
+#include "weir/connect/file/file_position.h"
+
+#include <algorithm>
+
+#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
+
+namespace weir::connect {
+namespace {
+
+void write_file_cursor(const FileCursor& cursor, codec::JsonWriter& json) {
+  json.begin_array().value(static_cast<int64_t>(cursor.inode)).value(cursor.offset);
+  json.value(cursor.head).value(cursor.tail).end_array();
+}
+
+// A separator and then a number or a date, with at least `digits_min` digits.
+bool is_rotation_suffix(std::string_view suffix, ptrdiff_t digits_min) {
+  return suffix.find_first_of(".-_") == 0 && suffix.find_first_not_of("0123456789.-_:T") == std::string_view::npos &&
+         std::ranges::count_if(suffix, [](char c) { return c >= '0' && c <= '9'; }) >= digits_min;
+}
+
+}  // namespace
+
+std::string text_of(const FilePosition& position) {
+  codec::JsonWriter json;
+  json.begin_object().field("path", position.path).field("modified_ns", position.modified_ns);
+  json.field("in_long_line", position.is_in_long_line).field("loss", position.loss).key("cursors").begin_array();
+  for (const FileCursor& cursor : position.finished) write_file_cursor(cursor, json);
+  write_file_cursor(position.cursor, json);
+  return json.end_array().end_object().take();
+}
+
+Result<FilePosition> parse_file_position(std::string_view text) {
+  const auto malformed = [] { return fail(ErrorCode::kMalformedFile, "the stored position is not that of a file source"); };
+  const Result<codec::JsonValue> json = codec::parse_json(text);
+  for (const std::string_view name : {"path", "modified_ns", "in_long_line", "loss", "cursors"}) {
+    if (!json || json->field(name) == nullptr) return malformed();
+  }
+  FilePosition position{.path = json->field("path")->text,
+                        .modified_ns = json->field("modified_ns")->whole.value_or(0),
+                        .is_in_long_line = json->field("in_long_line")->flag,
+                        .loss = json->field("loss")->text};
+  for (const codec::JsonValue& cursor : json->field("cursors")->items) {
+    if (cursor.items.size() != 4 || cursor.items[1].whole.value_or(-1) < 0) return malformed();
+    const auto number = [&](size_t i) { return static_cast<uint64_t>(cursor.items[i].whole.value_or(0)); };
+    position.finished.push_back({number(0), number(1), static_cast<uint32_t>(number(2)), static_cast<uint32_t>(number(3))});
+  }
+  if (position.finished.empty()) return malformed();
+  position.cursor = position.finished.back();
+  position.finished.pop_back();
+  return position;
+}
+
+bool is_rotated_name(std::string_view name, std::string_view live) {
+  constexpr ptrdiff_t kDateDigitsMin = 6;
+  if (name.starts_with(live) &&
+      is_rotation_suffix(name.substr(live.size()), name.substr(live.size()).starts_with('.') ? 1 : kDateDigitsMin))
+    return true;
+  const size_t dot = live.rfind('.');
+  if (dot == std::string_view::npos || name.size() <= live.size()) return false;
+  const std::string_view middle = name.substr(dot, name.size() - live.size());
+  return name.starts_with(live.substr(0, dot)) && name.ends_with(live.substr(dot)) &&
+         is_rotation_suffix(middle, middle.starts_with('.') ? 1 : kDateDigitsMin);
+}
+
+}  // namespace weir::connect
