@@ -1,0 +1,32 @@
+// Interprets the responses of S3: errors and listings. Pure.
+//
+// Input: untrusted.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/base/error.h"
+#include "weir/http/message.h"
+
+namespace weir::s3 {
+
+// The error for a response whose status is not 2xx, by status and S3 error code:
+// - kNotFound: no such key.
+// - kAlreadyExists: If-None-Match failed.
+// - kPermissionDenied: the credentials are wrong or insufficient.
+// - kNoSpace: the store is full.
+// - kUnavailable: the same request may succeed later, or with a renewed session token.
+// - kInvalidConfig: anything else, such as a missing bucket or the wrong region.
+Error response_error(const http::Response& response);
+
+struct ListingPage {
+  std::vector<std::string> keys;   // including the common prefixes, which end in '/'
+  std::string continuation_token;  // empty on the last page
+};
+
+// Parses the response to ListObjectsV2 with encoding-type=url. Errors: kMalformedFrame.
+Result<ListingPage> parse_listing(std::string_view xml);
+
+}  // namespace weir::s3

@@ -1,0 +1,89 @@
+#include "weir/s3/signature.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+
+#include <fmt/core.h>
+
+#include "weir/auth/digest.h"
+
+namespace weir::s3 {
+namespace {
+
+std::string uri_encoded(std::string_view text, std::string_view kept_punctuation) {
+  std::string encoded;
+  for (const char c : text) {
+    const bool is_alphanumeric = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+    if (is_alphanumeric || kept_punctuation.contains(c))
+      encoded += c;
+    else
+      encoded += fmt::format("%{:02X}", static_cast<unsigned char>(c));
+  }
+  return encoded;
+}
+
+std::string digest_text(ByteView digest) {
+  std::string text;
+  for (const std::byte byte : digest) text += fmt::format("{:02x}", static_cast<unsigned>(byte));
+  return text;
+}
+
+// "20260329T013000Z"
+std::string amz_date(TimestampMs now) {
+  constexpr int64_t kDaySeconds = 86'400;
+  const int64_t seconds = now / 1000 % kDaySeconds;
+  const std::chrono::year_month_day date{std::chrono::sys_days(std::chrono::days(now / 1000 / kDaySeconds))};
+  return fmt::format("{:04}{:02}{:02}T{:02}{:02}{:02}Z", static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
+                     static_cast<unsigned>(date.day()), seconds / 3600, seconds / 60 % 60, seconds % 60);
+}
+
+}  // namespace
+
+std::string request_target(std::string_view path, const std::vector<http::Field>& parameters) {
+  std::map<std::string, std::string> sorted;
+  for (const http::Field& parameter : parameters)
+    sorted[uri_encoded(parameter.name, "-._~")] = uri_encoded(parameter.value, "-._~");
+  std::string target = uri_encoded(path, "-._~/");
+  char separator = '?';
+  for (const auto& [name, value] : sorted) {
+    target += fmt::format("{}{}={}", separator, name, value);
+    separator = '&';
+  }
+  return target;
+}
+
+std::string payload_hash(std::string_view body) { return digest_text(auth::digest(auth::Hash::kSha256, as_bytes(body))); }
+
+void sign(http::Request& request, std::string_view body_hash, const Credentials& credentials, std::string_view region,
+          TimestampMs now) {
+  const std::string time = amz_date(now);
+  const std::string_view day = std::string_view(time).substr(0, time.find('T'));
+  request.fields.push_back({"x-amz-content-sha256", std::string(body_hash)});
+  request.fields.push_back({"x-amz-date", time});
+  if (!credentials.session_token.empty())
+    request.fields.push_back({"x-amz-security-token", std::string(credentials.session_token.reveal())});
+
+  std::map<std::string, std::string> sorted;
+  for (const http::Field& field : request.fields) sorted[field.name] = field.value;
+  std::string headers;
+  std::string names;
+  for (const auto& [name, value] : sorted) {
+    headers += fmt::format("{}:{}\n", name, value);
+    names += fmt::format("{}{}", names.empty() ? "" : ";", name);
+  }
+  const std::string_view path = request.path();
+  const std::string_view query = std::string_view(request.target).substr(std::min(path.size() + 1, request.target.size()));
+  const std::string canonical = fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method, path, query, headers, names, body_hash);
+  const std::string scope = fmt::format("{}/{}/s3/aws4_request", day, region);
+  const std::string to_sign = fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", time, scope, payload_hash(canonical));
+
+  // The first four steps derive the signing key, and the last applies it.
+  Bytes mac = to_bytes(fmt::format("AWS4{}", credentials.secret_access_key.reveal()));
+  const std::string_view steps[] = {day, region, "s3", "aws4_request", to_sign};
+  for (const std::string_view step : steps) mac = auth::hmac(auth::Hash::kSha256, mac, as_bytes(step));
+  request.fields.push_back({"authorization", fmt::format("AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders={}, Signature={}",
+                                                         credentials.access_key_id.reveal(), scope, names, digest_text(mac))});
+}
+
+}  // namespace weir::s3
