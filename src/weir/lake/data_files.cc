@@ -1,0 +1,66 @@
+#include "weir/lake/data_files.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "weir/columnar/array.h"
+#include "weir/columnar/time/calendar.h"
+
+namespace weir::lake {
+namespace {
+
+using columnar::TypeKind;
+using PartitionDay = std::optional<int32_t>;
+
+PartitionDay partition_day(const columnar::Column& column, uint32_t row) {
+  if (column.is_null(row)) return std::nullopt;
+  if (column.type.kind == TypeKind::kDate) return column.get<int32_t>(row);
+  return static_cast<int32_t>(columnar::detail::floor_days(column.get<int64_t>(row)));
+}
+
+bool is_end_of_day(const columnar::Column& times, uint32_t row) { return times.get<int64_t>(row) == columnar::detail::kDayUs; }
+
+}  // namespace
+
+Result<std::vector<DataFile>> write_data_files(std::span<const FileColumn> columns, std::optional<size_t> partition_column,
+                                               std::span<const columnar::Batch> batches) {
+  std::map<PartitionDay, std::vector<columnar::Batch>> partitions;
+  for (const columnar::Batch& batch : batches) {
+    if (!partition_column) {
+      partitions[std::nullopt].push_back(batch);
+      continue;
+    }
+    std::map<PartitionDay, std::vector<uint32_t>> rows_by_day;
+    for (uint32_t row = 0; row < batch.rows; ++row)
+      rows_by_day[partition_day(*batch.columns[*partition_column], row)].push_back(row);
+    for (const auto& [day, rows] : rows_by_day)
+      partitions[day].push_back(rows.size() == batch.rows ? batch : columnar::pick(batch, rows));
+  }
+  std::vector<DataFile> files;
+  for (const auto& [day, rows] : partitions) {
+    WEIR_TRY(ParquetFile file, write_parquet(columns, rows));
+    files.push_back({day, std::move(file)});
+  }
+  return files;
+}
+
+std::optional<size_t> unrepresentable_column(const columnar::Batch& batch, uint32_t row) {
+  for (size_t i = 0; i < batch.columns.size(); ++i) {
+    const columnar::Column& column = *batch.columns[i];
+    if (column.type.kind == TypeKind::kTime && is_end_of_day(column, row)) return i;
+    if (column.type.element != TypeKind::kTime) continue;
+    const columnar::ColumnPtr elements = columnar::elements_of(column.text(row), TypeKind::kTime);
+    for (uint32_t element = 0; element < elements->rows; ++element)
+      if (is_end_of_day(*elements, element)) return i;
+  }
+  return std::nullopt;
+}
+
+bool may_be_unrepresentable(const columnar::Schema& schema) {
+  return std::any_of(schema.fields.begin(), schema.fields.end(), [](const columnar::Field& field) {
+    return field.type.kind == TypeKind::kTime || field.type.element == TypeKind::kTime;
+  });
+}
+
+}  // namespace weir::lake

@@ -1,0 +1,70 @@
+// An ObjectStore in a local directory. Files are written under a temporary name, synced and renamed. create() holds a file lock
+// from its test until the rename.
+#include <utility>
+
+#include "weir/lake/object_store.h"
+#include "weir/runtime/disk.h"
+
+namespace weir::lake {
+namespace {
+
+using runtime::Task;
+
+constexpr uint64_t kReadFileBytesMax = 256 << 20;
+
+class DirectoryStore final : public ObjectStore {
+ public:
+  DirectoryStore(runtime::Disk& disk, std::string path) : disk_(disk), path_(std::move(path)) {}
+
+  std::string location() const override { return "file://" + path_; }
+
+  Task<Result<std::string>> get(std::string key) override {
+    WEIR_CO_TRY(const Bytes content, co_await runtime::read_file(disk_, path_of(key), kReadFileBytesMax));
+    co_return std::string(as_text(content));
+  }
+
+  Task<Result<std::vector<std::string>>> list(std::string directory, std::string prefix) override {
+    std::string path = path_of(directory);
+    path.pop_back();
+    Result<std::vector<runtime::DirEntry>> entries = co_await disk_.list(std::move(path));
+    if (!entries && entries.error().code() != ErrorCode::kNotFound) co_return fail(entries.error());
+    std::vector<std::string> names;
+    if (!entries) co_return names;
+    for (runtime::DirEntry& entry : *entries)
+      if (entry.name.starts_with(prefix)) names.push_back(std::move(entry.name));
+    co_return names;
+  }
+
+  Task<Result<void>> prepare() override {
+    WEIR_CO_CHECK(co_await disk_.create_directories(path_of("data")));
+    co_return co_await disk_.create_directories(path_of("metadata"));
+  }
+
+  Task<Result<void>> put(std::string key, std::string content) override {
+    return runtime::write_file_atomically(disk_, path_of(key), to_bytes(content));
+  }
+
+  Task<Result<void>> create(std::string key, std::string content) override {
+    WEIR_CO_TRY(const std::unique_ptr<runtime::FileLock> lock, co_await disk_.lock(path_of("metadata/.lock")));
+    const Result<runtime::DirEntry> existing = co_await disk_.stat(path_of(key));
+    if (existing) co_return fail(ErrorCode::kAlreadyExists, path_of(key) + " exists");
+    if (existing.error().code() != ErrorCode::kNotFound) co_return fail(existing.error());
+    co_return co_await put(std::move(key), std::move(content));
+  }
+
+  Task<Result<void>> remove(std::string key) override { return disk_.remove(path_of(key)); }
+
+ private:
+  std::string path_of(const std::string& key) const { return path_ + '/' + key; }
+
+  runtime::Disk& disk_;
+  std::string path_;
+};
+
+}  // namespace
+
+std::unique_ptr<ObjectStore> make_directory_store(runtime::Disk& disk, std::string path) {
+  return std::make_unique<DirectoryStore>(disk, std::move(path));
+}
+
+}  // namespace weir::lake

@@ -1,0 +1,45 @@
+// Encodes one column of a Parquet row group: data pages of version 1, PLAIN values, zstd. Pure.
+//
+// Every column is optional. A list has Parquet's standard three levels, and optional elements.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "weir/base/error.h"
+#include "weir/codec/zstd.h"
+#include "weir/columnar/batch.h"
+#include "weir/lake/column_type.h"
+
+namespace weir::lake {
+
+inline constexpr int kPlainEncoding = 0;
+inline constexpr int kRleEncoding = 3;
+
+// A bound of the values of a column, in PLAIN encoding without a length.
+struct Bound {
+  std::string value;
+  bool is_exact = true;  // false if a long value was shortened
+};
+
+struct ColumnChunk {
+  int64_t offset = 0;  // in the file
+  int64_t compressed_bytes = 0;
+  int64_t uncompressed_bytes = 0;
+  int64_t values = 0;  // including NULLs and empty lists
+  int64_t nulls = 0;
+  int64_t nans = 0;
+  // Absent for lists, and if there is a NaN, which readers order differently.
+  std::optional<Bound> lower;
+  std::optional<Bound> upper;
+};
+
+// Appends the pages of column `index` of all `batches` to `file`. Errors: kNumericValueOutOfRange if a value does not fit the
+// declared type of its column.
+Result<ColumnChunk> write_column_chunk(std::span<const columnar::Batch> batches, size_t index, const ColumnType& type,
+                                       codec::Zstd& zstd, std::string& file);
+
+}  // namespace weir::lake
