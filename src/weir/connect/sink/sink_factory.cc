@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "weir/connect/lake_sink/lake_sink.h"
 #include "weir/connect/options.h"
 #include "weir/connect/postgres_sink/postgres_sink.h"
 #include "weir/streams/sink/connector_sink_definition.h"
@@ -20,6 +21,7 @@ struct SinkKind {
 
 constexpr SinkKind kSinkKinds[] = {
     {"postgres", &make_postgres_sink, {100ms, 16 << 20}, true},
+    {"lake", &make_lake_sink, {10min, 128 << 20}, false},
 };
 
 constexpr Duration kCommitIntervalMax = std::chrono::hours(24);

@@ -1,0 +1,97 @@
+"""Reads the tables of lake sinks with pyiceberg, pyarrow and DuckDB."""
+
+import json
+import os
+import re
+import tempfile
+from pathlib import Path
+
+from support import Failure, NodeTest, require
+
+# Neither the node nor a reader may use the credentials or the endpoint of whoever runs the tests.
+for variable in [name for name in os.environ if name.startswith("AWS_")]:
+    del os.environ[variable]
+os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
+
+require("27.0.0", "pyarrow")
+require("0.12.0", "pyiceberg")
+require("1.5.5", "duckdb")
+
+MANUAL = Path(__file__).resolve().parents[2] / "docs/lake.md"
+
+
+def manual_blocks(language):
+    return re.findall(rf"^```{language}\n(.*?)^```", MANUAL.read_text(), re.MULTILINE | re.DOTALL)
+
+
+def open_table(url, properties=None):
+    from pyiceberg.table import StaticTable
+
+    # Without both, pyiceberg would contact Amazon.
+    assert url.startswith("file://") or {"s3.endpoint", "s3.region"} <= set(properties)
+    return StaticTable.from_metadata(url, properties or {})
+
+
+def open_duckdb():
+    import duckdb
+
+    return duckdb.connect(config={"autoinstall_known_extensions": False, "threads": 1})
+
+
+def data_files(table):
+    """The local paths of the files of the current snapshot."""
+    return [task.file.file_path.removeprefix("file://") for task in table.scan().plan_files()]
+
+
+class LakeTest(NodeTest):
+    """Has a node with the source `events`, whose records are numbered from 0."""
+
+    reader_properties = None
+
+    def setUp(self):
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="weir-lake-"))).resolve()
+        self.url = f"file://{self.directory}/t"
+        self.options = ""
+        self.produced = 0
+        self.node = self.start_node()
+        self.node.create_topic("events", 2)
+        self.node.sql("CREATE SOURCE events (n bigint) WITH (topic = 'events')")
+
+    def produce(self, count):
+        numbers = range(self.produced, self.produced + count)
+        self.node.request("/topics/events", "\n".join(json.dumps({"n": n, "note": f"note {n}"}) for n in numbers))
+        self.produced += count
+
+    def create_sink(self, body="FROM events", options="", name="out", interval="10 ms"):
+        common = f"connector = 'lake', url = '{self.url}', commit_interval = '{interval}'"
+        return self.node.sql(f"CREATE SINK {name} {body} WITH ({', '.join(filter(None, [common, self.options, options]))})")
+
+    def expect_refusal(self, pattern, *arguments, **options):
+        with self.assertRaisesRegex(Failure, pattern):
+            self.create_sink(*arguments, **options)
+
+    def table(self):
+        return open_table(self.url, self.reader_properties)
+
+    def wait_for_rows(self, count):
+        def stored():
+            try:
+                return int(self.table().current_snapshot().summary["total-records"])
+            except FileNotFoundError:
+                return None
+
+        self.eventually(stored, count)
+
+    def rows(self):
+        return self.table().scan().to_arrow().to_pylist()
+
+    def expect_each_event_once(self):
+        self.wait_for_rows(self.produced)
+        self.assertEqual(sorted(row["n"] for row in self.rows()), list(range(self.produced)))
+
+    def wait_for_status(self, pattern, node=None):
+        def status():
+            text = "\n".join((node or self.node).query("SHOW CONNECTORS"))
+            return pattern if re.search(pattern, text) else text
+
+        self.eventually(status, pattern)
