@@ -208,7 +208,7 @@ constexpr Mistake kMistakes[] = {
     {"DROP MATERIALIZED VIEW »cart", "materialized view \"cart\" does not exist", "did you mean \"carts\"?"},
     {"DROP TABLE »carts", "\"carts\" is not a table", "use DROP MATERIALIZED VIEW carts"},
     {"SHOW »TRIGGERS", "syntax error at or near \"TRIGGERS\"",
-     "expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, STATISTICS or CREATE and a name"},
+     "expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, CONNECTORS, STATISTICS or CREATE and a name"},
     {"SHOW CREATE »cart", "object \"cart\" does not exist", "did you mean \"carts\"?"},
     {"EXPLAIN (»BUFFERS) SELECT 1", "EXPLAIN option \"buffers\" is not supported",
      "supported options: ANALYZE, VERBOSE, COSTS, FORMAT"},

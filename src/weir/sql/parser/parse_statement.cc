@@ -206,7 +206,7 @@ Result<std::string> parse_object_kind(TokenStream& in, bool is_plural) {
   }
   constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK or ALERT";
   constexpr std::string_view kMany =
-      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, STATISTICS or CREATE and a name";
+      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, CONNECTORS, STATISTICS or CREATE and a name";
   constexpr std::string_view kWords[] = {"source",  "table",  "view",  "index", "sink",   "materialized", "alert",
                                          "sources", "tables", "views", "sinks", "alerts", "indexes",      "statistics"};
   const auto words = is_plural ? std::span(kWords).subspan(5) : std::span(kWords).first(7);
