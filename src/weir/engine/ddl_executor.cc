@@ -13,6 +13,7 @@
 #include "weir/engine/connector_sources.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/sink_schemas.h"
+#include "weir/engine/rename_plan.h"
 #include "weir/engine/table_topic.h"
 #include "weir/engine/unit_name.h"
 #include "weir/engine/view_warnings.h"
@@ -171,13 +172,21 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
 }
 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::string sql, ExecuteOptions options,
-                                                                       const auth::Caller* caller) {
+                                                                       const auth::Caller* caller, std::string generated_topic) {
   const std::string owner = caller->is_owner ? "" : caller->principal.text();
   const UnitChoice unit = choose_unit(store_.objects().file.objects, {owner, options.unit, options.origin, sql});
   options.unit = unit.name;
   const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;
   RemainingObjects rest = without_unit(store_.objects(), options.unit, owner, creates);
-  WEIR_CO_TRY(CheckedText text, co_await check_text(&sql, &rest, caller, options.request.get()));
+  DefaultTopics::Choice chosen = co_await default_topics_.choose(sql, &rest.catalog, !options.unit.empty());
+  WEIR_CO_TRY(CheckedText text, co_await check_text(&chosen.sql, &rest, caller, options.request.get()));
+  if (std::ranges::any_of(text.prepared, is_rename)) co_return co_await execute_renames(std::move(sql), &text, &options, caller);
+  sql = std::move(chosen.sql);
+  if (!generated_topic.empty()) chosen.topics.push_back({std::move(generated_topic), true});
+  for (size_t i = 0; i < text.prepared.size(); ++i) {
+    const sql::ObjectPtr made = sql::object_of(text.prepared[i]);
+    if (made != nullptr) append_warning(text.results[i].notice, std::exchange(chosen.notices[made->name], {}));
+  }
   const auto is_text_only = [](const sql::Prepared& one) { return std::holds_alternative<sql::TextResult>(one.what); };
   if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);
 
@@ -216,6 +225,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   const std::string unsent = co_await flush_connector_sinks(&context_, &jobs_, &*plan);
   if (!unsent.empty()) append_warning(text.results.back().warning, unsent);
   WEIR_CO_TRY(std::vector<std::string> obsolete, co_await sources.begin_change(&plan->next, &text.results.back()));
+  default_topics_.record(chosen.topics, plan->next.file);
   WEIR_CO_CHECK(co_await jobs_.commit(std::move(plan->next), std::move(plan->new_dataflows)));
   co_await restart_resumed(&text.prepared);
   update_indexes();
@@ -290,9 +300,9 @@ Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const 
 }
 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql, ExecuteOptions options,
-                                                                const auth::Caller* caller) {
+                                                                const auth::Caller* caller, std::string generated_topic) {
   WEIR_CO_CHECK(co_await lock_.acquire(context_.env.executor, 1, Deadline::never(), context_.stop.token()));
-  auto results = co_await execute_locked(std::move(sql), std::move(options), caller);
+  auto results = co_await execute_locked(std::move(sql), std::move(options), caller, std::move(generated_topic));
   // Dropped names are released before the response. If the announcement fails, maintain() retries it.
   (void)co_await names_.publish(kPublishTimeMax, context_.stop.token());
   lock_.release();
@@ -304,6 +314,7 @@ Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   co_await supervisor_.check();
   if (indexed_jobs_ != jobs_.opened_jobs()) update_indexes();
   co_await table_retention_.check(stopping);
+  co_await default_topics_.delete_unused(stopping);
   if (names_.is_publish_due()) {
     const Result<void> published = co_await names_.publish(kTopicTimeMax, stopping);
     if (!published && published.error().code() != ErrorCode::kCancelled)

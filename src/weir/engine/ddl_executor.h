@@ -10,6 +10,7 @@
 
 #include "weir/engine/change_plan.h"
 #include "weir/engine/cluster_names.h"
+#include "weir/engine/default_topics.h"
 #include "weir/engine/file_edit.h"
 #include "weir/engine/job_supervisor.h"
 #include "weir/engine/statement_resolver.h"
@@ -23,8 +24,10 @@ class DdlExecutor {
   DdlExecutor(EngineContext& context, ObjectStore& store, Privileges& privileges, ClusterNames& names, JobManager& jobs)
       : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
 
-  // `options.request` is not null. It can cancel the change until planning has finished.
-  Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options, const auth::Caller* caller);
+  // `options.request` is not null. It can cancel the change until planning has finished. `generated_topic` is a result of
+  // generate_topic_name() that the text names, or empty.
+  Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options, const auth::Caller* caller,
+                                                     std::string generated_topic = {});
   // Performs periodic work under the DDL lock: supervises jobs, publishes names and checks the permissions of owners. Skipped
   // while the lock is held.
   Task<void> maintain(runtime::StopToken stopping);
@@ -38,7 +41,11 @@ class DdlExecutor {
     std::vector<sql::Prepared> with_implicit = {};  // `prepared`, and the statements for the tables of sources
   };
 
-  Task<Result<std::vector<StatementResult>>> execute_locked(std::string sql, ExecuteOptions options, const auth::Caller* caller);
+  Task<Result<std::vector<StatementResult>>> execute_locked(std::string sql, ExecuteOptions options, const auth::Caller* caller,
+                                                            std::string generated_topic = {});
+  // ddl_rename.cc
+  Task<Result<std::vector<StatementResult>>> execute_renames(std::string sql, CheckedText* text, const ExecuteOptions* options,
+                                                             const auth::Caller* caller);
   // Prepares the SQL text against `rest`, updates `rest->catalog`, and checks the caller's permissions.
   Task<Result<CheckedText>> check_text(const std::string* sql, RemainingObjects* rest, const auth::Caller* caller,
                                        const Request* request);
@@ -63,6 +70,7 @@ class DdlExecutor {
   JobSupervisor supervisor_{context_, store_, jobs_};
   StatementResolver resolver_{context_, store_, privileges_, names_};
   TableRetention table_retention_{context_, store_};
+  DefaultTopics default_topics_{context_, store_};
   runtime::Semaphore lock_{1};
   MonoTime next_owner_check_;
   uint64_t indexed_jobs_ = 0;  // JobManager::opened_jobs() at the last update_indexes()

@@ -12,6 +12,7 @@
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/query_service.h"
 #include "weir/engine/registry_client.h"
+#include "weir/engine/table_rebuild.h"
 #include "weir/engine/view_reading.h"
 
 namespace weir::engine {
@@ -86,6 +87,10 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
   if (queries.request->is_read_only) WEIR_CO_CHECK(co_await state_->queries.check_read_only(sql, &queries));
   if (!queries.statements.empty() && options.dry_run)
     co_return fail(SqlState::kFeatureNotSupported, "a dry run applies only to statements that create, alter or drop objects");
+  if (std::ranges::any_of(queries.statements, rebuilds_table)) {
+    const TableRebuild parts{state_->context, state_->store, state_->privileges, state_->queries, state_->ddl};
+    co_return co_await rebuild_table(parts, queries);
+  }
   if (!queries.statements.empty()) co_return co_await state_->queries.execute_all(&queries, queries.request->stop.token());
   options.request = queries.request;
   co_return co_await state_->ddl.execute(std::move(sql), std::move(options), &caller);

@@ -110,6 +110,11 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
     if (one.is_skipped) continue;
     if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
       for (const std::string& name : drop->names) drop_entry(name, rest);
+    } else if (const auto* const comment = std::get_if<sql::SetComment>(&one.what)) {
+      const auto entry = std::ranges::find(entries, comment->name, &ObjectEntry::name);
+      if (entry == entries.end()) continue;
+      entry->comments[comment->column] = comment->text;
+      if (comment->text.empty()) entry->comments.erase(comment->column);
     } else if (const sql::ObjectPtr object = sql::object_of(one)) {
       auto entry = std::ranges::find(entries, object->name, &ObjectEntry::name);
       if (entry == entries.end()) {

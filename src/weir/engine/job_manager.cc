@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/rename_plan.h"
 #include "weir/streams/encode/row_encoder.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/source/error_policy.h"
@@ -179,6 +180,32 @@ Task<Result<void>> JobManager::commit(Objects next, Names new_dataflows) {
   }
   co_await reconcile();
   co_return done;
+}
+
+Task<Result<void>> JobManager::commit_renames(RenamePlan* plan) {
+  Result<void> done = co_await write_renamed_jobs(plan);
+  if (done) {
+    done = co_await store_.commit(std::move(plan->next));
+  } else {
+    (void)co_await remove_unused_directories();
+  }
+  if (done) {
+    Unauthorized renamed;
+    for (const auto& [name, reason] : unauthorized_) renamed.emplace(streams::renamed(name, plan->renames), reason);
+    unauthorized_ = std::move(renamed);
+  }
+  co_await reconcile();
+  co_return done;
+}
+
+Task<Result<void>> JobManager::write_renamed_jobs(const RenamePlan* plan) {
+  for (const auto& [id, job] : plan->jobs) {
+    WEIR_CO_CHECK(co_await context_.env.disk.remove_all(job_dir(id)));
+    WEIR_CO_CHECK(co_await context_.env.disk.create_directories(job_dir(id)));
+    co_await stop_job(job.origin);
+    WEIR_CO_CHECK(co_await streams::copy_epoch_log(&context_.env.disk, job_dir(job.origin), job_dir(id), &job.renames));
+  }
+  co_return Result<void>();
 }
 
 Task<Result<void>> JobManager::write_new_jobs(const Objects* next, const Names* new_dataflows) {

@@ -21,6 +21,8 @@ namespace weir::engine {
 // Objects whose owners lack a permission, with the reason.
 using Unauthorized = std::map<std::string, Error, std::less<>>;
 
+struct RenamePlan;  // rename_plan.h
+
 class JobManager {
  public:
   JobManager(EngineContext& context, ObjectStore& store);
@@ -41,6 +43,8 @@ class JobManager {
 
   // Stores `next` and adjusts the jobs. `fresh` names the dataflows that start without state. After an error nothing has changed.
   Task<Result<void>> commit(Objects next, Names new_dataflows = {});
+  // Like commit(), for renamed objects. The affected jobs stop while their logs are copied.
+  Task<Result<void>> commit_renames(RenamePlan* plan);
   // Reopens the job from its last stored epoch.
   Task<void> restart(uint64_t id);
   // Pauses these objects and their readers in the same job, and resumes all others.
@@ -52,6 +56,7 @@ class JobManager {
   std::map<uint64_t, JobSpec> desired_jobs() const;
   Task<Result<void>> remove_unused_directories();
   Task<Result<void>> write_new_jobs(const Objects* next, const Names* new_dataflows);
+  Task<Result<void>> write_renamed_jobs(const RenamePlan* plan);
   Task<Result<void>> write_inherited_state(uint64_t id, JobSpec spec);
   Task<void> stop_job(uint64_t id);
   Task<void> reconcile();

@@ -98,6 +98,11 @@ Objects Objects::without_dataflows(ObjectsFile file) {
     const Result<void> planned =
         is_unsafe ? fail(SqlState::kObjectNotInPrerequisiteState, entry.pause->reason)
                   : plan_statement({entry.sql, entry.planner, entry.resolution}, objects.catalog, objects.definitions);
+    if (planned && !entry.comments.empty()) {
+      auto commented = std::make_shared<sql::Object>(*objects.catalog.find(entry.name));
+      commented->comments = entry.comments;
+      objects.catalog.add(std::move(commented));
+    }
     if (planned) continue;
     objects.invalid.emplace(entry.name, planned.error().within(fmt::format("{} \"{}\"", entry.kind, entry.name)));
     objects.catalog.add(object_without_plan(entry));

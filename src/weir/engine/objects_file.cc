@@ -96,6 +96,11 @@ std::string entry_text(const ObjectEntry& entry) {
     write_recipe(entry.previous->recipe, json);
     json.end_object();
   }
+  if (!entry.comments.empty()) {
+    json.key("comments").begin_object();
+    for (const auto& [column, text] : entry.comments) json.field(column, text);
+    json.end_object();
+  }
   if (entry.pause) {
     json.key("pause").begin_object().field("cause", kCauseNames[static_cast<size_t>(entry.pause->cause)]);
     json.field("reason", entry.pause->reason).field("bytes", entry.pause->bytes).end_object();
@@ -115,6 +120,9 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
     entry.previous.emplace();
     WEIR_TRY(entry.previous->job, number_field(*previous, "job"));
     WEIR_TRY(entry.previous->recipe, parse_recipe(*previous));
+  }
+  if (const codec::JsonValue* const comments = object.field("comments")) {
+    for (const auto& comment : comments->fields) entry.comments[comment.name] = comment.value.text;
   }
   if (const codec::JsonValue* const pause = object.field("pause")) {
     WEIR_TRY(entry.pause, parse_pause(*pause));
@@ -144,8 +152,15 @@ std::string text_of(const ObjectsFile& file) {
     text += entry_text(entry);
     between = ",\n";
   }
-  text += "\n]}\n";
-  return text;
+  text += "\n]";
+  if (!file.table_topics.empty()) {
+    codec::JsonWriter json;
+    json.begin_array();
+    for (const TableTopic& topic : file.table_topics)
+      json.begin_object().field("name", topic.name).field("generated", topic.is_generated).end_object();
+    text += ",\"table_topics\":" + json.end_array().take();
+  }
+  return text + "}\n";
 }
 
 Result<ObjectsFile> parse_objects_file(std::string_view text) {
@@ -182,6 +197,13 @@ Result<ObjectsFile> parse_objects_file(std::string_view text) {
     }
     if (version >= 2) WEIR_CHECK(parse_plan_fields(object, entry));
     file.objects.push_back(std::move(entry));
+  }
+  if (const codec::JsonValue* const topics = parsed->field("table_topics")) {
+    for (const codec::JsonValue& item : topics->items) {
+      TableTopic& topic = file.table_topics.emplace_back();
+      WEIR_TRY(topic.name, text_field(item, "name"));
+      topic.is_generated = item.field("generated") != nullptr && item.field("generated")->flag;
+    }
   }
   if (version == 1) convert_version_1(file);
   return file;

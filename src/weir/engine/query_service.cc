@@ -176,7 +176,8 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, con
     WEIR_CO_CHECK(co_await authorize(queries.request));
   }
   const auto is_query = [](const sql::Prepared& one) {
-    return is_reading_statement(one) || std::holds_alternative<sql::InsertRows>(one.what);
+    return is_reading_statement(one) || std::holds_alternative<sql::InsertRows>(one.what) ||
+           std::holds_alternative<sql::RefreshView>(one.what);
   };
   if (privileges_.is_restricted(*caller) || !caller->principal.is_anonymous())
     queries.visible_catalog = std::make_shared<const sql::Catalog>(std::move(catalog));
@@ -231,8 +232,15 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
     std::string warning = co_await warnings_.text_for(text, &queries->caller);
     co_return StatementResult{.tag = prepared->tag, .text = text->text, .warning = std::move(warning)};
   }
-  if (const auto* const rows = std::get_if<sql::InsertRows>(&prepared->what))
-    co_return co_await writer_.write_rows(rows, queries, control);
+  if (std::holds_alternative<sql::RefreshView>(prepared->what)) {
+    WEIR_CO_TRY(std::string warning, co_await refresh_views(prepared->reads, &queries->caller, control));
+    co_return StatementResult{.tag = prepared->tag, .text = "", .warning = std::move(warning)};
+  }
+  if (const auto* const rows = std::get_if<sql::InsertRows>(&prepared->what)) {
+    if (rows->kind == sql::InsertRows::Kind::kCreate)
+      WEIR_CO_CHECK(co_await refresh_views(prepared->reads, &queries->caller, control));
+    co_return co_await writer_.write_rows(prepared, queries, control);
+  }
   if (const auto* const query = std::get_if<sql::AnalyzeQuery>(&prepared->what))
     co_return co_await analyze(query, queries, control);
   if (const auto* const steps = std::get_if<sql::ShowSteps>(&prepared->what))

@@ -48,16 +48,21 @@ Task<Result<void>> check_existing_topic(client::Admin* admin, client::Cluster* c
 
 }  // namespace
 
-Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic spec, client::Patience patience) {
+Task<Result<void>> create_topic(client::Cluster* cluster, RowTopic spec, client::Patience patience) {
   client::Admin admin(*cluster);
   client::NewTopic topic{.name = spec.name, .partitions = spec.partitions, .configs = {}};
   if (spec.has_key) topic.configs.emplace_back("cleanup.policy", "compact");
   if (!spec.has_key && spec.keeps_all_rows)
     topic.configs = {{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
   if (spec.message_bytes_max > 0) topic.configs.emplace_back("max.message.bytes", std::to_string(spec.message_bytes_max));
-  const auto made = co_await admin.create_topic(std::move(topic), false, patience);
-  if (made) co_return Result<void>();
-  if (made.error().code() != ErrorCode::kTopicAlreadyExists) co_return fail(made.error());
+  WEIR_CO_CHECK(co_await admin.create_topic(std::move(topic), false, patience));
+  co_return Result<void>();
+}
+
+Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic spec, client::Patience patience) {
+  const Result<void> made = co_await create_topic(cluster, spec, patience);
+  if (made || made.error().code() != ErrorCode::kTopicAlreadyExists) co_return made;
+  client::Admin admin(*cluster);
   co_return co_await check_existing_topic(&admin, cluster, &spec, patience);
 }
 

@@ -17,6 +17,8 @@ struct RowTopic {
   size_t message_bytes_max = 0;  // for a new topic; 0: the broker's default
 };
 
+// Errors: kTopicAlreadyExists, and the other errors of the brokers.
+runtime::Task<Result<void>> create_topic(client::Cluster* cluster, RowTopic spec, client::Patience patience);
 runtime::Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic spec, client::Patience patience);
 
 // If retention deletes rows from a table's topic, returns a warning with the command that fixes it. Returns an empty string

@@ -4,116 +4,11 @@
 
 #include <fmt/format.h>
 
-#include "weir/client/produce.h"
-#include "weir/record/builder.h"
-#include "weir/streams/encode/registration.h"
-
 namespace weir::engine {
 namespace {
 
 constexpr Duration kStoreTimeMax = 30s;
 constexpr size_t kInsertBatchBytes = 256 << 10;
-constexpr size_t kAlwaysAcceptedBytes = 1000;  // records up to this size are not checked against the topic's limit
-// The overhead of a record: its slot in a vector that doubles, and its delivery.
-constexpr size_t kRowRecordOverheadBytes = 2 * sizeof(RowRecord) + sizeof(client::Delivery);
-
-using Row = std::vector<columnar::Value>;
-
-// How one statement encodes its rows.
-struct TableEncoding {
-  streams::RegisteredEncoder registered;
-  bool has_key = false;
-  TimestampMs now = 0;
-};
-
-bool changes_existing_rows(const sql::InsertRows& insert) {
-  return insert.kind == sql::InsertRows::Kind::kUpdate || insert.kind == sql::InsertRows::Kind::kDelete;
-}
-
-Task<Result<TableEncoding>> table_encoding(EngineContext* context, streams::SourceDefinition table) {
-  streams::RowLayout layout{
-      .name = table.name, .topic = table.topic, .schema = table.schema, .columns = table.declared, .is_table = true};
-  if (!table.key.empty()) layout.key = table.key;
-  streams::RecordFormat format = table.format != nullptr ? *table.format : streams::RecordFormat();
-  Result<streams::RegisteredEncoder> made =
-      co_await streams::table_encoder(context->schemas, std::move(format), std::move(layout), context->patience(kStoreTimeMax));
-  if (!made) co_return fail(made.error().within(fmt::format("cannot write to table \"{}\"", table.name)));
-  co_return TableEncoding{std::move(*made), !table.key.empty(), context->env.clock.wall_ms()};
-}
-
-// UPDATE and DELETE repeat the key of the row's record, which another producer may have written in another form. Any other key
-// could go to another partition, and compaction would keep the old record.
-Result<RowRecord> record_of_row(const sql::InsertRows& insert, const TableEncoding& encoding,
-                                std::span<const columnar::Value> row) {
-  const streams::RowEncoder& encoder = *encoding.registered.encoder;
-  const bool is_delete = insert.kind == sql::InsertRows::Kind::kDelete;
-  RowRecord record;
-  if (changes_existing_rows(insert)) {
-    if (!row.back().is_null()) record.key = columnar::text_of(row.back());
-    row = row.first(row.size() - 1);
-  }
-  if (encoding.has_key && !record.key) {
-    WEIR_TRY(record.key, encoder.key(row));
-    streams::set_schema_id(*record.key, encoding.registered.ids.key);
-  }
-  if (!is_delete || encoder.writes_change_events()) {
-    WEIR_TRY(record.value, encoder.value(row));
-    streams::set_schema_id(*record.value, encoding.registered.ids.value);
-  }
-  if (!encoder.writes_change_events()) return record;
-  record.is_followed_by_tombstone = is_delete;
-  record.value = is_delete ? encoder.change_event("d", *record.value, {}, encoding.now)
-                           : encoder.change_event(changes_existing_rows(insert) ? "u" : "c", {}, *record.value, encoding.now);
-  return record;
-}
-
-// Appends a record for each row of the query, and returns their memory size.
-Result<size_t> append_row_records(const sql::InsertRows& insert, const TableEncoding& encoding, const columnar::Batch& found,
-                                  std::vector<RowRecord>& records) {
-  columnar::RowErrors errors;
-  columnar::HeldValues held;
-  std::vector<columnar::ColumnPtr> columns;
-  columns.reserve(insert.columns.size());
-  for (const columnar::ExpressionPtr& column : insert.columns)
-    columns.push_back(held.hold(column->evaluate(found, nullptr, errors)));
-  if (!errors.empty()) return fail(errors.front().state, errors.front().reason);
-  size_t bytes = 0;
-  Row row(columns.size());
-  for (uint32_t i = 0; i < found.rows; ++i) {
-    for (size_t column = 0; column < row.size(); ++column) {
-      row[column] = columns[column]->value(i);
-      const std::vector<bool>& required = insert.table->table->required;
-      if (column >= required.size() || !required[column] || !row[column].is_null()) continue;
-      return fail(SqlState::kNotNullViolation,
-                  fmt::format("null value in column \"{}\" of relation \"{}\" violates not-null constraint",
-                              insert.table->plan->schema->fields[column].name, insert.table->name));
-    }
-    WEIR_TRY(RowRecord encoded, record_of_row(insert, encoding, row));
-    const RowRecord& record = records.emplace_back(std::move(encoded));
-    const size_t record_bytes =
-        kRowRecordOverheadBytes + (record.key ? record.key->capacity() : 0) + (record.value ? record.value->capacity() : 0);
-    bytes += record_bytes;
-    if (!charge_memory(record_bytes)) break;
-  }
-  return bytes;
-}
-
-size_t bytes_of(const RowRecord& record) {
-  const auto bytes = [](const std::optional<std::string>& text) { return text ? std::optional(as_bytes(*text)) : std::nullopt; };
-  return record::kHeaderBytes + record::BatchBuilder::record_bytes_max(bytes(record.key), bytes(record.value));
-}
-
-// Checks sizes in advance, so that no row is written if the topic would reject any of them.
-Task<Result<void>> check_sizes(client::Cluster* cluster, std::string topic, const std::vector<RowRecord>* records,
-                               client::Patience patience) {
-  const auto largest = std::ranges::max_element(*records, {}, bytes_of);
-  if (largest == records->end() || bytes_of(*largest) <= kAlwaysAcceptedBytes) co_return Result<void>();
-  const std::optional<size_t> most = co_await client::batch_bytes_max(*cluster, topic, patience);
-  if (!most || bytes_of(*largest) <= *most) co_return Result<void>();
-  co_return fail(SqlState::kProgramLimitExceeded, fmt::format("row {} is too large: its record has {} bytes, and topic \"{}\" "
-                                                              "accepts at most {} (max.message.bytes); no rows were written",
-                                                              largest - records->begin() + 1, bytes_of(*largest), topic, *most));
-}
 
 }  // namespace
 
@@ -126,7 +21,10 @@ Task<Result<void>> TableWriter::write_records(std::string topic, std::vector<Row
                                                   .on_deleted_topic = client::ProducerOptions::OnDeletedTopic::kFail});
   }
   const client::Patience patience = context_.patience(2 * kStoreTimeMax);
-  WEIR_CO_CHECK(co_await check_sizes(&context_.cluster, topic, &records, patience));
+  if (const auto largest = std::ranges::max_element(records, {}, &RowRecord::batch_bytes); largest != records.end()) {
+    const std::string row = fmt::format("row {}", largest - records.begin() + 1);
+    WEIR_CO_CHECK(co_await check_record_size(&context_, topic, largest->batch_bytes(), row));
+  }
   std::vector<client::Delivery> deliveries;
   Result<void> outcome;
   for (const RowRecord& record : records) {
@@ -156,10 +54,15 @@ Task<Result<void>> TableWriter::write_records(std::string topic, std::vector<Row
   co_return fail(outcome.error().within(fmt::format("{} of {} rows were stored", stored, records.size())));
 }
 
-Task<Result<StatementResult>> TableWriter::write_rows(const sql::InsertRows* insert, const PreparedQueries* queries,
+Task<Result<StatementResult>> TableWriter::write_rows(const sql::Prepared* prepared, const PreparedQueries* queries,
                                                       QueryControl* control) {
   using Kind = sql::InsertRows::Kind;
-  const int64_t share = insert->kind == Kind::kInsert ? 1 : kInsertsMax;
+  const auto* const insert = &std::get<sql::InsertRows>(prepared->what);
+  if (insert->kind == Kind::kCopy) {
+    WEIR_CO_TRY(const bool is_complete, co_await add_copied(insert, queries->request->copy.get(), control));
+    if (!is_complete) co_return StatementResult{.tag = "COPY 0", .text = ""};
+  }
+  const int64_t share = insert->kind == Kind::kInsert || insert->kind == Kind::kCreate ? 1 : kInsertsMax;
   const Result<void> acquired = co_await writing_.acquire(context_.env.executor, share, Deadline::never(), control->token());
   if (!acquired) {
     WEIR_CO_CHECK(control->check());
@@ -169,11 +72,21 @@ Task<Result<StatementResult>> TableWriter::write_rows(const sql::InsertRows* ins
   const Result<uint64_t> written = co_await write_rows_locked(insert, queries, control, &warning);
   writing_.release(share);
   if (!written) co_return fail(written.error());
-  const std::string_view tag = insert->kind == Kind::kInsert ? "INSERT 0" : insert->kind == Kind::kUpdate ? "UPDATE" : "DELETE";
-  co_return StatementResult{.tag = fmt::format("{} {}", tag, *written), .text = "", .warning = std::move(warning)};
+  std::string tag = insert->kind == Kind::kInsert ? "INSERT 0" : insert->kind == Kind::kCreate ? "SELECT" : prepared->tag;
+  if (tag != "TRUNCATE TABLE") tag += fmt::format(" {}", *written);
+  co_return StatementResult{.tag = std::move(tag), .text = "", .warning = std::move(warning)};
 }
 
 Result<streams::SourceDefinition> TableWriter::definition_of(const sql::InsertRows& insert) const {
+  if (insert.kind == sql::InsertRows::Kind::kCreate) {
+    streams::SourceDefinition created;
+    created.name = insert.table->name;
+    created.topic = insert.table->topic;
+    created.schema = insert.table->plan->schema;
+    created.declared = created.schema->fields.size() - streams::kHiddenColumns;
+    created.key = insert.table->key;
+    return created;
+  }
   const streams::SourceDefinition* const table = store_.objects().definitions.source(insert.table->name);
   if (table != nullptr && *table->schema == *insert.table->plan->schema && table->topic == insert.table->topic) return *table;
   return fail(Error(ErrorCode::kNotFound, fmt::format("table \"{}\" no longer exists", insert.table->name))
@@ -183,11 +96,13 @@ Result<streams::SourceDefinition> TableWriter::definition_of(const sql::InsertRo
 Task<Result<uint64_t>> TableWriter::write_rows_locked(const sql::InsertRows* insert, const PreparedQueries* queries,
                                                       QueryControl* control, std::string* warning) {
   WEIR_CO_TRY(const streams::SourceDefinition table, definition_of(*insert));
-  WEIR_CO_TRY(const TableEncoding encoding, co_await table_encoding(&context_, table));
+  if (insert->kind == sql::InsertRows::Kind::kCopy) co_return co_await write_copied(queries->request->copy.get(), control, warning);
+  WEIR_CO_TRY(TableEncoding encoding, co_await table_encoding(&context_, table));
   const uint64_t earlier_bytes = control->result_bytes();
   std::vector<RowRecord> records;
   if (insert->query) {
-    const auto append = [&](const columnar::Batch& found) { return append_row_records(*insert, encoding, found, records); };
+    FailedCell failed;
+    const auto append = [&](const columnar::Batch& found) { return append_row_records(*insert, encoding, found, records, failed); };
     WEIR_CO_TRY(*warning, co_await select_runner_.stream_rows(&*insert->query, queries, control, append));
     // Another session may have dropped or replaced the table meanwhile.
     WEIR_CO_TRY(const streams::SourceDefinition now, definition_of(*insert));
@@ -195,7 +110,7 @@ Task<Result<uint64_t>> TableWriter::write_rows_locked(const sql::InsertRows* ins
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
                      fmt::format("table \"{}\" was replaced; no rows were written", insert->table->name));
   } else {
-    for (const Row& row : insert->rows) {
+    for (const std::vector<columnar::Value>& row : insert->rows) {
       WEIR_CO_TRY(RowRecord record, record_of_row(*insert, encoding, row));
       records.push_back(std::move(record));
     }

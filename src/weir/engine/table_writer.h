@@ -1,4 +1,4 @@
-// Executes INSERT, UPDATE and DELETE: validates all rows, then writes them as records to the table's topic.
+// Executes INSERT, UPDATE, DELETE and COPY FROM: validates all rows, then writes them as records to the table's topic.
 //
 // Owner: QueryService, on the engine's shard.
 #pragma once
@@ -13,16 +13,10 @@
 #include "weir/engine/object_store.h"
 #include "weir/engine/prepared_queries.h"
 #include "weir/engine/query_control.h"
+#include "weir/engine/table_records.h"
 #include "weir/runtime/semaphore.h"
 
 namespace weir::engine {
-
-// A row of a table, encoded as a record.
-struct RowRecord {
-  std::optional<std::string> key;
-  std::optional<std::string> value;  // nullopt for a tombstone
-  bool is_followed_by_tombstone = false;
-};
 
 // Runs the query of a statement that writes rows.
 class SelectRunner {
@@ -42,8 +36,9 @@ class TableWriter {
   TableWriter(EngineContext& context, const ObjectStore& store, SelectRunner& select_runner)
       : context_(context), store_(store), select_runner_(select_runner) {}
 
-  // UPDATE and DELETE run exclusively, so only other producers can change a row between their read and their write.
-  Task<Result<StatementResult>> write_rows(const sql::InsertRows* insert, const PreparedQueries* queries, QueryControl* control);
+  // UPDATE and DELETE run exclusively, so only other producers can change a row between their read and their write. So does the
+  // write of COPY, whose open transaction would hide the rows of a concurrent INSERT. `prepared` is an InsertRows.
+  Task<Result<StatementResult>> write_rows(const sql::Prepared* prepared, const PreparedQueries* queries, QueryControl* control);
   Task<void> close();
 
  private:
@@ -57,6 +52,9 @@ class TableWriter {
                                            std::string* warning);
   // Resolves when all records are stored. Errors: the broker's error for the first failed record, with the number stored.
   Task<Result<void>> write_records(std::string topic, std::vector<RowRecord> records);
+  // table_copy.cc. add_copied() encodes a piece of the input, and returns true if it was the last.
+  Task<Result<bool>> add_copied(const sql::InsertRows* insert, CopyInput* copy, QueryControl* control);
+  Task<Result<uint64_t>> write_copied(const CopyInput* copy, QueryControl* control, std::string* warning);
 
   EngineContext& context_;
   const ObjectStore& store_;

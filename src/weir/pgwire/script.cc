@@ -29,13 +29,26 @@ bool explains_execute(const std::vector<Token>& tokens) {
   return tokens[at].is_word("execute");
 }
 
+bool is_create_table(const std::vector<Token>& tokens) { return tokens.front().is_word("create") && tokens[1].is_word("table"); }
+
+// In a plain CREATE TABLE, AS occurs only inside parentheses.
+bool is_create_table_as(const std::vector<Token>& tokens) {
+  if (!is_create_table(tokens)) return false;
+  int depth = 0;
+  return std::ranges::any_of(tokens, [&](const Token& token) {
+    depth += token.is_symbol("(") ? 1 : token.is_symbol(")") ? -1 : 0;
+    return depth == 0 && token.is_word("as");
+  });
+}
+
 StatementKind kind_of(const std::vector<Token>& tokens) {
   const Token& word = tokens.front();
   if (word.is_word("select") || word.is_word("with") || word.is_word("values") || word.is_word("subscribe") ||
       word.is_symbol("("))
     return StatementKind::kQuery;
   if (word.kind != TokenKind::kName) return StatementKind::kOther;
-  if (word.is_word("insert") || word.is_word("update") || word.is_word("delete")) return StatementKind::kWrite;
+  constexpr std::string_view kWriteWords[] = {"insert", "update", "delete", "truncate", "refresh"};
+  if (is_among(kWriteWords, word.text) || is_create_table_as(tokens)) return StatementKind::kWrite;
   if (word.is_word("declare")) return StatementKind::kDeclare;
   if (word.is_word("fetch") || word.is_word("move")) return StatementKind::kFetch;
   if (word.is_word("copy")) return StatementKind::kCopy;
@@ -52,7 +65,8 @@ StatementKind kind_of(const std::vector<Token>& tokens) {
 std::vector<Token> first_tokens(std::string_view statement) {
   constexpr size_t kBeginningBytes = 128;
   std::vector<Token> tokens = sql::tokens_of(statement.substr(0, kBeginningBytes));
-  const bool suffices = statement.size() <= kBeginningBytes || (tokens.size() > 3 && !tokens.front().is_word("explain"));
+  const bool suffices = statement.size() <= kBeginningBytes ||
+                        (tokens.size() > 3 && !tokens.front().is_word("explain") && !is_create_table(tokens));
   return suffices ? std::move(tokens) : sql::tokens_of(statement);
 }
 

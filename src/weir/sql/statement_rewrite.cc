@@ -205,6 +205,11 @@ void rename_object(Catalog& catalog, const std::string& from, const std::string&
   catalog.remove(from);
 }
 
+bool has_table_topic(std::string_view statement) {
+  const Statement parsed = parse_valid_table(SourceText(statement));
+  return find_option(std::get<CreateTableStatement>(parsed.what).options, "topic") != nullptr;
+}
+
 std::string with_table_topic(std::string_view statement, std::string_view topic) {
   const Statement parsed = parse_valid_table(SourceText(statement));
   TextEdits edits;

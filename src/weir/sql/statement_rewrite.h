@@ -16,6 +16,8 @@ streams::PlanPtr with_renamed_leaves(const streams::PlanPtr& plan, std::string_v
 // Renames an object of the catalog, also in the objects that read it.
 void rename_object(Catalog& catalog, const std::string& from, const std::string& to);
 
+// Whether a valid CREATE TABLE statement has the option `topic`.
+bool has_table_topic(std::string_view statement);
 // Returns a valid CREATE TABLE statement with its option `topic` set.
 std::string with_table_topic(std::string_view statement, std::string_view topic);
 // Returns a valid CREATE TABLE statement as CREATE OR REPLACE TABLE.

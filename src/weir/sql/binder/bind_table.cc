@@ -13,6 +13,32 @@
 
 namespace weir::sql {
 
+namespace {
+
+// With append_only = false, a table without a primary key gets a hidden one. Returns whether it was added.
+Result<bool> add_row_id(const SourceText& text, const CreateTableStatement& statement, streams::SourceDefinition& source) {
+  const Option* const option = find_option(statement.options, "append_only");
+  if (option == nullptr || (option->value.text == "true") == source.key.empty()) return false;
+  if (!source.key.empty())
+    return text.error_at(option->name.at, SqlState::kInvalidTableDefinition, "a table with a primary key cannot be append-only",
+                         "remove the primary key or the parameter");
+  if (source.format != nullptr)
+    return text.error_at(option->name.at, SqlState::kFeatureNotSupported, "append_only = false requires the json format",
+                         "declare a PRIMARY KEY instead");
+  if (source.schema->find(kRowIdColumn))
+    return text.error_at(option->name.at, SqlState::kDuplicateColumn,
+                         fmt::format("column name \"{}\" conflicts with a system column name", kRowIdColumn),
+                         "rename the column");
+  std::vector<columnar::Field> fields = source.schema->fields;
+  fields.resize(source.declared);
+  fields.push_back({std::string(kRowIdColumn), {columnar::TypeKind::kText}});
+  source.schema = streams::source_schema(std::move(fields));
+  source.key = {source.declared++};
+  return true;
+}
+
+}  // namespace
+
 Result<Prepared> bind_statement(const StatementContext& context, const CreateTableStatement& statement) {
   const SourceText& text = context.text;
   WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, ObjectKind::kTable, statement.creation));
@@ -42,7 +68,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
       return text.error_at(column.name.at, value.error().sql_state(),
                            fmt::format("invalid default for column \"{}\": {}", column.name.text, summary_of(value.error())));
   }
+  WEIR_TRY(constraints->has_row_id, add_row_id(text, statement, source));
   auto object = std::make_shared<Object>();
+  object->hidden = constraints->has_row_id ? 1 : 0;
   object->kind = ObjectKind::kTable;
   object->name = source.name;
   object->text = text.at(context.at);

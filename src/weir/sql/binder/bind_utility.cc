@@ -64,7 +64,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const RenameSta
 
 Result<Prepared> bind_statement(const StatementContext& context, const CommentStatement& statement) {
   WEIR_TRY(const ObjectPtr object, object_of_listed_kind(context, statement.name, statement.kind, false, "COMMENT ON"));
-  if (object->plan == nullptr)
+  if (object->plan == nullptr || !object->parent.empty())
     return context.text.error_at(statement.name.at, SqlState::kFeatureNotSupported,
                                  fmt::format("cannot comment on {} \"{}\"", name_of(object->kind), object->name),
                                  "only sources, tables, views and their columns have comments");

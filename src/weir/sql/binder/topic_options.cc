@@ -40,6 +40,8 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
   } else if (option.name.text == "transactional" && is_sink) {
     into.is_transactional = value == "true";
     if (value != "true" && value != "false") return invalid_value("expected true or false");
+  } else if (option.name.text == "append_only" && !is_sink) {
+    if (value != "true" && value != "false") return invalid_value("expected true or false");
   } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
     return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
                          fmt::format("unrecognized parameter \"{}\"", option.name.text),

@@ -44,7 +44,7 @@ std::string list_of_texts(std::initializer_list<std::string_view> texts) {
   return columnar::array_from(*elements.finish());
 }
 
-// --- Constant results: Weir has no comments, triggers or partitioned tables
+// --- Constant results: Weir has no triggers or partitioned tables
 Result<Found> always_null(const CatalogCall&) { return Found(); }
 Result<Found> always_false(const CatalogCall&) { return Found(false); }
 Result<Found> always_true(const CatalogCall&) { return Found(true); }
@@ -53,6 +53,15 @@ Result<Found> empty_text(const CatalogCall&) { return Found(std::string()); }
 Result<Found> first_text(const CatalogCall& call) { return Found(call.text(0)); }
 
 // --- Relations
+Result<Found> comment_of(const CatalogCall& call, int64_t column) {
+  const std::string* const text = call.relation(0) == nullptr ? nullptr : call.relation(0)->comment(column);
+  return text == nullptr ? Found() : Found(*text);
+}
+Result<Found> relation_comment(const CatalogCall& call) {
+  return call.has(1) && call.text(1) != "pg_class" ? Result<Found>(Found()) : comment_of(call, 0);
+}
+Result<Found> column_comment(const CatalogCall& call) { return comment_of(call, call.number(1)); }
+
 Result<Found> view_definition(const CatalogCall& call) {
   const RelationEntry* const relation = call.relation(0);
   if (relation == nullptr || relation->object == nullptr || !relation->is_view()) return Found();
@@ -234,8 +243,8 @@ constexpr CatalogFunction kCatalogFunctions[] = {
     {"pg_get_partition_constraintdef", "o", kTextResult, always_null},
     {"pg_get_statisticsobjdef", "o", kTextResult, always_null},
     {"pg_get_statisticsobjdef_columns", "o", kTextResult, always_null},
-    {"obj_description", "o|s", kTextResult, always_null},
-    {"col_description", "oi", kTextResult, always_null},
+    {"obj_description", "o|s", kTextResult, relation_comment},
+    {"col_description", "oi", kTextResult, column_comment},
     {"shobj_description", "os", kTextResult, always_null},
 
     {"format_type", "oi", kTextResult, type_name, true},

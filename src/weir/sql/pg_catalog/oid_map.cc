@@ -89,6 +89,20 @@ std::vector<Attribute> RelationEntry::attributes() const {
   return all;
 }
 
+bool RelationEntry::has_primary_key() const {
+  return kind == 'r' && object != nullptr && !object->key.empty() && !object->table->has_row_id;
+}
+
+bool RelationEntry::is_materialized_view() const {
+  return is_view() && object != nullptr && object->kind == ObjectKind::kMaterializedView;
+}
+
+const std::string* RelationEntry::comment(int64_t column) const {
+  if (object == nullptr || is_index() || column < 0 || column > std::ssize(object->plan->schema->fields)) return nullptr;
+  const auto found = object->comments.find(column == 0 ? "" : object->plan->schema->fields[static_cast<size_t>(column) - 1].name);
+  return found == object->comments.end() ? nullptr : &found->second;
+}
+
 void OidMap::add(const ObjectPtr& object, const Catalog& catalog, std::set<int64_t>& taken) {
   const std::string& name = object->name;
   const bool is_topic = name.starts_with(kTopicsSchema);
@@ -111,7 +125,7 @@ void OidMap::add(const ObjectPtr& object, const Catalog& catalog, std::set<int64
                           .table = relation.oid,
                           .key = index->key});
   }
-  if (!is_table || object->key.empty()) return;
+  if (!relation.has_primary_key()) return;
   RelationEntry index = relation;
   index.table = relation.oid;
   index.name += "_pkey";

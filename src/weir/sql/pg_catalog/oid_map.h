@@ -61,6 +61,10 @@ struct RelationEntry {
   std::vector<Attribute> attributes() const;
   bool is_index() const { return kind == 'i'; }
   bool is_view() const { return kind == 'v'; }
+  bool is_materialized_view() const;
+  bool has_primary_key() const;
+  // The comment on a column, counted from 1, or on the relation for 0. Null if there is none.
+  const std::string* comment(int64_t column) const;
 };
 
 class OidMap {

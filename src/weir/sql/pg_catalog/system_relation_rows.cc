@@ -1,4 +1,6 @@
 // Rows of pg_catalog for relations and their columns.
+#include <algorithm>
+
 #include "weir/sql/pg_catalog/system_rows.h"
 #include "weir/sql/pg_catalog/view_text.h"
 
@@ -8,15 +10,21 @@ namespace {
 constexpr int64_t kHeapOid = 2, kBtreeOid = 403;  // in pg_am
 constexpr int64_t kClassOid = 1259, kRewriteOid = 2618;
 
+// Many clients list only tables and views, so a materialized view is listed as a view. dbt needs the exact kind, because it
+// refreshes a materialized view but replaces a view.
+bool needs_exact_kinds(const OidMap& oids) { return oids.setting("application_name") == "dbt"; }
+
 void fill_class(const OidMap& oids, SystemRows& rows) {
+  const char materialized_kind = needs_exact_kinds(oids) ? 'm' : 'v';
   for (const RelationEntry& relation : oids.relations()) {
     int64_t columns = 0;
     for (const Attribute& attribute : relation.attributes()) columns += attribute.number > 0 ? 1 : 0;
     rows.add().set("oid", relation.oid).set("relname", relation.name).set("relnamespace", relation.schema->oid);
     rows.set("relowner", kOwnerOid).set("relam", relation.is_view() ? 0 : relation.is_index() ? kBtreeOid : kHeapOid);
     rows.set("reltuples", -1.0).set("relnatts", columns);
-    rows.set("relhasindex", relation.object != nullptr && relation.kind == 'r' && !relation.object->key.empty());
-    rows.set("relpersistence", 'p').set("relkind", relation.kind).set("relhasrules", relation.is_view());
+    rows.set("relhasindex", relation.has_primary_key());
+    rows.set("relpersistence", 'p').set("relhasrules", relation.is_view());
+    rows.set("relkind", relation.is_materialized_view() ? materialized_kind : relation.kind);
     rows.set("relispopulated", true).set("relreplident", 'n');
   }
 }
@@ -70,9 +78,28 @@ void fill_depend(const OidMap& oids, SystemRows& rows) {
 
 void fill_views(const OidMap& oids, SystemRows& rows) {
   for (const RelationEntry& relation : oids.relations()) {
-    if (!relation.is_view()) continue;
+    if (!relation.is_view() || (relation.is_materialized_view() && needs_exact_kinds(oids))) continue;
     rows.add().set("schemaname", relation.schema->name).set("viewname", relation.name).set("viewowner", kOwner);
     if (relation.object != nullptr) rows.set("definition", definition_text(*relation.object));
+  }
+}
+
+void fill_matviews(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
+    if (!relation.is_materialized_view()) continue;
+    const bool has_indexes = std::ranges::find(oids.relations(), relation.oid, &RelationEntry::table) != oids.relations().end();
+    rows.add().set("schemaname", relation.schema->name).set("matviewname", relation.name).set("matviewowner", kOwner);
+    rows.set("hasindexes", has_indexes).set("ispopulated", true).set("definition", definition_text(*relation.object));
+  }
+}
+
+void fill_description(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
+    if (relation.object == nullptr || relation.object->comments.empty()) continue;
+    for (int64_t column = 0; column <= std::ssize(relation.object->plan->schema->fields); ++column) {
+      if (const std::string* const text = relation.comment(column))
+        rows.add().set("objoid", relation.oid).set("classoid", kClassOid).set("objsubid", column).set("description", *text);
+    }
   }
 }
 
@@ -80,17 +107,20 @@ void fill_tables(const OidMap& oids, SystemRows& rows) {
   for (const RelationEntry& relation : oids.relations()) {
     if (relation.kind != 'r') continue;
     rows.add().set("schemaname", relation.schema->name).set("tablename", relation.name).set("tableowner", kOwner);
-    rows.set("hasindexes", relation.object != nullptr && !relation.object->key.empty())
-        .set("hasrules", false)
-        .set("hastriggers", false)
-        .set("rowsecurity", false);
+    rows.set("hasindexes", relation.has_primary_key()).set("hasrules", false).set("hastriggers", false).set("rowsecurity", false);
   }
 }
 
 constexpr SystemTableFiller kRelationTables[] = {
-    {"pg_catalog.pg_class", fill_class},     {"pg_catalog.pg_attribute", fill_attribute}, {"pg_catalog.pg_rewrite", fill_rewrite},
-    {"pg_catalog.pg_attrdef", fill_attrdef}, {"pg_catalog.pg_depend", fill_depend},       {"pg_catalog.pg_views", fill_views},
+    {"pg_catalog.pg_class", fill_class},
+    {"pg_catalog.pg_attribute", fill_attribute},
+    {"pg_catalog.pg_rewrite", fill_rewrite},
+    {"pg_catalog.pg_attrdef", fill_attrdef},
+    {"pg_catalog.pg_depend", fill_depend},
+    {"pg_catalog.pg_views", fill_views},
     {"pg_catalog.pg_tables", fill_tables},
+    {"pg_catalog.pg_matviews", fill_matviews},
+    {"pg_catalog.pg_description", fill_description},
 };
 
 }  // namespace

@@ -1,36 +1,110 @@
 #include "weir/streams/state/copy_log.h"
 
+#include <algorithm>
 #include <memory>
+#include <optional>
 #include <vector>
+
+#include "weir/streams/state/epoch_record.h"
+#include "weir/streams/state/frame_reader.h"
 
 namespace weir::streams {
 namespace {
 
 constexpr size_t kCopyChunkBytes = size_t{1} << 20;
 
-runtime::Task<Result<void>> copy_file(runtime::Disk* disk, std::string from, std::string to) {
-  WEIR_CO_TRY(const std::unique_ptr<runtime::File> source, co_await disk->open(std::move(from), runtime::OpenMode::kReadWrite));
-  // After a power failure the copy must not be ahead of the original.
-  WEIR_CO_CHECK(co_await source->sync_data());
-  WEIR_CO_TRY(const std::unique_ptr<runtime::File> copy, co_await disk->open(std::move(to), runtime::OpenMode::kCreateNew));
-  Bytes chunk(kCopyChunkBytes);
-  for (uint64_t position = 0;;) {
-    WEIR_CO_TRY(const size_t size, co_await source->read_at(position, chunk));
+// Encodes a catalog frame again, with the new names.
+class CatalogRenamer final : public FrameVisitor {
+ public:
+  explicit CatalogRenamer(const LogRenames& renames) : renames_(renames) {}
+  const Bytes& frame() const { return frame_; }
+
+ private:
+  Result<void> catalog(LogCatalog catalog) override {
+    for (LogCatalog::Source& source : catalog.sources) source.name = renamed(source.name, renames_);
+    for (LogCatalog::DataflowState& dataflow : catalog.dataflows) {
+      dataflow.name = renamed(dataflow.name, renames_);
+      const auto plan = renames_.plans.find(dataflow.name);
+      const size_t at = plan == renames_.plans.end() ? std::string::npos : dataflow.plan_text.find(plan->second.first);
+      if (at != std::string::npos) dataflow.plan_text.replace(at, plan->second.first.size(), plan->second.second);
+    }
+    frame_ = encode(catalog);
+    return {};
+  }
+  Result<void> epoch(EpochHeader) override { return {}; }
+  void row(size_t, std::string_view, std::optional<std::string_view>) override {}
+  void image(size_t) override {}
+
+  const LogRenames& renames_;
+  Bytes frame_;
+};
+
+struct FileCopy {
+  std::unique_ptr<runtime::File> from;
+  std::unique_ptr<runtime::File> to;
+  uint64_t read = 0;
+  uint64_t written = 0;
+};
+
+// Copies up to position `end` of the original, or up to its end.
+runtime::Task<Result<void>> copy_until(FileCopy* copy, uint64_t end) {
+  Bytes chunk(std::min<uint64_t>(kCopyChunkBytes, end - copy->read));
+  while (copy->read < end) {
+    const MutableBytes into = MutableBytes(chunk).first(std::min<uint64_t>(chunk.size(), end - copy->read));
+    WEIR_CO_TRY(const size_t size, co_await copy->from->read_at(copy->read, into));
     if (size == 0) break;
     const ByteView parts[] = {ByteView(chunk).first(size)};
-    WEIR_CO_CHECK(co_await copy->write_at(position, parts));
-    position += size;
+    WEIR_CO_CHECK(co_await copy->to->write_at(copy->written, parts));
+    copy->read += size;
+    copy->written += size;
   }
-  co_return co_await copy->sync_data();
+  co_return Result<void>();
+}
+
+// Copies up to the end of the last valid catalog frame.
+runtime::Task<Result<void>> copy_renamed_catalogs(FileCopy* copy, const LogRenames* renames) {
+  FrameReader reader(*copy->from);
+  for (;;) {
+    const uint64_t begin = reader.position();
+    WEIR_CO_TRY(const std::optional<ByteView> body, co_await reader.next());
+    if (!body) co_return Result<void>();
+    if (!parse_catalog_epoch(*body)) continue;
+    CatalogRenamer renamer(*renames);
+    WEIR_CO_CHECK(read_frame(*body, renamer));
+    WEIR_CO_CHECK(co_await copy_until(copy, begin));
+    const ByteView parts[] = {ByteView(renamer.frame())};
+    WEIR_CO_CHECK(co_await copy->to->write_at(copy->written, parts));
+    copy->read = reader.position();
+    copy->written += renamer.frame().size();
+  }
+}
+
+runtime::Task<Result<void>> copy_file(runtime::Disk* disk, std::string from, std::string to, const LogRenames* renames) {
+  FileCopy copy;
+  WEIR_CO_TRY(copy.from, co_await disk->open(std::move(from), runtime::OpenMode::kReadWrite));
+  // After a power failure the copy must not be ahead of the original.
+  WEIR_CO_CHECK(co_await copy.from->sync_data());
+  WEIR_CO_TRY(copy.to, co_await disk->open(std::move(to), runtime::OpenMode::kCreateNew));
+  if (renames != nullptr) WEIR_CO_CHECK(co_await copy_renamed_catalogs(&copy, renames));
+  WEIR_CO_CHECK(co_await copy_until(&copy, UINT64_MAX));
+  co_return co_await copy.to->sync_data();
 }
 
 }  // namespace
 
-runtime::Task<Result<void>> copy_epoch_log(runtime::Disk* disk, std::string from, std::string to) {
+std::string renamed(std::string name, const LogRenames& renames) {
+  for (const auto& [from, to] : renames.names) {
+    if (name == from) name = to;
+  }
+  return name;
+}
+
+runtime::Task<Result<void>> copy_epoch_log(runtime::Disk* disk, std::string from, std::string to, const LogRenames* renames) {
   WEIR_CO_CHECK(co_await disk->create_directories(from));
   WEIR_CO_TRY(const std::vector<runtime::DirEntry> entries, co_await disk->list(from));
   for (const runtime::DirEntry& entry : entries) {
-    if (entry.name.ends_with(".epochs")) WEIR_CO_CHECK(co_await copy_file(disk, from + "/" + entry.name, to + "/" + entry.name));
+    if (!entry.name.ends_with(".epochs")) continue;
+    WEIR_CO_CHECK(co_await copy_file(disk, from + "/" + entry.name, to + "/" + entry.name, renames));
   }
   co_return co_await disk->sync_directory(to);
 }

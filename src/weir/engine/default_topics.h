@@ -1,0 +1,51 @@
+// Chooses the topic of a table whose statement names none, and deletes the generated topics that nothing uses any more.
+//
+// The default is the table's name. If that topic belongs to a dropped or a renamed table, the new table gets a generated name
+// instead, which is added to its statement.
+//
+// Owner: DdlExecutor, which calls it under the DDL lock.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/engine/object_store.h"
+
+namespace weir::engine {
+
+// A topic name that begins with `table` and has never been used.
+std::string generate_topic_name(runtime::Environment& env, std::string_view table);
+
+class DefaultTopics {
+ public:
+  struct Choice {
+    std::string sql;                                  // with the option `topic` where the default does not apply
+    std::vector<TableTopic> topics = {};              // those that are created for it
+    std::map<std::string, std::string> notices = {};  // by table
+  };
+
+  DefaultTopics(EngineContext& context, const ObjectStore& store) : context_(context), store_(store) {}
+
+  // `remaining` is the catalog without the unit that the text replaces. A unit adopts the topics of dropped tables, because it
+  // declares its tables again at every load.
+  Task<Choice> choose(std::string sql, const sql::Catalog* remaining, bool is_unit);
+  // Updates ObjectsFile::table_topics for a change.
+  void record(const std::vector<TableTopic>& created, ObjectsFile& next);
+  Task<void> delete_unused(runtime::StopToken stopping);
+
+ private:
+  enum class Content : uint8_t { kNoTopic, kEmpty, kRecords };
+  Task<Content> content_of(std::string topic);
+  // Returns the topic of a new table.
+  Task<std::string> choose_new(std::string table, bool is_taken, bool is_unit, Choice* choice);
+
+  EngineContext& context_;
+  const ObjectStore& store_;
+  std::set<std::string> deleted_;  // still listed in the file
+  MonoTime next_check_;
+};
+
+}  // namespace weir::engine

@@ -1,0 +1,53 @@
+// Validates the rows that a statement writes to a table, and encodes them as records.
+//
+// Owner: TableWriter. A TableEncoding belongs to one statement.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "weir/engine/context.h"
+#include "weir/sql/prepare.h"
+#include "weir/streams/encode/registration.h"
+
+namespace weir::engine {
+
+// A row of a table, encoded as a record.
+struct RowRecord {
+  std::optional<std::string> key;
+  std::optional<std::string> value;  // nullopt for a tombstone
+  bool is_followed_by_tombstone = false;
+
+  // The size of a record batch with only this record.
+  size_t batch_bytes() const;
+};
+
+struct TableEncoding {
+  streams::RegisteredEncoder registered;
+  bool has_key = false;
+  TimestampMs now = 0;
+  // A row ID consists of `now` and these, so IDs ascend in the order of insertion.
+  uint64_t row_id_random = 0;
+  uint64_t row_ids = 0;
+};
+
+// Registers the table's schemas if its format has any.
+Task<Result<TableEncoding>> table_encoding(EngineContext* context, streams::SourceDefinition table);
+
+// A new row of a table with row IDs gets one.
+Result<RowRecord> record_of_row(const sql::InsertRows& insert, TableEncoding& encoding, std::span<const columnar::Value> row);
+
+struct FailedCell {
+  uint32_t row = 0;
+  std::optional<size_t> column = {};
+};
+// Appends a record for each row of `found`, and returns their memory size. After an error, `failed` is its position.
+Result<size_t> append_row_records(const sql::InsertRows& insert, TableEncoding& encoding, const columnar::Batch& found,
+                                  std::vector<RowRecord>& records, FailedCell& failed);
+
+// Checks the largest record in advance, so that no row is written if the topic would reject any. `row` names it in the error.
+Task<Result<void>> check_record_size(EngineContext* context, std::string topic, size_t batch_bytes, std::string row);
+
+}  // namespace weir::engine
