@@ -64,7 +64,7 @@ Task<bool> wait_for_markers(EngineContext* context, std::string topic) {
 }
 
 Result<void> encode_copied(const sql::InsertRows& insert, TableEncoding& encoding, const CopyBatch& batch, CopyInput& copy,
-                                        QueryControl& control) {
+                           QueryControl& control) {
   std::vector<RowRecord> records;
   FailedCell failed;
   const Result<size_t> appended = control.step([&] { return append_row_records(insert, encoding, batch.rows, records, failed); });
@@ -106,7 +106,8 @@ Task<Result<uint64_t>> TableWriter::write_copied(const CopyInput* copy, QueryCon
   }
   if (count == 0) co_return count;
   const std::string& topic = copy->target->topic;
-  WEIR_CO_CHECK(co_await check_record_size(&context_, topic, copy->largest_bytes, fmt::format("the row on line {}", copy->largest_line)));
+  WEIR_CO_CHECK(
+      co_await check_record_size(&context_, topic, copy->largest_bytes, fmt::format("the row on line {}", copy->largest_line)));
   const Duration timeout =
       std::min<Duration>(kCopyTimeoutMin + std::chrono::seconds(bytes / kCopyBytesPerSecondMin), kCopyTimeoutMax);
   client::TransactionOptions options{

@@ -32,16 +32,15 @@ Task<Result<TableEncoding>> table_encoding(EngineContext* context, streams::Sour
       .name = table.name, .topic = table.topic, .schema = table.schema, .columns = table.declared, .is_table = true};
   if (!table.key.empty()) layout.key = table.key;
   streams::RecordFormat format = table.format != nullptr ? *table.format : streams::RecordFormat();
-  Result<streams::RegisteredEncoder> made =
-      co_await streams::table_encoder(context->schemas, std::move(format), std::move(layout), context->patience(kTableRequestTimeMax));
+  Result<streams::RegisteredEncoder> made = co_await streams::table_encoder(
+      context->schemas, std::move(format), std::move(layout), context->patience(kTableRequestTimeMax));
   if (!made) co_return fail(made.error().within(fmt::format("cannot write to table \"{}\"", table.name)));
   co_return TableEncoding{std::move(*made), !table.key.empty(), context->env.clock.wall_ms(), context->env.random.word() >> 16};
 }
 
 // UPDATE and DELETE repeat the key of the row's record, which another producer may have written in another form. Any other key
 // could go to another partition, and compaction would keep the old record.
-Result<RowRecord> record_of_row(const sql::InsertRows& insert, TableEncoding& encoding,
-                                std::span<const columnar::Value> row) {
+Result<RowRecord> record_of_row(const sql::InsertRows& insert, TableEncoding& encoding, std::span<const columnar::Value> row) {
   const streams::RowEncoder& encoder = *encoding.registered.encoder;
   const bool is_delete = insert.kind == sql::InsertRows::Kind::kDelete;
   RowRecord record;

@@ -96,13 +96,16 @@ Result<streams::SourceDefinition> TableWriter::definition_of(const sql::InsertRo
 Task<Result<uint64_t>> TableWriter::write_rows_locked(const sql::InsertRows* insert, const PreparedQueries* queries,
                                                       QueryControl* control, std::string* warning) {
   WEIR_CO_TRY(const streams::SourceDefinition table, definition_of(*insert));
-  if (insert->kind == sql::InsertRows::Kind::kCopy) co_return co_await write_copied(queries->request->copy.get(), control, warning);
+  if (insert->kind == sql::InsertRows::Kind::kCopy)
+    co_return co_await write_copied(queries->request->copy.get(), control, warning);
   WEIR_CO_TRY(TableEncoding encoding, co_await table_encoding(&context_, table));
   const uint64_t earlier_bytes = control->result_bytes();
   std::vector<RowRecord> records;
   if (insert->query) {
     FailedCell failed;
-    const auto append = [&](const columnar::Batch& found) { return append_row_records(*insert, encoding, found, records, failed); };
+    const auto append = [&](const columnar::Batch& found) {
+      return append_row_records(*insert, encoding, found, records, failed);
+    };
     WEIR_CO_TRY(*warning, co_await select_runner_.stream_rows(&*insert->query, queries, control, append));
     // Another session may have dropped or replaced the table meanwhile.
     WEIR_CO_TRY(const streams::SourceDefinition now, definition_of(*insert));
