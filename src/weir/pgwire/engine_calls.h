@@ -23,6 +23,7 @@ class EngineCalls {
   void begin(Duration limit);
   // Returns a token that is stopped when the current statement is cancelled or times out.
   runtime::StopToken token() const { return cancelled_.token(); }
+  Deadline deadline() const { return deadline_; }
   void cancel() { cancelled_.request_stop(); }
   // Cancels the current statement and all later ones.
   void cancel_all();

@@ -44,7 +44,8 @@ Task<Result<void>> Session::handle_extended_message(const Message* message) {
   const auto request = static_cast<Request>(message->type);
   if (request == Request::kSync) co_return co_await send_ready_for_query();
   if (request == Request::kFlush) co_return co_await connection_.send();
-  if (ignore_until_sync_) co_return Result<void>();
+  const bool is_of_failed_copy = request == Request::kCopyData || request == Request::kCopyDone || request == Request::kCopyFail;
+  if (ignore_until_sync_ || is_of_failed_copy) co_return Result<void>();
   Reader fields(message->fields);
   Result<void> outcome;
   switch (request) {

@@ -107,11 +107,19 @@ void MessageWriter::data_row(const columnar::Batch& batch, uint32_t row, std::sp
   end();
 }
 
-void MessageWriter::begin_copy(size_t columns) {
-  begin('H');
-  out_.i8(0);  // text
+void MessageWriter::begin_copy(bool is_input, bool is_binary, size_t columns) {
+  begin(is_input ? 'G' : 'H');
+  out_.i8(is_binary ? 1 : 0);
   out_.i16(static_cast<int16_t>(columns));
-  for (size_t i = 0; i < columns; ++i) out_.i16(0);
+  for (size_t i = 0; i < columns; ++i) out_.i16(is_binary ? 1 : 0);
+  end();
+}
+
+void MessageWriter::copy_binary_row(std::string_view prefix, const columnar::Batch& batch, uint32_t row) {
+  begin('d');
+  out_.bytes(as_bytes(prefix));
+  out_.i16(static_cast<int16_t>(batch.columns.size()));
+  for (const columnar::ColumnPtr& column : batch.columns) add_value(out_, column->value(row), Format::kBinary);
   end();
 }
 

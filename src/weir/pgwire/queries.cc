@@ -98,6 +98,7 @@ Task<Result<Session::Outcome>> Session::run_single_result(ScriptStatement statem
   if (statement.kind == StatementKind::kFetch) co_return fetch(statement.text);
   if (statement.kind == StatementKind::kCopy) {
     WEIR_CO_TRY(CopyStatement copy, parse_copy(statement.text));
+    if (copy.is_from) co_return co_await copy_in(statement.text, std::move(copy.options));
     Result<std::shared_ptr<RowReader>> rows = co_await open_row_reader(copy.query);
     if (!rows) co_return fail(map_copy_error_position(rows.error(), copy, statement.text));
     co_return Outcome{.tag = "COPY {}", .rows = std::move(*rows), .copy = std::move(copy)};

@@ -1,4 +1,4 @@
-// Sends the result of a statement: rows, COPY data, warnings and the command tag.
+// Sends the result of a statement: rows, warnings and the command tag.
 #include <fmt/format.h>
 
 #include "weir/pgwire/session.h"
@@ -9,7 +9,7 @@ namespace weir::pgwire {
 Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Format>* formats, bool with_columns, uint64_t limit) {
   RowReader* const rows = outcome->rows.get();
   uint64_t sent = 0;
-  if (outcome->copy) co_return co_await copy(outcome);
+  if (outcome->copy) co_return co_await copy_out(outcome);
   if (rows != nullptr) {
     WEIR_CO_CHECK(co_await rows->resume());
     const columnar::ZoneContext zone = sql::zone_of_setting(settings().find("timezone"));
@@ -41,35 +41,6 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
   const size_t place = outcome->tag.find("{}");
   out_.command_complete(place == std::string::npos ? outcome->tag : fmt::format("{}{}", outcome->tag.substr(0, place), sent));
   co_return co_await connection_.send(false);
-}
-
-Task<Result<void>> Session::copy(Outcome* outcome) {
-  RowReader& rows = *outcome->rows;
-  CopyLine line(*outcome->copy);
-  const columnar::ZoneContext zone = sql::zone_of_setting(settings().find("timezone"));
-  out_.begin_copy(rows.columns().fields.size());
-  if (outcome->copy->has_header) {
-    for (const columnar::Field& field : rows.columns().fields) line.add(field.name);
-    out_.copy_data(line.take());
-  }
-  for (;;) {
-    if (rows.awaits_changes()) WEIR_CO_CHECK(co_await connection_.send());
-    WEIR_CO_TRY(const bool has_row, co_await rows.has_next());
-    if (!has_row) break;
-    for (const columnar::ColumnPtr& column : rows.batch().columns) {
-      const columnar::TimeZoneScope scope(zone);
-      const columnar::Value value = column->value(rows.row());
-      const std::string text = value.is_null() ? "" : text_of(value);
-      line.add(value.is_null() ? std::nullopt : std::optional<std::string_view>(text));
-    }
-    out_.copy_data(line.take());
-    rows.advance();
-    WEIR_CO_CHECK(co_await connection_.send(false));
-  }
-  out_.end_copy();
-  warn(rows.warning());
-  out_.command_complete(fmt::format("COPY {}", rows.count()));
-  co_return Result<void>();
 }
 
 }  // namespace weir::pgwire

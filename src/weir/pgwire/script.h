@@ -12,14 +12,14 @@ namespace weir::pgwire {
 
 enum class StatementKind : uint8_t {
   kQuery,    // returns rows
-  kWrite,    // INSERT, UPDATE, DELETE
+  kWrite,    // INSERT, UPDATE, DELETE, TRUNCATE, CREATE TABLE AS, REFRESH
   kOther,    // DDL, EXPLAIN, SHOW of objects, and malformed statements
   kCommand,  // session_command.h
   kPrepare,  // prepare_command.h
   kExecute,
   kDeclare,  // cursor_statements.h
   kFetch,
-  kCopy,
+  kCopy,  // copy_statement.h
 };
 
 struct ScriptStatement {

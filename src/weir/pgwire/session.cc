@@ -5,7 +5,6 @@
 namespace weir::pgwire {
 namespace {
 
-constexpr size_t kMessageBytesMax = 64u << 20;
 // A client may send its last statement and disconnect at once: a short statement still completes.
 constexpr Duration kDisconnectGrace = 1s;
 // How long a terminated session may take to send its FATAL error to a client that does not read.

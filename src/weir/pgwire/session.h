@@ -15,6 +15,7 @@
 
 #include "weir/engine/session_registry.h"
 #include "weir/pgwire/connection.h"
+#include "weir/pgwire/copy_statement.h"
 #include "weir/pgwire/cursor_statements.h"
 #include "weir/pgwire/row_reader.h"
 #include "weir/pgwire/script.h"
@@ -27,6 +28,7 @@ class Session final : private engine::SignalTarget {
  public:
   static constexpr size_t kPreparedMax = 10'000;
   static constexpr size_t kPortalsMax = 1'000;
+  static constexpr size_t kMessageBytesMax = 64u << 20;
 
   // `environment`, `connection` and `registry` outlive the session.
   Session(runtime::Environment& environment, Connection& connection, SessionStart start, std::unique_ptr<Backend> backend,
@@ -92,7 +94,12 @@ class Session final : private engine::SignalTarget {
   //
   // Sends at most `limit` rows, then the command tag if no rows remain.
   Task<Result<void>> send_result(Outcome* outcome, const std::vector<Format>* formats, bool with_columns, uint64_t limit);
-  Task<Result<void>> copy(Outcome* outcome);
+  // copy.cc
+  Task<Result<void>> copy_out(Outcome* outcome);
+  Task<Result<Outcome>> copy_in(std::string_view text, CopyOptions options);
+  // Appends data to `piece` until it is large enough to pass on. Returns true at the end of the input.
+  Task<Result<bool>> receive_copy_data(std::string* piece);
+  Task<Result<engine::StatementResult>> pass_copy_input(std::string_view text, std::shared_ptr<engine::CopyInput> input);
   // session_commands.cc
   Result<Outcome> run_command(const SessionCommand& command);
   Result<void> assign(const std::vector<SettingAssignment>& assignments, bool is_local);

@@ -309,6 +309,8 @@ void add_value(Writer& out, const columnar::Value& value, Format format) {
   out.bytes(as_bytes(text));
 }
 
+Result<std::string> text_of_binary(Oid type, ByteView bytes) { return binary_text(type, bytes); }
+
 std::string quoted(std::string_view text) {
   std::string out = "'";
   for (const char c : text) {

@@ -31,6 +31,8 @@ int32_t modifier_of(const columnar::Type& type);
 // Writes the length and the bytes, as in DataRow. NULL has length -1.
 void add_value(Writer& out, const columnar::Value& value, Format format);
 
+// The text form of a binary value. Errors: 22P03; 0A000.
+Result<std::string> text_of_binary(Oid type, ByteView bytes);
 // A parameter as a quoted SQL literal: 'a text', '7'::bigint, NULL. Errors: 22P03 or 22021 if the bytes are not a valid value of
 // the type; 0A000.
 Result<std::string> literal_of(Oid type, Format format, std::optional<ByteView> bytes);
