@@ -41,7 +41,19 @@ class Postgres:
         self.settings = [*SETTINGS, *settings]
         self.port = free_ports(1)
         self.process = None
-        initdb = [self.programs / "initdb", "-D", self.data, "-U", SUPERUSER, "--locale=C.UTF-8", "-E", "UTF8", "-N", "-A", "trust"]
+        initdb = [
+            self.programs / "initdb",
+            "-D",
+            self.data,
+            "-U",
+            SUPERUSER,
+            "--locale=C.UTF-8",
+            "-E",
+            "UTF8",
+            "-N",
+            "-A",
+            "trust",
+        ]
         subprocess.run(initdb, cwd=directory, check=True, stdout=subprocess.DEVNULL, **self.account)
 
     def url(self, database="postgres", user=SUPERUSER):

@@ -1,4 +1,5 @@
 // The list of source connectors.
+#include "weir/connect/cdc/postgres_source.h"
 #include "weir/connect/file/file_source.h"
 #include "weir/connect/source_connector.h"
 
@@ -6,8 +7,8 @@ namespace weir::connect {
 namespace {
 
 SourceFactory source_factory_of(std::string_view connector) {
-  // if (connector == "postgres") return &make_postgres_source;
   if (connector == "file") return &make_file_source;
+  if (connector == "postgres") return &cdc::make_postgres_source;
   return nullptr;
 }
 

@@ -73,19 +73,14 @@ Result<ServerAddress> parse_url(std::string_view url) {
   std::string_view query = url.substr(url.find("//") + 2);
   ServerAddress address{.at = {}, .user = "", .allows_legacy_passwords = true, .ssl_mode = SslMode::kPrefer};
   // The user comes first, so that no part of a password with an unescaped / or ? is taken for something else.
-  const size_t at_sign = query.find('@');
-  if (at_sign != std::string_view::npos && !query.substr(0, at_sign).ends_with('=')) {
-    const std::string_view user = query.substr(0, at_sign);
-    const bool is_in_parameter = user.contains('?') && user.contains('=') && user.contains('/');
-    if (!is_in_parameter) {
-      if (user.contains(':')) return password_in_url();
-      WEIR_TRY(address.user, decoded_url_part(user));
-      query.remove_prefix(at_sign + 1);
-    }
+  if (query.contains('@')) {
+    const std::string_view user = take_until(query, '@');
+    if (user.contains(':')) return password_in_url();
+    if (user.contains('/') || query.contains('@')) return invalid_url("write @ in a name or a parameter as %40");
+    WEIR_TRY(address.user, decoded_url_part(user));
   }
   std::string_view path = take_until(query, '?');
   std::string host(take_until(path, '/'));
-  if (host.contains('@')) return host.contains(':') ? password_in_url() : invalid_url("write @ in a user name as %40");
   if (host.contains(',')) return invalid_url("multiple hosts are not supported");
   if (host.ends_with(']') || !host.contains(':')) host += kDefaultPort;
   const std::optional<runtime::Endpoint> endpoint = runtime::Endpoint::parse(host);

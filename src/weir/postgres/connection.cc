@@ -29,6 +29,14 @@ Connection::~Connection() = default;
 
 void Connection::close() { stream_->close(); }
 
+Task<void> Connection::terminate() {
+  Writer out;
+  end_message(out, begin_message(out, 'X'));
+  timeout_ = kCancelTimeout;
+  (void)co_await send(std::move(out).take());
+  close();
+}
+
 void Connection::on_stop() {
   is_stopped_ = true;
   close();

@@ -88,6 +88,8 @@ class Connection final : private runtime::StopCallback {
   Task<void> cancel();
   // Pending and later calls fail with kConnectionClosed.
   void close();
+  // Announces the end of the session, then closes. No call may be pending. Without it, a server with TLS logs the closing.
+  Task<void> terminate();
 
   // Sends a command such as START_REPLICATION and waits for CopyBothResponse. After that, one receive() and one send() may be
   // pending at the same time.

@@ -1,0 +1,254 @@
+#include "weir/connect/cdc/capture.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/connect/cdc/catalog.h"
+#include "weir/connect/cdc/setup.h"
+#include "weir/connect/cdc/table_reader.h"
+
+namespace weir::connect::cdc {
+namespace {
+
+constexpr Duration kCatalogRefreshInterval = 10s;
+constexpr Duration kStatusIntervalMax = 5s;
+// A batch waits this long for further messages. The server sends each in a packet of its own, so the pause also saves reads.
+constexpr Duration kBatchPause = 2ms;
+constexpr Duration kBatchTimeMax = 20ms;
+constexpr size_t kSmallReadBytes = 32 << 10;
+constexpr Duration kBlockedRetryInterval = 50ms;
+constexpr Duration kBlockedWarningTime = 3s;
+constexpr Duration kNoticeTime = 60min;
+constexpr size_t kIncompleteRowsMax = 256;  // per batch; their size is unknown until they are read
+constexpr size_t kFirstChunkRows = 64;
+
+}  // namespace
+
+Capture::Capture(runtime::Environment& env, const Settings& settings, postgres::Connection& connection, SourceStart start,
+                 Position position)
+    : env_(env), settings_(settings), connection_(connection), start_(std::move(start)), decoder_(std::move(position)) {}
+
+void Capture::add_notice(std::string text) {
+  env_.log.warning("source \"{}\": {}", settings_.source, text);
+  notice_ = std::move(text);
+  notice_until_ = now() + kNoticeTime;
+}
+
+Task<Result<void>> Capture::refresh_tables() {
+  WEIR_CO_TRY(const ServerState server, co_await read_server_state(&connection_, &settings_));
+  WEIR_CO_TRY(std::vector<CapturedTable> tables, co_await read_tables(&connection_, &settings_));
+  const auto is_same = [](const CapturedTable& a, const CapturedTable& b) { return a.fingerprint == b.fingerprint; };
+  if (!decoder_.tables().empty() && !std::equal(tables.begin(), tables.end(), decoder_.tables().begin(), is_same)) {
+    // Opening the source again replaces the slot too.
+    if (!server.has_publication)
+      co_return fail(ErrorCode::kUnavailable, fmt::format("publication {} was dropped", settings_.publication));
+    WEIR_CO_CHECK(co_await prepare_publication(&connection_, &settings_, &server, &tables, false));
+    WEIR_CO_TRY(tables, co_await read_tables(&connection_, &settings_));
+  }
+  server_lsn_ = server.current_lsn;
+  decoder_.set_restart_lsn(server.restart_lsn);
+  next_refresh_ = now() + kCatalogRefreshInterval;
+  co_return apply_tables(std::move(tables));
+}
+
+Result<void> Capture::apply_tables(std::vector<CapturedTable> tables) {
+  decoder_.set_time(env_.clock.wall_ms());
+  decoder_.set_tables(std::move(tables));
+  table_warnings_.clear();
+  for (size_t i = 0; i < start_.tables.size(); ++i) {
+    const CapturedTable& table = decoder_.tables()[i];
+    const TableProgress& progress = decoder_.position().tables[i];
+    WEIR_CHECK(compare_with_relation(settings_, table, start_.tables[i], table_warnings_));
+    if (progress.generation != 0 && progress.fingerprint == table.fingerprint) continue;
+    // A snapshot in progress cannot continue, because its cursor may belong to another key.
+    if (progress.generation == 0 || progress.is_snapshotting || settings_.snapshots_on_schema_change) {
+      if (progress.generation != 0)
+        env_.log.info("source \"{}\" reads table {} again, because its definition has changed", settings_.source,
+                      table.name.text());
+      decoder_.begin_snapshot(i);
+    } else {
+      table_warnings_.push_back(
+          fmt::format("the definition of table {} has changed, so its rows may be outdated; run ALTER SOURCE {} SNAPSHOT {}",
+                      table.name.text(), settings_.source, start_.tables[i].name));
+    }
+  }
+  return {};
+}
+
+Task<Result<void>> Capture::start_stream(std::unique_ptr<postgres::Connection> connection) {
+  // Replication commands do not accept E'' strings, and have no backslash escapes.
+  std::string publication;
+  for (const char c : postgres::quote_identifier(settings_.publication)) publication.append(c == '\'' ? 2 : 1, c);
+  WEIR_CO_CHECK(co_await connection->begin_copy_both(
+      fmt::format("START_REPLICATION SLOT \"{}\" LOGICAL {} (proto_version '1', publication_names '{}', messages 'true')",
+                  settings_.slot, postgres::lsn_text(decoder_.position().lsn), publication)));
+  stream_.emplace(env_, std::move(connection), std::min(kStatusIntervalMax, settings_.timeout / 8));
+  stream_->confirm(decoder_.position().lsn);
+  co_return Result<void>();
+}
+
+Task<Result<SourceBatch>> Capture::next(size_t bytes_max, rpc::Patience patience) {
+  decoder_.set_time(env_.clock.wall_ms());
+  if (decoder_.is_empty()) {
+    if (now() >= next_refresh_) WEIR_CO_CHECK(co_await refresh_tables());
+    if (const std::optional<size_t> table = decoder_.cleanup_table())
+      WEIR_CO_CHECK(co_await delete_stale_rows(*table, bytes_max, patience.stop));
+    else
+      WEIR_CO_CHECK(co_await read_stream(bytes_max, patience.deadline));
+  }
+  while (!decoder_.incomplete_rows().empty()) {
+    WEIR_CO_TRY(const bool is_complete, co_await read_missing_values(&connection_, &decoder_));
+    if (is_complete) break;
+    is_caught_up_ = false;
+    if (now() >= patience.deadline.when && !has_unstored_request_) co_return SourceBatch();
+    WEIR_CO_CHECK(co_await runtime::sleep_until(env_.executor, now() + kBlockedRetryInterval, patience.stop));
+  }
+  SourceBatch batch = decoder_.take_batch();
+  batch.position = returned_position_ = position_text(decoder_.position());
+  returned_lsn_ = decoder_.position().lsn;
+  has_unstored_request_ = false;
+  co_return batch;
+}
+
+Task<Result<void>> Capture::read_stream(size_t bytes_max, Deadline deadline) {
+  std::optional<MonoTime> batch_ends;
+  bool ends_at_commit = false;
+  for (;;) {
+    if (is_snapshot_step_wanted() && now() >= next_snapshot_step_) WEIR_CO_CHECK(co_await snapshot_step(bytes_max));
+    const size_t bytes_before = decoder_.bytes();
+    WEIR_CO_TRY(const Drained drained, drain(bytes_max, ends_at_commit));
+    if (drained == Drained::kBatchComplete) break;
+    if (drained == Drained::kCatalogChanged) {
+      WEIR_CO_CHECK(co_await refresh_tables());
+      continue;
+    }
+    is_caught_up_ = !decoder_.is_in_transaction();
+    if (now() >= deadline.when || has_unstored_request_) break;
+    MonoTime until = is_snapshot_step_wanted() ? std::min(deadline.when, next_snapshot_step_) : deadline.when;
+    if (!decoder_.is_empty()) {
+      const size_t added = decoder_.bytes() - bytes_before;
+      if (!batch_ends) batch_ends = now() + kBatchTimeMax;
+      // A batch ends between transactions if possible, so that consumers see whole transactions.
+      ends_at_commit = added == 0 || now() >= *batch_ends;
+      if (ends_at_commit && !decoder_.is_in_transaction()) break;
+      if (!ends_at_commit) {
+        if (added < kSmallReadBytes) (void)co_await runtime::sleep_until(env_.executor, now() + kBatchPause);
+        until = now() + kBatchPause;
+      }
+    }
+    co_await stream_->wait(Deadline::at(until));
+  }
+  co_return Result<void>();
+}
+
+Result<Capture::Drained> Capture::drain(size_t bytes_max, bool ends_at_commit) {
+  decoder_.set_time(env_.clock.wall_ms());
+  for (;;) {
+    WEIR_TRY(const std::optional<postgres::WalMessage> message, stream_->take());
+    if (!message) return Drained::kNoMessage;
+    if (message->is_keepalive) {
+      decoder_.on_keepalive(message->lsn);
+      continue;
+    }
+    WEIR_TRY(const ChangeDecoder::Outcome outcome, decoder_.on_message(message->lsn, message->data));
+    if (outcome == ChangeDecoder::Outcome::kReadCatalog) return Drained::kCatalogChanged;
+    const bool is_between_transactions = !decoder_.is_in_transaction();
+    const size_t share = is_between_transactions ? 2 : 1;
+    const bool is_full = decoder_.bytes() >= bytes_max / share || decoder_.incomplete_rows().size() >= kIncompleteRowsMax / share;
+    if (is_full) is_caught_up_ = false;
+    if (is_full || outcome == ChangeDecoder::Outcome::kEndBatch || (ends_at_commit && is_between_transactions))
+      return Drained::kBatchComplete;
+  }
+}
+
+bool Capture::is_snapshot_step_wanted() {
+  return decoder_.is_empty() && decoder_.snapshot_table() && !decoder_.merge().has_chunk();
+}
+
+Task<Result<void>> Capture::snapshot_step(size_t bytes_max) {
+  SnapshotMerge& merge = decoder_.merge();
+  if (!merge.has_horizon()) {
+    WEIR_CO_TRY(const postgres::QueryResult xid, co_await connection_.query("SELECT pg_current_xact_id()"));
+    merge.set_horizon(static_cast<uint64_t>(integer_of(xid.text(0, 0))));
+  }
+  if (!merge.may_read_chunk()) {
+    WEIR_CO_TRY(const postgres::QueryResult snapshot, co_await connection_.query("SELECT pg_current_snapshot()"));
+    const std::optional<Visibility> visibility = Visibility::parse(snapshot.text(0, 0));
+    if (!visibility) co_return postgres::protocol_violation();
+    merge.observe(*visibility);
+  }
+  std::optional<Chunk> chunk;
+  if (merge.may_read_chunk()) {
+    // Chunks start small and grow, because the size of a row is unknown.
+    const size_t table = *decoder_.snapshot_table();
+    if (std::exchange(chunk_table_, table) != table || chunk_rows_ == 0) chunk_rows_ = kFirstChunkRows;
+    chunk_rows_ = std::min(chunk_rows_, static_cast<size_t>(settings_.chunk_rows_max));
+    ChunkRequest request{.table = table, .marker = env_.random.uuid().text(), .rows_max = chunk_rows_, .bytes_max = bytes_max};
+    WEIR_CO_TRY(chunk, co_await read_chunk(&connection_, &decoder_, std::move(request)));
+  }
+  if (!chunk) {
+    if (!snapshot_blocked_since_) snapshot_blocked_since_ = now();
+    next_snapshot_step_ = now() + std::clamp<Duration>((now() - *snapshot_blocked_since_) / 4, kBlockedRetryInterval, 1s);
+    co_return Result<void>();
+  }
+  size_t bytes = 0;
+  for (const Chunk::Row& row : chunk->rows) bytes += row.bytes();
+  chunk_rows_ = std::max<size_t>(1, std::min(chunk_rows_ * 8, chunk->rows.size() * (bytes_max / 8 * 7) / (bytes + 1)));
+  snapshot_blocked_since_.reset();
+  merge.set_chunk(std::move(*chunk));
+  co_return Result<void>();
+}
+
+Task<Result<void>> Capture::delete_stale_rows(size_t table, size_t bytes_max, runtime::StopToken stop) {
+  const int64_t generation = decoder_.position().tables[table].generation;
+  if (!stale_keys_ || stale_keys_table_ != table || stale_keys_->generation() != generation) stale_keys_.emplace(generation);
+  stale_keys_table_ = table;
+  is_caught_up_ = false;
+  while (decoder_.bytes() < bytes_max) {
+    if (const std::optional<std::string> key = stale_keys_->take()) {
+      decoder_.delete_stale_row(table, *key);
+    } else if (stale_keys_->begin_scan()) {
+      WEIR_CO_CHECK(co_await start_.committed->scan(table, &*stale_keys_, stop));
+    } else {
+      stale_keys_.reset();
+      decoder_.end_cleanup(table);
+      break;
+    }
+  }
+  co_return Result<void>();
+}
+
+void Capture::acknowledge(std::string_view position) {
+  if (position == returned_position_) stream_->confirm(returned_lsn_);
+}
+
+void Capture::request_snapshot(size_t table) {
+  decoder_.set_time(env_.clock.wall_ms());
+  decoder_.begin_snapshot(table);
+  has_unstored_request_ = true;
+  next_refresh_ = now();
+}
+
+void Capture::update_status(Status& status) const {
+  const std::optional<size_t> table = decoder_.snapshot_table();
+  status.state = table || decoder_.cleanup_table() ? State::kSnapshotting : State::kRunning;
+  status.lag_bytes = static_cast<int64_t>(server_lsn_ - std::min(server_lsn_, decoder_.position().lsn));
+  if (is_caught_up_ && status.lag_bytes == 0)
+    status.lag_ms = 0;
+  else
+    status.lag_ms = decoder_.last_commit_ms() == 0 ? -1 : std::max<int64_t>(0, env_.clock.wall_ms() - decoder_.last_commit_ms());
+  status.warnings = table_warnings_;
+  if (now() < notice_until_) status.warnings.push_back(notice_);
+  if (table && snapshot_blocked_since_ && now() - *snapshot_blocked_since_ > kBlockedWarningTime) {
+    status.warnings.push_back(
+        fmt::format("the snapshot of table {} waits for a table lock or for earlier transactions to end; see pg_stat_activity",
+                    settings_.tables[*table].text()));
+  }
+}
+
+Task<void> Capture::close() {
+  if (stream_) co_await stream_->close();
+}
+
+}  // namespace weir::connect::cdc

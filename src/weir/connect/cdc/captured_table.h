@@ -1,0 +1,28 @@
+// The definition of a captured table, as catalog.h reads it from PostgreSQL.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "weir/connect/cdc/events.h"
+#include "weir/postgres/quote.h"
+
+namespace weir::connect::cdc {
+
+struct CapturedTable {
+  postgres::TableName name;
+  uint32_t oid = 0;
+  bool is_partitioned = false;
+  bool is_owned = false;  // the source's user has the privileges of the owner
+  RowFormat format = {};  // without generated columns
+  std::vector<std::string> generated_columns = {};
+  // Changes when rows may have changed without events: with the columns, the key, the partitions or the publication.
+  int64_t fingerprint = 0;
+  std::string source_fields = {};  // for append_event()
+
+  // For FROM, LOCK and publications. The children of an ordinary table are not captured with it.
+  std::string target() const { return (is_partitioned ? "" : "ONLY ") + name.quoted(); }
+};
+
+}  // namespace weir::connect::cdc

@@ -1,0 +1,29 @@
+// Reads the definitions of the captured tables from PostgreSQL's catalog, and rejects tables that cannot be captured safely.
+//
+// Errors: those of the connection; SQL errors whose message has the statement that fixes the table.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "weir/connect/cdc/captured_table.h"
+#include "weir/connect/cdc/settings.h"
+#include "weir/connect/source_connector.h"
+#include "weir/postgres/connection.h"
+
+namespace weir::connect::cdc {
+
+// Returns the tables in the order of the settings. Takes no table locks.
+Task<Result<std::vector<CapturedTable>>> read_tables(postgres::Connection* connection, const Settings* settings);
+
+// The relation SOURCE.NAME for a table.
+SourceTable relation_of(const Settings& settings, size_t index, const CapturedTable& table);
+
+// Appends a warning for each difference between a relation and its table. Fails if the relation would show wrong values.
+Result<void> compare_with_relation(const Settings& settings, const CapturedTable& table, const SourceTable& relation,
+                                   std::vector<std::string>& warnings);
+
+// Parses an integer in a query's result. NULL and invalid text are 0.
+int64_t integer_of(std::string_view text);
+
+}  // namespace weir::connect::cdc

@@ -1,0 +1,267 @@
+#include "weir/connect/cdc/change_decoder.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "weir/base/assert.h"
+#include "weir/postgres/replication.h"
+
+namespace weir::connect::cdc {
+namespace {
+
+using MessageKind = PgoutputMessage::Kind;
+
+bool is_unchanged_toast(const Datum& datum) { return datum.kind == Datum::Kind::kUnchanged; }
+
+size_t stored_size(uint32_t size) { return size == SourceBatch::kNull ? 0 : size; }
+
+}  // namespace
+
+void ChangeDecoder::set_tables(std::vector<CapturedTable> tables) {
+  WEIR_ASSERT(tables.size() == position_.tables.size());
+  tables_ = std::move(tables);
+  for (auto& [oid, relation] : relations_) bind(oid, relation);
+}
+
+bool ChangeDecoder::bind(uint32_t oid, Relation& relation) const {
+  relation.table.reset();
+  relation.format.reset();
+  const auto table = std::find_if(tables_.begin(), tables_.end(), [&](const CapturedTable& one) { return one.oid == oid; });
+  if (table == tables_.end()) return true;
+  const RowFormat& current = table->format;
+  bool is_current = relation.columns.size() == current.fields.size();
+  RowFormat format;
+  for (const RelationColumn& column : relation.columns) {
+    const std::optional<size_t> found = current.find(column.name);
+    const bool is_same = found && current.fields[*found].column.type == column.type;
+    is_current = is_current && is_same;
+    // The change may be older than the table's definition.
+    format.add(column, is_same ? current.fields[*found].type : value_type_of(column.type, column.modifier, false, 2));
+  }
+  for (const size_t index : current.key) {
+    if (const auto found = format.find(current.fields[index].column.name)) format.key.push_back(*found);
+  }
+  if (format.key.size() != current.key.size()) format.key.clear();
+  relation.table = static_cast<size_t>(table - tables_.begin());
+  relation.format = std::make_shared<const RowFormat>(std::move(format));
+  return is_current;
+}
+
+Result<ChangeDecoder::Outcome> ChangeDecoder::on_message(uint64_t lsn, ByteView bytes) {
+  WEIR_CHECK(parse_pgoutput(bytes, message_));
+  origin_.lsn = lsn;
+  switch (message_.kind) {
+    case MessageKind::kBegin:
+      is_in_transaction_ = true;
+      commit_lsn_ = message_.lsn;
+      origin_.xid = message_.xid;
+      origin_.sequence = 0;
+      origin_.commit_ms = message_.commit_time_us / 1000 + postgres::kEpoch2000Ms;
+      break;
+    case MessageKind::kCommit:
+      is_in_transaction_ = false;
+      position_.lsn = std::max(position_.lsn, message_.lsn);
+      if (position_.partial_commit_lsn <= commit_lsn_) position_.partial_commit_lsn = position_.partial_changes = 0;
+      break;
+    case MessageKind::kRelation: {
+      Relation& relation = relations_[message_.relation];
+      relation.columns = message_.columns;
+      if (!bind(message_.relation, relation)) return Outcome::kReadCatalog;
+      break;
+    }
+    case MessageKind::kInsert:
+    case MessageKind::kUpdate:
+    case MessageKind::kDelete:
+      if (count_change()) WEIR_CHECK(on_row_change());
+      break;
+    case MessageKind::kTruncate:
+      if (!count_change()) break;
+      for (size_t table = 0; table < tables_.size(); ++table) {
+        if (std::count(message_.truncated.begin(), message_.truncated.end(), tables_[table].oid) > 0) on_truncate(table);
+      }
+      return Outcome::kEndBatch;
+    case MessageKind::kMessage:
+      if (message_.prefix != kMarkerPrefix) break;
+      if (const std::optional<Chunk> chunk = merge_.on_marker(message_.content)) {
+        write_chunk(*chunk);
+        return Outcome::kEndBatch;
+      }
+      break;
+    case MessageKind::kOrigin:
+    case MessageKind::kType: break;
+  }
+  return Outcome::kContinue;
+}
+
+void ChangeDecoder::on_keepalive(uint64_t lsn) {
+  if (!is_in_transaction_) position_.lsn = std::max(position_.lsn, lsn);
+}
+
+bool ChangeDecoder::count_change() {
+  ++origin_.sequence;
+  if (commit_lsn_ == position_.partial_commit_lsn && origin_.sequence <= position_.partial_changes) return false;
+  position_.partial_commit_lsn = commit_lsn_;
+  position_.partial_changes = origin_.sequence;
+  return true;
+}
+
+Result<void> ChangeDecoder::on_row_change() {
+  const auto found = relations_.find(message_.relation);
+  if (found == relations_.end() || !is_in_transaction_) return postgres::protocol_violation();
+  const Relation& relation = found->second;
+  if (!relation.table) return {};
+  const size_t table = *relation.table;
+  const RowFormat& format = *relation.format;
+  const bool is_delete = message_.kind == MessageKind::kDelete;
+  const Tuple& old_row = message_.old_row;
+  Tuple& row = message_.new_row;
+  if (message_.has_old_row && old_row.size() != format.fields.size()) return postgres::protocol_violation();
+  if (!is_delete && row.size() != format.fields.size()) return postgres::protocol_violation();
+
+  for (size_t i = 0; !is_delete && message_.has_old_row && i < row.size(); ++i) {
+    // A NULL in the old row is a column outside of the replica identity.
+    if (is_unchanged_toast(row[i]) && old_row[i].kind == Datum::Kind::kText) row[i] = old_row[i];
+  }
+  if ((message_.has_old_row && !format.write_key(old_key_, old_row)) || (!is_delete && !format.write_key(key_, row))) {
+    // The change is from a time when the table had another key.
+    if (!position_.tables[table].is_snapshotting || !position_.tables[table].cursor.empty()) begin_snapshot(table);
+    merge_.restart();
+    return {};
+  }
+
+  Operation operation = message_.kind == MessageKind::kInsert ? Operation::kCreate : Operation::kUpdate;
+  if (is_delete || (message_.has_old_row && old_key_ != key_)) {
+    format.write_row(before_, old_row);
+    write(table, Operation::kDelete, old_key_, before_, "null");
+    if (is_delete) return {};
+    operation = Operation::kCreate;
+  }
+  if (operation == Operation::kUpdate && message_.is_old_row_whole)
+    format.write_row(before_, old_row);
+  else
+    before_ = "null";
+  if (std::any_of(row.begin(), row.end(), is_unchanged_toast)) {
+    defer(relation, operation);
+    return {};
+  }
+  format.write_row(after_, row);
+  write(table, operation, key_, before_, after_);
+  return {};
+}
+
+void ChangeDecoder::write(size_t table, Operation operation, std::string_view key, std::string_view before,
+                          std::string_view after) {
+  const TableProgress& progress = position_.tables[table];
+  if (progress.is_snapshotting) merge_.on_change(origin_.xid, table, key);
+  append_event(batch_, {table, operation, key, before, after, progress.generation}, tables_[table].source_fields, origin_);
+}
+
+void ChangeDecoder::defer(const Relation& relation, Operation operation) {
+  IncompleteRow& row = incomplete_.emplace_back();
+  row.table = *relation.table;
+  row.format = relation.format;
+  for (const Datum& datum : message_.new_row) {
+    if (is_unchanged_toast(datum)) row.missing.push_back(row.values.size());
+    row.values.emplace_back();
+    if (datum.kind == Datum::Kind::kText) row.values.back() = datum.text;
+    incomplete_bytes_ += datum.text.size();
+  }
+  row.record_index = batch_.records.size();
+  row.operation = operation;
+  row.key = key_;
+  row.before = before_;
+  row.generation = position_.tables[row.table].generation;
+  row.origin = origin_;
+  if (position_.tables[row.table].is_snapshotting) merge_.on_change(origin_.xid, row.table, key_);
+}
+
+SourceBatch ChangeDecoder::take_batch() {
+  SourceBatch complete = std::exchange(batch_, {});
+  if (incomplete_.empty()) return complete;
+  SourceBatch merged;
+  size_t record = 0;
+  size_t offset = 0;
+  const auto copy_records_before = [&](size_t end) {
+    for (; record < end; ++record) {
+      merged.records.push_back(complete.records[record]);
+      const size_t size = stored_size(merged.records.back().key_size) + stored_size(merged.records.back().value_size);
+      merged.bytes.append(complete.bytes, offset, size);
+      offset += size;
+    }
+  };
+  for (const IncompleteRow& row : incomplete_) {
+    copy_records_before(row.record_index);
+    if (!row.exists) continue;
+    Tuple tuple;
+    for (const auto& value : row.values) tuple.push_back(value ? Datum{Datum::Kind::kText, *value} : Datum{});
+    row.format->write_row(after_, tuple);
+    append_event(merged, {row.table, row.operation, row.key, row.before, after_, row.generation},
+                 tables_[row.table].source_fields, row.origin);
+  }
+  copy_records_before(complete.records.size());
+  incomplete_.clear();
+  incomplete_bytes_ = 0;
+  return merged;
+}
+
+// The clock makes a generation differ from those of an earlier source with the same topics.
+void ChangeDecoder::next_generation(size_t table) {
+  TableProgress& progress = position_.tables[table];
+  progress.has_older_rows = progress.has_older_rows || progress.generation != 0;
+  progress.generation = std::max(progress.generation + 1, origin_.now_ms);
+  progress.cursor.clear();
+  if (progress.is_snapshotting) merge_.restart();
+}
+
+void ChangeDecoder::begin_snapshot(size_t table) {
+  TableProgress& progress = position_.tables[table];
+  progress.fingerprint = tables_[table].fingerprint;
+  progress.is_snapshotting = true;
+  progress.is_cleanup_due = false;
+  next_generation(table);
+}
+
+void ChangeDecoder::on_truncate(size_t table) {
+  next_generation(table);
+  position_.tables[table].is_cleanup_due = true;
+}
+
+void ChangeDecoder::write_chunk(const Chunk& chunk) {
+  TableProgress& progress = position_.tables[chunk.table];
+  for (const Chunk::Row& row : chunk.rows) {
+    append_event(batch_, {chunk.table, Operation::kRead, row.key, "null", row.json, progress.generation},
+                 tables_[chunk.table].source_fields, origin_);
+  }
+  progress.cursor = chunk.last_key;
+  if (!chunk.is_last) return;
+  progress.cursor.clear();
+  progress.is_snapshotting = false;
+  progress.is_cleanup_due = progress.has_older_rows;
+  if (!snapshot_table()) merge_.restart();
+}
+
+std::optional<size_t> ChangeDecoder::snapshot_table() const {
+  for (size_t table = 0; table < position_.tables.size(); ++table) {
+    if (position_.tables[table].is_snapshotting) return table;
+  }
+  return std::nullopt;
+}
+
+std::optional<size_t> ChangeDecoder::cleanup_table() const {
+  for (size_t table = 0; table < position_.tables.size(); ++table) {
+    if (position_.tables[table].is_cleanup_due) return table;
+  }
+  return std::nullopt;
+}
+
+void ChangeDecoder::delete_stale_row(size_t table, std::string_view key) {
+  append_event(batch_, {table, Operation::kDelete, key, key, "null", position_.tables[table].generation},
+               tables_[table].source_fields, origin_);
+}
+
+void ChangeDecoder::end_cleanup(size_t table) {
+  position_.tables[table].is_cleanup_due = false;
+  position_.tables[table].has_older_rows = false;
+}
+
+}  // namespace weir::connect::cdc

@@ -1,0 +1,116 @@
+// Turns pgoutput messages and snapshot chunks into records, and keeps the position that follows them. Pure.
+//
+// Owner: the PostgreSQL source, which performs the I/O that the results ask for.
+//
+// Invariants:
+// - position() describes exactly the records that have been written, including those of incomplete_rows().
+// - Every record has the whole row, because compaction removes the earlier records of its key.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/connect/cdc/captured_table.h"
+#include "weir/connect/cdc/position.h"
+#include "weir/connect/cdc/snapshot.h"
+#include "weir/connect/source_connector.h"
+
+namespace weir::connect::cdc {
+
+inline constexpr std::string_view kMarkerPrefix = "weir";
+
+// An UPDATE whose unchanged TOAST values must be read from the table.
+struct IncompleteRow {
+  size_t table = 0;
+  std::shared_ptr<const RowFormat> format;
+  std::vector<std::optional<std::string>> values;
+  std::vector<size_t> missing;  // indexes of `values`
+  bool exists = false;          // set with the missing values. Otherwise a later change deletes the row, and no event is written
+
+  size_t record_index = 0;  // where the event belongs in the batch
+  Operation operation = Operation::kUpdate;
+  std::string key;
+  std::string before;
+  int64_t generation = 0;
+  EventOrigin origin;
+};
+
+class ChangeDecoder {
+ public:
+  enum class Outcome : uint8_t {
+    kContinue,
+    kEndBatch,     // after a chunk or a TRUNCATE
+    kReadCatalog,  // a table's columns differ from those of set_tables()
+  };
+
+  // `position` has an entry for each table, in the order of set_tables().
+  explicit ChangeDecoder(Position position) : position_(std::move(position)) {}
+
+  void set_time(int64_t now_ms) { origin_.now_ms = now_ms; }
+  void set_restart_lsn(uint64_t lsn) { position_.restart_lsn = lsn; }
+  void set_tables(std::vector<CapturedTable> tables);
+  const std::vector<CapturedTable>& tables() const { return tables_; }
+
+  // Errors: kMalformedFrame.
+  Result<Outcome> on_message(uint64_t lsn, ByteView bytes);
+  void on_keepalive(uint64_t lsn);
+  bool is_in_transaction() const { return is_in_transaction_; }
+  int64_t last_commit_ms() const { return origin_.commit_ms; }
+
+  // Reads the table from the start. Rows that it no longer has are deleted at the end.
+  void begin_snapshot(size_t table);
+  // The first table that is being read, and the first whose stale rows must be deleted before the next message.
+  std::optional<size_t> snapshot_table() const;
+  std::optional<size_t> cleanup_table() const;
+  SnapshotMerge& merge() { return merge_; }
+  void delete_stale_row(size_t table, std::string_view key);
+  void end_cleanup(size_t table);
+
+  const Position& position() const { return position_; }
+  bool is_empty() const { return batch_.records.empty() && incomplete_.empty(); }
+  size_t bytes() const { return batch_.bytes.size() + incomplete_bytes_; }
+  std::vector<IncompleteRow>& incomplete_rows() { return incomplete_; }
+  // Returns the records so far, without a position. The missing values of incomplete_rows() have been filled in.
+  SourceBatch take_batch();
+
+ private:
+  struct Relation {
+    std::vector<RelationColumn> columns;
+    std::optional<size_t> table = {};              // nullopt if it is not captured
+    std::shared_ptr<const RowFormat> format = {};  // null if it is not captured
+  };
+
+  // Returns whether the columns are those of the table's definition.
+  bool bind(uint32_t oid, Relation& relation) const;
+  // Counts a change, and returns false if it was written before a restart.
+  bool count_change();
+  Result<void> on_row_change();
+  void on_truncate(size_t table);
+  void write_chunk(const Chunk& chunk);
+  void write(size_t table, Operation operation, std::string_view key, std::string_view before, std::string_view after);
+  void defer(const Relation& relation, Operation operation);
+  void next_generation(size_t table);
+
+  Position position_;
+  std::vector<CapturedTable> tables_;
+  std::map<uint32_t, Relation> relations_;  // by OID
+  SnapshotMerge merge_;
+  PgoutputMessage message_;
+  bool is_in_transaction_ = false;
+  uint64_t commit_lsn_ = 0;
+  EventOrigin origin_;
+  SourceBatch batch_;
+  std::vector<IncompleteRow> incomplete_;
+  size_t incomplete_bytes_ = 0;
+  std::string key_;  // these four are reused for each change
+  std::string old_key_;
+  std::string before_;
+  std::string after_;
+};
+
+}  // namespace weir::connect::cdc

@@ -1,0 +1,48 @@
+// The position of a PostgreSQL source: everything that it needs to continue after a restart. It is stored as JSON. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/base/error.h"
+
+namespace weir::connect::cdc {
+
+// Identifies the history of one database. An LSN has no meaning in another one.
+struct DatabaseIdentity {
+  std::string system;
+  std::string timeline;
+  std::string database;  // its OID
+  friend bool operator==(const DatabaseIdentity&, const DatabaseIdentity&) = default;
+};
+
+struct TableProgress {
+  std::string name;         // quoted
+  int64_t fingerprint = 0;  // of the table's definition when the latest snapshot began
+  int64_t generation = 0;   // changes with each snapshot and TRUNCATE
+  bool is_snapshotting = false;
+  std::vector<std::string> cursor = {};  // the last key that the snapshot has read, in text format; empty at the start
+  bool has_older_rows = false;           // the topic may have rows of other generations
+  bool is_cleanup_due = false;           // these rows must be deleted before the stream continues
+};
+
+struct Position {
+  DatabaseIdentity identity;
+  std::string slot;
+  uint64_t lsn = 0;  // all transactions that commit before it are complete
+  // The slot's restart_lsn when it was last seen. It goes back only if the server's files are replaced by an older copy.
+  uint64_t restart_lsn = 0;
+  // A transaction that was written in part: the LSN of its commit record, and the number of changes. The server repeats a
+  // transaction in the same order.
+  uint64_t partial_commit_lsn = 0;
+  uint64_t partial_changes = 0;
+  std::vector<TableProgress> tables;
+};
+
+std::string position_text(const Position& position);
+// An empty text is the position of a new source. Errors: kMalformedFile.
+Result<Position> parse_position(std::string_view text);
+
+}  // namespace weir::connect::cdc

@@ -1,0 +1,216 @@
+#include "weir/connect/cdc/postgres_source.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/connect/cdc/capture.h"
+#include "weir/connect/cdc/catalog.h"
+#include "weir/connect/cdc/setup.h"
+
+namespace weir::connect::cdc {
+namespace {
+
+using ConnectionPtr = std::unique_ptr<postgres::Connection>;
+
+constexpr Duration kLockWaitMax = 30s;
+
+std::string milliseconds_setting(Duration duration) { return std::to_string(duration / 1ms); }
+
+// Overrides the settings of the role and the database that would break the source.
+PostgresServer session_for(const Settings& settings, bool is_replication) {
+  PostgresServer server = settings.server;
+  postgres::use_canonical_text(server.address);
+  auto& session = server.address.settings;
+  session.insert(session.end(), {{"synchronous_commit", "local"},
+                                 {"default_transaction_read_only", "off"},
+                                 {"row_security", "off"},
+                                 {"jit", "off"},
+                                 {"statement_timeout", "0"},
+                                 {"idle_session_timeout", "0"},
+                                 {"lock_timeout", milliseconds_setting(std::min(kLockWaitMax, settings.timeout / 2))},
+                                 {"wal_sender_timeout", milliseconds_setting(settings.timeout / 2)}});
+  if (is_replication) session.emplace_back("replication", "database");
+  return server;
+}
+
+// Returns the progress of each table of the settings. Without a stored entry, or if `forgets`, it is that of a new table.
+std::vector<TableProgress> progress_of_tables(const Settings& settings, const Position& stored, bool forgets) {
+  std::vector<TableProgress> tables;
+  for (const postgres::TableName& name : settings.tables) {
+    // The topic can remain from a time when the table was captured.
+    tables.push_back({.name = name.quoted(), .has_older_rows = stored.lsn != 0});
+    for (const TableProgress& progress : stored.tables) {
+      if (!forgets && progress.name == tables.back().name) tables.back() = progress;
+    }
+  }
+  return tables;
+}
+
+class PostgresSource final : public SourceConnector {
+ public:
+  PostgresSource(Context& context, Settings settings) : context_(context), settings_(std::move(settings)) {}
+
+  Task<Result<std::vector<SourceTable>>> describe(std::string position, rpc::Patience patience) override {
+    limit_timeout(patience.deadline);
+    WEIR_CO_CHECK(co_await inspect(position, patience.stop));
+    if (position.empty() && server_.has_slot && settings_.is_slot_named) {
+      co_return fail(SqlState::kDuplicateObject,
+                     fmt::format("replication slot {} already exists; the source creates its own slot, so choose another name",
+                                 settings_.slot));
+    }
+    WEIR_CO_CHECK(co_await prepare_publication(connection_.get(), &settings_, &server_, &tables_, true));
+    std::vector<SourceTable> relations;
+    for (const CapturedTable& table : tables_) relations.push_back(relation_of(settings_, relations.size(), table));
+    co_return relations;
+  }
+
+  Task<Result<void>> open(SourceStart start, rpc::Patience patience) override {
+    if (start.tables.size() != settings_.tables.size())
+      co_return fail(ErrorCode::kInternal, "the source's tables do not match its options");
+    WEIR_CO_CHECK(co_await inspect(start.position, patience.stop));
+    const bool is_new = stored_.lsn == 0;
+    const std::string loss = is_new ? "" : reason_for_new_slot();
+    const bool needs_slot = is_new || !loss.empty();
+    if (needs_slot) WEIR_CO_CHECK(co_await drop_slot(connection_.get(), &settings_));
+    WEIR_CO_CHECK(co_await prepare_publication(connection_.get(), &settings_, &server_, &tables_, false));
+    Position position = needs_slot ? Position() : stored_;
+    if (needs_slot) {
+      WEIR_CO_TRY(position.lsn, co_await create_slot(replication_.get(), &settings_));
+    }
+    position.identity = identity_;
+    position.slot = settings_.slot;
+    position.tables = progress_of_tables(settings_, stored_, needs_slot);
+    capture_.emplace(context_.env(), settings_, *connection_, std::move(start), std::move(position));
+    if (!loss.empty()) capture_->add_notice(loss + "; the source created a new slot and a new snapshot of all tables");
+    WEIR_CO_CHECK(co_await capture_->refresh_tables());
+    const Result<void> started = co_await capture_->start_stream(std::move(replication_));
+    if (!started) co_return fail(co_await recover(started.error()));
+    co_return started;
+  }
+
+  Task<Result<SourceBatch>> next(size_t bytes_max, rpc::Patience patience) override {
+    Result<SourceBatch> batch = co_await capture_->next(bytes_max, std::move(patience));
+    if (!batch) co_return fail(co_await recover(batch.error()));
+    co_return batch;
+  }
+
+  void acknowledge(std::string_view position) override { capture_->acknowledge(position); }
+  void request_snapshot(size_t table) override { capture_->request_snapshot(table); }
+  void update_status(Status& status) override { capture_->update_status(status); }
+
+  Task<Result<std::vector<std::string>>> monitor(rpc::Patience patience) override {
+    limit_timeout(patience.deadline);
+    WEIR_CO_TRY(connection_, co_await connect(false, patience.stop));
+    co_return co_await limit_retained_wal(connection_.get(), &settings_);
+  }
+
+  Task<Result<void>> drop(std::string, rpc::Patience patience) override {
+    limit_timeout(patience.deadline);
+    Result<ConnectionPtr> connection = co_await connect(false, patience.stop);
+    Result<void> dropped;
+    if (connection)
+      dropped = co_await drop_slot_and_publication(connection->get(), &settings_);
+    else
+      dropped = fail(connection.error());
+    if (dropped) co_return dropped;
+    co_return fail(
+        dropped.error().code(),
+        fmt::format("could not remove the replication slot, which retains WAL, or the publication: {}; run in database {}: "
+                    "SELECT pg_drop_replication_slot('{}'); DROP PUBLICATION {};",
+                    dropped.error().message(), settings_.server.address.database, settings_.slot,
+                    postgres::quote_identifier(settings_.publication)));
+  }
+
+  Task<void> close() override {
+    if (capture_) co_await capture_->close();
+    for (postgres::Connection* connection : {connection_.get(), replication_.get()}) {
+      if (connection != nullptr) co_await connection->terminate();
+    }
+  }
+
+ private:
+  void limit_timeout(Deadline deadline) {
+    settings_.timeout = std::clamp<Duration>(deadline.when - context_.env().executor.now(), 1s, settings_.timeout);
+  }
+
+  Task<Result<ConnectionPtr>> connect(bool is_replication, runtime::StopToken stop) {
+    Result<ConnectionPtr> connection =
+        co_await connect_to_postgres(&context_, session_for(settings_, is_replication), std::move(stop));
+    if (connection) (*connection)->set_timeout(settings_.timeout);
+    if (!connection && is_replication && postgres::sqlstate_of(connection.error()) == "42501") {
+      co_return fail(SqlState::kInsufficientPrivilege,
+                     fmt::format("{}; run in PostgreSQL: ALTER ROLE {} REPLICATION", connection.error().message(),
+                                 postgres::quote_identifier(settings_.server.address.user)));
+    }
+    co_return connection;
+  }
+
+  // Connects, reads the state of the server and the tables, and checks that the source can continue from `position`.
+  Task<Result<void>> inspect(std::string position, runtime::StopToken stop) {
+    WEIR_CO_TRY(stored_, parse_position(position));
+    if (stored_.lsn != 0 && stored_.slot != settings_.slot) {
+      co_return fail(SqlState::kInvalidParameterValue,
+                     fmt::format("the source uses replication slot {}; to change the slot, drop the source and create it again",
+                                 stored_.slot));
+    }
+    WEIR_CO_TRY(connection_, co_await connect(false, stop));
+    WEIR_CO_TRY(server_, co_await read_server_state(connection_.get(), &settings_));
+    WEIR_CO_TRY(replication_, co_await connect(true, stop));
+    WEIR_CO_TRY(const postgres::QueryResult identified, co_await replication_->query("IDENTIFY_SYSTEM"));
+    identity_ = identity_of(identified, server_);
+    const Result<void> history = check_history(stored_, identified, server_);
+    if (!history && !settings_.snapshots_on_database_change) co_return history;
+    has_other_history_ = !history;
+    if (server_.is_slot_foreign)
+      co_return fail(
+          SqlState::kDuplicateObject,
+          fmt::format("replication slot {} belongs to another database or plugin; set the option slot", settings_.slot));
+    if (!server_.has_slot && !server_.has_free_slot)
+      co_return fail(SqlState::kConfigurationLimitExceeded,
+                     "all replication slots are in use; drop one, or increase max_replication_slots");
+    WEIR_CO_TRY(tables_, co_await read_tables(connection_.get(), &settings_));
+    co_return Result<void>();
+  }
+
+  // Returns why the slot no longer has all changes after the stored position, or "".
+  std::string reason_for_new_slot() const {
+    if (has_other_history_) return "the database was restored, failed over or replaced";
+    if (!server_.has_publication) return fmt::format("publication {} did not exist", settings_.publication);
+    if (!server_.has_slot) return fmt::format("replication slot {} was dropped", settings_.slot);
+    if (server_.is_slot_lost) return fmt::format("replication slot {} exceeded max_slot_wal_keep_size", settings_.slot);
+    if (server_.confirmed_lsn > stored_.lsn) return fmt::format("replication slot {} was ahead of the source", settings_.slot);
+    return "";
+  }
+
+  // Makes the errors transient that a new slot cures.
+  Task<Error> recover(Error error) {
+    const std::string_view state = postgres::sqlstate_of(error);
+    // 42704: the slot is missing, or the publication was missing at some point of the WAL. 55000: the slot is invalid.
+    if (state != "42704" && state != "55000") co_return error;
+    (void)co_await drop_slot(connection_.get(), &settings_);
+    co_return Error(ErrorCode::kUnavailable, error.message());
+  }
+
+  Context& context_;
+  Settings settings_;
+  ConnectionPtr connection_;
+  ConnectionPtr replication_;  // until capture_ takes it over
+  Position stored_;            // these five are set by inspect()
+  ServerState server_;
+  DatabaseIdentity identity_;
+  bool has_other_history_ = false;
+  std::vector<CapturedTable> tables_;
+  std::optional<Capture> capture_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<SourceConnector>> make_postgres_source(Context& context, const SourceIdentity& identity,
+                                                              Options& options) {
+  WEIR_TRY(Settings settings, read_settings(identity, options));
+  return std::make_unique<PostgresSource>(context, std::move(settings));
+}
+
+}  // namespace weir::connect::cdc

@@ -1,0 +1,82 @@
+#include "weir/connect/cdc/settings.h"
+
+#include <fmt/core.h>
+
+#include "weir/base/crc32c.h"
+#include "weir/base/text.h"
+#include "weir/connect/source_connector.h"
+
+namespace weir::connect::cdc {
+namespace {
+
+constexpr size_t kPostgresNameBytesMax = 63;
+constexpr size_t kSourceNameBytesInSlot = 40;
+constexpr std::string_view kSlotCharacters = "abcdefghijklmnopqrstuvwxyz0123456789_";
+
+// The hash distinguishes the sources of different clusters that read the same server.
+std::string default_slot_name(const SourceIdentity& identity) {
+  std::string name = ascii_lower(identity.name.substr(0, kSourceNameBytesInSlot));
+  for (char& c : name) c = kSlotCharacters.contains(c) ? c : '_';
+  return fmt::format("weir_{}_{:08x}", name, crc32c(as_bytes(identity.cluster_id + "/" + identity.name)));
+}
+
+Result<void> read_table_lists(Settings& settings, Options& options) {
+  WEIR_TRY(const std::string tables, options.required("tables"));
+  auto names = postgres::parse_table_names(tables);
+  if (!names) return options.invalid("tables", "expected a list such as 'public.orders, public.customers'");
+  for (postgres::TableName& name : *names) {
+    if (name.schema.empty()) name.schema = "public";
+    settings.tables.push_back(name);
+    for (size_t earlier = 0; earlier + 1 < settings.tables.size(); ++earlier) {
+      if (settings.tables[earlier] == name ||
+          settings.relation_name(earlier) == settings.relation_name(settings.tables.size() - 1))
+        return options.invalid(
+            "tables", fmt::format("table {} is listed twice, or its name conflicts with that of another table", name.text()));
+    }
+  }
+  WEIR_TRY(const std::string columns, options.text("text_columns"));
+  if (columns.empty()) return {};
+  settings.text_columns = postgres::parse_table_names(columns).value_or(std::vector<postgres::TableName>(1));
+  for (const postgres::TableName& column : settings.text_columns) {
+    if (column.schema.empty()) return options.invalid("text_columns", "expected a list such as 'orders.total, orders.due'");
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string Settings::relation_name(size_t table) const {
+  const postgres::TableName& name = tables[table];
+  for (size_t earlier = 0; earlier < table; ++earlier) {
+    if (tables[earlier].name == name.name) return name.schema + "_" + name.name;
+  }
+  return name.name;
+}
+
+Result<Settings> read_settings(const SourceIdentity& identity, Options& options) {
+  Settings settings;
+  settings.source = identity.name;
+  settings.owner_comment = fmt::format("Managed by Weir for source {} of cluster {}", identity.name, identity.cluster_id);
+  WEIR_TRY(settings.server, read_postgres_server(options));
+  WEIR_CHECK(read_table_lists(settings, options));
+
+  settings.is_slot_named = options.has("slot");
+  WEIR_TRY(settings.slot, options.text("slot", default_slot_name(identity)));
+  if (settings.slot.empty() || settings.slot.size() > kPostgresNameBytesMax ||
+      settings.slot.find_first_not_of(kSlotCharacters) != std::string::npos)
+    return options.invalid("slot", "a slot name has up to 63 lowercase letters, digits and underscores");
+  WEIR_TRY(settings.publication, options.text("publication", settings.slot));
+  if (settings.publication.empty() || settings.publication.size() > kPostgresNameBytesMax)
+    return options.invalid("publication", "a publication name has 1 to 63 bytes");
+
+  WEIR_TRY(settings.retained_wal_bytes_max, options.bytes("max_retained_wal", int64_t{10} << 30, 1 << 20, int64_t{1} << 50));
+  WEIR_TRY(settings.chunk_rows_max, options.integer("snapshot_chunk_rows", 10'000, 1, 1'000'000));
+  WEIR_TRY(const std::string on_schema_change, options.choice("on_schema_change", {"snapshot", "warn"}));
+  settings.snapshots_on_schema_change = on_schema_change == "snapshot";
+  WEIR_TRY(const std::string on_database_change, options.choice("on_database_change", {"fail", "snapshot"}));
+  settings.snapshots_on_database_change = on_database_change == "snapshot";
+  WEIR_TRY(settings.timeout, options.duration("timeout", 2min, 1s, 60min));
+  return settings;
+}
+
+}  // namespace weir::connect::cdc

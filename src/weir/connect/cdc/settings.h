@@ -1,0 +1,40 @@
+// The options of a PostgreSQL source, validated. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "weir/base/error.h"
+#include "weir/base/time.h"
+#include "weir/connect/postgres_server.h"
+#include "weir/postgres/quote.h"
+
+namespace weir::connect {
+struct SourceIdentity;
+}  // namespace weir::connect
+
+namespace weir::connect::cdc {
+
+struct Settings {
+  std::string source;
+  std::string owner_comment;  // marks the publication that this source has created
+  PostgresServer server;
+  std::vector<postgres::TableName> tables;        // each with its schema
+  std::vector<postgres::TableName> text_columns;  // as relation and column
+  std::string slot;
+  bool is_slot_named = false;  // by the user
+  std::string publication;
+  int64_t retained_wal_bytes_max = 0;
+  int64_t chunk_rows_max = 0;
+  bool snapshots_on_schema_change = true;
+  bool snapshots_on_database_change = false;
+  Duration timeout = {};
+
+  // The name of SOURCE.NAME: the table's name, or SCHEMA_TABLE if an earlier table has the same name.
+  std::string relation_name(size_t table) const;
+};
+
+Result<Settings> read_settings(const SourceIdentity& identity, Options& options);
+
+}  // namespace weir::connect::cdc

@@ -1,0 +1,209 @@
+#include "weir/connect/cdc/setup.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/connect/cdc/catalog.h"
+#include "weir/postgres/replication.h"
+
+namespace weir::connect::cdc {
+namespace {
+
+using postgres::QueryResult;
+using postgres::quote_identifier;
+using postgres::quote_literal;
+
+constexpr int64_t kServerVersionMin = 14;  // the first whose pgoutput sends logical messages
+constexpr int64_t kRetainedWalWarningBytes = int64_t{1} << 30;
+
+// The arguments are the slot, the publication and the owner's comment.
+constexpr std::string_view kServerStateQuery = R"(
+SELECT current_setting('wal_level'), pg_is_in_recovery(), d.oid,
+  (SELECT count(*) FROM pg_replication_slots) < current_setting('max_replication_slots')::int,
+  current_setting('max_slot_wal_keep_size') = '-1', has_database_privilege(d.oid, 'CREATE'),
+  p.oid IS NOT NULL, obj_description(p.oid, 'pg_publication') = {2},
+  slot_name IS NOT NULL, datoid IS DISTINCT FROM d.oid OR plugin <> 'pgoutput', wal_status = 'lost', confirmed_flush_lsn,
+  restart_lsn, CASE WHEN NOT pg_is_in_recovery() THEN pg_current_wal_lsn() END
+FROM pg_database d
+LEFT JOIN pg_replication_slots ON slot_name = {0} LEFT JOIN pg_publication p ON pubname = {1}
+WHERE datname = current_database())";
+
+// One row for each published table, or one without a table. Row filters and column lists exist since version 15.
+constexpr std::string_view kPublishedTablesQuery = R"(
+SELECT pubinsert AND pubupdate AND pubdelete AND pubtruncate, pubviaroot, c.oid,
+  coalesce(to_jsonb(t) ->> 'rowfilter', to_jsonb(r) ->> 'prattrs') IS NOT NULL
+FROM pg_publication p LEFT JOIN pg_publication_tables t USING (pubname) LEFT JOIN pg_namespace s ON nspname = schemaname
+LEFT JOIN pg_class c ON relnamespace = s.oid AND relname = tablename LEFT JOIN pg_publication_rel r ON prpubid = p.oid AND prrelid = c.oid
+WHERE pubname = {})";
+
+constexpr std::string_view kPublicationOptions =
+    "(publish = 'insert, update, delete, truncate', publish_via_partition_root = true)";
+
+// Returns the statements that would make the publication send all changes of `tables`.
+std::string publication_repairs(const Settings& settings, const QueryResult& published,
+                                const std::vector<CapturedTable>& tables) {
+  const std::string alter = "ALTER PUBLICATION " + quote_identifier(settings.publication);
+  bool needs_options = published.text(0, 0) != "t";
+  std::string statements;
+  for (const CapturedTable& table : tables) {
+    const bool is_published_by_partition = table.is_partitioned && published.text(0, 1) != "t";
+    needs_options = needs_options || is_published_by_partition;
+    size_t row = 0;
+    while (row < published.rows.size() && integer_of(published.text(row, 2)) != table.oid) ++row;
+    const bool is_filtered = published.text(row, 3) == "t";
+    if (is_filtered) statements += fmt::format("{} DROP TABLE {}; ", alter, table.target());
+    if (is_filtered || (row == published.rows.size() && !is_published_by_partition))
+      statements += fmt::format("{} ADD TABLE {}; ", alter, table.target());
+  }
+  if (needs_options) statements += fmt::format("{} SET {}; ", alter, kPublicationOptions);
+  if (!statements.empty()) statements.pop_back();
+  return statements;
+}
+
+std::string megabytes_text(int64_t bytes) { return fmt::format("{} MB", bytes >> 20); }
+
+}  // namespace
+
+Task<Result<ServerState>> read_server_state(postgres::Connection* connection, const Settings* settings) {
+  const std::string version = connection->parameter("server_version");
+  if (integer_of(version) < kServerVersionMin)
+    co_return fail(SqlState::kFeatureNotSupported,
+                   fmt::format("change data capture requires PostgreSQL 14 or later, but the server has version {}", version));
+  WEIR_CO_TRY(const QueryResult result, co_await connection->query(fmt::format(kServerStateQuery, quote_literal(settings->slot),
+                                                                               quote_literal(settings->publication),
+                                                                               quote_literal(settings->owner_comment))));
+  size_t column = 0;
+  const auto next = [&] { return result.text(0, column++); };
+  if (const std::string_view level = next(); level != "logical") {
+    co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                   fmt::format("change data capture requires wal_level = logical, but the server has {}; run ALTER SYSTEM SET "
+                               "wal_level = logical and restart PostgreSQL",
+                               level));
+  }
+  if (next() == "t")
+    co_return fail(ErrorCode::kUnavailable,
+                   connection->server().text() + " is a standby; change data capture requires the primary");
+  ServerState state;
+  state.database_oid = next();
+  for (bool* flag : {&state.has_free_slot, &state.is_slot_wal_unlimited, &state.may_create_publication, &state.has_publication,
+                     &state.owns_publication, &state.has_slot, &state.is_slot_foreign, &state.is_slot_lost}) {
+    *flag = next() == "t";
+  }
+  state.is_slot_foreign = state.is_slot_foreign && state.has_slot;
+  state.confirmed_lsn = postgres::parse_lsn(next()).value_or(0);
+  state.restart_lsn = postgres::parse_lsn(next()).value_or(0);
+  state.current_lsn = postgres::parse_lsn(next()).value_or(0);
+  co_return state;
+}
+
+DatabaseIdentity identity_of(const QueryResult& identified, const ServerState& server) {
+  return {std::string(identified.text(0, 0)), std::string(identified.text(0, 1)), server.database_oid};
+}
+
+Result<void> check_history(const Position& position, const QueryResult& identified, const ServerState& server) {
+  const DatabaseIdentity identity = identity_of(identified, server);
+  const uint64_t lsn = postgres::parse_lsn(identified.text(0, 2)).value_or(0);
+  const bool is_slot_older = server.restart_lsn != 0 && server.restart_lsn < position.restart_lsn;
+  if (position.lsn == 0 || (identity == position.identity && lsn >= position.lsn && !is_slot_older)) return {};
+  const auto text = [](const DatabaseIdentity& one, uint64_t at) {
+    return fmt::format("system identifier {}, timeline {}, database OID {}, LSN {}", one.system, one.timeline, one.database,
+                       postgres::lsn_text(at));
+  };
+  return fail(
+      SqlState::kObjectNotInPrerequisiteState,
+      fmt::format("the database was restored, failed over or replaced: the source has read up to {}, but the server has {}; "
+                  "to read all tables again, set on_database_change = 'snapshot'",
+                  text(position.identity, position.lsn), text(identity, lsn)));
+}
+
+Task<Result<void>> prepare_publication(postgres::Connection* connection, const Settings* settings, const ServerState* server,
+                                       const std::vector<CapturedTable>* tables, bool is_dry_run) {
+  const std::string name = quote_identifier(settings->publication);
+  const std::string published_query = fmt::format(kPublishedTablesQuery, quote_literal(settings->publication));
+  std::string list;
+  bool is_permitted = server->has_publication ? server->owns_publication : server->may_create_publication;
+  for (const CapturedTable& table : *tables) {
+    list += (list.empty() ? "" : ", ") + table.target();
+    is_permitted = is_permitted && table.is_owned;
+  }
+  std::string for_administrator =
+      fmt::format("CREATE PUBLICATION {} FOR TABLE {} WITH (publish_via_partition_root = true);", name, list);
+  std::string statements =
+      fmt::format("{} COMMENT ON PUBLICATION {} IS {}", for_administrator, name, quote_literal(settings->owner_comment));
+  if (server->has_publication) {
+    WEIR_CO_TRY(const QueryResult published, co_await connection->query(published_query));
+    for_administrator = publication_repairs(*settings, published, *tables);
+    if (for_administrator.empty() && (!is_permitted || published.rows.size() == tables->size())) co_return Result<void>();
+    statements =
+        fmt::format("ALTER PUBLICATION {0} SET TABLE {1}; ALTER PUBLICATION {0} SET {2}", name, list, kPublicationOptions);
+  }
+  if (!is_permitted) {
+    co_return fail(SqlState::kInsufficientPrivilege,
+                   fmt::format("publication {} {}; run in database {} as an administrator: {}", name,
+                               server->has_publication ? "does not send all changes of the tables"
+                                                       : "does not exist, and the source's user cannot create it",
+                               settings->server.address.database, for_administrator));
+  }
+  if (is_dry_run) co_return Result<void>();
+  WEIR_CO_CHECK(co_await connection->query(statements));
+  WEIR_CO_TRY(const QueryResult published, co_await connection->query(published_query));
+  if (!publication_repairs(*settings, published, *tables).empty())
+    co_return fail(SqlState::kFeatureNotSupported,
+                   "one source cannot capture both a partitioned table and one of its partitions");
+  co_return Result<void>();
+}
+
+Task<Result<uint64_t>> create_slot(postgres::Connection* replication, const Settings* settings) {
+  const Result<QueryResult> created = co_await replication->query(
+      fmt::format("CREATE_REPLICATION_SLOT \"{}\" LOGICAL pgoutput NOEXPORT_SNAPSHOT", settings->slot));
+  if (!created && postgres::sqlstate_of(created.error()) == "55P03")
+    co_return fail(ErrorCode::kUnavailable, "creating the replication slot waits for a transaction to end; see pg_stat_activity");
+  if (!created) co_return fail(created.error());
+  const std::optional<postgres::Lsn> lsn = postgres::parse_lsn(created->text(0, 1));
+  if (!lsn) co_return postgres::protocol_violation();
+  co_return *lsn;
+}
+
+Task<Result<void>> drop_slot(postgres::Connection* connection, const Settings* settings) {
+  const std::string slot =
+      fmt::format("FROM pg_replication_slots WHERE slot_name = {} AND database = current_database() AND plugin = 'pgoutput'",
+                  quote_literal(settings->slot));
+  WEIR_CO_CHECK(co_await connection->query(
+      fmt::format("SELECT pg_terminate_backend(active_pid, 5000) {0}; SELECT pg_drop_replication_slot(slot_name) {0}", slot)));
+  co_return Result<void>();
+}
+
+Task<Result<void>> drop_slot_and_publication(postgres::Connection* connection, const Settings* settings) {
+  WEIR_CO_CHECK(co_await drop_slot(connection, settings));
+  WEIR_CO_TRY(const ServerState server, co_await read_server_state(connection, settings));
+  if (server.owns_publication)
+    WEIR_CO_CHECK(co_await connection->query("DROP PUBLICATION " + quote_identifier(settings->publication)));
+  co_return Result<void>();
+}
+
+Task<Result<std::vector<std::string>>> limit_retained_wal(postgres::Connection* connection, const Settings* settings) {
+  WEIR_CO_TRY(const ServerState server, co_await read_server_state(connection, settings));
+  std::vector<std::string> warnings;
+  const int64_t limit = settings->retained_wal_bytes_max;
+  const int64_t retained =
+      server.restart_lsn == 0 || server.is_slot_foreign ? 0 : static_cast<int64_t>(server.current_lsn - server.restart_lsn);
+  const bool is_dropped = retained > limit;
+  if (is_dropped) WEIR_CO_CHECK(co_await drop_slot(connection, settings));
+  if (is_dropped || server.is_slot_lost || (!server.has_slot && server.has_publication)) {
+    warnings.push_back(fmt::format(
+        "replication slot {} is missing or invalid, as happens when it exceeds max_retained_wal ({}) or max_slot_wal_keep_size; "
+        "all tables are read again when the source continues",
+        settings->slot, megabytes_text(limit)));
+  } else if (retained > std::min(kRetainedWalWarningBytes, limit / 2)) {
+    warnings.push_back(fmt::format(
+        "replication slot {} retains {} of WAL; above max_retained_wal ({}) it is dropped and all tables are read again",
+        settings->slot, megabytes_text(retained), megabytes_text(limit)));
+  }
+  if (server.is_slot_wal_unlimited)
+    warnings.emplace_back("max_slot_wal_keep_size is not set in PostgreSQL, so nothing limits the slot's WAL while Weir is down");
+  co_return warnings;
+}
+
+}  // namespace weir::connect::cdc

@@ -1,0 +1,59 @@
+// Checks the server, and manages the publication and the replication slot of a source.
+//
+// Invariants:
+// - The publication is created before the slot. Otherwise decoding fails at the first change in between.
+// - Only a publication with the source's comment is changed or dropped. Any other belongs to the administrator.
+//
+// Errors: those of the connection; SQL errors whose message has the statements for the administrator.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/connect/cdc/captured_table.h"
+#include "weir/connect/cdc/position.h"
+#include "weir/connect/cdc/settings.h"
+#include "weir/postgres/connection.h"
+
+namespace weir::connect::cdc {
+
+using runtime::Task;
+
+struct ServerState {
+  std::string database_oid;
+  bool has_free_slot = false;
+  bool is_slot_wal_unlimited = false;  // max_slot_wal_keep_size
+  bool may_create_publication = false;
+  bool has_publication = false;
+  bool owns_publication = false;
+  bool has_slot = false;
+  bool is_slot_foreign = false;  // of another database or plugin
+  bool is_slot_lost = false;
+  uint64_t confirmed_lsn = 0;
+  uint64_t restart_lsn = 0;  // 0 without a valid slot
+  uint64_t current_lsn = 0;
+};
+
+// Fails unless the server is a primary of version 14 or later with wal_level = logical.
+Task<Result<ServerState>> read_server_state(postgres::Connection* connection, const Settings* settings);
+
+// Fails if the server's history does not contain `position`. `identified` is the result of IDENTIFY_SYSTEM.
+Result<void> check_history(const Position& position, const postgres::QueryResult& identified, const ServerState& server);
+DatabaseIdentity identity_of(const postgres::QueryResult& identified, const ServerState& server);
+
+// Makes the publication contain all changes of `tables`. With `is_dry_run`, only checks that this is possible.
+Task<Result<void>> prepare_publication(postgres::Connection* connection, const Settings* settings, const ServerState* server,
+                                       const std::vector<CapturedTable>* tables, bool is_dry_run);
+
+// Waits for the transactions that are writing, and returns the LSN at which the slot starts. Needs a replication connection.
+Task<Result<uint64_t>> create_slot(postgres::Connection* replication, const Settings* settings);
+// Also ends the session that uses the slot. Succeeds if there is no such slot.
+Task<Result<void>> drop_slot(postgres::Connection* connection, const Settings* settings);
+Task<Result<void>> drop_slot_and_publication(postgres::Connection* connection, const Settings* settings);
+
+// Returns warnings about the retained WAL, and drops the slot if it exceeds the limit.
+Task<Result<std::vector<std::string>>> limit_retained_wal(postgres::Connection* connection, const Settings* settings);
+
+}  // namespace weir::connect::cdc

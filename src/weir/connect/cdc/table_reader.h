@@ -1,0 +1,32 @@
+// Reads rows from the captured tables: the chunks of a snapshot, and TOAST values that are missing from the stream.
+//
+// Invariants: no call waits for a table lock, because the stream is not read meanwhile.
+//
+// Errors: those of the connection; kUnavailable if a table no longer matches its definition.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/connect/cdc/change_decoder.h"
+#include "weir/postgres/connection.h"
+
+namespace weir::connect::cdc {
+
+struct ChunkRequest {
+  size_t table = 0;
+  std::string marker;
+  size_t rows_max = 0;
+  size_t bytes_max = 0;
+};
+
+// Reads the rows after the table's cursor, then writes the marker to the WAL. Returns nullopt if the table is locked.
+Task<Result<std::optional<Chunk>>> read_chunk(postgres::Connection* connection, const ChangeDecoder* decoder,
+                                              ChunkRequest request);
+
+// Fills in the decoder's incomplete rows with the current values. Returns false if it must be called again later, because a
+// table is locked or a transaction is not visible yet.
+Task<Result<bool>> read_missing_values(postgres::Connection* connection, ChangeDecoder* decoder);
+
+}  // namespace weir::connect::cdc

@@ -1,0 +1,62 @@
+"""The base class of the tests of the PostgreSQL source: a server for the class, and a database and a node for each test."""
+
+import contextlib
+import subprocess
+
+from postgres_support import PostgresTest, running_postgres
+from support import Failure
+
+
+class PostgresSourceTest(PostgresTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.server = cls.enterClassContext(running_postgres("max_replication_slots=40"))
+
+    def setUp(self):
+        self.database = self.id().rpartition(".")[2]
+        self.server.query(f"CREATE DATABASE {self.database}")
+        self.node = self.start_node()
+
+    def pg(self, *statements):
+        return self.server.query(*statements, database=self.database)
+
+    def create_source(self, tables, options="", user="postgres", verb="CREATE"):
+        url = self.server.url(self.database, user)
+        self.node.query(f"{verb} SOURCE db WITH (connector = 'postgres', url = '{url}', tables = '{tables}'{options})")
+
+    def assert_fails(self, pattern, *arguments, **options):
+        """CREATE SOURCE must fail. Returns the message."""
+        with self.assertRaisesRegex(Failure, pattern) as caught:
+            self.create_source(*arguments, **options)
+        return str(caught.exception)
+
+    def status(self):
+        return self.node.objects()["db"]["connector"]
+
+    def wait_for_state(self, state):
+        self.eventually(lambda: self.status()["state"], state)
+
+    def wait_for_warning(self, text):
+        self.eventually(lambda: any(text in warning for warning in self.status()["warnings"]) or self.status(), True)
+
+    def assert_same(self, select):
+        """The query, with {} before each table name, must eventually return the same rows in Weir as in PostgreSQL."""
+        expected = sorted(self.pg(select.format("")))
+        self.eventually(lambda: sorted(self.node.query(select.format("db."))), expected)
+
+    def slots(self, column="count(*)"):
+        return self.pg(f"SELECT {column} FROM pg_replication_slots WHERE database = current_database()")
+
+    def write_wal(self, segments):
+        """Advances the WAL by this many segments of 16 MB, without a change to a table."""
+        self.pg(*["SELECT pg_logical_emit_message(true, 'test', '')", "SELECT pg_switch_wal()"] * segments)
+
+    @contextlib.contextmanager
+    def background(self, program, *arguments):
+        """Runs a client program, and terminates it afterwards if it has not ended."""
+        command = self.server.command(program, *arguments, self.database)
+        with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+            try:
+                yield process
+            finally:
+                process.terminate()

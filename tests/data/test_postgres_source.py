@@ -1,0 +1,251 @@
+"""The PostgreSQL source against a real server: the manual's example, types, setup, schema changes and TLS."""
+
+import re
+import subprocess
+from pathlib import Path
+
+from postgres_source_support import PostgresSourceTest
+from support import Failure
+
+MANUAL = Path(__file__).resolve().parents[2] / "docs/postgres-source.md"
+LARGE_TEXT = "(SELECT string_agg(md5(i::text), '') FROM generate_series(1, 400) i)"
+
+
+class Capturing(PostgresSourceTest):
+    def test_manual(self):
+        # Property: the manual's example follows inserts, updates, key changes, deletes and TRUNCATE, and DROP removes the slot
+        # and the publication. Fails if a kind of change is lost, or something is left in PostgreSQL.
+        self.pg(
+            "CREATE ROLE cdc LOGIN REPLICATION PASSWORD 'open sesame'",
+            "CREATE DATABASE shop OWNER cdc",
+        )
+        self.database = "shop"
+        self.server.set_authentication("host all cdc 127.0.0.1/32 scram-sha-256", "host all all 127.0.0.1/32 trust")
+        self.pg(
+            "SET ROLE cdc",
+            "CREATE TABLE customers (customer_id int PRIMARY KEY, country text)",
+            "CREATE TABLE orders (id int PRIMARY KEY, customer_id int, total numeric(10,2))",
+            "INSERT INTO customers VALUES (1, 'DE'), (2, 'FR')",
+            "INSERT INTO orders SELECT i, 1 + i % 2, 1.25 FROM generate_series(1, 1000) i",
+        )
+        (self.node.work / "shop.properties").write_text("password=open sesame\n")
+        example = re.search(r"```sql\n(.*?)```", MANUAL.read_text(), re.DOTALL)[1]
+        self.node.query(example.replace("@db/", f"@127.0.0.1:{self.server.port}/").replace("/etc/weir", str(self.node.work)))
+
+        def revenue():
+            return self.node.query("SELECT * FROM revenue ORDER BY 1")
+
+        self.eventually(revenue, ["DE|625.00", "FR|625.00"])
+        self.pg(
+            "UPDATE customers SET country = 'IT' WHERE customer_id = 2",
+            "UPDATE orders SET id = 5000, total = 2.25 WHERE id = 2",
+            "DELETE FROM orders WHERE id = 1",
+        )
+        self.eventually(revenue, ["DE|626.00", "IT|623.75"])
+        self.pg("INSERT INTO orders VALUES (1, 1, 7); TRUNCATE orders; INSERT INTO orders VALUES (4, 2, 9.90)")
+        self.eventually(revenue, ["IT|9.90"])
+        self.node.query("DROP SOURCE shop CASCADE")
+        self.assertEqual(self.slots() + self.pg("SELECT count(*) FROM pg_publication"), ["0", "0"])
+
+    def test_types(self):
+        # Property: each type has the same text in Weir as in PostgreSQL, from the snapshot and from the stream, whatever the
+        # database's settings are. Fails if a value is rounded, shifted or dropped.
+        values = {
+            "boolean": "true",
+            "smallint": "-32768",
+            "bigint": "9223372036854775807",
+            "oid": "4294967295",
+            "real": "1.1",
+            "float8": "-Infinity",
+            "double precision": "0.30000000000000004",
+            "numeric": "12345678901234567890.123456789012345678",
+            "numeric(10,2)": "-0.50",
+            "numeric(5,-2)": "12300",
+            "text": 'a "b" \\ ü\t😀',
+            "char(4)": "ab",
+            "date": "0001-01-01",
+            "time": "24:00:00",
+            "timetz": "01:02:03+04",
+            "timestamp": "2026-03-29 01:30:00.000001",
+            "timestamptz": "2026-03-29 01:30:00+02",
+            "interval": "-1 year 2 mons -3 days 04:05:06.7",
+            "uuid": "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11",
+            "bytea": "\\x00ff10",
+            "jsonb": '{"a": [1.50, null]}',
+            "json": '"12"',
+            "pg_catalog.jsonb": "null",
+            "int[]": "{1,NULL,3}",
+            "text[]": '{"a b","NULL",""}',
+            "timestamptz[]": '{"2026-01-01 00:00:00+00"}',
+            "uuid[]": "{a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11}",
+            "mood": "fine",
+            "mood[]": "{fine}",
+            "price": "1.50",
+            "price[]": "{1.50}",
+            "inet": "10.0.0.1/8",
+            "int4range": "[1,5)",
+            "box[]": "{(1,1),(0,0);(2,2),(1,1)}",
+        }
+        columns = ", ".join(f"c{i} {name}" for i, name in enumerate(values))
+        row = ", ".join(f"'{value}'" for value in values.values())
+        self.pg(
+            "CREATE TYPE mood AS ENUM ('fine'); CREATE DOMAIN price AS numeric(6,2)",
+            f"CREATE TABLE t (id int PRIMARY KEY, cash money, {columns}, twice int GENERATED ALWAYS AS (id * 2) STORED)",
+            f"INSERT INTO t VALUES (1, -1234.5, {row}); INSERT INTO t VALUES (2)",
+            """CREATE TABLE "Odd Key" (u uuid, "a""b" text, n numeric, at timestamptz, PRIMARY KEY (at, n, "a""b", u))""",
+            """INSERT INTO "Odd Key" SELECT gen_random_uuid(), E'it''s \\\\', i / 2.0, now() FROM generate_series(1, 5) i""",
+            "CREATE ROLE local SUPERUSER LOGIN; ALTER ROLE local SET DateStyle = 'German'",
+            "ALTER ROLE local SET TimeZone = 'Asia/Tokyo'; ALTER ROLE local SET extra_float_digits = -3",
+        )
+        self.create_source('t, "Odd Key"', ", snapshot_chunk_rows = 2", user="local")
+        self.wait_for_state("running")
+        self.pg(f"INSERT INTO t VALUES (3, 0.05, {row})", 'DELETE FROM "Odd Key" WHERE n = 1')
+        self.assert_same(f"SELECT id, cash::numeric, {', '.join(f'c{i}' for i in range(len(values)))} FROM {{}}t")
+        self.assert_same('SELECT * FROM {}"Odd Key"')
+        self.wait_for_warning("column twice of table public.t is generated")
+
+    def test_values_out_of_range(self):
+        # Property: a row with a value that Weir cannot hold is omitted and reported, and text_columns reads it. Fails if the
+        # row keeps its previous value, or gets another one.
+        changes = ["n = 'NaN'", "n = 1e40", f"n = 0.{'3' * 45}", "d = 'infinity'", "d = '0044-03-15 BC'", "a = '{{1},{2}}'"]
+        changes += ["ts = '-infinity'", "ts = '0044-03-15 12:00 BC'", "a = '[0:0]={1}'"]
+        self.pg(
+            "CREATE TABLE t (id int PRIMARY KEY, n numeric, d date, ts timestamptz, a int[])",
+            f"INSERT INTO t SELECT i, 1, '2026-01-01', '2026-01-01', '{{1}}' FROM generate_series(0, {len(changes)}) i",
+        )
+        self.create_source("t")
+        self.node.query("CREATE MATERIALIZED VIEW v AS SELECT * FROM db.t")
+        self.assert_same("SELECT * FROM {}t")
+        self.pg(*(f"UPDATE t SET {change} WHERE id = {i + 1}" for i, change in enumerate(changes)))
+        for relation in ("db.t", "v"):
+            select = f"SELECT * FROM {relation}"
+            self.eventually(lambda select=select: self.node.query(select), self.pg("SELECT * FROM t WHERE id = 0"))
+            self.assertIn("skipped", self.node.psql(select).stderr)
+        self.node.query("DROP MATERIALIZED VIEW v")
+        self.create_source("t", ", text_columns = 't.n, t.d, t.ts, t.a'", verb="CREATE OR REPLACE")
+        self.assert_same("SELECT * FROM {}t")
+
+    def test_toast(self):
+        # Property: a large value survives updates of other columns and of the key, with both replica identities, in the last
+        # record of the topic and in a sink. Fails if it becomes NULL or a placeholder.
+        for table in ("plain", "whole"):
+            self.pg(f"CREATE TABLE {table} (id int PRIMARY KEY, n int, large text)")
+            self.pg(f"INSERT INTO {table} SELECT i, 0, i || {LARGE_TEXT} FROM generate_series(1, 4) i")
+        self.pg("ALTER TABLE whole REPLICA IDENTITY FULL")
+        self.create_source("plain, whole")
+        self.wait_for_state("running")
+        for table in ("plain", "whole"):
+            url = self.server.url(self.database)
+            self.node.query(
+                f"CREATE SINK {table}_out FROM db.{table} WITH (connector = 'postgres', url = '{url}', table = '{table}_out')"
+            )
+            self.pg(
+                f"UPDATE {table} SET n = 1; DELETE FROM {table} WHERE id = 4",
+                f"UPDATE {table} SET id = 20 WHERE id = 2",
+                f"UPDATE {table} SET large = large || 'x' WHERE id = 3; UPDATE {table} SET n = 2 WHERE id = 3",
+            )
+            self.assert_same(f"SELECT id, n, md5(large) FROM {{}}{table}")
+            expected = self.pg(f"SELECT * FROM {table} ORDER BY id")
+            self.eventually(lambda table=table: self.pg(f"SELECT to_regclass('{table}_out') IS NOT NULL"), ["t"])
+            self.eventually(lambda table=table: self.pg(f"SELECT * FROM {table}_out ORDER BY id"), expected)
+            self.assertEqual(self.node.sink_records(f"db.public.{table}")[-1][1]["after"]["large"], expected[1].split("|")[2])
+
+    def test_rejected_setups(self):
+        # Property: an unsuitable table or user is rejected with the statement that fixes it, and nothing is created. Fails if a
+        # table without a key is published, which breaks its UPDATE statements.
+        self.pg(
+            "CREATE TABLE good (id int PRIMARY KEY); CREATE TABLE keyless (n int); INSERT INTO keyless VALUES (1)",
+            "CREATE TABLE late (id int PRIMARY KEY DEFERRABLE); CREATE VIEW seen AS SELECT 1",
+            "CREATE ROLE reader LOGIN; INSERT INTO good VALUES (1)",
+        )
+        self.assert_fails('ALTER TABLE "public"."keyless" ADD PRIMARY KEY', "good, keyless")
+        self.pg("UPDATE keyless SET n = 2")
+        self.assert_fails("deferrable", "late")
+        self.assert_fails("does not replicate views", "seen")
+        self.assert_fails("public.absent: it does not exist", "absent")
+        self.assert_fails("listed twice", "good, public.good")
+        self.assert_fails("text_columns names a column that does not exist", "good", ", text_columns = 'good.x'")
+        self.assertNotIn("hunter2", self.assert_fails("password", "good", user="reader:hunter2"))
+        self.assertEqual(self.slots() + self.pg("SELECT count(*) FROM pg_publication"), ["0", "0"])
+        for statement in ("ALTER ROLE", "GRANT USAGE", "CREATE PUBLICATION"):
+            message = self.assert_fails(statement, "good", user="reader")
+            self.pg(re.search(f"{statement}.*", message)[0])
+        self.create_source("good", user="reader")
+        self.assert_same("SELECT * FROM {}good")
+        self.node.query("DROP SOURCE db")
+        self.assertEqual(self.slots() + self.pg("SELECT count(*) FROM pg_publication"), ["0", "1"])
+
+    def test_schema_changes(self):
+        # Property: a new column has its default in old rows too, a dropped column stops the source until REFRESH, and tables can
+        # be added. Fails if rows that changed without events remain outdated.
+        self.pg(
+            "CREATE TABLE t (id int PRIMARY KEY, a text); INSERT INTO t VALUES (1, 'x'), (2, 'y')",
+            "CREATE TABLE p (id int PRIMARY KEY, n int) PARTITION BY RANGE (id)",
+            "CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (10); CREATE TABLE p2 PARTITION OF p DEFAULT",
+            "INSERT INTO p VALUES (1, 1), (2, 2), (11, 11)",
+        )
+        self.create_source("t")
+        self.assert_same("SELECT * FROM {}t")
+        self.pg("ALTER TABLE t ADD b int DEFAULT 7", "INSERT INTO t VALUES (3, 'z', 8)")
+        self.wait_for_warning("column b of table public.t is new")
+        self.node.query("ALTER SOURCE db REFRESH")
+        self.assert_same("SELECT * FROM {}t")
+        self.pg("ALTER TABLE t DROP a", "INSERT INTO t VALUES (4, 9)")
+        self.wait_for_state("failed")
+        self.assertIn("column a of table public.t was dropped", self.status()["last_error"])
+        self.node.query("ALTER SOURCE db REFRESH")
+        self.assert_same("SELECT * FROM {}t")
+        self.create_source("t, p", verb="CREATE OR REPLACE")
+        self.wait_for_state("running")
+        self.pg("UPDATE p SET id = 12 WHERE id = 2")
+        self.assert_same("SELECT * FROM {}p")
+        self.node.query("ALTER SOURCE db PAUSE")
+        self.pg("DROP TABLE p1, t", "CREATE TABLE t (id int PRIMARY KEY, b int); INSERT INTO t VALUES (5, 5)")
+        self.node.query("ALTER SOURCE db RESUME")
+        self.assert_same("SELECT * FROM {}p")
+        self.assert_same("SELECT * FROM {}t")
+
+
+class Security(PostgresSourceTest):
+    def test_tls_and_passwords(self):
+        # Property: sslmode has libpq's meaning, and each password method works. Fails if an untrusted certificate or a wrong
+        # password is accepted, or TLS is not used.
+        work = self.node.work
+        for name in ("server", "other"):
+            request = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
+            request += ["-subj", f"/CN={name}", "-addext", "subjectAltName=DNS:localhost"]
+            subprocess.run(
+                [*request, "-keyout", work / f"{name}.key", "-out", work / f"{name}.crt"], check=True, capture_output=True
+            )
+        self.pg(
+            "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)",
+            "CREATE ROLE scram SUPERUSER LOGIN PASSWORD 'right'; CREATE ROLE clear SUPERUSER LOGIN PASSWORD 'right'",
+            "SET password_encryption = 'md5'; CREATE ROLE md5 SUPERUSER LOGIN PASSWORD 'right'",
+        )
+        (work / "secrets").write_text("right=right\nwrong=wrong\n")
+
+        def create(user, host, parameters, password="right"):
+            self.node.query(
+                f"CREATE OR REPLACE SOURCE db WITH (connector = 'postgres', tables = 't',"
+                f" password = '${{file:{work}/secrets:{password}}}',"
+                f" url = 'postgres://{user}@{host}:{self.server.port}/{self.database}?{parameters}')"
+            )
+
+        self.assertRaisesRegex(Failure, "does not support TLS", create, "scram", "127.0.0.1", "sslmode=require")
+        for name in ("server.key", "server.crt"):
+            self.server.write_file(name, (work / name).read_text())
+        self.server.settings.append("ssl=on")
+        methods = {"scram": "scram-sha-256", "md5": "md5", "clear": "password"}
+        self.server.set_authentication(*(f"hostssl all {user} 127.0.0.1/32 {method}" for user, method in methods.items()))
+        trusted = f"sslrootcert={work}/server.crt"
+        self.assertRaisesRegex(Failure, "28000", create, "scram", "127.0.0.1", "sslmode=disable")
+        self.assertRaisesRegex(Failure, "28P01", create, "scram", "127.0.0.1", "", "wrong")
+        self.assertRaisesRegex(Failure, "certificate", create, "scram", "127.0.0.1", f"sslmode=verify-full&{trusted}")
+        self.assertRaisesRegex(
+            Failure, "certificate", create, "scram", "127.0.0.1", f"sslmode=require&sslrootcert={work}/other.crt"
+        )
+        create("md5", "127.0.0.1", "")
+        create("clear", "127.0.0.1", f"sslmode=verify-ca&{trusted}")
+        create("scram", "localhost", f"sslmode=verify-full&{trusted}")
+        self.pg("INSERT INTO t SELECT generate_series(2, 5000)")
+        self.assert_same("SELECT count(*), sum(id) FROM {}t")
