@@ -125,7 +125,10 @@ std::vector<ObjectStatus> Engine::objects() const {
     if (job == nullptr) continue;
     if (const streams::View* const view = job->view(entry.name)) status.rows = view->rows();
     if (const alert::AlertDataflow* const alert = job->alert(entry.name)) status.unsent = alert->unsent();
-    if (const streams::TopicSink* const sink = job->sink(entry.name)) status.unsent = sink->outbox().unsent();
+    if (const streams::TopicSink* const sink = job->sink(entry.name)) {
+      status.unsent = sink->outbox().unsent();
+      if (sink->definition().writes_dead_letters && !status.connector) status.dead_letters = status.job.bad_records;
+    }
     if (const auto sink = job->connector_sink_status(entry.name)) status.unsent = std::max<int64_t>(sink->lag_records, 0);
   }
   return found;

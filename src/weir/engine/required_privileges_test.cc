@@ -143,6 +143,21 @@ TEST(RequiredPrivileges, a_job_requires_its_inputs_and_its_sink_topic) {
   EXPECT_THAT(job_privileges(*catalog.find("notes"), catalog), IsEmpty());
 }
 
+// Property: writing dead letters and registering a schema need WRITE on the topics concerned. Fails if a user can copy records
+// to a topic, or change the subject of a topic, without that permission.
+TEST(RequiredPrivileges, dead_letters_and_subjects_require_write) {
+  constexpr std::string_view kSource = "CREATE SOURCE s (a int) WITH (topic = 'in', on_error = 'dead_letter');";
+  EXPECT_THAT(privileges_for(kSource), ElementsAre("create s", "read in", "write s.dead"));
+  EXPECT_THAT(privileges_for("CREATE TABLE t (a int) WITH (topic = 'in', on_error = 'dead_letter', dead_letter_topic = 'out')"),
+              ElementsAre("create t", "read in", "write out"));
+  EXPECT_THAT(privileges_for("CREATE SINK k FROM total WITH (format = 'avro', subject = 'orders-value')"),
+              ElementsAre("create k", "write k", "write orders", "read total"));
+  const sql::Catalog catalog = catalog_of(kSource);
+  std::vector<std::string> texts;
+  std::ranges::transform(job_privileges(*catalog.find("s"), catalog), std::back_inserter(texts), text_of);
+  EXPECT_THAT(texts, ElementsAre("read in", "write s.dead"));
+}
+
 // Property: AS OF replays a view only for a user who may see everything below it. Fails if EXPLAIN could show the expressions of
 // a hidden plain view.
 TEST(VisibleObjects, as_of_does_not_reveal_a_hidden_view) {
