@@ -120,6 +120,7 @@ DIFFERENCES = [
     Difference("a string or an array of any type as a JSON path", r"jsonb_set|_path|#>|#-|\?[|&]", accepted("42883")),
     Difference("the flag `g` in `regexp_match`", r"regexp_(match|like|split_to_\w+)\(.*'gi?'\)", accepted("22023")),
     Difference("NULL in a JSON path", r"(jsonb_set|#-|#>|_path).*(NULL|a_texts)", lambda theirs, _: theirs.state == "22004"),
+    Difference("`AM` in `to_char` from the 24th hour on", r"to_char\('24:00'", lambda _, ours: ours.rows == [("12 PM",)]),
     Difference("`right(text, -2147483648)`", r"right\(.*-2147483648", lambda _, ours: ours.rows == [("",)]),
     Difference("PostgreSQL 15 lets the fields wrap around", r"make_interval", rejected("22008")),
 ]

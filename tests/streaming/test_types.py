@@ -52,7 +52,7 @@ class Types(NodeTest):
         self.assertEqual(node.query("SELECT * FROM t"), [ROW])
         self.assertEqual(node.sql("SELECT * FROM t")["rows"], [[ID, "\\x00ff", "14:05:06.5", "1.1", ["\\x61", None]]])
         record = {"id": ID, "data": "AP8=", "at": "14:05:06.5", "score": 1.1, "parts": ["YQ==", None]}
-        self.assertEqual(node.sink_records("t"), [(ID, record)])
+        self.assertEqual([(key, json.loads(value)) for key, value in node.sink_records("t")], [(ID, record)])
         for column in ("data", "at"):
             node.query(
                 f"CREATE TABLE by_{column} ({COLUMNS}, PRIMARY KEY ({column}))", f"INSERT INTO by_{column} SELECT * FROM t"

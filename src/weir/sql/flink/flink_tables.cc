@@ -151,6 +151,13 @@ Result<Columns> add_source(const streams::SourceDefinition& source, std::string_
   }
   part.differences.emplace(
       "Flink matches JSON field names case-sensitively, and reads an invalid field as NULL. Timestamps must be in UTC.");
+  for (const columnar::Field& field : source.schema->fields) {
+    if (field.type.kind == TypeKind::kUuid)
+      part.differences.emplace("Flink compares a uuid as a string; records must have it in lowercase.");
+    if (field.type.kind == TypeKind::kBytea) part.differences.emplace("Flink reads a bytea only from base64.");
+    if (field.type.kind == TypeKind::kTime)
+      part.differences.emplace("Flink reads a time only from a string, to at most milliseconds.");
+  }
   const std::string topic_table = identifier(source.name + "$topic");
   part.statements.push_back(create_table(topic_table, declarations, options));
 
