@@ -1,5 +1,6 @@
 """The PostgreSQL source against a real server: the manual's example, types, setup, schema changes and TLS."""
 
+import json
 import re
 import subprocess
 from pathlib import Path
@@ -63,7 +64,9 @@ class Capturing(PostgresSourceTest):
             "numeric(5,-2)": "12300",
             "text": 'a "b" \\ ü\t😀',
             "char(4)": "ab",
-            "date": "0001-01-01",
+            "date": "0044-03-15 BC",
+            "pg_catalog.timestamptz": "0044-03-15 12:00 BC",
+            "varchar": "__debezium_unavailable_value",
             "time": "24:00:00",
             "timetz": "01:02:03+04",
             "timestamp": "2026-03-29 01:30:00.000001",
@@ -107,8 +110,8 @@ class Capturing(PostgresSourceTest):
     def test_values_out_of_range(self):
         # Property: a row with a value that Weir cannot hold is omitted and reported, and text_columns reads it. Fails if the
         # row keeps its previous value, or gets another one.
-        changes = ["n = 'NaN'", "n = 1e40", f"n = 0.{'3' * 45}", "d = 'infinity'", "d = '0044-03-15 BC'", "a = '{{1},{2}}'"]
-        changes += ["ts = '-infinity'", "ts = '0044-03-15 12:00 BC'", "a = '[0:0]={1}'"]
+        changes = ["n = 'NaN'", "n = 1e40", f"n = 0.{'3' * 45}", "d = 'infinity'", "a = '{{1},{2}}'"]
+        changes += ["ts = '-infinity'", "a = '[0:0]={1}'"]
         self.pg(
             "CREATE TABLE t (id int PRIMARY KEY, n numeric, d date, ts timestamptz, a int[])",
             f"INSERT INTO t SELECT i, 1, '2026-01-01', '2026-01-01', '{{1}}' FROM generate_series(0, {len(changes)}) i",
@@ -148,7 +151,8 @@ class Capturing(PostgresSourceTest):
             expected = self.pg(f"SELECT * FROM {table} ORDER BY id")
             self.eventually(lambda table=table: self.pg(f"SELECT to_regclass('{table}_out') IS NOT NULL"), ["t"])
             self.eventually(lambda table=table: self.pg(f"SELECT * FROM {table}_out ORDER BY id"), expected)
-            self.assertEqual(self.node.sink_records(f"db.public.{table}")[-1][1]["after"]["large"], expected[1].split("|")[2])
+            last = json.loads(self.node.sink_records(f"db.public.{table}")[-1][1])
+            self.assertEqual(last["after"]["large"], expected[1].split("|")[2])
 
     def test_rejected_setups(self):
         # Property: an unsuitable table or user is rejected with the statement that fixes it, and nothing is created. Fails if a

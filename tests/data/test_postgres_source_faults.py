@@ -22,7 +22,7 @@ class Faults(PostgresSourceTest):
         # Property: a commit that the stream has delivered but that waits for a synchronous standby is not overwritten by a
         # snapshot, whether it precedes the snapshot or falls into it. Fails if chunks are merged by WAL position alone.
         self.create_table(300)
-        self.create_source("t", ", snapshot_chunk_rows = 5")
+        self.create_source("t", ", snapshot_chunk_rows = 3")
         self.wait_for_state("running")
         self.addCleanup(self.pg, "ALTER SYSTEM RESET synchronous_standby_names", "SELECT pg_reload_conf()")
         self.pg("ALTER SYSTEM SET synchronous_standby_names = 'nobody'", "SELECT pg_reload_conf()")

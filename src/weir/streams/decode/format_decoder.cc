@@ -214,7 +214,8 @@ class FormatDecoder final : public RowDecoder {
       if (row.empty()) return Result<void>();
       return avro != nullptr ? avro->read(row) : row_.set_fields(RowWriter::kNoColumn, row, value_.debezium.encodings());
     };
-    row_.expect_placeholders();
+    // Weir writes no placeholders, so such a string is a value.
+    if (avro != nullptr || !value_.debezium.is_plain()) row_.expect_placeholders();
     if (event.op == "t" || event.op == "m") {  // "m" is a message, which changes no row
       weight_ = event.op == "t" ? kTruncateWeight : 0;
       return {};

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
+#include "weir/codec/json.h"
 #include "weir/columnar/json/json_text.h"
 #include "weir/columnar/json/json_value.h"
 #include "weir/streams/decode/change_event.h"
@@ -131,12 +132,23 @@ Result<void> RowWriter::set_fields(size_t parent, std::string_view json, const F
       name = unescaped;
     }
     const size_t column = find(parent, name);
+    if (column == kNoColumn && parent == kNoColumn && name == columnar::kJsonNullsField) set_json_nulls(members.value());
     if (column == kNoColumn) continue;
     const auto declared = encodings.by_column.find(column);
     set_json(column, members.value(), declared == encodings.by_column.end() ? encodings.otherwise : declared->second);
   }
   if (members.is_complete()) return {};
   return fail(ErrorCode::kInvalidArgument, fmt::format("expected a JSON object, not {}", field_excerpt(json)));
+}
+
+void RowWriter::set_json_nulls(std::string_view names) {
+  const Result<codec::JsonValue> list = codec::parse_json(names);
+  if (!list) return;
+  for (const codec::JsonValue& name : list->items) {
+    const size_t column = find(kNoColumn, name.text);
+    if (column == kNoColumn || field(column).type.kind != columnar::TypeKind::kJsonb) continue;
+    if (is_wanted(column) && !is_set(column)) open(column).add_text("null");
+  }
 }
 
 void RowWriter::finish() {

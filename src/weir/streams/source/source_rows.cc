@@ -7,6 +7,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/time/time_text.h"
+#include "weir/streams/record_format.h"
 #include "weir/streams/source/computed_columns.h"
 #include "weir/streams/source/source_fields.h"
 
@@ -177,6 +178,14 @@ Batch SourceRows::rows_for(const SourceBatch& batch, std::span<const size_t> col
   skipped = {.kind = RowIssue::Kind::kSkipped, .count = lost.count, .reason = std::move(lost.reason)};
   if (lost.record) skipped.location = location_of(definition_.topic, *lost.record);
   if (bad.empty()) return rows;
+  if (definition_.format != nullptr && definition_.format->value.kind == FormatKind::kDebezium && !definition_.key.empty()) {
+    // The change has happened, so the key's previous row is outdated. Only an event with an invalid key is left out.
+    rows.weights.resize(rows.rows, 1);
+    for (const uint32_t row : bad) rows.weights[row] = rows.weights[row] > 0 ? -1 : rows.weights[row];
+    std::erase_if(bad, [&](uint32_t row) {
+      return std::ranges::none_of(definition_.key, [&](size_t column) { return rows.columns[column]->is_null(row); });
+    });
+  }
   std::vector<uint32_t> good;
   for (uint32_t row = 0; row < rows.rows; ++row) {
     if (!std::ranges::binary_search(bad, row)) good.push_back(row);
