@@ -1,0 +1,150 @@
+#include "weir/connect/sink/commit_outbox.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <random>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "weir/streams/state/spill.h"
+
+namespace weir::connect {
+namespace {
+
+using OutboxTestRows = std::map<int64_t, int64_t>;
+
+// An outbox of (key, value) rows, with a job that can crash and a target that stores what it is sent.
+class CommitOutboxTest : public testing::Test {
+ protected:
+  CommitOutboxTest() { restart(); }
+
+  // Continues from the last durable epoch.
+  void restart() {
+    outbox = std::make_unique<CommitOutbox>(SinkRows{.name = "s", .schema = schema, .key = std::vector<size_t>{0}},
+                                            CommitPolicy{.interval = {}, .bytes = 1 << 20});
+    outbox->set_limits(64, UINT64_MAX);
+    for (streams::Table* const table : outbox->tables()) {
+      for (const auto& [key, row] : durable_tables[table->name()]) table->put(key, row);
+    }
+    outbox->on_restored();
+    outbox->on_caught_up();
+    view = durable_view;
+    is_open = false;
+  }
+
+  // A value of 0 deletes the row.
+  void change(int64_t key, int64_t value) {
+    columnar::BatchBuilder delta(schema);
+    for (const auto& [cell, weight] : {std::pair{value, 1}, std::pair{view[key], -1}}) {
+      if (cell == 0) continue;
+      delta.column(0).add(key);
+      delta.column(1).add(cell);
+      delta.end_row(weight);
+    }
+    view[key] = value;
+    if (value == 0) view.erase(key);
+    outbox->add(delta.finish(), 0);
+  }
+
+  void finish_epoch() {
+    for (++epoch; outbox->finish_step(epoch, 0);) {
+    }
+    results.push_back(view);
+  }
+
+  void sync() {
+    for (streams::Table* const table : outbox->tables()) {
+      std::map<std::string, std::string>& stored = durable_tables[table->name()];
+      stored.clear();
+      table->scan_all([&](std::string_view key, std::string_view row) { return stored.emplace(key, row).second; });
+    }
+    streams::spill_to_memory(outbox->spillable_tables());
+    durable_view = view;
+    outbox->on_durable(epoch);
+  }
+
+  void write(bool is_acknowledged) {
+    if (!std::exchange(is_open, true)) ASSERT_TRUE(outbox->open({progress}, std::to_string(++connections)));
+    const std::optional<SinkCommit> commit = outbox->ready();
+    if (!commit) return;
+    ASSERT_EQ(commit->previous_id, progress.id);
+    ASSERT_EQ(commit->progress.number, progress.number + 1);
+    uint64_t position = 0;
+    for (columnar::Batch rows = outbox->read(position); rows.rows > 0; rows = outbox->read(position)) {
+      for (uint32_t row = 0; row < rows.rows; ++row) {
+        const auto key = rows.columns[0]->get<int64_t>(row);
+        if (rows.weight(row) > 0)
+          target[key] = rows.columns[1]->get<int64_t>(row);
+        else
+          ASSERT_EQ(target.erase(key), 1U);
+      }
+    }
+    progress = commit->progress;
+    if (is_acknowledged) outbox->acknowledge();
+    is_open = is_acknowledged;
+  }
+
+  void drain() {
+    for (int i = 0; i < 100; ++i) {
+      finish_epoch();
+      sync();
+      write(true);
+    }
+  }
+
+  const columnar::SchemaPtr schema = std::make_shared<columnar::Schema>(
+      columnar::Schema{{{"k", {columnar::TypeKind::kBigint}}, {"v", {columnar::TypeKind::kBigint}}}});
+  std::unique_ptr<CommitOutbox> outbox;
+  uint64_t epoch = 0;
+  int connections = 0;
+  bool is_open = false;
+  OutboxTestRows view;
+  std::vector<OutboxTestRows> results{{}};  // after each epoch
+  OutboxTestRows durable_view;
+  std::map<std::string, std::map<std::string, std::string>> durable_tables;
+  OutboxTestRows target;
+  SinkProgress progress;
+};
+
+// Property: with crashes and lost responses at any point, the target always has the result of some epoch, and finally the last
+// one. Fails if a commit is sent before it is durable, sent twice, skipped, or mixed with later changes.
+TEST_F(CommitOutboxTest, TargetFollowsTheResultThroughCrashes) {
+  std::minstd_rand random(1);
+  for (int step = 0; step < 1500; ++step) {
+    for (auto changes = random() % 4; changes > 0; --changes)
+      change(static_cast<int64_t>(random() % 12), static_cast<int64_t>(random() % 4));
+    finish_epoch();
+    if (random() % 2 == 0) sync();
+    if (random() % 2 == 0) ASSERT_NO_FATAL_FAILURE(write(random() % 3 != 0));
+    if (random() % 10 == 0) restart();
+    ASSERT_NE(std::find(results.rbegin(), results.rend(), target), results.rend()) << step;
+  }
+  drain();
+  EXPECT_EQ(target, view);
+  EXPECT_GT(progress.number, 30U);
+  for (const streams::Table* const table : outbox->spillable_tables()) EXPECT_EQ(table->size(), 0U) << table->name();
+}
+
+// Property: a sink continues only from its own last commit. Fails if it accepts another writer's commit of the same number, or
+// an older commit of its own.
+TEST_F(CommitOutboxTest, RejectsUnexpectedProgress) {
+  drain();
+  const SinkProgress older = progress;
+  change(1, 1);
+  drain();
+  change(1, 2);
+  finish_epoch();
+  sync();
+  restart();
+  EXPECT_FALSE(outbox->open({{.id = "other", .number = progress.number + 1, .offsets = ""}}, "a"));
+  EXPECT_FALSE(outbox->open({older}, "a"));
+  EXPECT_FALSE(outbox->open({}, "a"));
+  EXPECT_TRUE(outbox->open({progress}, "a"));
+}
+
+}  // namespace
+}  // namespace weir::connect

@@ -1,0 +1,337 @@
+"""Sinks with connector = 'postgres', against a real server."""
+
+import itertools
+import json
+import re
+import shutil
+import signal
+import unittest
+from pathlib import Path
+
+from postgres_support import PostgresTest, running_postgres
+
+MANUAL = Path(__file__).resolve().parents[2] / "docs/postgres-sink.md"
+DATABASES = (f"db{number}" for number in itertools.count())
+
+
+class SinkTest(PostgresTest):
+    """Each test has its own node, and its own database on a shared server."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.server = cls.enterClassContext(running_postgres())
+        cls.server.set_authentication("host all etl 127.0.0.1/32 scram-sha-256", "host all all 127.0.0.1/32 trust")
+        cls.server.query("CREATE USER etl PASSWORD 'right'", "CREATE USER reader")
+
+    def setUp(self):
+        self.database = next(DATABASES)
+        self.server.query(f"CREATE DATABASE {self.database}")
+
+    def target(self, *statements):
+        return self.server.query(*statements, database=self.database)
+
+    def options(self, more="", user="postgres"):
+        return f"WITH (connector = 'postgres', url = '{self.server.url(self.database, user)}'{more and ', '}{more})"
+
+    def execute(self, node, *statements):
+        """Returns the warnings."""
+        done = node.psql(*statements)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stderr
+
+    def wait_for_rows(self, table, expected, columns="*"):
+        def rows():
+            exists = self.target(f"SELECT to_regclass($${table}$$) IS NOT NULL") == ["t"]
+            return sorted(self.target(f"SELECT {columns} FROM {table}")) if exists else None
+
+        self.eventually(rows, sorted(expected))
+
+    def status(self, node, sink):
+        return node.objects()[sink]["connector"]
+
+    def wait_for_state(self, node, sink, state):
+        self.eventually(lambda: self.status(node, sink)["state"], state)
+        return self.status(node, sink)
+
+    def constraints(self, table):
+        return self.target(f"SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = $${table}$$::regclass")
+
+    def test_manual_example(self):
+        """Property: the example works as written. Fails if the table, its key or the secret reference does not."""
+        node = self.start_node()
+        self.target("GRANT CREATE ON SCHEMA public TO etl")
+        (node.work / "dw.properties").write_text("password=right\n")
+        example = re.search(r"```sql\n(.*?)```", MANUAL.read_text(), re.DOTALL).group(1)
+        example = example.replace("dw:5432/reports", f"127.0.0.1:{self.server.port}/{self.database}")
+        statements = example.replace("/etc/weir", str(node.work)).strip(";\n").split(";\n")
+        self.assertEqual(self.execute(node, *statements), "")
+        self.wait_for_rows("revenue", ["DE|11.75", "FR|4.00"])
+        self.assertEqual(self.constraints("revenue"), ["PRIMARY KEY (country)"])
+
+    def test_every_shape_of_result(self):
+        """Property: each table follows its result. Fails if NULL keys, duplicates, single rows or odd names are mishandled."""
+        node = self.start_node()
+        self.target('CREATE SCHEMA "My.Schema"')
+        odd = '"My.Schema"."a ""b""; c"'
+        queries = {
+            "keyed": "SELECT * FROM t",
+            "grouped": "SELECT a, b, count(*) AS n FROM t GROUP BY a, b",
+            "keys_only": "SELECT DISTINCT a FROM t",
+            "keyless": "SELECT a, b FROM t",
+            "single": "SELECT count(*) AS n, max(a) AS top FROM t",
+            odd: 'SELECT id AS "Order", a AS "x"" $1", b AS excluded FROM t',
+        }
+        node.query("CREATE TABLE t (id int PRIMARY KEY, a text, b int)")
+        for number, (table, query) in enumerate(queries.items()):
+            node.query(f"CREATE SINK s{number} AS {query} " + self.options(f"table = '{table}'"))
+        for change in (
+            "INSERT INTO t VALUES (1, 'x', 1), (2, 'x', 1), (3, 'x', 1), (4, 'y', 2)",
+            "INSERT INTO t VALUES (5, NULL, 1), (6, 'x', NULL), (7, NULL, NULL), (8, NULL, NULL)",
+            "UPDATE t SET a = NULL WHERE id IN (1, 4, 6)",
+            "DELETE FROM t WHERE id IN (2, 5, 7)",
+            "DELETE FROM t",
+        ):
+            node.query(change)
+            for table, query in queries.items():
+                self.wait_for_rows(table, node.query(query))
+        self.assertEqual(self.constraints("keyed"), ["PRIMARY KEY (id)"])
+        self.assertEqual(self.constraints("grouped"), ["UNIQUE NULLS NOT DISTINCT (a, b)"])
+
+    def test_types(self):
+        """Property: edge values of each type arrive unchanged, and can be deleted by value. Fails if any is altered."""
+        columns = {
+            "boolean": ["true", "false"],
+            "smallint": ["-32768", "32767"],
+            "integer": ["-2147483648", "2147483647"],
+            "bigint": ["-9223372036854775808", "9223372036854775807"],
+            "numeric": ["9" * 38, "-0.000000000000000000100"],
+            "numeric(10,2)": ["-99999999.99", "0"],
+            "real": ["0.1", "3.4028235e38", "NaN"],
+            "double precision": ["5e-324", "-Infinity", "0.30000000000000004"],
+            "text": ["", "NULL", 'a "b" \\ {c}, \t\u00e9\U0001f600 '],
+            "bytea": ["\\x", "\\x00ff5c22"],
+            "uuid": ["ffffffff-0000-4000-8000-00000000000a"],
+            "date": ["0001-01-01", "9999-12-31"],
+            "time": ["00:00:00", "23:59:59.999999"],
+            "timestamp": ["0001-01-01 00:00:00", "2026-03-29 02:30:00.000001"],
+            "timestamptz": ["1969-12-31 23:59:59.999999+00", "2026-10-25 02:30:00+02"],
+            "interval": ["-1 year 2 days -00:00:00.000001", "-1 day +02:00:00"],
+            "jsonb": ['{"a": [1.50, null, "\\"\\\\"]}', "null"],
+            "text[]": ['{"a,b",NULL,"NULL","\\"\\\\",""}', "{}"],
+            "bigint[]": ["{1,NULL,-1}"],
+        }
+        declared = ", ".join(f"c{number} {kind}" for number, kind in enumerate(columns))
+        rows = [", ".join(f"'{values[row % len(values)]}'" for values in columns.values()) for row in range(3)]
+        rows.append(", ".join("NULL" for _ in columns))
+        fill = "INSERT INTO t VALUES " + ", ".join(f"({number}, {row})" for number, row in enumerate(rows))
+        create = f"CREATE TABLE t (id int PRIMARY KEY, {declared})"
+        self.target(create, fill)
+        expected = self.target("SELECT * FROM t")
+        for setting in (
+            "timezone = 'Asia/Tokyo'",
+            "intervalstyle = sql_standard",
+            "extra_float_digits = 0",
+            "datestyle = German",
+        ):
+            self.target(f"ALTER ROLE reader IN DATABASE {self.database} SET {setting}")
+        self.target("GRANT CREATE ON SCHEMA public TO reader")
+        node = self.start_node()
+        values = ", ".join(f"c{number}" for number in range(len(columns)))
+        node.query(create, fill, f"CREATE SINK keyed FROM t {self.options(user='reader')}")
+        node.query(f"CREATE SINK keyless AS SELECT {values} FROM t {self.options(user='reader')}")
+        self.wait_for_rows("keyed", expected)
+        self.wait_for_rows("keyless", self.target(f"SELECT {values} FROM t"))
+        types = "SELECT format_type(atttypid, atttypmod) FROM pg_attribute WHERE attrelid = '{}'::regclass ORDER BY attnum"
+        self.assertEqual(self.target(types.format("keyed")), self.target(types.format("t")))
+        node.query("DELETE FROM t")
+        self.wait_for_rows("keyless", [])
+
+    def test_mistakes_fail_at_create(self):
+        """Property: CREATE SINK reports each mistake and leaves nothing behind. Fails if one is accepted or unexplained."""
+        node = self.start_node()
+        node.query("CREATE TABLE t (id int PRIMARY KEY, at timestamptz)")
+        (node.work / "wrong").write_text("password=incorrect\n")
+        self.target(
+            "CREATE TABLE no_key (id int, at timestamptz)",
+            "CREATE TABLE narrow (id int PRIMARY KEY, at date)",
+            "CREATE TABLE required (id int PRIMARY KEY, other int NOT NULL)",
+            "CREATE VIEW v AS SELECT 1 AS id",
+        )
+        for options, message in (
+            ("WITH (connector = 'mysql')", "supported sink connectors: "),
+            ("WITH (connector = 'postgres')", '"url" is required'),
+            (self.options("tabel = 'x'"), '"table"'),
+            (self.options("topic = 'x'"), 'unrecognized parameter "topic"'),
+            (self.options("on_error = 'skip'"), "expected dead_letter or stop"),
+            (self.options("commit_interval = 'soon'"), "expected an interval"),
+            (self.options("password = 'incorrect'"), "must be a reference"),
+            (self.options(f"password = '${{file:{node.work}/wrong:password}}'", "etl"), "password authentication failed"),
+            (self.options(user="reader"), "permission denied for schema public"),
+            (self.options("table = 'nowhere.t'"), 'schema "nowhere" does not exist'),
+            (self.options("table = 'v'"), "public.v is not a table"),
+            (self.options("table = 'no_key'"), 'CREATE UNIQUE INDEX ON "public"."no_key" ("id")'),
+            (self.options("table = 'narrow'"), "is of type date, but the sink writes timestamp with time zone"),
+            (self.options("table = 'required'"), 'column "other" of table public.required is NOT NULL'),
+        ):
+            with self.subTest(options):
+                done = node.psql(f"CREATE SINK s FROM t {options}")
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn(message, done.stderr)
+                self.assertNotIn("incorrect", done.stderr)
+        self.assertNotIn("s", node.objects())
+        self.assertEqual(self.target("SELECT to_regclass('weir_progress'), to_regclass('s')"), ["|"])
+
+    def test_rejected_rows(self):
+        """Property: a rejected row is a dead letter or stops the sink, as chosen. Fails if it affects other rows or is lost."""
+        node = self.start_node()
+        for table in ("lenient", "strict"):
+            self.target(f"CREATE TABLE {table} (id int CONSTRAINT lucky CHECK (id <> 1313), note varchar(4))")
+        node.create_topic("events")
+        notes = {5000: "too long", 5001: "a\0"}
+        node.produce_lines("events", (json.dumps({"id": id, "note": notes.get(id, "ok")}) for id in range(5002)))
+        node.query("CREATE SOURCE events (id int, note text) WITH (topic = 'events')")
+        node.query(f"CREATE SINK lenient FROM events {self.options()}")
+        strict = "SINK strict AS SELECT * FROM events WHERE id < 5001 "
+        node.query(f"CREATE {strict}" + self.options("on_error = 'stop'"))
+        self.wait_for_rows("lenient", ["4999|4999"], "count(*), count(DISTINCT id)")
+        letters = node.command("consume", "lenient.dead", "--json")
+        self.assertEqual([json.loads(line)["value"]["id"] for line in letters.splitlines()], [1313, 5000, 5001])
+        self.assertIn("lucky", letters)
+        self.eventually(lambda: self.status(node, "lenient")["dead_letters"], 3)
+
+        self.assertIn("lucky", self.wait_for_state(node, "strict", "failed")["last_error"])
+        self.target("ALTER TABLE strict DROP CONSTRAINT lucky")
+        node.query("ALTER SINK strict RESUME")
+        self.eventually(lambda: "too long" in (self.status(node, "strict")["last_error"] or ""), True)
+        node.query(f"CREATE OR REPLACE {strict}{self.options()}")
+        self.wait_for_rows("strict", ["5000|5000"], "count(*), count(DISTINCT id)")
+
+    def test_rebuild(self):
+        """Property: a rebuilt sink deletes what it lacks, but only in its own table. Fails if stale rows stay or others' rows go."""
+        node = self.start_node()
+        self.target(
+            "CREATE TABLE shared (id int PRIMARY KEY, a text, mine int)", "INSERT INTO shared VALUES (1, 'old', 7), (9, 'z', 8)"
+        )
+        node.query("CREATE TABLE t (id int PRIMARY KEY, a text)", "INSERT INTO t VALUES (1, 'a'), (2, 'b'), (3, 'c')")
+        node.query(f"CREATE SINK own FROM t {self.options()}", f"CREATE SINK bag AS SELECT a FROM t {self.options()}")
+        self.assertIn("its rows are kept", self.execute(node, f"CREATE SINK shared FROM t {self.options()}"))
+        self.wait_for_rows("shared", ["1|a|7", "2|b|", "3|c|", "9|z|8"])
+        self.wait_for_rows("own", ["1|a", "2|b", "3|c"])
+        self.wait_for_rows("bag", ["a", "b", "c"])
+
+        query = "AS SELECT id, a, id * 2 AS twice FROM t WHERE id < 3"
+        self.assertIn("will be deleted", self.execute(node, f"CREATE OR REPLACE SINK own {query} {self.options()}"))
+        self.assertIn("its rows are kept", self.execute(node, f"CREATE OR REPLACE SINK shared {query} {self.options()}"))
+        self.wait_for_rows("own", ["1|a|2", "2|b|4"])
+        self.wait_for_rows("shared", ["1|a|7|2", "2|b||4", "3|c||", "9|z|8|"])
+
+        node.query("DROP SINK shared", "DROP SINK bag", "DELETE FROM t WHERE id = 2")
+        node.query(f"CREATE SINK shared {query} " + self.options("existing_rows = 'delete'"))
+        node.query(f"CREATE SINK bag AS SELECT a FROM t {self.options()}")
+        self.wait_for_rows("shared", ["1|a|7|2"])
+        self.wait_for_rows("bag", ["a", "c"])
+
+    def test_append_only_sink_resumes(self):
+        """Property: each record is one row across PAUSE, DROP, a rebuild and a kill. Fails if one is lost or repeated."""
+        node = self.start_node()
+        node.create_topic("events", 3)
+        numbers = itertools.count()
+
+        def produce(count):
+            node.produce("events", [{"key": str(id), "value": {"id": id}} for id in itertools.islice(numbers, count)])
+
+        def wait_until_waiting(count):
+            self.eventually(lambda: self.status(node, "log")["lag_records"], count)
+
+        options = self.options("commit_interval = '1 hour'")
+        node.query("CREATE SOURCE events (id int) WITH (topic = 'events')", f"CREATE SINK log FROM events {options}")
+        self.wait_for_state(node, "log", "running")
+        produce(10)
+        wait_until_waiting(10)
+        node.restart()
+        wait_until_waiting(10)
+        self.assertEqual(self.target("SELECT count(*) FROM log"), ["0"])
+        node.query("ALTER SINK log PAUSE")
+        self.assertEqual(self.target("SELECT count(*) FROM log"), ["10"])
+        self.wait_for_state(node, "log", "paused")
+        produce(10)
+        node.query("ALTER SINK log RESUME")
+        wait_until_waiting(10)
+        node.query("DROP SINK log")
+        self.assertEqual(self.target("SELECT count(*) FROM log"), ["20"])
+        produce(10)
+        self.assertIn("continues after", self.execute(node, f"CREATE SINK log AS SELECT id, 1 AS new FROM events {options}"))
+        self.wait_for_rows("log", ["30|30|10"], "count(*), count(DISTINCT id), count(new)")
+
+        node.stop(signal.SIGKILL)
+        logs = [path for job in (node.work / "data").rglob("job-*") for path in job.iterdir() if path.is_file()]
+        self.assertTrue(logs)
+        for path in logs:
+            path.unlink()
+        node.start()
+        self.wait_for_state(node, "log", "running")
+        produce(5)
+        wait_until_waiting(5)
+        node.query("DROP SINK log")
+        self.assertEqual(self.target("SELECT count(*), count(DISTINCT id) FROM log"), ["35|35"])
+
+    def test_second_writer_stops_the_first(self):
+        """Property: of two nodes with the same state, only the one that commits first continues. Fails if both write."""
+        first, second = self.start_node(), self.start_node()
+        first.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1)", f"CREATE SINK s FROM t {self.options()}")
+        self.wait_for_rows("s", ["1"])
+        for node in (first, second):
+            node.stop(signal.SIGTERM)
+        shutil.rmtree(second.work / "data")
+        shutil.copytree(first.work / "data", second.work / "data")
+        for node in (first, second):
+            node.start()
+            self.wait_for_state(node, "s", "running")
+        second.query("INSERT INTO t VALUES (2)")
+        self.wait_for_rows("s", ["1", "2"])
+        first.query("INSERT INTO t VALUES (20)")
+        self.assertIn("another writer", self.wait_for_state(first, "s", "failed")["last_error"])
+        second.query("INSERT INTO t VALUES (3)")
+        self.wait_for_rows("s", ["1", "2", "3"])
+
+        self.assertIn("does not have: 1", self.execute(first, "DROP SINK s"))
+        first.query("CREATE SINK s FROM t " + self.options("existing_rows = 'delete'"))
+        self.wait_for_rows("s", ["1", "20"])
+        second.query("INSERT INTO t VALUES (4)")
+        self.wait_for_state(second, "s", "failed")
+        self.wait_for_rows("s", ["1", "20"])
+
+    def test_target_down_and_back(self):
+        """Property: while the target is down, sinks retry, views continue, and a backlog above the memory limit survives a kill.
+
+        Fails if rows are lost or repeated, or if a sink stops.
+        """
+        node = self.start_node("weir.sql.memory.max=8000000")
+        node.create_topic("events")
+        node.query("CREATE SOURCE events (id int, text text) WITH (topic = 'events')")
+        node.query(f"CREATE SINK early FROM events {self.options()}")
+        self.wait_for_state(node, "early", "running")
+        self.server.stop()
+        try:
+            warnings = self.execute(
+                node,
+                "CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n FROM events;"
+                f"CREATE SINK late FROM events {self.options()};"
+                f"CREATE SINK keyed AS SELECT id, max(text) AS text FROM events GROUP BY id {self.options()}",
+            )
+            self.assertIn("cannot validate its target", warnings)
+            node.produce_lines("events", (json.dumps({"id": id, "text": f"{id:01000}"}) for id in range(12_000)))
+            self.eventually(lambda: node.query("SELECT n FROM total"), ["12000"])
+            for sink in ("early", "late", "keyed"):
+                self.wait_for_state(node, sink, "retrying")
+            node.stop(signal.SIGKILL)
+        finally:
+            self.server.start()
+        node.start()
+        for sink in ("early", "late", "keyed"):
+            self.wait_for_rows(sink, ["12000|12000|t"], "count(*), count(DISTINCT id), bool_and(text::numeric = id)")
+            self.wait_for_state(node, sink, "running")
+
+
+if __name__ == "__main__":
+    unittest.main()
