@@ -49,7 +49,8 @@ class PipelineTest(PostgresTest):
               password = '${{file:{node.work}/shop.properties:password}}', tables = 'public.orders, public.customers');
             CREATE MATERIALIZED VIEW revenue AS
               SELECT c.country, sum(o.total) AS total FROM shop.orders o JOIN shop.customers c USING (customer_id) GROUP BY 1;
-            CREATE SINK revenue_dw FROM revenue WITH (connector = 'postgres', url = '{server.url("reports", "etl")}', table = 'revenue');
+            CREATE SINK revenue_dw FROM revenue WITH (connector = 'postgres', url = '{server.url("reports", "etl")}',
+              table = 'revenue');
         """)
         for change, expected in (
             ("SELECT 1", ["DE|12.50", "FR|4.00"]),

@@ -207,7 +207,7 @@ class SinkTest(PostgresTest):
         self.wait_for_rows("strict", ["5000|5000"], "count(*), count(DISTINCT id)")
 
     def test_rebuild(self):
-        """Property: a rebuilt sink deletes what it lacks, but only in its own table. Fails if stale rows stay or others' rows go."""
+        """Property: a rebuilt sink deletes what it lacks, in its own table only. Fails if stale rows stay or others go."""
         node = self.start_node()
         self.target(
             "CREATE TABLE shared (id int PRIMARY KEY, a text, mine int)", "INSERT INTO shared VALUES (1, 'old', 7), (9, 'z', 8)"

@@ -78,6 +78,7 @@ void CommitOutbox::add(const columnar::Batch& delta, columnar::TimestampUs now) 
   columnar::BatchBuilder copies(rows_.schema);
   for (uint32_t row = 0; row < delta.rows; ++row) {
     const int64_t weight = delta.weight(row);
+    if (weight < 0) state_.retracted_rows += static_cast<uint64_t>(-weight);
     if (weight > 1 && !charge_memory(streams::value_bytes(delta, row), static_cast<uint64_t>(weight))) return;
     for (int64_t copy = 0; copy < weight; ++copy) {
       copies.add_row(delta, row, 1);
@@ -228,10 +229,11 @@ columnar::Batch CommitOutbox::read(uint64_t& position) {
   return merged.finish();
 }
 
-void CommitOutbox::acknowledge() {
+void CommitOutbox::acknowledge(uint64_t rejected_rows) {
   WEIR_ASSERT(!sealed_id_.empty() && !unsynced_epoch_, state_.number);
   previous_id_ = std::exchange(sealed_id_, {});
   state_.acknowledged_number = state_.number;
+  state_.rejected_rows += rejected_rows;
   state_.unsent_chunk = state_.open_chunk;
   has_new_metadata_ = true;
   ++progress_;

@@ -57,6 +57,9 @@ class CommitOutbox {
   uint64_t unsent_rows() const;
   // In the commits that were acknowledged since the start, including rejected rows.
   uint64_t written_rows() const { return written_rows_; }
+  // Since the sink was created: the retractions that an append-only sink has ignored, and the rows that the target has rejected.
+  uint64_t retracted_rows() const { return state_.retracted_rows; }
+  uint64_t rejected_rows() const { return state_.rejected_rows; }
   size_t bytes() const { return chunks_.bytes() + even_.table().bytes() + odd_.table().bytes(); }
   uint64_t spilled_bytes() const {
     return chunks_.spilled_bytes() + even_.table().spilled_bytes() + odd_.table().spilled_bytes();
@@ -77,7 +80,7 @@ class CommitOutbox {
   std::optional<SinkCommit> ready() const;
   // Returns the next rows of the ready commit, or a batch without rows at its end. `position` is 0 at first.
   columnar::Batch read(uint64_t& position);
-  void acknowledge();
+  void acknowledge(uint64_t rejected_rows = 0);
   // Notified when a commit is ready.
   runtime::WaitQueue& wakeups() { return wakeups_; }
 
@@ -101,6 +104,8 @@ class CommitOutbox {
     uint64_t waiting_rows = 0;  // for later commits
     int64_t waiting_bytes = 0;
     int64_t waiting_since = 0;
+    uint64_t retracted_rows = 0;
+    uint64_t rejected_rows = 0;
   };
 
   NetChanges& waiting_changes() { return state_.closed_commits % 2 == 0 ? even_ : odd_; }

@@ -56,6 +56,14 @@ Status ConnectorSinkWriter::status() const {
     status.lag_ms = std::max<int64_t>(0, context_.env().clock.wall_ms() - *since / kUsPerMs);
   else if (status.lag_records == 0)
     status.lag_ms = 0;
+  if (outbox.rejected_rows() > 0) {
+    const std::string& topic = sink_.definition().connector->dead_letter_topic;
+    status.warnings.push_back(fmt::format("rows that the target has rejected: {}{}", outbox.rejected_rows(),
+                                          topic.empty() ? "" : fmt::format("; see topic \"{}\"", topic)));
+  }
+  if (outbox.retracted_rows() > 0)
+    status.warnings.push_back(
+        fmt::format("rows that a replaced view has retracted, but that remain in the target: {}", outbox.retracted_rows()));
   return status;
 }
 
@@ -90,7 +98,6 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
     job_.wake();
     if (std::optional<SinkCommit> commit = outbox.ready()) {
       WEIR_CO_CHECK(co_await write_commit(connector.get(), std::move(*commit), stop));
-      outbox.acknowledge();
       job_.wake();
     }
     status_.state = State::kRunning;
@@ -118,6 +125,7 @@ Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, S
   }
   WEIR_CO_CHECK(co_await connector->commit(stop));
   status_.dead_letters += dead_letters;
+  sink_.outbox().acknowledge(dead_letters);
   co_return Result<void>();
 }
 
@@ -154,8 +162,6 @@ Task<Result<void>> ConnectorSinkWriter::send_dead_letters(const columnar::Batch*
   }
   co_await producer.close();
   if (!sent) co_return fail(sent.error().within(fmt::format("cannot write a rejected row to topic \"{}\"", topic)));
-  status_.warnings = {fmt::format("the target lacks rows that it rejected; they are in topic \"{}\". The last reason: {}", topic,
-                                  rejected.back().error.message())};
   co_return Result<void>();
 }
 
