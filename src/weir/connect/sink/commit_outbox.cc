@@ -175,11 +175,13 @@ void CommitOutbox::request_flush() {
 
 Result<void> CommitOutbox::open(const SinkTarget& target, std::string nonce) {
   const SinkProgress& found = target.progress;
+  const bool resumes = rows_.can_resume && !target.replaces_rows && !found.offsets.empty();
+  // A commit that starts over may follow any other, unless it would repeat the records that another writer has just written.
+  const bool may_take_over = is_new() && state_.starts_over != 0 && !resumes;
   if (!sealed_id_.empty() && found.id == sealed_id_) {
     acknowledge();
-  } else if (!has_base() || (is_new() && state_.starts_over != 0)) {
+  } else if (!has_base() || may_take_over) {
     if (!has_base()) {
-      const bool resumes = rows_.can_resume && !target.replaces_rows && !found.offsets.empty();
       if (resumes) offsets_ = found.offsets;
       state_.has_base = 1;
       state_.starts_over = resumes ? 0 : 1;

@@ -90,9 +90,12 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
   CommitOutbox& outbox = sink_.outbox();
   WEIR_CO_TRY(const std::unique_ptr<SinkConnector> connector, make_sink_connector(context_, sink_.definition()));
   WEIR_CO_TRY(const SinkTarget target, co_await connector->open(outbox.is_new(), stop));
-  if (target.replaces_rows && !outbox.has_base())
-    context_.env().log.warning("sink \"{}\" starts over, and will replace the rows of its target", sink_.name());
+  const bool follows_earlier_sink = !outbox.has_base() && !target.progress.id.empty();
   WEIR_CO_CHECK(outbox.open(target, context_.env().random.uuid().text()));
+  if (follows_earlier_sink && outbox.offsets().empty()) {
+    context_.env().log.warning("sink \"{}\" starts over, and {} the rows that its target has", sink_.name(),
+                               target.replaces_rows ? "replaces" : "keeps");
+  }
   if (!error_) status_.state = State::kRunning;
   for (;;) {
     job_.wake();
