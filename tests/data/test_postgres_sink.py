@@ -195,7 +195,7 @@ class SinkTest(PostgresTest):
         node.query(f"CREATE {strict}" + self.options("on_error = 'stop'"))
         self.wait_for_rows("lenient", ["4999|4999"], "count(*), count(DISTINCT id)")
         letters = node.command("consume", "lenient.dead", "--json")
-        self.assertEqual([json.loads(line)["value"]["id"] for line in letters.splitlines()], [1313, 5000, 5001])
+        self.assertEqual([json.loads(json.loads(line)["value"])["id"] for line in letters.splitlines()], [1313, 5000, 5001])
         self.assertIn("lucky", letters)
         self.eventually(lambda: self.status(node, "lenient")["dead_letters"], 3)
 
