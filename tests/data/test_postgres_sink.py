@@ -197,7 +197,7 @@ class SinkTest(PostgresTest):
         letters = node.command("consume", "lenient.dead", "--json")
         self.assertEqual([json.loads(json.loads(line)["value"])["id"] for line in letters.splitlines()], [1313, 5000, 5001])
         self.assertIn("lucky", letters)
-        self.eventually(lambda: self.status(node, "lenient")["dead_letters"], 3)
+        self.eventually(lambda: node.objects()["lenient"]["dead_letters"], 3)
 
         self.assertIn("lucky", self.wait_for_state(node, "strict", "failed")["last_error"])
         self.target("ALTER TABLE strict DROP CONSTRAINT lucky")
@@ -306,7 +306,7 @@ class SinkTest(PostgresTest):
 
         Fails if rows are lost or repeated, or if a sink stops.
         """
-        node = self.start_node("weir.sql.memory.max=8000000")
+        node = self.start_node("weir.sql.memory.max=16000000")
         node.create_topic("events")
         node.query("CREATE SOURCE events (id int, text text) WITH (topic = 'events')")
         node.query(f"CREATE SINK early FROM events {self.options()}")
@@ -317,11 +317,11 @@ class SinkTest(PostgresTest):
                 node,
                 "CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n FROM events;"
                 f"CREATE SINK late FROM events {self.options()};"
-                f"CREATE SINK keyed AS SELECT id, max(text) AS text FROM events GROUP BY id {self.options()}",
+                "CREATE SINK keyed AS SELECT id, lpad(max(id)::text, 1000, '0') AS text FROM events GROUP BY id " + self.options(),
             )
             self.assertIn("cannot validate its target", warnings)
-            node.produce_lines("events", (json.dumps({"id": id, "text": f"{id:01000}"}) for id in range(12_000)))
-            self.eventually(lambda: node.query("SELECT n FROM total"), ["12000"])
+            node.produce_lines("events", (json.dumps({"id": id, "text": f"{id:01000}"}) for id in range(20_000)))
+            self.eventually(lambda: node.query("SELECT n FROM total"), ["20000"])
             for sink in ("early", "late", "keyed"):
                 self.wait_for_state(node, sink, "retrying")
             node.stop(signal.SIGKILL)
@@ -329,7 +329,7 @@ class SinkTest(PostgresTest):
             self.server.start()
         node.start()
         for sink in ("early", "late", "keyed"):
-            self.wait_for_rows(sink, ["12000|12000|t"], "count(*), count(DISTINCT id), bool_and(text::numeric = id)")
+            self.wait_for_rows(sink, ["20000|20000|t"], "count(*), count(DISTINCT id), bool_and(text::numeric = id)")
             self.wait_for_state(node, sink, "running")
 
 

@@ -24,7 +24,9 @@ Task<Result<std::unique_ptr<postgres::Connection>>> connect_to_postgres(Context*
   const std::string failure = fmt::format("cannot connect to PostgreSQL at {}", address.at.text());
   const Deadline deadline = Deadline::at(context->env().executor.now() + address.connect_timeout);
   auto connection = co_await postgres::Connection::open(&context->env(), std::move(address), deadline, std::move(stop));
-  if (!connection) co_return fail(connection.error().within(failure));
+  // The message of a refused connection has the address already.
+  if (!connection && connection.error().code() != ErrorCode::kConnectionRefused)
+    co_return fail(connection.error().within(failure));
   co_return std::move(connection);
 }
 

@@ -212,7 +212,11 @@ std::optional<SinkCommit> CommitOutbox::ready() const {
 
 columnar::Batch CommitOutbox::read(uint64_t& position) {
   WEIR_ASSERT(!sealed_id_.empty() && !unsynced_epoch_, state_.number);
-  ++progress_;
+  // A retry that fails at the same rows is not progress.
+  if (state_.unsent_chunk + position > furthest_chunk_) {
+    furthest_chunk_ = state_.unsent_chunk + position;
+    ++progress_;
+  }
   columnar::BatchBuilder merged(rows_.schema);
   std::string buffer;
   for (size_t bytes = 0; state_.unsent_chunk + position < state_.open_chunk && bytes < kOutboxChunkBytes; ++position) {

@@ -137,6 +137,7 @@ class CommitOutbox {
   std::optional<uint64_t> unsynced_epoch_;
   size_t moved_bytes_ = 0;  // in this epoch
   uint64_t progress_ = 0;
+  uint64_t furthest_chunk_ = 0;  // that the writer has read
   uint64_t written_rows_ = 0;
   bool has_caught_up_ = false;
   bool is_flush_due_ = false;
