@@ -231,6 +231,52 @@ class SinkTest(PostgresTest):
         self.wait_for_rows("shared", ["1|a|7|2"])
         self.wait_for_rows("bag", ["a", "c"])
 
+    def test_tables_of_the_user(self):
+        """Property: a table may have other types, partitions and an identity key. Fails if a row is not written or deleted."""
+        node = self.start_node()
+        columns = "mood mood, code char(4), price numeric(6,1), extra json, seen timestamptz DEFAULT now()"
+        self.target(
+            "CREATE TYPE mood AS ENUM ('good', 'bad')",
+            f"CREATE TABLE keyed (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, {columns})",
+            f"CREATE TABLE keyless ({columns}) PARTITION BY LIST (mood)",
+            "CREATE TABLE good PARTITION OF keyless FOR VALUES IN ('good')",
+            "CREATE TABLE bad PARTITION OF keyless FOR VALUES IN ('bad')",
+        )
+        node.query(
+            "CREATE TABLE t (id int PRIMARY KEY, mood text, code text, price numeric, extra jsonb)",
+            f"CREATE SINK keyed FROM t {self.options()}",
+            f"CREATE SINK keyless AS SELECT mood, code, price, extra FROM t {self.options()}",
+            "INSERT INTO t VALUES (1, 'good', 'a', 1.26, '[1]'), (2, 'good', 'a', 1.31, '[1]'), (3, 'bad', 'b', 2, NULL)",
+            "INSERT INTO t VALUES (4, 'unknown', 'c', 0, NULL), (5, 'bad', 'too long', 0, NULL)",
+        )
+        for table in ("keyed", "keyless"):
+            self.wait_for_rows(table, ["good|a   |1.3|[1]"] * 2 + ["bad|b   |2.0|"], "mood, code, price, extra")
+        node.query("DELETE FROM t WHERE id <> 3")
+        for table in ("keyed", "keyless"):
+            self.wait_for_rows(table, ["bad"], "mood")
+
+        self.target("ALTER TABLE keyed DROP COLUMN price", "DROP TABLE keyless")
+        node.query("UPDATE t SET price = 7")
+        for sink in ("keyed", "keyless"):
+            self.assertIn("does not exist", self.wait_for_state(node, sink, "failed")["last_error"])
+        self.target("ALTER TABLE keyed ADD COLUMN price numeric")
+        node.query("ALTER SINK keyed RESUME", "ALTER SINK keyless RESUME")
+        self.wait_for_rows("keyed", ["7"], "price")
+        self.assertIn("no longer exists", self.wait_for_state(node, "keyless", "failed")["last_error"])
+
+    def test_replaced_view(self):
+        """Property: the table follows a view that is replaced. Fails if it keeps the rows or columns of the old query."""
+        node = self.start_node()
+        node.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1), (2), (2), (3)")
+        node.query("CREATE MATERIALIZED VIEW v AS SELECT id FROM t", f"CREATE SINK s FROM v {self.options()}")
+        self.wait_for_rows("s", ["1", "2", "2", "3"])
+        node.query("CREATE OR REPLACE MATERIALIZED VIEW v AS SELECT id FROM t WHERE id <> 2")
+        self.wait_for_rows("s", ["1", "3"])
+        warnings = self.execute(node, "CREATE OR REPLACE MATERIALIZED VIEW v AS SELECT id, -id AS negated FROM t WHERE id > 1")
+        self.assertIn('sink "s" starts over', warnings)
+        self.wait_for_rows("s", ["2|-2", "2|-2", "3|-3"])
+        self.assertIn("sink to postgres", "".join(node.query("SHOW STATISTICS FOR s")))
+
     def test_append_only_sink_resumes(self):
         """Property: each record is one row across PAUSE, DROP, a rebuild and a kill. Fails if one is lost or repeated."""
         node = self.start_node()
@@ -317,7 +363,8 @@ class SinkTest(PostgresTest):
                 node,
                 "CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n FROM events;"
                 f"CREATE SINK late FROM events {self.options()};"
-                "CREATE SINK keyed AS SELECT id, lpad(max(id)::text, 1000, '0') AS text FROM events GROUP BY id " + self.options(),
+                "CREATE SINK keyed AS SELECT id, lpad(max(id)::text, 1000, '0') AS text FROM events GROUP BY id "
+                + self.options(),
             )
             self.assertIn("cannot validate its target", warnings)
             node.produce_lines("events", (json.dumps({"id": id, "text": f"{id:01000}"}) for id in range(20_000)))
