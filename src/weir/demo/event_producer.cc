@@ -25,6 +25,7 @@ Task<Result<void>> EventProducer::send_one(const ScenarioEvent& event, std::opti
       {.topic = topic_, .partition = partition, .key = as_bytes(key), .value = as_bytes(value_)}, patience);
   if (!sent) co_return fail(sent.error());
   expected_.apply(event);
+  if (collects_purchases_ && event.action == ScenarioAction::kPurchase) purchases_.push_back(event);
   time_us_ = event.at_us;
   ++sent_;
   co_return Result<void>();

@@ -9,6 +9,8 @@
 
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "weir/client/producer.h"
 #include "weir/demo/expected_results.h"
@@ -29,6 +31,10 @@ class EventProducer {
   Task<Result<void>> flush(client::Patience patience);
   Task<void> close();
 
+  // From now on, keeps each sent purchase until take_purchases() returns it.
+  void collect_purchases() { collects_purchases_ = true; }
+  std::vector<ScenarioEvent> take_purchases() { return std::exchange(purchases_, {}); }
+
   const ExpectedResults& expected() const { return expected_; }
   uint64_t sent() const { return sent_; }
   int64_t time_us() const { return time_us_; }  // timestamp of the last event
@@ -44,6 +50,8 @@ class EventProducer {
   uint64_t sent_ = 0;
   int64_t time_us_ = 0;
   std::string value_;
+  std::vector<ScenarioEvent> purchases_;
+  bool collects_purchases_ = false;
 };
 
 }  // namespace weir::demo

@@ -4,9 +4,11 @@
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
+#include "weir/command/client_command.h"
 #include "weir/command/command.h"
 #include "weir/command/progress.h"
 #include "weir/demo/demo_session.h"
+#include "weir/demo/orders_database.h"
 #include "weir/demo/runner.h"
 #include "weir/http/fetch.h"
 
@@ -23,6 +25,7 @@ struct DemoRunArgs {
   uint16_t port = 9092;
   uint64_t rate = 200;  // events per second
   uint64_t seed = 1;
+  std::optional<std::string> postgres_url;
   bool no_kill = false;
   bool keep = false;
 };
@@ -65,21 +68,39 @@ class LiveDemo {
   Task<Result<bool>> run() {
     WEIR_CO_TRY(const Duration took, co_await session_.open(stop_));
     fmt::print("weir started in {} ms with an empty data directory\n\n", took.count() / 1'000'000);
+    if (!args_.postgres_url) co_return co_await run_shop();
+    OrdersDatabase& database = database_.emplace(env_, *args_.postgres_url);
+    const Result<void> opened = co_await database.open(session_.node());
+    Result<bool> outcome = false;
+    if (opened)
+      outcome = co_await run_shop();
+    else
+      outcome = fail(opened.error());
+    const Result<void> closed = co_await database.close(session_.node(), args_.keep && opened);
+    if (closed) co_return outcome;
+    command::report(closed.error());
+    co_return outcome ? Result<bool>(false) : outcome;
+  }
+
+ private:
+  Task<Result<bool>> run_shop() {
     fmt::print("  Dashboard   {}\n", session_.node().url("/shop"));
     fmt::print("  Inbox       {}\n", session_.node().url("/inbox"));
-    fmt::print("  Kafka       {}, topic {}\n\n", session_.bootstrap(), session_.topic());
+    fmt::print("  Kafka       {}, topic {}\n", session_.bootstrap(), session_.topic());
+    if (database_) fmt::print("  PostgreSQL  table weir_demo.orders, through the view revenue, to the table weir_demo.revenue\n");
+    fmt::print("\n");
     (void)std::fflush(stdout);
 
     const int64_t history_us = kHistory.count() / 1000;
     start_us_ = env_.clock.wall_ms() * 1000 - history_us;
     EventProducer producer(session_.cluster(), session_.topic(),
                            Scenario(args_.seed, start_us_, static_cast<double>(args_.rate)));
+    if (database_) producer.collect_purchases();
     Result<bool> outcome = co_await run_live(producer);
     co_await producer.close();
     co_return outcome;
   }
 
- private:
   std::optional<int64_t> length_ms() const {
     if (args_.length_ms) return args_.length_ms;
     return ::isatty(STDOUT_FILENO) != 0 ? std::nullopt : std::optional(kSecondsWithoutTerminal * 1000);
@@ -98,7 +119,16 @@ class LiveDemo {
     const auto due = static_cast<uint64_t>(elapsed * static_cast<double>(args_.rate));
     const client::Patience patience{Deadline::at(executor_.now() + kSendMax), stop_};
     if (due > producer.sent()) WEIR_CO_CHECK(co_await producer.send(due - producer.sent(), patience));
+    if (database_) WEIR_CO_CHECK(co_await database_->store(producer.take_purchases()));
     co_return Result<void>();
+  }
+
+  Task<Result<bool>> verify_warehouse() {
+    if (!database_) co_return true;
+    WEIR_CO_TRY(const uint64_t different, co_await database_->compare(kCatchUpMax, stop_));
+    fmt::print("compared: the warehouse table with {} orders in PostgreSQL\n", with_commas(database_->orders()));
+    if (different > 0) fmt::print("different: {} rows of weir_demo.revenue\n", different);
+    co_return different == 0;
   }
 
   Task<Result<bool>> run_live(EventProducer& producer) {
@@ -135,8 +165,10 @@ class LiveDemo {
     print_status("verifying the views against the events sent");
     WEIR_CO_TRY(const Verification verification, co_await session_.compare(producer, kCatchUpMax, stop_));
     print_verification(verification);
-    if (verification.is_exact()) fmt::print("exact: {} events\n", with_commas(producer.sent()));
-    co_return verification.is_exact();
+    WEIR_CO_TRY(const bool is_warehouse_exact, co_await verify_warehouse());
+    const bool is_exact = verification.is_exact() && is_warehouse_exact;
+    if (is_exact) fmt::print("exact: {} events\n", with_commas(producer.sent()));
+    co_return is_exact;
   }
 
   runtime::Environment& env_;
@@ -144,6 +176,7 @@ class LiveDemo {
   DemoSession& session_;
   const DemoRunArgs& args_;
   runtime::StopToken stop_;
+  std::optional<OrdersDatabase> database_;
   Progress progress_;
   int64_t start_us_ = 0;
   MonoTime began_;
@@ -172,9 +205,13 @@ usage: weir demo run [options]
   --port N         broker port (default 9092, or the next free port)
   --no-kill        do not kill the node; by default it gets SIGKILL after 30 seconds and is restarted
   --seed N         random seed for the events (default 1)
-  --keep           keep the temporary directory with the data and the log
+  --postgres URL   also store the orders in this database, and maintain a warehouse table there from their changes
+  --keep           keep the temporary directory with the data and the log, and the tables in PostgreSQL
 
 The demo runs in a temporary directory that is deleted at the end. Its SQL is in demo/shop.sql.
+
+With --postgres, it creates the schema weir_demo and a replication slot, and drops both at the end. The server needs
+wal_level = logical, and the user the REPLICATION attribute. The password is read from $PGPASSWORD.
 )";
 
 std::function<int()> declare_run(OptionList& options) {
@@ -184,6 +221,7 @@ std::function<int()> declare_run(OptionList& options) {
   options.number("--port", args->port, 1, 65'533);
   options.flag("--no-kill", args->no_kill);
   options.number("--seed", args->seed, 0, INT64_MAX);
+  options.text("--postgres", args->postgres_url);
   options.flag("--keep", args->keep);
   return [args] { return run_demo(*args); };
 }

@@ -1,0 +1,190 @@
+#!/usr/bin/env python3
+"""Compares the PostgreSQL source with Debezium on the same tables, and measures the latency from a commit to a view.
+
+  tests/bench/cdc.py [--scale N] [--transactions N] [--runs N] [--seconds N]
+
+Both connectors read one server at the same time, and each writes to a Weir broker of its own. CPU time and memory are those of
+Weir's SQL process and of the Connect worker, without the brokers. Each workload runs once as a warm-up, and its figure is the
+median of the later runs. At the end, views over the topics of both must equal the tables.
+
+Needs PostgreSQL, Java and Maven. weir is build/release/weir, or $WEIR.
+"""
+
+import argparse
+import os
+import re
+import statistics
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests/data"))
+
+from postgres_support import running_postgres  # noqa: E402
+from support import Failure, require  # noqa: E402
+
+# isort: split
+from debezium import running_debezium  # noqa: E402
+from many_views import processes  # noqa: E402
+from node import running_node  # noqa: E402
+
+WEIR = os.environ.get("WEIR", ROOT / "build/release/weir")
+TABLES = {
+    "pgbench_accounts": "aid int, bid int, abalance int",
+    "pgbench_tellers": "tid int, bid int, tbalance int",
+    "pgbench_branches": "bid int, bbalance int",
+}
+CATCH_UP_SECONDS = 600
+BULK_ROWS = 100_000
+LATENCY_RATE = 1000
+
+
+def cpu_seconds(pid):
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def peak_mib(pid):
+    return int(re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[0]) / 1024
+
+
+def pgbench(postgres, *options):
+    return subprocess.run(postgres.command("pgbench", *map(str, options)), check=True, capture_output=True, text=True).stdout
+
+
+class Side:
+    """One connector: its process, and the broker and the prefix of its topics."""
+
+    def __init__(self, name, node, pid):
+        self.name, self.node, self.pid = name, node, pid
+
+    def wait_for_marker(self, marker):
+        """Waits for a row that was committed after all others. It asks the broker, so the connector spends no CPU time on it."""
+        deadline = time.monotonic() + CATCH_UP_SECONDS
+        while time.monotonic() < deadline:
+            try:
+                if f'"marker-{marker}"' in self.node.command("consume", f"{self.name}.public.zz_markers", "--read-committed"):
+                    return
+            except Failure:
+                pass  # the topic does not exist yet
+            time.sleep(0.5)
+        sys.exit(f"{self.name} did not deliver marker {marker} within {CATCH_UP_SECONDS} s")
+
+    def create_views(self):
+        for table, columns in TABLES.items():
+            key = columns.split()[0]
+            self.node.sql(
+                f"CREATE TABLE {table}_changes ({columns}, PRIMARY KEY ({key})) "
+                f"WITH (topic = '{self.name}.public.{table}', format = 'debezium');"
+                f"CREATE MATERIALIZED VIEW {table} AS SELECT * FROM {table}_changes"
+            )
+
+
+def measure(postgres, sides, marker, workload):
+    """The CPU seconds of each side for the changes that `workload` makes."""
+    before = [cpu_seconds(side.pid) for side in sides]
+    workload()
+    postgres.query(f"INSERT INTO zz_markers VALUES ('marker-{marker}')")
+    for side in sides:
+        side.wait_for_marker(marker)
+    return [cpu_seconds(side.pid) - start for side, start in zip(sides, before, strict=True)]
+
+
+def print_row(name, weir, debezium):
+    print(f"{name:52}{weir:10.1f}{debezium:10.1f}{weir / debezium:8.3f}", flush=True)
+
+
+def compare_rows(postgres, sides):
+    for side in sides:
+        side.create_views()
+        side.node.wait_for_views()
+        for table, columns in TABLES.items():
+            query = f"SELECT {columns.replace(' int', '')} FROM {table} ORDER BY 1"
+            expected = postgres.query(query)
+            if side.node.query(query) != expected:
+                sys.exit(f"{side.name}: the last rows of {table} differ from the table")
+            print(f"{side.name}: {len(expected)} rows of {table} equal the table")
+
+
+def compare_connectors(postgres, options):
+    pgbench(postgres, "--initialize", "--scale", options.scale)
+    postgres.query("CREATE TABLE zz_markers (name text PRIMARY KEY)", "INSERT INTO zz_markers VALUES ('marker-snapshot')")
+    tables = [*TABLES, "zz_markers"]  # both connectors read the marker's table last
+    workloads = {
+        f"pgbench, {options.transactions} transactions": (
+            3 * options.transactions,
+            lambda: pgbench(postgres, "--no-vacuum", "--transactions", options.transactions),
+        ),
+        f"one UPDATE of {BULK_ROWS} rows": (
+            BULK_ROWS,
+            lambda: postgres.query(f"UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid <= {BULK_ROWS}"),
+        ),
+    }
+    with running_node(WEIR) as node, running_node(WEIR) as broker, running_debezium(broker, postgres, tables) as worker:
+        node.sql(f"CREATE SOURCE weir WITH (connector = 'postgres', url = '{postgres.url()}', tables = '{', '.join(tables)}')")
+        sides = [Side("weir", node, processes(node)[1]), Side("debezium", broker, worker.pid)]
+        for side in sides:
+            side.wait_for_marker("snapshot")
+        print(f"{'':52}{'Weir':>10}{'Debezium':>10}{'ratio':>8}")
+        rows = 100_011 * options.scale
+        print_row(f"startup and snapshot of {rows} rows, CPU us/row", *(cpu_seconds(side.pid) / rows * 1e6 for side in sides))
+        for name, (rows, workload) in workloads.items():
+            runs = [measure(postgres, sides, f"{name}-{run}", workload) for run in range(options.runs + 1)][1:]
+            print_row(f"{name}, CPU us/row", *(statistics.median(side) / rows * 1e6 for side in zip(*runs, strict=True)))
+        print_row("peak memory, MiB", *(peak_mib(side.pid) for side in sides))
+        postgres.query("DELETE FROM pgbench_accounts WHERE aid % 10 = 0", "UPDATE pgbench_tellers SET tid = -tid WHERE tid < 5")
+        measure(postgres, sides, "end", lambda: None)
+        compare_rows(postgres, sides)
+
+
+def measure_latency(postgres, seconds):
+    """The latency starts at the INSERT, so it includes the commit. It ends when a subscriber of the view has the row."""
+    require("3.3.10", "psycopg", "psycopg-binary")
+    import psycopg
+
+    postgres.query("CREATE TABLE probes (id bigserial PRIMARY KEY, at timestamptz DEFAULT clock_timestamp())")
+    with running_node(WEIR) as node:
+        node.sql(
+            f"CREATE SOURCE db WITH (connector = 'postgres', url = '{postgres.url()}', tables = 'probes');"
+            "CREATE MATERIALIZED VIEW arrivals AS SELECT id, extract(epoch FROM at)::float8 AS at FROM db.probes"
+        )
+        postgres.query("INSERT INTO probes DEFAULT VALUES")
+        while not node.rows("arrivals"):
+            time.sleep(0.1)
+        script = node.work / "insert.sql"
+        script.write_text("INSERT INTO probes DEFAULT VALUES")
+        count = LATENCY_RATE * seconds
+        options = ["--no-vacuum", "--file", script, "--rate", str(LATENCY_RATE), "--client", "4", "--transactions", str(count // 4)]
+        latencies = []
+        with psycopg.connect(host="127.0.0.1", port=node.port + 3, user="me", dbname="weir", autocommit=True) as connection:
+            rows = connection.cursor(row_factory=psycopg.rows.dict_row).stream("SUBSCRIBE arrivals")
+            next(rows)
+            began = time.monotonic()
+            with subprocess.Popen(postgres.command("pgbench", *options), stdout=subprocess.DEVNULL):
+                while len(latencies) < count:
+                    if (at := next(rows)["at"]) is not None:
+                        latencies.append((time.time() - at) * 1000)
+            rate = count / (time.monotonic() - began)
+            rows.close()
+    percentiles = statistics.quantiles(latencies, n=100)
+    print(f"commit to view at {rate:.0f} transactions/s: p50 {percentiles[49]:.0f} ms, p99 {percentiles[98]:.0f} ms")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--scale", type=int, default=3, help="pgbench's scale factor; 0 skips the comparison")
+    parser.add_argument("--transactions", type=int, default=20_000)
+    parser.add_argument("--runs", type=int, default=3)
+    parser.add_argument("--seconds", type=int, default=20, help="the length of the latency measurement")
+    options = parser.parse_args()
+    if options.scale > 0:
+        with running_postgres() as postgres:
+            compare_connectors(postgres, options)
+    with running_postgres("fsync=on") as postgres:
+        measure_latency(postgres, options.seconds)
+
+
+if __name__ == "__main__":
+    main()
