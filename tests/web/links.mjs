@@ -1,13 +1,8 @@
 // Console links and exported rows, on a real node. Neither may trigger an action that the user did not request.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { Fixture, free_port, text, until } from './fixture.mjs';
-
-const program = process.env.WEIR_WEB_PROGRAM;
+import { text, until } from './fixture.mjs';
+import { kNeedsNode, RealNode } from './node.mjs';
 
 const link = (sql) => '/sql#' + encodeURIComponent(sql);
 const click = (page, selector, label) =>
@@ -16,17 +11,11 @@ const has_rows = (page) =>
   until(page, () => / in [\d.]+ s/.test(document.querySelector('#ostat').innerText), 'the query has ended');
 const is_held = (page) => until(page, () => document.querySelector('#held'), 'the page says that the statement was not run');
 
-describe('links and CSV', { skip: program ? false : 'weir is not built' }, () => {
-  const home = mkdtempSync(join(tmpdir(), 'weir-links-'));
-  let node;
+describe('links and CSV', kNeedsNode, () => {
+  const node = new RealNode();
   let fixture;
 
-  const sql = async (body) => {
-    const response = await fetch(`${fixture.url}/sql`, { method: 'POST', headers: { 'content-type': 'application/sql' }, body });
-    const { results, error } = await response.json();
-    assert.ok(response.ok, error);
-    return results.at(-1).rows;
-  };
+  const sql = (body) => node.sql(body);
   const state = async () => [
     (await fixture.ask('/views')).objects.map(({ name }) => name).sort(),
     await sql('SELECT id FROM items'),
@@ -34,28 +23,12 @@ describe('links and CSV', { skip: program ? false : 'weir is not built' }, () =>
   const kUntouched = [['items', 'kept'], [[1]]];
 
   before(async () => {
-    const port = Number(await free_port());
-    const listeners = [`weir.http.listener=127.0.0.1:${port + 2}`, `weir.postgres.listener=127.0.0.1:${port + 3}`];
-    const options = [
-      '--data-dir',
-      join(home, 'data'),
-      '--port',
-      String(port),
-      ...listeners.flatMap((one) => ['--override', one]),
-    ];
-    node = spawn(program, ['serve', ...options], { env: { HOME: home }, stdio: 'ignore' });
-    fixture = await Fixture.open({ url: `http://127.0.0.1:${port + 2}` });
-    for (let left = 600; left > 0 && !(await fixture.ask('/views').catch(() => null)); --left)
-      await new Promise((done) => setTimeout(done, 100));
+    fixture = await node.start();
     await sql('CREATE TABLE items (id int PRIMARY KEY); CREATE VIEW kept AS SELECT id FROM items');
     await sql('INSERT INTO items VALUES (1)');
   });
   afterEach(() => fixture?.close_pages());
-  after(async () => {
-    const ended = new Promise((done) => node.on('exit', done));
-    if (node.kill()) await ended;
-    rmSync(home, { recursive: true, force: true });
-  });
+  after(() => node.stop());
 
   // Fails if a link to a query does not show its rows.
   test('a link runs a query', async () => {

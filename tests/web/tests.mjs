@@ -8,6 +8,7 @@ import './access.mjs';
 import './login.mjs';
 import './proxy.mjs';
 import './links.mjs';
+import './connectors.mjs';
 import './faults.mjs';
 
 after(() => Fixture.end());

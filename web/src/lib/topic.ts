@@ -11,6 +11,8 @@ export interface Message {
 }
 export interface FullMessage extends Message {
   headers: [name: string, value: string | null][];
+  key_decode_error?: string;
+  value_decode_error?: string;
 }
 // A page of records. Cursors are lists of partition:offset, such as "0:120,1:77".
 export interface Messages {

@@ -14,6 +14,7 @@
   import StorageUsage from './overview/StorageUsage.svelte';
   import Node from './overview/Node.svelte';
   import Objects from './overview/Objects.svelte';
+  import Connectors from './overview/Connectors.svelte';
   import Consumers from './overview/Consumers.svelte';
 
   const [kAbout, kTopics, kGroups, kAlerts] = ['~about', '~topics;order=-rate;order=name', '~groups;order=-lag_ms;order=-lag', '~alerts'];
@@ -82,7 +83,7 @@
           {#if issue.link}<a class="b" href={base_path + issue.link.to}>{issue.link.text}</a>{/if}
         </div>
       {:else}
-        <p class="muted">No issues. Consumer lag, low disk space, stopped views and failed notifications are listed here.</p>
+        <p class="muted">No issues. Consumer lag, low disk space, stopped views, connector errors and failed notifications are listed here.</p>
       {/each}
     </section>
     <RecentFirings />
@@ -93,6 +94,7 @@
       <Consumers {groups} />
     </div>
 
+    <Connectors {objects} />
     <Objects {objects} />
     {#if login.sees_node}<Node {node} {disk} />{/if}
   </div>

@@ -42,7 +42,9 @@
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
     <pre class="code" tabindex="0" role="region" aria-label="Value">{#each pieces as piece, i (i)}<span class={piece.kind}>{piece.text}</span>{/each}</pre>
     {#if value && value.length > kShown}<p class="note">The value is truncated here. Copy includes all of it.</p>{/if}
+    {#if record.value_decode_error}<p class="note warn">The value is shown as stored: {record.value_decode_error}</p>{/if}
     <h3>Key</h3><p class="m" class:muted={record.key == null}>{record.key ?? 'null'}</p>
+    {#if record.key_decode_error}<p class="note warn">The key is shown as stored: {record.key_decode_error}</p>{/if}
     <h3>Headers</h3>
     {#if record.headers.length}
       <dl class="kv m">{#each record.headers as [name, text], i (i)}<dt>{name}</dt><dd class:muted={text == null}>{text ?? 'null'}</dd>{/each}</dl>
