@@ -34,7 +34,7 @@ class Types(NodeTest):
                 for placeholder, is_binary in (("%t", True), ("%b", False), ("%b", True)):
                     with self.subTest(name=name, placeholder=placeholder, is_binary=is_binary):
                         cursor = connection.execute(
-                            f"SELECT {placeholder}, {placeholder}", [value, [value, None]], binary=is_binary
+                            f"SELECT {placeholder}::{name}, {placeholder}", [value, [value, None]], binary=is_binary
                         )
                         self.assertEqual([column.type_code for column in cursor.description], [info.oid, info.array_oid])
                         self.assertEqual(cursor.fetchall(), [(value, [value, None])])
@@ -42,6 +42,11 @@ class Types(NodeTest):
             connection.execute("CREATE TABLE t (id uuid PRIMARY KEY, data bytea, at time, score real)")
             connection.execute("INSERT INTO t VALUES (%b, %b, %b, %b)", row)
             self.assertEqual(connection.execute("SELECT * FROM t WHERE id = %b", row[:1], binary=True).fetchall(), [row])
+            connection.execute("CREATE TABLE as_text (id text, at text, score float8)")
+            mixed = (values["uuid"], values["time"], psycopg.types.numeric.Float4(1.1))
+            connection.execute("INSERT INTO as_text VALUES (%t, %t, 1.1)", mixed[:2])
+            matching = connection.execute("SELECT count(*) FROM as_text WHERE id = %t AND at = %t AND score = %b", mixed)
+            self.assertEqual(matching.fetchall(), [(1,)])
         types = node.query("SELECT data_type FROM information_schema.columns WHERE table_name = 't' ORDER BY ordinal_position")
         self.assertEqual(types, ["uuid", "bytea", "time without time zone", "real"])
 

@@ -118,6 +118,7 @@ Result<void> Session::bind(Reader& fields) {
     if (fields.failed()) return malformed("Bind");
     Result<std::string> literal = literal_of(types[i], format_at(formats, i), bytes);
     if (!literal) return fail(literal.error().within(fmt::format("parameter ${}", i + 1)));
+    if (is_untyped_parameter(types[i])) literal->resize(literal->size() - cast_suffix(types[i]).size());
     literals.push_back(std::move(*literal));
   }
   Portal portal{.description = prepared->second.description};
@@ -142,7 +143,12 @@ Task<Result<void>> Session::describe(Reader* fields) {
     const auto found = prepared_.find(name);
     if (found == prepared_.end()) co_return missing_statement(name);
     Prepared& prepared = found->second;
-    WEIR_CO_TRY(columns, co_await describe_text(prepared.text, &prepared.parameters));
+    std::vector<Oid> inferred = prepared.parameters;
+    std::ranges::replace_if(inferred, is_untyped_parameter, kUnknownOid);
+    WEIR_CO_TRY(columns, co_await describe_text(prepared.text, &inferred));
+    for (size_t i = 0; i < inferred.size(); ++i) {
+      if (prepared.parameters[i] == kUnknownOid) prepared.parameters[i] = inferred[i];
+    }
     prepared.description = columns;
     out_.parameter_description(prepared.parameters);
   } else {

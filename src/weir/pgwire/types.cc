@@ -320,6 +320,11 @@ std::string quoted(std::string_view text) {
   return out + "'";
 }
 
+bool is_untyped_parameter(Oid type) {
+  const TypeKind kind = type_of(type).kind;
+  return kind == TypeKind::kUuid || kind == TypeKind::kTime || kind == TypeKind::kFloat4;
+}
+
 std::string cast_suffix(Oid type) {
   if (const TypeRow* const array = row_of_array(type)) return fmt::format("::{}[]", array->name);
   const auto known = std::ranges::find(kTypes, type, &TypeRow::oid);

@@ -38,6 +38,9 @@ Result<std::string> text_of_binary(Oid type, ByteView bytes);
 Result<std::string> literal_of(Oid type, Format format, std::optional<ByteView> bytes);
 // A cast suffix such as "::bigint". Empty for text and for unsupported types.
 std::string cast_suffix(Oid type);
+// Whether a parameter of this type in a Bind message takes its type from the context, like a quoted literal. That holds for uuid,
+// time and real, because applications compare such parameters with text and double precision columns.
+bool is_untyped_parameter(Oid type);
 std::string quoted(std::string_view text);
 
 }  // namespace weir::pgwire
