@@ -73,6 +73,8 @@ Task<Result<std::optional<Checkpoint>>> read_checkpoint(client::Cluster* cluster
   constexpr int64_t kGrowth = 64;
   const std::string topic = checkpoint_topic_of(source);
   WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await cluster->refresh({topic}, patience));
+  // The holder has created the topic, so this is a broker with stale metadata.
+  if (existing.empty() && end == client::Isolation::kReadUncommitted) co_return fail(ErrorCode::kUnknownTopicOrPartition, topic);
   if (existing.empty()) co_return std::nullopt;
   client::Admin admin(*cluster);
   WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic, {PartitionIndex(0)}, client::kLatest, patience, end));

@@ -50,7 +50,6 @@ class FileSource final : public SourceConnector {
     }
     if (follower_) co_return Result<void>();
     follower_.emplace(FilePosition{.path = options_.path});
-    is_reading_existing_lines_ = true;
     WEIR_CO_TRY(const std::string path, co_await checked_path());
     const Result<void> started =
         co_await env().offload.run(env().executor, [&] { return follower_->start(path, options_.starts_at_end); });
@@ -123,7 +122,7 @@ class FileSource final : public SourceConnector {
   int64_t lag_bytes_ = -1;
   uint64_t long_lines_ = 0;  // not yet in the status
   bool is_missing_ = false;
-  bool is_reading_existing_lines_ = false;
+  bool is_reading_existing_lines_ = true;
 };
 
 }  // namespace
