@@ -28,12 +28,10 @@ class SourceTables(PostgresTest):
     def test_life_cycle(self):
         """Property: tables and topics follow their source through reloads and DROP. Fails if one is stale or left behind."""
         node = self.start_node()
-        file = node.work / "shop.sql"
 
         def load(tables):
             view = "CREATE MATERIALIZED VIEW revenue AS SELECT sum(orders.total) FROM shop.orders"
-            file.write_text(f"CREATE {self.definition(tables)}; {view};")
-            node.command("sql", "-f", file)
+            node.request("/sql?unit=shop.sql", f"CREATE {self.definition(tables)}; {view};")
 
         def topics():
             return {word for word in node.command("topic", "list").split() if word.startswith("shop.")}
@@ -45,6 +43,8 @@ class SourceTables(PostgresTest):
         for statement, expected in {
             "DROP SOURCE shop": "revenue depends on it",
             "DROP SOURCE shop.orders": 'is a table of source "shop"',
+            "ALTER SOURCE shop RENAME TO other": "cannot rename",
+            "SELECT * FROM shop.order": 'did you mean "shop.orders"?',
             "SELECT * FROM shop": "DESCRIBE shop",
             "ALTER SOURCE shop SNAPSHOT other": "its tables are Odd name, orders",
             "CREATE OR REPLACE " + self.definition('"Odd name"'): "revenue depends on it",

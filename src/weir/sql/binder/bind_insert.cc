@@ -36,6 +36,10 @@ Result<ObjectPtr> table_of(const StatementContext& context, const Identifier& na
                                  fmt::format("declare its columns with CREATE TABLE name (column type, ...) WITH (topic = '{}')",
                                              name.text.substr(kTopicsSchema.size())));
   }
+  if (object != nullptr && (!object->parent.empty() || object->source_connector != nullptr)) {
+    return context.text.error_at(name.at, SqlState::kWrongObjectType, fmt::format("cannot change source \"{}\"", name.text),
+                                 "its rows come from a connector; change them in the other system");
+  }
   if (object == nullptr) {
     std::vector<std::string_view> tables;
     for (const auto& [known, one] : context.catalog.all()) {

@@ -33,6 +33,7 @@ Result<ObjectPtr> object_of_listed_kind(const StatementContext& context, const I
 std::string_view rename_obstacle(const Object& object) {
   if (object.kind == ObjectKind::kAlert) return "its name identifies its firings";
   if (!object.parent.empty()) return "its name is that of a table in the other system";
+  if (object.source_connector != nullptr) return "its name identifies its position and its topics";
   const SourceText text(object.text);
   const Result<std::optional<Statement>> parsed = parse_first_statement(text);
   if (!parsed || !*parsed) return "";  // the caller may not see the definition

@@ -66,7 +66,8 @@ Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::
   std::string text = word.text == "public" ? "" : word.text + ".";
   // Topic names may contain dots.
   for (bool is_first = true; (is_first || is_topic) && in.take_symbol("."); is_first = false) {
-    WEIR_TRY(const Identifier part, in.expect_name("a name"));
+    // As in PostgreSQL, a reserved word needs no quotes after a qualifier: shop.order.
+    WEIR_TRY(const Identifier part, in.peek().kind == TokenKind::kName ? identifier_of(in.take()) : in.expect_name("a name"));
     text += (is_first ? "" : ".") + part.text;
   }
   if (is_topic && in.is_at_symbol("-"))

@@ -85,6 +85,18 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
   if (is_topic && !catalog_.all().contains(name.text))
     return text_.error_at(name.at, SqlState::kUndefinedTable, fmt::format("the columns of \"{}\" are not known", name.text),
                           "write topics.NAME, or declare a source");
+  if (const std::string schema = name.text.substr(0, name.text.find('.'));
+      object == nullptr && has_schema && schema != name.text && schema != "pg_catalog" && schema != "information_schema" &&
+      catalog_.find(schema) == nullptr) {
+    return text_.relation_error_at(name.at, name.text, SqlState::kUndefinedTable,
+                                   fmt::format("schema \"{}\" does not exist", schema),
+                                   "use an unqualified name, or topics.NAME for a topic");
+  }
+  if (object != nullptr && object->plan == nullptr && object->source_connector != nullptr) {
+    return text_.error_at(name.at, SqlState::kWrongObjectType,
+                          fmt::format("cannot select from source \"{}\", which has tables", name.text),
+                          fmt::format("select from {0}.TABLE; DESCRIBE {0} lists the tables", name.text));
+  }
   if (object == nullptr) {
     std::vector<std::string_view> readable;
     for (const auto& [known, one] : catalog_.all()) {
