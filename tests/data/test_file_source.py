@@ -133,7 +133,7 @@ class Statements(FileSourceTest):
         self.node.sql(f"CREATE OR REPLACE SOURCE app WITH (connector = 'file', path = '{self.log}', format = 'text')")
         self.assertEqual(self.connector()["state"], "paused")
         self.assertIn('reads source "app", which is paused', self.node.psql("SELECT * FROM total").stderr)
-        self.assertIn("ALTER SOURCE app RESUME", self.node.psql("SHOW SOURCES").stderr)
+        self.assertIn("is paused by a user; ALTER SOURCE app RESUME", self.node.psql("SHOW SOURCES").stderr)
         self.assertEqual(self.lines(), ["a"])
         self.node.sql("ALTER SOURCE app RESUME")
         self.eventually(lambda: self.node.query("SELECT * FROM total"), ["2"])

@@ -90,7 +90,9 @@ class SourceTables(PostgresTest):
 
         def run_as(user, statement):
             command = [*Node.psql_command(node, "-U", user), "-c", statement]
-            return subprocess.run(command, capture_output=True, text=True, env={**node.environment, "PGPASSWORD": "a long password"})
+            return subprocess.run(
+                command, capture_output=True, text=True, env={**node.environment, "PGPASSWORD": "a long password"}
+            )
 
         def state():
             return run_as("bob", "SHOW CONNECTORS").stdout.split("|")[3]

@@ -20,6 +20,7 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
     return object != nullptr && object->state_options.ttl_us.has_value();
   });
   subject.connectors = jobs_.sources().inputs_of(name);
+  if (entry->pause && entry->job == 0 && jobs_.sources().status(name)) subject.is_paused = subject.failure_mentions_pause = true;
   if (auto sink = job == nullptr ? std::nullopt : job->connector_sink_status(name)) subject.connectors.emplace_back(name, *sink);
   return subject;
 }

@@ -36,6 +36,8 @@ Result<void> check_connector_kind(const SourceText& text, const CreateConnectorS
                          fmt::format("invalid value for parameter \"connector\": \"{}\"", connector.text),
                          "expected postgres or file; for other systems, write to a topic with Kafka Connect");
   }
+  if (connector.text == "file" && find_option(statement.options, "path") == nullptr)
+    return text.error_at(connector.at, SqlState::kInvalidParameterValue, "parameter \"path\" is required for connector \"file\"");
   if (format != nullptr && format->value.text != "text" && format->value.text != "json" && format->value.text != "csv") {
     return text.error_at(format->value.at, SqlState::kInvalidParameterValue,
                          fmt::format("invalid value for parameter \"format\": \"{}\"", format->value.text),
