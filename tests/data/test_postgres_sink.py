@@ -231,6 +231,24 @@ class SinkTest(PostgresTest):
         self.wait_for_rows("shared", ["1|a|7|2"])
         self.wait_for_rows("bag", ["a", "c"])
 
+    def test_key_changes_with_the_query(self):
+        """Property: a replaced sink gives its table the new key. Fails if the old key remains and rejects rows."""
+        node = self.start_node()
+        node.query("CREATE TABLE t (id int PRIMARY KEY, a int, b int)", "INSERT INTO t VALUES (1, 1, 1), (2, 1, NULL), (3, 1, 1)")
+        for columns, rest, constraints in (
+            ("a", "GROUP BY a", ["PRIMARY KEY (a)"]),
+            ("a, b", "GROUP BY a, b", ["UNIQUE NULLS NOT DISTINCT (a, b)"]),
+            ("a", "", []),
+            ("id", "", ["PRIMARY KEY (id)"]),
+        ):
+            query = f"SELECT {columns} FROM t {rest}"
+            node.query(f"CREATE OR REPLACE SINK s AS {query} {self.options()}")
+            self.eventually(lambda: self.target("SELECT 1 FROM pg_tables WHERE tablename = 's'"), ["1"])
+            self.eventually(lambda: self.constraints("s"), constraints)
+            self.wait_for_rows("s", node.query(query), columns)
+        done = node.psql("CREATE OR REPLACE SINK s AS SELECT a FROM t " + self.options("existing_rows = 'keep'"))
+        self.assertIn("has the key of an earlier query", done.stderr)
+
     def test_tables_of_the_user(self):
         """Property: a table may have other types, partitions and an identity key. Fails if a row is not written or deleted."""
         node = self.start_node()

@@ -73,6 +73,8 @@ TEST(RequiredPrivileges, each_statement_requires_its_privileges) {
       {"CREATE MATERIALIZED VIEW v AS SELECT * FROM dear", {"create v", "read dear", "read orders by dear"}},
       {"CREATE ALERT a AS SELECT n FROM total WHERE n > 5", {"create a", "read total"}},
       {"CREATE SINK k FROM total WITH (topic = 'out')", {"create k", "write out", "read total"}},
+      {"CREATE SINK k FROM total WITH (connector = 'postgres')", {"create k", "write k.dead", "read total"}},
+      {"CREATE SINK k FROM total WITH (connector = 'postgres', on_error = 'stop')", {"create k", "read total"}},
       {"CREATE OR REPLACE VIEW dear AS SELECT * FROM orders", {"create dear", "delete dear", "read orders"}},
       {"CREATE VIEW IF NOT EXISTS dear AS SELECT * FROM orders", {"create dear"}},
       {"SUBSCRIBE total", {"read total"}},

@@ -17,9 +17,10 @@ namespace {
 using postgres::QueryResult;
 
 constexpr size_t kTargetIdentifierBytesMax = 63;
-// How long the server may take for one response.
+// How long the server may take for one response: at CREATE SINK, to a statement that writes the table, and to any other.
 constexpr Duration kSinkCheckTimeout = 10s;
-constexpr Duration kSinkResponseTimeout = 600s;
+constexpr Duration kSinkWriteTimeout = 600s;
+constexpr Duration kSinkResponseTimeout = 45s;
 
 // idle_in_transaction_session_timeout ends the transaction of a suspended or disconnected writer, which would block its
 // successor. A commit that is not durable could be lost after the sink has discarded its rows.
@@ -56,7 +57,8 @@ class PostgresSink final : public SinkConnector {
   // Connects, begins a transaction, and prepares the table and reads the progress in it.
   Task<Result<SinkTarget>> prepare(Purpose purpose, runtime::StopToken stop);
   Task<Result<void>> describe_table();
-  Task<Result<void>> adapt_table();
+  // Runs DDL that may create a primary key, marks that key, and describes the table again.
+  Task<Result<void>> change_table(std::string sql, bool creates_key);
   Task<Result<SinkTarget>> read_progress(Purpose purpose);
   // Runs statements without parameters, and explains their error.
   Task<Result<QueryResult>> run(std::string sql);
@@ -71,8 +73,10 @@ class PostgresSink final : public SinkConnector {
   // As of open().
   bool has_rows_ = false;
   bool replaces_rows_ = false;
+  bool changes_key_ = false;
   // Of the open commit.
   bool is_replacing_ = false;
+  bool records_keys_ = false;
   uint64_t deleted_rows_ = 0;
 };
 
@@ -103,11 +107,9 @@ Task<Result<void>> PostgresSink::describe_table() {
   co_return Result<void>();
 }
 
-Task<Result<void>> PostgresSink::adapt_table() {
-  WEIR_CO_CHECK(co_await run(std::string(kLockSinkDdlSql)));
-  WEIR_CO_CHECK(co_await describe_table());
-  WEIR_CO_CHECK(co_await run(adapt_table_sql(table_, rows_)));
-  if (!table_.exists && rows_.key) {
+Task<Result<void>> PostgresSink::change_table(std::string sql, bool creates_key) {
+  WEIR_CO_CHECK(co_await run(std::move(sql)));
+  if (creates_key) {
     WEIR_CO_TRY(const QueryResult mark, co_await run(mark_primary_key_query(table_)));
     WEIR_CO_CHECK(co_await run(std::string(mark.text(0, 0))));
   }
@@ -147,16 +149,32 @@ Task<Result<SinkTarget>> PostgresSink::prepare(Purpose purpose, runtime::StopTok
   connection_->set_timeout(purpose == Purpose::kCheck ? kSinkCheckTimeout : kSinkResponseTimeout);
   WEIR_CO_CHECK(co_await run(std::string(kBeginSinkTransactionSql)));
   WEIR_CO_CHECK(co_await describe_table());
-  if (purpose != Purpose::kContinue && !adapt_table_sql(table_, rows_).empty()) WEIR_CO_CHECK(co_await adapt_table());
+  if (purpose != Purpose::kContinue && !adapt_table_sql(table_, rows_).empty()) {
+    WEIR_CO_CHECK(co_await run(std::string(kLockSinkDdlSql)));
+    WEIR_CO_CHECK(co_await describe_table());
+    WEIR_CO_CHECK(co_await change_table(adapt_table_sql(table_, rows_), !table_.exists && rows_.key));
+  }
   if (!table_.exists) {
     co_return fail(SqlState::kUndefinedTable,
                    fmt::format("table {} no longer exists. To write all rows to a new table, drop the sink and create it again",
                                table_.name.text()));
   }
   WEIR_CO_CHECK(check_target_columns(table_, rows_));
+  WEIR_CO_TRY(SinkTarget target, co_await read_progress(purpose));
+  // The key of an earlier sink's table changes with the query, if none of its rows remain.
+  const bool is_key_of_sink = !table_.own_key.empty() || (!target.progress.id.empty() && !table_.has_unique_index);
+  const bool has_other_key = is_key_of_sink && !has_same_key(table_, rows_);
+  changes_key_ = has_other_key && purpose != Purpose::kContinue && (replaces_rows_ || !has_rows_);
+  if (changes_key_) co_return target;
+  if (has_other_key && !table_.own_key.empty()) {
+    co_return fail(
+        SqlState::kInvalidColumnReference,
+        fmt::format("table {} has the key of an earlier query; set existing_rows = 'delete', or drop constraint \"{}\"",
+                    table_.name.text(), table_.own_key));
+  }
   const Result<std::vector<QueryResult>> explained = co_await connection_->pipeline(explain_statements(table_, rows_));
   if (!explained) co_return failure(explained.error());
-  co_return co_await read_progress(purpose);
+  co_return target;
 }
 
 Task<Result<std::string>> PostgresSink::check(bool can_resume, runtime::StopToken stop) {
@@ -190,6 +208,7 @@ Task<Result<SinkTarget>> PostgresSink::open(bool is_new, runtime::StopToken stop
 // The connection observes the stop token that open() received.
 Task<Result<void>> PostgresSink::begin(SinkCommit commit, runtime::StopToken stop) {
   using postgres::quote_literal;
+  connection_->set_timeout(kSinkResponseTimeout);
   is_replacing_ = commit.starts_over && replaces_rows_;
   const std::string owns_rows = commit.starts_over ? fmt::format(", owns_rows = {}", !has_rows_ || replaces_rows_) : "";
   WEIR_CO_TRY(
@@ -200,25 +219,31 @@ Task<Result<void>> PostgresSink::begin(SinkCommit commit, runtime::StopToken sto
                                commit.progress.number, quote_literal(commit.progress.offsets), owns_rows,
                                quote_literal(table_.name.name), quote_literal(rows_.name), quote_literal(commit.previous_id))));
   if (updated.rows.empty()) co_return fail(ErrorCode::kUnavailable, "the sink's row in weir_progress has changed");
-  if (!is_replacing_) co_return Result<void>();
-  WEIR_CO_TRY(const QueryResult begun, co_await run(begin_replacement_sql(table_, rows_)));
-  deleted_rows_ = begun.affected_rows();
+  connection_->set_timeout(kSinkWriteTimeout);
+  const bool changes_key = commit.starts_over && changes_key_;
+  records_keys_ = is_replacing_ && rows_.key && !changes_key;
+  if (is_replacing_) {
+    WEIR_CO_TRY(const QueryResult begun,
+                co_await run(records_keys_ ? create_written_keys_sql(table_, rows_) : "DELETE FROM " + table_.name.quoted()));
+    deleted_rows_ = begun.affected_rows();
+  }
+  if (changes_key) WEIR_CO_CHECK(co_await change_table(change_key_sql(table_, rows_), rows_.key.has_value()));
   co_return Result<void>();
 }
 
 // A range that the server rejects is halved until the rejected rows are isolated.
 Task<Result<std::vector<RejectedRow>>> PostgresSink::write(const columnar::Batch* rows, runtime::StopToken stop) {
-  if (!table_.own_primary_key.empty() && inserts_null_key(rows_, *rows)) {
+  if (table_.is_own_key_primary && inserts_null_key(rows_, *rows)) {
     const auto version = static_cast<int>(std::strtol(connection_->parameter("server_version").c_str(), nullptr, 10));
     const Result<QueryResult> altered = co_await run(allow_null_keys_sql(table_, rows_, version));
     if (!altered) co_return fail(altered.error().within("a key is NULL, so the primary key must become a unique constraint"));
-    table_.own_primary_key.clear();
+    table_.is_own_key_primary = false;
   }
   std::vector<RejectedRow> rejected;
   for (std::vector<BatchRange> ranges{{0, rows->rows}}; !ranges.empty();) {
     const BatchRange range = ranges.back();
     ranges.pop_back();
-    std::vector<postgres::Statement> statements = write_statements(table_, rows_, *rows, range, is_replacing_);
+    std::vector<postgres::Statement> statements = write_statements(table_, rows_, *rows, range, records_keys_);
     statements.insert(statements.begin(), postgres::Statement{"SAVEPOINT batch"});
     statements.push_back({"RELEASE batch"});
     const Result<std::vector<QueryResult>> written = co_await connection_->pipeline(std::move(statements));
@@ -237,8 +262,8 @@ Task<Result<std::vector<RejectedRow>>> PostgresSink::write(const columnar::Batch
 }
 
 Task<Result<void>> PostgresSink::commit(runtime::StopToken stop) {
-  if (is_replacing_ && rows_.key) {
-    WEIR_CO_TRY(const QueryResult deleted, co_await run(end_replacement_sql(table_, rows_)));
+  if (records_keys_) {
+    WEIR_CO_TRY(const QueryResult deleted, co_await run(delete_unwritten_keys_sql(table_, rows_)));
     deleted_rows_ = deleted.affected_rows();
   }
   WEIR_CO_CHECK(co_await run("COMMIT"));

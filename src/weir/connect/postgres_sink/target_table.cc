@@ -12,22 +12,35 @@ namespace {
 using columnar::TypeKind;
 using postgres::quote_identifier;
 
-// The comment on a primary key that a sink may replace.
-constexpr std::string_view kOwnPrimaryKeyComment = "created by a Weir sink";
+// The comment on a constraint that a sink may replace.
+constexpr std::string_view kOwnKeyComment = "created by a Weir sink";
 
-// $1 is the quoted name, and $2 its schema or ''. An existing table is found through search_path.
+// $1 is the quoted name, $2 the comment, and $3 the schema or ''. An existing table is found through search_path.
 constexpr std::string_view kDescribeTableSql = R"(
 SELECT n.nspname, c.relkind, EXISTS (SELECT FROM pg_class p WHERE p.relnamespace = n.oid AND p.relname = 'weir_progress'),
-  (SELECT k.conname FROM pg_constraint k WHERE k.conrelid = c.oid AND k.contype = 'p'
-     AND obj_description(k.oid, 'pg_constraint') = $3::text)
+  k.conname, k.contype, EXISTS (SELECT FROM pg_index i WHERE i.indrelid = c.oid AND i.indisunique)
 FROM pg_namespace n LEFT JOIN pg_class c ON c.oid = to_regclass($1::text)
-WHERE CASE WHEN c.oid IS NULL THEN n.nspname = coalesce(nullif($2::text, ''), current_schema()) ELSE n.oid = c.relnamespace END)";
+  LEFT JOIN pg_constraint k ON k.conrelid = c.oid AND obj_description(k.oid, 'pg_constraint') = $2::text
+WHERE CASE WHEN c.oid IS NULL THEN n.nspname = coalesce(nullif($3::text, ''), current_schema())
+  ELSE n.oid = c.relnamespace END)";
 
 constexpr std::string_view kDescribeColumnsSql = R"(
 SELECT a.attname, format_type(b.oid, -1), format_type(b.oid, greatest(a.atttypmod, t.typtypmod)), b.typcategory,
-  a.attnotnull AND NOT a.atthasdef AND a.attidentity = '' AND t.typdefault IS NULL
+  a.attnotnull AND NOT a.atthasdef AND a.attidentity = '' AND t.typdefault IS NULL,
+  EXISTS (SELECT FROM pg_constraint k WHERE k.conrelid = a.attrelid AND a.attnum = ANY (k.conkey)
+    AND obj_description(k.oid, 'pg_constraint') = $2::text)
 FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid JOIN pg_type b ON b.oid = coalesce(nullif(t.typbasetype, 0), t.oid)
 WHERE a.attrelid = to_regclass($1::text) AND a.attnum > 0 AND NOT a.attisdropped)";
+
+std::string drop_own_key_sql(const TargetTable& table) {
+  if (table.own_key.empty()) return "";
+  const std::string name = table.name.quoted();
+  std::string sql = fmt::format("ALTER TABLE {} DROP CONSTRAINT {};", name, quote_identifier(table.own_key));
+  for (const TargetColumn& column : table.columns) {
+    if (column.is_in_own_key) sql += fmt::format("ALTER TABLE {} ALTER {} DROP NOT NULL;", name, quote_identifier(column.name));
+  }
+  return sql;
+}
 
 // Weir's values with an OID alias type are numbers that mean nothing to another server.
 std::string target_type_name(columnar::Type type) {
@@ -66,8 +79,8 @@ std::string quoted_key_columns(const SinkRows& rows) {
 }
 
 std::vector<postgres::Statement> describe_table_statements(const postgres::TableName& name) {
-  return {{std::string(kDescribeTableSql), {name.quoted(), name.schema, std::string(kOwnPrimaryKeyComment)}},
-          {std::string(kDescribeColumnsSql), {name.quoted()}}};
+  return {{std::string(kDescribeTableSql), {name.quoted(), std::string(kOwnKeyComment), name.schema}},
+          {std::string(kDescribeColumnsSql), {name.quoted(), std::string(kOwnKeyComment)}}};
 }
 
 Result<TargetTable> parse_target_table(const postgres::TableName& name, std::span<const postgres::QueryResult> results) {
@@ -81,7 +94,9 @@ Result<TargetTable> parse_target_table(const postgres::TableName& name, std::spa
   TargetTable table{.name = {std::string(relation.text(0, 0)), name.name},
                     .exists = !kind.empty(),
                     .has_progress_table = relation.text(0, 2) == "t",
-                    .own_primary_key = std::string(relation.text(0, 3))};
+                    .own_key = std::string(relation.text(0, 3)),
+                    .is_own_key_primary = relation.text(0, 4) == "p",
+                    .has_unique_index = relation.text(0, 5) == "t"};
   if (table.exists && kind != "r" && kind != "p")
     return fail(SqlState::kWrongObjectType, fmt::format("{} is not a table", table.name.text()));
   const postgres::QueryResult& columns = results[1];
@@ -90,7 +105,8 @@ Result<TargetTable> parse_target_table(const postgres::TableName& name, std::spa
                              .type = std::string(columns.text(i, 1)),
                              .modified_type = std::string(columns.text(i, 2)),
                              .category = columns.text(i, 3).empty() ? '\0' : columns.text(i, 3).front(),
-                             .needs_value = columns.text(i, 4) == "t"});
+                             .needs_value = columns.text(i, 4) == "t",
+                             .is_in_own_key = columns.text(i, 5) == "t"});
   }
   return table;
 }
@@ -121,7 +137,7 @@ std::string mark_primary_key_query(const TargetTable& table) {
   return fmt::format(
       "SELECT format('COMMENT ON CONSTRAINT %I ON %s IS %L', conname, {0}, {1}) FROM pg_constraint WHERE conrelid = "
       "to_regclass({0}) AND contype = 'p'",
-      postgres::quote_literal(table.name.quoted()), postgres::quote_literal(kOwnPrimaryKeyComment));
+      postgres::quote_literal(table.name.quoted()), postgres::quote_literal(kOwnKeyComment));
 }
 
 Result<void> check_target_columns(const TargetTable& table, const SinkRows& rows) {
@@ -139,7 +155,7 @@ Result<void> check_target_columns(const TargetTable& table, const SinkRows& rows
                             field.name, table.name.text(), column->modified_type, target_type_name(field.type)));
   }
   for (const TargetColumn& column : table.columns) {
-    if (!column.needs_value || rows.schema->find(column.name)) continue;
+    if (!column.needs_value || column.is_in_own_key || rows.schema->find(column.name)) continue;
     return fail(SqlState::kNotNullViolation,
                 fmt::format("column \"{}\" of table {} is NOT NULL and has no default, but the sink does not write it; add it to "
                             "the sink's query, or give it a default",
@@ -148,15 +164,25 @@ Result<void> check_target_columns(const TargetTable& table, const SinkRows& rows
   return {};
 }
 
+bool has_same_key(const TargetTable& table, const SinkRows& rows) {
+  return std::ranges::all_of(table.columns, [&](const TargetColumn& column) {
+    const std::optional<size_t> index = rows.schema->find(column.name);
+    return column.is_in_own_key == (index && rows.key && std::ranges::count(*rows.key, *index) > 0);
+  });
+}
+
+std::string change_key_sql(const TargetTable& table, const SinkRows& rows) {
+  if (!rows.key) return drop_own_key_sql(table);
+  return fmt::format("{}ALTER TABLE {} ADD PRIMARY KEY ({})", drop_own_key_sql(table), table.name.quoted(),
+                     quoted_key_columns(rows));
+}
+
 std::string allow_null_keys_sql(const TargetTable& table, const SinkRows& rows, int server_version) {
   constexpr int kNullsNotDistinctVersion = 15;
-  const std::string name = table.name.quoted();
-  std::string sql =
-      fmt::format("ALTER TABLE {0} DROP CONSTRAINT {1}; ALTER TABLE {0} ", name, quote_identifier(table.own_primary_key));
-  for (const size_t column : *rows.key)
-    sql += fmt::format("ALTER COLUMN {} DROP NOT NULL, ", quote_identifier(rows.schema->fields[column].name));
-  return fmt::format("{}ADD UNIQUE {}({})", sql, server_version >= kNullsNotDistinctVersion ? "NULLS NOT DISTINCT " : "",
-                     quoted_key_columns(rows));
+  return fmt::format("{0}ALTER TABLE {1} ADD CONSTRAINT {2} UNIQUE {3}({4}); COMMENT ON CONSTRAINT {2} ON {1} IS {5}",
+                     drop_own_key_sql(table), table.name.quoted(), quote_identifier(table.own_key),
+                     server_version >= kNullsNotDistinctVersion ? "NULLS NOT DISTINCT " : "", quoted_key_columns(rows),
+                     postgres::quote_literal(kOwnKeyComment));
 }
 
 }  // namespace weir::connect

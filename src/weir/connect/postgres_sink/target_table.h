@@ -18,13 +18,16 @@ struct TargetColumn {
   std::string modified_type;  // "numeric(10,2)"
   char category = 0;          // pg_type.typcategory
   bool needs_value = false;   // NOT NULL without a default
+  bool is_in_own_key = false;
 };
 
 struct TargetTable {
   postgres::TableName name;  // with its schema
   bool exists = false;
   bool has_progress_table = false;
-  std::string own_primary_key = {};  // the name of the constraint, if a sink created it
+  std::string own_key = {};  // the name of the primary key or unique constraint that a sink created, if any
+  bool is_own_key_primary = false;
+  bool has_unique_index = false;
   std::vector<TargetColumn> columns = {};
 
   const TargetColumn* find(std::string_view column) const;
@@ -38,11 +41,15 @@ Result<TargetTable> parse_target_table(const postgres::TableName& name, std::spa
 
 // Creates the table and weir_progress if necessary, and adds the columns that the table lacks. Empty if there is nothing to do.
 std::string adapt_table_sql(const TargetTable& table, const SinkRows& rows);
-// Returns the statement that marks the primary key of a new table as TargetTable::own_primary_key, in its only value.
+// Returns the statement that marks a new primary key as TargetTable::own_key, in its only value.
 std::string mark_primary_key_query(const TargetTable& table);
 // Fails if a column is missing or has an unsuitable type, or if the table requires a column that the sink lacks.
 Result<void> check_target_columns(const TargetTable& table, const SinkRows& rows);
-// Replaces TargetTable::own_primary_key with a unique constraint, which allows NULL.
+// Whether TargetTable::own_key is exactly the sink's key, or both have none.
+bool has_same_key(const TargetTable& table, const SinkRows& rows);
+// Replaces TargetTable::own_key with the sink's key, as a primary key. The table must be empty.
+std::string change_key_sql(const TargetTable& table, const SinkRows& rows);
+// Replaces TargetTable::own_key with a unique constraint, which allows NULL.
 std::string allow_null_keys_sql(const TargetTable& table, const SinkRows& rows, int server_version);
 
 // The quoted names of the key columns, separated by commas.

@@ -194,15 +194,13 @@ bool inserts_null_key(const SinkRows& rows, const columnar::Batch& batch) {
   return false;
 }
 
-std::string begin_replacement_sql(const TargetTable& table, const SinkRows& rows) {
-  if (!rows.key) return "DELETE FROM " + table.name.quoted();
+std::string create_written_keys_sql(const TargetTable& table, const SinkRows& rows) {
   return fmt::format("CREATE TEMPORARY TABLE {} ON COMMIT DROP AS SELECT {} FROM {} WITH NO DATA", kWrittenKeysTable,
                      quoted_key_columns(rows), table.name.quoted());
 }
 
 // Unlike IS NOT DISTINCT FROM, the comparison of arrays allows a hash join, and also treats NULLs as equal.
-std::string end_replacement_sql(const TargetTable& table, const SinkRows& rows) {
-  if (!rows.key) return "";
+std::string delete_unwritten_keys_sql(const TargetTable& table, const SinkRows& rows) {
   std::string condition;
   for (const size_t column : *rows.key) {
     condition += fmt::format("{0}ARRAY[k.{1}] = ARRAY[t.{1}]", condition.empty() ? "" : " AND ",

@@ -18,16 +18,16 @@ struct BatchRange {
   uint32_t end = 0;
 };
 
-// Deletions come first. If `records_keys`, the keys of the upserted rows are added to the table of begin_replacement_sql().
+// Deletions come first. If `records_keys`, the keys of the upserted rows are added to the table of create_written_keys_sql().
 std::vector<postgres::Statement> write_statements(const TargetTable& table, const SinkRows& rows, const columnar::Batch& batch,
                                                   BatchRange range, bool records_keys);
 // EXPLAIN of each kind of statement that the sink needs. The server then checks privileges, casts and the unique index.
 std::vector<postgres::Statement> explain_statements(const TargetTable& table, const SinkRows& rows);
 bool inserts_null_key(const SinkRows& rows, const columnar::Batch& batch);
 
-// These precede and follow the rows of a commit that replaces the content of the table. A row whose key remains is updated, so
-// that it keeps its other columns and the foreign keys that refer to it. Without a key, the second is empty.
-std::string begin_replacement_sql(const TargetTable& table, const SinkRows& rows);
-std::string end_replacement_sql(const TargetTable& table, const SinkRows& rows);
+// These precede and follow the rows of a commit that replaces the content of a table with a key. A row whose key remains is
+// updated, so that it keeps its other columns and the foreign keys that refer to it.
+std::string create_written_keys_sql(const TargetTable& table, const SinkRows& rows);
+std::string delete_unwritten_keys_sql(const TargetTable& table, const SinkRows& rows);
 
 }  // namespace weir::connect

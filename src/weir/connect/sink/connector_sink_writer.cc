@@ -19,6 +19,7 @@ namespace weir::connect {
 namespace {
 
 constexpr Duration kSinkDeadLetterTimeout = 30s;
+constexpr Duration kSlowTargetWarningAfter = 15s;
 
 // A rejected deletion is a tombstone, unless the sink has no key to identify its row.
 streams::DeadLetter rejected_row_letter(const SinkRows& sink, const columnar::Batch& rows, const RejectedRow& rejected) {
@@ -56,6 +57,9 @@ Status ConnectorSinkWriter::status() const {
     status.lag_ms = std::max<int64_t>(0, context_.env().clock.wall_ms() - *since / kUsPerMs);
   else if (status.lag_records == 0)
     status.lag_ms = 0;
+  const Duration waited = batch_started_at_ ? context_.env().executor.now() - *batch_started_at_ : Duration();
+  if (waited >= kSlowTargetWarningAfter)
+    status.warnings.push_back(fmt::format("the target has not responded for {} seconds", waited / 1s));
   if (outbox.rejected_rows() > 0) {
     const std::string& topic = sink_.definition().connector->dead_letter_topic;
     status.warnings.push_back(fmt::format("rows that the target has rejected: {}{}", outbox.rejected_rows(),
@@ -70,6 +74,7 @@ Status ConnectorSinkWriter::status() const {
 Task<void> ConnectorSinkWriter::run(runtime::StopToken stop) {
   for (bool again = true; again;) {
     const Result<void> ended = co_await write_all(stop);
+    batch_started_at_.reset();
     if (!stop.stop_requested()) error_ = ended.error();
     changes_.notify_all();
     again = co_await retry_.after_failure(ended.error(), stop);
@@ -112,11 +117,13 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
 }
 
 Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, SinkCommit commit, runtime::StopToken stop) {
+  batch_started_at_ = context_.env().executor.now();
   WEIR_CO_CHECK(co_await connector->begin(std::move(commit), stop));
   streams::TimeSlice slice(context_.env());
   slice.restart();
   uint64_t dead_letters = 0;
   for (uint64_t position = 0;;) {
+    batch_started_at_ = context_.env().executor.now();
     columnar::Batch rows;
     WEIR_CO_CHECK(streams::catch_spill_failure([&] { rows = sink_.outbox().read(position); }));
     if (rows.rows == 0) break;
@@ -127,6 +134,7 @@ Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, S
     if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
   }
   WEIR_CO_CHECK(co_await connector->commit(stop));
+  batch_started_at_.reset();
   status_.dead_letters += dead_letters;
   sink_.outbox().acknowledge(dead_letters);
   co_return Result<void>();

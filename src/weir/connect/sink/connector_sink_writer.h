@@ -53,7 +53,8 @@ class ConnectorSinkWriter final : public streams::SinkWriter {
   Status status_;
   Retry retry_;
   std::optional<Error> error_;
-  runtime::WaitQueue changes_;  // notified after each commit and each error
+  std::optional<MonoTime> batch_started_at_;  // while a commit is being written
+  runtime::WaitQueue changes_;                // notified after each commit and each error
 };
 
 }  // namespace weir::connect
