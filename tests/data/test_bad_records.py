@@ -70,14 +70,15 @@ class DeadLetters(NodeTest):
     def test_tables_large_records_and_options(self):
         """Property: tables have dead letters too, the largest record fits, and an option is honored or rejected.
 
-        Fails if the headers push a dead letter over the topic's limit, or if a source may write to the topic that it reads.
+        Fails if the headers push a dead letter over the topic's limit, if RENAME changes the topic, or if a source may write
+        to the topic that it reads.
         """
         node = self.start_node()
-        node.query("CREATE TABLE t (id int PRIMARY KEY) WITH (on_error = 'dead_letter', dead_letter_topic = 'rejected')")
-        node.query("INSERT INTO t VALUES (1)")
+        node.query("CREATE TABLE t (id int PRIMARY KEY) WITH (on_error = 'dead_letter')")
+        node.query("INSERT INTO t VALUES (1)", "ALTER TABLE t RENAME TO renamed")
         node.produce("t", [{"key": "x", "value": {"pad": "x" * 1_048_450}}])
-        self.eventually(lambda: [letter.key() for letter in consume(node, "rejected")], [b"x"])
-        self.assertEqual(node.query("SELECT * FROM t"), ["1"])
+        self.eventually(lambda: [letter.key() for letter in consume(node, "t.dead")], [b"x"])
+        self.assertEqual(node.query("SELECT * FROM renamed"), ["1"])
         for options, message in {
             "on_error = 'ignore'": "expected skip, dead_letter or stop",
             "dead_letter_topic = 'x'": "requires on_error = 'dead_letter'",

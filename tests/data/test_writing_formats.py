@@ -173,10 +173,12 @@ class Writing(RegistryTest):
         for sink in "sp":
             self.assertRegex(warnings, f'sink "{sink}" omitted 4 rows .* cannot encode column')
         self.assertEqual(self.registry("GET /subjects"), [])
+        with self.assertRaisesRegex(Failure, "would be read as a header"):
+            node.query("CREATE TABLE c (name text) WITH (format = 'csv', header = true)", "INSERT INTO c VALUES ('Name')")
         for query, message in {
             """AS SELECT n AS "a b", e AS a_b FROM t WITH (format = 'avro')""": 'would both be the field "a_b"',
             "FROM t WITH (format = 'avro', schema = '\"int\"')": "can hold only one column",
-            "FROM t WITH (key_format = 'avro')": "requires a sink with a key",
+            "FROM t WITH (key_format = 'avro')": "requires a sink with key columns",
             "FROM t WITH (format = 'csv', header = true)": "cannot write a header",
         }.items():
             with self.subTest(query), self.assertRaisesRegex(Failure, message):

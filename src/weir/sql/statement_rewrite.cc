@@ -12,6 +12,7 @@
 #include "weir/sql/binder/format_options.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
+#include "weir/streams/dead_letter.h"
 
 namespace weir::sql {
 namespace {
@@ -46,6 +47,14 @@ void set_topic_in(TextEdits& edits, const std::vector<Option>& options, Span sta
     edits.insert(statement.end, fmt::format(" WITH (topic = {})", print_string(topic)));
   else
     edits.insert(options.back().value.at.end, fmt::format(", topic = {}", print_string(topic)));
+}
+
+// The default dead-letter topic depends on the name of the source.
+void keep_dead_letter_topic(TextEdits& edits, const std::vector<Option>& options, std::string_view source) {
+  const Option* const action = find_option(options, "on_error");
+  if (action == nullptr || action->value.text != "dead_letter" || find_option(options, "dead_letter_topic") != nullptr) return;
+  edits.replace(action->value.at,
+                "'dead_letter', dead_letter_topic = " + print_string(streams::default_dead_letter_topic(source)));
 }
 
 // Replaces the references of a query to one relation. A WITH query of the same name hides the relation.
@@ -167,8 +176,10 @@ std::string with_renamed_object(std::string_view statement, std::string_view fro
   const Select* query = nullptr;
   if (const auto* const source = std::get_if<CreateSourceStatement>(&what)) {
     rename(source->name);
+    if (source->name.text == from) keep_dead_letter_topic(edits, source->options, from);
   } else if (const auto* const table = std::get_if<CreateTableStatement>(&what)) {
     rename(table->name, &table->options);
+    if (table->name.text == from) keep_dead_letter_topic(edits, table->options, from);
   } else if (const auto* const index = std::get_if<CreateIndexStatement>(&what)) {
     rename(index->name);
     rename(index->view);

@@ -10,9 +10,10 @@ namespace weir::sql {
 
 Result<void> bind_sink_format(const SourceText& text, const std::vector<Option>& options, streams::SinkDefinition& sink) {
   WEIR_TRY(const streams::RecordFormatPtr format, bind_format_options(text, options));
-  if (const Option* const key = find_option(options, "key_format"); key != nullptr && !sink.key) {
-    return text.error_at(key->name.at, SqlState::kInvalidParameterValue, "parameter \"key_format\" requires a sink with a key",
-                         "remove it; the query is append-only, so its records have no key");
+  if (const Option* const key = find_option(options, "key_format"); key != nullptr && (!sink.key || sink.key->empty())) {
+    return text.error_at(key->name.at, SqlState::kInvalidParameterValue,
+                         "parameter \"key_format\" requires a sink with key columns",
+                         "remove it; the query is append-only or returns a single row");
   }
   if (format == nullptr || (sink.text && format->key_or_default().kind == streams::FormatKind::kJson)) return {};
   if (format->csv.has_header) {

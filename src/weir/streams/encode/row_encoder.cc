@@ -76,7 +76,9 @@ Result<void> RowEncoder::bind(Part& part, bool is_key, std::shared_ptr<const sch
     return {};
   }
   if (format.kind == FormatKind::kCsv) {
-    part.encoder = make_csv_encoder(format_.csv, columns);
+    CsvDialect dialect = format_.csv;
+    if (is_key) dialect.has_header = false;
+    part.encoder = make_csv_encoder(dialect, columns);
     return {};
   }
   if (format.kind == FormatKind::kText) {

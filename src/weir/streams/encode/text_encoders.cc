@@ -20,16 +20,20 @@ class CsvEncoder final : public DataEncoder {
       : dialect_(std::move(dialect)), columns_(std::move(columns)), special_(std::string("\"\r\n") + dialect_.delimiter) {}
 
   Result<void> encode(std::span<const Value> row, std::string& out) const override {
+    bool is_like_header = dialect_.has_header;
     for (const EncodedColumn& column : columns_) {
       if (&column != columns_.data()) out += dialect_.delimiter;
       if (row[column.index].is_null()) {
+        is_like_header = is_like_header && equals_ignore_case(trim(dialect_.null_text), column.name);
         out += dialect_.null_text;
         continue;
       }
       const Result<std::string> text = portable_text(row[column.index]);
       if (!text) return unwritable_column(column, text.error());
+      is_like_header = is_like_header && equals_ignore_case(trim(*text), column.name);
       append_field(out, *text);
     }
+    if (is_like_header) return unwritable("a row that consists of the column names would be read as a header");
     return {};
   }
 
