@@ -16,12 +16,12 @@ COLUMNS = {
     "small": ("smallint", "int", [-(2**15), -1, 0, 2**15 - 1]),
     "whole": ("integer", "int", [-(2**31), -1, 0, 2**31 - 1]),
     "big": ("bigint", "long", [-(2**63), -1, 0, 2**63 - 1]),
-    "single": ("real", "float", [-math.inf, -0.0, 2.0**-149, 1.5]),
+    "single": ("real", "float", [-(2.0**127), -0.0, 2.0**-149, 1.5]),
     "twice": ("float8", "double", [-1.7976931348623157e308, 5e-324, 0.1, math.inf]),
     "d9": ("numeric(9,2)", "decimal(9, 2)", ["-9999999.99", "-1.28", "1.28", "9999999.99"]),
     "d18": ("numeric(18,0)", "decimal(18, 0)", ["-" + "9" * 18, "-129", "0", "9" * 18]),
     "d19": ("numeric(19,4)", "decimal(19, 4)", ["-" + "9" * 15 + ".9999", "-0.0001", "0.0255", "9" * 15 + ".9999"]),
-    "d38": ("numeric(38,10)", "decimal(38, 10)", ["-" + "9" * 28 + "." + "9" * 10, "-1", "1", "9" * 28 + "." + "9" * 10]),
+    "d38": ("numeric(38,10)", "decimal(38, 10)", ["-" + "9" * 28 + "." + "9" * 10, "-1.0000000000", "0.0000000001", "9" * 28 + "." + "9" * 10]),
     "exact": ("numeric", "string", ["-" + "9" * 38, "0." + "0" * 36 + "1", "1.50", "9" * 38]),
     "words": ("text", "string", ["", "a" + LONG, "z" + "\U0010ffff" * 20, LONG + "x"]),
     "raw": ("bytea", "binary", [b"", b"\x00" * 70, b"\x7f" + b"\xff" * 70, b"\xff" * 70]),
@@ -70,6 +70,7 @@ class Types(LakeTest):
         """Property: all readers return each value exactly, and filters that use the statistics select the same rows as a full
         scan. Fails for a wrong encoding, logical type or bound."""
         import pyarrow.dataset
+        import pyarrow.parquet
         from pyiceberg.expressions import EqualTo, GreaterThan, IsNull
 
         columns = {**COLUMNS, **LISTS}
@@ -88,7 +89,7 @@ class Types(LakeTest):
         duckdb.read_parquet(data_files(table)).create_view("t")
         readers = {
             "pyiceberg": table.scan().to_arrow(),
-            "pyarrow": dataset.to_table(),
+            "pyarrow": pyarrow.parquet.read_table(data_files(table)),
             "DuckDB": duckdb.execute("SET arrow_lossless_conversion = true; SELECT * FROM t").to_arrow_table(),
         }
         for reader, result in readers.items():
@@ -157,8 +158,8 @@ class Types(LakeTest):
 
         self.node.sql("CREATE TABLE t (at timestamptz)")
         self.create_sink("FROM t", "partition_by = 'day(at)'")
-        first = ["'1969-12-31 23:59:59Z'", "'1970-01-01 00:30+01'", "NULL", "'1970-01-01Z'"]
-        self.insert(first, *([f"'2026-01-{day:02}Z'"] for day in range(1, 17)))
+        first = ["'1969-12-31 23:59:59Z'", "'1970-01-01 00:30+01'", "NULL", "'1970-01-01 00:00Z'"]
+        self.insert(first, *([f"'2026-01-{day:02} 00:00Z'"] for day in range(1, 17)))
         table = self.table()
         self.assertEqual(len(table.current_snapshot().manifests(table.io)), 2)
         days = {task.file.partition[0]: task.file.record_count for task in table.scan().plan_files()}

@@ -110,9 +110,11 @@ Task<Result<s3::Credentials>> resolve_s3_credentials(Context& context, const Lak
   auth::Secret* const secrets[] = {&credentials.access_key_id, &credentials.secret_access_key, &credentials.session_token};
   for (size_t i = 0; i < std::size(secrets); ++i) {
     Result<std::string> value = co_await context.resolve_secret(references[i]);
-    if (!value)
-      co_return fail(uses_environment ? value.error().within("the sink has no access_key_id and secret_access_key")
-                                      : value.error());
+    // Unlike a file, a variable cannot appear later.
+    if (!value && uses_environment)
+      co_return fail(ErrorCode::kInvalidConfig,
+                     "the sink has no access_key_id and secret_access_key: " + value.error().message());
+    if (!value) co_return fail(value.error());
     *secrets[i] = auth::Secret(std::move(*value));
   }
   if (uses_environment) {
