@@ -175,6 +175,8 @@ class Lake(LakeTest):
             self.url = f"file://{self.directory}/{number}"
             self.expect_refusal("no table that Weir has written|another program", options="if_exists = 'replace'")
             self.assertEqual([file for file in (self.directory / str(number)).rglob("*") if file.is_file()], [path])
+        self.url = f"file://{path}"
+        self.expect_refusal("is not a directory")
 
     def test_invalid_options(self):
         """Property: an invalid option is rejected by name. Fails if one were ignored."""

@@ -87,7 +87,9 @@ class Minio(LakeTest):
         self.start_minio()
         self.url = "s3://lake"
         self.options = f"endpoint = 'https://127.0.0.1:{self.port}', {self.credentials}"
-        self.expect_refusal("certificate")
+        self.create_sink()
+        self.wait_for_status("retrying.*certificate")
+        self.node.sql("DROP SINK out")
         self.produce(20_000)
         self.create_sink(options=f"ca_file = '{certificate}'")
         self.eventually(lambda: len(list((self.directory / "objects/lake/metadata").glob("v2.metadata.json"))), 1)

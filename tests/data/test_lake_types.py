@@ -21,7 +21,11 @@ COLUMNS = {
     "d9": ("numeric(9,2)", "decimal(9, 2)", ["-9999999.99", "-1.28", "1.28", "9999999.99"]),
     "d18": ("numeric(18,0)", "decimal(18, 0)", ["-" + "9" * 18, "-129", "0", "9" * 18]),
     "d19": ("numeric(19,4)", "decimal(19, 4)", ["-" + "9" * 15 + ".9999", "-0.0001", "0.0255", "9" * 15 + ".9999"]),
-    "d38": ("numeric(38,10)", "decimal(38, 10)", ["-" + "9" * 28 + "." + "9" * 10, "-1.0000000000", "0.0000000001", "9" * 28 + "." + "9" * 10]),
+    "d38": (
+        "numeric(38,10)",
+        "decimal(38, 10)",
+        ["-" + "9" * 28 + "." + "9" * 10, "-1.0000000000", "0.0000000001", "9" * 28 + "." + "9" * 10],
+    ),
     "exact": ("numeric", "string", ["-" + "9" * 38, "0." + "0" * 36 + "1", "1.50", "9" * 38]),
     "words": ("text", "string", ["", "a" + LONG, "z" + "\U0010ffff" * 20, LONG + "x"]),
     "raw": ("bytea", "binary", [b"", b"\x00" * 70, b"\x7f" + b"\xff" * 70, b"\xff" * 70]),
@@ -129,7 +133,7 @@ class Types(LakeTest):
         from pyiceberg.expressions import IsNaN
 
         self.node.sql("CREATE TABLE t (x float8, d date, clock time)")
-        self.create_sink("FROM t")
+        self.create_sink("FROM t", "on_error = 'stop'")
         self.insert(["1, '0044-03-15 BC', NULL", "'NaN', '5874897-12-31', NULL"])
         self.assertEqual(self.table().scan(IsNaN("x")).to_arrow().num_rows, 1)
         found = open_duckdb().read_parquet(data_files(self.table())).project("x > 2, d::text").order("1")

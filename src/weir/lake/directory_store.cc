@@ -26,10 +26,14 @@ class DirectoryStore final : public ObjectStore {
   Task<Result<std::vector<std::string>>> list(std::string directory, std::string prefix) override {
     std::string path = path_of(directory);
     path.pop_back();
-    Result<std::vector<runtime::DirEntry>> entries = co_await disk_.list(std::move(path));
+    Result<std::vector<runtime::DirEntry>> entries = co_await disk_.list(path);
     if (!entries && entries.error().code() != ErrorCode::kNotFound) co_return fail(entries.error());
     std::vector<std::string> names;
-    if (!entries) co_return names;
+    if (!entries) {
+      const Result<runtime::DirEntry> file = co_await disk_.stat(path);
+      if (file && !file->is_directory) co_return fail(ErrorCode::kInvalidConfig, path + " is not a directory");
+      co_return names;
+    }
     for (runtime::DirEntry& entry : *entries)
       if (entry.name.starts_with(prefix)) names.push_back(std::move(entry.name));
     co_return names;

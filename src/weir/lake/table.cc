@@ -123,7 +123,8 @@ Result<void> Table::begin(const TableLayout& layout, Properties properties, bool
   partition_column_ = layout.partition_column;
   const int64_t partition_column_id = partition_column_ ? columns_[*partition_column_].id : 0;
   if (!next_.snapshots.empty() && partition_column_id != next_.partition_column_id)
-    return fail(SqlState::kInvalidTableDefinition, fmt::format("the partitioning of table {} cannot change", location()));
+    return fail(SqlState::kInvalidTableDefinition,
+                fmt::format("the partitioning of table {} cannot change; keep it, or use another location", location()));
   next_.partition_column_id = partition_column_id;
   next_.properties = std::move(properties);
   next_.snapshots.push_back(snapshot);
