@@ -146,8 +146,8 @@ class Types(LakeTest):
         """Property: a column of many pages with scattered NULLs is read back. Fails if levels and values diverge at the end of a
         batch or a page."""
         rows = [
-            {"n": n, "note": None if n % 7 == 0 else f"{n:060}", "odd": n % 2 == 1 if n % 5 else None, "list": [n, None][: n % 3]}
-            for n in range(20_000)
+            {"n": n, "note": None if n % 7 == 0 else f"{n:090}", "odd": n % 2 == 1 if n % 5 else None, "list": [n, None][: n % 3]}
+            for n in range(30_000)
         ]
         self.node.produce_lines("events", map(json.dumps, rows))
         self.node.sql("CREATE SOURCE wide (n bigint, note text, odd boolean, list bigint[]) WITH (topic = 'events')")

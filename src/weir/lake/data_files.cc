@@ -23,25 +23,34 @@ bool is_end_of_day(const columnar::Column& times, uint32_t row) { return times.g
 
 }  // namespace
 
-Result<std::vector<DataFile>> write_data_files(std::span<const FileColumn> columns, std::optional<size_t> partition_column,
-                                               std::span<const columnar::Batch> batches) {
-  std::map<PartitionDay, std::vector<columnar::Batch>> partitions;
+DataFileWriter::DataFileWriter(std::vector<FileColumn> columns, std::optional<size_t> partition_column)
+    : columns_(std::move(columns)), partition_column_(partition_column) {}
+
+Result<void> DataFileWriter::add(PartitionDay day, const columnar::Batch& batch) {
+  return open_files_.try_emplace(day, columns_, zstd_).first->second.add(batch);
+}
+
+Result<std::vector<DataFile>> DataFileWriter::write(std::span<const columnar::Batch> batches, size_t bytes_max) {
   for (const columnar::Batch& batch : batches) {
-    if (!partition_column) {
-      partitions[std::nullopt].push_back(batch);
+    if (!partition_column_) {
+      WEIR_CHECK(add(std::nullopt, batch));
       continue;
     }
     std::map<PartitionDay, std::vector<uint32_t>> rows_by_day;
     for (uint32_t row = 0; row < batch.rows; ++row)
-      rows_by_day[partition_day(*batch.columns[*partition_column], row)].push_back(row);
+      rows_by_day[partition_day(*batch.columns[*partition_column_], row)].push_back(row);
     for (const auto& [day, rows] : rows_by_day)
-      partitions[day].push_back(rows.size() == batch.rows ? batch : columnar::pick(batch, rows));
+      WEIR_CHECK(add(day, rows.size() == batch.rows ? batch : columnar::pick(batch, rows)));
   }
+  size_t bytes = 0;
+  for (const auto& [day, writer] : open_files_) bytes += writer.memory_bytes();
   std::vector<DataFile> files;
-  for (const auto& [day, rows] : partitions) {
-    WEIR_TRY(ParquetFile file, write_parquet(columns, rows));
+  if (bytes < bytes_max) return files;
+  for (auto& [day, writer] : open_files_) {
+    WEIR_TRY(ParquetFile file, writer.finish());
     files.push_back({day, std::move(file)});
   }
+  open_files_.clear();
   return files;
 }
 

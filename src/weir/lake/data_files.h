@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <vector>
@@ -16,9 +17,26 @@ struct DataFile {
   ParquetFile parquet;
 };
 
-// `partition_column` is a date, timestamp or timestamptz. Errors: those of write_parquet().
-Result<std::vector<DataFile>> write_data_files(std::span<const FileColumn> columns, std::optional<size_t> partition_column,
-                                               std::span<const columnar::Batch> batches);
+// Has one open file for each partition. Errors: those of ParquetWriter.
+class DataFileWriter {
+ public:
+  // `partition_column` is a date, timestamp or timestamptz.
+  DataFileWriter(std::vector<FileColumn> columns, std::optional<size_t> partition_column);
+  DataFileWriter(const DataFileWriter&) = delete;
+  DataFileWriter& operator=(const DataFileWriter&) = delete;
+
+  const std::vector<FileColumn>& columns() const { return columns_; }
+  // Adds `batches`. Completes and returns all files if they then take `bytes_max` of memory or more.
+  Result<std::vector<DataFile>> write(std::span<const columnar::Batch> batches, size_t bytes_max);
+
+ private:
+  Result<void> add(std::optional<int32_t> day, const columnar::Batch& batch);
+
+  std::vector<FileColumn> columns_;
+  std::optional<size_t> partition_column_;
+  codec::Zstd zstd_;
+  std::map<std::optional<int32_t>, ParquetWriter> open_files_;
+};
 
 // The first column in which `row` has a value that Iceberg cannot represent. The only such value is the time 24:00:00.
 std::optional<size_t> unrepresentable_column(const columnar::Batch& batch, uint32_t row);

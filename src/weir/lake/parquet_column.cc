@@ -73,13 +73,11 @@ std::optional<Bound> shortened_upper_bound(std::string_view value, bool is_strin
   return std::nullopt;
 }
 
-class ChunkEncoder {
+class PlainColumnEncoder final : public ColumnEncoder {
  public:
-  ChunkEncoder(const ColumnType& type, codec::Zstd& zstd, std::string& file) : type_(type), zstd_(zstd), file_(file) {
-    chunk_.offset = static_cast<int64_t>(file.size());
-  }
+  PlainColumnEncoder(const ColumnType& type, codec::Zstd& zstd) : type_(type), zstd_(zstd) {}
 
-  Result<void> add(const Column& column) {
+  Result<void> add(const Column& column) override {
     if (type_.is_list) {
       WEIR_CHECK(add_lists(column));
     } else {
@@ -95,9 +93,15 @@ class ChunkEncoder {
     return values_.size() + definitions_.size() >= kPageBytesTarget ? write_page() : Result<void>();
   }
 
-  Result<ColumnChunk> finish() {
+  size_t memory_bytes() const override {
+    return sizeof *this + pages_.size() + repetitions_.capacity() + definitions_.capacity() + values_.capacity();
+  }
+
+  Result<ColumnChunk> finish(std::string& file) override {
     WEIR_CHECK(write_page());
-    chunk_.compressed_bytes = static_cast<int64_t>(file_.size()) - chunk_.offset;
+    chunk_.offset = std::ssize(file);
+    chunk_.compressed_bytes = std::ssize(pages_);
+    file += pages_;
     if (!type_.is_list && chunk_.nans == 0 && chunk_.nulls < chunk_.values) set_bounds();
     return chunk_;
   }
@@ -256,20 +260,20 @@ class ChunkEncoder {
   Result<void> write_page() {
     constexpr int kDataPage = 0;
     if (definitions_.empty()) return {};
-    page_.clear();
-    if (type_.is_list) append_levels(page_, repetitions_, 1);
-    append_levels(page_, definitions_, type_.is_list ? 2 : 1);
+    std::string page;
+    if (type_.is_list) append_levels(page, repetitions_, 1);
+    append_levels(page, definitions_, type_.is_list ? 2 : 1);
     if (type_.physical == PhysicalType::kBoolean)
-      append_bit_packed(page_, values_, 1);
+      append_bit_packed(page, values_, 1);
     else
-      page_ += values_;
-    WEIR_TRY(const Bytes compressed, zstd_.compress(kPageZstdLevel, as_bytes(page_)));
-    if (std::max(page_.size(), compressed.size()) > INT32_MAX)
+      page += values_;
+    WEIR_TRY(const Bytes compressed, zstd_.compress(kPageZstdLevel, as_bytes(page)));
+    if (std::max(page.size(), compressed.size()) > INT32_MAX)
       return fail(ErrorCode::kOutputTooLarge, "a Parquet page would exceed 2 GB");
 
-    const size_t begin = file_.size();
-    ThriftWriter header(file_);
-    header.int32(1, kDataPage).int32(2, std::ssize(page_)).int32(3, std::ssize(compressed));
+    const size_t begin = pages_.size();
+    ThriftWriter header(pages_);
+    header.int32(1, kDataPage).int32(2, std::ssize(page)).int32(3, std::ssize(compressed));
     header.begin(5)
         .int32(1, std::ssize(definitions_))
         .int32(2, kPlainEncoding)
@@ -277,9 +281,9 @@ class ChunkEncoder {
         .int32(4, kRleEncoding)
         .end();
     header.end();
-    chunk_.uncompressed_bytes += static_cast<int64_t>(file_.size() - begin + page_.size());
+    chunk_.uncompressed_bytes += static_cast<int64_t>(pages_.size() - begin + page.size());
     chunk_.values += std::ssize(definitions_);
-    file_ += as_text(compressed);
+    pages_ += as_text(compressed);
     repetitions_.clear();
     definitions_.clear();
     values_.clear();
@@ -288,13 +292,12 @@ class ChunkEncoder {
 
   const ColumnType& type_;
   codec::Zstd& zstd_;
-  std::string& file_;
+  std::string pages_;  // complete and compressed
   ColumnChunk chunk_;
   // The current page. Levels and booleans take one byte each.
   std::string repetitions_;
   std::string definitions_;
   std::string values_;
-  std::string page_;
   __int128 integer_low_ = static_cast<__int128>(columnar::detail::kUnitsMax);
   __int128 integer_high_ = -integer_low_;
   double float_low_ = std::numeric_limits<double>::infinity();
@@ -305,11 +308,8 @@ class ChunkEncoder {
 
 }  // namespace
 
-Result<ColumnChunk> write_column_chunk(std::span<const columnar::Batch> batches, size_t index, const ColumnType& type,
-                                       codec::Zstd& zstd, std::string& file) {
-  ChunkEncoder encoder(type, zstd, file);
-  for (const columnar::Batch& batch : batches) WEIR_CHECK(encoder.add(*batch.columns[index]));
-  return encoder.finish();
+std::unique_ptr<ColumnEncoder> make_column_encoder(const ColumnType& type, codec::Zstd& zstd) {
+  return std::make_unique<PlainColumnEncoder>(type, zstd);
 }
 
 }  // namespace weir::lake

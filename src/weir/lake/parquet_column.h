@@ -5,8 +5,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
-#include <span>
 #include <string>
 
 #include "weir/base/error.h"
@@ -37,9 +37,19 @@ struct ColumnChunk {
   std::optional<Bound> upper;
 };
 
-// Appends the pages of column `index` of all `batches` to `file`. Errors: kNumericValueOutOfRange if a value does not fit the
-// declared type of its column.
-Result<ColumnChunk> write_column_chunk(std::span<const columnar::Batch> batches, size_t index, const ColumnType& type,
-                                       codec::Zstd& zstd, std::string& file);
+// Holds the pages of one column in compressed form until its file is complete.
+class ColumnEncoder {
+ public:
+  virtual ~ColumnEncoder() = default;
+
+  // Errors: kNumericValueOutOfRange if a value does not fit the declared type of its column.
+  virtual Result<void> add(const columnar::Column& values) = 0;
+  virtual size_t memory_bytes() const = 0;
+  // Appends the pages to `file`. Call it once.
+  virtual Result<ColumnChunk> finish(std::string& file) = 0;
+};
+
+// `type` and `zstd` outlive the encoder.
+std::unique_ptr<ColumnEncoder> make_column_encoder(const ColumnType& type, codec::Zstd& zstd);
 
 }  // namespace weir::lake

@@ -136,21 +136,36 @@ std::string parquet_footer(std::span<const FileColumn> columns, const ParquetFil
 
 }  // namespace
 
-Result<ParquetFile> write_parquet(std::span<const FileColumn> columns, std::span<const columnar::Batch> batches) {
-  ParquetFile file;
-  for (const columnar::Batch& batch : batches) {
-    WEIR_ASSERT(batch.columns.size() == columns.size(), batch.columns.size(), columns.size());
-    file.rows += batch.rows;
+ParquetWriter::ParquetWriter(std::span<const FileColumn> columns, codec::Zstd& zstd) : columns_(columns) {
+  for (const FileColumn& column : columns) encoders_.push_back(make_column_encoder(column.type, zstd));
+}
+
+Result<void> ParquetWriter::add(const columnar::Batch& batch) {
+  WEIR_ASSERT(batch.columns.size() == columns_.size(), batch.columns.size(), columns_.size());
+  rows_ += batch.rows;
+  for (size_t i = 0; i < columns_.size(); ++i) {
+    const Result<void> added = encoders_[i]->add(*batch.columns[i]);
+    if (!added) return fail(added.error().within(fmt::format("column \"{}\"", columns_[i].name)));
   }
-  WEIR_ASSERT(file.rows > 0);
-  file.content = kParquetMagic;
-  codec::Zstd zstd;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    Result<ColumnChunk> chunk = write_column_chunk(batches, i, columns[i].type, zstd, file.content);
-    if (!chunk) return fail(chunk.error().within(fmt::format("column \"{}\"", columns[i].name)));
-    file.chunks.push_back(std::move(*chunk));
+  return {};
+}
+
+size_t ParquetWriter::memory_bytes() const {
+  size_t bytes = 0;
+  for (const std::unique_ptr<ColumnEncoder>& encoder : encoders_) bytes += encoder->memory_bytes();
+  return bytes;
+}
+
+Result<ParquetFile> ParquetWriter::finish() {
+  WEIR_ASSERT(rows_ > 0);
+  ParquetFile file{std::string(kParquetMagic), rows_, {}};
+  file.content.reserve(memory_bytes());
+  for (std::unique_ptr<ColumnEncoder>& encoder : encoders_) {
+    WEIR_TRY(ColumnChunk chunk, encoder->finish(file.content));
+    file.chunks.push_back(std::move(chunk));
+    encoder.reset();
   }
-  const std::string footer = parquet_footer(columns, file);
+  const std::string footer = parquet_footer(columns_, file);
   const auto length = static_cast<uint32_t>(footer.size());
   file.content += footer;
   file.content.append(reinterpret_cast<const char*>(&length), sizeof length);

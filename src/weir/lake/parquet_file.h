@@ -1,7 +1,9 @@
 // Encodes rows as a Parquet file with one row group, with the field IDs and logical types that Iceberg requires. Pure.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -22,8 +24,22 @@ struct ParquetFile {
   std::vector<ColumnChunk> chunks;  // one for each column
 };
 
-// `batches` have one column for each of `columns`, and at least one row. Their weights are ignored. Errors: those of
-// write_column_chunk().
-Result<ParquetFile> write_parquet(std::span<const FileColumn> columns, std::span<const columnar::Batch> batches);
+// Errors: those of ColumnEncoder.
+class ParquetWriter {
+ public:
+  // Both outlive the writer.
+  ParquetWriter(std::span<const FileColumn> columns, codec::Zstd& zstd);
+
+  // The weights are ignored.
+  Result<void> add(const columnar::Batch& batch);
+  size_t memory_bytes() const;
+  // Call it once, after at least one row.
+  Result<ParquetFile> finish();
+
+ private:
+  std::span<const FileColumn> columns_;
+  std::vector<std::unique_ptr<ColumnEncoder>> encoders_;
+  int64_t rows_ = 0;
+};
 
 }  // namespace weir::lake

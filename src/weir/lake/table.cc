@@ -7,7 +7,6 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/lake/cleanup.h"
-#include "weir/lake/data_files.h"
 
 namespace weir::lake {
 
@@ -116,12 +115,11 @@ Result<void> Table::begin(const TableLayout& layout, Properties properties, bool
     next_.uuid = table_uuid_text(env_.random.uuid());
     next_.location = location();
   }
-  WEIR_TRY(columns_, evolve_schema(next_, layout.schema));
+  WEIR_TRY(std::vector<FileColumn> columns, evolve_schema(next_, layout.schema));
   if (snapshot.is_overwrite) next_.schemas.erase(next_.schemas.begin(), next_.schemas.end() - 1);
   snapshot.schema_id = next_.schemas.back().id;
 
-  partition_column_ = layout.partition_column;
-  const int64_t partition_column_id = partition_column_ ? columns_[*partition_column_].id : 0;
+  const int64_t partition_column_id = layout.partition_column ? columns[*layout.partition_column].id : 0;
   if (!next_.snapshots.empty() && partition_column_id != next_.partition_column_id)
     return fail(SqlState::kInvalidTableDefinition,
                 fmt::format("the partitioning of table {} cannot change; keep it, or use another location", location()));
@@ -130,6 +128,7 @@ Result<void> Table::begin(const TableLayout& layout, Properties properties, bool
   next_.snapshots.push_back(snapshot);
   if (next_.snapshots.size() > limits_.snapshots) next_.snapshots.erase(next_.snapshots.begin());
   manifest_.emplace(next_);
+  writer_ = std::make_unique<DataFileWriter>(std::move(columns), layout.partition_column);
   return {};
 }
 
@@ -142,7 +141,7 @@ Task<Result<void>> Table::append(columnar::Batch batch) {
         sizeof(columnar::Column) + column->fixed.size() + column->ends.size() * sizeof(uint32_t) + column->heap.size();
   buffered_.push_back(std::move(batch));
   if (buffered_bytes_ < limits_.buffered_bytes) co_return Result<void>();
-  const Result<void> written = co_await write_buffered_rows();
+  const Result<void> written = co_await write_buffered_rows(limits_.file_bytes);
   if (!written) co_return co_await abort(written.error());
   co_return written;
 }
@@ -154,15 +153,14 @@ Task<Result<void>> Table::put_uncommitted(std::string key, std::string content) 
   co_return co_await store_->put(std::move(key), std::move(content));
 }
 
-Task<Result<void>> Table::write_buffered_rows() {
-  if (buffered_.empty()) co_return Result<void>();
-  const auto encode = [this] { return write_data_files(columns_, partition_column_, std::exchange(buffered_, {})); };
+Task<Result<void>> Table::write_buffered_rows(size_t file_bytes) {
+  const auto encode = [&] { return writer_->write(std::exchange(buffered_, {}), file_bytes); };
   WEIR_CO_TRY(std::vector<DataFile> files, co_await env_.offload.run(env_.executor, encode));
   buffered_bytes_ = 0;
   Snapshot& snapshot = next_.snapshots.back();
   for (DataFile& file : files) {
     std::string key = "data/" + snapshot_file_name(snapshot, fmt::format("{:05}.parquet", snapshot.added.files));
-    manifest_->add_file(fmt::format("{}/{}", next_.location, key), file.day, columns_, file.parquet);
+    manifest_->add_file(fmt::format("{}/{}", next_.location, key), file.day, writer_->columns(), file.parquet);
     for (Totals* totals : {&snapshot.added, &snapshot.total}) {
       ++totals->files;
       totals->bytes += std::ssize(file.parquet.content);
@@ -180,7 +178,7 @@ Task<Result<void>> Table::write_manifests() {
     if (!json) co_return fail(json.error().code() == ErrorCode::kNotFound ? changed_error() : json.error());
     if (!json->contains(manifest_list_name(current_->snapshots.back()))) co_return fail(changed_error());
   }
-  WEIR_CO_CHECK(co_await write_buffered_rows());
+  WEIR_CO_CHECK(co_await write_buffered_rows(0));
 
   const auto name_of = [](const Manifest& manifest) { return manifest.path.substr(manifest.path.rfind('/') + 1); };
   const Snapshot& snapshot = next_.snapshots.back();
@@ -214,6 +212,7 @@ Task<Result<void>> Table::commit() {
   if (!created) co_return fail(created.error().code() == ErrorCode::kAlreadyExists ? changed_error() : created.error());
   uncommitted_keys_.clear();
   manifest_.reset();
+  writer_.reset();
   current_ = next_;
   co_return co_await publish();
 }

@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/lake/data_files.h"
 #include "weir/lake/manifest.h"
 #include "weir/lake/object_store.h"
 #include "weir/runtime/environment.h"
@@ -30,7 +31,8 @@ struct TableLayout {
 };
 
 struct TableLimits {
-  size_t buffered_bytes = 128 << 20;  // rows of this size in memory are written to data files before the commit
+  size_t buffered_bytes = 2 << 20;  // rows are encoded in steps of this size
+  size_t file_bytes = 64 << 20;     // open data files of this total size are written before the commit
   size_t snapshots = 100;
 };
 
@@ -61,7 +63,8 @@ class Table {
   runtime::Task<Result<std::vector<Manifest>>> read_manifests(std::string list_name);
   runtime::Task<Result<void>> check_location_is_empty();
   runtime::Task<Result<void>> put_uncommitted(std::string key, std::string content);
-  runtime::Task<Result<void>> write_buffered_rows();
+  // Encodes the buffered rows, and stores the open data files if they have reached `file_bytes`.
+  runtime::Task<Result<void>> write_buffered_rows(size_t file_bytes);
   // Writes the manifest and the manifest list, and updates manifests_.
   runtime::Task<Result<void>> write_manifests();
   runtime::Task<Result<void>> remove_files(std::vector<std::string> keys);
@@ -82,8 +85,7 @@ class Table {
 
   // The open commit.
   TableMetadata next_;
-  std::vector<FileColumn> columns_;
-  std::optional<size_t> partition_column_;
+  std::unique_ptr<DataFileWriter> writer_;
   std::optional<ManifestBuilder> manifest_;
   std::vector<columnar::Batch> buffered_;
   size_t buffered_bytes_ = 0;
