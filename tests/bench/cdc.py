@@ -51,7 +51,9 @@ def peak_mib(pid):
 
 
 def pgbench(postgres, *options):
-    return subprocess.run(postgres.command("pgbench", *map(str, options)), check=True, capture_output=True, text=True).stdout
+    done = subprocess.run(postgres.command("pgbench", *map(str, options), "postgres"), capture_output=True, text=True)
+    if done.returncode != 0:
+        sys.exit(done.stderr)
 
 
 class Side:
@@ -123,8 +125,8 @@ def compare_connectors(postgres, options):
         ),
     }
     with running_node(WEIR) as node, running_node(WEIR) as broker, running_debezium(broker, postgres, tables) as worker:
-        node.sql(f"CREATE SOURCE weir WITH (connector = 'postgres', url = '{postgres.url()}', tables = '{', '.join(tables)}')")
-        sides = [Side("weir", node, processes(node)[1]), Side("debezium", broker, worker.pid)]
+        node.sql(f"CREATE SOURCE native WITH (connector = 'postgres', url = '{postgres.url()}', tables = '{', '.join(tables)}')")
+        sides = [Side("native", node, processes(node)[1]), Side("debezium", broker, worker.pid)]
         for side in sides:
             side.wait_for_marker("snapshot")
         print(f"{'':52}{'Weir':>10}{'Debezium':>10}{'ratio':>8}")
@@ -162,7 +164,7 @@ def measure_latency(postgres, seconds):
             rows = connection.cursor(row_factory=psycopg.rows.dict_row).stream("SUBSCRIBE arrivals")
             next(rows)
             began = time.monotonic()
-            with subprocess.Popen(postgres.command("pgbench", *options), stdout=subprocess.DEVNULL):
+            with subprocess.Popen(postgres.command("pgbench", *options, "postgres"), stdout=subprocess.DEVNULL):
                 while len(latencies) < count:
                     if (at := next(rows)["at"]) is not None:
                         latencies.append((time.time() - at) * 1000)
