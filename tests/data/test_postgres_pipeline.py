@@ -63,7 +63,7 @@ class PipelineTest(PostgresTest):
     def test_pgbench_under_kills(self):
         """Property: the tables are equal after kills of both servers and of Weir. Fails if a change is lost or applied twice."""
         first, second, node = self.start_postgres(), self.start_postgres(), self.start_node()
-        subprocess.run(first.command("pgbench", "-i", "-q", "-I", "dtp"), check=True, capture_output=True)
+        subprocess.run(first.command("pgbench", "-i", "-q", "-I", "dtp", "postgres"), check=True, capture_output=True)
         accounts = 100_000 if IS_LONG else 5000
         first.query(
             "INSERT INTO pgbench_branches VALUES (1, 0)",
@@ -80,7 +80,7 @@ class PipelineTest(PostgresTest):
             return sorted_rows(second, "SELECT max(id) FROM history")
 
         for victim in [node, second, first] * (8 if IS_LONG else 1):
-            load = first.command("pgbench", "-n", "-c", "2", "-R", "300", "-T", "600")
+            load = first.command("pgbench", "-n", "-c", "2", "-R", "300", "-T", "600", "postgres")
             with subprocess.Popen(load, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as pgbench:
                 try:
                     before = last_commit()

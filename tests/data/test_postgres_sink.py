@@ -1,10 +1,13 @@
 """Sinks with connector = 'postgres', against a real server."""
 
+import contextlib
 import itertools
 import json
+import os
 import re
 import shutil
 import signal
+import subprocess
 import unittest
 from pathlib import Path
 
@@ -364,6 +367,38 @@ class SinkTest(PostgresTest):
         second.query("INSERT INTO t VALUES (4)")
         self.wait_for_state(second, "s", "failed")
         self.wait_for_rows("s", ["1", "20"])
+
+    def test_writer_suspended_in_a_transaction(self):
+        """Property: a second node takes over from one that is suspended inside a commit. Fails if that commit is also applied.
+
+        With WEIR_LONG=1 the server ends the suspended transaction after its timeout; otherwise the test ends it.
+        """
+        first, second = self.start_node(), self.start_node()
+        first.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1)", f"CREATE SINK s FROM t {self.options()}")
+        self.wait_for_rows("s", ["1"])
+        waiting = "SELECT pid FROM pg_locks WHERE NOT granted AND relation = 's'::regclass"
+        with subprocess.Popen(self.server.command("psql", "-XAtq", self.database), stdin=subprocess.PIPE, text=True) as locker:
+            print("BEGIN; LOCK s;", file=locker.stdin, flush=True)
+            self.eventually(lambda: self.target("SELECT count(*) FROM pg_locks WHERE relation = 's'::regclass"), ["1"])
+            first.query("INSERT INTO t VALUES (2)")
+            self.eventually(lambda: len(self.target(waiting)), 1)
+            [backend] = self.target(waiting)
+            parent = f"\nPPid:\t{first.process.pid}\n"
+            for status in Path("/proc").glob("[0-9]*/status"):
+                with contextlib.suppress(OSError):
+                    if parent in status.read_text():
+                        sql_process = int(status.parent.name)
+            os.kill(sql_process, signal.SIGSTOP)
+        try:
+            if os.environ.get("WEIR_LONG") != "1":
+                self.target(f"SELECT pg_terminate_backend({backend})")
+            second.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1), (2), (3)")
+            second.query("CREATE SINK s FROM t " + self.options("existing_rows = 'delete'"))
+            self.wait_for_rows("s", ["1", "2", "3"])
+        finally:
+            os.kill(sql_process, signal.SIGCONT)
+        self.assertIn("another writer", self.wait_for_state(first, "s", "failed")["last_error"])
+        self.assertEqual(self.target("SELECT id FROM s ORDER BY id"), ["1", "2", "3"])
 
     def test_target_down_and_back(self):
         """Property: while the target is down, sinks retry, views continue, and a backlog above the memory limit survives a kill.
