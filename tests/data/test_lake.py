@@ -116,6 +116,20 @@ class Lake(LakeTest):
         self.assertCountEqual(self.rows(), expected)
         self.assertEqual(self.table().scan(LessThan("n", 1)).to_arrow().num_rows, 1)
 
+    def test_replaced_source(self):
+        """Property: a column that is added to the source reaches the table. Fails if waiting rows were lost or repeated by the
+        rebuild."""
+        self.produce(1)
+        self.create_sink(interval="10 minutes")
+        self.wait_for_rows(1)
+        self.produce(1)
+        self.node.sql("CREATE OR REPLACE SOURCE events (n bigint, note text) WITH (topic = 'events')")
+        self.produce(1)
+        self.node.wait_for_views()
+        self.node.sql("DROP SINK out")  # commits the waiting rows
+        self.expect_each_event_once()
+        self.assertIn({"n": 2, "note": "note 2"}, self.rows())
+
     def test_existing_table(self):
         """Property: a sink that cannot continue a table needs if_exists, which then takes effect. Fails if rows were repeated or
         deleted without it."""

@@ -16,6 +16,7 @@ using runtime::Task;
 namespace {
 
 constexpr Duration kConnectTimeout = 10s;
+constexpr Duration kListTimeout = 15s;  // shorter, because a statement waits for the first listing
 constexpr Duration kRequestTimeout = 60s;
 constexpr Duration kTimeoutPerUploadedByte = 10us;  // 100 kB/s
 constexpr size_t kInlineHashBytesMax = 16 << 10;
@@ -94,7 +95,9 @@ Task<Result<std::string>> Client::send(http::Request request) {
               co_await dialer_.connect(address_.server, Deadline::at(env_.executor.now() + kConnectTimeout)));
   CloseStreamOnStop cancellation(*stream);
   if (!cancellation.attach(stop_)) co_return fail(ErrorCode::kCancelled);
-  const Duration timeout = kRequestTimeout + kTimeoutPerUploadedByte * static_cast<int64_t>(request.body.size());
+  const bool is_listing = request.target.contains('?');
+  const Duration timeout =
+      is_listing ? kListTimeout : kRequestTimeout + kTimeoutPerUploadedByte * static_cast<int64_t>(request.body.size());
   Result<http::Response> response =
       co_await http::fetch_over(env_.executor, *stream, address_.server, std::move(request),
                                 Deadline::at(env_.executor.now() + timeout), http::kResponseBytesMax);
