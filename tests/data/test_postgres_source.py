@@ -209,6 +209,23 @@ class Capturing(PostgresSourceTest):
         self.assert_same("SELECT * FROM {}p")
         self.assert_same("SELECT * FROM {}t")
 
+    def test_key_changes(self):
+        # Property: a wider integer key continues, and any other change of the key stops the source until the table is added
+        # again. Fails if records with two forms of a key share a topic, where they neither replace nor delete each other.
+        self.pg("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE u (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2)")
+        self.create_source("t, u")
+        self.wait_for_state("running")
+        self.pg("ALTER TABLE t ALTER id TYPE bigint", "DELETE FROM t WHERE id = 1", "INSERT INTO t VALUES (3)")
+        self.assert_same("SELECT * FROM {}t")
+        self.pg("ALTER TABLE t ALTER id TYPE text", "DELETE FROM t WHERE id = '2'")
+        self.wait_for_state("failed")
+        self.assertRaisesRegex(Failure, "add it again", self.node.query, "ALTER SOURCE db REFRESH")
+        self.create_source("u", verb="CREATE OR REPLACE")
+        self.create_source("t, u", verb="CREATE OR REPLACE")
+        self.assert_same("SELECT * FROM {}t")
+        self.pg(f"DROP PUBLICATION {self.slots('slot_name')[0]}", "INSERT INTO t VALUES ('4')", "DELETE FROM t WHERE id = '3'")
+        self.assert_same("SELECT * FROM {}t")
+
 
 class Security(PostgresSourceTest):
     def test_tls_and_passwords(self):

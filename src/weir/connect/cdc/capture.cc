@@ -46,6 +46,7 @@ Task<Result<void>> Capture::refresh_tables() {
     WEIR_CO_CHECK(co_await prepare_publication(&connection_, &settings_, &server, &tables, false));
     WEIR_CO_TRY(tables, co_await read_tables(&connection_, &settings_));
   }
+  if (decoder_.position().lsn >= server_lsn_) behind_since_ = now();
   server_lsn_ = server.current_lsn;
   decoder_.set_restart_lsn(server.restart_lsn);
   next_refresh_ = now() + kCatalogRefreshInterval;
@@ -59,9 +60,10 @@ Result<void> Capture::apply_tables(std::vector<CapturedTable> tables) {
   for (size_t i = 0; i < start_.tables.size(); ++i) {
     const CapturedTable& table = decoder_.tables()[i];
     const TableProgress& progress = decoder_.position().tables[i];
+    WEIR_CHECK(check_key_format(table, decoder_.position()));
     WEIR_CHECK(compare_with_relation(settings_, table, start_.tables[i], table_warnings_));
     if (progress.generation != 0 && progress.fingerprint == table.fingerprint) continue;
-    // A snapshot in progress cannot continue, because its cursor may belong to another key.
+    // A snapshot in progress cannot continue, because the rows that it has written may be outdated.
     if (progress.generation == 0 || progress.is_snapshotting || settings_.snapshots_on_schema_change) {
       if (progress.generation != 0)
         env_.log.info("source \"{}\" reads table {} again, because its definition has changed", settings_.source,
@@ -101,13 +103,13 @@ Task<Result<SourceBatch>> Capture::next(size_t bytes_max, rpc::Patience patience
     WEIR_CO_TRY(const bool is_complete, co_await read_missing_values(&connection_, &decoder_));
     if (is_complete) break;
     is_caught_up_ = false;
-    if (now() >= patience.deadline.when && !has_unstored_request_) co_return SourceBatch();
+    if (now() >= patience.deadline.when && !is_position_urgent_) co_return SourceBatch();
     WEIR_CO_CHECK(co_await runtime::sleep_until(env_.executor, now() + kBlockedRetryInterval, patience.stop));
   }
   SourceBatch batch = decoder_.take_batch();
   batch.position = returned_position_ = position_text(decoder_.position());
   returned_lsn_ = decoder_.position().lsn;
-  has_unstored_request_ = false;
+  is_position_urgent_ = false;
   co_return batch;
 }
 
@@ -124,7 +126,7 @@ Task<Result<void>> Capture::read_stream(size_t bytes_max, Deadline deadline) {
       continue;
     }
     is_caught_up_ = !decoder_.is_in_transaction();
-    if (now() >= deadline.when || has_unstored_request_) break;
+    if (now() >= deadline.when || is_position_urgent_) break;
     MonoTime until = is_snapshot_step_wanted() ? std::min(deadline.when, next_snapshot_step_) : deadline.when;
     if (!decoder_.is_empty()) {
       const size_t added = decoder_.bytes() - bytes_before;
@@ -226,16 +228,17 @@ void Capture::acknowledge(std::string_view position) {
 void Capture::request_snapshot(size_t table) {
   decoder_.set_time(env_.clock.wall_ms());
   decoder_.begin_snapshot(table);
-  has_unstored_request_ = true;
+  is_position_urgent_ = true;
   next_refresh_ = now();
 }
 
 void Capture::update_status(Status& status) const {
+  if (returned_position_.empty()) return;  // the source is starting until its first position is stored
   const std::optional<size_t> table = decoder_.snapshot_table();
   status.state = table || decoder_.cleanup_table() ? State::kSnapshotting : State::kRunning;
   status.lag_bytes = static_cast<int64_t>(server_lsn_ - std::min(server_lsn_, decoder_.position().lsn));
-  if (is_caught_up_ && status.lag_bytes == 0)
-    status.lag_ms = 0;
+  if (is_caught_up_)
+    status.lag_ms = status.lag_bytes == 0 ? 0 : (now() - behind_since_) / 1ms;
   else
     status.lag_ms = decoder_.last_commit_ms() == 0 ? -1 : std::max<int64_t>(0, env_.clock.wall_ms() - decoder_.last_commit_ms());
   status.warnings = table_warnings_;

@@ -64,11 +64,12 @@ class Capture {
   std::optional<MonoTime> snapshot_blocked_since_;
   size_t chunk_rows_ = 0;
   size_t chunk_table_ = 0;
-  bool has_unstored_request_ = false;  // for a snapshot
+  bool is_position_urgent_ = true;  // at the start, and after a request for a snapshot
 
   std::string returned_position_;
   postgres::Lsn returned_lsn_ = 0;
   postgres::Lsn server_lsn_ = 0;  // at the last refresh
+  MonoTime behind_since_;         // the first refresh whose LSN has not been reached
   bool is_caught_up_ = false;
   std::vector<std::string> table_warnings_;
   std::string notice_;

@@ -17,6 +17,7 @@ struct CapturedTable {
   bool is_owned = false;  // the source's user has the privileges of the owner
   RowFormat format = {};  // without generated columns
   std::vector<std::string> generated_columns = {};
+  std::string key_format = {};  // changes with the JSON text of the keys
   // Changes when rows may have changed without events: with the columns, the key, the partitions or the publication.
   int64_t fingerprint = 0;
   std::string source_fields = {};  // for append_event()

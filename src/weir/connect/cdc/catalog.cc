@@ -156,7 +156,14 @@ Result<void> read_columns(CapturedTable& table, const QueryResult& columns, cons
                             "statements fail; run in PostgreSQL: ALTER TABLE {} ADD PRIMARY KEY (...)",
                             table.name.text(), table.name.quoted()));
   }
-  for (const auto& [position, field] : key) table.format.key.push_back(field);
+  for (const auto& [position, field] : key) {
+    table.format.key.push_back(field);
+    const RowFormat::Field& column = table.format.fields[field];
+    // Integers of all sizes have the same JSON text.
+    const columnar::Type& type = column.type.type;
+    table.key_format +=
+        fmt::format("{}{},{};", column.label, columnar::is_integer(type.kind) ? 0 : static_cast<int>(type.kind), type.scale);
+  }
   table.fingerprint = crc32c(as_bytes(version));
   return {};
 }
@@ -211,6 +218,17 @@ SourceTable relation_of(const Settings& settings, size_t index, const CapturedTa
                        .key = table.format.key};
   for (const RowFormat::Field& field : table.format.fields) relation.columns.push_back({field.column.name, field.type.type});
   return relation;
+}
+
+Result<void> check_key_format(const CapturedTable& table, const Position& position) {
+  for (const TableProgress& progress : position.tables) {
+    if (progress.name != table.name.quoted() || progress.key_format.empty() || progress.key_format == table.key_format) continue;
+    return fail(SqlState::kInvalidTableDefinition,
+                fmt::format("the key of table {} has other columns or types than the records in its topic; remove the table from "
+                            "the option tables and add it again, or recreate the source",
+                            table.name.text()));
+  }
+  return {};
 }
 
 Result<void> compare_with_relation(const Settings& settings, const CapturedTable& table, const SourceTable& relation,

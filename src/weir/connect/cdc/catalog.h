@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "weir/connect/cdc/captured_table.h"
+#include "weir/connect/cdc/position.h"
 #include "weir/connect/cdc/settings.h"
 #include "weir/connect/source_connector.h"
 #include "weir/postgres/connection.h"
@@ -18,6 +19,9 @@ Task<Result<std::vector<CapturedTable>>> read_tables(postgres::Connection* conne
 
 // The relation SOURCE.NAME for a table.
 SourceTable relation_of(const Settings& settings, size_t index, const CapturedTable& table);
+
+// Fails if the table was captured with another key. Its old records could then be neither replaced nor deleted.
+Result<void> check_key_format(const CapturedTable& table, const Position& position);
 
 // Appends a warning for each difference between a relation and its table. Fails if the relation would show wrong values.
 Result<void> compare_with_relation(const Settings& settings, const CapturedTable& table, const SourceTable& relation,

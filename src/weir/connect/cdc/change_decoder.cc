@@ -216,6 +216,7 @@ void ChangeDecoder::next_generation(size_t table) {
 void ChangeDecoder::begin_snapshot(size_t table) {
   TableProgress& progress = position_.tables[table];
   progress.fingerprint = tables_[table].fingerprint;
+  progress.key_format = tables_[table].key_format;
   progress.is_snapshotting = true;
   progress.is_cleanup_due = false;
   next_generation(table);

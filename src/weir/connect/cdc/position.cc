@@ -32,6 +32,7 @@ std::string position_text(const Position& position) {
   json.field("partial_changes", position.partial_changes).key("tables").begin_array();
   for (const TableProgress& table : position.tables) {
     json.begin_object().field("name", table.name).field("fingerprint", table.fingerprint).field("generation", table.generation);
+    json.field("key_format", table.key_format);
     json.field("snapshot", table.is_snapshotting).key("cursor").array(table.cursor);
     json.field("older_rows", table.has_older_rows).field("cleanup", table.is_cleanup_due).end_object();
   }
@@ -55,6 +56,7 @@ Result<Position> parse_position(std::string_view text) {
       TableProgress& table = position.tables.emplace_back();
       table.name = fields.get(item, "name").text;
       table.fingerprint = fields.number(item, "fingerprint");
+      table.key_format = fields.get(item, "key_format").text;
       table.generation = fields.number(item, "generation");
       table.is_snapshotting = fields.get(item, "snapshot").flag;
       for (const codec::JsonValue& value : fields.get(item, "cursor").items) table.cursor.push_back(value.text);

@@ -19,9 +19,10 @@ struct DatabaseIdentity {
 };
 
 struct TableProgress {
-  std::string name;         // quoted
-  int64_t fingerprint = 0;  // of the table's definition when the latest snapshot began
-  int64_t generation = 0;   // changes with each snapshot and TRUNCATE
+  std::string name;             // quoted
+  int64_t fingerprint = 0;      // of the table's definition when the latest snapshot began
+  std::string key_format = {};  // of the records in the topic
+  int64_t generation = 0;       // changes with each snapshot and TRUNCATE
   bool is_snapshotting = false;
   std::vector<std::string> cursor = {};  // the last key that the snapshot has read, in text format; empty at the start
   bool has_older_rows = false;           // the topic may have rows of other generations

@@ -171,6 +171,7 @@ class PostgresSource final : public SourceConnector {
       co_return fail(SqlState::kConfigurationLimitExceeded,
                      "all replication slots are in use; drop one, or increase max_replication_slots");
     WEIR_CO_TRY(tables_, co_await read_tables(connection_.get(), &settings_));
+    for (const CapturedTable& table : tables_) WEIR_CO_CHECK(check_key_format(table, stored_));
     co_return Result<void>();
   }
 
