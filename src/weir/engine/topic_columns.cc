@@ -18,25 +18,28 @@
 #include "weir/streams/schema_registries.h"
 
 namespace weir::engine {
-namespace {
 
-constexpr Duration kSampleTimeout = 30s;
-constexpr size_t kSampledSchemaIdsMax = 100;
-constexpr Duration kQuiet = 500ms;  // after this long without a record, only transaction markers remain
-
-struct Sample {
+struct TopicSample {
   columnar::JsonShape shape;
   size_t objects = 0;
   size_t others = 0;
   size_t bytes = 0;
+  std::pair<std::string, std::string> newest;  // a key and a value
+  TimestampMs newest_at = kNoTimestamp;
   size_t prefixed = 0;                           // of the others
   std::set<int32_t, std::greater<>> schema_ids;  // of those
 
   bool is_enough() const { return objects + others >= TopicColumns::kSampleRecords || bytes >= TopicColumns::kSampleBytes; }
 };
 
+namespace {
+
+constexpr Duration kSampleTimeout = 30s;
+constexpr size_t kSampledSchemaIdsMax = 100;
+constexpr Duration kQuiet = 500ms;  // after this long without a record, only transaction markers remain
+
 Task<Result<void>> read_newest(client::Consumer* consumer, std::string topic, std::vector<client::PartitionOffset> ends,
-                               runtime::Executor* executor, Sample* sample) {
+                               runtime::Executor* executor, TopicSample* sample) {
   const auto is_at_end = [&](const client::PartitionOffset& end) {
     const std::optional<Offset> position = consumer->position(topic, end.partition);
     return position && *position >= end.offset;
@@ -47,6 +50,10 @@ Task<Result<void>> read_newest(client::Consumer* consumer, std::string topic, st
     if (!batch) break;
     for (const record::Record& record : batch->records) {
       if (!record.value || sample->is_enough()) continue;
+      if (record.key && record.timestamp >= sample->newest_at) {
+        sample->newest = {std::string(as_text(*record.key)), std::string(as_text(*record.value))};
+        sample->newest_at = record.timestamp;
+      }
       sample->bytes += record.value->size();
       const bool is_object = sample->shape.add(as_text(*record.value));
       ++(is_object ? sample->objects : sample->others);
@@ -58,7 +65,7 @@ Task<Result<void>> read_newest(client::Consumer* consumer, std::string topic, st
   co_return Result<void>();
 }
 
-streams::SourceDefinition definition_of(std::string topic, const Sample& sample, const schema::Schema* newest) {
+streams::SourceDefinition definition_of(std::string topic, const TopicSample& sample, const schema::Schema* newest) {
   std::vector<columnar::Field> fields = sample.shape.fields();
   streams::SourceDefinition definition;
   if (newest != nullptr) {
@@ -100,8 +107,7 @@ Error TopicColumns::unknown_topic_error(std::string_view topic, const std::vecto
       fmt::format("topic \"{}\" does not exist{}", topic, nearest.empty() ? "" : fmt::format("; did you mean \"{}\"?", nearest))};
 }
 
-Task<Result<streams::SourceDefinition>> TopicColumns::infer(std::string topic) {
-  const client::Patience patience{Deadline::at(context_.env.executor.now() + kSampleTimeout), {}};
+Task<Result<void>> TopicColumns::read_sample(std::string topic, TopicSample* sample, client::Patience patience) {
   WEIR_CO_TRY(const std::vector<client::TopicPtr> topics, co_await context_.cluster.all_topics(patience));
   if (std::ranges::find(topics, topic, &client::Topic::name) == topics.end()) {
     std::vector<std::string_view> names;
@@ -116,10 +122,21 @@ Task<Result<streams::SourceDefinition>> TopicColumns::infer(std::string topic) {
     const int64_t first = std::max<int64_t>(0, end.offset.value() - each);
     consumer.assign(topic, end.partition, {.kind = client::Start::Kind::kOffset, .value = first});
   }
-  Sample sample;
-  const Result<void> read = co_await read_newest(&consumer, topic, ends, &context_.env.executor, &sample);
+  const Result<void> read = co_await read_newest(&consumer, topic, ends, &context_.env.executor, sample);
   co_await consumer.close();
-  if (!read) co_return fail(read.error());
+  co_return read;
+}
+
+Task<Result<std::pair<std::string, std::string>>> TopicColumns::newest_record(std::string topic) {
+  TopicSample sample;
+  WEIR_CO_CHECK(co_await read_sample(std::move(topic), &sample, context_.patience(kSampleTimeout)));
+  co_return std::move(sample.newest);
+}
+
+Task<Result<streams::SourceDefinition>> TopicColumns::infer(std::string topic) {
+  const client::Patience patience{Deadline::at(context_.env.executor.now() + kSampleTimeout), {}};
+  TopicSample sample;
+  WEIR_CO_CHECK(co_await read_sample(topic, &sample, patience));
   if (2 * sample.prefixed <= sample.objects + sample.others) sample.schema_ids.clear();
   for (const int32_t id : sample.schema_ids) {
     const Result<streams::RegisteredSchema> found = co_await context_.schemas->by_id({}, id, patience);

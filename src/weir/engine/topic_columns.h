@@ -9,6 +9,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 
 #include "weir/engine/context.h"
 #include "weir/streams/plan.h"
@@ -16,6 +17,8 @@
 namespace weir::engine {
 
 using runtime::Task;
+
+struct TopicSample;
 
 class TopicColumns {
  public:
@@ -28,6 +31,8 @@ class TopicColumns {
   // Records in Avro or Protobuf have the columns of their newest schema. Other records that are not JSON objects have the single
   // column _value.
   Task<Result<streams::SourceDefinition>> find(std::string topic);
+  // The key and the value of the newest record that has both; empty if there is none.
+  Task<Result<std::pair<std::string, std::string>>> newest_record(std::string topic);
   // The error that find() returns for a topic that is not among `topics`.
   static Error unknown_topic_error(std::string_view topic, const std::vector<std::string_view>& topics);
 
@@ -36,6 +41,7 @@ class TopicColumns {
     streams::SourceDefinition definition;
     MonoTime until;
   };
+  Task<Result<void>> read_sample(std::string topic, TopicSample* sample, client::Patience patience);
   Task<Result<streams::SourceDefinition>> infer(std::string topic);
 
   EngineContext& context_;

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -46,14 +47,27 @@ Task<Result<bool>> is_compacted_topic(client::Cluster* cluster, std::string topi
   co_return false;
 }
 
+// TopicColumns suggests another topic, which the caller may not be allowed to see.
+Error without_topic_suggestion(const Error& error, const std::string& topic) {
+  if (error.code() != ErrorCode::kUnknownTopicOrPartition) return error;
+  return {SqlState::kUndefinedTable, fmt::format("topic \"{}\" does not exist", topic)};
+}
+
 }  // namespace
 
 Task<Result<sql::Resolution>> resolve_schemas(EngineContext* context, const sql::ResolveRequest* request,
                                               client::Patience patience) {
   const streams::RecordFormat& format = *request->format;
   const std::string& topic = request->topics.front();
-  const streams::DataFormat key = format.key.value_or(streams::DataFormat{.kind = streams::FormatKind::kRegistry});
   sql::TopicSchemas schemas;
+  if (format.value.kind == streams::FormatKind::kDebezium) {
+    TopicColumns columns(*context);
+    const auto newest = co_await columns.newest_record(topic);
+    if (!newest) co_return fail(without_topic_suggestion(newest.error(), topic));
+    std::tie(schemas.event_key, schemas.event_value) = *newest;
+  }
+  streams::DataFormat key = format.key_or_default();
+  if (!format.key && format.value.uses_registry()) key.kind = streams::FormatKind::kRegistry;
   WEIR_CO_TRY(schemas.value,
               co_await schema_of_part(context, format.registry, format.value, format.value_subject(topic), false, patience));
   WEIR_CO_TRY(schemas.key,
@@ -73,10 +87,7 @@ Task<Result<sql::Resolution>> resolve_topics(EngineContext* context, const sql::
   sql::Resolution resolution;
   for (const std::string& topic : request->topics) {
     const Result<streams::SourceDefinition> found = co_await columns.find(topic);
-    // The error of find() suggests another topic, which the caller may not be allowed to see.
-    if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition)
-      co_return fail(SqlState::kUndefinedTable, fmt::format("topic \"{}\" does not exist", topic));
-    if (!found) co_return fail(found.error());
+    if (!found) co_return fail(without_topic_suggestion(found.error(), topic));
     if (found->declared == 0)
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
                      fmt::format("topic \"{}\" has no records from which to infer columns; declare a source", topic));

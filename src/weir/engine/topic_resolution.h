@@ -6,8 +6,8 @@
 
 namespace weir::engine {
 
-// From the latest schemas of the topic's subjects. Errors: kInvalidArgument if the subject of the values does not exist. Also
-// propagates errors from the registry and the brokers.
+// From the latest schemas of the topic's subjects, or from its newest change event. Errors: kInvalidArgument if the subject of
+// the values does not exist. Also propagates errors from the registry and the brokers.
 Task<Result<sql::Resolution>> resolve_schemas(EngineContext* context, const sql::ResolveRequest* request,
                                               client::Patience patience);
 

@@ -71,8 +71,15 @@ Result<ResolvedRelation> relation_of_schemas(const TopicSchemas& schemas, const 
     if (part.kind == FormatKind::kText) plain.columns.push_back({{name, {}, {}}, {columnar::TypeKind::kText}});
     return Result<streams::SchemaColumns>(plain);
   };
-  WEIR_TRY(const streams::SchemaColumns value, columns_of_part(schemas.value.get(), format.value, "_value"));
-  WEIR_TRY(const streams::SchemaColumns key, columns_of_part(schemas.key.get(), format.key_or_default(), "key"));
+  WEIR_TRY(streams::SchemaColumns value, columns_of_part(schemas.value.get(), format.value, "_value"));
+  WEIR_TRY(streams::SchemaColumns key, columns_of_part(schemas.key.get(), format.key_or_default(), "key"));
+  if (format.value.kind == FormatKind::kDebezium) {
+    value = streams::columns_of_connect_record(schemas.event_value, "after");
+    if (key.columns.empty()) key = streams::columns_of_connect_record(schemas.event_key, "");
+    if (value.columns.empty())
+      return fail(SqlState::kInvalidTableDefinition,
+                  "the topic has no change event with a schema; declare the columns and the primary key");
+  }
   ResolvedRelation relation = refreshed != nullptr ? *refreshed : ResolvedRelation();
   for (const streams::SchemaColumn& column : value.columns) add_schema_column(column, relation);
   if (refreshed != nullptr) return relation;
@@ -90,15 +97,17 @@ Result<ResolutionPtr> infer_columns(const StatementContext& context, CreateSourc
   const SourceText& text = context.text;
   const auto is_read = [](const ColumnDeclaration& column) { return column.computed == nullptr; };
   const streams::RecordFormat* const format = source.format.get();
-  const bool can_infer = format != nullptr && (format->value.uses_registry() || format->value.schema != nullptr ||
-                                               format->value.kind == FormatKind::kText);
+  const bool can_infer =
+      format != nullptr && (format->value.uses_registry() || format->value.schema != nullptr ||
+                            format->value.kind == FormatKind::kText || format->value.kind == FormatKind::kDebezium);
   if (!can_infer && statement.columns.empty())
     return text.error_at(statement.options_at, SqlState::kSyntaxError, "missing column list",
                          "add (column type, ...) before WITH");
   if (!can_infer || std::ranges::any_of(statement.columns, is_read)) {
     for (const Option& option : statement.options) {
       if (option.name.text.ends_with("subject"))
-        return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("parameter \"{}\" has no effect if columns are declared", option.name.text),
+        return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
+                             fmt::format("parameter \"{}\" has no effect if columns are declared", option.name.text),
                              "remove it; each record names its own schema");
     }
     return nullptr;
@@ -106,7 +115,7 @@ Result<ResolutionPtr> infer_columns(const StatementContext& context, CreateSourc
   const Span at = find_option(statement.options, "format")->value.at;
   ResolutionPtr resolution;
   Result<ResolvedRelation> relation;
-  if (format->uses_registry()) {
+  if (format->uses_registry() || format->value.kind == FormatKind::kDebezium) {
     ResolveRequest request{.object = source.name, .at = at, .topics = {source.topic}, .format = source.format};
     WEIR_TRY(resolution, resolved(context, std::move(request)));
     if (resolution->relations.size() != 1) return fail(ErrorCode::kMalformedFile, "the stored columns of the source are missing");

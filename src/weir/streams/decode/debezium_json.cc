@@ -9,14 +9,21 @@
 #include "weir/streams/decode/json_members.h"
 
 namespace weir::streams {
-namespace {
 
 std::string_view connect_attribute(const codec::JsonValue* object, std::string_view name) {
   const codec::JsonValue* const value = object == nullptr ? nullptr : object->field(name);
   return value == nullptr ? std::string_view() : value->text;
 }
 
-// `type` is a schema of Kafka Connect: {"type":"bytes","name":"...Decimal","parameters":{"scale":"2"}}.
+const codec::JsonValue* connect_fields(const codec::JsonValue& schema, std::string_view part) {
+  const codec::JsonValue* const fields = schema.field("fields");
+  if (fields == nullptr || part.empty()) return fields;
+  for (const codec::JsonValue& field : fields->items) {
+    if (connect_attribute(&field, "field") == part) return field.field("fields");
+  }
+  return nullptr;
+}
+
 FieldEncoding encoding_of_connect_type(const codec::JsonValue& type) {
   if (const codec::JsonValue* const items = type.field("items")) return encoding_of_connect_type(*items);
   FieldEncoding encoding = connect_encoding(connect_attribute(&type, "name"));
@@ -28,18 +35,11 @@ FieldEncoding encoding_of_connect_type(const codec::JsonValue& type) {
   return is_valid ? encoding : FieldEncoding();
 }
 
-}  // namespace
-
 Result<void> DebeziumJson::read_schema(std::string_view text, std::string_view part) {
   WEIR_TRY(const codec::JsonValue schema, codec::parse_json(text));
   declared_.by_column.clear();
   schema_text_ = text;
-  const codec::JsonValue* fields = schema.field("fields");
-  if (fields != nullptr && !part.empty()) {
-    for (const codec::JsonValue& field : fields->items) {
-      if (connect_attribute(&field, "field") == part) fields = field.field("fields");
-    }
-  }
+  const codec::JsonValue* const fields = connect_fields(schema, part);
   if (fields == nullptr) return {};
   for (const codec::JsonValue& field : fields->items)
     declared_.by_column[row_.find(RowWriter::kNoColumn, connect_attribute(&field, "field"))] = encoding_of_connect_type(field);

@@ -8,10 +8,18 @@
 #include <string>
 #include <string_view>
 
+#include "weir/codec/json.h"
 #include "weir/streams/decode/avro_reader.h"
 #include "weir/streams/decode/row_writer.h"
 
 namespace weir::streams {
+
+// These read a schema of Kafka Connect, such as {"type":"bytes","name":"...Decimal","parameters":{"scale":"2"}}.
+// Empty if `object` is null or lacks the attribute.
+std::string_view connect_attribute(const codec::JsonValue* object, std::string_view name);
+// The array of the fields of a struct, or of its field `part` if that is not empty. Null if there is none.
+const codec::JsonValue* connect_fields(const codec::JsonValue& schema, std::string_view part);
+FieldEncoding encoding_of_connect_type(const codec::JsonValue& type);
 
 class DebeziumJson {
  public:

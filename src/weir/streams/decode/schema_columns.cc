@@ -1,5 +1,6 @@
 #include "weir/streams/decode/schema_columns.h"
 
+#include <charconv>
 #include <optional>
 #include <set>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "weir/schema/protobuf/proto_file.h"
 #include "weir/schema/value_text.h"
 #include "weir/streams/decode/avro_reader.h"
+#include "weir/streams/decode/debezium_json.h"
 #include "weir/streams/decode/format_decoder.h"
 
 namespace weir::streams {
@@ -28,26 +30,51 @@ Type sql_array_or_jsonb(Type element) {
   return is_nested ? Type{TypeKind::kJsonb} : columnar::array_of(element.kind);
 }
 
-Type sql_type_of_avro(const schema::AvroSchema& model, uint32_t index) {
-  using enum schema::AvroKind;
+// The type for a logical type of Avro, Kafka Connect or Debezium. `precision` is that of a decimal, or 0 if it is not known.
+std::optional<Type> sql_type_of_logical(FieldEncoding encoding, int32_t precision, std::string_view connect_name) {
   using Encoding = FieldEncoding::Kind;
-  const schema::AvroType& type = model.types[without_null_branch(model, index)];
-  switch (avro_encoding(type).kind) {
-    case Encoding::kDate: return {TypeKind::kDate};
-    case Encoding::kTime: return {TypeKind::kTime};
-    case Encoding::kTimestamp: return {TypeKind::kTimestamptz};
-    case Encoding::kLocalTimestamp: return {TypeKind::kTimestamp};
-    case Encoding::kDuration: return {TypeKind::kInterval};
-    case Encoding::kScaledDecimal: return {TypeKind::kNumeric};
+  switch (encoding.kind) {
+    case Encoding::kDate: return Type{TypeKind::kDate};
+    case Encoding::kTime: return Type{TypeKind::kTime};
+    case Encoding::kTimestamp: return Type{TypeKind::kTimestamptz};
+    case Encoding::kLocalTimestamp: return Type{TypeKind::kTimestamp};
+    case Encoding::kDuration: return Type{TypeKind::kInterval};
+    case Encoding::kScaledDecimal: return Type{TypeKind::kNumeric};
     case Encoding::kDecimal:
-      if (type.precision > columnar::kNumericDigitsMax) return {TypeKind::kNumeric};
-      return {TypeKind::kNumeric, static_cast<int16_t>(type.precision), static_cast<int16_t>(type.scale)};
+      if (precision < 1 || precision > columnar::kNumericDigitsMax || encoding.scale < 0 || encoding.scale > precision)
+        return Type{TypeKind::kNumeric};
+      return Type{TypeKind::kNumeric, static_cast<int16_t>(precision), static_cast<int16_t>(encoding.scale)};
     default: break;
   }
-  if (type.logical == schema::AvroLogical::kUuid || type.connect_name == "io.debezium.data.Uuid") return {TypeKind::kUuid};
+  if (connect_name == "io.debezium.data.Uuid") return Type{TypeKind::kUuid};
+  if (connect_name == "io.debezium.time.ZonedTimestamp") return Type{TypeKind::kTimestamptz};
+  if (connect_name == "io.debezium.data.Json") return Type{TypeKind::kJsonb};
+  return std::nullopt;
+}
+
+Type sql_type_of_connect(const codec::JsonValue& type) {
+  using enum TypeKind;
+  if (const codec::JsonValue* const items = type.field("items")) return sql_array_or_jsonb(sql_type_of_connect(*items));
+  const std::string_view digits = connect_attribute(type.field("parameters"), "connect.decimal.precision");
+  int32_t precision = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), precision);
+  if (const auto logical = sql_type_of_logical(encoding_of_connect_type(type), precision, connect_attribute(&type, "name")))
+    return *logical;
+  constexpr std::pair<std::string_view, TypeKind> kPlainTypes[] = {
+      {"boolean", kBoolean}, {"int8", kSmallint}, {"int16", kSmallint}, {"int32", kInteger}, {"int64", kBigint},
+      {"float", kFloat4},    {"double", kFloat8}, {"string", kText},    {"bytes", kBytea}};
+  for (const auto& [name, kind] : kPlainTypes) {
+    if (name == connect_attribute(&type, "type")) return {kind};
+  }
+  return {kJsonb};
+}
+
+Type sql_type_of_avro(const schema::AvroSchema& model, uint32_t index) {
+  using enum schema::AvroKind;
+  const schema::AvroType& type = model.types[without_null_branch(model, index)];
+  if (const auto logical = sql_type_of_logical(avro_encoding(type), type.precision, type.connect_name)) return *logical;
+  if (type.logical == schema::AvroLogical::kUuid) return {TypeKind::kUuid};
   if (type.logical == schema::AvroLogical::kDuration) return {TypeKind::kInterval};
-  if (type.connect_name == "io.debezium.time.ZonedTimestamp") return {TypeKind::kTimestamptz};
-  if (type.connect_name == "io.debezium.data.Json") return {TypeKind::kJsonb};
   switch (type.kind) {
     case kBoolean: return {TypeKind::kBoolean};
     case kInt: return {TypeKind::kInteger};
@@ -158,6 +185,16 @@ Type sql_type_of_json(const schema::JsonSchema& model, const codec::JsonValue& d
                                 : TypeKind::kText};
 }
 
+SchemaColumns with_lowercase_names(SchemaColumns result) {
+  std::set<std::string> taken;
+  for (const SchemaColumn& column : result.columns) taken.insert(column.field.column);
+  for (SchemaColumn& column : result.columns) {
+    if (const std::string lowercase = ascii_lower(column.field.column); taken.insert(lowercase).second)
+      column.field.column = lowercase;
+  }
+  return result;
+}
+
 }  // namespace
 
 Result<SchemaColumns> columns_of_schema(const schema::Schema& schema, std::string_view message, std::string_view scalar_name,
@@ -182,13 +219,19 @@ Result<SchemaColumns> columns_of_schema(const schema::Schema& schema, std::strin
     }
   }
   if (result.columns.empty()) return schema::invalid("the schema has no fields; declare the columns");
-  std::set<std::string> taken;
-  for (const SchemaColumn& column : result.columns) taken.insert(column.field.column);
-  for (SchemaColumn& column : result.columns) {
-    if (const std::string lowercase = ascii_lower(column.field.column); taken.insert(lowercase).second)
-      column.field.column = lowercase;
+  return with_lowercase_names(std::move(result));
+}
+
+SchemaColumns columns_of_connect_record(std::string_view record, std::string_view part) {
+  const Result<codec::JsonValue> envelope = codec::parse_json(record);
+  const codec::JsonValue* const schema = envelope ? envelope->field("schema") : nullptr;
+  const codec::JsonValue* const fields = schema == nullptr ? nullptr : connect_fields(*schema, part);
+  SchemaColumns result{.columns = {}, .is_change_event = true};
+  for (size_t i = 0; fields != nullptr && i < fields->items.size(); ++i) {
+    const codec::JsonValue& field = fields->items[i];
+    result.columns.push_back({{std::string(connect_attribute(&field, "field")), {}, {}}, sql_type_of_connect(field)});
   }
-  return result;
+  return with_lowercase_names(std::move(result));
 }
 
 }  // namespace weir::streams

@@ -31,4 +31,8 @@ struct SchemaColumns {
 Result<SchemaColumns> columns_of_schema(const schema::Schema& schema, std::string_view message, std::string_view scalar_name,
                                         bool unwraps_events);
 
+// The columns that Kafka Connect's envelope declares for the field `part` of its payload, or for the payload if `part` is empty.
+// There are none if `record` has no such envelope.
+SchemaColumns columns_of_connect_record(std::string_view record, std::string_view part);
+
 }  // namespace weir::streams

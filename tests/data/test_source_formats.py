@@ -1,0 +1,120 @@
+"""Sources and tables read text, CSV and Debezium's JSON, and views read topics.NAME."""
+
+import base64
+import json
+import re
+from pathlib import Path
+
+from support import NodeTest
+
+UNAVAILABLE = "__debezium_unavailable_value"
+
+
+def event(op, key, after=None, before=None):
+    return {"key": None if key is None else {"id": key}, "value": {"before": before, "after": after, "op": op}}
+
+
+def field(name, kind, logical=None, **parameters):
+    return {"field": name, "type": kind, **({"name": logical, "parameters": parameters} if logical else {})}
+
+
+def decimal_bytes(unscaled):
+    return base64.b64encode(unscaled.to_bytes(3, signed=True)).decode()
+
+
+class SourceFormats(NodeTest):
+    def setUp(self):
+        self.node = self.start_node()
+
+    def assert_rows(self, relation, expected):
+        self.eventually(lambda: self.node.query(f"SELECT * FROM {relation} ORDER BY 1"), expected)
+
+    def test_text_and_csv(self):
+        """Property: the examples of the manual work, and keys have formats too. Fails if a field moves, or a bad row is kept."""
+        page = (Path(__file__).resolve().parents[2] / "docs/data-formats.md").read_text()
+        for topic in ("weblog", "prices", "notes"):
+            self.node.create_topic(topic)
+        self.node.produce_lines("weblog", ['10.0.0.1 "GET /a" 200', '10.0.0.2 "GET /b" 404'])
+        rows = ["\ufeffsku;price;tags", 'tea;1.5;"{a,b}"\r\n', '"a;""b""";;', "few;1", "bad;x;", " "]
+        self.node.produce("prices", [{"value": row} for row in rows])
+        self.node.query(*re.findall(r"^CREATE SOURCE (?:weblog|prices) .*?;$", page, re.M | re.S))
+        self.assertEqual(self.node.query("SELECT status FROM weblog ORDER BY 1"), ["200", "404"])
+        done = self.node.psql("SELECT * FROM prices ORDER BY 1")
+        self.assertEqual(done.stdout.splitlines(), ['a;"b"||', "tea|1.50|{a,b}"])
+        self.assertIn("skipped 2 records", done.stderr)
+        self.node.query("CREATE TABLE notes (a int, b text, note text, PRIMARY KEY (a, b)) WITH (format = 'text', key_format = 'csv')")
+        notes = [("1,x", "old"), ("2,y", "gone"), ("1,x", "new"), ("2,y", None)]
+        self.node.produce("notes", [{"key": key, "value": value} for key, value in notes])
+        self.assertEqual(self.node.query("SELECT * FROM notes"), ["1|x|new"])
+
+    def test_debezium_events(self):
+        """Property: a view equals the table after each kind of event, also across a crash.
+
+        Fails if a deleted row stays, or if the placeholder of a TOAST value is stored or lost without a warning.
+        """
+        self.node.create_topic("orders")
+        self.node.query(
+            "CREATE SOURCE orders (id int PRIMARY KEY, note text, doc jsonb, tags int[], total numeric(10,2), day date, at timestamp)"
+            " WITH (topic = 'orders', format = 'debezium')",
+            "CREATE MATERIALIZED VIEW copy AS SELECT * FROM orders",
+        )
+        row = {"note": "long", "doc": '{"a":1}', "tags": [1], "total": decimal_bytes(-12345), "day": 1, "at": 1767225600000001}
+        rest = "-123.45|1970-01-02|2026-01-01 00:00:00.000001"
+        self.node.produce("orders", [event("r", 9, {"id": 9}), event("t", None), *(event("c", i, {"id": i, **row}) for i in (1, 2, 3))])
+        self.assert_rows("copy", [f'{i}|long|{{"a": 1}}|{{1}}|{rest}' for i in (1, 2, 3)])
+        self.node.restart()
+        omitted = {**row, "note": UNAVAILABLE, "doc": UNAVAILABLE, "tags": list(UNAVAILABLE.encode()), "day": 2}
+        changes = [
+            event("u", 1, {"id": 1, **omitted}),
+            event("d", None, before={"id": 2}),
+            {"key": {"id": 3}, "value": None},
+            event("u", 4, {"id": 4, "note": UNAVAILABLE}, before={"id": 4, "note": "before"}),
+            event("u", 5, {"id": 5, "note": UNAVAILABLE}),
+        ]
+        self.node.produce("orders", changes)
+        self.assert_rows("copy", [f'1|long|{{"a": 1}}|{{1}}|{rest.replace("01-02", "01-03")}', "4|before|||||", "5||||||"])
+        self.assertIn("REPLICA IDENTITY FULL", self.node.psql("SELECT * FROM copy").stderr)
+        self.node.produce("orders", [event("t", None), event("c", 6, {"id": 6, "at": 1767225600000})])
+        self.assert_rows("copy", [])
+        self.eventually(lambda: "set time_unit" in self.node.psql("SELECT * FROM copy").stderr, True)
+
+    def test_debezium_schema(self):
+        """Property: Connect's envelope gives the columns, the key and the encodings. Fails if a value stays encoded."""
+        fields = [
+            field("ID", "int64"),
+            field("total", "bytes", "org.apache.kafka.connect.data.Decimal", scale="2", **{"connect.decimal.precision": "8"}),
+            field("exact", "struct", "io.debezium.data.VariableScaleDecimal"),
+            field("at", "int64", "io.debezium.time.Timestamp"),
+            field("opens", "int64", "io.debezium.time.MicroTime"),
+            field("doc", "string", "io.debezium.data.Json"),
+        ]
+        after = {"ID": 1, "total": decimal_bytes(1990), "exact": {"scale": 3, "value": decimal_bytes(5)}, "at": 1000, "opens": 60}
+        schema = {"type": "struct", "fields": [{"field": "after", "type": "struct", "fields": fields}]}
+        value = {"schema": schema, "payload": {"op": "c", "after": {**after, "doc": "[1]"}}}
+        key = {"schema": {"type": "struct", "fields": fields[:1]}, "payload": {"ID": 1}}
+        self.node.create_topic("orders")
+        create = "CREATE SOURCE orders WITH (topic = 'orders', format = 'debezium')"
+        self.assertIn("no change event with a schema", self.node.psql(create).stderr)
+        self.node.produce("orders", [{"key": key, "value": value}] * 2)
+        self.node.query(create)
+        self.assertEqual(self.node.query("SELECT * FROM orders WHERE id = 1"), ["1|19.90|0.005|1970-01-01 00:00:01|00:00:00.00006|[1]"])
+
+    def test_view_of_a_topic(self):
+        """Property: each object keeps the columns that it inferred. Fails if a restart or a reload infers them again."""
+        self.node.create_topic("shop.events")
+        self.assertIn("no records", self.node.psql("CREATE VIEW v AS SELECT * FROM topics.shop.events").stderr)
+        self.node.produce_lines("shop.events", ['{"a":1}'])
+        file = self.node.work / "shop.sql"
+        file.write_text(
+            "CREATE VIEW plain AS SELECT * FROM topics.shop.events; CREATE MATERIALIZED VIEW old AS SELECT * FROM plain;"
+        )
+        self.node.command("sql", "load", file)
+        self.node.produce_lines("shop.events", [json.dumps({"a": 2, "b": "x"})])
+        self.node.query("CREATE MATERIALIZED VIEW new AS SELECT * FROM topics.shop.events")
+        self.node.restart()
+        self.node.command("sql", "load", file)
+        self.node.produce_lines("shop.events", ['{"a":3}'])
+        self.assert_rows("old", ["1", "2", "3"])
+        self.assert_rows("plain", ["1", "2", "3"])
+        self.assert_rows("new", ["1|", "2|x", "3|"])
+        self.assertIn("topics.shop.events", self.node.psql("CREATE SINK s FROM old WITH (topic = 'shop.events')").stderr)
