@@ -42,7 +42,9 @@ class SourceFormats(NodeTest):
         done = self.node.psql("SELECT * FROM prices ORDER BY 1")
         self.assertEqual(done.stdout.splitlines(), ['a;"b"||', "tea|1.50|{a,b}"])
         self.assertIn("skipped 2 records", done.stderr)
-        self.node.query("CREATE TABLE notes (a int, b text, note text, PRIMARY KEY (a, b)) WITH (format = 'text', key_format = 'csv')")
+        self.node.query(
+            "CREATE TABLE notes (a int, b text, note text, PRIMARY KEY (a, b)) WITH (format = 'text', key_format = 'csv')"
+        )
         notes = [("1,x", "old"), ("2,y", "gone"), ("1,x", "new"), ("2,y", None)]
         self.node.produce("notes", [{"key": key, "value": value} for key, value in notes])
         self.assertEqual(self.node.query("SELECT * FROM notes"), ["1|x|new"])
@@ -60,7 +62,9 @@ class SourceFormats(NodeTest):
         )
         row = {"note": "long", "doc": '{"a":1}', "tags": [1], "total": decimal_bytes(-12345), "day": 1, "at": 1767225600000001}
         rest = "-123.45|1970-01-02|2026-01-01 00:00:00.000001"
-        self.node.produce("orders", [event("r", 9, {"id": 9}), event("t", None), *(event("c", i, {"id": i, **row}) for i in (1, 2, 3))])
+        self.node.produce(
+            "orders", [event("r", 9, {"id": 9}), event("t", None), *(event("c", i, {"id": i, **row}) for i in (1, 2, 3))]
+        )
         self.assert_rows("copy", [f'{i}|long|{{"a": 1}}|{{1}}|{rest}' for i in (1, 2, 3)])
         self.node.restart()
         omitted = {**row, "note": UNAVAILABLE, "doc": UNAVAILABLE, "tags": list(UNAVAILABLE.encode()), "day": 2}
@@ -97,7 +101,9 @@ class SourceFormats(NodeTest):
         self.assertIn("no change event with a schema", self.node.psql(create).stderr)
         self.node.produce("orders", [{"key": key, "value": value}] * 2)
         self.node.query(create)
-        self.assertEqual(self.node.query("SELECT * FROM orders WHERE id = 1"), ["1|19.90|0.005|1970-01-01 00:00:01|00:00:00.00006|[1]"])
+        self.assertEqual(
+            self.node.query("SELECT * FROM orders WHERE id = 1"), ["1|19.90|0.005|1970-01-01 00:00:01|00:00:00.00006|[1]"]
+        )
 
     def test_view_of_a_topic(self):
         """Property: each object keeps the columns that it inferred. Fails if a restart or a reload infers them again."""

@@ -38,7 +38,11 @@ def logical(base, name, **attributes):
 def avro(name="Click", **fields):
     """A field is its type, or a tuple of its type and other attributes."""
     pairs = {key: value if isinstance(value, tuple) else (value, {}) for key, value in fields.items()}
-    return {"type": "record", "name": name, "fields": [{"name": key, "type": kind, **more} for key, (kind, more) in pairs.items()]}
+    return {
+        "type": "record",
+        "name": name,
+        "fields": [{"name": key, "type": kind, **more} for key, (kind, more) in pairs.items()],
+    }
 
 
 # For each field: its Avro type, a value, its SQL type, and the value's text.
@@ -60,7 +64,12 @@ FIELDS = {
     "tags": ({"type": "array", "items": ["null", "string"]}, ["a", None], "text[]", "{a,NULL}"),
     "counts": ({"type": "map", "values": "int"}, {"x": 1}, "jsonb", '{"x": 1}'),
     "either": (["int", "string"], "12", "jsonb", '"12"'),
-    "place": (["null", avro("Place", city="string", zip="int")], {"city": "Oslo", "zip": 1}, "jsonb", '{"zip": 1, "city": "Oslo"}'),
+    "place": (
+        ["null", avro("Place", city="string", zip="int")],
+        {"city": "Oslo", "zip": 1},
+        "jsonb",
+        '{"zip": 1, "city": "Oslo"}',
+    ),
 }
 
 
@@ -195,7 +204,12 @@ class SourceSchemas(RegistryTest):
         row = avro("Value", id="int", note="string", at={"type": "long", "connect.name": "io.debezium.time.MicroTimestamp"})
         envelope = avro("Envelope", before=["null", row], after=["null", "Value"], op="string")
         for op, number, note in (("c", 1, "long"), ("c", 2, ""), ("u", 1, "__debezium_unavailable_value"), ("d", 2, "")):
-            value = {"before": None, "after": None, "op": op, "before" if op == "d" else "after": {"id": number, "note": note, "at": 1}}
+            value = {
+                "before": None,
+                "after": None,
+                "op": op,
+                "before" if op == "d" else "after": {"id": number, "note": note, "at": 1},
+            }
             key = self.serialize("changes", avro("Key", id="int"), {"id": number}, MessageField.KEY)
             self.send("changes", (key, self.serialize("changes", envelope, value)))
         self.node.query("CREATE SOURCE changes WITH (topic = 'changes', format = 'registry')")
@@ -205,7 +219,9 @@ class SourceSchemas(RegistryTest):
         """Property: each schema type gives columns and rows, with and without a prefix. Fails if one is misread."""
         self.start("proto", "json", "bare_proto", "bare_avro")
         order = order_class()(id=2**60, sizes=[1, 2], at={"seconds": 1})
-        self.send("proto", ProtobufSerializer(type(order), self.registry())(order, SerializationContext("proto", MessageField.VALUE)))
+        self.send(
+            "proto", ProtobufSerializer(type(order), self.registry())(order, SerializationContext("proto", MessageField.VALUE))
+        )
         properties = {"n": {"type": ["integer", "null"]}, "day": {"type": "string", "format": "date"}, "more": {"type": "object"}}
         serializer = JSONSerializer(json.dumps({"title": "T", "type": "object", "properties": properties}), self.registry())
         self.send("json", serializer({"n": 1, "day": "2026-01-02", "more": {}}, SerializationContext("json", MessageField.VALUE)))
@@ -227,7 +243,9 @@ class SourceSchemas(RegistryTest):
         self.start("t")
         registry = self.enterContext(ExternalRegistry())
         (self.node.work / "secret").write_text("password=secret\n")
-        options = f"topic = 't', format = 'registry', registry_url = '{registry.url}', registry_user = 'reader', registry_password ="
+        options = (
+            f"topic = 't', format = 'registry', registry_url = '{registry.url}', registry_user = 'reader', registry_password ="
+        )
         self.assertNotIn("hunter2", self.node.psql(f"CREATE SOURCE t WITH ({options} 'hunter2')").stderr)
         statements = (
             f"CREATE SOURCE t WITH ({options} '${{file:{self.node.work}/secret:password}}');"
@@ -258,7 +276,9 @@ class SourceSchemas(RegistryTest):
         process = self.enterContext(subprocess.Popen(command, cwd=self.node.work, env=self.node.environment, **quiet))
         self.addCleanup(process.kill)
         query = [self.node.weir, "sql", "--url", f"http://{address}", "-c", "SELECT a * 111 FROM v"]
-        self.eventually(lambda: "777" in subprocess.run(query, capture_output=True, text=True, env=self.node.environment).stdout, True)
+        self.eventually(
+            lambda: "777" in subprocess.run(query, capture_output=True, text=True, env=self.node.environment).stdout, True
+        )
 
     def test_permissions(self):
         """Property: READ on a topic suffices to read its schemas. Fails if a denied statement reaches a registry or a topic."""
