@@ -56,8 +56,8 @@ class SourceFormats(NodeTest):
         """
         self.node.create_topic("orders")
         self.node.query(
-            "CREATE SOURCE orders (id int PRIMARY KEY, note text, doc jsonb, tags int[], total numeric(10,2), day date, at timestamp)"
-            " WITH (topic = 'orders', format = 'debezium')",
+            "CREATE SOURCE orders (id int PRIMARY KEY, note text, doc jsonb, tags int[], total numeric(10,2), day date,"
+            " at timestamp) WITH (topic = 'orders', format = 'debezium')",
             "CREATE MATERIALIZED VIEW copy AS SELECT * FROM orders",
         )
         row = {"note": "long", "doc": '{"a":1}', "tags": [1], "total": decimal_bytes(-12345), "day": 1, "at": 1767225600000001}

@@ -85,6 +85,8 @@ void Upsert::truncate(const Version& version) {
 }
 
 std::string Upsert::completed(std::string_view row, std::optional<std::string_view> previous, uint32_t index, Output& out) const {
+  static constexpr char kNullByte = 0;
+  constexpr std::string_view kNullCell(&kNullByte, 1);
   std::string result;
   for (const columnar::Field& field : schema_->fields) {
     const auto take_cell = [&](std::string_view& cells) {
@@ -92,7 +94,7 @@ std::string Upsert::completed(std::string_view row, std::optional<std::string_vi
       return all.substr(0, all.size() - cells.size());
     };
     const std::string_view cell = take_cell(row);
-    const std::string_view earlier = previous ? take_cell(*previous) : std::string_view("", 1);  // or NULL
+    const std::string_view earlier = previous ? take_cell(*previous) : kNullCell;
     const std::string marker = unavailable_marker(field.type.kind);
     const bool is_unavailable = !marker.empty() && cell.size() == 2 + marker.size() && cell.ends_with(marker);
     result += is_unavailable ? earlier : cell;
