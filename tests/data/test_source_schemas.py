@@ -133,7 +133,7 @@ class SourceSchemas(RegistryTest):
 
     def send(self, topic, *records):
         """A record is a value, or a tuple of a key and a value."""
-        producer = Producer({"bootstrap.servers": f"127.0.0.1:{self.node.port}"})
+        producer = Producer({"bootstrap.servers": f"127.0.0.1:{self.node.port}", "log_level": 3})
         for one in records:
             key, value = one if isinstance(one, tuple) else (None, one)
             producer.produce(topic, key=key, value=value)
@@ -270,15 +270,15 @@ class SourceSchemas(RegistryTest):
         self.send("t", self.serialize("t", avro(a="int"), {"a": 7}))
         file = self.node.work / "t.sql"
         file.write_text("CREATE SOURCE t WITH (topic = 't', format = 'registry'); CREATE MATERIALIZED VIEW v AS SELECT a FROM t;")
-        address = f"127.0.0.1:{free_ports(1)}"
+        port = free_ports(2)
+        address = f"127.0.0.1:{port}"
         command = [self.node.weir, "sql", "run", file, "-b", f"127.0.0.1:{self.node.port}", "--http", address]
+        command += ["--override", f"weir.postgres.listener=127.0.0.1:{port + 1}"]
         quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
         process = self.enterContext(subprocess.Popen(command, cwd=self.node.work, env=self.node.environment, **quiet))
         self.addCleanup(process.kill)
-        query = [self.node.weir, "sql", "--url", f"http://{address}", "-c", "SELECT a * 111 FROM v"]
-        self.eventually(
-            lambda: "777" in subprocess.run(query, capture_output=True, text=True, env=self.node.environment).stdout, True
-        )
+        query = ["psql", "-XAt", "-h", "127.0.0.1", "-p", str(port + 1), "-U", "me", "weir", "-c", "SELECT a FROM v"]
+        self.eventually(lambda: subprocess.run(query, capture_output=True, text=True).stdout, "7\n")
 
     def test_permissions(self):
         """Property: READ on a topic suffices to read its schemas. Fails if a denied statement reaches a registry or a topic."""

@@ -32,7 +32,11 @@ bool is_placeholder_json(std::string_view json) {
   constexpr std::string_view kCodes =
       "95,95,100,101,98,101,122,105,117,109,95,117,110,97,118,97,105,108,97,98,108,101,95,118,97,108,117,101";
   const std::string_view inside = json.front() == '[' ? trim(json, "[]\" ") : json.substr(1, json.size() - 2);
-  return inside == kUnavailableValue || inside == kBase64 || (json.front() == '[' && (inside == kUuid || inside == kCodes));
+  if (inside == kUnavailableValue || inside == kBase64) return true;
+  if (json.front() != '[' || !inside.starts_with("95,")) return json.front() == '[' && inside == kUuid;
+  std::string codes(inside);
+  std::erase(codes, ' ');
+  return codes == kCodes;
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/time/time_text.h"
-#include "weir/streams/record_format.h"
+#include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/source/computed_columns.h"
 #include "weir/streams/source/source_fields.h"
 
@@ -178,7 +178,7 @@ Batch SourceRows::rows_for(const SourceBatch& batch, std::span<const size_t> col
   skipped = {.kind = RowIssue::Kind::kSkipped, .count = lost.count, .reason = std::move(lost.reason)};
   if (lost.record) skipped.location = location_of(definition_.topic, *lost.record);
   if (bad.empty()) return rows;
-  if (definition_.format != nullptr && definition_.format->value.kind == FormatKind::kDebezium && !definition_.key.empty()) {
+  if (may_read_change_events(definition_)) {
     // The change has happened, so the key's previous row is outdated. Only an event with an invalid key is left out.
     rows.weights.resize(rows.rows, 1);
     for (const uint32_t row : bad) rows.weights[row] = rows.weights[row] > 0 ? -1 : rows.weights[row];
