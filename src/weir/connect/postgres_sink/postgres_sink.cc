@@ -128,9 +128,8 @@ Task<Result<SinkTarget>> PostgresSink::read_progress(Purpose purpose) {
   std::string sql = purpose == Purpose::kContinue ? lock : insert + lock;
   if (purpose == Purpose::kCheck) sql = fmt::format("EXPLAIN {} EXPLAIN {}", insert, lock);
   sql += fmt::format(
-      "SELECT commit_id, commit_number, offsets, owns_rows AND NOT EXISTS (SELECT FROM {0} WHERE table_name = {1} AND sink <> "
-      "{2}), "
-      "EXISTS (SELECT FROM {3}) FROM (SELECT) one LEFT JOIN {0} ON {4}",
+      "SELECT commit_id, commit_number, offsets, owns_rows AND NOT EXISTS (SELECT FROM {0} WHERE table_name = {1} "
+      "AND sink <> {2}), EXISTS (SELECT FROM {3}) FROM (SELECT) one LEFT JOIN {0} ON {4}",
       progress, table, sink, table_.name.quoted(), own_row);
   WEIR_CO_TRY(const QueryResult found, co_await run(std::move(sql)));
   has_rows_ = found.text(0, 4) == "t";
