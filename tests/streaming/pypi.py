@@ -9,11 +9,11 @@ from pathlib import Path
 
 
 def require(version, *names):
-    """All packages in `names` have this version."""
+    """All packages in `names` have this version, except those that are written as NAME==VERSION."""
     cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
     home = cache / "weir" / f"{names[0]}-{version}-{sys.implementation.cache_tag}"
     if not (home / "complete").exists():
-        packages = [f"{name}=={version}" for name in names]
+        packages = [name if "==" in name else f"{name}=={version}" for name in names]
         subprocess.run([sys.executable, "-m", "venv", "--clear", home], check=True)
         subprocess.run([home / "bin/python", "-m", "pip", "install", "--quiet", "--only-binary", ":all:", *packages], check=True)
         (home / "complete").touch()
