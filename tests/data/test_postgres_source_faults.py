@@ -2,10 +2,12 @@
 
 import os
 import signal
+import socket
 import subprocess
 import time
 
 from postgres_source_support import PostgresSourceTest
+from support import WAIT_SECONDS
 
 IS_LONG = os.environ.get("WEIR_LONG") == "1"
 EVENTS = "SELECT count(*), count(DISTINCT _key) FROM events WHERE op = 'c'"
@@ -125,6 +127,10 @@ class Faults(PostgresSourceTest):
         self.server.stop()
         copy = self.server.directory / "copy"
         subprocess.run(["cp", "-a", self.server.data, copy], check=True)
+        # A proxy accepts connections and closes them while its server is down. That must not stop the source.
+        with socket.create_server(("127.0.0.1", self.server.port)) as proxy:
+            proxy.settimeout(WAIT_SECONDS)
+            proxy.accept()[0].close()
         self.server.start()
         self.write_wal(1)
         self.pg("INSERT INTO t VALUES (11, 0)")

@@ -24,6 +24,9 @@ Task<Result<std::unique_ptr<postgres::Connection>>> connect_to_postgres(Context*
   const std::string failure = fmt::format("cannot connect to PostgreSQL at {}", address.at.text());
   const Deadline deadline = Deadline::at(context->env().executor.now() + address.connect_timeout);
   auto connection = co_await postgres::Connection::open(&context->env(), std::move(address), deadline, std::move(stop));
+  // A proxy without a server, or a server that crashes, closes the connection during startup.
+  if (!connection && connection.error().code() == ErrorCode::kMalformedFrame)
+    co_return fail(Error(ErrorCode::kUnavailable, connection.error().message()).within(failure));
   // The message of a refused connection has the address already.
   if (!connection && connection.error().code() != ErrorCode::kConnectionRefused)
     co_return fail(connection.error().within(failure));
