@@ -29,7 +29,6 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
   } else if (option.name.text == "format") {
     into.is_text = value == "text" && is_sink;
     into.format_at = option.value.at;
-    if (value != "json" && !is_sink) return invalid_value("supported formats: json");
   } else if (is_sink && is_format_option(option)) {
     return {};
   } else if (option.name.text == "partitions") {
