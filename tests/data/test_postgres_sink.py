@@ -57,7 +57,9 @@ class SinkTest(PostgresTest):
         return self.status(node, sink)
 
     def constraints(self, table):
-        return self.target(f"SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = $${table}$$::regclass")
+        """The lock keeps the sink from dropping a constraint while it is being described."""
+        query = f"SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = $${table}$$::regclass"
+        return self.target("BEGIN", f"LOCK {table} IN ACCESS SHARE MODE", query)
 
     def test_manual_example(self):
         """Property: the example works as written. Fails if the table, its key or the secret reference does not."""
