@@ -29,6 +29,7 @@ struct ServerAddress {
   // Permits MD5 and cleartext passwords in addition to SCRAM. A cleartext password is sent only over TLS or to a loopback
   // address.
   bool allows_legacy_passwords = false;
+  bool offloads_scram = true;  // its key derivation takes milliseconds
 
   SslMode ssl_mode = SslMode::kDisable;
   // Local files. The caller checks that its user may read them.

@@ -172,9 +172,14 @@ Task<Result<void>> Connection::authenticate(ByteView request) {
     scram_.emplace(kHash, address_.user, address_.password, base64_encode(nonce));
     response = sasl_response(scram_->begin(), true);
   } else if (kind == kSaslContinue && scram_) {
-    WEIR_CO_TRY(const std::string last,
-                co_await environment_.offload.run(environment_.executor, [&] { return scram_->respond(received); }));
-    response = sasl_response(last, false);
+    const auto respond = [&] { return scram_->respond(received); };
+    Result<std::string> last;
+    if (address_.offloads_scram)
+      last = co_await environment_.offload.run(environment_.executor, respond);
+    else
+      last = respond();
+    if (!last) co_return fail(last.error());
+    response = sasl_response(*last, false);
   } else if (kind == kSaslFinal && scram_) {
     co_return std::exchange(scram_, std::nullopt)->check(received);
   } else {

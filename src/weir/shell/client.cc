@@ -100,6 +100,7 @@ Result<void> Client::use_tls(const tls::Settings& settings) {
 Result<void> Client::connect(ServerAddress address, Duration timeout) {
   address.tls_network = tls_network_.get();
   address.application_name = "weir sql";
+  address.offloads_scram = false;  // a thread started now would inherit the unblocked SIGINT
   // While connecting, Ctrl-C terminates the program, because no query is running.
   const sigset_t interrupt = set_of({SIGINT});
   pthread_sigmask(SIG_UNBLOCK, &interrupt, nullptr);
