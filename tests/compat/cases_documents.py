@@ -1,4 +1,4 @@
-"""The example programs in docs/clients.md run unchanged, apart from the address and the topic."""
+"""The examples in docs/clients.md, and that of Kafka Connect, run unchanged apart from addresses, topics and directories."""
 
 import os
 import re
@@ -6,7 +6,8 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from harness import HERE, ROOT, case
+from cases_frameworks import lines_of, of_set
+from harness import HERE, ROOT, case, free_ports
 
 PAGE = Path(ROOT) / "docs" / "clients.md"
 RECORDS = 3
@@ -61,3 +62,20 @@ def go_as_documented(t):
 def node_as_documented(t):
     """The JavaScript program of docs/clients.md."""
     run_documented(t, "javascript", "orders.js", lambda _: ["node", "orders.js"], {"NODE_PATH": t.clients.get("node")})
+
+
+@case(limit=180)
+def connect_as_documented(t):
+    """The Kafka Connect worker of docs/connectors.md."""
+    topic = t.topic("orders")
+    folder = Path(tempfile.mkdtemp(dir=t.folder))
+    page = (PAGE.parent / "connectors.md").read_text(encoding="utf-8")
+    page = page.replace("localhost:9092", t.bootstrap).replace("localhost:8083", f"localhost:{free_ports(1)}")
+    page = page.replace("/var/lib/connect", str(folder)).replace("topics=orders", f"topics={topic}")
+    for name, text in re.findall(r"```properties\n# (\S+)\n(.*?)```", page, re.DOTALL):
+        (folder / name).write_text(text, encoding="utf-8")
+    t.kcat("-P", "-t", topic, input="".join(f'{{"id": {number}}}\n' for number in range(RECORDS)))
+    files = folder / "worker.properties", folder / "connector.properties"
+    with of_set(t, "connect", "org.apache.kafka.connect.cli.ConnectStandalone", *files) as worker:
+        worker.until("the records are in the file", lambda: len(lines_of(folder / "orders.txt")) >= RECORDS)
+    assert lines_of(folder / "orders.txt") == [f"{{id={number}}}" for number in range(RECORDS)]
