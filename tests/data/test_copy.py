@@ -7,10 +7,11 @@ import subprocess
 from postgres_support import running_postgres
 from support import WAIT_SECONDS, NodeTest, require
 
-TYPED = """(id bigint, small smallint, price numeric(10,2), ratio real, weight float8, word text, flag boolean, day date, clock time,
-    at timestamptz, span interval, uid uuid, raw bytea, doc jsonb, tags text[])"""
+TYPED = """(id bigint, small smallint, price numeric(10,2), ratio real, weight float8, word text, flag boolean, day date,
+    clock time, at timestamptz, span interval, uid uuid, raw bytea, doc jsonb, tags text[])"""
 TYPED_ROWS = r"""
-    (1, -2, 1234.50, 0.1, 1e-7, E'a\tb\\ "c";\nü,', true, '2026-03-29', '12:30:00.5', '2026-03-29 01:02:03.456+02', '1 mon 2 days 3 s',
+    (1, -2, 1234.50, 0.1, 1e-7, E'a\tb\\ "c";\nü,', true, '2026-03-29', '12:30:00.5',
+     '2026-03-29 01:02:03.456+02', '1 mon 2 days 3 s',
      'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', '\x00ff', '{"a": [1, null]}', '{"x y",NULL}'),
     (2, NULL, NULL, 'NaN', '-Infinity', '', NULL, NULL, NULL, NULL, NULL, NULL, '', 'null', '{}'),
     (3, NULL, NULL, NULL, NULL, '\N', NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL)"""
@@ -47,7 +48,7 @@ INPUTS = [
     ("(QUOTE '\"')", b""),
     ("BINARY", b"x\t1\n"),
     ("BINARY", b"PGCOPY\n\xff\r\n\0" + bytes(8) + b"\0\1\0\0\0\0\xff\xff"),
-    ("BINARY", b"PGCOPY\n\xff\r\n\0" + bytes(8) + b"\0\2\0\0\0\0\0\0\0\1x\xff\xff"),
+    ("BINARY", b"PGCOPY\n\xff\r\n\0" + bytes(8) + b"\0\2\0\0\0\0\0\0\0\5abcde\xff\xff"),
     ("BINARY", b"PGCOPY\n\xff\r\n\0" + bytes(8) + b"\0\2\0\0\0\5ab"),
 ]
 CLEAN = 'id,name,price\n1,Käse,1234.5\n2,"a;b, c",\n3,,0.25\n'
@@ -121,7 +122,7 @@ class CopyTest(NodeTest):
                 self.assertEqual(outcome(weir, options, data), outcome(postgres, options, data))
 
     def test_spreadsheets(self):
-        """Property: psql's \\copy reads each variant as the clean file. Fails if one is rejected, or an ambiguous one is accepted."""
+        """Property: psql's \\copy reads each variant as the clean file. Fails if an ambiguous file is accepted."""
         weir = self.start()
         weir.execute("CREATE TABLE t (id int PRIMARY KEY, name text, price numeric(10,2))")
         self.copy_in(weir, "COPY t FROM STDIN CSV HEADER", TABS.encode("utf-16"))  # psql does not send zero bytes
@@ -141,10 +142,11 @@ class CopyTest(NodeTest):
         self.assertIn('line 2, column price: "1.234" is ambiguous', load(ambiguous).stderr)
         self.assertEqual(load(ambiguous, ", decimal comma").stdout, "1|a|1234.00\n")
         self.assertEqual(load(ambiguous, ", delimiter ';'").stdout, "1|a|1.23\n")
+        self.assertIn("a space follows", load(b"id, name, price\n1, a, 2\n").stderr)
         self.assertIn("in another order", load(b"price,name,id\n1,a,2\n").stderr)
 
     def test_all_or_nothing(self):
-        """Property: a COPY that fails or is abandoned writes no row, and the session continues. Fails if a piece is written early."""
+        """Property: a COPY that fails or is abandoned writes no row. Fails if a piece is written early."""
         weir = self.start()
         weir.execute("CREATE TABLE t (id int NOT NULL, word text, source text DEFAULT 'file') WITH (partitions = 3)")
         statement = "COPY t (id, word) FROM STDIN"

@@ -61,6 +61,8 @@ SpreadsheetCsv::SpreadsheetCsv(std::string_view head, bool is_whole, CopyOptions
     if (names_columns(header_) &&
         !std::ranges::equal(std::span(header_.fields).first(columns.fields.size()), columns.fields, is_heading_of))
       note(header_, "the header has the columns in another order, but COPY assigns them by position; list them after the table");
+    if (header_.fields.size() > 1 && header_.fields.back().text.starts_with(' '))
+      note(header_, "a space follows the delimiter; as in PostgreSQL, such spaces are part of text values");
   } else if (options.header == CopyOptions::Header::kNone && names_columns(rows.front())) {
     note(rows.front(), "looks like a header, but is read as a row; specify HEADER to skip it");
   }

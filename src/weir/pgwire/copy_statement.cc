@@ -205,7 +205,7 @@ Result<std::vector<bool>> forced_columns(const std::vector<std::string>& names, 
     const std::optional<size_t> column = columns.find(name);
     if (column) forced[*column] = true;
     if (!column && !name.empty())
-      return fail(SqlState::kInvalidColumnReference, fmt::format("column \"{}\" not referenced by COPY", name));
+      return fail(SqlState::kUndefinedColumn, fmt::format("column \"{}\" not referenced by COPY", name));
   }
   return forced;
 }

@@ -51,7 +51,7 @@ Result<CopyStatement> parse_copy(std::string_view text);
 // Maps the position of an error in `copy.query` to the statement `text`.
 Error map_copy_error_position(const Error& error, const CopyStatement& copy, std::string_view text);
 
-// For each column, whether `names`, one of the force_ options, includes it. Errors: 42P10 for a name that is not a column.
+// For each column, whether `names`, one of the force_ options, includes it. Errors: 42703 for a name that is not a column.
 Result<std::vector<bool>> forced_columns(const std::vector<std::string>& names, const columnar::Schema& columns);
 
 // Builds one line of output. A cell of nullopt is NULL.

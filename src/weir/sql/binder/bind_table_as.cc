@@ -57,7 +57,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
   if (!statement.has_data) query.limit = 0;
   WEIR_TRY(const std::string definition, table_definition_of(context.text, statement, query));
   const Result<Prepared> table = bind_table_definition(definition, context.catalog);
-  if (!table) return fail(without_position(table.error()));
+  if (!table) return context.text.error_at(statement.name.at, without_position(table.error()));
   rows.table = object_of(*table);
   for (size_t i = 0; i < query.names.size(); ++i) {
     WEIR_TRY(ExpressionPtr value, cast_for_assignment(context.text, statement.query.query.at, column_of(*query.plan->schema, i),
