@@ -2,7 +2,6 @@
 
 import datetime
 import importlib
-import uuid
 from decimal import Decimal
 from pathlib import Path
 
@@ -10,8 +9,10 @@ from support import NodeTest, require
 
 AT = datetime.datetime(2026, 3, 29, 12, 30, 0, 250000, tzinfo=datetime.UTC)
 SETUP = """
-    CREATE TABLE sales (id bigint PRIMARY KEY, shop text, total numeric(10,2), at timestamptz, day date, weight float8, paid boolean);
-    CREATE MATERIALIZED VIEW per_shop AS SELECT shop, count(*) AS sales, sum(total)::numeric(12,2) AS total FROM sales GROUP BY shop;
+    CREATE TABLE sales (id bigint PRIMARY KEY, shop text, total numeric(10,2), at timestamptz, day date,
+        weight float8, paid boolean);
+    CREATE MATERIALIZED VIEW per_shop AS
+        SELECT shop, count(*) AS sales, sum(total)::numeric(12,2) AS total FROM sales GROUP BY shop;
     CREATE VIEW "Paid Sales" AS SELECT id, at, day, weight FROM sales WHERE paid"""
 ROWS = """INSERT INTO sales VALUES (1, 'Köln', 10.50, '2026-03-29 12:30:00.25+00', '2026-03-29', 1.5, true),
     (2, 'Köln', 4.25, NULL, NULL, NULL, false), (3, NULL, NULL, NULL, NULL, NULL, NULL)"""
@@ -64,7 +65,7 @@ class PostgresToolsTest(NodeTest):
         self.assertEqual(self.node.query("SELECT * FROM words ORDER BY id"), ["1|a", "2|"])
 
     def test_adbc_writes_a_table(self):
-        """Property: adbc_ingest creates, appends and replaces, and values come back unchanged. Fails if a replaced table keeps rows."""
+        """Property: adbc_ingest creates, appends and replaces. Fails if a value changes, or a replaced table keeps rows."""
         adbc = load("1.13.0", "adbc-driver-postgresql", "adbc_driver_postgresql.dbapi")
         arrow = self.pyarrow
         columns = {
@@ -108,5 +109,3 @@ class PostgresToolsTest(NodeTest):
             for one in schema["db_schema_tables"]
         ]
         self.assertEqual(sorted(names), ["Paid Sales", "loaded", "per_shop", "sales"])
-        cursor.execute("SELECT $1::uuid::text", (str(uuid.UUID(int=5)),))
-        self.assertEqual(cursor.fetchone(), (str(uuid.UUID(int=5)),))

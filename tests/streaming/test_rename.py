@@ -63,7 +63,7 @@ class RenameTest(NodeTest):
         self.assertIn("does not exist", node.psql("SELECT * FROM named").stderr)
 
     def test_exchange_and_errors(self):
-        """Property: renames that are sent together happen together or not at all. Fails if a reader gets the other view's rows."""
+        """Property: renames that are sent together happen together or not at all. Fails if a reader gets other rows."""
         node = self.start_node()
         node.query(
             "CREATE TABLE t (n int)",

@@ -28,7 +28,7 @@ class TablesTest(NodeTest):
         self.eventually(lambda: generated_topics(node), [])
 
     def test_a_new_table_is_empty(self):
-        """Property: a table never gets the rows of a dropped or renamed one unless it names their topic. Fails if any are lost."""
+        """Property: a table never gets the rows of a dropped or renamed one unless it names their topic. Fails if it does."""
         node = self.start_node()
         node.query("CREATE TABLE t (n int)", "INSERT INTO t VALUES (1)", "DROP TABLE t")
         node.restart()
@@ -52,7 +52,7 @@ class TablesTest(NodeTest):
         self.assertEqual((adopted.stdout, adopted.stderr.count("already has")), ("4\n", 2))
 
     def test_rows_without_a_key_can_change(self):
-        """Property: UPDATE and DELETE affect each of several equal rows, and views and sinks follow. Fails if equal rows merge."""
+        """Property: UPDATE and DELETE affect each of several equal rows, and views and sinks follow. Fails if they merge."""
         node = self.start_node()
         node.query(
             "CREATE TABLE t (word text, n int DEFAULT 1) WITH (append_only = false)",

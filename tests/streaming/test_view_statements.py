@@ -170,7 +170,7 @@ class PermissionsTest(NodeTest):
         environment = {**node.environment, "PGPASSWORD": "a long password"}
 
         def as_bob(statement):
-            return subprocess.run([*bob, "-c", statement], capture_output=True, text=True, env=environment)
+            return subprocess.run([*bob, "-c", statement], input="", capture_output=True, text=True, env=environment)
 
         self.eventually(lambda: as_bob("SELECT * FROM v").stdout, "0\n")
         for statement in [
@@ -182,6 +182,14 @@ class PermissionsTest(NodeTest):
             error = as_bob(statement).stderr
             self.assertIn("permission denied", error, statement)
             self.assertNotIn("secret", error, statement)
+        for statement in ["ALTER VIEW v RENAME TO i", "COMMENT ON VIEW v IS 'x'", "CREATE TABLE i AS SELECT * FROM v"]:
+            self.assertIn("permission denied", as_bob(statement).stderr, statement)
+        node.query("CREATE TABLE shared (n int)")
+        node.command("acl", "allow", "bob", "delete", "topic", "shared")
+        for statement in ["ALTER TABLE shared RENAME TO i", "COPY shared FROM STDIN", "TRUNCATE shared"]:
+            self.assertIn("permission denied", as_bob(statement).stderr, statement)
+        node.command("acl", "allow", "bob", "write", "topic", "shared")
+        self.eventually(lambda: as_bob("\\copy shared from program 'echo 1'").stdout, "COPY 1\n")
         client = copy_client(self, bob, environment=environment)
         self.assertEqual(client.changes(1), ["1 0"])
         node.command("acl", "deny", "bob", "read", "topic", "v")
