@@ -102,7 +102,7 @@ void decode_bytes(std::string_view text, std::string_view format, std::string& o
   if (!equals_ignore_case(format, "base64")) return fail_byte_format(format, row);
   std::string symbols(text);
   std::erase_if(symbols, [](char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; });
-  const std::optional<Bytes> bytes = base64_decode(symbols);
+  const std::optional<weir::Bytes> bytes = base64_decode(symbols);
   if (!bytes) return row.fail(SqlState::kInvalidParameterValue, "invalid base64 sequence");
   out += as_text(*bytes);
 }
