@@ -8,8 +8,8 @@
 #include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/client/consumer.h"
-#include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
+#include "weir/connect/stored_json.h"
 
 namespace weir::connect {
 namespace {
@@ -59,12 +59,12 @@ std::string text_of(const Checkpoint& checkpoint) {
 
 Result<Checkpoint> parse_checkpoint(std::string_view text) {
   const size_t line_end = text.find('\n');
-  const Result<codec::JsonValue> head = codec::parse_json(text.substr(0, line_end));
-  if (line_end == std::string_view::npos || !head || head->field("connector") == nullptr || head->field("writer") == nullptr ||
-      head->field("topics") == nullptr)
-    return fail(ErrorCode::kMalformedFile, "its last record is not a checkpoint");
-  Checkpoint checkpoint{head->field("connector")->text, head->field("writer")->text, {}, std::string(text.substr(line_end + 1))};
-  for (const codec::JsonValue& id : head->field("topics")->items) checkpoint.topics.push_back(id.text);
+  StoredJson head(text.substr(0, line_end));
+  Checkpoint checkpoint{head.text(head["connector"]), head.text(head["writer"]), head.texts(head["topics"]), {}};
+  if (line_end == std::string_view::npos || !head.is_valid())
+    return fail(ErrorCode::kMalformedFile,
+                "its last record is not a checkpoint; to start over, drop the source or delete the topic");
+  checkpoint.position = text.substr(line_end + 1);
   return checkpoint;
 }
 
@@ -114,7 +114,6 @@ Task<Result<void>> create_source_topics(client::Cluster* cluster, std::string so
     wanted.push_back(
         {.name = table.topic, .partitions = 1, .configs = {{"max.message.bytes", std::to_string(kSourceRecordBytesMax)}}});
     if (!table.key.empty()) wanted.back().configs.emplace_back("cleanup.policy", "compact");
-    if (table.key.empty() && !table.columns.empty()) wanted.back().configs.emplace_back("retention.ms", "-1");
   }
   std::vector<std::string> names;
   for (const client::NewTopic& topic : wanted) names.push_back(topic.name);

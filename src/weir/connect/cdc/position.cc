@@ -1,24 +1,12 @@
 #include "weir/connect/cdc/position.h"
 
-#include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
+#include "weir/connect/stored_json.h"
 
 namespace weir::connect::cdc {
 namespace {
 
 constexpr int64_t kPositionVersion = 1;
-
-// Reads fields, and remembers whether one was missing.
-struct PositionFields {
-  const codec::JsonValue& get(const codec::JsonValue& object, std::string_view name) {
-    const codec::JsonValue* field = object.field(name);
-    is_complete = is_complete && field != nullptr;
-    return field != nullptr ? *field : object;
-  }
-  int64_t number(const codec::JsonValue& object, std::string_view name) { return get(object, name).whole.value_or(0); }
-
-  bool is_complete = true;
-};
 
 }  // namespace
 
@@ -42,29 +30,26 @@ std::string position_text(const Position& position) {
 Result<Position> parse_position(std::string_view text) {
   Position position;
   if (text.empty()) return position;
-  const Result<codec::JsonValue> json = codec::parse_json(text);
-  PositionFields fields;
-  if (json && fields.number(*json, "version") == kPositionVersion) {
-    position.identity = {fields.get(*json, "system").text, fields.get(*json, "timeline").text,
-                         fields.get(*json, "database").text};
-    position.slot = fields.get(*json, "slot").text;
-    position.lsn = static_cast<uint64_t>(fields.number(*json, "lsn"));
-    position.restart_lsn = static_cast<uint64_t>(fields.number(*json, "restart_lsn"));
-    position.partial_commit_lsn = static_cast<uint64_t>(fields.number(*json, "partial_commit_lsn"));
-    position.partial_changes = static_cast<uint64_t>(fields.number(*json, "partial_changes"));
-    for (const codec::JsonValue& item : fields.get(*json, "tables").items) {
-      TableProgress& table = position.tables.emplace_back();
-      table.name = fields.get(item, "name").text;
-      table.fingerprint = fields.number(item, "fingerprint");
-      table.key_format = fields.get(item, "key_format").text;
-      table.generation = fields.number(item, "generation");
-      table.is_snapshotting = fields.get(item, "snapshot").flag;
-      for (const codec::JsonValue& value : fields.get(item, "cursor").items) table.cursor.push_back(value.text);
-      table.has_older_rows = fields.get(item, "older_rows").flag;
-      table.is_cleanup_due = fields.get(item, "cleanup").flag;
-    }
-    if (fields.is_complete) return position;
+  StoredJson json(text);
+  const auto count = [&](std::string_view name) { return static_cast<uint64_t>(json.integer(json[name], 0, INT64_MAX)); };
+  json.integer(json["version"], kPositionVersion, kPositionVersion);
+  position.identity = {json.text(json["system"]), json.text(json["timeline"]), json.text(json["database"])};
+  position.slot = json.text(json["slot"]);
+  position.lsn = count("lsn");
+  position.restart_lsn = count("restart_lsn");
+  position.partial_commit_lsn = count("partial_commit_lsn");
+  position.partial_changes = count("partial_changes");
+  for (const codec::JsonValue& table : json.items(json["tables"])) {
+    position.tables.push_back({.name = json.text(table.field("name")),
+                               .fingerprint = json.integer(table.field("fingerprint")),
+                               .key_format = json.text(table.field("key_format")),
+                               .generation = json.integer(table.field("generation")),
+                               .is_snapshotting = json.flag(table.field("snapshot")),
+                               .cursor = json.texts(table.field("cursor")),
+                               .has_older_rows = json.flag(table.field("older_rows")),
+                               .is_cleanup_due = json.flag(table.field("cleanup"))});
   }
+  if (json.is_valid() && position.lsn != 0) return position;
   return fail(ErrorCode::kMalformedFile,
               "the stored position is not that of a PostgreSQL source of this version; drop the source and create it again");
 }

@@ -149,7 +149,7 @@ Result<void> FileFollower::advance(uint64_t bytes) {
 }
 
 void FileFollower::finish_file() {
-  if (position_.finished.size() == kFinishedFilesMax) position_.finished.erase(position_.finished.begin());
+  if (position_.finished.size() >= kFinishedFilesMax) position_.finished.erase(position_.finished.begin());
   position_.finished.push_back(std::exchange(position_.cursor, {}));
   position_.is_in_long_line = false;
   file_.reset();

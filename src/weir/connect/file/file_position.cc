@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
+#include "weir/connect/stored_json.h"
 
 namespace weir::connect {
 namespace {
@@ -31,21 +31,24 @@ std::string text_of(const FilePosition& position) {
 }
 
 Result<FilePosition> parse_file_position(std::string_view text) {
-  const auto malformed = [] { return fail(ErrorCode::kMalformedFile, "the stored position is not that of a file source"); };
-  const Result<codec::JsonValue> json = codec::parse_json(text);
-  for (const std::string_view name : {"path", "modified_ns", "in_long_line", "loss", "cursors"}) {
-    if (!json || json->field(name) == nullptr) return malformed();
+  const auto malformed = [] {
+    return fail(ErrorCode::kMalformedFile,
+                "the stored position is not that of a file source; drop the source and create it again");
+  };
+  StoredJson json(text);
+  FilePosition position{.path = json.text(json["path"]),
+                        .modified_ns = json.integer(json["modified_ns"], INT64_MIN, INT64_MAX),
+                        .is_in_long_line = json.flag(json["in_long_line"]),
+                        .loss = json.text(json["loss"])};
+  for (const codec::JsonValue& cursor : json.items(json["cursors"])) {
+    if (cursor.items.size() != 4) return malformed();
+    const codec::JsonValue* const numbers = cursor.items.data();
+    position.finished.push_back({.inode = static_cast<uint64_t>(json.integer(numbers, INT64_MIN, INT64_MAX)),
+                                 .offset = static_cast<uint64_t>(json.integer(numbers + 1)),
+                                 .head = static_cast<uint32_t>(json.integer(numbers + 2, 0, UINT32_MAX)),
+                                 .tail = static_cast<uint32_t>(json.integer(numbers + 3, 0, UINT32_MAX))});
   }
-  FilePosition position{.path = json->field("path")->text,
-                        .modified_ns = json->field("modified_ns")->whole.value_or(0),
-                        .is_in_long_line = json->field("in_long_line")->flag,
-                        .loss = json->field("loss")->text};
-  for (const codec::JsonValue& cursor : json->field("cursors")->items) {
-    if (cursor.items.size() != 4 || cursor.items[1].whole.value_or(-1) < 0) return malformed();
-    const auto number = [&](size_t i) { return static_cast<uint64_t>(cursor.items[i].whole.value_or(0)); };
-    position.finished.push_back({number(0), number(1), static_cast<uint32_t>(number(2)), static_cast<uint32_t>(number(3))});
-  }
-  if (position.finished.empty()) return malformed();
+  if (!json.is_valid() || position.finished.empty()) return malformed();
   position.cursor = position.finished.back();
   position.finished.pop_back();
   return position;
