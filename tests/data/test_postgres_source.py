@@ -15,7 +15,7 @@ LARGE_TEXT = "(SELECT string_agg(md5(i::text), '') FROM generate_series(1, 400) 
 class Capturing(PostgresSourceTest):
     def test_manual(self):
         # Property: the manual's example follows inserts, updates, key changes, deletes and TRUNCATE, and DROP removes the slot
-        # and the publication. Fails if a kind of change is lost, or something is left in PostgreSQL.
+        # and the publication. Fails if a kind of change is lost, tools cannot find a table, or something is left in PostgreSQL.
         self.pg(
             "CREATE ROLE cdc LOGIN REPLICATION PASSWORD 'open sesame'",
             "CREATE DATABASE shop OWNER cdc",
@@ -37,6 +37,11 @@ class Capturing(PostgresSourceTest):
             return self.node.query("SELECT * FROM revenue ORDER BY 1")
 
         self.eventually(revenue, ["DE|625.00", "FR|625.00"])
+        self.assertIn("total|numeric(10,2)|||", self.node.query("\\d shop.orders"))
+        self.assertEqual(self.node.query("\\dn shop"), ["shop|weir"])
+        used = "SELECT table_schema, table_name FROM information_schema.view_table_usage ORDER BY 2"
+        self.assertEqual(self.node.query(used), ["shop|customers", "shop|orders"])
+        self.assertEqual(self.node.query("SELECT count(shop.orders.id) FROM weir.shop.orders"), ["1000"])
         self.pg(
             "UPDATE customers SET country = 'IT' WHERE customer_id = 2",
             "UPDATE orders SET id = 5000, total = 2.25 WHERE id = 2",

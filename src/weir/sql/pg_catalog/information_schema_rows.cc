@@ -9,8 +9,8 @@ namespace {
 
 constexpr int64_t kTextOctetLength = 1 << 30;
 
-void fill_schemata(const OidMap&, SystemRows& rows) {
-  for (const SystemSchema& schema : system_schemas()) {
+void fill_schemata(const OidMap& oids, SystemRows& rows) {
+  for (const SystemSchema& schema : oids.schemas()) {
     rows.add().set("catalog_name", kDatabase).set("schema_name", schema.name).set("schema_owner", kOwner);
   }
 }
@@ -86,7 +86,7 @@ void fill_view_usage(const OidMap& oids, SystemRows& rows) {
   for (const RelationEntry& relation : oids.relations()) {
     if (relation.rule == 0) continue;
     for (const std::string& read : relation.object->reads) {
-      const RelationEntry* const on = oids.find_in_search_path(read);
+      const RelationEntry* const on = oids.relation_of_object(read);
       if (on == nullptr) continue;
       add_named(*on, rows)
           .set("view_catalog", kDatabase)

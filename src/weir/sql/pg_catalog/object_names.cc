@@ -31,7 +31,7 @@ Result<int64_t> relation_oid(std::string_view text, const OidMap& oids) {
   const RelationEntry* const found =
       name.schema.empty() ? oids.find_in_search_path(name.name) : oids.relation(name.schema, name.name);
   if (found != nullptr) return found->oid;
-  return name.schema.empty() || system_schema(name.schema) != nullptr
+  return name.schema.empty() || oids.schema(name.schema) != nullptr
              ? undefined_object(SqlState::kUndefinedTable, "relation", text)
              : undefined_object(SqlState::kInvalidSchemaName, "schema", name.schema);
 }
@@ -105,9 +105,9 @@ Result<int64_t> signature_oid(std::string_view text) {
   return found->oid;
 }
 
-Result<int64_t> schema_oid(std::string_view text) {
+Result<int64_t> schema_oid(std::string_view text, const OidMap& oids) {
   WEIR_TRY(const QualifiedName name, parse_qualified_name(text));
-  const SystemSchema* const schema = name.schema.empty() ? system_schema(name.name) : nullptr;
+  const SystemSchema* const schema = name.schema.empty() ? oids.schema(name.name) : nullptr;
   if (schema == nullptr) return undefined_object(SqlState::kInvalidSchemaName, "schema", text);
   return schema->oid;
 }
@@ -138,9 +138,9 @@ std::string role_name(int64_t number) {
   return found == system_roles().end() ? "" : std::string(found->name);
 }
 
-std::string schema_name(int64_t number) {
-  const auto found = std::ranges::find(system_schemas(), number, &SystemSchema::oid);
-  return found == system_schemas().end() ? "" : std::string(found->name);
+std::string schema_name(int64_t number, const OidMap& oids) {
+  const auto found = std::ranges::find(oids.schemas(), number, &SystemSchema::oid);
+  return found == oids.schemas().end() ? "" : std::string(found->name);
 }
 
 }  // namespace
@@ -170,7 +170,7 @@ Result<int64_t> resolve_oid(OidAlias alias, std::string_view text, const OidMap&
     case OidAlias::kType: return type_oid(text);
     case OidAlias::kFunction: return function_oid(text);
     case OidAlias::kSignature: return signature_oid(text);
-    case OidAlias::kSchema: return schema_oid(text);
+    case OidAlias::kSchema: return schema_oid(text, oids);
     case OidAlias::kRole: return role_oid(text);
     case OidAlias::kVector:
     case OidAlias::kNone: break;
@@ -186,7 +186,7 @@ std::string name_of(OidAlias alias, int64_t number, const OidMap& oids) {
     case OidAlias::kType: name = system_type(number) == nullptr ? "" : type_text(number, std::nullopt); break;
     case OidAlias::kFunction: name = function_name(number, false); break;
     case OidAlias::kSignature: name = function_name(number, true); break;
-    case OidAlias::kSchema: name = schema_name(number); break;
+    case OidAlias::kSchema: name = schema_name(number, oids); break;
     case OidAlias::kRole: name = role_name(number); break;
     case OidAlias::kVector:
     case OidAlias::kNone: break;

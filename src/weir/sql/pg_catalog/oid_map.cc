@@ -55,7 +55,6 @@ int64_t new_oid(std::string_view name, std::set<int64_t>& taken) {
 }  // namespace
 
 std::span<const SystemRole> system_roles() { return kRoles; }
-std::span<const SystemSchema> system_schemas() { return kSchemas; }
 
 const SystemSchema* system_schema(std::string_view name) {
   const auto found = std::ranges::find(kSchemas, name, &SystemSchema::name);
@@ -105,11 +104,11 @@ const std::string* RelationEntry::comment(int64_t column) const {
 
 void OidMap::add(const ObjectPtr& object, const Catalog& catalog, std::set<int64_t>& taken) {
   const std::string& name = object->name;
-  const bool is_topic = name.starts_with(kTopicsSchema);
+  const std::string_view qualifier = name.starts_with(kTopicsSchema) ? "topics" : std::string_view(object->parent);
   const bool is_table = object->kind == ObjectKind::kTable;
   RelationEntry relation{.oid = new_oid(name, taken),
-                         .schema = system_schema(is_topic ? "topics" : "public"),
-                         .name = name.substr(is_topic ? kTopicsSchema.size() : 0),
+                         .schema = schema(qualifier.empty() ? "public" : qualifier),
+                         .name = name.substr(qualifier.empty() ? 0 : qualifier.size() + 1),
                          .kind = is_table ? 'r' : 'v',
                          .object = object};
   const bool has_query = object->kind == ObjectKind::kView || object->kind == ObjectKind::kMaterializedView;
@@ -145,7 +144,14 @@ std::optional<std::string> OidMap::setting(std::string_view name) const {
   return known == nullptr ? std::nullopt : std::optional(std::string(known->value));
 }
 
-OidMap::OidMap(const Catalog& catalog) : user_(catalog.user()), session_(catalog.session()) {
+OidMap::OidMap(const Catalog& catalog)
+    : user_(catalog.user()), session_(catalog.session()), schemas_(std::begin(kSchemas), std::end(kSchemas)) {
+  std::set<int64_t> taken;
+  // Relations point to their schemas, so these come first.
+  for (const auto& [name, object] : catalog.all()) {
+    if (object->plan != nullptr && !object->parent.empty() && schema(object->parent) == nullptr)
+      schemas_.push_back({new_oid(object->parent + " SCHEMA", taken), object->parent, false});
+  }
   for (const SystemRelation& system : system_relations()) {
     if (system.oid == 0) continue;
     relations_.push_back({.oid = system.oid,
@@ -154,12 +160,22 @@ OidMap::OidMap(const Catalog& catalog) : user_(catalog.user()), session_(catalog
                           .kind = system.is_view ? 'v' : 'r',
                           .system = &system});
   }
-  std::set<int64_t> taken;
   for (const auto& [name, object] : catalog.all()) {
     if (object->plan != nullptr) add(object, catalog, taken);  // alerts and sinks cannot be read
   }
   std::ranges::sort(relations_, {}, &RelationEntry::oid);
   for (size_t i = 0; i < relations_.size(); ++i) by_name_.emplace(Name(relations_[i].schema->name, relations_[i].name), i);
+}
+
+const SystemSchema* OidMap::schema(std::string_view name) const {
+  const auto found = std::ranges::find(schemas_, name, &SystemSchema::name);
+  return found == schemas_.end() ? nullptr : &*found;
+}
+
+const RelationEntry* OidMap::relation_of_object(std::string_view name) const {
+  if (const RelationEntry* const found = relation("public", name)) return found;
+  const size_t dot = name.find('.');
+  return dot == std::string_view::npos ? nullptr : relation(name.substr(0, dot), name.substr(dot + 1));
 }
 
 const RelationEntry* OidMap::primary_key(int64_t constraint) const {

@@ -34,8 +34,8 @@ struct SystemSchema {
   std::string_view name;
   bool is_in_search_path;  // its relations need no qualification
 };
-std::span<const SystemSchema> system_schemas();
-const SystemSchema* system_schema(std::string_view name);  // null if unknown
+// One of the schemas that always exist; null for any other name.
+const SystemSchema* system_schema(std::string_view name);
 
 struct Attribute {
   int16_t number;  // from 1; hidden columns count down from -1
@@ -77,9 +77,14 @@ class OidMap {
   const SessionContext* session() const { return session_.get(); }  // null for stored objects
   // Returns the session's value of the setting, or else the server default. Returns nullopt for an unknown setting.
   std::optional<std::string> setting(std::string_view name) const;
+  // The built-in schemas, and one for the tables of each connector source.
+  std::span<const SystemSchema> schemas() const { return schemas_; }
+  const SystemSchema* schema(std::string_view name) const;                 // null if unknown
   std::span<const RelationEntry> relations() const { return relations_; }  // sorted by OID
   const RelationEntry* relation(int64_t oid) const;                        // null if unknown
   const RelationEntry* relation(std::string_view schema, std::string_view name) const;
+  // The relation of a catalog object, such as "totals" or "shop.orders". Null if it is not listed.
+  const RelationEntry* relation_of_object(std::string_view name) const;
   // The index of the PRIMARY KEY constraint with this OID.
   const RelationEntry* primary_key(int64_t constraint) const;
   // Resolves an unqualified name.
@@ -92,6 +97,7 @@ class OidMap {
 
   std::string user_;
   std::shared_ptr<const SessionContext> session_;
+  std::vector<SystemSchema> schemas_;  // their names point into the objects of relations_
   std::vector<RelationEntry> relations_;
   std::map<Name, size_t> by_name_;
 };

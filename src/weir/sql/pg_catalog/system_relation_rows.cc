@@ -71,7 +71,7 @@ void fill_depend(const OidMap& oids, SystemRows& rows) {
     if (relation.rule == 0) continue;
     add(relation, relation, 'i');
     for (const std::string& read : relation.object->reads) {
-      if (const RelationEntry* const on = oids.find_in_search_path(read)) add(relation, *on, 'n');
+      if (const RelationEntry* const on = oids.relation_of_object(read)) add(relation, *on, 'n');
     }
   }
 }

@@ -14,8 +14,8 @@ namespace {
 constexpr int64_t kUtf8 = 6;  // PostgreSQL's number for the encoding
 constexpr int64_t kDefaultSpace = 1663;
 
-void fill_namespace(const OidMap&, SystemRows& rows) {
-  for (const SystemSchema& schema : system_schemas()) {
+void fill_namespace(const OidMap& oids, SystemRows& rows) {
+  for (const SystemSchema& schema : oids.schemas()) {
     rows.add().set("oid", schema.oid).set("nspname", schema.name).set("nspowner", kOwnerOid);
   }
 }
