@@ -231,6 +231,19 @@ class Capturing(PostgresSourceTest):
         self.pg(f"DROP PUBLICATION {self.slots('slot_name')[0]}", "INSERT INTO t VALUES ('4')", "DELETE FROM t WHERE id = '3'")
         self.assert_same("SELECT * FROM {}t")
 
+    def test_extension_key_and_wider_scale(self):
+        # Property: a snapshot has all rows although the key's operators are outside the search path, and a wider scale stops
+        # the source before the next row. Fails if chunks are sorted in another order than they are continued, or 1.234 is rounded.
+        self.pg(
+            "CREATE SCHEMA hidden; CREATE EXTENSION citext SCHEMA hidden",
+            "CREATE TABLE t (id hidden.citext PRIMARY KEY, n numeric(5,1)); INSERT INTO t VALUES ('a'), ('B'), ('c'), ('D')",
+        )
+        self.create_source("t", ", snapshot_chunk_rows = 1")
+        self.wait_for_state("running")
+        self.pg("ALTER TABLE t ALTER n TYPE numeric(7,3)", "INSERT INTO t VALUES ('e', 1.234)")
+        self.wait_for_state("failed")
+        self.assertEqual(sorted(self.node.query("SELECT * FROM db.t")), ["B|", "D|", "a|", "c|"])
+
 
 class Security(PostgresSourceTest):
     def test_tls_and_passwords(self):

@@ -19,8 +19,11 @@ Task<Result<std::unique_ptr<postgres::Connection>>> connect_to_postgres(Context*
   postgres::ServerAddress& address = server.address;
   WEIR_CO_TRY(std::string password, co_await context->resolve_secret(server.password));
   address.password = auth::Secret(std::move(password));
-  if (!address.ca_file.empty() || !address.certificate_file.empty() || !address.key_file.empty())
-    WEIR_CO_CHECK(co_await context->tls_settings(address.ca_file, address.certificate_file, address.key_file));
+  WEIR_CO_TRY(const tls::Settings allowed,
+              co_await context->tls_settings(address.ca_file, address.certificate_file, address.key_file));
+  address.ca_file = allowed.trusted.file;
+  address.certificate_file = allowed.certificate.file;
+  address.key_file = allowed.key.file;
   const std::string failure = fmt::format("cannot connect to PostgreSQL at {}", address.at.text());
   const Deadline deadline = Deadline::at(context->env().executor.now() + address.connect_timeout);
   auto connection = co_await postgres::Connection::open(&context->env(), std::move(address), deadline, std::move(stop));

@@ -103,9 +103,11 @@ Task<Result<SourceBatch>> Capture::next(size_t bytes_max, rpc::Patience patience
     WEIR_CO_TRY(const bool is_complete, co_await read_missing_values(&connection_, &decoder_));
     if (is_complete) break;
     is_caught_up_ = false;
+    if (!stream_blocked_since_) stream_blocked_since_ = now();
     if (now() >= patience.deadline.when && !is_position_urgent_) co_return SourceBatch();
     WEIR_CO_CHECK(co_await runtime::sleep_until(env_.executor, now() + kBlockedRetryInterval, patience.stop));
   }
+  stream_blocked_since_.reset();
   SourceBatch batch = decoder_.take_batch();
   batch.position = returned_position_ = position_text(decoder_.position());
   returned_lsn_ = decoder_.position().lsn;
@@ -243,6 +245,11 @@ void Capture::update_status(Status& status) const {
     status.lag_ms = decoder_.last_commit_ms() == 0 ? -1 : std::max<int64_t>(0, env_.clock.wall_ms() - decoder_.last_commit_ms());
   status.warnings = table_warnings_;
   if (now() < notice_until_) status.warnings.push_back(notice_);
+  if (stream_blocked_since_ && now() - *stream_blocked_since_ > kBlockedWarningTime) {
+    status.warnings.emplace_back(
+        "all changes wait until a large value can be read from its table, which is locked or has a commit that waits for a "
+        "synchronous standby; see pg_stat_activity");
+  }
   if (table && snapshot_blocked_since_ && now() - *snapshot_blocked_since_ > kBlockedWarningTime) {
     status.warnings.push_back(
         fmt::format("the snapshot of table {} waits for a table lock or for earlier transactions to end; see pg_stat_activity",

@@ -62,6 +62,7 @@ class Capture {
   MonoTime next_refresh_;
   MonoTime next_snapshot_step_;
   std::optional<MonoTime> snapshot_blocked_since_;
+  std::optional<MonoTime> stream_blocked_since_;  // while missing TOAST values cannot be read
   size_t chunk_rows_ = 0;
   size_t chunk_table_ = 0;
   bool is_position_urgent_ = true;  // at the start, and after a request for a snapshot

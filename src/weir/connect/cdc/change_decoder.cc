@@ -34,7 +34,7 @@ bool ChangeDecoder::bind(uint32_t oid, Relation& relation) const {
   for (const RelationColumn& column : relation.columns) {
     const std::optional<size_t> found = current.find(column.name);
     const bool is_same = found && current.fields[*found].column.type == column.type;
-    is_current = is_current && is_same;
+    is_current = is_current && is_same && current.fields[*found].column.modifier == column.modifier;
     // The change may be older than the table's definition.
     format.add(column, is_same ? current.fields[*found].type : value_type_of(column.type, column.modifier, false, 2));
   }

@@ -83,7 +83,10 @@ class PostgresSource final : public SourceConnector {
     position.slot = settings_.slot;
     position.tables = progress_of_tables(settings_, stored_, needs_slot);
     capture_.emplace(context_.env(), settings_, *connection_, std::move(start), std::move(position));
-    if (!loss.empty()) capture_->add_notice(loss + "; the source created a new slot and a new snapshot of all tables");
+    // The source cannot reach a server that its URL no longer names.
+    const std::string old_slot =
+        has_other_history_ ? fmt::format("; if the previous server still runs, drop slot {} there", settings_.slot) : "";
+    if (!loss.empty()) capture_->add_notice(loss + "; the source created a new slot and a new snapshot of all tables" + old_slot);
     WEIR_CO_CHECK(co_await capture_->refresh_tables());
     const Result<void> started = co_await capture_->start_stream(std::move(replication_));
     if (!started) co_return fail(co_await recover(started.error()));
@@ -133,6 +136,8 @@ class PostgresSource final : public SourceConnector {
  private:
   void limit_timeout(Deadline deadline) {
     settings_.timeout = std::clamp<Duration>(deadline.when - context_.env().executor.now(), 1s, settings_.timeout);
+    Duration& connect_timeout = settings_.server.address.connect_timeout;
+    connect_timeout = std::min(connect_timeout, settings_.timeout);
   }
 
   Task<Result<ConnectionPtr>> connect(bool is_replication, runtime::StopToken stop) {

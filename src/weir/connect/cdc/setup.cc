@@ -22,7 +22,8 @@ constexpr int64_t kRetainedWalWarningBytes = int64_t{1} << 30;
 constexpr std::string_view kServerStateQuery = R"(
 SELECT current_setting('wal_level'), pg_is_in_recovery(), d.oid,
   (SELECT count(*) FROM pg_replication_slots) < current_setting('max_replication_slots')::int,
-  current_setting('max_slot_wal_keep_size') = '-1', has_database_privilege(d.oid, 'CREATE'),
+  current_setting('max_slot_wal_keep_size') = '-1', current_setting('synchronous_standby_names') LIKE '%*%',
+  has_database_privilege(d.oid, 'CREATE'),
   p.oid IS NOT NULL, obj_description(p.oid, 'pg_publication') = {2},
   slot_name IS NOT NULL, datoid IS DISTINCT FROM d.oid OR plugin <> 'pgoutput', wal_status = 'lost', confirmed_flush_lsn,
   restart_lsn, CASE WHEN NOT pg_is_in_recovery() THEN pg_current_wal_lsn() END
@@ -87,8 +88,9 @@ Task<Result<ServerState>> read_server_state(postgres::Connection* connection, co
                    connection->server().text() + " is a standby; change data capture requires the primary");
   ServerState state;
   state.database_oid = next();
-  for (bool* flag : {&state.has_free_slot, &state.is_slot_wal_unlimited, &state.may_create_publication, &state.has_publication,
-                     &state.owns_publication, &state.has_slot, &state.is_slot_foreign, &state.is_slot_lost}) {
+  for (bool* flag :
+       {&state.has_free_slot, &state.is_slot_wal_unlimited, &state.accepts_any_standby, &state.may_create_publication,
+        &state.has_publication, &state.owns_publication, &state.has_slot, &state.is_slot_foreign, &state.is_slot_lost}) {
     *flag = next() == "t";
   }
   state.is_slot_foreign = state.is_slot_foreign && state.has_slot;
@@ -203,6 +205,11 @@ Task<Result<std::vector<std::string>>> limit_retained_wal(postgres::Connection* 
   }
   if (server.is_slot_wal_unlimited)
     warnings.emplace_back("max_slot_wal_keep_size is not set in PostgreSQL, so nothing limits the slot's WAL while Weir is down");
+  if (server.accepts_any_standby) {
+    warnings.emplace_back(
+        "synchronous_standby_names contains *, so PostgreSQL can take the source for a synchronous standby and make commits wait "
+        "for it; list the standbys by name");
+  }
   co_return warnings;
 }
 

@@ -25,6 +25,7 @@ struct ServerState {
   std::string database_oid;
   bool has_free_slot = false;
   bool is_slot_wal_unlimited = false;  // max_slot_wal_keep_size
+  bool accepts_any_standby = false;    // synchronous_standby_names has *
   bool may_create_publication = false;
   bool has_publication = false;
   bool owns_publication = false;
@@ -53,7 +54,7 @@ Task<Result<uint64_t>> create_slot(postgres::Connection* replication, const Sett
 Task<Result<void>> drop_slot(postgres::Connection* connection, const Settings* settings);
 Task<Result<void>> drop_slot_and_publication(postgres::Connection* connection, const Settings* settings);
 
-// Returns warnings about the retained WAL, and drops the slot if it exceeds the limit.
+// Returns warnings about the retained WAL and the server's settings, and drops the slot if it exceeds the limit.
 Task<Result<std::vector<std::string>>> limit_retained_wal(postgres::Connection* connection, const Settings* settings);
 
 }  // namespace weir::connect::cdc

@@ -77,10 +77,10 @@ class RowsByKey final : public TableRows {
   size_t key_columns_;
 };
 
-std::string column_list(const RowFormat& format, const std::vector<size_t>& fields) {
+std::string column_list(const RowFormat& format, const std::vector<size_t>& fields, const char* suffix = "") {
   std::string list;
   for (const size_t field : fields)
-    list += (list.empty() ? "" : ", ") + postgres::quote_identifier(format.fields[field].column.name);
+    list += (list.empty() ? "" : ", ") + postgres::quote_identifier(format.fields[field].column.name) + suffix;
   return list;
 }
 
@@ -160,7 +160,9 @@ Task<Result<std::optional<Chunk>>> read_chunk(postgres::Connection* connection, 
   // The marker is transactional, because only a commit flushes the WAL at once.
   std::string marker =
       fmt::format("SELECT pg_logical_emit_message(true, '{}', {}::text)", kMarkerPrefix, postgres::quote_literal(request.marker));
-  std::string clauses = fmt::format("{}ORDER BY {} LIMIT {}", condition, key, request.rows_max);
+  // The order must be that of the condition. The type's default order differs if its operators are not in the search path.
+  const std::string order = column_list(table.format, table.format.key, " USING <");
+  std::string clauses = fmt::format("{}ORDER BY {} LIMIT {}", condition, order, request.rows_max);
   WEIR_CO_TRY(const bool is_read,
               co_await select_rows(connection, &table, std::move(fields), std::move(clauses), std::move(marker), &rows));
   if (!is_read) co_return std::nullopt;

@@ -62,8 +62,11 @@ class FileSource final : public SourceConnector {
     WEIR_CO_TRY(const std::string path, co_await checked_path());
     for (;;) {
       const int64_t now_ns = env().clock.wall_ms() * kNsPerMs;
+      const std::string earlier_loss = follower_->position().loss;
       Result<SourceBatch> batch = co_await env().offload.run(env().executor, [&] { return read_batch(path, bytes_max, now_ns); });
       if (!batch) co_return fail(as_transient_file_error(batch.error()));
+      // The status has only the latest loss.
+      if (follower_->position().loss != earlier_loss) env().log.warning("{}", follower_->position().loss);
       const MonoTime again = env().executor.now() + kFilePollInterval;
       const bool has_moved = std::exchange(returned_position_, batch->position) != batch->position;
       if (has_moved || again > patience.deadline.when) co_return batch;
