@@ -2,6 +2,7 @@
 
 import json
 import re
+import signal
 import subprocess
 from pathlib import Path
 
@@ -243,6 +244,28 @@ class Capturing(PostgresSourceTest):
         self.pg("ALTER TABLE t ALTER n TYPE numeric(7,3)", "INSERT INTO t VALUES ('e', 1.234)")
         self.wait_for_state("failed")
         self.assertEqual(sorted(self.node.query("SELECT * FROM db.t")), ["B|", "D|", "a|", "c|"])
+
+    def test_topics_of_tables(self):
+        # Property: a source adopts no topic with foreign records, warns about retention, finds a table by its schema, and is
+        # cleaned up although its statement is invalid. Fails if a topic or a slot is taken or left behind in silence.
+        self.pg(*(f"CREATE SCHEMA {s}; CREATE TABLE {s}.t (id int PRIMARY KEY); INSERT INTO {s}.t VALUES (1)" for s in "abc"))
+        self.node.create_topic("db.a.t")
+        self.node.produce_lines("db.c.t", ["{}"])
+        self.node.query("CREATE SOURCE other (id int) WITH (topic = 'db.c.t', format = 'json')")
+        create = f"CREATE SOURCE db WITH (connector = 'postgres', url = '{self.server.url(self.database)}', tables = 'a.t, b.t')"
+        self.assertIn('retention deletes records of topic "db.a.t"', self.node.psql(create).stderr)
+        self.assert_fails("records that this source did not write", "a.t, b.t, c.t", verb="CREATE OR REPLACE")
+        self.wait_for_state("running")
+        self.node.query("ALTER SOURCE db SNAPSHOT b.t")
+        self.wait_for_state("running")
+        self.assertEqual([len(self.node.sink_records(topic)) for topic in ("db.a.t", "db.b.t")], [1, 2])
+
+        self.node.stop(signal.SIGTERM)
+        objects = self.node.work / "data/state/sql/objects"
+        objects.write_text(objects.read_text().replace("connector = 'postgres'", "connector = 'removed'"))
+        self.node.start()
+        self.assertIn("its replication slot, which retains WAL", self.node.psql("DROP SOURCE db").stderr)
+        self.assertEqual(re.findall(r"\S*\bdb\b\S*", self.node.command("topic", "list", "--internal")), ["db.c.t"])
 
 
 class Security(PostgresSourceTest):

@@ -107,9 +107,9 @@ class SourceConnector {
   // other system, and returns warnings.
   virtual Task<Result<std::vector<std::string>>> monitor(rpc::Patience) { co_return std::vector<std::string>(); }
 
-  // Called for DROP SOURCE: removes the remote resources. `position` may be empty. The message of an error says what is left
+  // Called for DROP SOURCE: removes the remote resources. The message of an error says what is left
   // behind and how to remove it; it becomes a warning, and the source is dropped nevertheless.
-  virtual Task<Result<void>> drop(std::string position, rpc::Patience patience) = 0;
+  virtual Task<Result<void>> drop(rpc::Patience patience) = 0;
 
   // Ends the connections and the tasks of this object.
   virtual Task<void> close() = 0;

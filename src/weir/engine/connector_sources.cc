@@ -8,6 +8,7 @@
 #include "weir/base/sql_state.h"
 #include "weir/base/topic_name.h"
 #include "weir/connect/source_task.h"
+#include "weir/engine/table_topic.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/runtime/task_group.h"
 #include "weir/sql/binder/statements.h"
@@ -24,6 +25,27 @@ constexpr Duration kSourceMonitorInterval = 10s;
 sql::ObjectPtr connector_source_in(const Objects& objects, std::string_view name) {
   const auto found = objects.catalog.all().find(name);
   return found != objects.catalog.all().end() && found->second->source_connector != nullptr ? found->second : nullptr;
+}
+
+// Also true if the entry's statement cannot be planned.
+bool has_source_connector(const ObjectEntry* entry) {
+  return entry != nullptr && entry->resolution != nullptr && entry->resolution->properties.contains("connector");
+}
+
+// The topics of the tables that are stored with a source. `source` may be null.
+std::set<std::string> stored_table_topics(const ObjectEntry* source) {
+  std::set<std::string> topics;
+  if (!has_source_connector(source)) return topics;
+  for (const sql::ResolvedRelation& table : source->resolution->relations) {
+    if (const auto topic = table.properties.find("topic"); topic != table.properties.end()) topics.insert(topic->second);
+  }
+  return topics;
+}
+
+void warn_about_leftover_topic(const std::string& topic, const std::string& reason, StatementResult& result) {
+  append_warning(
+      result.warning,
+      warning_line(fmt::format("topic \"{0}\" is left behind ({1}); to delete it, run: weir topic delete {0}", topic, reason)));
 }
 
 bool is_same_connector_source(const sql::ObjectPtr& a, const sql::ObjectPtr& b) {
@@ -199,11 +221,19 @@ Task<Result<void>> ConnectorSources::check(const Objects* next, const std::vecto
                                                   name, old->topic));
     }
     const std::vector<connect::SourceTable> tables = tables_of_source(*source, *next);
+    const std::set<std::string> own_topics = stored_table_topics(before.entry(name));
     for (const connect::SourceTable& table : tables) {
-      if (old != nullptr && before.definitions.source_of_topic(table.topic) != nullptr) continue;
-      WEIR_CO_TRY(const bool is_foreign, co_await connect::has_foreign_records(&context_.cluster, table.topic, &checkpoint,
-                                                                               context_.patience(kSourceTopicsTimeMax)));
+      if (own_topics.contains(table.topic) || (old != nullptr && old->topic == table.topic)) continue;
+      const client::Patience patience = context_.patience(kSourceTopicsTimeMax);
+      WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await context_.cluster.refresh({table.topic}, patience));
+      if (existing.empty()) continue;
+      WEIR_CO_TRY(const bool is_foreign,
+                  co_await connect::has_foreign_records(&context_.cluster, table.topic, &checkpoint, patience));
       if (is_foreign && !table.columns.empty()) co_return fail(connect::foreign_records_error(table.topic));
+      // A consumer may have created the topic, with the broker's retention.
+      RowTopic topic{.name = table.topic, .has_key = true, .keeps_all_rows = !table.columns.empty()};
+      const std::string warning = co_await retention_warning(&context_.cluster, std::move(topic), patience);
+      append_warning(result->warning, warning);
       if (!is_foreign) continue;
       append_warning(result->warning, fmt::format("topic \"{}\" already has records, which source \"{}\" shows too; if they came "
                                                   "from the same file, its lines appear twice",
@@ -214,16 +244,20 @@ Task<Result<void>> ConnectorSources::check(const Objects* next, const std::vecto
 }
 
 Task<void> ConnectorSources::remove_remote_resources(sql::ObjectPtr source, StatementResult* result) {
-  const auto checkpoint = co_await stored_checkpoint(&context_, source->name, *source->source_connector);
-  const auto connector = connect::make_source_connector(context_.connectors, {source->name, context_.cluster.cluster_id()},
-                                                        *source->source_connector);
   Result<void> dropped;
-  if (connector) {
-    const std::string position = checkpoint && *checkpoint ? (*checkpoint)->position : "";
-    dropped = co_await (*connector)->drop(position, context_.patience(kSourceRemoteTimeMax));
-    co_await (*connector)->close();
-  } else {
-    dropped = fail(connector.error());
+  if (source->source_connector != nullptr) {
+    const auto connector = connect::make_source_connector(context_.connectors, {source->name, context_.cluster.cluster_id()},
+                                                          *source->source_connector);
+    if (connector) {
+      dropped = co_await (*connector)->drop(context_.patience(kSourceRemoteTimeMax));
+      co_await (*connector)->close();
+    } else {
+      dropped = fail(connector.error());
+    }
+  } else if (!source->resolution->relations.empty()) {
+    dropped = fail(SqlState::kObjectNotInPrerequisiteState,
+                   "its statement could not be loaded, so its replication slot, which retains WAL, and its publication are left "
+                   "behind; find them in pg_replication_slots and pg_publication, and drop them");
   }
   if (dropped) co_return;
   const std::string warning = warning_line(fmt::format("source \"{}\": {}", source->name, dropped.error().message()));
@@ -240,19 +274,22 @@ Task<Result<std::vector<std::string>>> ConnectorSources::begin_change(const Obje
         co_await connect::create_source_topics(&context_.cluster, name, &tables, context_.patience(kSourceTopicsTimeMax)));
   }
   std::vector<std::string> obsolete;
-  for (const auto& [name, source] : sources_) {
-    const sql::ObjectPtr kept = connector_source_in(*next, name);
-    if (is_same_connector_source(kept, source->object)) continue;
-    co_await source->stop_all_tasks();
-    const std::vector<connect::SourceTable> remaining =
-        kept == nullptr ? std::vector<connect::SourceTable>() : tables_of_source(*kept, *next);
-    for (const connect::SourceTable& table : tables_of_source(*source->object, before)) {
-      if (!table.columns.empty() && std::ranges::find(remaining, table.topic, &connect::SourceTable::topic) == remaining.end())
-        obsolete.push_back(table.topic);
+  for (const ObjectEntry& entry : before.file.objects) {
+    if (!has_source_connector(&entry)) continue;
+    const sql::ObjectPtr source = before.catalog.find(entry.name);
+    const auto running = sources_.find(entry.name);
+    if (running != sources_.end() && !is_same_connector_source(connector_source_in(*next, entry.name), source))
+      co_await running->second->stop_all_tasks();
+    std::set<std::string> removed = stored_table_topics(&entry);
+    for (const std::string& topic : stored_table_topics(next->entry(entry.name))) removed.erase(topic);
+    // The permission to delete a topic is checked only for a table that could be planned.
+    for (const auto& [name, table] : before.catalog.all()) {
+      if (table->parent == entry.name && removed.erase(table->topic) > 0) obsolete.push_back(table->topic);
     }
-    if (kept != nullptr) continue;
-    obsolete.push_back(connect::checkpoint_topic_of(name));
-    co_await remove_remote_resources(source->object, result);
+    for (const std::string& topic : removed) warn_about_leftover_topic(topic, "its table could not be loaded", *result);
+    if (has_source_connector(next->entry(entry.name))) continue;
+    obsolete.push_back(connect::checkpoint_topic_of(entry.name));
+    co_await remove_remote_resources(source, result);
   }
   co_return obsolete;
 }
@@ -264,10 +301,8 @@ Task<Result<void>> ConnectorSources::end_change(std::vector<std::string> obsolet
   for (const std::string& topic : obsolete) {
     const Result<void> deleted = co_await admin.delete_topic(topic, patience);
     context_.cluster.forget(topic);
-    if (deleted || deleted.error().code() == ErrorCode::kUnknownTopicOrPartition) continue;
-    append_warning(result->warning, warning_line(fmt::format("topic \"{0}\" is left behind ({1}); to delete it, run: weir topic "
-                                                             "delete {0}",
-                                                             topic, deleted.error().describe())));
+    if (!deleted && deleted.error().code() != ErrorCode::kUnknownTopicOrPartition)
+      warn_about_leftover_topic(topic, deleted.error().describe(), *result);
   }
   // RESUME and a repeated CREATE retry at once, also after a permanent error.
   std::vector<std::string> named;

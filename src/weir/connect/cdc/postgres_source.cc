@@ -109,7 +109,7 @@ class PostgresSource final : public SourceConnector {
     co_return co_await limit_retained_wal(connection_.get(), &settings_);
   }
 
-  Task<Result<void>> drop(std::string, rpc::Patience patience) override {
+  Task<Result<void>> drop(rpc::Patience patience) override {
     limit_timeout(patience.deadline);
     Result<ConnectionPtr> connection = co_await connect(false, patience.stop);
     Result<void> dropped;

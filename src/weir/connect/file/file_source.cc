@@ -87,7 +87,7 @@ class FileSource final : public SourceConnector {
 
   void acknowledge(std::string_view) override {}
   void request_snapshot(size_t) override {}
-  Task<Result<void>> drop(std::string, rpc::Patience) override { co_return Result<void>(); }
+  Task<Result<void>> drop(rpc::Patience) override { co_return Result<void>(); }
   Task<void> close() override { co_return; }
 
  private:

@@ -92,13 +92,16 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateCon
 
 Result<Prepared> bind_statement(const StatementContext& context, const SnapshotStatement& statement) {
   WEIR_TRY(const ObjectPtr source, object_named(context, statement.source, "source", false, "ALTER"));
-  const ObjectPtr table = context.catalog.find(source->name + "." + statement.table.text);
-  if (table != nullptr && table->parent == source->name)
-    return Prepared{"ALTER SOURCE", SnapshotTable{source->name, table->name}};
+  const std::string qualified = source->name + "." + statement.table.text;
+  // The table may be qualified by the source, or by its schema in the other system, which is part of its topic's name.
+  ObjectPtr table;
   std::string tables;
   for (const auto& [name, object] : context.catalog.all()) {
-    if (object->parent == source->name) tables += (tables.empty() ? "" : ", ") + name.substr(source->name.size() + 1);
+    if (object->parent != source->name) continue;
+    if (object->topic == qualified || (table == nullptr && (name == qualified || name == statement.table.text))) table = object;
+    tables += (tables.empty() ? "" : ", ") + name.substr(source->name.size() + 1);
   }
+  if (table != nullptr) return Prepared{"ALTER SOURCE", SnapshotTable{source->name, table->name}};
   return context.text.error_at(statement.table.at, SqlState::kUndefinedTable,
                                fmt::format("source \"{}\" has no table \"{}\"", source->name, statement.table.text),
                                tables.empty() ? "only a postgres source has tables" : "its tables are " + tables);

@@ -68,10 +68,12 @@ Result<Statement> parse_snapshot(TokenStream& in) {
   SnapshotStatement snapshot;
   WEIR_TRY(snapshot.source, in.expect_name("a source name"));
   WEIR_CHECK(in.expect_words("snapshot"));
-  // The table may be qualified by the source, or by its schema in the other system.
+  const Span begin = in.peek().at;
   do {
-    WEIR_TRY(snapshot.table, in.expect_name("a table of the source"));
+    WEIR_TRY(const Identifier part, in.expect_name("a table of the source"));
+    snapshot.table.text += (snapshot.table.text.empty() ? "" : ".") + part.text;
   } while (in.take_symbol("."));
+  snapshot.table.at = in.since(begin);
   Statement statement;
   statement.what = std::move(snapshot);
   return statement;
