@@ -265,7 +265,7 @@ class Capturing(PostgresSourceTest):
         objects.write_text(objects.read_text().replace("connector = 'postgres'", "connector = 'removed'"))
         self.node.start()
         self.assertIn("its replication slot, which retains WAL", self.node.psql("DROP SOURCE db").stderr)
-        self.assertEqual(re.findall(r"\S*\bdb\b\S*", self.node.command("topic", "list", "--internal")), ["db.c.t"])
+        self.assertEqual(re.findall(r"\S*\bdb\b\S*", self.node.command("topic", "list", "--all")), ["db.c.t"])
 
 
 class Security(PostgresSourceTest):
