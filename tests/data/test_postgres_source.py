@@ -249,7 +249,8 @@ class Capturing(PostgresSourceTest):
         # Property: a source adopts no topic with foreign records, warns about retention, finds a table by its schema, and is
         # cleaned up although its statement is invalid. Fails if a topic or a slot is taken or left behind in silence.
         self.pg(*(f"CREATE SCHEMA {s}; CREATE TABLE {s}.t (id int PRIMARY KEY); INSERT INTO {s}.t VALUES (1)" for s in "abc"))
-        self.node.create_topic("db.a.t")
+        self.node.command("topic", "create", "db.a.t", "--partitions", "1", "--config", "retention.ms=86400000")
+        self.node.create_topic("db.c.t")
         self.node.produce_lines("db.c.t", ["{}"])
         self.node.query("CREATE SOURCE other (id int) WITH (topic = 'db.c.t', format = 'json')")
         create = f"CREATE SOURCE db WITH (connector = 'postgres', url = '{self.server.url(self.database)}', tables = 'a.t, b.t')"
