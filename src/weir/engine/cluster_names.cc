@@ -1,8 +1,10 @@
 #include "weir/engine/cluster_names.h"
 
+#include <algorithm>
+
 #include "weir/base/sql_state.h"
+#include "weir/engine/connector_sources.h"
 #include "weir/sql/planning_cancel.h"
-#include "weir/sql/resolution.h"
 
 namespace weir::engine {
 namespace {
@@ -11,12 +13,14 @@ constexpr Duration kClaimTimeMax = 30s;
 constexpr Duration kNameLookupTimeout = 3s;  // the longest wait after a mistyped name
 constexpr Duration kRetryPause = 2s;
 
-// A source with a connector is not a mere declaration: it runs on one node.
-std::string claimed_kind(const ObjectEntry& entry) {
-  return entry.resolution != nullptr && entry.resolution->properties.contains("connector") ? "connector source" : entry.kind;
+// A source with a connector and its tables are not mere declarations: they exist on one node.
+std::string claimed_kind(const ObjectEntry& entry, const ObjectsFile& file) {
+  if (has_source_connector(&entry)) return "connector source";
+  const size_t dot = entry.name.find('.');
+  if (dot == std::string::npos || entry.kind != "source") return entry.kind;
+  const auto source = std::ranges::find(file.objects, entry.name.substr(0, dot), &ObjectEntry::name);
+  return source != file.objects.end() && has_source_connector(&*source) ? "source table" : entry.kind;
 }
-
-ClaimedObject claimed(const ObjectEntry& entry, const std::string& address) { return {entry.name, claimed_kind(entry), address}; }
 
 }  // namespace
 
@@ -49,8 +53,9 @@ Task<Result<void>> ClusterNames::reserve_names(const ObjectsFile* next) {
   std::vector<ClaimedObject> added;
   for (const ObjectEntry& entry : next->objects) {
     const ObjectEntry* const before = store_.objects().entry(entry.name);
-    if (before == nullptr || claimed_kind(*before) != claimed_kind(entry))
-      added.push_back(claimed(entry, cluster_catalog_.address()));
+    const std::string kind = claimed_kind(entry, *next);
+    if (before == nullptr || claimed_kind(*before, store_.objects().file) != kind)
+      added.push_back({entry.name, kind, cluster_catalog_.address()});
   }
   co_return co_await cluster_catalog_.claim(std::move(added), context_.patience(kClaimTimeMax));
 }
@@ -58,7 +63,9 @@ Task<Result<void>> ClusterNames::reserve_names(const ObjectsFile* next) {
 Task<Result<void>> ClusterNames::publish(Duration time_max, runtime::StopToken stopping) {
   if (cluster_catalog_.is_published()) co_return Result<void>();
   std::vector<ClaimedObject> present;
-  for (const ObjectEntry& entry : store_.objects().file.objects) present.push_back(claimed(entry, cluster_catalog_.address()));
+  const ObjectsFile& file = store_.objects().file;
+  for (const ObjectEntry& entry : file.objects)
+    present.push_back({entry.name, claimed_kind(entry, file), cluster_catalog_.address()});
   const client::Patience patience{Deadline::at(context_.env.executor.now() + time_max), std::move(stopping)};
   const Result<void> published = co_await cluster_catalog_.publish(std::move(present), patience);
   next_publish_at_ = context_.env.executor.now() + kRetryPause;

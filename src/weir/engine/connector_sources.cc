@@ -27,11 +27,6 @@ sql::ObjectPtr connector_source_in(const Objects& objects, std::string_view name
   return found != objects.catalog.all().end() && found->second->source_connector != nullptr ? found->second : nullptr;
 }
 
-// Also true if the entry's statement cannot be planned.
-bool has_source_connector(const ObjectEntry* entry) {
-  return entry != nullptr && entry->resolution != nullptr && entry->resolution->properties.contains("connector");
-}
-
 // The topics of the tables that are stored with a source. `source` may be null.
 std::set<std::string> stored_table_topics(const ObjectEntry* source) {
   std::set<std::string> topics;
@@ -106,6 +101,10 @@ Result<void> reject_recreation(const Objects& before, const Objects& next, const
 }
 
 }  // namespace
+
+bool has_source_connector(const ObjectEntry* entry) {
+  return entry != nullptr && entry->resolution != nullptr && entry->resolution->properties.contains("connector");
+}
 
 struct ConnectorSources::Source {
   explicit Source(runtime::Executor& executor) : tasks(executor), monitors(executor) {}

@@ -21,6 +21,9 @@
 
 namespace weir::engine {
 
+// Whether `entry`, which may be null, is a source with a connector. Its statement need not be valid.
+bool has_source_connector(const ObjectEntry* entry);
+
 class ConnectorSources {
  public:
   ConnectorSources(EngineContext& context, const ObjectStore& store);
