@@ -234,7 +234,7 @@ class Capturing(PostgresSourceTest):
 
     def test_extension_key_and_wider_scale(self):
         # Property: a snapshot has all rows although the key's operators are outside the search path, and a wider scale stops
-        # the source before the next row. Fails if chunks are sorted in another order than they are continued, or 1.234 is rounded.
+        # the source before the next row. Fails if chunks are sorted and continued in different orders, or 1.234 is rounded.
         self.pg(
             "CREATE SCHEMA hidden; CREATE EXTENSION citext SCHEMA hidden",
             "CREATE TABLE t (id hidden.citext PRIMARY KEY, n numeric(5,1)); INSERT INTO t VALUES ('a'), ('B'), ('c'), ('D')",
