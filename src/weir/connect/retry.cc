@@ -32,7 +32,9 @@ bool is_transient(const Error& error) {
 runtime::Task<bool> Retry::after_failure(Error error, runtime::StopToken stop) {
   constexpr int kFailuresMax = 16;  // the delay has long reached its maximum
   if (stop.stop_requested()) co_return false;
-  const std::string message = error.message().empty() ? error.describe() : error.message();
+  std::string message = error.message().empty() ? error.describe() : error.message();
+  // The status has one line, but a server's detail and hint have their own.
+  for (size_t end = message.find('\n'); end != std::string::npos; end = message.find('\n')) message.replace(end, 1, "; ");
   const bool is_repeated = failures_ > 0 && message == status_.last_error;
   status_.last_error = message;
   status_.last_error_ms = env_.clock.wall_ms();
