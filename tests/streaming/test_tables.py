@@ -27,12 +27,20 @@ class TablesTest(NodeTest):
         node.query("DROP TABLE copy")
         self.eventually(lambda: generated_topics(node), [])
 
-    def test_a_new_table_is_empty(self):
-        """Property: a table never gets the rows of a dropped or renamed one unless it names their topic. Fails if it does."""
+    def test_the_topic_of_a_recreated_table(self):
+        """Property: a table gets the rows of a dropped one, unless its name is qualified or it has row IDs.
+
+        Fails if it loses them, gets them without a warning, or gets the rows of a renamed table.
+        """
         node = self.start_node()
         node.query("CREATE TABLE t (n int)", "INSERT INTO t VALUES (1)", "DROP TABLE t")
         node.restart()
-        self.assertIn("the rows of a dropped table", node.psql("CREATE TABLE t (n int)").stderr)
+        again = node.psql("CREATE TABLE t (n int, m int)", "SELECT * FROM t", "DROP TABLE t")
+        self.assertEqual(again.stdout, "1|\n")
+        self.assertRegex(again.stderr, "WARNING: .* the rows of the dropped table .* TRUNCATE t")
+        self.assertEqual(node.query("CREATE TABLE t (n int) WITH (append_only = false)", "SELECT * FROM t", "DROP TABLE t"), [])
+        self.eventually(lambda: generated_topics(node), [])
+        self.assertIn("is stored in the new topic", node.psql("CREATE TABLE public.t (n int)").stderr)
         node.query("INSERT INTO t VALUES (2)", "CREATE OR REPLACE TABLE t (n int, m int)")
         node.query("CREATE TABLE old (n int) WITH (topic = 't')")
         self.assertEqual(node.query("SELECT n FROM t", "SELECT n FROM old"), ["2", "1"])

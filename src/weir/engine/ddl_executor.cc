@@ -185,7 +185,9 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   if (!generated_topic.empty()) chosen.topics.push_back({std::move(generated_topic), true});
   for (size_t i = 0; i < text.prepared.size(); ++i) {
     const sql::ObjectPtr made = sql::object_of(text.prepared[i]);
-    if (made != nullptr) append_warning(text.results[i].notice, std::exchange(chosen.notices[made->name], {}));
+    if (made == nullptr) continue;
+    append_warning(text.results[i].notice, std::exchange(chosen.notices[made->name], {}));
+    append_warning(text.results[i].warning, std::exchange(chosen.warnings[made->name], {}));
   }
   const auto is_text_only = [](const sql::Prepared& one) { return std::holds_alternative<sql::TextResult>(one.what); };
   if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);

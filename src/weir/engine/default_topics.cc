@@ -6,9 +6,12 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/topic_name.h"
 #include "weir/client/admin.h"
 #include "weir/sql/binder/format_options.h"
+#include "weir/sql/parser/lexer.h"
 #include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/print.h"
 #include "weir/sql/statement_rewrite.h"
 
 namespace weir::engine {
@@ -22,6 +25,14 @@ bool is_table_topic(const ObjectsFile& file, std::string_view topic) {
   return std::ranges::find(file.table_topics, topic, &TableTopic::name) != file.table_topics.end();
 }
 
+// Tools such as dbt and ADBC qualify the name, and expect an empty table. The old rows would lack the IDs of append_only = false.
+bool asks_for_empty_table(const sql::SourceText& text, const sql::CreateTableStatement& table) {
+  const sql::Option* const append_only = sql::find_option(table.options, "append_only");
+  return (append_only != nullptr && append_only->value.text == "false") ||
+         std::ranges::any_of(sql::tokens_of(text.at(table.name.at)),
+                             [](const sql::Token& token) { return token.is_symbol("."); });
+}
+
 // A generated name occurs in the statement of every object that uses it, even of one that cannot be planned.
 bool is_named_in(const ObjectEntry& entry, std::string_view topic) {
   const auto names_it = [&](const StoredStatement& statement) { return statement.sql.contains(topic); };
@@ -33,9 +44,8 @@ bool is_named_in(const ObjectEntry& entry, std::string_view topic) {
 
 std::string generate_topic_name(runtime::Environment& env, std::string_view table) {
   constexpr size_t kStemBytesMax = 200;
-  constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
   std::string stem(table.substr(0, kStemBytesMax));
-  std::ranges::replace_if(stem, [&](char c) { return !kAllowed.contains(c); }, '_');
+  std::ranges::replace_if(stem, [](char c) { return !is_topic_name_char(c); }, '_');
   return fmt::format("{}-{:012x}", stem, env.random.word() >> 16);
 }
 
@@ -52,10 +62,11 @@ Task<DefaultTopics::Content> DefaultTopics::content_of(std::string topic) {
   co_return starts&& ends&& std::ranges::equal(*starts, *ends, {}, kOffset, kOffset) ? Content::kEmpty : Content::kRecords;
 }
 
-Task<std::string> DefaultTopics::choose_new(std::string table, bool is_taken, bool is_unit, Choice* choice) {
+Task<std::string> DefaultTopics::choose_new(std::string table, OldRows old_rows, Choice* choice) {
   const bool is_known = is_table_topic(store_.objects().file, table);
   const Content content = co_await content_of(table);
-  if (is_known && (is_taken || (content == Content::kRecords && !is_unit))) {
+  const bool is_taken = old_rows == OldRows::kRenamed;
+  if (is_known && (is_taken || (content == Content::kRecords && old_rows == OldRows::kAvoid))) {
     std::string topic = generate_topic_name(context_.env, table);
     choice->topics.push_back({topic, true});
     choice->notices[table] = fmt::format(
@@ -65,8 +76,15 @@ Task<std::string> DefaultTopics::choose_new(std::string table, bool is_taken, bo
     co_return topic;
   }
   if (content == Content::kNoTopic) choice->topics.push_back({table});
-  if (content == Content::kRecords)
+  if (content != Content::kRecords) co_return table;
+  if (is_known && old_rows == OldRows::kWarn) {
+    choice->warnings[table] = fmt::format(
+        "table \"{}\" has the rows of the dropped table with this name, because they are still in its topic. To start empty, "
+        "run TRUNCATE {}",
+        table, sql::print_name(table));
+  } else {
     choice->notices[table] = fmt::format("table \"{0}\" contains the records that topic \"{0}\" already has", table);
+  }
   co_return table;
 }
 
@@ -96,7 +114,11 @@ Task<DefaultTopics::Choice> DefaultTopics::choose(std::string sql, const sql::Ca
         return other.second->kind == sql::ObjectKind::kTable && other.second->topic == name && other.first != name &&
                !gone.contains(other.first);
       });
-      topic = co_await choose_new(name, is_taken, is_unit, &choice);
+      const OldRows old_rows = is_taken                             ? OldRows::kRenamed
+                               : is_unit                            ? OldRows::kAdopt
+                               : asks_for_empty_table(text, *table) ? OldRows::kAvoid
+                                                                    : OldRows::kWarn;
+      topic = co_await choose_new(name, old_rows, &choice);
     }
     if (topic == name) continue;
     choice.sql.append(sql, copied, statement.at.begin - copied).append(sql::with_table_topic(text.at(statement.at), topic));

@@ -1,7 +1,7 @@
 // Chooses the topic of a table whose statement names none, and deletes the generated topics that nothing uses any more.
 //
-// The default is the table's name. If that topic belongs to a dropped or a renamed table, the new table gets a generated name
-// instead, which is added to its statement.
+// The default is the table's name. The table gets a generated name instead, which is added to its statement, if a renamed table
+// uses that topic, or if it has the rows of a dropped table and the statement asks for an empty one (docs/sql.md).
 //
 // Owner: DdlExecutor, which calls it under the DDL lock.
 #pragma once
@@ -22,9 +22,10 @@ std::string generate_topic_name(runtime::Environment& env, std::string_view tabl
 class DefaultTopics {
  public:
   struct Choice {
-    std::string sql;                                  // with the option `topic` where the default does not apply
-    std::vector<TableTopic> topics = {};              // those that are created for it
-    std::map<std::string, std::string> notices = {};  // by table
+    std::string sql;                                   // with the option `topic` where the default does not apply
+    std::vector<TableTopic> topics = {};               // those that are created for it
+    std::map<std::string, std::string> notices = {};   // by table
+    std::map<std::string, std::string> warnings = {};  // by table
   };
 
   DefaultTopics(EngineContext& context, const ObjectStore& store) : context_(context), store_(store) {}
@@ -39,8 +40,14 @@ class DefaultTopics {
  private:
   enum class Content : uint8_t { kNoTopic, kEmpty, kRecords };
   Task<Content> content_of(std::string topic);
-  // Returns the topic of a new table.
-  Task<std::string> choose_new(std::string table, bool is_taken, bool is_unit, Choice* choice);
+  enum class OldRows : uint8_t {
+    kAdopt,    // a unit declares the table again
+    kWarn,     // they are adopted with a warning
+    kAvoid,    // the table starts empty
+    kRenamed,  // another table still has them
+  };
+  // Returns the topic of a new table. `old_rows` applies if its default topic was created for an earlier table.
+  Task<std::string> choose_new(std::string table, OldRows old_rows, Choice* choice);
 
   EngineContext& context_;
   const ObjectStore& store_;
