@@ -43,7 +43,7 @@ class DdlExecutor {
 
   Task<Result<std::vector<StatementResult>>> execute_locked(std::string sql, ExecuteOptions options, const auth::Caller* caller,
                                                             std::string generated_topic = {});
-  // ddl_rename.cc
+  // Executes a text that contains ALTER ... RENAME TO. Consecutive renames are one change.
   Task<Result<std::vector<StatementResult>>> execute_renames(std::string sql, CheckedText* text, const ExecuteOptions* options,
                                                              const auth::Caller* caller);
   // Prepares the SQL text against `rest`, updates `rest->catalog`, and checks the caller's permissions.
