@@ -310,3 +310,10 @@ class SourceSchemas(RegistryTest):
         self.assertEqual(registry.requests, [])
         self.assertEqual(psql("reader", "CREATE SOURCE orders WITH (topic = 'orders', format = 'avro')"), "CREATE SOURCE")
         self.assertEqual(psql("reader", "SELECT * FROM orders"), "1")
+        # The reader sees these objects, but not their definitions.
+        psql("admin", "CREATE OR REPLACE SOURCE orders WITH (topic = 'wages', format = 'avro')")
+        self.assertIn("permission denied", psql("reader", "ALTER SOURCE public.orders REFRESH"))
+        psql("admin", "CREATE TABLE notes (a int) WITH (on_error = 'dead_letter')")
+        server.command("acl", "allow", "reader", "write", "topic", "notes")
+        self.assertEqual(psql("reader", "INSERT INTO notes VALUES (1)"), "INSERT 0 1")
+        self.assertIn("permission denied", psql("reader", "TRUNCATE notes"))

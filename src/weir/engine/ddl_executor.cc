@@ -173,7 +173,13 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
 }
 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::string sql, ExecuteOptions options,
-                                                                       const auth::Caller* caller, std::string generated_topic) {
+                                                                       const auth::Caller* caller, TopicSwitch topic) {
+  if (topic.replaced != nullptr) {
+    const ObjectEntry* const now = store_.objects().entry(topic.replaced->name);
+    if (now == nullptr || now->sql != topic.replaced->text)
+      co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                     fmt::format("table \"{}\" was dropped or replaced by another session", topic.replaced->name));
+  }
   const std::string owner = caller->is_owner ? "" : caller->principal.text();
   const UnitChoice unit = choose_unit(store_.objects().file.objects, {owner, options.unit, options.origin, sql});
   options.unit = unit.name;
@@ -183,7 +189,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   WEIR_CO_TRY(CheckedText text, co_await check_text(&chosen.sql, &rest, caller, options.request.get()));
   if (std::ranges::any_of(text.prepared, is_rename)) co_return co_await execute_renames(std::move(sql), &text, &options, caller);
   sql = std::move(chosen.sql);
-  if (!generated_topic.empty()) chosen.topics.push_back({std::move(generated_topic), true});
+  if (!topic.generated.empty()) chosen.topics.push_back({std::move(topic.generated), true});
   for (size_t i = 0; i < text.prepared.size(); ++i) {
     const sql::ObjectPtr made = sql::object_of(text.prepared[i]);
     if (made == nullptr) continue;
@@ -340,9 +346,9 @@ Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const 
 }
 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql, ExecuteOptions options,
-                                                                const auth::Caller* caller, std::string generated_topic) {
+                                                                const auth::Caller* caller, TopicSwitch topic) {
   WEIR_CO_CHECK(co_await lock_.acquire(context_.env.executor, 1, Deadline::never(), context_.stop.token()));
-  auto results = co_await execute_locked(std::move(sql), std::move(options), caller, std::move(generated_topic));
+  auto results = co_await execute_locked(std::move(sql), std::move(options), caller, std::move(topic));
   // Dropped names are released before the response. If the announcement fails, maintain() retries it.
   (void)co_await names_.publish(kPublishTimeMax, context_.stop.token());
   lock_.release();

@@ -19,15 +19,20 @@
 
 namespace weir::engine {
 
+// Describes a statement that the engine has written to give a table a new topic (table_rebuild.h).
+struct TopicSwitch {
+  std::string generated = {};    // the result of generate_topic_name() that the statement names, or empty
+  sql::ObjectPtr replaced = {};  // the table from which the statement was derived. It must be unchanged. May be null
+};
+
 class DdlExecutor {
  public:
   DdlExecutor(EngineContext& context, ObjectStore& store, Privileges& privileges, ClusterNames& names, JobManager& jobs)
       : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
 
-  // `options.request` is not null. It can cancel the change until planning has finished. `generated_topic` is a result of
-  // generate_topic_name() that the text names, or empty.
+  // `options.request` is not null. It can cancel the change until planning has finished.
   Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options, const auth::Caller* caller,
-                                                     std::string generated_topic = {});
+                                                     TopicSwitch topic = {});
   // Performs periodic work under the DDL lock: supervises jobs, publishes names and checks the permissions of owners. Skipped
   // while the lock is held.
   Task<void> maintain(runtime::StopToken stopping);
@@ -42,7 +47,7 @@ class DdlExecutor {
   };
 
   Task<Result<std::vector<StatementResult>>> execute_locked(std::string sql, ExecuteOptions options, const auth::Caller* caller,
-                                                            std::string generated_topic = {});
+                                                            TopicSwitch topic = {});
   // Executes a text that contains ALTER ... RENAME TO. Consecutive renames are one change.
   Task<Result<std::vector<StatementResult>>> execute_renames(std::string sql, CheckedText* text, const ExecuteOptions* options,
                                                              const auth::Caller* caller);

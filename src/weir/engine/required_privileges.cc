@@ -62,11 +62,12 @@ class PrivilegeList {
 
   void read(const std::vector<std::string>& names, const std::string& via_object = {}) {
     for (const std::string& name : names) {
+      const sql::ObjectPtr object = catalog_.find(name);
+      // The catalog lacks the topics that stored queries name.
       if (name.starts_with(sql::kTopicsSchema)) {
-        add(Permission::kRead, name.substr(sql::kTopicsSchema.size()), via_object);
+        add(Permission::kRead, object != nullptr ? object->topic : name.substr(sql::kTopicsSchema.size()), via_object);
         continue;
       }
-      const sql::ObjectPtr object = catalog_.find(name);
       if (object == nullptr || object->kind == ObjectKind::kSystemTable) continue;
       const std::string& from = via_object.empty() ? name : via_object;
       add(Permission::kRead, name, from);

@@ -23,8 +23,9 @@ Task<Result<StatementResults>> fill_and_create(TableRebuild* engine, const Prepa
                                                std::string generated_topic) {
   WEIR_CO_TRY(StatementResults written, co_await engine->queries.execute_all(queries, queries->request->stop.token()));
   const ExecuteOptions options{.request = queries->request};
+  const TopicSwitch topic{.generated = std::move(generated_topic)};
   WEIR_CO_TRY(const StatementResults created,
-              co_await engine->ddl.execute(std::move(definition), options, &queries->caller, std::move(generated_topic)));
+              co_await engine->ddl.execute(std::move(definition), options, &queries->caller, topic));
   written.front().changes = created.back().changes;
   co_return written;
 }
@@ -70,7 +71,12 @@ Task<Result<StatementResults>> create_table_as(TableRebuild* engine, PreparedQue
 
 // The views of an append-only table cannot retract rows, so they are rebuilt, as for any replaced table.
 Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const PreparedQueries* queries) {
-  const sql::Object& table = *std::get<sql::InsertRows>(queries->statements.front().what).table;
+  // The caller's copy of the table may lack its definition.
+  const std::string& name = std::get<sql::InsertRows>(queries->statements.front().what).table->name;
+  const sql::ObjectPtr stored = engine->store.objects().catalog.find(name);
+  if (stored == nullptr || stored->table == nullptr || stored->has_key)
+    co_return fail(SqlState::kUndefinedTable, fmt::format("table \"{}\" no longer exists", name));
+  const sql::Object& table = *stored;
   const std::vector<TableTopic>& own = engine->store.objects().file.table_topics;
   const auto old = std::ranges::find(own, table.topic, &TableTopic::name);
   if (old == own.end()) {
@@ -83,7 +89,8 @@ Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const Prepar
   const std::string topic = generate_topic_name(engine->context.env, table.name);
   const ExecuteOptions options{.request = queries->request};
   const std::string definition = sql::as_table_replacement(sql::with_table_topic(table.text, topic));
-  WEIR_CO_TRY(StatementResults results, co_await engine->ddl.execute(definition, options, &queries->caller, topic));
+  const TopicSwitch change{topic, stored};
+  WEIR_CO_TRY(StatementResults results, co_await engine->ddl.execute(definition, options, &queries->caller, change));
   results.front().tag = "TRUNCATE TABLE";
   if (keeps_old_topic) {
     append_warning(

@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/assert.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/sql/binder/direct_topics.h"
 #include "weir/sql/binder/statements.h"
@@ -72,7 +71,10 @@ Result<Prepared> bind_statement(const StatementContext& context, const RefreshSt
                                  "change declared columns with CREATE OR REPLACE SOURCE");
   const SourceText text(object->text);
   WEIR_TRY(const std::optional<Statement> stored, parse_first_statement(text));
-  WEIR_ASSERT(stored.has_value(), object->name);
+  if (!stored) {  // a comment has replaced the definition
+    return context.text.error_at(statement.name.at, SqlState::kInsufficientPrivilege,
+                                 fmt::format("permission denied for the definition of source \"{}\"", object->name));
+  }
   Catalog others = context.catalog;
   for (const std::string& reader : others.dependents(object->name)) others.remove(reader);
   others.remove(object->name);
