@@ -288,7 +288,7 @@ constexpr Mistake kMistakes[] = {
     {"CREATE VIEW »v AS SELECT * FROM topics.shop.events", "the columns that \"v\" reads are not known without a server",
      "declare a source with a column list"},
     {"SELECT * FROM topics.shop»-events", "a topic name that contains \"-\" must be quoted", "for example: topics.\"my-topic\""},
-    {"»ALTER VIEW big SET SCHEMA other", "ALTER supports only RENAME TO, OWNER TO, PAUSE and RESUME",
+    {"»ALTER VIEW big SET SCHEMA other", "ALTER supports only RENAME TO, OWNER TO, PAUSE, RESUME, REFRESH and SNAPSHOT",
      "use CREATE OR REPLACE ..."},
     {"DELETE FROM »events", "cannot change source \"events\"",
      "create a table on the same topic: CREATE TABLE name (column type, ...) WITH (topic = '...')"},

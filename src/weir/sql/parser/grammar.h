@@ -42,6 +42,8 @@ Result<Identifier> parse_object_name(TokenStream& in, std::string_view expected)
 // The name of a relation to read or write, optionally qualified by public, topics, pg_catalog, information_schema or a
 // source with tables. Every qualifier but public remains part of the name.
 Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::string_view expected);
+// Whether ALTER SOURCE [IF EXISTS] name is followed by the word `action`.
+bool is_at_source_action(const TokenStream& in, std::string_view action);
 // relation.column
 Result<std::pair<Identifier, Identifier>> parse_qualified_column(TokenStream& in);
 
@@ -66,7 +68,6 @@ Result<std::vector<Option>> parse_options(TokenStream& in, std::string_view exam
 // parse_connector.cc
 // Like parse_create_source(), and separates the options of a connector.
 Result<Statement> parse_any_source(TokenStream& in, ParseState& state, CreateMode creation);
-bool is_at_snapshot(const TokenStream& in);
 Result<Statement> parse_snapshot(TokenStream& in);
 
 // parse_table.cc

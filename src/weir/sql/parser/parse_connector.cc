@@ -59,14 +59,10 @@ Result<Statement> parse_any_source(TokenStream& in, ParseState& state, CreateMod
   return statement;
 }
 
-bool is_at_snapshot(const TokenStream& in) {
-  return in.is_at("alter") && in.peek(1).is_word("source") && in.peek(3).is_word("snapshot");
-}
-
 Result<Statement> parse_snapshot(TokenStream& in) {
   WEIR_CHECK(in.expect_words("alter source"));
   SnapshotStatement snapshot;
-  WEIR_TRY(snapshot.source, in.expect_name("a source name"));
+  WEIR_TRY(snapshot.source, parse_object_name(in, "a source name"));
   WEIR_CHECK(in.expect_words("snapshot"));
   const Span begin = in.peek().at;
   do {

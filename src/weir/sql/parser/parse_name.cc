@@ -48,6 +48,13 @@ Result<Identifier> parse_object_name(TokenStream& in, std::string_view expected)
   return name;
 }
 
+bool is_at_source_action(const TokenStream& in, std::string_view action) {
+  if (!in.is_at("alter") || !in.peek(1).is_word("source")) return false;
+  size_t name = in.peek(2).is_word("if") && in.peek(3).is_word("exists") ? 4 : 2;
+  while (in.peek(name + 1).is_symbol(".")) name += 2;
+  return in.peek(name + 1).is_word(action);
+}
+
 Result<std::pair<Identifier, Identifier>> parse_qualified_column(TokenStream& in) {
   WEIR_CHECK(skip_database_name(in, true));
   if (in.peek(3).is_symbol(".")) WEIR_CHECK(skip_public_schema(in));

@@ -62,11 +62,6 @@ Result<Statement> parse_pause(TokenStream& in) {
   return statement;
 }
 
-bool is_at_refresh(const TokenStream& in) {
-  const size_t name = in.peek(2).is_word("if") && in.peek(3).is_word("exists") ? 4 : 2;
-  return in.is_at("alter") && in.peek(1).is_word("source") && in.peek(name + 1).is_word("refresh");
-}
-
 Result<Statement> parse_refresh(TokenStream& in) {
   in.skip(2);
   RefreshStatement refresh;
@@ -224,8 +219,8 @@ Result<std::optional<Span>> parse_emit_on_window_close(TokenStream& in) {
 Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.take_words("explain")) return parse_explain(in, state);
   if (is_at_query(in) || in.is_at_symbol("(")) return parse_ad_hoc_query(in, state);
-  if (is_at_refresh(in)) return parse_refresh(in);
-  if (is_at_snapshot(in)) return parse_snapshot(in);
+  if (is_at_source_action(in, "refresh")) return parse_refresh(in);
+  if (is_at_source_action(in, "snapshot")) return parse_snapshot(in);
   if (is_at_rename(in)) return parse_rename(in);
   if (is_at_pause(in)) return parse_pause(in);
   if (is_at_owner_change(in)) return parse_owner_change(in);
