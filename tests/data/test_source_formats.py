@@ -124,3 +124,14 @@ class SourceFormats(NodeTest):
         self.assert_rows("plain", ["1", "2", "3"])
         self.assert_rows("new", ["1|", "2|x", "3|"])
         self.assertIn("topics.shop.events", self.node.psql("CREATE SINK s FROM old WITH (topic = 'shop.events')").stderr)
+
+    def test_view_of_a_declared_topic(self):
+        """Property: a view of topics.NAME has the rows of the same query. Fails if it ignores the format, or stops with the table."""
+        self.node.query("CREATE TABLE t (id int PRIMARY KEY, day date) WITH (format = 'csv', delimiter = ';', on_error = 'stop')")
+        self.node.query("INSERT INTO t VALUES (1, '2026-01-01'), (1, '2026-01-02')", "DELETE FROM t")
+        self.node.produce("t", [{"key": "2", "value": "bad"}, {"key": "3", "value": "3;"}])
+        rows = ["1|2026-01-01", "1|2026-01-02", "3|"]
+        self.assertEqual(sorted(self.node.query("SELECT * FROM topics.t")), rows)
+        self.node.query("CREATE MATERIALIZED VIEW v AS SELECT * FROM topics.t", "DROP TABLE t")
+        self.node.restart()
+        self.eventually(lambda: sorted(self.node.query("SELECT * FROM v")), rows)

@@ -6,8 +6,9 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
-#include "weir/streams/encode/row_encoder.h"
 #include "weir/sql/binder/statements.h"
+#include "weir/streams/decode/format_decoder.h"
+#include "weir/streams/encode/row_encoder.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/record_format.h"
 #include "weir/streams/sink/connector_sink_definition.h"
@@ -167,7 +168,8 @@ const streams::SourceDefinition* Definitions::source(std::string_view name) cons
 
 const streams::SourceDefinition* Definitions::source_of_topic(std::string_view topic) const {
   for (const auto& [name, source] : sources_) {
-    if (source.topic == topic && !name.starts_with(sql::kTopicsSchema)) return &source;
+    if (source.topic == topic && !name.starts_with(sql::kTopicsSchema) && !streams::may_read_change_events(source))
+      return &source;
   }
   return nullptr;
 }

@@ -16,7 +16,6 @@
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/replayed_source.h"
 #include "weir/sql/resolution.h"
-#include "weir/streams/decode/format_decoder.h"
 
 namespace weir::engine {
 namespace {
@@ -119,13 +118,8 @@ Task<Result<std::vector<streams::SourceDefinition>>> QueryService::add_topics(st
     if (catalog->find(relation) != nullptr) continue;
     const std::string topic = relation.substr(sql::kTopicsSchema.size());
     WEIR_CO_CHECK(co_await check_topic(topic, caller));
-    const streams::SourceDefinition* const declared = store_.objects().definitions.source_of_topic(topic);
-    // Change events are shown as they are.
-    if (declared != nullptr && !streams::may_read_change_events(*declared)) {
-      topics.push_back(*declared);
-      topics.back().name = relation;
-      topics.back().skips_tombstones = true;
-      topics.back().range = {};
+    if (const streams::SourceDefinition* const declared = store_.objects().definitions.source_of_topic(topic)) {
+      topics.push_back(sql::as_direct_topic(*declared, relation));
     } else {
       Result<streams::SourceDefinition> found = co_await topic_columns_.find(topic);
       if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition && privileges_.is_restricted(*caller))

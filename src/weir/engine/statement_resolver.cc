@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "weir/base/sql_state.h"
-#include "weir/engine/topic_resolution.h"
 #include "weir/engine/connector_sources.h"
+#include "weir/engine/topic_resolution.h"
 
 namespace weir::engine {
 namespace {
@@ -49,7 +49,7 @@ Task<Result<std::vector<sql::Prepared>>> StatementResolver::prepare(std::string_
 Task<Result<sql::Resolution>> StatementResolver::fetch(const sql::ResolveRequest* wanted, client::Patience patience) {
   switch (wanted->kind) {
     case sql::ResolveRequest::Kind::kSchemas: co_return co_await resolve_schemas(&context_, wanted, patience);
-    case sql::ResolveRequest::Kind::kTopics: co_return co_await resolve_topics(&context_, wanted);
+    case sql::ResolveRequest::Kind::kTopics: co_return co_await resolve_topics(&context_, &store_, wanted);
     case sql::ResolveRequest::Kind::kConnector: break;
   }
   co_return fail(SqlState::kFeatureNotSupported, "the statement cannot be resolved");

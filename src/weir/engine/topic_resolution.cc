@@ -1,6 +1,7 @@
 #include "weir/engine/topic_resolution.h"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -47,6 +48,18 @@ Task<Result<bool>> is_compacted_topic(client::Cluster* cluster, std::string topi
   co_return false;
 }
 
+// Nullopt if the columns of topics.NAME are inferred.
+std::optional<sql::ResolvedRelation> declared_relation(const Objects& objects, const std::string& topic) {
+  const streams::SourceDefinition* const source = objects.definitions.source_of_topic(topic);
+  if (source == nullptr) return std::nullopt;
+  const sql::ObjectPtr object = objects.catalog.find(source->name);
+  const bool has_resolved_columns = object->resolution != nullptr && !object->resolution->relations.empty();
+  sql::ResolvedRelation relation = has_resolved_columns ? object->resolution->relations.front() : sql::ResolvedRelation();
+  relation.name = topic;
+  relation.properties[sql::kTopicDeclarationProperty] = object->text;
+  return relation;
+}
+
 // TopicColumns suggests another topic, which the caller may not be allowed to see.
 Error without_topic_suggestion(const Error& error, const std::string& topic) {
   if (error.code() != ErrorCode::kUnknownTopicOrPartition) return error;
@@ -82,10 +95,15 @@ Task<Result<sql::Resolution>> resolve_schemas(EngineContext* context, const sql:
   co_return sql::Resolution{{std::move(relation)}};
 }
 
-Task<Result<sql::Resolution>> resolve_topics(EngineContext* context, const sql::ResolveRequest* request) {
+Task<Result<sql::Resolution>> resolve_topics(EngineContext* context, const ObjectStore* store,
+                                             const sql::ResolveRequest* request) {
   TopicColumns columns(*context);
   sql::Resolution resolution;
   for (const std::string& topic : request->topics) {
+    if (std::optional<sql::ResolvedRelation> declared = declared_relation(store->objects(), topic)) {
+      resolution.relations.push_back(std::move(*declared));
+      continue;
+    }
     const Result<streams::SourceDefinition> found = co_await columns.find(topic);
     if (!found) co_return fail(without_topic_suggestion(found.error(), topic));
     if (found->declared == 0)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "weir/engine/context.h"
+#include "weir/engine/object_store.h"
 #include "weir/sql/resolution.h"
 
 namespace weir::engine {
@@ -11,7 +12,9 @@ namespace weir::engine {
 Task<Result<sql::Resolution>> resolve_schemas(EngineContext* context, const sql::ResolveRequest* request,
                                               client::Patience patience);
 
-// From the newest records of each topic. Errors: kInvalidArgument if a topic is missing or has no records.
-Task<Result<sql::Resolution>> resolve_topics(EngineContext* context, const sql::ResolveRequest* request);
+// From the source or table that reads each topic, or else from its newest records.
+// Errors: kInvalidArgument if a topic is missing or has no records.
+Task<Result<sql::Resolution>> resolve_topics(EngineContext* context, const ObjectStore* store,
+                                             const sql::ResolveRequest* request);
 
 }  // namespace weir::engine

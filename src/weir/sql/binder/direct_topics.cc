@@ -34,15 +34,22 @@ Result<streams::SourceDefinition> source_of_resolved_topic(const ResolvedRelatio
   const auto declaration = topic.properties.find(kTopicDeclarationProperty);
   const SourceText text(declaration == topic.properties.end() ? std::string_view() : declaration->second);
   WEIR_TRY(const std::optional<Statement> statement, parse_first_statement(text));
-  const auto* const create = statement ? std::get_if<CreateSourceStatement>(&statement->what) : nullptr;
-  if (create == nullptr) return fail(ErrorCode::kMalformedFile, "the stored columns of a topic are missing");
+  if (!statement) return fail(ErrorCode::kMalformedFile, "the stored columns of a topic are missing");
   Catalog none;
   none.set_planner_version(planner_version);
-  Result<Prepared> bound = bind_statement({text, none, statement->at}, *create);
+  none.set_resolutions(stored_resolutions(std::string(text.all()), std::make_shared<const Resolution>(Resolution{{topic}})));
+  const StatementContext context{text, none, statement->at};
+  const auto* const connector = std::get_if<CreateConnectorStatement>(&statement->what);
+  Result<Prepared> bound =
+      connector != nullptr ? bind_statement(context, connector->source) : bind_any_statement(context, *statement);
   if (!bound) return fail(without_position(bound.error()).within(fmt::format("topic \"{}\"", topic.name)));
-  streams::SourceDefinition source = std::move(std::get<CreateSource>(bound->what).source);
-  source.name = fmt::format("{}{}@{:08x}", kTopicsSchema, topic.name, codec::crc32(as_bytes(text.all())));
-  return source;
+  auto* const created = std::get_if<CreateSource>(&bound->what);
+  if (created == nullptr) return fail(ErrorCode::kMalformedFile, "the stored columns of a topic are invalid");
+  std::string identity;
+  for (const auto& [name, value] : topic.properties) identity += fmt::format("{} {}\n", name, value);
+  for (const ResolvedColumn& column : topic.columns) identity += fmt::format("{} {}\n", column.name, column.type);
+  return as_direct_topic(std::move(created->source),
+                         fmt::format("{}{}@{:08x}", kTopicsSchema, topic.name, codec::crc32(as_bytes(identity))));
 }
 
 }  // namespace
@@ -86,6 +93,14 @@ Result<Prepared> bind_with_topics(const StatementContext& context, const Stateme
       },
       prepared.what);
   return prepared;
+}
+
+streams::SourceDefinition as_direct_topic(streams::SourceDefinition declared, std::string name) {
+  declared.name = std::move(name);
+  declared.skips_tombstones = true;
+  declared.range = {};
+  declared.on_error = nullptr;
+  return declared;
 }
 
 std::shared_ptr<Object> topic_object(const streams::SourceDefinition& topic) {
