@@ -10,6 +10,7 @@ import io
 import json
 import os
 import socket
+import ssl
 import subprocess
 import threading
 import uuid
@@ -114,10 +115,12 @@ class ExternalRegistry(http.server.ThreadingHTTPServer):
         def log_message(self, *_):
             pass
 
-    def __init__(self):
+    def __init__(self, tls=None):
         super().__init__(("127.0.0.1", 0), self.Handler)
         self.requests, self.is_down = [], False
-        self.url = f"http://127.0.0.1:{self.server_address[1]}/sr"
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_address[1]}/sr"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def __exit__(self, *_):
@@ -263,6 +266,31 @@ class SourceSchemas(RegistryTest):
         self.send("t", encode(registry.schema, {"a": 2}, 7))
         self.assert_rows("v", ["3"])
         self.assertEqual(registry.requests, [])
+
+    def test_external_registry_with_tls(self):
+        """Property: the certificate is verified, and a replaced login applies at once. Fails if a view keeps the old one."""
+        self.start("t")
+        key, certificate = self.node.work / "key.pem", self.node.work / "certificate.pem"
+        command = ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", key, "-out", certificate]
+        subprocess.run([*command, "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1"], check=True, capture_output=True)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(certificate, key)
+        registry = self.enterContext(ExternalRegistry(context))
+        (self.node.work / "secret").write_text("old=wrong\nnew=secret\n")
+
+        def source(columns, password, more=f", registry_ca_file = '{certificate}'"):
+            return (
+                f"CREATE OR REPLACE SOURCE t {columns} WITH (topic = 't', format = 'avro', registry_url = '{registry.url}',"
+                f" registry_user = 'reader', registry_password = '${{file:{self.node.work}/secret:{password}}}'{more})"
+            )
+
+        self.assertIn("certificate", self.node.psql(source("", "new", "")).stderr)
+        self.assertEqual(registry.requests, [])
+        self.send("t", encode(registry.schema, {"a": 1}, 7))
+        self.node.query(source("(a int)", "old"), "CREATE MATERIALIZED VIEW v AS SELECT sum(a) FROM t")
+        self.eventually(lambda: "HTTP status 503" in self.node.psql("SELECT * FROM v").stderr, True)
+        self.node.query(source("(b int, a int)", "new"))
+        self.assert_rows("v", ["1"])
 
     def test_sql_run(self):
         """Property: `weir sql run` finds schemas in the cluster's topic. Fails if it needs a node's registry."""

@@ -7,6 +7,7 @@
 
 #include "weir/engine/rename_plan.h"
 #include "weir/streams/encode/row_encoder.h"
+#include "weir/streams/record_format.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/source/error_policy.h"
 #include "weir/streams/source/topic_readers.h"
@@ -21,11 +22,17 @@ std::string registration_text_of(const DataflowDefinition& dataflow) {
   return sink == nullptr || sink->encoder == nullptr ? "" : sink->encoder->registration_text();
 }
 
+// The options of a source that are not part of its signature.
+std::string stateless_options_text(const streams::SourceDefinition& source) {
+  const streams::RegistryLocation registry = source.format != nullptr ? source.format->registry : streams::RegistryLocation();
+  return fmt::format("{}\n{}\n{}{}", registry.user, registry.password, registry.ca_file, streams::error_policy_text(source));
+}
+
 // Two definitions of one name in one job have the same state, but an alert's notifications, a sink's subjects and options, and
-// the error policies of the sources may differ.
+// the error policies and registry logins of the sources may differ.
 bool is_same_text(const DataflowDefinition& a, const DataflowDefinition& b) {
   if (a.name != b.name || a.is_alert() != b.is_alert() || registration_text_of(a) != registration_text_of(b)) return false;
-  if (!std::ranges::equal(a.sources, b.sources, {}, streams::error_policy_text, streams::error_policy_text)) return false;
+  if (!std::ranges::equal(a.sources, b.sources, {}, stateless_options_text, stateless_options_text)) return false;
   if (a.connector() != nullptr && b.connector() != nullptr) return a.connector()->has_same_options(*b.connector());
   return !a.is_alert() || std::get<alert::Definition>(a.definition).text == std::get<alert::Definition>(b.definition).text;
 }

@@ -8,6 +8,7 @@
 #include "weir/base/activity.h"
 #include "weir/base/sql_state.h"
 #include "weir/sql/resolution.h"
+#include "weir/streams/record_format.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::engine {
@@ -37,6 +38,15 @@ sql::ObjectPtr object_without_plan(const ObjectEntry& entry) {
   return object;
 }
 
+void take_stateless_options(const streams::SourceDefinition& current, streams::SourceDefinition& pinned) {
+  pinned.on_error = current.on_error;
+  if (current.format == nullptr || pinned.format == nullptr || current.format->registry.url != pinned.format->registry.url)
+    return;
+  auto format = std::make_shared<streams::RecordFormat>(*pinned.format);
+  format->registry = current.format->registry;
+  pinned.format = std::move(format);
+}
+
 Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const ObjectEntry& entry) {
   DataflowDefinition dataflow = definitions.for_job(entry.name, entry.recipe.not_inlined);
   if (!entry.recipe.statements.empty()) {
@@ -46,19 +56,20 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
       alert->notifications = std::get<alert::Definition>(dataflow.definition).notifications;
       alert->text = std::get<alert::Definition>(dataflow.definition).text;
     }
-    // The same holds for the options of a connector, and for the treatment of bad records.
+    // The same holds for the options of a connector,
     if (pinned.connector() != nullptr && dataflow.connector() != nullptr) {
       auto connector = std::make_shared<streams::ConnectorSinkDefinition>(*pinned.connector());
       connector->options = dataflow.connector()->options;
       connector->dead_letter_topic = dataflow.connector()->dead_letter_topic;
       std::get<streams::SinkDefinition>(pinned.definition).connector = std::move(connector);
     }
-    // The same holds for a sink's subjects and credentials.
+    // for a sink's subjects, for the logins of registries, and for the treatment of bad records.
     auto* const sink = std::get_if<streams::SinkDefinition>(&pinned.definition);
     const auto* const current_sink = std::get_if<streams::SinkDefinition>(&dataflow.definition);
     if (sink != nullptr && current_sink != nullptr) sink->encoder = current_sink->encoder;
     for (streams::SourceDefinition& source : pinned.sources) {
-      if (const streams::SourceDefinition* const current = definitions.source(source.name)) source.on_error = current->on_error;
+      if (const streams::SourceDefinition* const current = definitions.source(source.name))
+        take_stateless_options(*current, source);
     }
     dataflow = std::move(pinned);
   }

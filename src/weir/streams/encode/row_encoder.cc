@@ -106,8 +106,8 @@ Result<void> RowEncoder::bind(Part& part, bool is_key, std::shared_ptr<const sch
 }
 
 std::string RowEncoder::registration_text() const {
-  return fmt::format("{}\n{}\n{}\n{}", key_schema().subject, value_schema().subject, format_.registry.user,
-                     format_.registry.password);
+  return fmt::format("{}\n{}\n{}\n{}\n{}", key_schema().subject, value_schema().subject, format_.registry.user,
+                     format_.registry.password, format_.registry.ca_file);
 }
 
 Result<std::string> RowEncoder::encode(const Part& part, std::span<const columnar::Value> row) {

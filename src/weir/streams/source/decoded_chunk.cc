@@ -23,7 +23,7 @@ std::string decoding_text(const SourceDefinition& source) {
   for (const size_t column : source.key) text += fmt::format(" {}", column);
   text += format_text(source.format.get());
   if (const RecordFormat* const format = source.format.get()) {
-    text += fmt::format(" login {} {}", format->registry.user, format->registry.password);
+    text += fmt::format(" login {} {} {}", format->registry.user, format->registry.password, format->registry.ca_file);
     for (const ReaderField& field : format->reader_fields) {
       text += fmt::format("\n{} default {}", field.column, field.default_json);
       for (const std::string& alias : field.aliases) text += " alias " + alias;

@@ -32,7 +32,6 @@ constexpr uint64_t kChunkMemoryShare = 8;
 // Buffers are never limited to less, so that reading always continues.
 constexpr uint64_t kReaderBufferBytesMin = 1 << 20;
 constexpr Duration kMergeCheckInterval = 1s;
-constexpr Duration kSchemaFetchTimeMax = 5s;
 constexpr Duration kSchemaRetryInterval = 1s;
 constexpr Duration kSeparationMin = 2s;
 constexpr Duration kSeparationMax = 60s;
@@ -229,7 +228,8 @@ Task<void> TopicReader::fetch_schemas() {
   for (size_t next = 0; next < decodings_.size();) {
     const std::shared_ptr<Decoding> decoding = decodings_[next++];
     if (!reads_registry(decoding->rows.definition())) continue;
-    const client::Patience patience{Deadline::at(env_.executor.now() + kSchemaFetchTimeMax), unused_.token()};
+    // Each request has its own timeout. With one for all, a round with many unknown IDs would never finish.
+    const client::Patience patience{Deadline::never(), unused_.token()};
     const Result<void> fetched =
         co_await decoding->schemas.fetch(owner_.schemas(), &decoding->rows.definition(), collected_, patience);
     if (fetched) continue;
