@@ -209,7 +209,9 @@ class AvroEncoder final : public DataEncoder {
   // For the types whose datum is a string.
   Result<void> append_from_bytes(std::string& out, const AvroType& type, const Value& value) const {
     const auto& bytes = std::get<std::string>(value.datum);
-    if (type.kind == AvroKind::kBytes) {
+    if (type.kind == AvroKind::kBytes && &type == &types_[root_]) {
+      out += bytes;  // like the registry's serializers, which write a value of the schema "bytes" without its length
+    } else if (type.kind == AvroKind::kBytes) {
       append_avro_bytes(out, bytes);
     } else if (type.kind == AvroKind::kFixed) {
       if (bytes.size() != type.size) return unwritable(fmt::format("the value has {} bytes, not {}", bytes.size(), type.size));

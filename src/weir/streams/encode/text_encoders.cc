@@ -96,8 +96,6 @@ class DebeziumRowEncoder final : public DataEncoder {
     if (!is_read_back_) return {};
     if (value.type.kind == TypeKind::kJsonb && *text == "null")
       return unwritable("a change event cannot tell JSON null from NULL");
-    if (value.type.kind == TypeKind::kText && *text == "__debezium_unavailable_value")
-      return unwritable("in a change event, this value means that the column is unchanged");
     return {};
   }
 

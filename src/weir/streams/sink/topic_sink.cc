@@ -33,11 +33,14 @@ std::string registered_key_text(const SinkDefinition& sink) {
   return sink.encoder->format().registry.url + " " + sink.encoder->key_schema().schema->text();
 }
 
-bool write_keys_to_one_topic(const SinkDefinition& a, const SinkDefinition& b) {
-  return a.key && b.key && a.topic == b.topic && registered_key_text(a) == registered_key_text(b);
-}
-
 bool writes_change_events(const SinkDefinition& sink) { return sink.encoder != nullptr && sink.encoder->writes_change_events(); }
+
+// Change events spell a key as an object, {"id":1} instead of 1. Readers take both for the same key, so deleting the old
+// spelling would delete the new row.
+bool write_keys_to_one_topic(const SinkDefinition& a, const SinkDefinition& b) {
+  return a.key && b.key && a.topic == b.topic && registered_key_text(a) == registered_key_text(b) &&
+         writes_change_events(a) == writes_change_events(b);
+}
 
 OutboxRecords outbox_records_of(const SinkDefinition& sink) {
   if (sink.writes_dead_letters) return OutboxRecords::kDeadLetters;
