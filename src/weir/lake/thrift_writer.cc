@@ -3,19 +3,11 @@
 #include <algorithm>
 
 #include "weir/base/assert.h"
-#include "weir/base/varint.h"
 
 namespace weir::lake {
 
 // The largest ID delta or list size that shares a byte with the type.
 constexpr int kThriftNibbleMax = 15;
-
-void append_unsigned_varint(std::string& out, uint64_t value) {
-  std::byte bytes[kVarlongBytesMax];
-  out.append(reinterpret_cast<const char*>(bytes), static_cast<size_t>(put_unsigned_varint(bytes, value) - bytes));
-}
-
-void append_signed_varint(std::string& out, int64_t value) { append_unsigned_varint(out, zigzag(value)); }
 
 void ThriftWriter::field(int id, Type type) {
   if (id == kElement) return;

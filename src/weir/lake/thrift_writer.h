@@ -9,11 +9,12 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/codec/append_varint.h"
+
 namespace weir::lake {
 
-// Thrift and Avro encode signed integers alike: as zigzag varints.
-void append_signed_varint(std::string& out, int64_t value);
-void append_unsigned_varint(std::string& out, uint64_t value);
+using codec::append_signed_varint;
+using codec::append_unsigned_varint;
 
 class ThriftWriter {
  public:

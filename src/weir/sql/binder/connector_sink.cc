@@ -6,10 +6,10 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/topic_name.h"
 #include "weir/sql/binder/connector_options.h"
 #include "weir/sql/binder/dataflow_plan.h"
 #include "weir/sql/binder/format_options.h"
-#include "weir/sql/binder/topic_options.h"
 #include "weir/streams/dead_letter.h"
 
 namespace weir::sql {
@@ -30,7 +30,7 @@ Result<std::string> bind_sink_dead_letter_topic(const SourceText& text, const Cr
                          "expected dead_letter or stop");
   }
   std::string name = topic != nullptr ? topic->value.text : streams::default_dead_letter_topic(statement.name.text);
-  if (!name.empty() && can_name_topic(name)) return name;
+  if (is_topic_name(name)) return name;
   return text.error_at(topic != nullptr ? topic->value.at : statement.name.at, SqlState::kInvalidName,
                        fmt::format("invalid dead-letter topic \"{}\"", name),
                        "set dead_letter_topic to a name of at most 249 ASCII letters, digits, '.', '_' and '-'");

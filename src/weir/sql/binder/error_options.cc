@@ -9,8 +9,8 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
+#include "weir/base/topic_name.h"
 #include "weir/sql/binder/format_options.h"
-#include "weir/sql/binder/topic_options.h"
 #include "weir/streams/dead_letter.h"
 #include "weir/streams/source/error_policy.h"
 
@@ -63,7 +63,7 @@ Result<void> bind_error_options(const SourceText& text, const std::vector<Option
     policy->action = streams::ErrorPolicy::Action::kDeadLetter;
     policy->dead_letter_topic = topic != nullptr ? topic->value.text : streams::default_dead_letter_topic(source.name);
     const std::string& name = policy->dead_letter_topic;
-    if (name.empty() || !can_name_topic(name) || name == source.topic) {
+    if (!is_topic_name(name) || name == source.topic) {
       return text.error_at((topic != nullptr ? topic : on_error)->value.at, SqlState::kInvalidName,
                            fmt::format("invalid dead-letter topic \"{}\"", name),
                            "set dead_letter_topic to another topic than the one that is read; a name has at most 249 ASCII "

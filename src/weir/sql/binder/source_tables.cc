@@ -7,28 +7,23 @@
 #include <fmt/core.h>
 
 #include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/print.h"
 #include "weir/sql/resolution.h"
 
 namespace weir::sql {
 namespace {
 
-std::string enclosed_in(char quote, std::string_view text) {
-  std::string quoted(1, quote);
-  for (const char c : text) quoted.append(c == quote ? 2 : 1, c);
-  return quoted + quote;
-}
-
 std::string statement_of_table(const std::string& source, const ResolvedRelation& table) {
   std::string columns;
   for (const ResolvedColumn& column : table.columns)
-    columns += fmt::format("{}\n  {} {}", columns.empty() ? "" : ",", enclosed_in('"', column.name), column.type);
+    columns += fmt::format("{}\n  {} {}", columns.empty() ? "" : ",", print_quoted_name(column.name), column.type);
   std::string key;
-  for (const std::string& column : table.key) key += (key.empty() ? "" : ", ") + enclosed_in('"', column);
+  for (const std::string& column : table.key) key += (key.empty() ? "" : ", ") + print_quoted_name(column);
   if (!key.empty()) columns += fmt::format(",\n  PRIMARY KEY ({})", key);
   const auto topic = table.properties.find("topic");
   return fmt::format("CREATE SOURCE {} ({}\n) WITH (table_of = {}, topic = {}, format = 'debezium')",
-                     enclosed_in('"', source + "." + table.name), columns, enclosed_in('\'', source),
-                     enclosed_in('\'', topic == table.properties.end() ? "" : topic->second));
+                     print_quoted_name(source + "." + table.name), columns, print_string(source),
+                     print_string(topic == table.properties.end() ? "" : topic->second));
 }
 
 Result<Prepared> define_source_table(const std::string& source, const ResolvedRelation& table, Catalog& catalog) {

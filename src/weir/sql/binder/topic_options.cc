@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/topic_name.h"
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/binder/dataflow_plan.h"
 #include "weir/sql/binder/format_options.h"
@@ -56,14 +57,6 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
 
 }  // namespace
 
-bool can_name_topic(const std::string& topic) {
-  constexpr size_t kTopicBytesMax = 249;
-  const auto is_good = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' || c == '-';
-  };
-  return topic.size() <= kTopicBytesMax && topic != "." && topic != ".." && std::ranges::all_of(topic, is_good);
-}
-
 Result<TopicOptions> bind_topic_options(const SourceText& text, const Identifier& name, const std::vector<Option>& options,
                                         bool is_sink) {
   TopicOptions result{.topic = name.text};
@@ -77,7 +70,7 @@ Result<TopicOptions> bind_topic_options(const SourceText& text, const Identifier
     WEIR_CHECK(set_topic_option(text, option, is_sink, result));
     if (option.name.text == "topic") topic_at = option.value.at;
   }
-  if (can_name_topic(result.topic)) return result;
+  if (is_topic_name(result.topic)) return result;
   return text.error_at(
       topic_at, SqlState::kInvalidName, fmt::format("invalid topic name \"{}\"", result.topic),
       "a topic name has at most 249 ASCII letters, digits, '.', '_' and '-'; set one using WITH (topic = '...')");

@@ -17,9 +17,6 @@ struct TopicOptions {
   bool is_transactional = false;
 };
 
-// Whether Kafka accepts the name, unless it is empty.
-bool can_name_topic(const std::string& topic);
-
 // Only a sink accepts format = 'text' and the option transactional. The state options of a sink are skipped.
 Result<TopicOptions> bind_topic_options(const SourceText& text, const Identifier& name, const std::vector<Option>& options,
                                         bool is_sink);

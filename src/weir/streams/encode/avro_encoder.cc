@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/varint.h"
+#include "weir/codec/append_varint.h"
 #include "weir/columnar/array.h"
 #include "weir/schema/avro/avro_schema.h"
 #include "weir/streams/encode/data_encoder.h"
@@ -46,10 +46,8 @@ std::string derived_avro_type(const columnar::Type& type) {
   }
 }
 
-void append_avro_long(std::string& out, int64_t number) { append_unsigned_varint(out, zigzag(number)); }
-
 void append_avro_bytes(std::string& out, std::string_view bytes) {
-  append_avro_long(out, static_cast<int64_t>(bytes.size()));
+  codec::append_signed_varint(out, static_cast<int64_t>(bytes.size()));
   out += bytes;
 }
 
@@ -63,7 +61,7 @@ Result<void> append_avro_integer(std::string& out, const AvroType& type, const V
   if (type.scale == 9) fits = fits && !__builtin_mul_overflow(number, kThousand, &number);
   if (!fits || (type.kind == AvroKind::kInt && !std::in_range<int32_t>(number)))
     return unwritable(text_of(value) + " is out of range for the Avro type");
-  append_avro_long(out, number);
+  codec::append_signed_varint(out, number);
   return {};
 }
 
@@ -93,7 +91,7 @@ Result<void> append_avro_decimal(std::string& out, const AvroType& type, const V
   if (type.kind == AvroKind::kFixed)
     bytes.resize(type.size, static_cast<char>(units));
   else
-    append_avro_long(out, static_cast<int64_t>(bytes.size()));
+    codec::append_signed_varint(out, static_cast<int64_t>(bytes.size()));
   out.append(bytes.rbegin(), bytes.rend());
   return {};
 }
@@ -185,7 +183,7 @@ class AvroEncoder final : public DataEncoder {
   Result<void> append(std::string& out, const AvroType& type, const Value& value) const {
     for (size_t i = 0; type.kind == AvroKind::kUnion && i < type.children.size(); ++i) {
       if (!accepts(types_[type.children[i]], value.is_null() ? nullptr : &value.type)) continue;
-      append_avro_long(out, static_cast<int64_t>(i));
+      codec::append_signed_varint(out, static_cast<int64_t>(i));
       return append(out, types_[type.children[i]], value);
     }
     if (type.kind == AvroKind::kNull) return {};
@@ -219,12 +217,12 @@ class AvroEncoder final : public DataEncoder {
     } else if (type.kind == AvroKind::kEnum) {
       const auto symbol = std::ranges::find(type.symbols, bytes);
       if (symbol == type.symbols.end()) return unwritable(fmt::format("the value is not a symbol of enum {}", type.name));
-      append_avro_long(out, symbol - type.symbols.begin());
+      codec::append_signed_varint(out, symbol - type.symbols.begin());
     } else {
       const columnar::ColumnPtr elements = columnar::elements_of(bytes, value.type.element);
-      if (elements->rows > 0) append_avro_long(out, elements->rows);
+      if (elements->rows > 0) codec::append_signed_varint(out, elements->rows);
       for (uint32_t i = 0; i < elements->rows; ++i) WEIR_CHECK(append(out, types_[type.children.front()], elements->value(i)));
-      append_avro_long(out, 0);
+      codec::append_signed_varint(out, 0);
     }
     return {};
   }

@@ -11,7 +11,6 @@
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/base/utf8.h"
-#include "weir/base/varint.h"
 
 namespace weir::streams {
 
@@ -64,11 +63,6 @@ void append_double(std::string& out, double number) { append_little_endian(out, 
 
 void append_little_endian(std::string& out, uint64_t bits, size_t bytes) {
   for (size_t i = 0; i < bytes; ++i) out += static_cast<char>(bits >> (8 * i));
-}
-
-void append_unsigned_varint(std::string& out, uint64_t number) {
-  std::byte bytes[kVarlongBytesMax];
-  out.append(reinterpret_cast<const char*>(bytes), static_cast<size_t>(put_unsigned_varint(bytes, number) - bytes));
 }
 
 std::unexpected<Error> unwritable(std::string reason) { return fail(SqlState::kDataException, std::move(reason)); }

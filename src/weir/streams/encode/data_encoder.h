@@ -63,7 +63,6 @@ Result<std::string> portable_text(const columnar::Value& value);
 Result<void> append_float(std::string& out, double number);
 void append_double(std::string& out, double number);
 void append_little_endian(std::string& out, uint64_t bits, size_t bytes);
-void append_unsigned_varint(std::string& out, uint64_t number);
 std::unexpected<Error> unwritable(std::string reason);
 std::unexpected<Error> unwritable_column(const EncodedColumn& column, const Error& error);
 std::unexpected<Error> mismatched_field(const EncodedColumn& column, std::string_view field_type);

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/varint.h"
+#include "weir/codec/append_varint.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/time/calendar.h"
 #include "weir/schema/protobuf/proto_file.h"
@@ -13,6 +14,7 @@
 namespace weir::streams {
 namespace {
 
+using codec::append_unsigned_varint;
 using columnar::TypeKind;
 using columnar::Value;
 using schema::ProtoField;
@@ -100,8 +102,8 @@ class ProtoEncoder final : public DataEncoder {
     const ProtoMessage* const message = find_message(file_.top_level, name, path);
     if (message == nullptr) return unwritable(fmt::format("the schema has no message \"{}\"", name));
     if (path.size() == 1 && path.front() == 0) path.clear();  // the short form
-    if (has_indexes) append_unsigned_varint(indexes_, zigzag(static_cast<int64_t>(path.size())));
-    for (size_t i = 0; has_indexes && i < path.size(); ++i) append_unsigned_varint(indexes_, zigzag(path[i]));
+    if (has_indexes) codec::append_signed_varint(indexes_, std::ssize(path));
+    for (size_t i = 0; has_indexes && i < path.size(); ++i) codec::append_signed_varint(indexes_, path[i]);
     std::vector<std::string_view> names;
     for (const ProtoField& field : message->fields) names.emplace_back(field.name);
     WEIR_TRY(const std::vector<const EncodedColumn*> matched, match_fields(names, columns));
