@@ -43,7 +43,7 @@ class Definitions {
 
   bool has_dataflow(std::string_view name) const { return dataflows_.contains(name); }
   const streams::SourceDefinition* source(std::string_view name) const;
-  // The first source that reads `topic`.
+  // The first source that reads `topic`, other than as change events.
   const streams::SourceDefinition* source_of_topic(std::string_view topic) const;
 
   // The number of steps of the plan that for_job() would return, up to `steps_max`: inlining can grow exponentially.

@@ -10,6 +10,7 @@
 #include "weir/engine/step_report.h"
 #include "weir/engine/topic_history.h"
 #include "weir/engine/view_reading.h"
+#include "weir/engine/view_refresh.h"
 #include "weir/sql/binder/direct_topics.h"
 #include "weir/sql/parser/syntax.h"
 #include "weir/sql/pg_catalog/session_functions.h"
@@ -227,12 +228,14 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
     co_return StatementResult{.tag = prepared->tag, .text = text->text, .warning = std::move(warning)};
   }
   if (std::holds_alternative<sql::RefreshView>(prepared->what)) {
-    WEIR_CO_TRY(std::string warning, co_await refresh_views(prepared->reads, &queries->caller, control));
+    WEIR_CO_CHECK(co_await refresh_views(&context_, &store_, &jobs_, prepared->reads, control));
+    std::vector<WarningSubject> subjects{warnings_.subject(prepared->reads.front())};
+    std::string warning = co_await warnings_.text(std::move(subjects), &queries->caller);
     co_return StatementResult{.tag = prepared->tag, .text = "", .warning = std::move(warning)};
   }
   if (const auto* const rows = std::get_if<sql::InsertRows>(&prepared->what)) {
     if (rows->kind == sql::InsertRows::Kind::kCreate)
-      WEIR_CO_CHECK(co_await refresh_views(prepared->reads, &queries->caller, control));
+      WEIR_CO_CHECK(co_await refresh_views(&context_, &store_, &jobs_, prepared->reads, control));
     co_return co_await writer_.write_rows(prepared, queries, control);
   }
   if (const auto* const query = std::get_if<sql::AnalyzeQuery>(&prepared->what))

@@ -61,10 +61,6 @@ class QueryService final : private SelectRunner {
                                         QueryControl* control);
   Task<Result<StatementResult>> show_connectors(const auth::Caller* caller);
   Task<Result<StatementResult>> show_steps(const sql::ShowSteps* statement, const auth::Caller* caller);
-  // query_refresh.cc. Waits until the views among `names`, and those that they read, reflect every record that their topics have
-  // now. Returns their warnings. Errors: 55000 if one is paused or has stopped.
-  Task<Result<std::string>> refresh_views(std::vector<std::string> names, const auth::Caller* caller, QueryControl* control);
-  Task<Result<bool>> wait_until_current(std::string name, QueryControl* control);
   streams::MemoryLimits limits() const { return {context_.options.memory_max, &context_.budget}; }
   // Feeds `query` all inputs of `statement`, which is one of `queries`.
   Task<Result<void>> run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,

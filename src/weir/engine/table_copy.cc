@@ -1,4 +1,5 @@
-// The part of TableWriter that executes COPY FROM (copy_input.h). The records are written in one Kafka transaction.
+#include "weir/engine/table_copy.h"
+
 #include <algorithm>
 #include <chrono>
 #include <optional>
@@ -10,9 +11,7 @@
 
 #include "weir/client/admin.h"
 #include "weir/client/transaction.h"
-#include "weir/engine/copy_input.h"
 #include "weir/engine/query_error.h"
-#include "weir/engine/table_writer.h"
 
 namespace weir::engine {
 namespace {
@@ -97,7 +96,7 @@ Result<void> encode_copied(const sql::InsertRows& insert, TableEncoding& encodin
 
 }  // namespace
 
-Task<Result<uint64_t>> TableWriter::write_copied(const CopyInput* copy, QueryControl* control, std::string* warning) {
+Task<Result<uint64_t>> write_copied(EngineContext* context, const CopyInput* copy, QueryControl* control, std::string* warning) {
   uint64_t count = 0;
   size_t bytes = 0;
   for (const CopyInput::Records& records : copy->records) {
@@ -107,36 +106,31 @@ Task<Result<uint64_t>> TableWriter::write_copied(const CopyInput* copy, QueryCon
   if (count == 0) co_return count;
   const std::string& topic = copy->target->topic;
   WEIR_CO_CHECK(
-      co_await check_record_size(&context_, topic, copy->largest_bytes, fmt::format("the row on line {}", copy->largest_line)));
+      co_await check_record_size(context, topic, copy->largest_bytes, fmt::format("the row on line {}", copy->largest_line)));
   const Duration timeout =
       std::min<Duration>(kCopyTimeoutMin + std::chrono::seconds(bytes / kCopyBytesPerSecondMin), kCopyTimeoutMax);
   client::TransactionOptions options{
-      .id = fmt::format("weir-copy-{:016x}", context_.env.random.word()), .timeout = timeout, .producer = {}};
+      .id = fmt::format("weir-copy-{:016x}", context->env.random.word()), .timeout = timeout, .producer = {}};
   options.producer.batch_bytes = kCopyBatchBytes;
   options.producer.on_deleted_topic = client::ProducerOptions::OnDeletedTopic::kFail;
-  client::Transaction transaction(context_.cluster, std::move(options));
-  const client::Patience patience{Deadline::at(context_.env.executor.now() + timeout), control->token()};
+  client::Transaction transaction(context->cluster, std::move(options));
+  const client::Patience patience{Deadline::at(context->env.executor.now() + timeout), control->token()};
   Result<void> done = co_await send_copied(&transaction, copy, patience);
   // Ending the transaction must not be interrupted, not even by a shutdown.
-  const client::Patience to_end{Deadline::at(context_.env.executor.now() + kCopyEndTimeMax), {}};
+  const client::Patience to_end{Deadline::at(context->env.executor.now() + kCopyEndTimeMax), {}};
   if (done) done = co_await transaction.commit(to_end);
   const bool is_undecided = transaction.state() == client::TransactionState::kUndecided;
   if (transaction.state() == client::TransactionState::kOpen || transaction.state() == client::TransactionState::kFailed)
     (void)co_await transaction.abort(to_end);
   co_await transaction.close();
   if (!done) co_return fail(done.error().within(is_undecided ? "either all rows or none were written" : "no rows were written"));
-  const bool is_visible = co_await wait_for_markers(&context_, topic);
+  const bool is_visible = co_await wait_for_markers(context, topic);
   if (!is_visible) *warning = "the rows are stored, but queries see them only once earlier transactions on the table's topic end";
   co_return count;
 }
 
-Task<Result<bool>> TableWriter::add_copied(const sql::InsertRows* insert, CopyInput* copy, QueryControl* control) {
-  if (copy == nullptr) {
-    co_return fail(query_error(SqlState::kFeatureNotSupported, "COPY is only supported in PostgreSQL sessions",
-                               "Use psql, INSERT INTO name VALUES (...), (...), or weir produce TOPIC < FILE."));
-  }
-  WEIR_CO_TRY(streams::SourceDefinition definition, definition_of(*insert));
-  const sql::ObjectPtr table = store_.objects().catalog.find(insert->table->name);
+Task<Result<void>> add_copied(EngineContext* context, const sql::InsertRows* insert, sql::ObjectPtr table,
+                              streams::SourceDefinition definition, CopyInput* copy, QueryControl* control) {
   if (copy->target == nullptr) {
     copy->target = table;
     copy->table = table->name;
@@ -146,12 +140,12 @@ Task<Result<bool>> TableWriter::add_copied(const sql::InsertRows* insert, CopyIn
     co_return fail(SqlState::kObjectNotInPrerequisiteState,
                    fmt::format("table \"{}\" was replaced; no rows were written", table->name));
   }
-  WEIR_CO_TRY(TableEncoding encoding, co_await table_encoding(&context_, std::move(definition)));
+  WEIR_CO_TRY(TableEncoding encoding, co_await table_encoding(context, std::move(definition)));
   for (const CopyBatch& batch : copy->batches) {
     WEIR_CO_CHECK(encode_copied(*insert, encoding, batch, *copy, *control));
     WEIR_CO_CHECK(co_await control->yield_and_check());
   }
-  co_return copy->is_last;
+  co_return Result<void>();
 }
 
 }  // namespace weir::engine

@@ -4,6 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/query_error.h"
+#include "weir/engine/table_copy.h"
+
 namespace weir::engine {
 namespace {
 
@@ -59,8 +62,15 @@ Task<Result<StatementResult>> TableWriter::write_rows(const sql::Prepared* prepa
   using Kind = sql::InsertRows::Kind;
   const auto* const insert = &std::get<sql::InsertRows>(prepared->what);
   if (insert->kind == Kind::kCopy) {
-    WEIR_CO_TRY(const bool is_complete, co_await add_copied(insert, queries->request->copy.get(), control));
-    if (!is_complete) co_return StatementResult{.tag = "COPY 0", .text = ""};
+    CopyInput* const copy = queries->request->copy.get();
+    if (copy == nullptr) {
+      co_return fail(query_error(SqlState::kFeatureNotSupported, "COPY is only supported in PostgreSQL sessions",
+                                 "Use psql, INSERT INTO name VALUES (...), (...), or weir produce TOPIC < FILE."));
+    }
+    WEIR_CO_TRY(streams::SourceDefinition definition, definition_of(*insert));
+    const sql::ObjectPtr table = store_.objects().catalog.find(insert->table->name);
+    WEIR_CO_CHECK(co_await add_copied(&context_, insert, table, std::move(definition), copy, control));
+    if (!copy->is_last) co_return StatementResult{.tag = "COPY 0", .text = ""};
   }
   const int64_t share = insert->kind == Kind::kInsert || insert->kind == Kind::kCreate ? 1 : kInsertsMax;
   const Result<void> acquired = co_await writing_.acquire(context_.env.executor, share, Deadline::never(), control->token());
@@ -97,7 +107,7 @@ Task<Result<uint64_t>> TableWriter::write_rows_locked(const sql::InsertRows* ins
                                                       QueryControl* control, std::string* warning) {
   WEIR_CO_TRY(const streams::SourceDefinition table, definition_of(*insert));
   if (insert->kind == sql::InsertRows::Kind::kCopy)
-    co_return co_await write_copied(queries->request->copy.get(), control, warning);
+    co_return co_await write_copied(&context_, queries->request->copy.get(), control, warning);
   WEIR_CO_TRY(TableEncoding encoding, co_await table_encoding(&context_, table));
   const uint64_t earlier_bytes = control->result_bytes();
   std::vector<RowRecord> records;

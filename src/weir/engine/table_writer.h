@@ -44,17 +44,13 @@ class TableWriter {
  private:
   static constexpr int64_t kInsertsMax = 1000;  // concurrent INSERT statements
 
-  // Errors: kNotFound if the table was dropped or replaced after the statement was
-  // planned.
+  // Errors: kNotFound if the table was dropped or replaced after the statement was planned.
   Result<streams::SourceDefinition> definition_of(const sql::InsertRows& insert) const;
   // `warning` receives the warning of the statement's query.
   Task<Result<uint64_t>> write_rows_locked(const sql::InsertRows* insert, const PreparedQueries* queries, QueryControl* control,
                                            std::string* warning);
   // Resolves when all records are stored. Errors: the broker's error for the first failed record, with the number stored.
   Task<Result<void>> write_records(std::string topic, std::vector<RowRecord> records);
-  // table_copy.cc. add_copied() encodes a piece of the input, and returns true if it was the last.
-  Task<Result<bool>> add_copied(const sql::InsertRows* insert, CopyInput* copy, QueryControl* control);
-  Task<Result<uint64_t>> write_copied(const CopyInput* copy, QueryControl* control, std::string* warning);
 
   EngineContext& context_;
   const ObjectStore& store_;

@@ -1,4 +1,5 @@
-// The part of QueryService that waits for views to catch up: REFRESH MATERIALIZED VIEW, and the views that CREATE TABLE AS reads.
+#include "weir/engine/view_refresh.h"
+
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -10,7 +11,6 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
-#include "weir/engine/query_service.h"
 
 namespace weir::engine {
 namespace {
@@ -45,21 +45,20 @@ bool has_read_up_to(const EndOffsets& ends, const JobSpec& job, const streams::F
   });
 }
 
-}  // namespace
-
 // Returns false if the view has stopped. A view that waits for a topic or a broker reports that in its warnings.
-Task<Result<bool>> QueryService::wait_until_current(std::string name, QueryControl* control) {
-  runtime::Executor& executor = context_.env.executor;
-  const DataflowDefinition* const dataflow = store_.objects().dataflow(name);
+Task<Result<bool>> wait_until_current(EngineContext* context, const ObjectStore* store, const JobManager* jobs, std::string name,
+                                      QueryControl* control) {
+  runtime::Executor& executor = context->env.executor;
+  const DataflowDefinition* const dataflow = store->objects().dataflow(name);
   if (dataflow == nullptr) co_return false;
   const client::Patience patience{Deadline::at(executor.now() + kEndOffsetsTimeMax), control->token()};
-  WEIR_CO_TRY(const EndOffsets ends, co_await end_offsets_of(&context_.cluster, dataflow->sources, patience));
+  WEIR_CO_TRY(const EndOffsets ends, co_await end_offsets_of(&context->cluster, dataflow->sources, patience));
   const MonoTime lag_is_recent = executor.now() + kReportedLagAge;
   std::optional<uint64_t> first_epoch;
   for (;;) {
-    const ObjectEntry* const entry = store_.objects().entry(name);
+    const ObjectEntry* const entry = store->objects().entry(name);
     if (entry == nullptr || entry->job == 0) co_return false;
-    if (const auto found = jobs_.jobs().find(entry->job); found != jobs_.jobs().end()) {
+    if (const auto found = jobs->jobs().find(entry->job); found != jobs->jobs().end()) {
       const RunningJob& job = *found->second;
       if (job.stop_reason(name) || !job.is_open()) co_return false;
       const streams::JobStatus status = job.status(name);
@@ -76,13 +75,15 @@ Task<Result<bool>> QueryService::wait_until_current(std::string name, QueryContr
   }
 }
 
-Task<Result<std::string>> QueryService::refresh_views(std::vector<std::string> names, const auth::Caller* caller,
-                                                      QueryControl* control) {
+}  // namespace
+
+Task<Result<void>> refresh_views(EngineContext* context, const ObjectStore* store, const JobManager* jobs,
+                                 std::vector<std::string> names, QueryControl* control) {
   // Each view, with the member of `names` that reads it. Errors name only those.
   std::vector<std::pair<std::string, std::string>> views;
   std::map<std::string, std::string> needed;
   for (const std::string& name : names) needed.emplace(name, name);
-  const Objects& objects = store_.objects();
+  const Objects& objects = store->objects();
   for (auto entry = objects.file.objects.rbegin(); entry != objects.file.objects.rend(); ++entry) {
     const auto reader = needed.find(entry->name);
     if (reader == needed.end()) continue;
@@ -91,16 +92,14 @@ Task<Result<std::string>> QueryService::refresh_views(std::vector<std::string> n
   }
   std::ranges::reverse(views);
   for (const auto& [view, reader] : views) {
-    WEIR_CO_TRY(const bool is_running, co_await wait_until_current(view, control));
+    WEIR_CO_TRY(const bool is_running, co_await wait_until_current(context, store, jobs, view, control));
     if (is_running) continue;
     co_return fail(
         SqlState::kObjectNotInPrerequisiteState,
         fmt::format("\"{}\" cannot become up to date, because {} is paused or has stopped; run SHOW CREATE for the reason",
                     reader, view == reader ? "it" : "a view that it reads"));
   }
-  std::vector<WarningSubject> subjects;
-  for (const std::string& name : names) subjects.push_back(warnings_.subject(name));
-  co_return co_await warnings_.text(std::move(subjects), caller);
+  co_return Result<void>();
 }
 
 }  // namespace weir::engine
