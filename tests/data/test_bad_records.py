@@ -59,6 +59,8 @@ class DeadLetters(NodeTest):
         self.eventually(lambda: node.query("SELECT * FROM ids", "SELECT * FROM total", "SELECT * FROM later"), ["2502"] * 3)
         self.assertIn('source "orders" has 2503 dead letters', node.psql("SHOW SOURCES").stderr)
         self.assertEqual(node.objects()["orders"]["dead_letters"], 2503)
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(node.url + "/metrics") as metrics:
+            self.assertIn('weir_dead_letters_total{name="orders",kind="source"} 2503', metrics.read().decode())
 
         node.query(source(""))
         produce(node, "orders", ["{", order(0)])

@@ -145,6 +145,16 @@ class CopyTest(NodeTest):
         self.assertIn("a space follows", load(b"id, name, price\n1, a, 2\n").stderr)
         self.assertIn("in another order", load(b"price,name,id\n1,a,2\n").stderr)
 
+    def test_memory_limit(self):
+        """Property: an input that exceeds the budget writes nothing. Fails if its memory stays reserved afterward."""
+        weir = self.start("weir.sql.memory.budget=16777216")
+        weir.execute("CREATE TABLE t (word text)")
+        row = b"x" * 100_000 + b"\n"
+        with self.assertRaisesRegex(self.psycopg.Error, "more than half of weir.sql.memory.budget"):
+            self.copy_in(weir, "COPY t FROM STDIN", row * 120)
+        self.assertEqual(self.copy_in(weir, "COPY t FROM STDIN", row * 40), 40)
+        self.assertEqual(self.node.query("SELECT count(*) FROM t"), ["40"])
+
     def test_all_or_nothing(self):
         """Property: a COPY that fails or is abandoned writes no row. Fails if a piece is written early."""
         weir = self.start()

@@ -82,6 +82,16 @@ class SourceFormats(NodeTest):
         self.assert_rows("copy", [])
         self.eventually(lambda: "set time_unit" in self.node.psql("SELECT * FROM copy").stderr, True)
 
+    def test_debezium_truncate_across_partitions(self):
+        """Property: TRUNCATE deletes the earlier rows of every partition. Fails if the order of reading decides."""
+        self.node.create_topic("t", 3)
+        self.node.query("CREATE SOURCE t (id int PRIMARY KEY) WITH (topic = 't', format = 'debezium')")
+        self.node.query("CREATE MATERIALIZED VIEW early AS SELECT * FROM t")
+        rows = [{**event("c", i, {"id": i}), "partition": i % 3, "timestamp": 1000 * i} for i in (1, 2, 3, 5, 6, 7)]
+        self.node.produce("t", [*rows[:3], {**event("t", None), "partition": 1, "timestamp": 4000}, *rows[3:]])
+        self.assert_rows("early", ["5", "6", "7"])
+        self.assert_rows("t", ["5", "6", "7"])
+
     def test_debezium_schema(self):
         """Property: Connect's envelope gives the columns, the key and the encodings. Fails if a value stays encoded."""
         fields = [
@@ -126,7 +136,7 @@ class SourceFormats(NodeTest):
         self.assertIn("topics.shop.events", self.node.psql("CREATE SINK s FROM old WITH (topic = 'shop.events')").stderr)
 
     def test_view_of_a_declared_topic(self):
-        """Property: a view of topics.NAME has the rows of the same query. Fails if it ignores the format, or stops with the table."""
+        """Property: a view of topics.NAME has the rows of the same query. Fails if it ignores the format, or stops."""
         self.node.query("CREATE TABLE t (id int PRIMARY KEY, day date) WITH (format = 'csv', delimiter = ';', on_error = 'stop')")
         self.node.query("INSERT INTO t VALUES (1, '2026-01-01'), (1, '2026-01-02')", "DELETE FROM t")
         self.node.produce("t", [{"key": "2", "value": "bad"}, {"key": "3", "value": "3;"}])

@@ -173,6 +173,8 @@ class Writing(RegistryTest):
         for sink in "sp":
             self.assertRegex(warnings, f'sink "{sink}" omitted 4 rows .* cannot encode column')
         self.assertEqual(self.registry("GET /subjects"), [])
+        node.query("""CREATE TABLE raw (b bytea) WITH (format = 'avro', schema = '"bytes"')""", "INSERT INTO raw VALUES ('ab')")
+        self.assertEqual(node.query("SELECT * FROM raw"), ["\\x6162"])
         with self.assertRaisesRegex(Failure, "would be read as a header"):
             node.query("CREATE TABLE c (name text) WITH (format = 'csv', header = true)", "INSERT INTO c VALUES ('Name')")
         for query, message in {
@@ -199,6 +201,9 @@ class Writing(RegistryTest):
         node.query(sink.format("id, v, 'new' AS added FROM t WHERE id = 2"))
         self.assertEqual({one.key(): one.value() is None for one in self.records("s", 4)}, {keys[0]: True, keys[1]: False})
         self.assertEqual(self.registry("GET /subjects/s-value/versions"), [1, 2])
+        node.query("CREATE SINK d FROM t")
+        self.records("d", 2)
+        self.assertIn("does not delete the keys", node.psql("CREATE OR REPLACE SINK d FROM t WITH (format = 'debezium')").stderr)
 
     def test_an_unreachable_registry(self):
         """Property: a sink waits for its registry and says so, while the views of its job continue.

@@ -2,6 +2,7 @@
 
 import json
 import signal
+import subprocess
 
 from node import NodeTest
 from test_subscribe import copy_client
@@ -61,6 +62,30 @@ class RenameTest(NodeTest):
         self.assertEqual(node.query("SHOW CREATE e"), ["CREATE VIEW e AS SELECT e.id, v FROM events AS e WHERE v > 0"])
         self.assertEqual(node.query("SHOW INDEXES"), ["totals_index"])
         self.assertIn("does not exist", node.psql("SELECT * FROM named").stderr)
+
+    def test_crash_during_a_rename(self):
+        """Property: after a crash, all renames of one request have happened or none, with the state. Fails if it is lost."""
+        node = self.start_node()
+        node.create_topic("e")
+        node.query("CREATE SOURCE s0 (v int) WITH (topic = 'e'); CREATE MATERIALIZED VIEW v0 AS SELECT sum(v) FROM s0")
+        self.produce(node, 5)
+        node.query("REFRESH MATERIALIZED VIEW v0")
+        node.restart(signal.SIGTERM)
+        node.command("topic", "delete-records", "e", "--before", "end")
+        number = 0
+        for total in (6, 7, 8):
+            renames = [
+                f"ALTER SOURCE s{n} RENAME TO s{n + 1}; ALTER VIEW v{n} RENAME TO v{n + 1}" for n in range(number, number + 200)
+            ]
+            command = node.psql_command(*(word for rename in renames for word in ("-c", rename)))
+            with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as psql:
+                self.eventually(lambda old=f"v{number}": node.query("SHOW VIEWS") != [old], True)
+                node.stop(signal.SIGKILL)
+                psql.communicate()
+            node.start()
+            number = int(node.query("SHOW SOURCES")[0][1:])
+            self.produce(node, 1)
+            self.assertEqual(node.query(f"REFRESH MATERIALIZED VIEW v{number}", f"SELECT * FROM v{number}"), [str(total)])
 
     def test_exchange_and_errors(self):
         """Property: renames that are sent together happen together or not at all. Fails if a reader gets other rows."""

@@ -75,7 +75,7 @@ void add_connector_metrics(std::string& text, const Objects& objects) {
     for (const std::string_view state : connect::kStateNames)
       states.add(fmt::format(R"({},state="{}")", labels(object), state), state == name_of(object.connector->state) ? 1 : 0);
   }
-  add_family(text, objects, "weir_dead_letters_total", "counter", "Records that a source or a sink has rejected since startup.",
+  add_family(text, objects, "weir_dead_letters_total", "counter", "Records that a source or a sink has rejected.",
              [](Status object) { return object.dead_letters; });
 }
 
