@@ -158,7 +158,17 @@ def measure_latency(postgres, seconds):
         script = node.work / "insert.sql"
         script.write_text("INSERT INTO probes DEFAULT VALUES")
         count = LATENCY_RATE * seconds
-        options = ["--no-vacuum", "--file", script, "--rate", str(LATENCY_RATE), "--client", "4", "--transactions", str(count // 4)]
+        options = [
+            "--no-vacuum",
+            "--file",
+            script,
+            "--rate",
+            str(LATENCY_RATE),
+            "--client",
+            "4",
+            "--transactions",
+            str(count // 4),
+        ]
         latencies = []
         with psycopg.connect(host="127.0.0.1", port=node.port + 3, user="me", dbname="weir", autocommit=True) as connection:
             rows = connection.cursor(row_factory=psycopg.rows.dict_row).stream("SUBSCRIBE arrivals")

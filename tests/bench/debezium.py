@@ -59,7 +59,10 @@ def running_debezium(node, postgres, tables, schemas=False):
         "table.include.list": ",".join(f"public.{table}" for table in tables),
         "publication.autocreate.mode": "filtered",
     }
-    files = [write_properties(node.work / "worker.properties", worker), write_properties(node.work / "source.properties", connector)]
+    files = [
+        write_properties(node.work / "worker.properties", worker),
+        write_properties(node.work / "source.properties", connector),
+    ]
     classpath = subprocess.run([PEER, "classpath", "connect"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
     command = ["java", *JVM_OPTIONS, "-cp", classpath, "org.apache.kafka.connect.cli.ConnectStandalone", *files]
     with open(node.work / "worker.log", "w") as log:

@@ -14,7 +14,19 @@ LEFTOVERS = (
 
 
 def run_demo(url):
-    command = [os.environ["WEIR"], "demo", "run", "--seconds", "4", "--rate", "50", "--port", str(free_ports(2)), "--postgres", url]
+    command = [
+        os.environ["WEIR"],
+        "demo",
+        "run",
+        "--seconds",
+        "4",
+        "--rate",
+        "50",
+        "--port",
+        str(free_ports(2)),
+        "--postgres",
+        url,
+    ]
     return subprocess.run(command, capture_output=True, text=True, timeout=2 * WAIT_SECONDS)
 
 
