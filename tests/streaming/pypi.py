@@ -1,6 +1,8 @@
 """Makes pinned packages from PyPI importable. The first use installs them into a virtual environment below ~/.cache/weir."""
 
+import fcntl
 import os
+import shutil
 import site
 import subprocess
 import sys
@@ -8,13 +10,27 @@ import sysconfig
 from pathlib import Path
 
 
+def install_once(name, install):
+    """Returns the directory `name` in the cache. Unless it is complete, one process at a time calls install(directory)."""
+    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "weir"
+    cache.mkdir(parents=True, exist_ok=True)
+    home = cache / name
+    with (cache / f"{name}.lock").open("a") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (home / "complete").exists():
+            shutil.rmtree(home, ignore_errors=True)
+            install(home)
+            (home / "complete").touch()
+    return home
+
+
 def require(version, *names):
     """All packages in `names` have this version, except those that are written as NAME==VERSION."""
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
-    home = cache / "weir" / f"{names[0]}-{version}-{sys.implementation.cache_tag}"
-    if not (home / "complete").exists():
-        packages = [name if "==" in name else f"{name}=={version}" for name in names]
-        subprocess.run([sys.executable, "-m", "venv", "--clear", home], check=True)
+    packages = [name if "==" in name else f"{name}=={version}" for name in names]
+
+    def install(home):
+        subprocess.run([sys.executable, "-m", "venv", home], check=True)
         subprocess.run([home / "bin/python", "-m", "pip", "install", "--quiet", "--only-binary", ":all:", *packages], check=True)
-        (home / "complete").touch()
+
+    home = install_once(f"{names[0]}-{version}-{sys.implementation.cache_tag}", install)
     site.addsitedir(sysconfig.get_path("purelib", "venv", {"base": home}))

@@ -49,7 +49,7 @@ class MailServer(socketserver.ThreadingTCPServer):
         super().__init__(("127.0.0.1", 0), MailSession)
         self.defers = False
         self.messages = []
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()  # shutdown() waits for the next poll
 
     def server_close(self):
         self.shutdown()  # the thread would keep polling the descriptor, and so hold open the next socket that reuses it
