@@ -17,6 +17,7 @@ require("27.0.0", "pyarrow")
 require("0.12.0", "pyiceberg")
 require("1.5.5", "duckdb")
 
+IS_LONG = os.environ.get("WEIR_LONG") == "1"
 MANUAL = Path(__file__).resolve().parents[2] / "docs/lake.md"
 
 
@@ -47,13 +48,14 @@ class LakeTest(NodeTest):
     """Has a node with the source `events`, whose records are numbered from 0."""
 
     reader_properties = None
+    overrides = ()
 
     def setUp(self):
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="weir-lake-"))).resolve()
         self.url = f"file://{self.directory}/t"
         self.options = ""
         self.produced = 0
-        self.node = self.start_node()
+        self.node = self.start_node(*self.overrides)
         self.node.create_topic("events", 2)
         self.node.sql("CREATE SOURCE events (n bigint) WITH (topic = 'events')")
 
@@ -62,9 +64,10 @@ class LakeTest(NodeTest):
         self.node.request("/topics/events", "\n".join(json.dumps({"n": n, "note": f"note {n}"}) for n in numbers))
         self.produced += count
 
-    def create_sink(self, body="FROM events", options="", name="out", interval="10 ms"):
+    def create_sink(self, body="FROM events", options="", name="out", interval="10 ms", replaces=False):
         common = f"connector = 'lake', url = '{self.url}', commit_interval = '{interval}'"
-        return self.node.sql(f"CREATE SINK {name} {body} WITH ({', '.join(filter(None, [common, self.options, options]))})")
+        options = ", ".join(filter(None, [common, self.options, options]))
+        return self.node.sql(f"CREATE {'OR REPLACE ' * replaces}SINK {name} {body} WITH ({options})")
 
     def expect_refusal(self, pattern, *arguments, **options):
         with self.assertRaisesRegex(Failure, pattern):

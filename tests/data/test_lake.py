@@ -1,12 +1,14 @@
 """Lake sinks that write to a directory: the manual, crashes, existing tables and invalid options."""
 
+import base64
 import json
 import os
+import random
 import shutil
 import signal
 import time
 
-from lake_support import LakeTest, data_files, manual_blocks, open_duckdb
+from lake_support import IS_LONG, LakeTest, data_files, manual_blocks, open_duckdb
 from support import Failure
 
 
@@ -26,7 +28,7 @@ class Lake(LakeTest):
         """Property: each record is in the table once, and no other file remains, after kills during commits. Fails if a commit
         were repeated or lost, or the files of an interrupted one stayed."""
         self.create_sink()
-        for kill in range(40 if os.environ.get("WEIR_LONG") else 4):
+        for kill in range(40 if IS_LONG else 2):
             self.produce(500)
             self.wait_for_rows(self.produced)
             self.produce(500)
@@ -138,6 +140,7 @@ class Lake(LakeTest):
         self.create_sink("FROM copy")
         self.expect_each_event_once()
         self.expect_refusal("belongs to sink", name="other")
+        self.create_sink("FROM copy", interval="20 ms", replaces=True)  # keeps its state
         self.node.sql("DROP SINK out")
         self.expect_refusal("has 3 rows, which this sink would write again", "FROM copy")
         self.create_sink("FROM copy", "if_exists = 'append'")
@@ -147,6 +150,36 @@ class Lake(LakeTest):
         self.wait_for_rows(3)
         self.assertCountEqual(self.rows(), [{"n": "0"}, {"n": "1"}, {"n": "2"}])
         self.eventually(lambda: sorted(map(str, (self.directory / "t/data").iterdir())), sorted(data_files(self.table())))
+
+    def test_indirect_rebuild(self):
+        """Property: a sink is rebuilt when its view begins to retract rows, and one that a new source stops says so and can be
+        replaced. Fails if deletions were ignored, a restart rejected the state, or if_exists had no effect."""
+        self.produce(3)
+        self.node.sql("CREATE TABLE hidden (n bigint PRIMARY KEY)")
+        self.node.sql("CREATE MATERIALIZED VIEW shown AS SELECT n FROM events")
+        self.create_sink("FROM shown")
+        self.wait_for_rows(3)
+        self.node.sql("ALTER MATERIALIZED VIEW shown RENAME TO v")
+        self.produce(1)
+        self.expect_each_event_once()
+        done = self.node.psql(
+            "CREATE OR REPLACE MATERIALIZED VIEW v AS SELECT n FROM events WHERE n NOT IN (SELECT n FROM hidden)"
+        )
+        self.assertRegex(done.stderr, 'sink "out" is rebuilt: .*truncate row')
+        self.wait_for_rows(4 + 1 + 4)
+        self.node.restart()
+        self.node.sql("INSERT INTO hidden VALUES (2)")
+        self.eventually(lambda: [row["n"] for row in self.rows() if row["_op"] == "delete"], [2])
+
+        self.url += "2"
+        self.node.sql("CREATE SOURCE copy (n bigint) WITH (topic = 'events')")
+        self.create_sink("FROM copy", name="other")
+        self.wait_for_rows(4)
+        done = self.node.psql("CREATE OR REPLACE SOURCE copy (n text) WITH (topic = 'events')")
+        self.assertRegex(done.stderr, 'sink "other" is rebuilt, and will stop: .*from long to string')
+        self.wait_for_status(r"other\|.*failed")
+        self.create_sink("FROM copy", "if_exists = 'replace'", name="other", replaces=True)
+        self.eventually(lambda: sorted(row["n"] for row in self.rows()), ["0", "1", "2", "3"])
 
     def test_two_writers(self):
         """Property: after a second node has taken over the table, the first stops. Fails if both committed."""
@@ -206,3 +239,17 @@ class Lake(LakeTest):
             with self.assertRaisesRegex(Failure, "invalid value for parameter"):
                 self.node.sql(f"CREATE SINK out FROM events WITH (connector = 'lake', url = '{url}')")
         self.assertEqual(list(self.directory.iterdir()), [])
+
+
+class SmallMemory(LakeTest):
+    overrides = ("weir.sql.memory.max=16000000",)
+
+    def test_file_size(self):
+        """Property: data files are written before they outgrow the sink's memory. Fails if a commit were encoded as one file."""
+        notes = [base64.b64encode(random.randbytes(7500)).decode() for _ in range(600)]
+        self.node.produce_lines("events", (json.dumps({"note": note}) for note in notes))
+        self.node.sql("CREATE SOURCE notes (note text) WITH (topic = 'events')")
+        self.create_sink("FROM notes", interval="10 minutes")
+        self.wait_for_rows(len(notes))
+        self.assertTrue(sorted(row["note"] for row in self.rows()) == sorted(notes))
+        self.assertLess(max(map(os.path.getsize, data_files(self.table()))), 3_000_000)

@@ -1,6 +1,7 @@
 """Lake sinks against a real MinIO server on a loopback port."""
 
 import os
+import signal
 import socket
 import subprocess
 
@@ -73,8 +74,9 @@ class Minio(LakeTest):
         minio.wait()
         self.produce(1000)
         self.wait_for_status(r"out\|.*retrying")
-        self.node.restart()
+        self.node.stop(signal.SIGKILL)
         self.start_minio()
+        self.node.start()
         self.produce(1)
         self.expect_each_event_once()
 

@@ -6,7 +6,7 @@ import re
 import threading
 import urllib.parse
 
-from lake_support import LakeTest
+from lake_support import IS_LONG, LakeTest
 from support import require
 
 require("1.45.8", "botocore")
@@ -62,6 +62,8 @@ class Session(http.server.BaseHTTPRequestHandler):
         if self.command == "GET":
             return (200, server.objects[key]) if key in server.objects else (404, "NoSuchKey")
         if self.command == "DELETE":
+            if not server.allows_deletes:
+                return 403, "AccessDenied"
             server.objects.pop(key, None)
             return 204, b""
         if self.headers["if-none-match"] == "*" and key in server.objects and server.has_conditional_writes:
@@ -88,6 +90,7 @@ class S3(LakeTest):
         super().setUp()
         self.store = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Session))
         self.store.objects, self.store.secret, self.store.has_conditional_writes = {}, SECRET, True
+        self.store.allows_deletes = True
         self.store.faults = {}  # the next PUT of a key with this suffix fails "before" or "after" it takes effect
         threading.Thread(target=self.store.serve_forever, args=(0.02,), daemon=True).start()
         self.addCleanup(self.store.shutdown)
@@ -121,12 +124,29 @@ class S3(LakeTest):
         self.create_sink()
         self.produce(1)
         self.expect_each_event_once()
-        for suffix, moment in ((".parquet", "after"), (".json", "before"), (".json", "after"), (".text", "before")):
+        faults = [(".json", "after"), (".json", "before"), (".parquet", "after"), (".text", "before")]
+        for suffix, moment in faults if IS_LONG else faults[:1]:
             self.store.faults[suffix] = moment
             self.produce(2)
             self.expect_each_event_once()
             self.assertEqual(self.store.faults, {})
         self.wait_for_status("running.*InternalError")
+
+    def test_failed_cleanup(self):
+        """Property: a file that cannot be deleted causes a warning until a later commit deletes it. Fails if it stayed."""
+
+        def warnings():
+            return ["AccessDenied" in warning for warning in self.node.objects()["out"]["connector"]["warnings"]]
+
+        self.store.allows_deletes = False
+        self.store.faults[".parquet"] = "after"
+        self.produce(1)
+        self.create_sink()
+        self.eventually(warnings, [True])
+        self.store.allows_deletes = True
+        self.produce(1)
+        self.expect_each_event_once()
+        self.eventually(warnings, [])
 
     def test_rotation(self):
         """Property: a secret that is replaced in its file takes effect. Fails if the sink stopped when the old one is revoked."""

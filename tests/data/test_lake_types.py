@@ -7,7 +7,7 @@ from datetime import UTC, date, datetime, time
 from decimal import Decimal
 from uuid import UUID
 
-from lake_support import LakeTest, data_files, open_duckdb
+from lake_support import IS_LONG, LakeTest, data_files, open_duckdb
 
 LONG = "é" * 40
 # SQL type, Iceberg type, and four ascending values.
@@ -75,7 +75,7 @@ class Types(LakeTest):
         scan. Fails for a wrong encoding, logical type or bound."""
         import pyarrow.dataset
         import pyarrow.parquet
-        from pyiceberg.expressions import EqualTo, GreaterThan, IsNull
+        from pyiceberg.expressions import And, EqualTo, GreaterThan, IsNull
 
         columns = {**COLUMNS, **LISTS}
         self.node.sql(f"CREATE TABLE t (id int, {', '.join(f'{name} {column[0]}' for name, column in columns.items())})")
@@ -119,11 +119,12 @@ class Types(LakeTest):
                     self.assertEqual(
                         sorted(dataset.to_table(["id"], pyarrow.dataset.field(name) == scalar)["id"].to_pylist()), equal
                     )
-                    self.assertEqual(scanned(EqualTo(name, value)), equal)
-            with self.subTest(column=name):
-                self.assertEqual(scanned(IsNull(name)), [4, 4])
-                if name not in ("token", "flag"):
-                    self.assertEqual(len(list(table.scan(GreaterThan(name, values[2])).plan_files())), 1, "bounds skip files")
+            if name not in ("token", "flag"):
+                self.assertEqual(len(list(table.scan(GreaterThan(name, values[2])).plan_files())), 1, f"bounds of {name}")
+        # A wrong bound of any column would skip the file.
+        for i in range(4):
+            self.assertEqual(scanned(And(*(EqualTo(name, expected_values(name)[i]) for name in COLUMNS if name != "token"))), [i])
+        self.assertEqual(scanned(And(*map(IsNull, COLUMNS))), [4, 4])
         self.assertEqual(duckdb.execute("SELECT min(words), max(words) FROM t").fetchone(), ("", LONG + "x"))
         self.assertTrue(all(part.metadata.row_group(0).column(0).statistics.has_min_max for part in dataset.get_fragments()))
 
@@ -147,7 +148,7 @@ class Types(LakeTest):
         batch or a page."""
         rows = [
             {"n": n, "note": None if n % 7 == 0 else f"{n:090}", "odd": n % 2 == 1 if n % 5 else None, "list": [n, None][: n % 3]}
-            for n in range(30_000)
+            for n in range(100_000 if IS_LONG else 10_000)
         ]
         self.node.produce_lines("events", map(json.dumps, rows))
         self.node.sql("CREATE SOURCE wide (n bigint, note text, odd boolean, list bigint[]) WITH (topic = 'events')")

@@ -23,10 +23,28 @@ const streams::SinkDefinition* connector_sink_named(const Objects& objects, std:
                                                                  : nullptr;
 }
 
+bool awaits_first_commit(const JobManager& jobs, std::string_view sink) {
+  const RunningJob* const job = jobs.serving(sink);
+  const connect::ConnectorSinkWriter* const writer = job == nullptr ? nullptr : job->connector_writer(sink);
+  return writer != nullptr && writer->sink().outbox().is_new();
+}
+
+// These continue a sentence that begins with the sink. `checked` is the result of SinkConnector::check().
+std::string stated_sink_warning(const Result<std::string>& checked) {
+  return checked ? ": " + *checked : " cannot validate its target, and will retry: " + checked.error().message();
+}
+
+std::string rebuilt_sink_warning(const Result<std::string>& checked, bool is_restricted) {
+  if (is_restricted || (!checked && connect::is_transient(checked.error())))
+    return " is rebuilt, and may delete or repeat rows in its target, or stop";
+  return checked ? " is rebuilt: " + *checked : " is rebuilt, and will stop: " + checked.error().message();
+}
+
 }  // namespace
 
-Task<Result<void>> check_connector_sinks(EngineContext* context, std::string_view sql, const std::vector<sql::Prepared>* prepared,
-                                         const ChangePlan* plan, std::vector<StatementResult>* results) {
+Task<Result<void>> check_connector_sinks(EngineContext* context, const JobManager* jobs, std::string_view sql,
+                                         const std::vector<sql::Prepared>* prepared, const ChangePlan* plan, bool is_restricted,
+                                         std::vector<StatementResult>* results) {
   using Action = ObjectChange::Action;
   for (const ObjectChange& change : plan->changes) {
     const streams::SinkDefinition* sink = connector_sink_named(plan->next, change.name);
@@ -38,23 +56,18 @@ Task<Result<void>> check_connector_sinks(EngineContext* context, std::string_vie
       statement = i;
       sink = &create->sink;  // its options have their positions in `sql`
     }
-    const std::string subject = fmt::format("sink \"{}\"", change.name);
-    if (statement == prepared->size()) {
-      if (!sink->connector->can_resume)
-        append_warning(results->back().warning, subject + " starts over, and may delete the rows that its new result lacks");
-      continue;
-    }
+    const bool is_stated = statement < prepared->size();
     const auto connector = connect::make_sink_connector(context->connectors, *sink);
-    if (!connector) co_return fail(positioned_option_error(connector.error(), sql));
-    const Result<std::string> checked = co_await (*connector)->check(sink->connector->can_resume, context->stop.token());
-    if (!checked && !connect::is_transient(checked.error())) co_return fail(checked.error().within(subject));
-    std::string& warning = (*results)[statement].warning;
-    if (!checked) {
-      append_warning(warning, warning_line(fmt::format("{} cannot validate its target, and will retry: {}", subject,
-                                                       checked.error().message())));
-    } else if (!checked->empty() && change.action != Action::kReplaced) {
-      append_warning(warning, warning_line(fmt::format("{}: {}", subject, *checked)));
-    }
+    if (!connector && is_stated) co_return fail(positioned_option_error(connector.error(), sql));
+    if (!connector) continue;  // its status has the error
+    const bool is_new = change.action != Action::kReplaced || awaits_first_commit(*jobs, change.name);
+    const Result<std::string> checked = co_await (*connector)->check(is_new, context->stop.token());
+    const std::string subject = fmt::format("sink \"{}\"", change.name);
+    if (is_stated && !checked && !connect::is_transient(checked.error())) co_return fail(checked.error().within(subject));
+    if (checked && checked->empty()) continue;
+    append_warning(
+        is_stated ? (*results)[statement].warning : results->back().warning,
+        warning_line(subject + (is_stated ? stated_sink_warning(checked) : rebuilt_sink_warning(checked, is_restricted))));
   }
   co_return Result<void>();
 }
@@ -72,7 +85,7 @@ Task<std::string> flush_connector_sinks(EngineContext* context, const JobManager
       connect::ConnectorSinkWriter* const writer = job->connector_writer(name);
       if (writer != nullptr && !job->is_stopped() && !job->has_failed()) {
         const bool is_flushed = co_await writer->flush(patience.deadline, patience.stop);
-        if (is_flushed && writer->sink().outbox().has_base()) continue;
+        if (is_flushed && !writer->sink().outbox().is_new()) continue;
       }
       const int64_t unsent = job->connector_sink_status(name).value_or(connect::Status()).lag_records;
       if (is_dropped && unsent > 0 && std::ranges::count(plan->changes, name, &ObjectChange::name) > 0)

@@ -15,9 +15,12 @@ namespace weir::engine {
 class JobManager;
 
 // Validates the options and the target of each connector sink that the text creates or changes. `results` has an element for each
-// of `prepared`, and receives the warnings. A target that is unavailable causes a warning, not an error.
-Task<Result<void>> check_connector_sinks(EngineContext* context, std::string_view sql, const std::vector<sql::Prepared>* prepared,
-                                         const ChangePlan* plan, std::vector<StatementResult>* results);
+// of `prepared`, and receives the warnings. A target that is unavailable causes a warning, not an error, and so does any
+// problem of a sink that is rebuilt only because its input changes. The warning about such a sink omits its target and the reason
+// if the caller `is_restricted`.
+Task<Result<void>> check_connector_sinks(EngineContext* context, const JobManager* jobs, std::string_view sql,
+                                         const std::vector<sql::Prepared>* prepared, const ChangePlan* plan, bool is_restricted,
+                                         std::vector<StatementResult>* results);
 
 // Commits the waiting rows of the connector sinks that `plan` drops, rebuilds or pauses. Returns a warning if rows are discarded.
 Task<std::string> flush_connector_sinks(EngineContext* context, const JobManager* jobs, const ChangePlan* plan);

@@ -222,7 +222,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   append_warning(text.results.back().warning, unit.warning);
   for (size_t i = 0; i < text.prepared.size(); ++i)
     append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, jobs_));
-  WEIR_CO_CHECK(co_await check_connector_sinks(&context_, sql, &text.prepared, &*plan, &text.results));
+  WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &jobs_, sql, &text.prepared, &*plan, privileges_.is_restricted(*caller),
+                                               &text.results));
   ConnectorSources& sources = *context_.sources;
   WEIR_CO_CHECK(co_await sources.check(&plan->next, &text.prepared, &text.results.back()));
   if (options.dry_run) co_return std::move(text.results);

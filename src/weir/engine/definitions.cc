@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/connect/sink/sink_factory.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/encode/row_encoder.h"
@@ -100,7 +101,7 @@ std::string dataflow_text(const DataflowDefinition& dataflow) {
   } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
     text += fmt::format("\nsink to {}{}{}", sink->topic, sink->text ? " as text" : "",
                         sink->is_transactional ? " in transactions" : "");
-    if (sink->connector != nullptr) text += "connector " + sink->connector->target_text();
+    if (sink->connector != nullptr) text += "connector " + sink->connector->target_text() + connect::rows_of(*sink).layout_text();
     if (sink->key) text += fmt::format(" key {}", fmt::join(*sink->key, " "));
     text += streams::encoder_text(sink->encoder.get());
   } else {

@@ -30,6 +30,12 @@ Result<void> DataFileWriter::add(PartitionDay day, const columnar::Batch& batch)
   return open_files_.try_emplace(day, columns_, zstd_).first->second.add(batch);
 }
 
+size_t DataFileWriter::memory_bytes() const {
+  size_t bytes = 0;
+  for (const auto& [day, writer] : open_files_) bytes += writer.memory_bytes();
+  return bytes;
+}
+
 Result<std::vector<DataFile>> DataFileWriter::write(std::span<const columnar::Batch> batches, size_t bytes_max) {
   for (const columnar::Batch& batch : batches) {
     if (!partition_column_) {
@@ -42,10 +48,8 @@ Result<std::vector<DataFile>> DataFileWriter::write(std::span<const columnar::Ba
     for (const auto& [day, rows] : rows_by_day)
       WEIR_CHECK(add(day, rows.size() == batch.rows ? batch : columnar::pick(batch, rows)));
   }
-  size_t bytes = 0;
-  for (const auto& [day, writer] : open_files_) bytes += writer.memory_bytes();
   std::vector<DataFile> files;
-  if (bytes < bytes_max) return files;
+  if (memory_bytes() < bytes_max) return files;
   for (auto& [day, writer] : open_files_) {
     WEIR_TRY(ParquetFile file, writer.finish());
     files.push_back({day, std::move(file)});
@@ -57,11 +61,12 @@ Result<std::vector<DataFile>> DataFileWriter::write(std::span<const columnar::Ba
 std::optional<size_t> unrepresentable_column(const columnar::Batch& batch, uint32_t row) {
   for (size_t i = 0; i < batch.columns.size(); ++i) {
     const columnar::Column& column = *batch.columns[i];
+    if (column.is_null(row)) continue;
     if (column.type.kind == TypeKind::kTime && is_end_of_day(column, row)) return i;
     if (column.type.element != TypeKind::kTime) continue;
     const columnar::ColumnPtr elements = columnar::elements_of(column.text(row), TypeKind::kTime);
     for (uint32_t element = 0; element < elements->rows; ++element)
-      if (is_end_of_day(*elements, element)) return i;
+      if (!elements->is_null(element) && is_end_of_day(*elements, element)) return i;
   }
   return std::nullopt;
 }

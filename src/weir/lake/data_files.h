@@ -26,6 +26,7 @@ class DataFileWriter {
   DataFileWriter& operator=(const DataFileWriter&) = delete;
 
   const std::vector<FileColumn>& columns() const { return columns_; }
+  size_t memory_bytes() const;
   // Adds `batches`. Completes and returns all files if they then take `bytes_max` of memory or more.
   Result<std::vector<DataFile>> write(std::span<const columnar::Batch> batches, size_t bytes_max);
 

@@ -234,8 +234,13 @@ Task<Result<void>> Table::publish() {
   if (latest_metadata_version(names) != version) co_return fail(changed_error());
   WEIR_CO_CHECK(co_await store_->put("metadata/version-hint.text", std::to_string(version)));
   const Result<void> removed = co_await remove_obsolete_files(std::move(names));
-  if (!removed && removed.error().code() != ErrorCode::kCancelled)
-    env_.log.warning("could not delete obsolete files of table {}: {}", location(), removed.error().describe());
+  if (removed) {
+    cleanup_warning_.clear();
+  } else if (removed.error().code() != ErrorCode::kCancelled) {
+    const std::string warning =
+        fmt::format("cannot delete obsolete files of table {}: {}", location(), removed.error().message());
+    if (std::exchange(cleanup_warning_, warning).empty()) env_.log.warning("{}", warning);
+  }
   co_return Result<void>();
 }
 
@@ -243,9 +248,11 @@ Task<Result<void>> Table::remove_obsolete_files(std::vector<std::string> metadat
   const Snapshot& oldest = current_->snapshots.front();
   const int64_t version = current_->snapshots.back().version;
   std::vector<std::string> keys;
-  // Every failed commit is followed by load(), so it has left files only of the version that was loaded, or of the next.
-  if (oldest.is_overwrite || version <= loaded_version_ + 1) {
-    const std::string prefix = oldest.is_overwrite ? "" : version_prefix(version);
+  std::vector<std::string> prefixes;
+  // Every failed commit is followed by load(), so commits after the next one leave no files behind.
+  if (version <= loaded_version_ + 1 || !cleanup_warning_.empty()) prefixes = version_prefixes(oldest.version, version);
+  if (oldest.is_overwrite) prefixes.assign(1, "");
+  for (const std::string& prefix : prefixes) {
     WEIR_CO_TRY(const std::vector<std::string> names, co_await store_->list("data/", prefix));
     for (const std::string& name : names)
       if (is_obsolete_data_file(*current_, name)) keys.push_back("data/" + name);

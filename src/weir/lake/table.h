@@ -30,6 +30,9 @@ struct TableLayout {
   std::optional<size_t> partition_column;  // the table is partitioned by its day
 };
 
+// A data file is in memory this often while it is completed and stored.
+inline constexpr size_t kDataFileCopies = 2;
+
 struct TableLimits {
   size_t buffered_bytes = 2 << 20;  // rows are encoded in steps of this size
   size_t file_bytes = 64 << 20;     // open data files of this total size are written before the commit
@@ -58,6 +61,11 @@ class Table {
   int64_t rows() const { return next_.snapshots.back().total.rows; }
   runtime::Task<Result<void>> commit();
 
+  // The memory that the rows of the open commit need until they are stored.
+  size_t memory_bytes() const { return buffered_bytes_ + (writer_ != nullptr ? kDataFileCopies * writer_->memory_bytes() : 0); }
+  // Empty unless the last repair() or commit() could not delete obsolete files. The next commit tries again.
+  const std::string& cleanup_warning() const { return cleanup_warning_; }
+
  private:
   runtime::Task<Result<std::string>> read_metadata_file(std::string name);
   runtime::Task<Result<std::vector<Manifest>>> read_manifests(std::string list_name);
@@ -82,6 +90,7 @@ class Table {
   std::optional<TableMetadata> current_;
   int64_t loaded_version_ = 0;
   std::vector<Manifest> manifests_;  // of the current snapshot, oldest first
+  std::string cleanup_warning_;
 
   // The open commit.
   TableMetadata next_;

@@ -202,10 +202,15 @@ std::optional<int64_t> metadata_file_version(std::string_view name) {
   return version > 0 && name == metadata_file_name(*version) ? version : std::nullopt;
 }
 
-std::string version_prefix(int64_t version) { return fmt::format("{:0{}}-", version, kVersionDigits); }
+std::vector<std::string> version_prefixes(int64_t first, int64_t last) {
+  std::vector<std::string> prefixes;
+  for (int64_t hundreds = first / 100; hundreds <= last / 100; ++hundreds)
+    prefixes.push_back(fmt::format("{:0{}}", hundreds, kVersionDigits - 2));
+  return prefixes;
+}
 
 std::string snapshot_file_name(const Snapshot& snapshot, std::string_view suffix) {
-  return fmt::format("{}{:0{}x}-{}", version_prefix(snapshot.version), snapshot.id, kSnapshotIdDigits, suffix);
+  return fmt::format("{:0{}}-{:0{}x}-{}", snapshot.version, kVersionDigits, snapshot.id, kSnapshotIdDigits, suffix);
 }
 
 std::string manifest_list_name(const Snapshot& snapshot) { return snapshot_file_name(snapshot, "snapshot.avro"); }

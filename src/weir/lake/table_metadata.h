@@ -82,8 +82,8 @@ Result<std::vector<FileColumn>> evolve_schema(TableMetadata& metadata, const col
 std::string metadata_file_name(int64_t version);
 std::optional<int64_t> metadata_file_version(std::string_view name);
 
-// "0000000012-", with which the names of the files of all attempts to commit `version` begin.
-std::string version_prefix(int64_t version);
+// Prefixes, such as "00000000", that cover the files of all attempts to commit the versions from `first` to `last`.
+std::vector<std::string> version_prefixes(int64_t first, int64_t last);
 // "0000000012-5d0c61a7e3b2f948-" and `suffix`.
 std::string snapshot_file_name(const Snapshot& snapshot, std::string_view suffix);
 std::string manifest_list_name(const Snapshot& snapshot);

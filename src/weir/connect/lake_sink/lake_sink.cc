@@ -1,5 +1,6 @@
 #include "weir/connect/lake_sink/lake_sink.h"
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 #include <string>
@@ -37,12 +38,15 @@ class LakeSink final : public SinkConnector {
         options_(std::move(options)),
         table_schema_(std::make_shared<const columnar::Schema>(std::move(schema))) {}
 
-  Task<Result<std::string>> check(bool can_resume, runtime::StopToken stop) override {
+  Task<Result<std::string>> check(bool is_new, runtime::StopToken stop) override {
     WEIR_CO_CHECK(co_await load(std::move(stop)));
     WEIR_CO_CHECK(check_owner());
-    const bool starts_over = !can_resume || stored_progress(true).offsets.empty();
+    const bool starts_over = is_new && !can_resume();
     WEIR_CO_CHECK(begin_table({}, starts_over));
-    if (!starts_over || stored_rows() == 0) co_return std::string();
+    if (!is_new || stored_rows() == 0) co_return std::string();
+    if (!starts_over)
+      co_return fmt::format("it keeps the {} rows of table {}, and continues after their records", stored_rows(),
+                            table_->location());
     const char* const effect = options_.if_exists == IfExists::kReplace ? "its first commit deletes them"
                                : rows_.is_append_only                   ? "it may write them again"
                                                                         : "it writes a truncate row and then all current rows";
@@ -53,6 +57,8 @@ class LakeSink final : public SinkConnector {
     WEIR_CO_CHECK(co_await load(std::move(stop)));
     if (is_new) WEIR_CO_CHECK(check_owner());
     if (table_->metadata() != nullptr) {
+      // A sink that has begun to skip records could no longer replace a table whose columns turn out to be incompatible.
+      if (is_new && can_resume()) WEIR_CO_CHECK(begin_table({}, false));
       WEIR_CO_CHECK(co_await table_->repair());
     } else if (is_new) {
       WEIR_CO_CHECK(begin_table({}, false));
@@ -94,6 +100,14 @@ class LakeSink final : public SinkConnector {
     co_return retrying_denied_access(std::move(committed));
   }
 
+  void limit_memory(size_t bytes) override {
+    constexpr size_t kUnencodedShare = 8;
+    limits_.file_bytes = std::min(limits_.file_bytes, bytes / lake::kDataFileCopies);
+    limits_.buffered_bytes = std::min(limits_.buffered_bytes, bytes / kUnencodedShare);
+  }
+  size_t memory_bytes() const override { return table_->memory_bytes(); }
+  std::string warning() const override { return table_->cleanup_warning(); }
+
  private:
   Task<Result<void>> append(columnar::Batch rows) {
     Result<void> appended = co_await table_->append(std::move(rows));
@@ -103,7 +117,7 @@ class LakeSink final : public SinkConnector {
   // `stop` also cancels all later calls.
   Task<Result<void>> load(runtime::StopToken stop) {
     WEIR_CO_TRY(std::unique_ptr<lake::ObjectStore> store, co_await open_lake_store(context_, options_, std::move(stop)));
-    table_.emplace(context_.env(), std::move(store));
+    table_.emplace(context_.env(), std::move(store), limits_);
     co_return co_await table_->load();
   }
 
@@ -113,6 +127,7 @@ class LakeSink final : public SinkConnector {
   }
   int64_t stored_rows() const { return table_->metadata() != nullptr ? table_->metadata()->snapshots.back().total.rows : 0; }
   bool is_owner() const { return table_->metadata() == nullptr || property(kLakeSinkProperty) == rows_.name; }
+  bool can_resume() const { return rows_.can_resume && !stored_progress(true).offsets.empty(); }
 
   SinkProgress stored_progress(bool is_new) const {
     SinkProgress progress{property(kLakeCommitIdProperty), 0, property(kLakeOffsetsProperty)};
@@ -167,6 +182,7 @@ class LakeSink final : public SinkConnector {
   const SinkRows rows_;
   const LakeOptions options_;
   const columnar::SchemaPtr table_schema_;
+  lake::TableLimits limits_;
   std::optional<lake::Table> table_;
 };
 

@@ -18,6 +18,8 @@ namespace {
 
 // Smaller chunks are merged for the connector, and netted changes are cut into chunks of this size.
 constexpr size_t kOutboxChunkBytes = 1 << 20;
+// The offsets of a sink that can resume and has read nothing. Empty offsets would make its successor start over.
+constexpr char kNoSourceOffsets[] = "none";
 
 }  // namespace
 
@@ -182,7 +184,7 @@ Result<void> CommitOutbox::open(const SinkTarget& target, std::string nonce) {
     acknowledge();
   } else if (!has_base() || may_take_over) {
     if (!has_base()) {
-      if (resumes) offsets_ = found.offsets;
+      if (rows_.can_resume) offsets_ = resumes ? found.offsets : kNoSourceOffsets;
       state_.has_base = 1;
       state_.starts_over = resumes ? 0 : 1;
     }
@@ -235,11 +237,11 @@ columnar::Batch CommitOutbox::read(uint64_t& position) {
   return merged.finish();
 }
 
-void CommitOutbox::acknowledge(uint64_t rejected_rows) {
+void CommitOutbox::acknowledge() {
   WEIR_ASSERT(!sealed_id_.empty() && !unsynced_epoch_, state_.number);
   previous_id_ = std::exchange(sealed_id_, {});
   state_.acknowledged_number = state_.number;
-  state_.rejected_rows += rejected_rows;
+  state_.rejected_rows += std::exchange(commit_rejected_rows_, 0);
   state_.unsent_chunk = state_.open_chunk;
   has_new_metadata_ = true;
   ++progress_;

@@ -46,6 +46,8 @@ class CommitOutbox {
 
   // Whether the sink has ever read the target's progress. Only then is offsets() known.
   bool has_base() const { return state_.has_base != 0; }
+  // Whether the sink's result began empty, instead of continuing from the target's offsets. Requires has_base().
+  bool starts_over() const { return state_.starts_over != 0; }
   // The source offsets that the added rows cover, as SinkProgress::offsets.
   const std::string& offsets() const { return offsets_; }
   void set_offsets(std::string offsets);
@@ -80,7 +82,9 @@ class CommitOutbox {
   std::optional<SinkCommit> ready() const;
   // Returns the next rows of the ready commit, or a batch without rows at its end. `position` is 0 at first.
   columnar::Batch read(uint64_t& position);
-  void acknowledge(uint64_t rejected_rows = 0);
+  // Call it before the target commits, because open() may be the first to learn of the commit.
+  void set_rejected_rows(uint64_t rows) { commit_rejected_rows_ = rows; }
+  void acknowledge();
   // Notified when a commit is ready.
   runtime::WaitQueue& wakeups() { return wakeups_; }
 
@@ -139,6 +143,7 @@ class CommitOutbox {
   uint64_t progress_ = 0;
   uint64_t furthest_chunk_ = 0;  // that the writer has read
   uint64_t written_rows_ = 0;
+  uint64_t commit_rejected_rows_ = 0;
   bool has_caught_up_ = false;
   bool is_flush_due_ = false;
   uint64_t flush_number_ = 0;

@@ -20,6 +20,8 @@ namespace {
 
 // A commit, the next one and their erased rows may be on disk at once.
 constexpr uint64_t kCommitSpillShare = 4;
+// A connector's memory is counted in these units, because each change takes an epoch.
+constexpr size_t kConnectorBytesUnit = 1 << 20;
 
 }  // namespace
 
@@ -39,10 +41,7 @@ ConnectorSink::ConnectorSink(streams::SinkDefinition definition, const std::vect
 }
 
 std::string ConnectorSink::plan_text() const {
-  const SinkRows& rows = outbox_.rows();
-  std::string text = fmt::format("connector sink 1{}{}", rows.is_append_only ? " append" : "", rows.can_resume ? " resume" : "");
-  for (const size_t column : rows.key.value_or(std::vector<size_t>())) text += fmt::format(" {}", column);
-  return text + "\n" + streams::state_text_of(*definition_.plan);
+  return fmt::format("connector sink 1{}\n{}", outbox_.rows().layout_text(), streams::state_text_of(*definition_.plan));
 }
 
 bool ConnectorSink::reads_column(size_t input, size_t column) const {
@@ -82,6 +81,11 @@ void ConnectorSink::on_caught_up() {
   if (held_.size() == 0) outbox_.on_caught_up();
 }
 
+void ConnectorSink::set_connector_bytes(size_t bytes) {
+  bytes -= bytes % kConnectorBytesUnit;
+  if (std::exchange(connector_bytes_, bytes) != bytes) has_new_connector_bytes_ = true;
+}
+
 void ConnectorSink::limit_buffers(size_t bytes) {
   buffer_bytes_ = bytes;
   outbox_.set_limits(bytes, std::max<uint64_t>(bytes, spill_max_ / kCommitSpillShare));
@@ -99,7 +103,8 @@ std::optional<uint64_t> ConnectorSink::backlog_progress() const {
 }
 
 bool ConnectorSink::needs_epoch(columnar::TimestampUs now) const {
-  return outbox_.needs_epoch(now) || (held_.size() > 0 && outbox_.has_base()) || graph_.needs_epoch(now);
+  return has_new_connector_bytes_ || outbox_.needs_epoch(now) || (held_.size() > 0 && outbox_.has_base()) ||
+         graph_.needs_epoch(now);
 }
 
 std::vector<streams::StepStatistics> ConnectorSink::statistics() const {
@@ -107,7 +112,7 @@ std::vector<streams::StepStatistics> ConnectorSink::statistics() const {
   steps.push_back({.input_rows = result_rows_,
                    .output_rows = outbox_.written_rows(),
                    .state_rows = unsent_rows(),
-                   .memory_bytes = outbox_.bytes() + held_.bytes(),
+                   .memory_bytes = outbox_.bytes() + held_.bytes() + connector_bytes_,
                    .spilled_bytes = outbox_.spilled_bytes() + held_.spilled_bytes()});
   return steps;
 }
@@ -133,6 +138,7 @@ Step ConnectorSink::change(size_t input, const columnar::Batch& delta) {
 
 void ConnectorSink::begin_epoch(const streams::Frontier& at) {
   released_bytes_ = 0;
+  has_new_connector_bytes_ = false;
   for (ResumedInput& input : resumed_inputs_) {
     const auto position = std::ranges::find(at.positions, input.source, &streams::Position::source);
     if (position != at.positions.end()) input.topic = position->topic;

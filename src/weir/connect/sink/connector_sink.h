@@ -35,6 +35,9 @@ class ConnectorSink final : public streams::Dataflow {
   uint64_t unsent_rows() const { return outbox_.unsent_rows() + published_held_rows_; }
   // Called after an epoch in which the job has reached the end of the inputs.
   void on_caught_up();
+  // The memory that the writer's connector may use, and does use. An epoch is needed to report a change to the job.
+  size_t connector_bytes_max() const { return buffer_bytes_; }
+  void set_connector_bytes(size_t bytes);
 
   const std::string& name() const override { return definition_.name; }
   std::string plan_text() const override;
@@ -49,7 +52,7 @@ class ConnectorSink final : public streams::Dataflow {
   std::vector<streams::Table*> spillable_tables() override;
   streams::DroppedRowCounts dropped_rows() const override { return graph_.dropped_rows(); }
   void on_restored() override;
-  size_t pending_bytes() const override { return graph_.pending_bytes() + result_bytes_; }
+  size_t pending_bytes() const override { return graph_.pending_bytes() + result_bytes_ + connector_bytes_; }
   void limit_buffers(size_t bytes) override;
   void release_state() override;
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
@@ -81,6 +84,8 @@ class ConnectorSink final : public streams::Dataflow {
   CommitOutbox outbox_;
   const std::vector<columnar::Batch> no_changes_;
   size_t buffer_bytes_ = SIZE_MAX;
+  size_t connector_bytes_ = 0;
+  bool has_new_connector_bytes_ = false;
   bool has_caught_up_ = false;
   Stage stage_ = Stage::kBegin;
   std::deque<columnar::Batch> results_;  // output of the graph that is not in the outbox yet

@@ -43,6 +43,7 @@ ConnectorSinkWriter::ConnectorSinkWriter(Context& context, client::Cluster& clus
       cluster_(cluster),
       sink_(sink),
       job_(job),
+      earlier_rejected_rows_(sink.outbox().rejected_rows()),
       status_{.connector = sink.definition().connector->options.connector.value},
       retry_(context.env(), status_, fmt::format("sink \"{}\"", sink.name())) {}
 
@@ -51,7 +52,8 @@ Status ConnectorSinkWriter::status() const {
   Status status = status_;
   const CommitOutbox& outbox = sink_.outbox();
   if (status.state == State::kRunning && outbox.is_new()) status.state = State::kSnapshotting;
-  status.records = outbox.written_rows() - std::min(outbox.written_rows(), status.dead_letters);
+  status.dead_letters = outbox.rejected_rows() - earlier_rejected_rows_;
+  status.records = outbox.written_rows() - status.dead_letters;
   status.lag_records = static_cast<int64_t>(sink_.unsent_rows());
   if (const std::optional<columnar::TimestampUs> since = outbox.unsent_since())
     status.lag_ms = std::max<int64_t>(0, context_.env().clock.wall_ms() - *since / kUsPerMs);
@@ -68,6 +70,7 @@ Status ConnectorSinkWriter::status() const {
   if (outbox.retracted_rows() > 0)
     status.warnings.push_back(
         fmt::format("rows that a replaced view has retracted, but that remain in the target: {}", outbox.retracted_rows()));
+  if (!connector_warning_.empty()) status.warnings.push_back(connector_warning_);
   return status;
 }
 
@@ -75,6 +78,7 @@ Task<void> ConnectorSinkWriter::run(runtime::StopToken stop) {
   for (bool again = true; again;) {
     const Result<void> ended = co_await write_all(stop);
     batch_started_at_.reset();
+    sink_.set_connector_bytes(0);
     if (!stop.stop_requested()) error_ = ended.error();
     changes_.notify_all();
     again = co_await retry_.after_failure(ended.error(), stop);
@@ -94,10 +98,11 @@ Task<bool> ConnectorSinkWriter::flush(Deadline deadline, runtime::StopToken stop
 Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
   CommitOutbox& outbox = sink_.outbox();
   WEIR_CO_TRY(const std::unique_ptr<SinkConnector> connector, make_sink_connector(context_, sink_.definition()));
+  connector->limit_memory(sink_.connector_bytes_max());
   WEIR_CO_TRY(const SinkTarget target, co_await connector->open(outbox.is_new(), stop));
   const bool follows_earlier_sink = !outbox.has_base() && !target.progress.id.empty();
   WEIR_CO_CHECK(outbox.open(target, context_.env().random.uuid().text()));
-  if (follows_earlier_sink && outbox.offsets().empty()) {
+  if (follows_earlier_sink && outbox.starts_over()) {
     context_.env().log.warning("sink \"{}\" starts over, and {} the rows that its target has", sink_.name(),
                                target.replaces_rows ? "replaces" : "keeps");
   }
@@ -109,6 +114,7 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
       job_.wake();
     }
     status_.state = State::kRunning;
+    connector_warning_ = connector->warning();
     error_.reset();
     retry_.reset();
     changes_.notify_all();
@@ -128,15 +134,18 @@ Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, S
     WEIR_CO_CHECK(streams::catch_spill_failure([&] { rows = sink_.outbox().read(position); }));
     if (rows.rows == 0) break;
     WEIR_CO_TRY(std::vector<RejectedRow> rejected, co_await connector->write(&rows, stop));
+    sink_.set_connector_bytes(connector->memory_bytes());
+    job_.wake();
     dead_letters += rejected.size();
     if (!rejected.empty()) WEIR_CO_CHECK(co_await send_dead_letters(&rows, std::move(rejected), stop));
     if (slice.is_expired()) co_await slice.yield_turn();
     if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
   }
+  sink_.outbox().set_rejected_rows(dead_letters);
   WEIR_CO_CHECK(co_await connector->commit(stop));
   batch_started_at_.reset();
-  status_.dead_letters += dead_letters;
-  sink_.outbox().acknowledge(dead_letters);
+  sink_.set_connector_bytes(0);
+  sink_.outbox().acknowledge();
   co_return Result<void>();
 }
 

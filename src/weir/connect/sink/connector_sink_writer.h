@@ -9,7 +9,9 @@
 // sent again.
 #pragma once
 
+#include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "weir/connect/retry.h"
@@ -50,7 +52,9 @@ class ConnectorSinkWriter final : public streams::SinkWriter {
   client::Cluster& cluster_;
   ConnectorSink& sink_;
   streams::Job& job_;
+  const uint64_t earlier_rejected_rows_;  // before this writer started
   Status status_;
+  std::string connector_warning_;
   Retry retry_;
   std::optional<Error> error_;
   std::optional<MonoTime> batch_started_at_;  // while a commit is being written

@@ -13,6 +13,7 @@
 // Errors: the writer retries those for which is_transient() is true, and stops at any other.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -56,9 +57,9 @@ class SinkConnector {
  public:
   virtual ~SinkConnector() = default;
 
-  // Validates the options and the target for CREATE SINK, and changes nothing. `can_resume` is true if the sink would continue
-  // from offsets in the target instead of starting over. Returns a warning for the user, or an empty string.
-  virtual runtime::Task<Result<std::string>> check(bool can_resume, runtime::StopToken stop) = 0;
+  // Validates the options and the target for CREATE SINK, and changes nothing. `is_new` is as for open(). Returns a warning about
+  // the rows that the target already has, or an empty string.
+  virtual runtime::Task<Result<std::string>> check(bool is_new, runtime::StopToken stop) = 0;
   // Connects and reads the progress. If `is_new`, the sink has no acknowledged commit, and the table may be created or extended.
   virtual runtime::Task<Result<SinkTarget>> open(bool is_new, runtime::StopToken stop) = 0;
 
@@ -70,6 +71,12 @@ class SinkConnector {
   // Returns the rows that it skipped. The writer sends them to the dead-letter topic, or stops without calling commit().
   virtual runtime::Task<Result<std::vector<RejectedRow>>> write(const columnar::Batch* rows, runtime::StopToken stop) = 0;
   virtual runtime::Task<Result<void>> commit(runtime::StopToken stop) = 0;
+
+  // For a connector that buffers rows until commit(). The limit is set before open(); the usage counts toward the sink's memory.
+  virtual void limit_memory(size_t bytes) {}
+  virtual size_t memory_bytes() const { return 0; }
+  // A problem that did not prevent the last open() or commit(). Empty if there is none.
+  virtual std::string warning() const { return {}; }
 };
 
 }  // namespace weir::connect

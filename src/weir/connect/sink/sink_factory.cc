@@ -52,6 +52,12 @@ bool reads_materialized_view(const streams::PlanNode& plan) {
 
 }  // namespace
 
+std::string SinkRows::layout_text() const {
+  std::string text = std::string(is_append_only ? " append" : "") + (can_resume ? " resume" : "");
+  for (const size_t column : key.value_or(std::vector<size_t>())) text += " " + std::to_string(column);
+  return text;
+}
+
 SinkRows rows_of(const streams::SinkDefinition& sink) {
   const SinkKind* const kind = find_sink_kind(sink);
   const bool follows_retractions = kind != nullptr && kind->can_delete && reads_materialized_view(*sink.plan);

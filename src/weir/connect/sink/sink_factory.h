@@ -28,6 +28,9 @@ struct SinkRows {
   std::optional<std::vector<size_t>> key;  // never empty; key columns may be NULL
   bool is_append_only = false;             // implies that there is no key
   bool can_resume = false;                 // from SinkProgress::offsets, unless the target replaces its rows
+
+  // Identifies how the sink stores and writes its rows. A sink must be rebuilt if it changes.
+  std::string layout_text() const;
 };
 
 // A commit begins when its oldest row has waited for `interval`, or when `bytes` of rows are waiting.
